@@ -1,20 +1,27 @@
 //! Plans and experiments in real browsers: `fwit-drive` drives them, this program serves their
 //! page.
 
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Instant;
+
 use anyhow::{Result, anyhow};
+use axum::Router;
+use axum::http::header;
+use axum::routing::get;
 use fwit_cluster::page as served;
 use fwit_drive::{BrowserEnd, DriveError, End, ExperimentOutcome, Outcome, Place};
 use fwit_drive::{Progress as Seen, Settings, State, Stop};
 use fwit_model::plan::Plan;
 use fwit_present::route::Route;
 use fwit_present::watch;
+use fwit_quantities::units::Micros;
 use fwit_report::experiment::wire::ExperimentFile;
+use fwit_report::run::watch::Watched;
 
 use crate::flags::BrowserFlags;
 use crate::live::Now;
 use crate::progress::Progress;
 use crate::terminal::{Sheet, Tone};
-use crate::watch::Watch;
 use crate::{page, serve};
 
 /// Runs a plan.
@@ -24,7 +31,7 @@ use crate::{page, serve};
 pub fn run(plan: &Plan, flags: &BrowserFlags, stop: &Stop, progress: &Progress) -> Result<Outcome> {
     serve::until_done(async {
         let (settings, watch) = ready(flags, &plan.name, progress).await?;
-        let mut tell = |seen: &Seen| told(seen, progress, &watch);
+        let mut tell = |seen: &Seen| show_progress(seen, progress, &watch);
         let outcome = fwit_drive::run(plan, &settings, stop, &mut tell).await;
         outcome.map_err(|error| explained(error, flags))
     })
@@ -39,7 +46,7 @@ pub fn experiment(
 ) -> Result<ExperimentOutcome> {
     serve::until_done(async {
         let (settings, watch) = ready(flags, &file.name, progress).await?;
-        let mut tell = |seen: &Seen| told(seen, progress, &watch);
+        let mut tell = |seen: &Seen| show_progress(seen, progress, &watch);
         let outcome = fwit_drive::experiment(file, &settings, stop, &mut tell).await;
         outcome.map_err(|error| explained(error, flags))
     })
@@ -60,7 +67,7 @@ fn explained(error: DriveError, flags: &BrowserFlags) -> anyhow::Error {
 /// Serves the page, where the run can be watched too, and returns the browsers' settings.
 async fn ready(flags: &BrowserFlags, name: &str, progress: &Progress) -> Result<(Settings, Watch)> {
     let watch = Watch::of(name);
-    let own = match page::files(flags.page.as_deref()) {
+    let address = match page::files(flags.page.as_deref()) {
         Ok(files) => {
             let router = served::around(files.merge(watch.router()));
             Some(served::serve(router, 0).await? + "/")
@@ -69,10 +76,10 @@ async fn ready(flags: &BrowserFlags, name: &str, progress: &Progress) -> Result<
         Err(_) if flags.page_url.is_some() => None,
         Err(error) => return Err(error),
     };
-    if let Some(own) = &own {
-        progress.voice()(&format!("Watch it at {own}{}", Route::Watch));
+    if let Some(address) = &address {
+        progress.voice()(&format!("Watch it at {address}{}", Route::Watch));
     }
-    let page = flags.page_url.clone().or(own).unwrap_or_default();
+    let page = flags.page_url.clone().or(address).unwrap_or_default();
     let api_key = api_key(flags)?;
     let place = match &flags.webdriver {
         Some(url) => Place::Server(url.clone()),
@@ -98,8 +105,39 @@ pub fn api_key(flags: &BrowserFlags) -> Result<Option<String>> {
     key.map(Some)
 }
 
+/// The state of a run for the page, which reads it from `watch.json`. Clones share it.
+#[derive(Clone, Debug)]
+struct Watch {
+    start: Instant,
+    watched: Arc<Mutex<Watched>>,
+}
+
+impl Watch {
+    /// The state of a run whose plan has this name.
+    fn of(name: &str) -> Watch {
+        Watch { start: Instant::now(), watched: Arc::new(Mutex::new(Watched::of(name))) }
+    }
+
+    /// Updates the state.
+    fn tell(&self, now: &Seen) {
+        let passed = Micros(u64::try_from(self.start.elapsed().as_micros()).unwrap_or(u64::MAX));
+        self.watched.lock().unwrap_or_else(PoisonError::into_inner).tell(now, passed);
+    }
+
+    /// The router that serves `watch.json`.
+    fn router(&self) -> Router {
+        let watched = self.watched.clone();
+        let answer = async move || {
+            let text =
+                fwit_model::json::write(&*watched.lock().unwrap_or_else(PoisonError::into_inner));
+            ([(header::CONTENT_TYPE, "application/json")], text)
+        };
+        Router::new().route("/watch.json", get(answer))
+    }
+}
+
 /// Shows the progress in the terminal and in the page.
-fn told(seen: &Seen, progress: &Progress, watch: &Watch) {
+fn show_progress(seen: &Seen, progress: &Progress, watch: &Watch) {
     progress.tell(share(seen), &words(seen));
     watch.tell(seen);
 }

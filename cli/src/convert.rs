@@ -27,7 +27,7 @@ pub fn convert(flags: &ConvertFlags) -> Result<()> {
     let folder = flags.output.as_ref().filter(|path| path.is_dir());
     if let Some(folder) = folder {
         for run in files::runs_as(&flags.file, &flags.read)? {
-            let Document { name, text, .. } = made(&run, form, &choice)?;
+            let Document { name, text, .. } = converted(&run, form, &choice)?;
             let path = folder.join(name);
             files::write(&path, &text)?;
             terminal::tell(&path.display().to_string());
@@ -43,7 +43,7 @@ pub fn convert(flags: &ConvertFlags) -> Result<()> {
         );
     };
     let output = flags.output.clone().unwrap_or_else(|| PathBuf::from("-"));
-    files::write(&output, &made(&run, form, &choice)?.text)
+    files::write(&output, &converted(&run, form, &choice)?.text)
 }
 
 /// The format that belongs to a file's name; `None` is fwit's own.
@@ -56,7 +56,7 @@ fn by_ending(path: &Path) -> Option<Form> {
 }
 
 /// Converts a run to a format; `None` is fwit's own.
-fn made(run: &Run, form: Option<Form>, choice: &Choice) -> Result<Document> {
+fn converted(run: &Run, form: Option<Form>, choice: &Choice) -> Result<Document> {
     let Some(form) = form else {
         let name = file_name(&run.view.name, &run.view.id);
         return Ok(Document { name, mime: "application/json", text: json::write(&run.file) });
@@ -68,7 +68,7 @@ fn made(run: &Run, form: Option<Form>, choice: &Choice) -> Result<Document> {
 /// Writes the report of a run.
 pub fn report(flags: &ReportFlags) -> Result<()> {
     let run = files::run(&flags.run)?;
-    let Document { name, text, .. } = made(&run, Some(Form::Report), &Choice::default())?;
+    let Document { name, text, .. } = converted(&run, Some(Form::Report), &Choice::default())?;
     let path = flags.output.clone().unwrap_or_else(|| PathBuf::from(name));
     files::write(&path, &text)?;
     if path.as_os_str() != "-" {
@@ -83,10 +83,10 @@ mod tests {
 
     #[test]
     fn a_name_asks_for_a_form() {
-        let of = |name: &str| by_ending(Path::new(name)).map(Form::name);
-        assert_eq!(of("a/b.HTML"), Some("html"));
-        assert_eq!(of("run.seconds.csv"), Some("seconds-csv"));
-        assert_eq!(of("run.csv"), Some("summary-csv"));
-        assert_eq!(of("run.fwit.json"), None);
+        let form_name = |name: &str| by_ending(Path::new(name)).map(Form::name);
+        assert_eq!(form_name("a/b.HTML"), Some("html"));
+        assert_eq!(form_name("run.seconds.csv"), Some("seconds-csv"));
+        assert_eq!(form_name("run.csv"), Some("summary-csv"));
+        assert_eq!(form_name("run.fwit.json"), None);
     }
 }

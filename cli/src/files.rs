@@ -134,9 +134,9 @@ fn of_item(name: &str, item: Item) -> Result<Opened> {
 }
 
 /// An error that lists all problems of a plan or an experiment, one per line.
-pub fn mistakes(of: &str, problems: &[Problem]) -> anyhow::Error {
+pub fn mistakes(what: &str, problems: &[Problem]) -> anyhow::Error {
     let lines: Vec<String> = problems.iter().map(|problem| format!("\n  {problem}")).collect();
-    anyhow::anyhow!("{of} has mistakes:{}", lines.concat())
+    anyhow::anyhow!("{what} has mistakes:{}", lines.concat())
 }
 
 /// Opens a file with a single run.

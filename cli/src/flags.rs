@@ -526,8 +526,8 @@ fn threads() -> impl clap::builder::TypedValueParser<Value = usize> {
 }
 
 fn forms() -> clap::builder::PossibleValuesParser {
-    let own = fwit_export::Form::ALL.into_iter().map(fwit_export::Form::name);
-    ["fwit"].into_iter().chain(own).collect::<Vec<_>>().into()
+    let names = fwit_export::Form::ALL.into_iter().map(fwit_export::Form::name);
+    ["fwit"].into_iter().chain(names).collect::<Vec<_>>().into()
 }
 
 fn readings() -> clap::builder::PossibleValuesParser {

@@ -29,10 +29,10 @@ impl Now {
 
     /// `0:12 of 0:30 · 1234/s · p50 4.20 ms · p99 31.0 ms · 2 errors`
     pub fn words(&self) -> String {
-        let of = figure::clock(self.elapsed.min(self.total).0);
+        let elapsed = figure::clock(self.elapsed.min(self.total).0);
         let all = figure::clock(self.total.0);
         if let Some(search) = &self.search {
-            return format!("{of} of {all} · {search}");
+            return format!("{elapsed} of {all} · {search}");
         }
         let errors = match self.errors {
             0 => "no errors".to_string(),
@@ -45,7 +45,7 @@ impl Now {
             other => format!("{} ", sentence::phase(other)),
         };
         format!(
-            "{phase}{of} of {all} · {}/s · p50 {p50} ms · p99 {p99} ms · {errors}",
+            "{phase}{elapsed} of {all} · {}/s · p50 {p50} ms · p99 {p99} ms · {errors}",
             three_digits(self.rate_per_s),
         )
     }

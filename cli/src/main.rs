@@ -31,7 +31,6 @@ mod serve;
 mod show;
 mod simulate;
 mod terminal;
-mod watch;
 
 use std::process::ExitCode;
 

@@ -26,7 +26,7 @@ pub fn carry_out(flags: &OpenFlags) -> Result<()> {
     }
     let files = Arc::new(flags.files.clone());
     let link = link(&files);
-    let answer = move |Path((place, _)): Path<(usize, String)>| one(files.clone(), place);
+    let answer = move |Path((place, _)): Path<(usize, String)>| file(files.clone(), place);
     let beside = Router::new().route("/files/{place}/{name}", get(answer));
     let router = served::around(page::files(flags.page.as_deref())?.merge(beside));
     serve::until_done(async {
@@ -54,7 +54,7 @@ fn link(files: &[PathBuf]) -> String {
 }
 
 /// A file. It is read on each request, because it may have grown.
-async fn one(files: Arc<Vec<PathBuf>>, place: usize) -> Response {
+async fn file(files: Arc<Vec<PathBuf>>, place: usize) -> Response {
     let Some(path) = files.get(place).cloned() else {
         return StatusCode::NOT_FOUND.into_response();
     };

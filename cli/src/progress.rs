@@ -15,7 +15,7 @@ const LINE_EVERY: u64 = 100;
 #[derive(Debug)]
 pub struct Progress {
     bar: ProgressBar,
-    told: Cell<u64>,
+    reported: Cell<u64>,
 }
 
 impl Progress {
@@ -25,7 +25,7 @@ impl Progress {
         if let Ok(style) = ProgressStyle::with_template("{bar:16.green/dim} {wide_msg}") {
             bar.set_style(style.progress_chars("━╸─"));
         }
-        Progress { bar, told: Cell::new(0) }
+        Progress { bar, reported: Cell::new(0) }
     }
 
     /// Shows the share that is done, 0 to 1, and a text.
@@ -34,8 +34,8 @@ impl Progress {
         if !self.bar.is_hidden() {
             self.bar.set_position(step);
             self.bar.set_message(terminal::clean(text));
-        } else if step >= self.told.get() + LINE_EVERY {
-            self.told.set(step - step % LINE_EVERY);
+        } else if step >= self.reported.get() + LINE_EVERY {
+            self.reported.set(step - step % LINE_EVERY);
             terminal::tell(&terminal::clean(text));
         }
     }

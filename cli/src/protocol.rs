@@ -15,18 +15,18 @@ use crate::terminal::{self, Sheet, Tone};
 /// Writes the protocol or the plan, and lists what was left out of the text.
 pub fn carry_out(flags: &ProtocolFlags) -> Result<()> {
     let text = files::text(&flags.file)?;
-    let made = import(&text).map_err(|why| anyhow!("{}: {why}", flags.file.display()))?;
+    let imported = import(&text).map_err(|why| anyhow!("{}: {why}", flags.file.display()))?;
     let json = if flags.plan {
         let mut draft = PlanDraft::from_plan(&preset("quick").context("quick")?);
         import_into(&mut draft, &text).map_err(|why| anyhow!(why))?;
         let plan = draft.plan().map_err(|all| files::mistakes("the plan", &all))?;
         wire::to_json(&plan)
     } else {
-        fwit_model::json::pretty(&made.file)
+        fwit_model::json::pretty(&imported.file)
     };
     files::write(&flags.output.clone().unwrap_or_else(|| PathBuf::from("-")), &(json + "\n"))?;
     let mut sheet = Sheet::new(terminal::width());
-    for note in &made.notes {
+    for note in &imported.notes {
         sheet.item("-", Tone::Plain, note);
     }
     terminal::tell(sheet.text().trim_end());

@@ -164,9 +164,9 @@ fn set_up(path: &Path, sim: Option<&str>) -> Result<ExperimentFile> {
 
 /// Makes sure that all files can be written, before hours of measuring.
 pub fn check_writable(to: &SaveFlags, others: [&Option<PathBuf>; 2]) -> Result<()> {
-    let own = to.output.clone().unwrap_or_else(|| PathBuf::from("run.fwit.json"));
-    let own = (!to.no_save).then_some(&own);
-    own.into_iter().chain(others.into_iter().flatten()).try_for_each(|path| {
+    let output = to.output.clone().unwrap_or_else(|| PathBuf::from("run.fwit.json"));
+    let output = (!to.no_save).then_some(&output);
+    output.into_iter().chain(others.into_iter().flatten()).try_for_each(|path| {
         files::check_writable(path).context("there is no place for what comes of it")
     })
 }

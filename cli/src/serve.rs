@@ -78,8 +78,9 @@ pub fn demo(flags: &DemoFlags) -> Result<()> {
 
 /// Whether the demo puts the first node far away: the user's flags don't shape the network.
 fn has_far_node(flags: &DemoFlags) -> bool {
-    let own = |word: &String| SHAPES.contains(&word.split('=').next().unwrap_or_default());
-    !flags.cluster.iter().any(own)
+    let shapes_network =
+        |word: &String| SHAPES.contains(&word.split('=').next().unwrap_or_default());
+    !flags.cluster.iter().any(shapes_network)
 }
 
 /// The command line of the demo's cluster; the user's own flags come last.

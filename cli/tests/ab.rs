@@ -145,8 +145,9 @@ fn repository(inside: &Path, versions: &[&str]) {
 }
 
 fn git(inside: &Path, words: &[&str]) -> String {
-    let own = ["-c", "user.name=a", "-c", "user.email=a@example.org"];
-    let output = Command::new("git").args(own).args(words).current_dir(inside).output().unwrap();
+    let settings = ["-c", "user.name=a", "-c", "user.email=a@example.org"];
+    let output =
+        Command::new("git").args(settings).args(words).current_dir(inside).output().unwrap();
     assert!(output.status.success(), "{output:?}");
     String::from_utf8(output.stdout).unwrap()
 }
@@ -169,11 +170,18 @@ fn the_slow_commit_is_found_and_a_stopped_search_goes_on() {
             .env("SEEN", &seen)
             .env("XDG_CACHE_HOME", folder.path())
             .env("TMPDIR", folder.path());
-        let mut own = Command::new(command.get_program());
-        own.envs(command.get_envs().filter_map(|(name, value)| Some((name, value?))));
-        own.args(["bisect", "plan.json", "--good", "HEAD~6", "--build", "! grep broken version"]);
-        own.args(["--run", &run, "--period", "2"]).current_dir(&inside).stdin(Stdio::null());
-        own
+        let mut program = Command::new(command.get_program());
+        program.envs(command.get_envs().filter_map(|(name, value)| Some((name, value?))));
+        program.args([
+            "bisect",
+            "plan.json",
+            "--good",
+            "HEAD~6",
+            "--build",
+            "! grep broken version",
+        ]);
+        program.args(["--run", &run, "--period", "2"]).current_dir(&inside).stdin(Stdio::null());
+        program
     };
     let output = bisect().output().unwrap();
     let text = String::from_utf8_lossy(&output.stdout);

@@ -22,13 +22,13 @@ fn fwit(folder: &Path, words: &[&str]) -> Command {
     command
 }
 
-fn said(output: &Output) -> (Option<i32>, String, String) {
+fn result_of(output: &Output) -> (Option<i32>, String, String) {
     let text = |bytes: &[u8]| String::from_utf8(bytes.to_vec()).unwrap();
     (output.status.code(), text(&output.stdout), text(&output.stderr))
 }
 
 fn done(folder: &Path, words: &[&str]) -> (Option<i32>, String, String) {
-    said(&fwit(folder, words).output().unwrap())
+    result_of(&fwit(folder, words).output().unwrap())
 }
 
 /// A plan of the simulated cluster without followers, whose reads take `factor` times as long.
@@ -36,8 +36,8 @@ fn plan(folder: &Path, name: &str, seconds: f64, factor: f64, thresholds: &[&str
     let (code, text, wrong) = done(folder, &["plan", "no difference"]);
     assert_eq!(code, Some(0), "{wrong}");
     let mut plan: Value = serde_json::from_str(&text).unwrap();
-    let own = &mut plan["cluster"]["sim"]["nodes"][0]["read"]["mean_ms"];
-    *own = json!(own.as_f64().unwrap() * factor);
+    let mean_ms = &mut plan["cluster"]["sim"]["nodes"][0]["read"]["mean_ms"];
+    *mean_ms = json!(mean_ms.as_f64().unwrap() * factor);
     plan["load"]["duration_s"] = json!(seconds);
     plan["load"]["warmup_s"] = json!(2);
     plan["load"]["entities"] = json!(12);

@@ -15,6 +15,7 @@ use std::io::{BufRead as _, BufReader, Read as _};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::sync::mpsc::channel;
 use std::thread;
 use std::time::{Duration, Instant};
@@ -28,11 +29,11 @@ const PATIENCE: Duration = Duration::from_secs(120);
 
 /// A server on a thread of its own.
 fn serve(fault: Fault) -> (String, Arc<Seen>) {
-    let (told, server) = channel();
+    let (sender, server) = channel();
     thread::spawn(move || {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         runtime.unwrap().block_on(async {
-            told.send(faulty::serve(fault).await).unwrap();
+            sender.send(faulty::serve(fault).await).unwrap();
             std::future::pending::<()>().await;
         });
     });
@@ -161,7 +162,7 @@ fn a_stall_is_not_taken_for_closed_connections() {
     let load =
         json!({ "model": "open", "rate_per_s": 100, "arrivals": "constant", "duration_s": 5 });
     let (_, text, _, seen) = run("", Fault::Stall(150, Duration::from_millis(1_500)), &load);
-    assert!(Seen::of(&seen.connections) > 100, "the stall needed new connections");
+    assert!(seen.connections.load(Ordering::SeqCst) > 100, "the stall needed new connections");
     assert!(!text.contains("something closes them"), "{text}");
 }
 
@@ -175,7 +176,7 @@ fn texts_of_a_native_run_name_addresses_and_no_browser() {
             assert!(text.contains(&far) && text.contains("--trust"), "{text}");
         }
     }
-    assert_eq!(Seen::of(&seen_there.connections), 0);
+    assert_eq!(seen_there.connections.load(Ordering::SeqCst), 0);
 }
 
 #[test]
@@ -234,6 +235,6 @@ fn several_programs_may_write_one_file() {
     for _ in 0..8 {
         let all: Vec<Child> =
             (0..8).map(|_| fwit(&["convert", "run.fwit.json", "-o", "b.json"])).collect();
-        assert!(all.into_iter().all(|mut one| one.wait().unwrap().success()));
+        assert!(all.into_iter().all(|mut child| child.wait().unwrap().success()));
     }
 }

@@ -26,7 +26,7 @@ pub async fn both(port: u16) -> anyhow::Result<Vec<TcpListener>> {
     let mut tries = if port == 0 { 20 } else { 1 };
     loop {
         tries -= 1;
-        let v4 = one(SocketAddr::from((Ipv4Addr::LOCALHOST, port))).await?;
+        let v4 = open(SocketAddr::from((Ipv4Addr::LOCALHOST, port))).await?;
         let port = v4.local_addr()?.port();
         match TcpListener::bind((Ipv6Addr::LOCALHOST, port)).await {
             Ok(v6) => return Ok(vec![v4, v6]),
@@ -41,7 +41,7 @@ pub async fn both(port: u16) -> anyhow::Result<Vec<TcpListener>> {
 ///
 /// # Errors
 /// When another program uses the port, or the system refuses it.
-pub async fn one(address: SocketAddr) -> anyhow::Result<TcpListener> {
+pub async fn open(address: SocketAddr) -> anyhow::Result<TcpListener> {
     match TcpListener::bind(address).await {
         Ok(listener) => Ok(listener),
         Err(error) if error.kind() == io::ErrorKind::AddrInUse => {
@@ -144,7 +144,7 @@ mod tests {
 
     #[tokio::test]
     async fn slow_and_idle_clients_are_closed_and_slow_answers_and_sockets_are_not() {
-        let listener = one(SocketAddr::from((Ipv4Addr::LOCALHOST, 0))).await.unwrap();
+        let listener = open(SocketAddr::from((Ipv4Addr::LOCALHOST, 0))).await.unwrap();
         let address = listener.local_addr().unwrap();
         let (asked, go) = (Arc::new(Notify::new()), Arc::new(Notify::new()));
         let slow = {

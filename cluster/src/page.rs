@@ -47,7 +47,7 @@ pub async fn serve(router: Router, port: u16) -> anyhow::Result<String> {
 /// # Errors
 /// When the port is in use, or the machine has no such address.
 pub async fn serve_at(router: Router, address: SocketAddr) -> anyhow::Result<String> {
-    serve_on(vec![listen::one(address).await?], &router)
+    serve_on(vec![listen::open(address).await?], &router)
 }
 
 fn serve_on(listeners: Vec<TcpListener>, router: &Router) -> anyhow::Result<String> {

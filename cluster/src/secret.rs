@@ -59,8 +59,8 @@ impl Secret {
         if !known {
             // Pages can't send the header, so this is another node. Log it only once, because nodes
             // send several requests per second.
-            static SAID: Once = Once::new();
-            SAID.call_once(|| {
+            static WARNED: Once = Once::new();
+            WARNED.call_once(|| {
                 tracing::error!(
                     "a node with another {FILE} calls; give all nodes of a cluster the same --data"
                 );
@@ -71,8 +71,8 @@ impl Secret {
 }
 
 /// Compares two secrets in constant time.
-pub fn same(one: &[u8], other: &[u8]) -> bool {
-    one.ct_eq(other).into()
+pub fn same(secret: &[u8], other: &[u8]) -> bool {
+    secret.ct_eq(other).into()
 }
 
 /// Writes a secret to a temporary file and then renames it, unless another node was faster.
@@ -115,11 +115,11 @@ mod tests {
     #[test]
     fn another_secret_does_not_fit() {
         let folders = [tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap()];
-        let [one, other] = folders.each_ref().map(|folder| Secret::open(folder.path()).unwrap());
-        assert!(!one.is_in(&other.headers()));
-        assert!(!one.is_in(&HeaderMap::new()));
-        let part = HeaderValue::try_from(&one.0.to_str().unwrap()[1..]).unwrap();
-        assert!(!one.is_in(&HeaderMap::from_iter([(HEADER, part)])));
+        let [secret, other] = folders.each_ref().map(|folder| Secret::open(folder.path()).unwrap());
+        assert!(!secret.is_in(&other.headers()));
+        assert!(!secret.is_in(&HeaderMap::new()));
+        let part = HeaderValue::try_from(&secret.0.to_str().unwrap()[1..]).unwrap();
+        assert!(!secret.is_in(&HeaderMap::from_iter([(HEADER, part)])));
     }
 
     #[test]

@@ -19,7 +19,7 @@ pub async fn run(flags: Box<NodeFlags>) -> anyhow::Result<()> {
         flags.id
     );
     let stopped = listen::stopped(flags.exit_on_stdin_eof)?;
-    let peers = listen::one(flags.cluster.peer_address(flags.id)?).await?;
+    let peers = listen::open(flags.cluster.peer_address(flags.id)?).await?;
     let public = listen::both(flags.cluster.public_port(flags.id)).await?;
     let node = Node::start(&flags).await?;
     tokio::spawn(listen::serve(peers, http::peers(&node)));

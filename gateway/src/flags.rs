@@ -110,8 +110,8 @@ impl Flags {
                 "--key-env {variable}: there is no such variable; export it, or leave out the flag"
             )
         })?;
-        let own = if self.key_header == header::AUTHORIZATION { "Bearer " } else { "" };
-        let prefix = self.key_prefix.as_deref().unwrap_or(own);
+        let default_prefix = if self.key_header == header::AUTHORIZATION { "Bearer " } else { "" };
+        let prefix = self.key_prefix.as_deref().unwrap_or(default_prefix);
         let key = Key::new(self.key_header.clone(), prefix, &text);
         key.map(Some).with_context(|| format!("the key in {variable}"))
     }

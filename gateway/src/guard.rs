@@ -200,7 +200,7 @@ mod tests {
 
     #[test]
     fn only_names_of_this_machine_are_answered() {
-        let of = |local, host: &str| {
+        let ask_host = |local, host: &str| {
             ask(&with_page(), local, "/a", &[("host", host), ("origin", "https://fwit.example")])
         };
         for host in [
@@ -212,7 +212,7 @@ mod tests {
             "[::1]:7201",
             "Box.lan",
         ] {
-            assert_eq!(of(LOCAL, host), Ok("/a".to_owned()), "{host}");
+            assert_eq!(ask_host(LOCAL, host), Ok("/a".to_owned()), "{host}");
         }
         for host in [
             "",
@@ -225,11 +225,11 @@ mod tests {
             "[::2]",
             "0.0.0.0",
         ] {
-            assert_eq!(of(LOCAL, host), Err(421), "{host}");
+            assert_eq!(ask_host(LOCAL, host), Err(421), "{host}");
         }
-        assert_eq!(of(LAN, "10.0.0.5:7201"), Ok("/a".to_owned()));
-        assert_eq!(of(LAN, "10.0.0.6"), Err(421));
-        assert_eq!(of(LAN, "localhost"), Err(421));
+        assert_eq!(ask_host(LAN, "10.0.0.5:7201"), Ok("/a".to_owned()));
+        assert_eq!(ask_host(LAN, "10.0.0.6"), Err(421));
+        assert_eq!(ask_host(LAN, "localhost"), Err(421));
         let origin = ("origin", "https://fwit.example");
         let both = [("host", "127.0.0.1"), ("host", "evil.test"), origin];
         assert_eq!(ask(&with_page(), LOCAL, "/a", &both), Err(421));
@@ -240,7 +240,7 @@ mod tests {
 
     #[test]
     fn only_pages_that_are_allowed_may_use_it() {
-        let of = |local, host: &str, origin: &str| {
+        let ask_from = |local, host: &str, origin: &str| {
             ask(&with_page(), local, "/a?b", &[("host", host), ("origin", origin)])
         };
         for origin in [
@@ -249,7 +249,7 @@ mod tests {
             "http://localhost:7200",
             "http://[::1]:7200",
         ] {
-            assert_eq!(of(LOCAL, "localhost", origin), Ok("/a?b".to_owned()), "{origin}");
+            assert_eq!(ask_from(LOCAL, "localhost", origin), Ok("/a?b".to_owned()), "{origin}");
         }
         for origin in [
             "",
@@ -265,10 +265,10 @@ mod tests {
             "http://127.0.0.2:7200",
             "https://fwit.example.evil.test",
         ] {
-            assert_eq!(of(LOCAL, "localhost", origin), Err(403), "{origin}");
+            assert_eq!(ask_from(LOCAL, "localhost", origin), Err(403), "{origin}");
         }
-        assert_eq!(of(LAN, "10.0.0.5", "http://10.0.0.5:7200"), Ok("/a?b".to_owned()));
-        assert_eq!(of(LAN, "10.0.0.5", "http://10.0.0.6:7200"), Err(403));
+        assert_eq!(ask_from(LAN, "10.0.0.5", "http://10.0.0.5:7200"), Ok("/a?b".to_owned()));
+        assert_eq!(ask_from(LAN, "10.0.0.5", "http://10.0.0.6:7200"), Err(403));
         let two =
             [("host", "localhost"), ("origin", "https://fwit.example"), ("origin", "http://evil")];
         assert_eq!(ask(&with_page(), LOCAL, "/a", &two), Err(403));
@@ -286,7 +286,7 @@ mod tests {
         assert_eq!(ask(&with_page(), LOCAL, "/a", &[host]), Err(403));
 
         let guard = Guard { token: Some("/abc".to_owned()), ..with_page() };
-        let of = |path: &str, headers: &[(&str, &str)]| {
+        let ask_path = |path: &str, headers: &[(&str, &str)]| {
             ask(&guard, LOCAL, path, &[&[host], headers].concat())
         };
         for (path, goes) in [
@@ -296,18 +296,18 @@ mod tests {
             ("/abc?x", "/?x"),
             ("/abc//a", "//a"),
         ] {
-            assert_eq!(of(path, &[]), Ok(goes.to_owned()), "{path}");
+            assert_eq!(ask_path(path, &[]), Ok(goes.to_owned()), "{path}");
         }
         for path in ["/", "/a", "/ab", "/abcd/a", "/abd/a", "/x/abc/a", "/%61bc/a", "/?/abc/"] {
-            assert_eq!(of(path, &[]), Err(403), "{path}");
-            assert_eq!(of(path, &[("origin", "https://fwit.example")]), Err(403), "{path}");
+            assert_eq!(ask_path(path, &[]), Err(403), "{path}");
+            assert_eq!(ask_path(path, &[("origin", "https://fwit.example")]), Err(403), "{path}");
         }
-        assert_eq!(of("/abc/a", &[("sec-fetch-site", "none")]), Ok("/a".to_owned()));
+        assert_eq!(ask_path("/abc/a", &[("sec-fetch-site", "none")]), Ok("/a".to_owned()));
         for site in ["same-origin", "same-site", "cross-site", "Cross-Site", "", "x"] {
-            assert_eq!(of("/abc/a", &[("sec-fetch-site", site)]), Err(403), "{site}");
+            assert_eq!(ask_path("/abc/a", &[("sec-fetch-site", site)]), Err(403), "{site}");
         }
-        assert_eq!(of("/abc/a", &[("origin", "https://evil.test")]), Err(403));
+        assert_eq!(ask_path("/abc/a", &[("origin", "https://evil.test")]), Err(403));
         let page = [("origin", "https://fwit.example"), ("sec-fetch-site", "cross-site")];
-        assert_eq!(of("/abc/a", &page), Ok("/a".to_owned()));
+        assert_eq!(ask_path("/abc/a", &page), Ok("/a".to_owned()));
     }
 }

@@ -51,19 +51,19 @@ async fn all(port: u16, flag: &str, wanted: Where) -> anyhow::Result<Vec<TcpList
         Where::Loopback(addresses) => (Ipv4Addr::LOCALHOST, addresses),
         Where::Everywhere => (Ipv4Addr::UNSPECIFIED, 1),
     };
-    let first = one((first, port).into(), flag).await?;
+    let first = open((first, port).into(), flag).await?;
     let port = first.context("this system has no 127.0.0.1")?;
     let number = port.local_addr()?.port();
     let mut taken = vec![port];
     let more = (2..=addresses).map(|address| IpAddr::from([127, 0, 0, address]));
     for address in more.chain([Ipv6Addr::LOCALHOST.into()]) {
-        taken.extend(one((address, number).into(), flag).await?);
+        taken.extend(open((address, number).into(), flag).await?);
     }
     Ok(taken)
 }
 
 /// Opens a port on one address. `None` if the system does not have the address.
-async fn one(address: SocketAddr, flag: &str) -> anyhow::Result<Option<TcpListener>> {
+async fn open(address: SocketAddr, flag: &str) -> anyhow::Result<Option<TcpListener>> {
     match TcpListener::bind(address).await {
         Ok(listener) => Ok(Some(listener)),
         Err(error) if error.kind() == io::ErrorKind::AddrInUse => anyhow::bail!(

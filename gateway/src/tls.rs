@@ -38,12 +38,12 @@ pub fn config(ca: &[PathBuf], insecure: bool) -> anyhow::Result<ClientConfig> {
 #[derive(Debug)]
 struct Trusted {
     by_authority: Arc<WebPkiServerVerifier>,
-    own: Vec<CertificateDer<'static>>,
+    certificates: Vec<CertificateDer<'static>>,
 }
 
 impl Trusted {
     fn new(files: &[PathBuf], provider: Arc<CryptoProvider>) -> anyhow::Result<Self> {
-        let mut own = Vec::new();
+        let mut certificates = Vec::new();
         for file in files {
             let what = || format!("--ca {}", file.display());
             let found: Vec<CertificateDer<'static>> = CertificateDer::pem_file_iter(file)
@@ -54,11 +54,11 @@ impl Trusted {
                 "{}: holds no certificate (-----BEGIN CERTIFICATE-----)",
                 what()
             );
-            own.extend(found);
+            certificates.extend(found);
         }
         let mut roots = RootCertStore::empty();
         roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-        for certificate in &own {
+        for certificate in &certificates {
             roots.add(certificate.clone()).context("--ca: a certificate can't be used")?;
         }
         ensure!(
@@ -67,7 +67,7 @@ impl Trusted {
         );
         let by_authority =
             WebPkiServerVerifier::builder_with_provider(Arc::new(roots), provider).build()?;
-        Ok(Self { by_authority, own })
+        Ok(Self { by_authority, certificates })
     }
 }
 
@@ -85,7 +85,9 @@ impl ServerCertVerifier for Trusted {
             return judged;
         };
         // rustls has checked the dates before this error, but not the name.
-        if why.to_string() == OWN_AUTHORITY && self.own.iter().any(|own| own == certificate) {
+        if why.to_string() == OWN_AUTHORITY
+            && self.certificates.iter().any(|known| known == certificate)
+        {
             verify_server_name(&ParsedCertificate::try_from(certificate)?, name)?;
             return Ok(ServerCertVerified::assertion());
         }

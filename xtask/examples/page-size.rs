@@ -146,8 +146,11 @@ mod tests {
         assert_eq!(names, ["sub/a.wasm", "index.html"]);
         let total = check(&dist, 10_000).unwrap();
         check(&dist, total * 100 / 105 + 1).unwrap();
-        let told = check(&dist, total * 100 / 105 - 1).unwrap_err().to_string();
-        assert!(told.contains("5.0 % more than") && told.contains("raise GZIPPED"), "{told}");
+        let message = check(&dist, total * 100 / 105 - 1).unwrap_err().to_string();
+        assert!(
+            message.contains("5.0 % more than") && message.contains("raise GZIPPED"),
+            "{message}"
+        );
         fs::remove_dir_all(&dist).unwrap();
     }
 }

@@ -39,13 +39,13 @@ impl Cluster {
     pub fn start(program: &Path, flags: &[impl AsRef<OsStr>], patience: Duration) -> Result<Self> {
         let mut command = Command::new(program);
         command.arg("up").args(flags).arg("--exit-on-stdin-eof");
-        let mut told = Told::default();
+        let mut announced = Announced::default();
         let service =
-            Service::start("the cluster", &mut command, patience, |line| told.read(line))?;
-        for node in &mut told.nodes {
-            node.pid = told.pids.get(&node.name).copied();
+            Service::start("the cluster", &mut command, patience, |line| announced.read(line))?;
+        for node in &mut announced.nodes {
+            node.pid = announced.pids.get(&node.name).copied();
         }
-        Ok(Self { service, nodes: told.nodes })
+        Ok(Self { service, nodes: announced.nodes })
     }
 
     /// The nodes in the order of their names.
@@ -72,12 +72,12 @@ impl Cluster {
 
 /// What the cluster has announced so far.
 #[derive(Default)]
-struct Told {
+struct Announced {
     nodes: Vec<Node>,
     pids: BTreeMap<String, u32>,
 }
 
-impl Told {
+impl Announced {
     /// Reads one line. Returns whether the cluster is ready. Other lines than announcements are
     /// ignored: they are its log.
     fn read(&mut self, line: &str) -> Result<bool> {

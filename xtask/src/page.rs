@@ -29,9 +29,9 @@ impl Page {
         command.arg("page").arg(folder).args(["--port", &port.to_string(), "--exit-on-stdin-eof"]);
         let mut origin = String::new();
         let service = Service::start("the page's server", &mut command, PATIENCE, |line| {
-            let told = line.strip_prefix("page: ");
-            origin = told.unwrap_or_default().to_owned();
-            Ok(told.is_some())
+            let url = line.strip_prefix("page: ");
+            origin = url.unwrap_or_default().to_owned();
+            Ok(url.is_some())
         })?;
         Ok(Self { service, origin })
     }

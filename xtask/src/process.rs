@@ -84,8 +84,8 @@ impl Ended {
                 || line.starts_with("Error")
                 || line.contains("panicked at")
         };
-        let said = lines.iter().rfind(says_why).or(lines.last());
-        said.map_or_else(|| self.status.clone(), |line| format!("{line} ({})", self.status))
+        let reason = lines.iter().rfind(says_why).or(lines.last());
+        reason.map_or_else(|| self.status.clone(), |line| format!("{line} ({})", self.status))
     }
 }
 
@@ -160,14 +160,14 @@ fn run_within(
 pub fn must_run(command: &mut Command) -> Result<Duration> {
     let name = describe(command);
     let started = Instant::now();
-    let mut said = started;
+    let mut last_output = started;
     let ended = run(command, |line| match line {
         Some(line) => {
-            said = Instant::now();
+            last_output = Instant::now();
             eprintln!("{line}");
         }
-        None if said.elapsed() >= QUIET => {
-            said = Instant::now();
+        None if last_output.elapsed() >= QUIET => {
+            last_output = Instant::now();
             eprintln!("... {} and `{name}` still runs", minutes(started.elapsed()));
         }
         None => {}
@@ -342,8 +342,8 @@ mod tests {
         // The command ends only after `watch` was called without a line, because the callback
         // writes to the pipe.
         let fifo = std::env::temp_dir().join(format!("fwit-quiet-{}", std::process::id()));
-        let made = Command::new("mkfifo").arg(&fifo).status().unwrap();
-        assert!(made.success());
+        let created = Command::new("mkfifo").arg(&fifo).status().unwrap();
+        assert!(created.success());
         let mut quiet = 0;
         let ended = run(&mut shell(&format!("read line < {}", fifo.display())), |line| {
             if line.is_none() && quiet == 0 {

@@ -307,7 +307,7 @@ pub fn list() -> String {
 /// Runs proofs, one after the other.
 pub fn run(proofs: &[&'static Proof]) -> Result<()> {
     process::stop_on_signals()?;
-    proofs.iter().try_for_each(|proof| one(proof.name, &proof.how))
+    proofs.iter().try_for_each(|proof| run_proof(proof.name, &proof.how))
 }
 
 /// Runs the proofs that CI runs, in their short forms, as a separate task.
@@ -323,7 +323,7 @@ pub fn subset_of_ci() -> Result<()> {
     let built = workspace::target()?.join("debug/examples");
     let short = ALL.iter().filter_map(|proof| Some((proof.name, proof.ci.as_ref()?)));
     short.into_iter().try_for_each(|(name, how)| {
-        let How::Examples(list) = how else { return one(name, how) };
+        let How::Examples(list) = how else { return run_proof(name, how) };
         eprintln!("\n== proof {name}, short ==");
         list.iter().try_for_each(|(_, example, arguments)| {
             let program = built.join(format!("{example}{}", std::env::consts::EXE_SUFFIX));
@@ -332,7 +332,7 @@ pub fn subset_of_ci() -> Result<()> {
     })
 }
 
-fn one(name: &str, how: &How) -> Result<()> {
+fn run_proof(name: &str, how: &How) -> Result<()> {
     eprintln!("\n== proof {name} ==");
     match how {
         How::Bench(options) => bench::measure(options),
@@ -348,7 +348,7 @@ fn one(name: &str, how: &How) -> Result<()> {
             command.args(["test", "--locked", "--package", package, test, "--", "--ignored"]);
             process::must_run(&mut command).map(drop)
         }
-        How::Several(list) => list.iter().try_for_each(|how| one(name, how)),
+        How::Several(list) => list.iter().try_for_each(|how| run_proof(name, how)),
         How::Trunk => trunk(),
         How::Packages => {
             let folder = package::make()?;

@@ -67,8 +67,8 @@ impl Service {
                 Err(RecvTimeoutError::Timeout) if process::stopped() => bail!("stopped"),
                 Err(RecvTimeoutError::Timeout) if !left.is_zero() => {}
                 Err(RecvTimeoutError::Timeout) => {
-                    let (seconds, said) = (patience.as_secs(), service.log());
-                    bail!("`{name}` was not ready after {seconds} s; it said:\n{said}");
+                    let (seconds, log) = (patience.as_secs(), service.log());
+                    bail!("`{name}` was not ready after {seconds} s; it said:\n{log}");
                 }
                 Err(RecvTimeoutError::Disconnected) => {
                     bail!("`{name}` ended before it was ready; it said:\n{}", service.log());

@@ -217,12 +217,12 @@ impl Hunt<'_> {
             self.progress.voice()(&format!("{error:#}"));
             return Ok(None);
         }
-        let sides = [good, other];
+        let builds = [good, other];
         let design = Design { pairs: LOOKS[0], period: self.flags.period, random_order: true };
-        let mut file = contest::experiment(&self.plan, &sides, design);
+        let mut file = contest::experiment(&self.plan, &builds, design);
         let one_at_a_time = self.flags.one_at_a_time;
         let (interrupt, progress) = (&self.interrupt, &self.progress);
-        let contest = Contest::new(sides, &file, one_at_a_time, &self.means, interrupt, progress)?;
+        let contest = Contest::new(builds, &file, one_at_a_time, &self.means, interrupt, progress)?;
         match contest.start(1) {
             Err(error)
                 if error.downcast_ref::<NotStarted>().is_some_and(|it| it.0 == short(commit)) =>
@@ -238,9 +238,9 @@ impl Hunt<'_> {
             if let Some(trouble) = &view.trouble {
                 bail!("{trouble}");
             }
-            if let Some(said) = judge(&view, i + 1 == LOOKS.len()) {
+            if let Some(verdict) = judge(&view, i + 1 == LOOKS.len()) {
                 contest.end(true);
-                return Ok(Some(said));
+                return Ok(Some(verdict));
             }
             if let Some(next) = LOOKS.get(i + 1) {
                 file = extend(&carried, next - look).map_err(|problem| anyhow!("{problem}"))?;

@@ -41,7 +41,7 @@ pub struct Design {
 
 /// The builds, and what they are loaded with.
 pub struct Contest<'a> {
-    sides: RefCell<[Side; 2]>,
+    builds: RefCell<[Side; 2]>,
     /// The cluster of each build.
     clusters: Vec<Cluster>,
     /// Whether the plan pauses or kills nodes.
@@ -67,15 +67,15 @@ pub fn plan(path: &Path) -> Result<Plan> {
 }
 
 /// The experiment that runs the plan's load on the nodes of each build.
-pub fn experiment(plan: &Plan, sides: &[Side; 2], design: Design) -> ExperimentFile {
-    let name = format!("{}: {} or {}", plan.name, sides[0].name, sides[1].name);
+pub fn experiment(plan: &Plan, builds: &[Side; 2], design: Design) -> ExperimentFile {
+    let name = format!("{}: {} or {}", plan.name, builds[0].name, builds[1].name);
     let mut file = defaults(plan, &name, Vec::new());
     let nodes = std::mem::take(&mut file.base.cluster.nodes);
-    for side in sides {
-        let own = side.nodes(&nodes);
-        let changes = BTreeMap::from([("cluster.nodes".into(), json!(own))]);
+    for side in builds {
+        let build_nodes = side.nodes(&nodes);
+        let changes = BTreeMap::from([("cluster.nodes".into(), json!(build_nodes))]);
         file.variants.push(VariantFile { name: side.name.clone(), changes });
-        file.base.cluster.nodes = own;
+        file.base.cluster.nodes = build_nodes;
     }
     let period_s = f64::from(design.period);
     file.design = DesignFile {
@@ -90,7 +90,7 @@ pub fn experiment(plan: &Plan, sides: &[Side; 2], design: Design) -> ExperimentF
 
 impl<'a> Contest<'a> {
     pub fn new(
-        sides: [Side; 2],
+        builds: [Side; 2],
         file: &ExperimentFile,
         one_at_a_time: bool,
         means: &'a Means,
@@ -108,8 +108,8 @@ impl<'a> Contest<'a> {
             faults |= !plan.impossible_faults(|_| None).is_empty();
         }
         let clusters = variants.into_iter().map(|variant| variant.plan.cluster).collect();
-        let sides = RefCell::new(sides);
-        Ok(Contest { sides, clusters, faults, one_at_a_time, means, interrupt, progress })
+        let builds = RefCell::new(builds);
+        Ok(Contest { builds, clusters, faults, one_at_a_time, means, interrupt, progress })
     }
 
     /// Whether the plan pauses or kills nodes.
@@ -120,8 +120,8 @@ impl<'a> Contest<'a> {
     /// Makes sure that the builds run, or with `one_at_a_time` only the `wanted` one. Called before
     /// each period.
     pub fn start(&self, wanted: usize) -> Result<()> {
-        let mut sides = self.sides.borrow_mut();
-        for (i, (side, cluster)) in sides.iter_mut().zip(&self.clusters).enumerate() {
+        let mut builds = self.builds.borrow_mut();
+        for (i, (side, cluster)) in builds.iter_mut().zip(&self.clusters).enumerate() {
             if self.one_at_a_time && i != wanted {
                 side.end();
                 continue;
@@ -154,7 +154,7 @@ impl<'a> Contest<'a> {
 
     /// Ends both builds. Their output is deleted if all went `well`.
     pub fn end(&self, well: bool) {
-        for side in &mut *self.sides.borrow_mut() {
+        for side in &mut *self.builds.borrow_mut() {
             side.end();
             if well {
                 side.forget_output();

@@ -58,9 +58,9 @@ fn end(group: Pid) {
             return;
         }
         let _ = kill_process_group(group, signal);
-        let mut told = HashSet::new();
+        let mut signalled = HashSet::new();
         while is_there(group) && began.elapsed() < until {
-            for orphan in outside(group).into_iter().filter(|orphan| told.insert(*orphan)) {
+            for orphan in outside(group).into_iter().filter(|orphan| signalled.insert(*orphan)) {
                 let _ = kill_process(orphan, signal);
             }
             thread::sleep(BETWEEN_LOOKS);
@@ -84,13 +84,13 @@ fn is_there(group: Pid) -> bool {
 fn outside(group: Pid) -> Vec<Pid> {
     let ids = fs::read_dir("/proc").into_iter().flatten().flatten();
     let ids = ids.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
-    let own = getpid().as_raw_pid();
+    let own_id = getpid().as_raw_pid();
     ids.filter(|id| {
         let stat = fs::read_to_string(format!("/proc/{id}/stat")).unwrap_or_default();
         // `7 (name) S parent group …`. The name may contain any characters.
         let fields = stat.rsplit_once(')').map_or("", |(_, rest)| rest).split_whitespace();
         let ids: Vec<i32> = fields.skip(1).take(2).filter_map(|id| id.parse().ok()).collect();
-        matches!(ids[..], [parent, of] if parent == own && of != group.as_raw_pid())
+        matches!(ids[..], [parent, group_id] if parent == own_id && group_id != group.as_raw_pid())
     })
     .filter_map(Pid::from_raw)
     .collect()

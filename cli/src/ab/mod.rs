@@ -42,7 +42,7 @@ pub use self::guard::carry_out as guard;
 
 /// The two builds, with the working trees that they run in.
 struct Builds {
-    sides: [Side; 2],
+    builds: [Side; 2],
     /// Removed after the builds have ended.
     _trees: Vec<Tree>,
 }
@@ -57,11 +57,11 @@ pub fn carry_out(flags: &AbFlags) -> Result<Exit> {
     let (progress, stop) = (Progress::start(), Stop::default());
     let ask = stop.clone();
     let interrupt = Interrupt::listen(progress.voice(), move || ask.stop(), || {})?;
-    let Builds { sides, _trees } = builds(&flags.builds, &progress)?;
+    let Builds { builds, _trees } = builds(&flags.builds, &progress)?;
     let design = Design { pairs: flags.pairs, period: flags.period, random_order: false };
-    let file = contest::experiment(&plan, &sides, design);
+    let file = contest::experiment(&plan, &builds, design);
     let means = Means::new(&NativeFlags::default(), &flags.browsers)?.with_faults(Processes);
-    let contest = Contest::new(sides, &file, flags.one_at_a_time, &means, &interrupt, &progress)?;
+    let contest = Contest::new(builds, &file, flags.one_at_a_time, &means, &interrupt, &progress)?;
     let in_browsers = flags.browsers.browsers.is_some() || flags.browsers.webdriver.is_some();
     ensure!(
         !(in_browsers && contest.has_faults()),
@@ -115,7 +115,7 @@ fn builds(flags: &BuildFlags, progress: &Progress) -> Result<Builds> {
         let here = env::current_dir()?;
         let a = Side::new(('a', "A".into()), a.clone(), here.clone(), None)?;
         let b = Side::new(('b', "B".into()), b.clone(), here, Some(&a))?;
-        return Ok(Builds { sides: [a, b], _trees: Vec::new() });
+        return Ok(Builds { builds: [a, b], _trees: Vec::new() });
     }
     let (Some(revisions), Some(run)) = (&flags.git, &flags.run) else {
         bail!("say which builds: --a and --b, or --git and --run");
@@ -132,9 +132,9 @@ fn builds(flags: &BuildFlags, progress: &Progress) -> Result<Builds> {
     let [first, second] = &trees;
     let a = Side::new(named('a', first), run.clone(), first.folder.clone(), None)?;
     let b = Side::new(named('b', second), run.clone(), second.folder.clone(), Some(&a))?;
-    let sides = [a, b];
+    let builds = [a, b];
     if let Some(command) = &flags.build {
-        sides.iter().try_for_each(|side| side.build(command, progress))?;
+        builds.iter().try_for_each(|side| side.build(command, progress))?;
     }
-    Ok(Builds { sides, _trees: trees.into() })
+    Ok(Builds { builds, _trees: trees.into() })
 }

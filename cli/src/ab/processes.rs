@@ -75,8 +75,8 @@ fn listeners(port: u16) -> Vec<Pid> {
 /// The socket of a line of `/proc/net/tcp`, as links to it are written, if it listens on the port.
 fn socket(line: &str, port: u16) -> Option<String> {
     let fields: Vec<&str> = line.split_whitespace().collect();
-    let (_, own) = fields.get(1)?.rsplit_once(':')?;
-    let listens = *fields.get(3)? == "0A" && u16::from_str_radix(own, 16) == Ok(port);
+    let (_, local_port) = fields.get(1)?.rsplit_once(':')?;
+    let listens = *fields.get(3)? == "0A" && u16::from_str_radix(local_port, 16) == Ok(port);
     listens.then(|| fields.get(9).map(|inode| format!("socket:[{inode}]")))?
 }
 
@@ -109,12 +109,12 @@ mod tests {
     fn a_process_that_ab_did_not_start_gets_no_signal() {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
         let port = listener.local_addr().unwrap().port();
-        let own = Pid::from_raw(std::process::id().try_into().unwrap()).unwrap();
+        let own_id = Pid::from_raw(std::process::id().try_into().unwrap()).unwrap();
         // Another test may be starting a program, which has this test's sockets until it begins.
-        assert!(listeners(port).contains(&own));
+        assert!(listeners(port).contains(&own_id));
         let error = send(Signal::CONT, port).unwrap_err();
         assert!(error.contains("no process of the build"), "{error}");
         drop(listener);
-        assert!(!listeners(port).contains(&own));
+        assert!(!listeners(port).contains(&own_id));
     }
 }

@@ -46,10 +46,10 @@ impl Side {
         other: Option<&Side>,
     ) -> Result<Side> {
         let port = free_ports(other.map(|side| side.port))?;
-        let own = |what: &str| {
+        let path = |what: &str| {
             std::env::temp_dir().join(format!("fwit-ab-{}-{letter}{what}", std::process::id()))
         };
-        let (log, data) = (own(".log"), own("-data"));
+        let (log, data) = (path(".log"), path("-data"));
         File::create(&log).with_context(|| format!("cannot write {}", log.display()))?;
         Ok(Side { letter, name, command, folder, port, log, data, guard: None })
     }

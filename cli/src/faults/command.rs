@@ -109,8 +109,9 @@ mod tests {
     fn a_failure_has_the_code_and_the_last_line() {
         let run = |text: &'static str| here(run(text)).unwrap();
         assert_eq!(run("echo fine"), Ok(()));
-        let said = run("echo first; echo 'No such container: n1' >&2; echo; exit 3").unwrap_err();
-        assert_eq!(said, "the command failed (exit code 3): No such container: n1");
+        let message =
+            run("echo first; echo 'No such container: n1' >&2; echo; exit 3").unwrap_err();
+        assert_eq!(message, "the command failed (exit code 3): No such container: n1");
         assert_eq!(run("exit 1").unwrap_err(), "the command failed (exit code 1)");
         let long = run("head -c 100000 /dev/zero | tr '\\0' x; false").unwrap_err();
         assert!(long.len() < 200, "{long}");

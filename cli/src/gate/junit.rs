@@ -61,7 +61,7 @@ mod tests {
     fn a_ci_server_can_read_it() {
         let check =
             |name: &str, outcome| Check { name: name.into(), outcome, words: "a\"b".into() };
-        let made = xml(
+        let report = xml(
             "<run> \u{1}& co",
             20.0,
             &[
@@ -70,7 +70,7 @@ mod tests {
                 check("ok", Outcome::Holds),
             ],
         );
-        let mut reader = quick_xml::Reader::from_str(&made);
+        let mut reader = quick_xml::Reader::from_str(&report);
         let mut names = Vec::new();
         loop {
             use quick_xml::events::Event;
@@ -88,10 +88,11 @@ mod tests {
             "testsuites testsuite testcase failure testcase error testcase system-out"
         );
         assert!(
-            made.contains("name=\"&lt;run&gt;  &amp; co\" tests=\"3\" failures=\"1\" errors=\"1\"")
+            report
+                .contains("name=\"&lt;run&gt;  &amp; co\" tests=\"3\" failures=\"1\" errors=\"1\"")
         );
-        assert!(made.contains(">p95 &lt; 5ms: a&quot;b</failure>"), "{made}");
-        assert!(made.contains("<testcase classname=\"&lt;run&gt;  &amp; co\""), "{made}");
+        assert!(report.contains(">p95 &lt; 5ms: a&quot;b</failure>"), "{report}");
+        assert!(report.contains("<testcase classname=\"&lt;run&gt;  &amp; co\""), "{report}");
         assert!(xml("x", 0.0, &[]).contains("tests=\"1\" failures=\"0\" errors=\"1\""));
     }
 }

@@ -95,13 +95,13 @@ impl Gate {
                 }
             }
         }
-        let own = [kept, against].concat();
+        let judged = [kept, against].concat();
         let thresholds = run.view.thresholds.iter().map(Check::of_threshold);
-        let checks: Vec<Check> = own.iter().cloned().chain(thresholds).collect();
+        let checks: Vec<Check> = judged.iter().cloned().chain(thresholds).collect();
         if let Some(path) = &self.junit {
             files::write(path, &junit::xml(&run.view.name, run.view.window.measured_s, &checks))?;
         }
-        let text = markdown::text(run, &own)?;
+        let text = markdown::text(run, &judged)?;
         if let Some(path) = &self.markdown {
             files::write(path, &text)?;
         }
@@ -118,9 +118,9 @@ impl Gate {
             .map(|baseline| regression::judge(&self.rules, side(baseline), side(run)))
             .collect();
         let best = |i: usize| {
-            let own = judged.iter().filter_map(|list| list.get(i).cloned());
+            let matching = judged.iter().filter_map(|list| list.get(i).cloned());
             let first = || self.missing.first().zip(self.rules.get(i)).map(first_run);
-            own.map(Check::of_rule).min_by_key(|check| check.outcome).or_else(first)
+            matching.map(Check::of_rule).min_by_key(|check| check.outcome).or_else(first)
         };
         (0..self.rules.len()).filter_map(best).collect()
     }
@@ -129,11 +129,11 @@ impl Gate {
 /// Compares each primary metric of each variant with the first variant. Writes the files that the
 /// flags name.
 pub fn experiment(view: &ExperimentView, flags: &VerdictFlags) -> Result<Exit> {
-    let of = |c: &ComparisonFile| -> Vec<Check> {
+    let checks_of = |c: &ComparisonFile| -> Vec<Check> {
         let check = |m| Check::of_metric(&c.a, &c.b, m, m.pairs < view.claim_from);
         c.primaries.iter().map(check).collect()
     };
-    let mut checks: Vec<Check> = view.comparisons.iter().flat_map(of).collect();
+    let mut checks: Vec<Check> = view.comparisons.iter().flat_map(checks_of).collect();
     if checks.is_empty() {
         let words = view.trouble.clone().unwrap_or_else(|| "no pair of periods counts".into());
         checks.push(Check { name: "periods count".into(), outcome: Outcome::Unknown, words });
@@ -193,10 +193,10 @@ mod tests {
     #[test]
     fn the_worst_check_counts() {
         let check = |outcome| Check { name: "x".into(), outcome, words: String::new() };
-        let of = |list: &[Outcome]| exit(&list.iter().copied().map(check).collect::<Vec<_>>());
-        assert_eq!(of(&[]), Exit::Done);
-        assert_eq!(of(&[Outcome::Open, Outcome::Holds]), Exit::Done);
-        assert_eq!(of(&[Outcome::Unknown, Outcome::Open]), Exit::NotJudged);
-        assert_eq!(of(&[Outcome::Failed, Outcome::Unknown]), Exit::Failed);
+        let exit_of = |list: &[Outcome]| exit(&list.iter().copied().map(check).collect::<Vec<_>>());
+        assert_eq!(exit_of(&[]), Exit::Done);
+        assert_eq!(exit_of(&[Outcome::Open, Outcome::Holds]), Exit::Done);
+        assert_eq!(exit_of(&[Outcome::Unknown, Outcome::Open]), Exit::NotJudged);
+        assert_eq!(exit_of(&[Outcome::Failed, Outcome::Unknown]), Exit::Failed);
     }
 }

@@ -79,7 +79,8 @@ fn head(run: &RunView) -> String {
 
 /// The table of operations.
 fn latencies(sheet: &mut Sheet, run: &RunView) {
-    let figures = FIGURES.iter().map(|(of, spare)| Column::of_figures(&of.heading()).spare(*spare));
+    let figures =
+        FIGURES.iter().map(|(figure, spare)| Column::of_figures(&figure.heading()).spare(*spare));
     let mut table = Table::new([Column::of_words("")].into_iter().chain(figures).collect());
     // The row of the whole run is the last one.
     let rows = run.by_op.iter().filter(|_| run.by_op.len() > 1);
@@ -91,12 +92,14 @@ fn latencies(sheet: &mut Sheet, run: &RunView) {
             (Some(op), _) | (None, [Row { op: Some(op), .. }]) => op.as_str(),
             _ => "all",
         };
-        let cells = FIGURES.iter().map(|(of, _)| cell(row, *of, tone));
+        let cells = FIGURES.iter().map(|(figure, _)| cell(row, *figure, tone));
         table.row([Cell::new(name, tone)].into_iter().chain(cells).collect());
     }
     sheet.table(&table);
     let uncertain = rows.iter().any(|row| {
-        FIGURES.iter().any(|(of, _)| table::cell(*of, row, Measure::Cluster).shown != Shown::Full)
+        FIGURES
+            .iter()
+            .any(|(figure, _)| table::cell(*figure, row, Measure::Cluster).shown != Shown::Full)
     });
     let few = if uncertain { "; ≈ is a rough value, – means too few answers" } else { "" };
     sheet.say(Tone::Faint, &format!("Latencies in ms{few}."));
@@ -106,9 +109,9 @@ fn latencies(sheet: &mut Sheet, run: &RunView) {
     sheet.gap();
 }
 
-fn cell(row: &Row, of: Figure, tone: Tone) -> Cell {
-    let cell = table::cell(of, row, Measure::Cluster);
-    match (cell.shown, of) {
+fn cell(row: &Row, figure: Figure, tone: Tone) -> Cell {
+    let cell = table::cell(figure, row, Measure::Cluster);
+    match (cell.shown, figure) {
         (Shown::Greyed, _) => Cell::new(&format!("≈{}", cell.text), Tone::Faint),
         (_, Figure::Errors) if row.errors() > 0 => Cell::new(&cell.text, Tone::Bad),
         _ => Cell::new(&cell.text, tone),
@@ -148,13 +151,14 @@ fn errors(sheet: &mut Sheet, run: &RunView) {
     // Different operations often fail for the same reason at the same node.
     let mut kinds: Vec<(&str, &str, &str, Vec<&str>, u64)> = Vec::new();
     for group in &run.errors {
-        let (what, said, node) = (group.outcome.label(), group.text.as_str(), group.node.as_str());
-        match kinds.iter_mut().find(|kind| (kind.0, kind.1, kind.2) == (what, said, node)) {
+        let (what, message, node) =
+            (group.outcome.label(), group.text.as_str(), group.node.as_str());
+        match kinds.iter_mut().find(|kind| (kind.0, kind.1, kind.2) == (what, message, node)) {
             Some((.., ops, count)) => {
                 ops.push(&group.op);
                 *count += group.count;
             }
-            None => kinds.push((what, said, node, vec![&group.op], group.count)),
+            None => kinds.push((what, message, node, vec![&group.op], group.count)),
         }
     }
     kinds.sort_by_key(|kind| std::cmp::Reverse(kind.4));
@@ -168,7 +172,7 @@ fn errors(sheet: &mut Sheet, run: &RunView) {
     for advice in fwit_present::errors::advice(&run.errors) {
         sheet.say(Tone::Plain, advice);
     }
-    for (what, said, node, ops, count) in kinds.into_iter().take(ERRORS_MAX) {
+    for (what, message, node, ops, count) in kinds.into_iter().take(ERRORS_MAX) {
         let ops = match ops.as_slice() {
             [one] => (*one).to_string(),
             several => format!("{} operations", several.len()),
@@ -178,7 +182,7 @@ fn errors(sheet: &mut Sheet, run: &RunView) {
             Cell::new(&figure::count(count), Tone::Bad),
             what.into(),
             place.join(" at ").into(),
-            said.into(),
+            message.into(),
         ]);
     }
     sheet.table(&table);

@@ -76,12 +76,13 @@ impl Table {
 
     /// Its lines, no wider than `width` where that is possible.
     pub fn lines(&self, width: usize) -> Vec<String> {
-        let own = |i: usize| {
+        let width_of = |i: usize| {
             let cells = self.rows.iter().filter_map(|row| row.get(i));
             let head = self.columns.get(i).map_or("", |c| c.head.as_str());
             cells.map(|c| c.text.as_str()).chain([head]).map(display_width).max().unwrap_or(0)
         };
-        let mut shown: Vec<(usize, usize)> = (0..self.columns.len()).map(|i| (i, own(i))).collect();
+        let mut shown: Vec<(usize, usize)> =
+            (0..self.columns.len()).map(|i| (i, width_of(i))).collect();
         let total = |shown: &[(usize, usize)]| {
             shown.iter().map(|(_, w)| w + GAP).sum::<usize>().max(GAP) - GAP
         };

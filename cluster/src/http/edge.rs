@@ -24,7 +24,7 @@ const BODY: Duration = Duration::from_secs(30);
 
 /// The outermost layer of the public port.
 pub async fn public(State(node): State<Node>, request: Request, next: Next) -> Response {
-    let route = Route::of(request.uri().path());
+    let route = Route::from_path(request.uri().path());
     let method = method_name(request.method());
     let origin = request.headers().get(ORIGIN).cloned();
     node.metrics.start(route, Via::client);
@@ -55,7 +55,7 @@ pub async fn public(State(node): State<Node>, request: Request, next: Next) -> R
 
 /// The layer around data routes on the peer port: requests that other nodes forwarded.
 pub async fn forwarded(State(node): State<Node>, request: Request, next: Next) -> Response {
-    let route = Route::of(request.uri().path());
+    let route = Route::from_path(request.uri().path());
     let method = method_name(request.method());
     node.metrics.start(route, Via::peer);
     let began = Instant::now();

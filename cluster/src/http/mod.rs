@@ -60,7 +60,7 @@ fn data(node: &Node) -> Router {
 
 /// The public port.
 pub fn public(node: &Node) -> Router {
-    let own = Router::new()
+    let node_routes = Router::new()
         .route("/db/api/v1/events/subscribe", any(events::subscribe))
         .route("/db/api/v1/ping", any(status::ping))
         .route("/ping", any(status::ping))
@@ -69,7 +69,7 @@ pub fn public(node: &Node) -> Router {
         .route("/fault/{what}", any(fault::fault))
         .with_state(node.clone());
     data(node)
-        .merge(own)
+        .merge(node_routes)
         .fallback(answer::not_found)
         .layer(middleware::from_fn_with_state(node.clone(), edge::public))
 }

@@ -55,7 +55,7 @@ const DATA: [(&str, &str, Kind); 18] = [
 
 impl Route {
     /// The route of a path.
-    pub fn of(path: &str) -> Self {
+    pub fn from_path(path: &str) -> Self {
         let Some(rest) = path.strip_prefix(PREFIX) else {
             return match path {
                 "/metrics" => Self::Metrics,
@@ -95,12 +95,12 @@ mod tests {
 
     #[test]
     fn paths_find_their_routes() {
-        assert_eq!(Route::of("/db/api/v1/set"), Route::Data("set", Kind::Write));
-        assert_eq!(Route::of("/db/api/v1/cache/get"), Route::Data("cache_get", Kind::Read));
-        assert_eq!(Route::of("/db/api/v1/events"), Route::Data("publish", Kind::Event));
-        assert_eq!(Route::of("/db/api/v1/events/subscribe"), Route::Subscribe);
-        assert_eq!(Route::of("/fault/crash"), Route::Fault);
-        assert_eq!(Route::of("/set"), Route::Other);
-        assert_eq!(Route::of("/db/api/v1/set/"), Route::Other);
+        assert_eq!(Route::from_path("/db/api/v1/set"), Route::Data("set", Kind::Write));
+        assert_eq!(Route::from_path("/db/api/v1/cache/get"), Route::Data("cache_get", Kind::Read));
+        assert_eq!(Route::from_path("/db/api/v1/events"), Route::Data("publish", Kind::Event));
+        assert_eq!(Route::from_path("/db/api/v1/events/subscribe"), Route::Subscribe);
+        assert_eq!(Route::from_path("/fault/crash"), Route::Fault);
+        assert_eq!(Route::from_path("/set"), Route::Other);
+        assert_eq!(Route::from_path("/db/api/v1/set/"), Route::Other);
     }
 }

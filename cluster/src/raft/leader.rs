@@ -56,7 +56,12 @@ impl View {
     /// `alive`: whether the leader's process is running. `silence`: if this node leads, the time
     /// since a majority last answered. `patience`: the longest `silence` with which it counts as
     /// followed.
-    fn of(metrics: &RaftMetrics, alive: bool, silence: Duration, patience: Duration) -> Self {
+    fn from_metrics(
+        metrics: &RaftMetrics,
+        alive: bool,
+        silence: Duration,
+        patience: Duration,
+    ) -> Self {
         if metrics.running_state.is_err() {
             return Self::stopped(metrics.current_term);
         }
@@ -138,7 +143,7 @@ async fn follow(
             if ended {
                 View::stopped(metrics.current_term)
             } else {
-                View::of(&metrics, now_alive, silence, patience)
+                View::from_metrics(&metrics, now_alive, silence, patience)
             }
         };
         let target = view.leader.filter(|_| !view.leading);
@@ -205,16 +210,16 @@ mod tests {
     }
 
     fn view(metrics: &RaftMetrics) -> View {
-        View::of(metrics, true, Duration::ZERO, PATIENCE)
+        View::from_metrics(metrics, true, Duration::ZERO, PATIENCE)
     }
 
     #[test]
     fn a_node_names_itself_only_while_it_leads() {
         use ServerState::{Candidate, Follower, Leader, Learner, Shutdown};
         for state in [Candidate, Follower, Leader, Learner, Shutdown] {
-            let own = view(&metrics(state, Some(1)));
-            assert_eq!(own.leader, (state == Leader).then_some(1), "{state:?}");
-            assert_eq!(own.leading, state == Leader);
+            let itself = view(&metrics(state, Some(1)));
+            assert_eq!(itself.leader, (state == Leader).then_some(1), "{state:?}");
+            assert_eq!(itself.leading, state == Leader);
             let other = view(&metrics(state, Some(2)));
             assert_eq!(other.leader, Some(2), "{state:?}");
             assert!(!other.leading);
@@ -238,7 +243,7 @@ mod tests {
         let (mut reign, start) = (Reign::default(), Instant::now());
         let mut followed = |metrics: &RaftMetrics, after: Duration| {
             let silence = reign.silence(metrics, start + after);
-            View::of(metrics, true, silence, PATIENCE).followed
+            View::from_metrics(metrics, true, silence, PATIENCE).followed
         };
         // No majority has answered yet, so the time since the election counts.
         assert!(followed(&leading, Duration::ZERO));

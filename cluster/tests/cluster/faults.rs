@@ -54,9 +54,9 @@ async fn only_the_page_that_was_named_may_break_things() {
     let url = c.url(0, "/fault/resume");
     let from =
         async |origin: &str| c.client.post(&url).header("origin", origin).send().await.unwrap();
-    let own = from(page).await;
-    assert_eq!(own.status(), 200);
-    assert_eq!(header(&own, "access-control-allow-origin"), page);
+    let answer = from(page).await;
+    assert_eq!(answer.status(), 200);
+    assert_eq!(header(&answer, "access-control-allow-origin"), page);
     for origin in ["https://evil.test", "null", "http://127.0.0.1:8081"] {
         let foreign = from(origin).await;
         assert_eq!(foreign.status(), 403, "{origin}");

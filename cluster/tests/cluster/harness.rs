@@ -77,12 +77,12 @@ impl Cluster {
 
     fn launch(mut command: Command, port: u16, data: &Path, flags: &[&str]) -> Self {
         await_free((port..port + 3).chain(port + 10..port + 13));
-        let mut own: Vec<String> =
+        let mut all_flags: Vec<String> =
             vec![format!("--port={port}"), format!("--peer-port={}", port + 10)];
-        own.extend(flags.iter().map(ToString::to_string));
+        all_flags.extend(flags.iter().map(ToString::to_string));
         let mut up = command
             .arg("up")
-            .args(&own)
+            .args(&all_flags)
             .arg("--data")
             .arg(data)
             .arg("--exit-on-stdin-eof")
@@ -126,7 +126,7 @@ impl Cluster {
             stdin,
             nodes,
             port,
-            flags: own,
+            flags: all_flags,
             data: data.to_path_buf(),
             client,
             extra: Vec::new(),

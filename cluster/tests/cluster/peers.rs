@@ -92,8 +92,8 @@ async fn a_node_that_is_started_by_hand_belongs_to_the_cluster() {
     // With another secret, the node reports that, and gets no entries.
     let stranger = (0..3).find(|index| ![leader, away].contains(index)).unwrap();
     c.kill(stranger);
-    let own = tempfile::tempdir().unwrap();
-    let error = c.start_node_in(stranger, own.path()).await;
+    let folder = tempfile::tempdir().unwrap();
+    let error = c.start_node_in(stranger, folder.path()).await;
     assert!(error.contains("peer-secret") && error.contains("--data"), "{error}");
     assert_eq!(c.get(stranger, "get?key=k").await.status(), 503);
 }

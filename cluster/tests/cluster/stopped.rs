@@ -49,8 +49,8 @@ async fn a_node_whose_disk_is_full_says_so_and_nothing_acknowledged_is_lost() {
                 let key = format!("k{number}");
                 number += 1;
                 let answer = c.post(index, "set", &json!({"key":key,"value":value})).await;
-                let own = format!(":{}/", c.port + u16::try_from(index).unwrap());
-                assert!(!header(&answer, "location").contains(&own), "to itself: {before:?}");
+                let own_port = format!(":{}/", c.port + u16::try_from(index).unwrap());
+                assert!(!header(&answer, "location").contains(&own_port), "to itself: {before:?}");
                 match answer.status().as_u16() {
                     200 => acknowledged.push(key),
                     307 | 500 | 502 | 503 => {}

@@ -85,9 +85,9 @@ pub fn finish(root: &Path, target: &Path, profile: Profile, out: &Path) -> Resul
     for (name, text) in HOSTED {
         files.insert(name.into(), text.into());
     }
-    let (docs, own): (Files, Files) =
+    let (docs, top_level): (Files, Files) =
         assets.copied.clone().into_iter().partition(|(path, _)| path.contains('/'));
-    files.extend(own);
+    files.extend(top_level);
     files.insert(WORKER.into(), worker.into());
     files.remove(START);
 
@@ -129,9 +129,9 @@ fn head(build: &str, files: &Files) -> Result<String> {
 /// The name of a build: a hash of everything that it is made of.
 fn name(files: &Files, html: &str) -> String {
     let mut digest = Sha384::new();
-    let own = [html, hosted::SERVICE_WORKER, hosted::SLASH, POLICY].map(str::as_bytes);
+    let fixed = [html, hosted::SERVICE_WORKER, hosted::SLASH, POLICY].map(str::as_bytes);
     let parts = files.iter().flat_map(|(path, bytes)| [path.as_bytes(), bytes.as_slice()]);
-    for part in own.into_iter().chain(parts) {
+    for part in fixed.into_iter().chain(parts) {
         // The length first, so that different lists of parts never give the same bytes.
         digest.update(part.len().to_le_bytes());
         digest.update(part);

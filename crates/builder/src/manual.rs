@@ -23,8 +23,8 @@ pub fn files(root: &Path) -> Result<Files> {
     let entries = fs::read_dir(&folder).with_context(|| format!("no {}", folder.display()))?;
     for entry in entries {
         let name = entry?.file_name().to_string_lossy().into_owned();
-        if let Some(own) = name.strip_suffix(".md") {
-            let page = if own == "README" { "index.html".into() } else { format!("{own}.html") };
+        if let Some(stem) = name.strip_suffix(".md") {
+            let page = if stem == "README" { "index.html".into() } else { format!("{stem}.html") };
             sources.insert(Path::new(FOLDER).join(&name), page);
         }
     }

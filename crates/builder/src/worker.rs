@@ -68,7 +68,7 @@ mod tests {
     const GLUE: &str = "import { B } from './b.js';\nimport * as import1 from \"./f.js\"\n\
                         export { __wbg_init as default };\n";
 
-    fn made(glue: &str, b: &str) -> Result<String> {
+    fn bundled(glue: &str, b: &str) -> Result<String> {
         one_file(LOADER, glue, |address| match address {
             "./b.js" => Some(b),
             "./f.js" => Some("export async function f(x) {}\nexport function g() {}\n"),
@@ -78,7 +78,7 @@ mod tests {
 
     #[test]
     fn all_is_in_one_file() {
-        let file = made(GLUE, "const A = 1;\nexport class B {\n}\n").unwrap();
+        let file = bundled(GLUE, "const A = 1;\nexport class B {\n}\n").unwrap();
         assert!(file.contains("const { B } = (() => {\nconst A = 1;\nclass B {\n}\nreturn { B };"));
         assert!(file.contains("const import1 = (() => {\nasync function f(x) {}\nfunction g() {}"));
         assert!(file.contains("return { f, g };") && file.contains(OWN));
@@ -87,7 +87,7 @@ mod tests {
 
     #[test]
     fn what_is_not_known_is_an_error() {
-        let wrong = |glue: &str, b: &str| format!("{:#}", made(glue, b).unwrap_err());
+        let wrong = |glue: &str, b: &str| format!("{:#}", bundled(glue, b).unwrap_err());
         assert!(wrong(GLUE, "export const x = 1;").contains("not known"));
         assert!(wrong(GLUE, "import './c.js';").contains("imports something"));
         assert!(wrong(&GLUE.replace("./b", "./c"), "").contains("no ./c.js"));

@@ -114,8 +114,8 @@ pub fn moment(seconds: f64) -> String {
 }
 
 /// The remainder of a division, for values of 0 or more. (`%` of floats is a division of 128 bits.)
-fn rest(value: f64, of: f64) -> f64 {
-    value - of * (value / of).floor()
+fn rest(value: f64, divisor: f64) -> f64 {
+    value - divisor * (value / divisor).floor()
 }
 
 /// A percentile rank in percent, without trailing zeros: 0.999 is `99.9%`.

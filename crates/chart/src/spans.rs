@@ -79,13 +79,13 @@ impl SpanChart {
     fn at(&self, view: &Viewport) -> Option<usize> {
         let cursor = view.cursor?;
         let row = cursor.y.map(|y| y.floor().max(0.0) as usize);
-        let own = |i: &usize| row.is_none_or(|row| self.spans[*i].row == row);
+        let in_row = |i: &usize| row.is_none_or(|row| self.spans[*i].row == row);
         let far = |i: &usize| {
             let span = &self.spans[*i];
             let inside = span.from <= cursor.x && span.to.is_none_or(|to| cursor.x <= to);
             if inside { 0.0 } else { (span.from - cursor.x).abs() }
         };
-        (0..self.spans.len()).filter(own).min_by(|a, b| far(a).total_cmp(&far(b)))
+        (0..self.spans.len()).filter(in_row).min_by(|a, b| far(a).total_cmp(&far(b)))
     }
 }
 
@@ -124,13 +124,13 @@ impl Chart for SpanChart {
     }
 
     fn legend(&self) -> Vec<Entry> {
-        let one = |(label, colour): &(String, ColourName)| Entry {
+        let entry = |(label, colour): &(String, ColourName)| Entry {
             label: label.clone(),
             colour: *colour,
             sign: Sign::Patch,
             series: None,
         };
-        self.legend.iter().map(one).collect()
+        self.legend.iter().map(entry).collect()
     }
 
     fn draw(&self, view: &Viewport, size: Size, measure: Measure<'_>) -> Figure {

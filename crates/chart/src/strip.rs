@@ -239,11 +239,11 @@ impl Chart for StripChart {
             let (dots, radius) = self.dots(row, view, &frame);
             for (g, group) in self.groups.iter().enumerate() {
                 for (out, alpha) in [(false, 0.15), (true, 0.85)] {
-                    let own = dots.iter().zip(&self.clients).enumerate();
-                    let own = own.filter(|(i, (p, e))| {
+                    let matching = dots.iter().zip(&self.clients).enumerate();
+                    let matching = matching.filter(|(i, (p, e))| {
                         e.group == g && p.is_drawn() && self.stands_out(*i) == out
                     });
-                    let points: Vec<Point> = own.map(|(_, (p, _))| *p).collect();
+                    let points: Vec<Point> = matching.map(|(_, (p, _))| *p).collect();
                     if !points.is_empty() {
                         let (shape, fill) = (Shape::of_series(g), Fill::faded(group.colour, alpha));
                         let radius = radius * 0.88;
@@ -293,10 +293,10 @@ impl Chart for StripChart {
             });
             if row == hit.strip {
                 let v = self.x_axis.quantity.text(self.strips[row].means[hit.client]);
-                let said = format!("{} {v}", self.clients[hit.client].label);
+                let text = format!("{} {v}", self.clients[hit.client].label);
                 let y =
                     if p.y + 30.0 > size.height { p.y - radius - 22.0 } else { p.y + radius + 5.0 };
-                axis::chip(Point::new(p.x, y), &said, size, measure, &mut scene.items);
+                axis::chip(Point::new(p.x, y), &text, size, measure, &mut scene.items);
             }
         }
         scene

@@ -54,14 +54,14 @@ impl Driver {
     /// # Errors
     /// If the program is missing, or does not report its port.
     pub fn start(program: &Path) -> Result<Driver, DriveError> {
-        let mut said = String::new();
+        let mut last_words = String::new();
         for _ in 0..TRIES {
             match Driver::start_once(program)? {
                 Started::Listens(driver) => return Ok(driver),
-                Started::Ended(words) => said = words,
+                Started::Ended(words) => last_words = words,
             }
         }
-        let why = format!("it ended at once. Its last words: “{said}”.");
+        let why = format!("it ended at once. Its last words: “{last_words}”.");
         Err(DriveError::Driver { program: program.display().to_string(), why })
     }
 
@@ -85,7 +85,7 @@ impl Driver {
             });
         }
         let deadline = Instant::now() + START;
-        let mut said = String::new();
+        let mut last_line = String::new();
         loop {
             match lines.recv_timeout(deadline.saturating_duration_since(Instant::now())) {
                 Ok(line) => match port_in(&line) {
@@ -93,7 +93,7 @@ impl Driver {
                         driver.port = port;
                         return Ok(Started::Listens(driver));
                     }
-                    None => said = line,
+                    None => last_line = line,
                 },
                 Err(RecvTimeoutError::Timeout) => {
                     return Err(failed(format!(
@@ -101,7 +101,7 @@ impl Driver {
                         START.as_secs()
                     )));
                 }
-                Err(RecvTimeoutError::Disconnected) => return Ok(Started::Ended(said)),
+                Err(RecvTimeoutError::Disconnected) => return Ok(Started::Ended(last_line)),
             }
         }
     }
@@ -177,8 +177,8 @@ mod tests {
         let missing = Driver::start(Path::new("/no/driver")).unwrap_err().to_string();
         assert!(missing.contains("/no/driver did not start: there is no such file"), "{missing}");
         if let Some(echo) = Driver::find(&["no-such-program", "echo"]) {
-            let said = Driver::start(&echo).unwrap_err().to_string();
-            assert!(said.ends_with("Its last words: “--port=0”."), "{said}");
+            let message = Driver::start(&echo).unwrap_err().to_string();
+            assert!(message.ends_with("Its last words: “--port=0”."), "{message}");
         }
     }
 

@@ -24,12 +24,12 @@ pub enum DriveError {
         why: String,
     },
     /// The driver or the grid did not start a browser.
-    #[error("{server} gave no browser{of}: {why}")]
+    #[error("{server} gave no browser{which}: {why}")]
     NoBrowser {
         /// Its address or program.
         server: String,
         /// ` 3 of 4`, if several were requested.
-        of: String,
+        which: String,
         /// Its answer.
         why: String,
     },

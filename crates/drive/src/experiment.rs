@@ -18,7 +18,7 @@ use crate::error::DriveError;
 use crate::fleet::{Browser, Fleet};
 use crate::follow::{self, Work};
 use crate::outcome::{BrowserEnd, End, ExperimentOutcome};
-use crate::plan::{self, ended, options, told};
+use crate::plan::{self, ended, options, with_progress};
 use crate::settings::Settings;
 use crate::states::BrowserStates;
 use crate::stop::Stop;
@@ -39,35 +39,38 @@ pub(crate) fn read(file: &ExperimentFile) -> Result<Experiment, DriveError> {
 /// The experiment with the extra addresses that a browser finds for the nodes of its base plan. An
 /// experiment that is continued keeps its original plan.
 pub(crate) async fn with_addresses(
-    made: Experiment,
+    experiment: Experiment,
     fleet: &Fleet,
     settings: &Settings,
 ) -> Experiment {
-    let Some(base) = validate(&made.file.base).ok().filter(|_| made.file.periods.is_empty()) else {
-        return made;
+    let Some(base) =
+        validate(&experiment.file.base).ok().filter(|_| experiment.file.periods.is_empty())
+    else {
+        return experiment;
     };
     let base = wire::to_file(&addresses::found(base, fleet, settings).await);
-    read(&ExperimentFile { base, ..made.file.clone() }).unwrap_or(made)
+    read(&ExperimentFile { base, ..experiment.file.clone() }).unwrap_or(experiment)
 }
 
 /// Runs it in one browser.
 pub(crate) async fn alone(
-    made: &Experiment,
+    experiment: &Experiment,
     browser: &Browser,
     settings: &Settings,
     stop: &Stop,
     tell: &mut dyn FnMut(&Progress),
 ) -> Result<ExperimentOutcome, DriveError> {
-    let variants = made.variants.iter().map(|variant| variant.name.clone()).collect();
+    let variants = experiment.variants.iter().map(|variant| variant.name.clone()).collect();
     let states = BrowserStates::new(std::iter::once(browser.name.clone()), variants);
     let work = Work {
         what: "experiment",
-        text: fwit_model::json::write(&made.file),
+        text: fwit_model::json::write(&experiment.file),
         options: options(settings, None),
         // Each pair may have to be repeated.
-        at_most: Duration::from_micros(made.about().0.saturating_mul(2)) + BESIDE,
+        at_most: Duration::from_micros(experiment.about().0.saturating_mul(2)) + BESIDE,
     };
-    let given = told(follow::carry_out((0, browser), &work, stop, &states), &states, tell).await?;
+    let given =
+        with_progress(follow::carry_out((0, browser), &work, stop, &states), &states, tell).await?;
     let why = given.trouble.unwrap_or_else(|| "it gave no experiment.".into());
     let text = given.kept.file.ok_or_else(|| DriveError::Nothing(why.clone()))?;
     let read = experiment::read(text.as_bytes()).map_err(|error| DriveError::Unreadable {
@@ -81,7 +84,7 @@ pub(crate) async fn alone(
 /// Runs it in several browsers. Each period is one run, which all browsers begin together, and
 /// whose parts are merged.
 pub(crate) async fn together(
-    made: &Experiment,
+    experiment: &Experiment,
     fleet: &Fleet,
     settings: &Settings,
     stop: &Stop,
@@ -92,13 +95,13 @@ pub(crate) async fn together(
     let ends = RefCell::new(Vec::new());
     let about = RefCell::new(About::default());
     let begin = Begin {
-        before: made.file.periods.clone(),
+        before: experiment.file.periods.clone(),
         since_start: Micros::ZERO,
         passed: &|| Micros(u64::try_from(start.elapsed().as_micros()).unwrap_or(u64::MAX)),
         is_stopped: &|| stop.is_asked(),
     };
     let period = async |which: Which, since_start: Micros| {
-        let Some(plan) = made.period_plan(which.variant, which.pair) else { return Ok(None) };
+        let Some(plan) = experiment.period_plan(which.variant, which.pair) else { return Ok(None) };
         let parts = split(&plan, settings.browsers)?;
         let mut tell = |progress: &Progress| {
             (tell.borrow_mut())(&Progress { period: now.borrow().clone(), ..progress.clone() });
@@ -122,7 +125,7 @@ pub(crate) async fn together(
     let on = |event: Event<'_>| {
         if let Event::Period(seen) = event {
             now.replace(Some(PeriodProgress {
-                variant: made
+                variant: experiment
                     .variants
                     .get(seen.variant as usize)
                     .map(|a| a.name.clone())
@@ -133,11 +136,11 @@ pub(crate) async fn together(
             }));
         }
     };
-    let carried = in_order(made, begin, period, &on).await?;
+    let carried = in_order(experiment, begin, period, &on).await?;
     if carried.periods.is_empty() {
         return Err(DriveError::Stopped);
     }
-    let finished = experiment::finish(made, carried, about.take());
+    let finished = experiment::finish(experiment, carried, about.take());
     let (file, _) = finished.map_err(|error| DriveError::Merge(error.to_string()))?;
     // The files of single runs are dropped: the experiment has them merged.
     let browsers = ends.take().into_iter().map(|end| BrowserEnd { run: None, ..end }).collect();

@@ -38,10 +38,10 @@ pub(crate) struct Fleet {
 impl Fleet {
     /// Starts the browsers, loads the page in each, and compares their clocks.
     pub(crate) async fn open(settings: &Settings) -> Result<Fleet, DriveError> {
-        let Servers { drivers, urls, wanted } = Servers::of(settings)?;
+        let Servers { drivers, urls, wanted } = Servers::from_settings(settings)?;
         let each = urls.iter().cycle().take(settings.browsers as usize);
         let opened = join_all(each.map(|url| Session::open(url, &wanted))).await;
-        let of = opened.len();
+        let count = opened.len();
         let (mut sessions, mut refused) = (Vec::new(), None);
         for (number, session) in opened.into_iter().enumerate() {
             match session {
@@ -51,10 +51,10 @@ impl Fleet {
         }
         if let Some((number, why)) = refused {
             join_all(sessions.into_iter().map(Session::close)).await;
-            let of = if of > 1 { format!(" {number} of {of}") } else { String::new() };
+            let which = if count > 1 { format!(" {number} of {count}") } else { String::new() };
             let server = urls.first().map(|url| without_password(url)).unwrap_or_default();
             let advice = if wanted.local { wanted.advice() } else { String::new() };
-            return Err(DriveError::NoBrowser { server, of, why: why + &advice });
+            return Err(DriveError::NoBrowser { server, which, why: why + &advice });
         }
         let ready = try_join_all((1..).zip(&sessions).map(|(number, session)| async move {
             let name = format!("browser {number}");
@@ -106,7 +106,7 @@ struct Servers {
 }
 
 impl Servers {
-    fn of(settings: &Settings) -> Result<Servers, DriveError> {
+    fn from_settings(settings: &Settings) -> Result<Servers, DriveError> {
         match &settings.place {
             Place::Here { driver, browser } => {
                 let names: &'static [&'static str] = if settings.firefox {
@@ -167,7 +167,7 @@ mod tests {
             place: Place::Server("https://me:secret@grid".into()),
             ..Settings::of_page("http://127.0.0.1:1/")
         };
-        let said = Servers::of(&settings).unwrap_err().to_string();
-        assert!(said.starts_with("https://grid is no address"), "{said}");
+        let message = Servers::from_settings(&settings).unwrap_err().to_string();
+        assert!(message.starts_with("https://grid is no address"), "{message}");
     }
 }

@@ -96,15 +96,15 @@ pub async fn experiment(
     stop: &Stop,
     tell: &mut dyn FnMut(&Progress),
 ) -> Result<ExperimentOutcome, DriveError> {
-    let made = experiment::read(file)?;
-    for variant in &made.variants {
+    let experiment = experiment::read(file)?;
+    for variant in &experiment.variants {
         split(&variant.plan, settings.browsers)?;
     }
     let fleet = open(settings, stop).await?;
-    let made = experiment::with_addresses(made, &fleet, settings).await;
+    let experiment = experiment::with_addresses(experiment, &fleet, settings).await;
     let outcome = match &fleet.browsers[..] {
-        [browser] => experiment::alone(&made, browser, settings, stop, tell).await,
-        _ => experiment::together(&made, &fleet, settings, stop, tell).await,
+        [browser] => experiment::alone(&experiment, browser, settings, stop, tell).await,
+        _ => experiment::together(&experiment, &fleet, settings, stop, tell).await,
     };
     fleet.close().await;
     outcome

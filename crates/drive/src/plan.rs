@@ -61,7 +61,7 @@ pub(crate) async fn carry_out(
     let works: Vec<Work> = split.parts.iter().zip(&fleet.browsers).map(work).collect();
     let parts = works.iter().zip(fleet.browsers.iter().enumerate());
     let parts = parts.map(|(work, browser)| follow::carry_out(browser, work, stop, &states));
-    let given = told(try_join_all(parts), &states, tell).await?;
+    let given = with_progress(try_join_all(parts), &states, tell).await?;
     let mut outcome = match &fleet.browsers[..] {
         [browser] => alone(plan, browser, given)?,
         browsers => together(plan, browsers, given)?,
@@ -82,7 +82,7 @@ pub(crate) fn options(settings: &Settings, begin_ms: Option<f64>) -> Value {
 }
 
 /// Waits for the browsers, and reports their progress meanwhile.
-pub(crate) async fn told<T>(
+pub(crate) async fn with_progress<T>(
     work: impl Future<Output = T>,
     states: &BrowserStates,
     tell: &mut dyn FnMut(&Progress),
@@ -135,7 +135,7 @@ fn together(plan: &Plan, browsers: &[Browser], given: Vec<Given>) -> Result<Outc
     let (mut ends, mut id) = (Vec::new(), None);
     for ((number, browser), given) in (0..).zip(browsers).zip(given) {
         let added = part_of(given).and_then(|(run, text, end)| {
-            let own = run.id.clone();
+            let run_id = run.id.clone();
             let (name, clock) = (browser.name.clone(), browser.clock);
             let trouble = match &end {
                 End::Recovered { why, .. } => Some(why.clone()),
@@ -143,7 +143,7 @@ fn together(plan: &Plan, browsers: &[Browser], given: Vec<Given>) -> Result<Outc
             };
             let part = Part { number, name, clock, trouble, run };
             merge.add(part).map_err(|error| error.to_string())?;
-            id.get_or_insert(own);
+            id.get_or_insert(run_id);
             Ok((end, Some(text)))
         });
         let (end, text) = match added {

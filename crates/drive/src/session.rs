@@ -122,11 +122,12 @@ impl Session {
             Ok(client) => client.map_err(no_session)?,
             Err(_) => return Err(format!("there was none within {} s.", START.as_secs())),
         };
-        let told = |name: &str| {
+        let capability = |name: &str| {
             let value = client.capabilities().and_then(|all| all.get(name)).and_then(Value::as_str);
             value.unwrap_or("unknown").to_string()
         };
-        let [name, version, system] = ["browserName", "browserVersion", "platformName"].map(told);
+        let [name, version, system] =
+            ["browserName", "browserVersion", "platformName"].map(capability);
         let id = client.session_id().await.ok().flatten().unwrap_or_default();
         let program = format!("{name} {version} on {system}");
         let session = Session { client, server: server.to_string(), id, program };
@@ -245,8 +246,8 @@ fn no_session(error: NewSessionError) -> String {
         NewSessionError::FailedC(error) => causes(&error),
         NewSessionError::UnexpectedError(error) => trouble(error).words(),
         NewSessionError::NotW3C(Value::Object(answer)) => {
-            let said = answer.get("message").and_then(Value::as_str).unwrap_or_default();
-            said.lines().next().unwrap_or_default().to_string()
+            let message = answer.get("message").and_then(Value::as_str).unwrap_or_default();
+            message.lines().next().unwrap_or_default().to_string()
         }
         other => other.to_string(),
     }

@@ -75,16 +75,16 @@ impl BrowserStates {
     pub(crate) fn progress(&self) -> Progress {
         let lines = self.lines.borrow();
         let seen: Vec<Seen> = lines.iter().map(Line::seen).collect();
-        let sum = seen.iter().fold(Numbers::default(), |sum, one| Numbers {
-            rate_per_s: sum.rate_per_s + one.numbers.rate_per_s,
-            answers: sum.answers + one.numbers.answers,
-            errors: sum.errors + one.numbers.errors,
-            in_flight: sum.in_flight + one.numbers.in_flight,
-            waiting: sum.waiting + one.numbers.waiting,
+        let sum = seen.iter().fold(Numbers::default(), |sum, browser| Numbers {
+            rate_per_s: sum.rate_per_s + browser.numbers.rate_per_s,
+            answers: sum.answers + browser.numbers.answers,
+            errors: sum.errors + browser.numbers.errors,
+            in_flight: sum.in_flight + browser.numbers.in_flight,
+            waiting: sum.waiting + browser.numbers.waiting,
             ..sum
         });
         let [p50, p99] = match &seen[..] {
-            [one] => [one.numbers.p50, one.numbers.p99],
+            [browser] => [browser.numbers.p50, browser.numbers.p99],
             _ => together(lines.iter().filter_map(|line| line.head.as_ref())),
         };
         let under_way = |line: &&Line| matches!(line.state, State::Starting | State::Running);

@@ -104,9 +104,9 @@ pub fn found(plan: &Plan, answers: &[NodeCheck]) -> Vec<AddressSearch> {
     let nodes = plan.cluster.nodes.iter();
     nodes
         .filter_map(|node| {
-            let own = node.url.to_string();
+            let node_url = node.url.to_string();
             let mut facts = answers.iter().map(|check| check.addresses.as_slice());
-            let facts = facts.find(|facts| facts.first().is_some_and(|f| f.url == own))?;
+            let facts = facts.find(|facts| facts.first().is_some_and(|f| f.url == node_url))?;
             let extra_addresses = judged(node, facts).map(|()| names(plan, node, count));
             Some(AddressSearch { url: node.url.clone(), extra_addresses })
         })
@@ -115,14 +115,15 @@ pub fn found(plan: &Plan, answers: &[NodeCheck]) -> Vec<AddressSearch> {
 
 /// Checks that the names reach the node.
 fn judged(node: &Node, facts: &[AddressFacts]) -> Result<(), NoExtraAddresses> {
-    let [own, names @ ..] = facts else { return Err(NoExtraAddresses::NodeSilent) };
-    if matches!(own.status, Some(401 | 403)) {
+    let [node_facts, names @ ..] = facts else { return Err(NoExtraAddresses::NodeSilent) };
+    if matches!(node_facts.status, Some(401 | 403)) {
         return Err(NoExtraAddresses::NeedsKey);
     }
-    if !is_a_node(own) {
+    if !is_a_node(node_facts) {
         return Err(NoExtraAddresses::NodeSilent);
     }
-    if [HttpVersion::Http2, HttpVersion::Http3].iter().any(|p| p.label() == own.http_version) {
+    if [HttpVersion::Http2, HttpVersion::Http3].iter().any(|p| p.label() == node_facts.http_version)
+    {
         return Err(NoExtraAddresses::Multiplexed);
     }
     // The names resolve to 127.0.0.1 or [::1]. For a node at 127.0.0.2, that can be another program
@@ -133,7 +134,7 @@ fn judged(node: &Node, facts: &[AddressFacts]) -> Result<(), NoExtraAddresses> {
         if !name.readable {
             return Err(NoExtraAddresses::NameSilent(url));
         }
-        let same = name.node == own.node && !(own.node.is_none() && elsewhere);
+        let same = name.node == node_facts.node && !(node_facts.node.is_none() && elsewhere);
         if !is_a_node(name) || !same {
             return Err(NoExtraAddresses::Another(url));
         }
@@ -239,36 +240,40 @@ mod tests {
     #[test]
     fn a_name_is_an_address_where_the_node_itself_answers() {
         let name = BaseUrl::parse("http://l1.localhost:1").unwrap();
-        let look = |own: AddressFacts, extra_address: AddressFacts| {
-            let plan = plan(&[&own.url]);
-            let answers = [NodeCheck { name: "n1".into(), addresses: vec![own, extra_address] }];
+        let look = |node_facts: AddressFacts, extra_address: AddressFacts| {
+            let plan = plan(&[&node_facts.url]);
+            let answers =
+                [NodeCheck { name: "n1".into(), addresses: vec![node_facts, extra_address] }];
             let looked = found(&plan, &answers);
             assert_eq!(looked.len(), 1);
             looked[0].extra_addresses.as_ref().map(Vec::len).map_err(Clone::clone)
         };
-        let own = || facts("http://127.0.0.1:1", Some("a"));
+        let node_facts = || facts("http://127.0.0.1:1", Some("a"));
         let extra_address = || facts("http://l1.localhost:1", Some("a"));
-        assert_eq!(look(own(), extra_address()), Ok(9));
+        assert_eq!(look(node_facts(), extra_address()), Ok(9));
         let unnamed = |url| facts(url, None);
-        let one = "http://127.0.0.1:1";
-        assert_eq!(look(unnamed(one), unnamed("http://l1.localhost:1")), Ok(9));
+        let loopback = "http://127.0.0.1:1";
+        assert_eq!(look(unnamed(loopback), unnamed("http://l1.localhost:1")), Ok(9));
         let another = Err(NoExtraAddresses::Another(name.clone()));
-        assert_eq!(look(own(), facts("http://l1.localhost:1", Some("b"))), another);
-        assert_eq!(look(own(), unnamed("http://l1.localhost:1")), another);
+        assert_eq!(look(node_facts(), facts("http://l1.localhost:1", Some("b"))), another);
+        assert_eq!(look(node_facts(), unnamed("http://l1.localhost:1")), another);
         // At another loopback address, only a node that reports its name can be identified.
-        let two = "http://127.0.0.2:1";
-        assert_eq!(look(unnamed(two), unnamed("http://l1.localhost:1")), another);
-        assert_eq!(look(facts(two, Some("a")), extra_address()), Ok(9));
-        assert_eq!(look(own(), AddressFacts { protocol_fits: false, ..extra_address() }), another);
+        let other_loopback = "http://127.0.0.2:1";
+        assert_eq!(look(unnamed(other_loopback), unnamed("http://l1.localhost:1")), another);
+        assert_eq!(look(facts(other_loopback, Some("a")), extra_address()), Ok(9));
+        assert_eq!(
+            look(node_facts(), AddressFacts { protocol_fits: false, ..extra_address() }),
+            another
+        );
         let moved = AddressFacts { redirects_to: Some("http://b".into()), ..extra_address() };
-        assert_eq!(look(own(), moved), another);
+        assert_eq!(look(node_facts(), moved), another);
         let silent = AddressFacts { readable: false, ..extra_address() };
-        assert_eq!(look(own(), silent), Err(NoExtraAddresses::NameSilent(name)));
-        let keyed = AddressFacts { status: Some(401), protocol_fits: false, ..own() };
+        assert_eq!(look(node_facts(), silent), Err(NoExtraAddresses::NameSilent(name)));
+        let keyed = AddressFacts { status: Some(401), protocol_fits: false, ..node_facts() };
         assert_eq!(look(keyed, extra_address()), Err(NoExtraAddresses::NeedsKey));
-        let down = AddressFacts { readable: false, ..own() };
+        let down = AddressFacts { readable: false, ..node_facts() };
         assert_eq!(look(down, extra_address()), Err(NoExtraAddresses::NodeSilent));
-        let h2 = AddressFacts { http_version: "HTTP/2".into(), ..own() };
+        let h2 = AddressFacts { http_version: "HTTP/2".into(), ..node_facts() };
         assert_eq!(look(h2, extra_address()), Err(NoExtraAddresses::Multiplexed));
     }
 

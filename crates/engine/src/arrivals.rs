@@ -66,7 +66,7 @@ mod tests {
             let due: Vec<f64> =
                 Schedule::new(3, 1.0, arrivals, &stages).map(Micros::as_secs).collect();
             assert!(due.is_sorted() && due.last().is_some_and(|d| *d <= 25.0));
-            let of =
+            let count_between =
                 |from: f64, to: f64| due.iter().filter(|d| (from..to).contains(*d)).count() as f64;
             for (from, to, wanted) in
                 [(0.0, 5.0, 125.0), (5.0, 10.0, 375.0), (10.0, 15.0, 500.0), (15.0, 25.0, 200.0)]
@@ -74,9 +74,9 @@ mod tests {
                 let slack =
                     if arrivals == Arrivals::Constant { 1.0 } else { 4.0 * f64::sqrt(wanted) };
                 assert!(
-                    (of(from, to) - wanted).abs() <= slack,
+                    (count_between(from, to) - wanted).abs() <= slack,
                     "{arrivals:?} {from}: {}",
-                    of(from, to)
+                    count_between(from, to)
                 );
             }
         }

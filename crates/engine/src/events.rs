@@ -102,16 +102,17 @@ impl Ledger {
 
     /// Records that an event was sent. A publisher's sequence numbers increase by one.
     pub fn published(&mut self, publisher: u32, seq: u64) {
-        if let Some(own) = self.publishers.get_mut(publisher as usize)
-            && own.published() + 1 == seq
+        if let Some(state) = self.publishers.get_mut(publisher as usize)
+            && state.published() + 1 == seq
         {
-            own.open.push_back(Publishing::Sent);
+            state.open.push_back(Publishing::Sent);
         }
     }
 
     /// Records that an event was acknowledged.
     pub fn acknowledged(&mut self, publisher: u32, seq: u64, sent: Micros) {
-        let place = self.publishers.get_mut(publisher as usize).and_then(|own| own.get_mut(seq));
+        let place =
+            self.publishers.get_mut(publisher as usize).and_then(|state| state.get_mut(seq));
         if let Some(place) = place {
             *place = Publishing::Acknowledged(sent);
         }
@@ -121,18 +122,18 @@ impl Ledger {
     /// If `seq` is the publisher's oldest open event, removes the oldest events that are
     /// acknowledged and were received by all subscribers.
     fn settle(&mut self, publisher: usize, seq: u64) {
-        let Some(own) = self.publishers.get_mut(publisher) else { return };
-        if seq != own.settled + 1 {
+        let Some(state) = self.publishers.get_mut(publisher) else { return };
+        if seq != state.settled + 1 {
             return;
         }
-        while let Some(Publishing::Acknowledged(_)) = own.open.front() {
-            let next = own.settled + 1;
+        while let Some(Publishing::Acknowledged(_)) = state.open.front() {
+            let next = state.settled + 1;
             let has = |s: &Subscriber| s.seen.get(publisher).is_some_and(|seen| seen.has(next));
             if !self.subscribers.iter().all(has) {
                 return;
             }
-            own.open.pop_front();
-            own.settled = next;
+            state.open.pop_front();
+            state.settled = next;
         }
     }
 
@@ -197,14 +198,14 @@ impl Ledger {
     /// A subscriber's counts for one publisher.
     pub fn of_publisher(&self, subscriber: usize, publisher: usize) -> Counts {
         let Some(s) = self.subscribers.get(subscriber) else { return Counts::default() };
-        let (Some(seen), Some(own)) = (s.seen.get(publisher), self.publishers.get(publisher))
+        let (Some(seen), Some(state)) = (s.seen.get(publisher), self.publishers.get(publisher))
         else {
             return Counts::default();
         };
         let due = |p: &Publishing| matches!(p, Publishing::Acknowledged(at) if s.since.is_some_and(|from| *at >= from));
         let lost = |(seq, p): &(u64, &Publishing)| due(p) && !seen.has(*seq);
         let (mut all, mut missed) = (0, 0);
-        for (_, publishing) in (own.settled + 1..).zip(&own.open).filter(lost) {
+        for (_, publishing) in (state.settled + 1..).zip(&state.open).filter(lost) {
             all += 1;
             if let Publishing::Acknowledged(at) = publishing {
                 missed += u64::from(s.was_down(*at));
@@ -235,9 +236,10 @@ impl Ledger {
     /// The number of acknowledged events.
     pub fn acknowledged_by_all(&self) -> u64 {
         let acknowledged = |p: &&Publishing| matches!(p, Publishing::Acknowledged(_));
-        let of =
-            |own: &Publisher| own.settled + own.open.iter().filter(acknowledged).count() as u64;
-        self.publishers.iter().map(of).sum()
+        let count_acknowledged = |publisher: &Publisher| {
+            publisher.settled + publisher.open.iter().filter(acknowledged).count() as u64
+        };
+        self.publishers.iter().map(count_acknowledged).sum()
     }
 
     /// Whether no subscriber misses an acknowledged event.

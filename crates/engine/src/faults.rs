@@ -157,11 +157,11 @@ impl<T: Transport, C: Clock> Shared<T, C> {
         };
         // A paused node blocks all connections to an address. So keep one for the request that
         // undoes the fault.
-        let own = match self.topology.borrow().first_address(node) {
+        let own_address = match self.topology.borrow().first_address(node) {
             Some((address, base)) if self.own_url(node).as_deref() == Some(&*base) => Some(address),
             _ => None,
         };
-        let kept = match own.filter(|_| undone && of_protocol.is_some()) {
+        let kept = match own_address.filter(|_| undone && of_protocol.is_some()) {
             Some(address) => self.slots.acquire_first(address).await,
             None => None,
         };
@@ -206,8 +206,8 @@ impl<T: Transport, C: Clock> Shared<T, C> {
     /// Undoes a fault, and returns whether that succeeded. Until then, the fault stays open.
     async fn undo(&self, number: u64) -> bool {
         let found = |open: &&OpenFault| open.number == number;
-        let of = |open: &OpenFault| (open.place, open.fault.clone(), open.node);
-        let open = self.open_faults.borrow().iter().find(found).map(of);
+        let details = |open: &OpenFault| (open.place, open.fault.clone(), open.node);
+        let open = self.open_faults.borrow().iter().find(found).map(details);
         let Some((place, fault, node)) = open else { return true };
         // The node has the same fault from another action that still lasts. Undoing that one undoes
         // both.

@@ -112,7 +112,7 @@ impl<T: Transport, C: Clock> Shared<T, C> {
 
     /// Records that a node did not send its status.
     fn silent(&self, node: u16) {
-        self.roles.borrow_mut().told(node, None, None, self.clock.now());
+        self.roles.borrow_mut().leader_reported(node, None, None, self.clock.now());
     }
 
     /// Searches for the leader, or waits for the search in progress. A node that redirected is
@@ -263,7 +263,7 @@ impl<T: Transport, C: Clock> Shared<T, C> {
             None => self.topology.borrow().named_by(status),
         });
         let term = status.as_ref().and_then(|status| status.term);
-        self.roles.borrow_mut().told(node, leader, term, self.clock.now());
+        self.roles.borrow_mut().leader_reported(node, leader, term, self.clock.now());
         status
     }
 }

@@ -183,12 +183,13 @@ mod tests {
         assert_eq!(i.late_beats(Micros(0)), 4, "the warm-up's are not counted");
         // A delay of 3 ms counts as one heartbeat, 150 and 200 ms as seven and nine, and 2 s as 81.
         assert_eq!((i.lag().len(), i.lag().max() / 1_000), (1 + 7 + 9 + 81, 2_000));
-        let of = |trouble, from, until| Span { trouble, from: Micros(from), until: Micros(until) };
+        let span =
+            |trouble, from, until| Span { trouble, from: Micros(from), until: Micros(until) };
         assert_eq!(
             i.spans(Micros(9 * S)),
             [
-                of(Disturbance::Late, 3 * S, 3 * S + 400_000),
-                of(Disturbance::StoodStill, 5 * S, 7 * S)
+                span(Disturbance::Late, 3 * S, 3 * S + 400_000),
+                span(Disturbance::StoodStill, 5 * S, 7 * S)
             ]
         );
     }

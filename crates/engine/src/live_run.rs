@@ -306,9 +306,9 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         let has_key = self.api_key.is_some() && shared.plan.cluster.sim.is_none();
         if has_key
             && !self.stop.is_asked()
-            && let Some(said) = shared.refuses_key().await
+            && let Some(refusal) = shared.refuses_key().await
         {
-            return Err(CannotStart::KeyRefused(said));
+            return Err(CannotStart::KeyRefused(refusal));
         }
         shared.begin();
         let (_, measured_from, measured_to) = shared.windows.get();

@@ -164,8 +164,8 @@ fn a_value_that_was_seen_and_is_gone_is_found() {
     found.finish(None);
     assert_eq!((found.wrong(), found.checked, found.newest), (1, 3, 2));
     let events = &found.contradictions()[0].events;
-    let told: Vec<_> = events.iter().map(|(v, e)| (*v, e.writes, e.began.0)).collect();
-    assert_eq!(told, [(0, true, 0), (1, true, 20), (1, false, 30), (0, false, 50)]);
+    let reported: Vec<_> = events.iter().map(|(v, e)| (*v, e.writes, e.began.0)).collect();
+    assert_eq!(reported, [(0, true, 0), (1, true, 20), (1, false, 30), (0, false, 50)]);
     // Without the last read, there is no contradiction.
     assert_eq!(judged(&lost[..3]), [true; 2]);
 }

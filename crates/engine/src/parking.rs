@@ -65,15 +65,16 @@ mod tests {
         assert!(parking.wants(9_999));
         parking.set(1);
         let mut cx = Context::from_waker(Waker::noop());
-        let (mut one, mut five) = (pin!(parking.wanted(1)), pin!(parking.wanted(5)));
+        let (mut client_1, mut client_5) = (pin!(parking.wanted(1)), pin!(parking.wanted(5)));
         assert!(
-            one.as_mut().poll(&mut cx).is_pending() && five.as_mut().poll(&mut cx).is_pending()
+            client_1.as_mut().poll(&mut cx).is_pending()
+                && client_5.as_mut().poll(&mut cx).is_pending()
         );
         parking.set(3);
-        assert!(one.poll(&mut cx).is_ready() && five.as_mut().poll(&mut cx).is_pending());
+        assert!(client_1.poll(&mut cx).is_ready() && client_5.as_mut().poll(&mut cx).is_pending());
         assert_eq!(parking.waiting.borrow().len(), 1, "who goes on is forgotten");
         parking.set(2);
         parking.set(6);
-        assert!(five.poll(&mut cx).is_ready());
+        assert!(client_5.poll(&mut cx).is_ready());
     }
 }

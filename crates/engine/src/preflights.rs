@@ -200,9 +200,9 @@ impl<'a> Forecast<'a> {
         let mut addresses = Vec::new();
         let mut count = 0;
         for node in &plan.cluster.nodes {
-            let own = node.address_urls().count();
-            addresses.push((count..count + own).collect());
-            count += own;
+            let url_count = node.address_urls().count();
+            addresses.push((count..count + url_count).collect());
+            count += url_count;
         }
         let by_key = |op: usize| {
             let path = |key: &str| {

@@ -78,7 +78,13 @@ impl Roles {
     }
 
     /// Records the leader that a node reports. `None` if it names no leader, or is silent.
-    pub fn told(&mut self, node: u16, leader: Option<u16>, term: Option<u64>, now: Micros) {
+    pub fn leader_reported(
+        &mut self,
+        node: u16,
+        leader: Option<u16>,
+        term: Option<u64>,
+        now: Micros,
+    ) {
         let word = self.word(node);
         if word.leader != leader {
             word.since = now;
@@ -218,17 +224,17 @@ mod tests {
     #[test]
     fn an_election_is_seen_with_the_time_without_a_leader() {
         let mut roles = Roles::default();
-        roles.told(0, Some(0), Some(1), at(0.1));
+        roles.leader_reported(0, Some(0), Some(1), at(0.1));
         roles.begin(at(1.0));
         for node in [1, 2] {
-            roles.told(node, None, Some(1), at(1.5));
+            roles.leader_reported(node, None, Some(1), at(1.5));
         }
-        roles.told(0, None, None, at(3.0));
+        roles.leader_reported(0, None, None, at(3.0));
         assert_eq!(roles.leader(), None);
-        roles.told(2, Some(2), Some(2), at(4.0));
+        roles.leader_reported(2, Some(2), Some(2), at(4.0));
         // The old leader comes back, and does not know about the new one yet.
-        roles.told(0, Some(0), Some(1), at(5.0));
-        roles.told(0, None, Some(2), at(6.0));
+        roles.leader_reported(0, Some(0), Some(1), at(5.0));
+        roles.leader_reported(0, None, Some(2), at(6.0));
         let expected = [(1.0, Some(0), Some(1)), (3.0, None, None), (4.0, Some(2), Some(2))];
         assert_eq!(spans(&roles), expected);
     }
@@ -236,22 +242,22 @@ mod tests {
     #[test]
     fn an_election_that_the_same_node_wins_has_another_term() {
         let mut roles = Roles::default();
-        roles.told(0, Some(0), None, at(0.0));
-        roles.told(0, Some(0), Some(3), at(1.0));
-        roles.told(0, Some(0), Some(5), at(2.0));
+        roles.leader_reported(0, Some(0), None, at(0.0));
+        roles.leader_reported(0, Some(0), Some(3), at(1.0));
+        roles.leader_reported(0, Some(0), Some(5), at(2.0));
         assert_eq!(spans(&roles), [(0.0, Some(0), Some(3)), (2.0, Some(0), Some(5))]);
         // Without terms, the newer report counts.
         let mut roles = Roles::default();
-        roles.told(0, Some(0), None, at(0.0));
-        roles.told(1, Some(1), None, at(1.0));
-        roles.told(0, Some(0), None, at(2.0));
+        roles.leader_reported(0, Some(0), None, at(0.0));
+        roles.leader_reported(1, Some(1), None, at(1.0));
+        roles.leader_reported(0, Some(0), None, at(2.0));
         assert_eq!(roles.leader(), Some(1));
     }
 
     #[test]
     fn a_node_that_answers_load_is_not_silent() {
         let mut roles = Roles::default();
-        roles.told(1, Some(1), Some(4), at(0.0));
+        roles.leader_reported(1, Some(1), Some(4), at(0.0));
         assert!(!roles.heard_lately(1, at(0.1)) && !roles.heard_lately(7, at(0.1)));
         roles.heard(1, at(0.01), at(2.5));
         assert!(roles.heard_lately(1, at(3.5)) && !roles.heard_lately(1, at(3.6)));
@@ -267,11 +273,11 @@ mod tests {
     #[test]
     fn nodes_that_name_another_one_are_believed() {
         let mut roles = Roles::default();
-        roles.told(1, Some(0), None, at(0.0));
+        roles.leader_reported(1, Some(0), None, at(0.0));
         assert_eq!(roles.leader(), Some(0));
         roles.write_issued(0);
         roles.write_issued(1);
-        roles.told(1, None, None, at(1.0));
+        roles.leader_reported(1, None, None, at(1.0));
         roles.write_issued(0);
         assert_eq!(roles.writes, WritesAsked { known: 2, to_leader: 1, unknown: 1 });
     }
@@ -313,7 +319,7 @@ mod tests {
         roles.begin(at(0.0));
         for i in 0..10_000_u32 {
             let now = at(f64::from(i));
-            roles.told(0, Some((i % 2) as u16), None, now);
+            roles.leader_reported(0, Some((i % 2) as u16), None, now);
             roles.write_acknowledged(now, at(0.01));
         }
         assert!(roles.spans().len() == SPANS_MAX && roles.forgotten > 0);

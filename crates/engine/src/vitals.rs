@@ -82,8 +82,9 @@ impl Vitals {
 
     /// The readings of each node, one per round. Nodes without any readings are omitted.
     pub fn nodes(&self) -> impl Iterator<Item = (u16, &[Option<Reading>])> {
-        let said = |(_, list): &(u16, &Vec<Option<Reading>>)| list.iter().any(Option::is_some);
-        (0..).zip(&self.nodes).filter(said).map(|(node, list)| (node, list.as_slice()))
+        let has_readings =
+            |(_, list): &(u16, &Vec<Option<Reading>>)| list.iter().any(Option::is_some);
+        (0..).zip(&self.nodes).filter(has_readings).map(|(node, list)| (node, list.as_slice()))
     }
 
     /// Removes all readings from before the load.
@@ -145,15 +146,15 @@ mod tests {
     #[test]
     fn rounds_stay_in_step_when_a_node_is_silent_or_many_are_kept() {
         let mut vitals = Vitals::default();
-        let said = |at| Some(Reading { at: Micros(at), values: [1.0; 4] });
-        vitals.add(Micros(1), &[(0, said(1)), (1, None), (2, None)]);
-        vitals.add(Micros(2), &[(1, said(2))]);
-        vitals.add(Micros(3), &[(0, said(3)), (1, None), (2, None)]);
+        let reading = |at| Some(Reading { at: Micros(at), values: [1.0; 4] });
+        vitals.add(Micros(1), &[(0, reading(1)), (1, None), (2, None)]);
+        vitals.add(Micros(2), &[(1, reading(2))]);
+        vitals.add(Micros(3), &[(0, reading(3)), (1, None), (2, None)]);
         let nodes: Vec<_> = vitals.nodes().map(|(n, list)| (n, list.len())).collect();
         assert_eq!(nodes, [(0, 3), (1, 3)]);
         assert!(vitals.wants(1) && vitals.nodes[0][1].is_none());
         for i in 4..3_000 {
-            vitals.add(Micros(i), &[(0, said(i)), (1, None), (2, None)]);
+            vitals.add(Micros(i), &[(0, reading(i)), (1, None), (2, None)]);
         }
         assert!(vitals.rounds().len() <= ROUNDS_MAX);
         assert_eq!(vitals.nodes[0].len(), vitals.rounds().len());

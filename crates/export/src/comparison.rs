@@ -46,8 +46,8 @@ pub fn comparison(c: &Comparison) -> Document {
 }
 
 /// A comparison as one HTML file, like the report of a run: without scripts or external resources.
-pub fn comparison_report(of: &Compared) -> Result<Document, ExportError> {
-    let text = html::of_comparison(of)?;
+pub fn comparison_report(compared: &Compared) -> Result<Document, ExportError> {
+    let text = html::of_comparison(compared)?;
     Ok(Document { name: "comparison.html".into(), mime: Form::Report.mime(), text })
 }
 
@@ -116,8 +116,8 @@ mod tests {
         let looks = [look("old & slow", 8), look("new", 4)];
         let labels: Vec<String> = looks.iter().map(|look| look.name.clone()).collect();
         let c = compare(&runs, &labels, Measure::Cluster);
-        let of = Compared { comparison: &c, runs: &runs, looks: &looks, intervals: None };
-        let report = comparison_report(&of).unwrap();
+        let compared = Compared { comparison: &c, runs: &runs, looks: &looks, intervals: None };
+        let report = comparison_report(&compared).unwrap();
         assert_eq!(report.name, "comparison.html");
         assert!(!report.text.contains("<script") && report.text.contains("default-src 'none'"));
         for words in

@@ -23,8 +23,8 @@ pub(crate) fn text(file: &RunFile, choice: &Choice) -> Result<String, ExportErro
     });
     let answers = all.into_values().next().filter(|a| !a.histogram.is_empty());
     answers.map(|answers| distribution(&answers.histogram)).ok_or_else(|| {
-        let of = wanted.map_or_else(String::new, |op| format!(" of “{op}”"));
-        ExportError::Without(format!("The run has no {} times{of}.", choice.measure.label()))
+        let operation = wanted.map_or_else(String::new, |op| format!(" of “{op}”"));
+        ExportError::Without(format!("The run has no {} times{operation}.", choice.measure.label()))
     })
 }
 

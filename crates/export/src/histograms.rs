@@ -34,8 +34,8 @@ pub(crate) fn by<K: Ord>(
 ) -> BTreeMap<K, Answers> {
     let mut out = BTreeMap::new();
     let all = file.latency.iter().flat_map(|entry| {
-        let own = entry.latencies().find(|(own, _)| *own == measure);
-        own.map(|(_, latencies)| (entry, latencies))
+        let matching = entry.latencies().find(|(known_measure, _)| *known_measure == measure);
+        matching.map(|(_, latencies)| (entry, latencies))
     });
     for (entry, latencies) in all {
         let Some(key) = key(&entry.op, &entry.node) else { continue };

@@ -28,7 +28,7 @@ struct Interval {
 
 /// The text of the log.
 pub(crate) fn text(file: &RunFile, measure: Measure) -> Result<String, ExportError> {
-    let (intervals, of) = match by_second(file, measure) {
+    let (intervals, scope) = match by_second(file, measure) {
         seconds if !seconds.is_empty() => (seconds, "a second and operation"),
         _ => (whole(file, measure), "an operation over the whole measured window"),
     };
@@ -41,7 +41,7 @@ pub(crate) fn text(file: &RunFile, measure: Measure) -> Result<String, ExportErr
     // `write!` to a String never fails.
     let _ = write!(
         out,
-        "#[Logged with fwit {}; {} times, an interval {of}; values in µs, Interval_Max in ms]\n\
+        "#[Logged with fwit {}; {} times, an interval {scope}; values in µs, Interval_Max in ms]\n\
          #[Histogram log format version 1.3]\n\
          #[StartTime: {start_s:.3} (seconds since epoch), {}]\n\
          #[BaseTime: {start_s:.3} (seconds since epoch)]\n\

@@ -204,17 +204,18 @@ fn parts(w: &mut Writer, file: &RunFile) {
     let mut sums: BTreeMap<(&str, &str), [u64; 5]> = BTreeMap::new();
     for entry in &file.parts {
         let s = &entry.sums;
-        let own = [s.wait_us, s.redirect_us, s.browser_us, s.service_us, s.page_us];
+        let parts = [s.wait_us, s.redirect_us, s.browser_us, s.service_us, s.page_us];
         let sum = sums.entry((entry.op.as_str(), entry.node.as_str())).or_default();
-        sum.iter_mut().zip(own).for_each(|(a, b)| *a = a.saturating_add(b));
+        sum.iter_mut().zip(parts).for_each(|(a, b)| *a = a.saturating_add(b));
     }
     if sums.is_empty() {
         return;
     }
     let name = "fwit_response_part_seconds";
     w.family(name, "counter", Some("seconds"), "Where the response times of answers went, summed.");
-    for ((op, node), own) in &sums {
-        for (part, us) in ["wait", "redirect", "browser", "service", "page"].into_iter().zip(own) {
+    for ((op, node), parts) in &sums {
+        for (part, us) in ["wait", "redirect", "browser", "service", "page"].into_iter().zip(parts)
+        {
             let labels = vec![("op", *op), ("node", *node), ("part", part)];
             w.sample("fwit_response_part_seconds_total", &labels, *us as f64 / 1e6);
         }
@@ -243,11 +244,11 @@ fn events(w: &mut Writer, view: &RunView) {
     let mut sums: BTreeMap<&str, [u64; 4]> = BTreeMap::new();
     for s in list {
         let sum = sums.entry(s.node.as_str()).or_default();
-        let own = [s.received, s.lost, s.duplicates, s.reordered];
-        sum.iter_mut().zip(own).for_each(|(a, b)| *a = a.saturating_add(b));
+        let counts = [s.received, s.lost, s.duplicates, s.reordered];
+        sum.iter_mut().zip(counts).for_each(|(a, b)| *a = a.saturating_add(b));
     }
-    for (node, own) in sums {
-        for (what, n) in ["received", "lost", "duplicate", "reordered"].into_iter().zip(own) {
+    for (node, counts) in sums {
+        for (what, n) in ["received", "lost", "duplicate", "reordered"].into_iter().zip(counts) {
             w.sample("fwit_events_total", &vec![("node", node), ("event", what)], n as f64);
         }
     }

@@ -68,9 +68,9 @@ fn record(run: &RunView, scope: &str, row: &Row, measure: Measure) -> Vec<String
     out.extend((0..PERCENTILES.len()).map(|i| percentile(summary, i)));
     let max = summary.samples() > 0 && summary.has_max();
     out.push(if max { summary.max_us.to_string() } else { String::new() });
-    let names = |of: &dyn Fn(usize, f64) -> bool| {
+    let names = |is_wanted: &dyn Fn(usize, f64) -> bool| {
         let all = PERCENTILES.into_iter().enumerate();
-        let some = all.filter(|(i, p)| is_there(summary, *i, *p) && of(*i, *p));
+        let some = all.filter(|(i, p)| is_there(summary, *i, *p) && is_wanted(*i, *p));
         some.map(|(_, p)| column(p)).collect::<Vec<_>>()
     };
     let mut bounds = names(&|i, _| summary.is_beyond(i));

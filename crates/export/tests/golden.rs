@@ -29,15 +29,15 @@ fn check(name: &str, text: &str) {
 fn each_small_form_is_as_it_was_read() {
     let file = simulated::small();
     let view = summary::view(&file);
-    let of = |form, choice: &Choice| export(form, &file, &view, choice).unwrap().text;
+    let exported = |form, choice: &Choice| export(form, &file, &view, choice).unwrap().text;
     let all = Choice::default();
-    check("run.md", &of(Form::Markdown, &all));
-    check("summary.csv", &of(Form::Summary, &all));
-    check("seconds.csv", &of(Form::Seconds, &all));
-    check("run.openmetrics.txt", &of(Form::Metrics, &all));
-    check("all.hgrm", &of(Form::Percentiles, &all));
+    check("run.md", &exported(Form::Markdown, &all));
+    check("summary.csv", &exported(Form::Summary, &all));
+    check("seconds.csv", &exported(Form::Seconds, &all));
+    check("run.openmetrics.txt", &exported(Form::Metrics, &all));
+    check("all.hgrm", &exported(Form::Percentiles, &all));
     let get = Choice { op: Some("get".into()), measure: Measure::Response };
-    check("get.hgrm", &of(Form::Percentiles, &get));
+    check("get.hgrm", &exported(Form::Percentiles, &get));
 }
 
 #[test]

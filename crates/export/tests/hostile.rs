@@ -54,8 +54,8 @@ fn renamed(name: &str) -> (RunFile, RunView) {
             Value::String(text) if text == "get" || text == "near-1" => *text = name.into(),
             Value::Array(list) => list.iter_mut().for_each(|v| replace(v, name)),
             Value::Object(map) => {
-                let own = map.remove("get");
-                map.extend(own.map(|own| (name.to_string(), own)));
+                let value = map.remove("get");
+                map.extend(value.map(|value| (name.to_string(), value)));
                 map.values_mut().for_each(|v| replace(v, name));
             }
             _ => {}
@@ -92,8 +92,8 @@ fn no_name_becomes_anything_else() {
             Form::Report => {
                 for open in ["<script", "<img", "\"><", "\u{202e}", "\u{0}"] {
                     // The report's own attributes may be followed by its own elements.
-                    let own = open == "\"><" && !text.contains("A0\"><");
-                    assert!(own || !text.contains(open), "{open}");
+                    let from_report = open == "\"><" && !text.contains("A0\"><");
+                    assert!(from_report || !text.contains(open), "{open}");
                 }
                 assert!(text.contains("&lt;script&gt;"));
             }
@@ -130,8 +130,8 @@ fn no_name_becomes_anything_else() {
             }
             Form::Metrics => {
                 for line in text.lines() {
-                    let own = line.starts_with("fwit_") || line.starts_with("# ");
-                    assert!(own, "{line}");
+                    let is_known = line.starts_with("fwit_") || line.starts_with("# ");
+                    assert!(is_known, "{line}");
                 }
             }
             Form::Percentiles => {}

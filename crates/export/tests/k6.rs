@@ -33,10 +33,10 @@ fn evaluate_with(key: &str, plan: &Plan, then: &str) -> Value {
     let text = script(plan).unwrap().text;
     // k6/fake.js defines what the script imports.
     let lines = text.lines().map(|line| if line.starts_with("import ") { "" } else { line });
-    let own =
+    let code =
         lines.collect::<Vec<_>>().join("\n").replace("export default function", "function one");
     let source = format!(
-        "{}\n__ENV.FWIT_API_KEY = {key:?};\n{own}\nglobalThis.result = JSON.stringify((() => {{ {then} }})());",
+        "{}\n__ENV.FWIT_API_KEY = {key:?};\n{code}\nglobalThis.result = JSON.stringify((() => {{ {then} }})());",
         include_str!("k6/fake.js")
     );
     let runtime = rquickjs::Runtime::new().unwrap();
@@ -127,16 +127,16 @@ fn requests_and_judgements_are_the_pages_in_every_protocol() {
         let protocol = &plan.cluster.protocol;
         for (op, operation) in protocol.operations().iter().enumerate() {
             let at = format!("{name}, {}", operation.name);
-            let (own, made) = (protocol.request(op, &choice), &found["made"][op]);
-            let body = made["body"].as_str().unwrap_or_default();
+            let (expected, actual) = (protocol.request(op, &choice), &found["made"][op]);
+            let body = actual["body"].as_str().unwrap_or_default();
             assert_eq!(
-                (made["method"].as_str(), body),
-                (Some(own.method.name()), &*own.body),
+                (actual["method"].as_str(), body),
+                (Some(expected.method.name()), &*expected.body),
                 "{at}"
             );
-            assert_eq!(made["path"].as_str(), Some(&*own.path), "{at}");
-            for (header, value) in &own.headers.list {
-                assert_eq!(made["headers"][header].as_str(), Some(value.as_str()), "{at}");
+            assert_eq!(actual["path"].as_str(), Some(&*expected.path), "{at}");
+            for (header, value) in &expected.headers.list {
+                assert_eq!(actual["headers"][header].as_str(), Some(value.as_str()), "{at}");
             }
             for (i, status) in STATUSES.into_iter().enumerate() {
                 for (j, text) in BODIES.into_iter().enumerate() {

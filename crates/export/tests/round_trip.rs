@@ -42,12 +42,14 @@ fn near(a: f64, b: f64, within: f64) {
 fn percentiles_come_back() {
     let (file, view) = run();
     let row = |op: &str| view.by_op.iter().find(|r| r.op.as_deref() == Some(op)).unwrap();
-    for (op, of) in [(None, &view.total), (Some("get"), row("get")), (Some("set"), row("set"))] {
+    for (op, original) in
+        [(None, &view.total), (Some("get"), row("get")), (Some("set"), row("set"))]
+    {
         for measure in [Measure::Cluster, Measure::Service, Measure::Response] {
             let choice = Choice { op: op.map(String::from), measure };
             let text = export(Form::Percentiles, &file, &view, &choice).unwrap().text;
             let (_, back) = imported(&text);
-            let (was, now) = (of.measure(measure), &back.total.cluster);
+            let (was, now) = (original.measure(measure), &back.total.cluster);
             assert_eq!(now.count, was.count, "{op:?} {measure:?}");
             near(now.mean_us, was.mean_us, 0.000_1);
             near(now.max_us as f64, was.max_us as f64, 0.001);
@@ -145,16 +147,16 @@ fn the_summary_holds_the_tables() {
     assert_eq!(rows.len(), 4 * (1 + view.by_op.len() + view.by_node.len() + view.by_op_node.len()));
     for row in &view.by_op {
         let op = row.op.as_deref().unwrap();
-        let own = |r: &&BTreeMap<_, _>| {
+        let is_wanted = |r: &&BTreeMap<_, _>| {
             r["scope"] == "operation" && r["operation"] == op && r["measure"] == "cluster"
         };
-        let own = rows.iter().find(own).unwrap();
-        assert_eq!(own["p50_us"], row.cluster.at_us[0].to_string());
-        assert_eq!(own["p99_9_us"], "", "{op}: too few answers for it");
-        assert_eq!(own["uncertain"], "p99");
-        assert_eq!(own["errors"], row.errors().to_string());
+        let exported = rows.iter().find(is_wanted).unwrap();
+        assert_eq!(exported["p50_us"], row.cluster.at_us[0].to_string());
+        assert_eq!(exported["p99_9_us"], "", "{op}: too few answers for it");
+        assert_eq!(exported["uncertain"], "p99");
+        assert_eq!(exported["errors"], row.errors().to_string());
         for outcome in Outcome::ALL {
-            assert_eq!(own[outcome.name()], row.count(outcome).to_string());
+            assert_eq!(exported[outcome.name()], row.count(outcome).to_string());
         }
     }
 }

@@ -32,8 +32,8 @@ impl<R: Read> Decoded<R> {
     /// A reader, and a flag that is set once the text contains anything but UTF-8.
     pub(crate) fn reader(from: R) -> (Pieces<Decoded<R>>, Rc<Cell<bool>>) {
         let foreign = Rc::new(Cell::new(false));
-        let own = Rc::clone(&foreign);
-        (Pieces::new(Decoded { from, open: Vec::new(), is_text: None, foreign }), own)
+        let flag = Rc::clone(&foreign);
+        (Pieces::new(Decoded { from, open: Vec::new(), is_text: None, foreign }), flag)
     }
 
     fn decode(&mut self, ended: bool, out: &mut Vec<u8>) {

@@ -14,9 +14,8 @@ use fwit_quantities::sample::{Measure, Outcome};
 use fwit_report::run::view::{ErrorGroup, ErrorSample, SubscribersFile, ThresholdResult};
 use fwit_run::measurements::{Counts, Measurements, Place as Measured, Window};
 use fwit_run::source::{Carries, Correction, GivenFile};
+use fwit_run::wire::SecondOp;
 
-use crate::cells::ClientOp;
-pub(crate) use crate::cells::{Client, Second};
 use crate::planned::Planned;
 use crate::reading::Reading;
 pub use crate::request_rules::{failure_of, kind_of, origin, outcome_of};
@@ -96,6 +95,31 @@ struct Timed {
 pub struct Place {
     pub(crate) op: usize,
     pub(crate) node: usize,
+}
+
+/// One second of the run.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Second {
+    pub ops: BTreeMap<usize, SecondOp>,
+    /// p50 and p99 as the tool reported them, µs.
+    pub given_us: Option<[u32; 2]>,
+    /// Requests in flight, or users.
+    pub in_flight: Option<f32>,
+}
+
+/// Number, mean and variance (Welford) of a client's answers to one operation.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct ClientOp {
+    pub count: u64,
+    pub mean_us: f64,
+    pub m2: f64,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Client {
+    pub ops: BTreeMap<usize, ClientOp>,
+    pub errors: u64,
+    pub home: Option<usize>,
 }
 
 /// One run, as far as it was read.
@@ -200,11 +224,11 @@ impl Draft {
 
     /// The warnings so far.
     pub fn warnings(&self) -> Vec<String> {
-        let one = |(text, times): (&String, &u64)| match times {
+        let warning = |(text, times): (&String, &u64)| match times {
             1 => text.clone(),
             n => format!("{text} ({n} times)"),
         };
-        self.warnings.iter().map(one).collect()
+        self.warnings.iter().map(warning).collect()
     }
 
     /// Whether it has no requests at all.

@@ -154,8 +154,8 @@ impl Draft {
     fn measured_s(&self) -> f64 {
         let spanned = self.last_us.saturating_sub(self.first_us).max(0) as f64 / 1e6;
         // A duration below a microsecond is ignored: rates would be infinite.
-        let told = self.duration_s.filter(|s| s.is_finite() && *s >= 1e-6);
-        told.unwrap_or(spanned).min(LONGEST_S)
+        let reported_s = self.duration_s.filter(|s| s.is_finite() && *s >= 1e-6);
+        reported_s.unwrap_or(spanned).min(LONGEST_S)
     }
 
     /// Mean number of requests in flight, by Little's law: the sum of latencies over the time.
@@ -186,13 +186,13 @@ impl Draft {
     }
 
     fn node_files(&self) -> Vec<NodeFile> {
-        let one = |(i, url): (usize, &String)| NodeFile {
+        let node_file = |(i, url): (usize, &String)| NodeFile {
             name: self.node_name(i),
             url: url.clone(),
             http_version: "unknown".into(),
             ..NodeFile::default()
         };
-        self.measurements.nodes.iter().enumerate().map(one).collect()
+        self.measurements.nodes.iter().enumerate().map(node_file).collect()
     }
 
     fn series(&self, shift: i64) -> SeriesFile {
@@ -217,7 +217,7 @@ impl Draft {
     }
 
     fn client_files(&self, nodes: &[String]) -> Vec<ClientFile> {
-        let one = |(name, client): &(String, crate::draft::Client)| {
+        let client_file = |(name, client): &(String, crate::draft::Client)| {
             let ops = client.ops.iter().map(|(op, m)| {
                 let sd = if m.count > 1 { (m.m2 / (m.count - 1) as f64).sqrt() } else { 0.0 };
                 let file = ClientOpFile {
@@ -238,7 +238,7 @@ impl Draft {
                 ops: ops.collect(),
             }
         };
-        self.clients.iter().map(one).collect()
+        self.clients.iter().map(client_file).collect()
     }
 }
 

@@ -9,7 +9,6 @@
 //! and where. It never causes a panic, nor takes more memory than its limits.
 //! Tests: beside the code; tests/ over fixtures that the real tools made.
 
-mod cells;
 mod decoded;
 mod documents;
 pub mod draft;

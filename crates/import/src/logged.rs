@@ -58,7 +58,7 @@ fn has_prefixes(head: &[u8]) -> bool {
     let without = with.iter().filter(|has| !**has).count();
     match with.as_slice() {
         // Autocannon writes all of its JSON in one line.
-        [one] => *one && without_prefix(first).starts_with(b"{"),
+        [has] => *has && without_prefix(first).starts_with(b"{"),
         // The prompt after a command has none.
         [before @ .., _] => before.iter().all(|has| *has) || without * 10 <= with.len(),
         [] => false,

@@ -65,7 +65,7 @@ pub fn open_as(
     go_on: &mut dyn FnMut(u64) -> bool,
     found: &mut dyn FnMut(Found),
 ) {
-    let watched = Watched { inner: file, at: 0, told: 0, go_on };
+    let watched = Watched { inner: file, at: 0, reported: 0, go_on };
     let all = Cell::new(0);
     let mut waiting = Waiting::default();
     let mut say = |name: &str, item: Result<Item, ImportError>| {
@@ -74,7 +74,7 @@ pub fn open_as(
     };
     unpack(name, watched, &mut |name, text| {
         let mut tell = |item| say(name, item);
-        let items = text.and_then(|text| one(readings, name, text));
+        let items = text.and_then(|text| read_text(readings, name, text));
         match items {
             Ok(Inside::Part(drafts)) => {
                 finish(waiting.add(name, drafts).unwrap_or_default(), &mut say);
@@ -128,7 +128,11 @@ enum Inside {
 }
 
 /// Reads the content of one text.
-fn one(readings: &Readings, name: &str, text: Box<dyn Read + '_>) -> Result<Inside, ImportError> {
+fn read_text(
+    readings: &Readings,
+    name: &str,
+    text: Box<dyn Read + '_>,
+) -> Result<Inside, ImportError> {
     let (text, foreign) = Decoded::reader(text);
     let mut input = Input::new(name, text)?.with(readings);
     if input.head().is_empty() {
@@ -137,20 +141,20 @@ fn one(readings: &Readings, name: &str, text: Box<dyn Read + '_>) -> Result<Insi
     if let Some(log) = Log::of_head(input.head()) {
         input = Input::new(name, Pieces::new(log.reader(input.into_reader())))?.with(readings);
     }
-    if let Some(own) = Own::of_head(input.head()) {
-        return Ok(Inside::Items(vec![input.bytes().and_then(|bytes| own.item(bytes))]));
+    if let Some(kind) = OwnFormat::of_head(input.head()) {
+        return Ok(Inside::Items(vec![input.bytes().and_then(|bytes| kind.item(bytes))]));
     }
     // If the keys are in another order (`jq -S`), `format` comes late in a file of ours, and other
     // file formats of ours may be named before it. If the file is cut off, the first name is used.
-    if let Some(guess) = Own::named_in(input.head()) {
+    if let Some(guess) = OwnFormat::named_in(input.head()) {
         let bytes = input.bytes()?;
-        return Ok(Inside::Items(vec![Own::of_format(&bytes).unwrap_or(guess).item(bytes)]));
+        return Ok(Inside::Items(vec![OwnFormat::of_format(&bytes).unwrap_or(guess).item(bytes)]));
     }
     if is_report(input.head()) {
         let run = in_report(&input.bytes()?)?;
-        return Ok(Inside::Items(vec![Own::Run.item(run)]));
+        return Ok(Inside::Items(vec![OwnFormat::Run.item(run)]));
     }
-    let (mut importer, mut said) = (tools::of_head(input.head()), Vec::new());
+    let (mut importer, mut warnings) = (tools::of_head(input.head()), Vec::new());
     let mut sign = None;
     if importer.is_none_or(Importer::is_table)
         && let Some(table) = Table::of_head(input.head(), importer.is_some(), readings)
@@ -158,7 +162,7 @@ fn one(readings: &Readings, name: &str, text: Box<dyn Read + '_>) -> Result<Insi
         for _ in 0..table.above {
             input.line()?;
         }
-        (said, sign) = (table.warnings(), table.unsure_sign());
+        (warnings, sign) = (table.warnings(), table.unsure_sign());
         input = Input::new(name, table.reader(input.into_reader()))?.with(readings);
         importer = tools::of_head(input.head());
     }
@@ -183,13 +187,13 @@ fn one(readings: &Readings, name: &str, text: Box<dyn Read + '_>) -> Result<Insi
             return Err(unknown);
         }
         let bytes = input.bytes()?;
-        let own = Own::of_format(&bytes).ok_or(unknown)?;
-        return Ok(Inside::Items(vec![own.item(bytes)]));
+        let kind = OwnFormat::of_format(&bytes).ok_or(unknown)?;
+        return Ok(Inside::Items(vec![kind.item(bytes)]));
     };
     let mut drafts = drafts(importer, &mut input)?;
-    said.extend(foreign.get().then(|| crate::decoded::WARNING.to_string()));
+    warnings.extend(foreign.get().then(|| crate::decoded::WARNING.to_string()));
     for draft in &mut drafts {
-        said.iter().for_each(|text| draft.warn(text));
+        warnings.iter().for_each(|text| draft.warn(text));
         draft.readings.extend(sign.into_iter().flat_map(Reading::others));
     }
     Ok(inside(importer, name, drafts))
@@ -287,18 +291,21 @@ fn in_report(report: &[u8]) -> Result<Vec<u8>, ImportError> {
 
 /// fwit's own files.
 #[derive(Clone, Copy, Debug)]
-enum Own {
+enum OwnFormat {
     Run,
     Experiment,
     Plan,
 }
 
-impl Own {
-    const FORMATS: [(&str, Own); 3] =
-        [("fwit-run", Own::Run), ("fwit-experiment", Own::Experiment), ("fwit-plan", Own::Plan)];
+impl OwnFormat {
+    const FORMATS: [(&str, OwnFormat); 3] = [
+        ("fwit-run", OwnFormat::Run),
+        ("fwit-experiment", OwnFormat::Experiment),
+        ("fwit-plan", OwnFormat::Plan),
+    ];
 
     /// The format in the first field, where fwit writes it.
-    fn of_head(head: &[u8]) -> Option<Own> {
+    fn of_head(head: &[u8]) -> Option<OwnFormat> {
         let after = |text: &[u8], word: &[u8]| {
             text.trim_ascii_start().strip_prefix(word).map(<[u8]>::to_vec)
         };
@@ -309,11 +316,11 @@ impl Own {
             let name = format!("\"{name}\"");
             format.as_ref().is_some_and(|rest| after(rest, name.as_bytes()).is_some())
         };
-        Own::FORMATS.into_iter().find(|(name, _)| named(name)).map(|(_, own)| own)
+        OwnFormat::FORMATS.into_iter().find(|(name, _)| named(name)).map(|(_, kind)| kind)
     }
 
     /// The first format that is named anywhere in the beginning.
-    fn named_in(head: &[u8]) -> Option<Own> {
+    fn named_in(head: &[u8]) -> Option<OwnFormat> {
         if !is_object(head) {
             return None;
         }
@@ -322,31 +329,32 @@ impl Own {
             let quoted = format!("\"{what}\"");
             start.windows(quoted.len()).any(|w| w == quoted.as_bytes())
         };
-        let named = Own::FORMATS.into_iter().find(|(name, _)| names(name)).map(|(_, own)| own);
-        named.or_else(|| is_bare_plan(head).then_some(Own::Plan))
+        let named =
+            OwnFormat::FORMATS.into_iter().find(|(name, _)| names(name)).map(|(_, kind)| kind);
+        named.or_else(|| is_bare_plan(head).then_some(OwnFormat::Plan))
     }
 
     /// The format that the whole file has.
-    fn of_format(file: &[u8]) -> Option<Own> {
+    fn of_format(file: &[u8]) -> Option<OwnFormat> {
         #[derive(serde::Deserialize)]
         struct Format {
             format: String,
         }
         let read = fwit_model::json::read::<Format>(file).ok()?;
-        Own::FORMATS.into_iter().find(|(name, _)| *name == read.format).map(|(_, own)| own)
+        OwnFormat::FORMATS.into_iter().find(|(name, _)| *name == read.format).map(|(_, kind)| kind)
     }
 
     fn item(self, bytes: Vec<u8>) -> Result<Item, ImportError> {
         match self {
-            Own::Run => match fwit_run::read(&bytes) {
+            OwnFormat::Run => match fwit_run::read(&bytes) {
                 Ok(run) => Ok(Item::Run(Box::new(run))),
                 Err(RunError::Broken { place, what }) => {
                     Err(ImportError::broken("fwit run", place, what))
                 }
                 Err(other) => Err(ImportError::Refused(other.to_string())),
             },
-            Own::Experiment => Ok(Item::Experiment(bytes)),
-            Own::Plan => Ok(Item::Plan(String::from_utf8_lossy(&bytes).into_owned())),
+            OwnFormat::Experiment => Ok(Item::Experiment(bytes)),
+            OwnFormat::Plan => Ok(Item::Plan(String::from_utf8_lossy(&bytes).into_owned())),
         }
     }
 }
@@ -370,14 +378,14 @@ fn is_bare_plan(head: &[u8]) -> bool {
 struct Watched<'w, R> {
     inner: R,
     at: u64,
-    told: u64,
+    reported: u64,
     go_on: &'w mut dyn FnMut(u64) -> bool,
 }
 
 impl<R: Read> Read for Watched<'_, R> {
     fn read(&mut self, out: &mut [u8]) -> std::io::Result<usize> {
-        if self.at >= self.told + STEP {
-            self.told = self.at;
+        if self.at >= self.reported + STEP {
+            self.reported = self.at;
             if !(self.go_on)(self.at) {
                 return Err(cancelled());
             }
@@ -392,7 +400,7 @@ impl<R: Seek> Seek for Watched<'_, R> {
     fn seek(&mut self, to: SeekFrom) -> std::io::Result<u64> {
         let at = self.inner.seek(to)?;
         self.at = at;
-        self.told = self.told.min(at);
+        self.reported = self.reported.min(at);
         Ok(at)
     }
 }
@@ -423,21 +431,24 @@ mod tests {
 
     #[test]
     fn a_plan_needs_no_format_and_a_cancelled_file_says_so() {
-        let one = |text: &str, go_on: bool| {
+        let opened = |text: &str, go_on: bool| {
             let mut found = Vec::new();
             let file = Cursor::new(text.as_bytes().to_vec());
             open("a", file, &mut |_| go_on, &mut |f| found.push(f.item));
             found.remove(0)
         };
-        assert!(matches!(one("{\"cluster\": {}}", true), Ok(Item::Plan(_))));
-        assert!(matches!(one("", true), Err(ImportError::Unknown(_))));
+        assert!(matches!(opened("{\"cluster\": {}}", true), Ok(Item::Plan(_))));
+        assert!(matches!(opened("", true), Err(ImportError::Unknown(_))));
         let sorted = |format: &str| {
-            one(&format!("{{\"a\": \"{}\", \"format\": \"{format}\"}}", "y".repeat(90_000)), true)
+            opened(
+                &format!("{{\"a\": \"{}\", \"format\": \"{format}\"}}", "y".repeat(90_000)),
+                true,
+            )
         };
         assert!(matches!(sorted("fwit-plan"), Ok(Item::Plan(_))));
         assert!(matches!(sorted("fwit-run"), Err(ImportError::Broken { .. })));
         assert!(matches!(sorted("other"), Err(ImportError::Unknown(_))));
         let long = format!("{{\"format\": \"fwit-run\", \"x\": \"{}\"}}", "y".repeat(3_000_000));
-        assert!(matches!(one(&long, false), Err(ImportError::Cancelled)));
+        assert!(matches!(opened(&long, false), Err(ImportError::Cancelled)));
     }
 }

@@ -70,9 +70,9 @@ impl Planned {
 
     /// Adds all this to the run that was made from the draft.
     pub(crate) fn complete(self, run: &mut RunFile) {
-        let of = |key: &str| self.hops.get(key).copied().unwrap_or_default();
+        let hops_of = |key: &str| self.hops.get(key).copied().unwrap_or_default();
         for node in &mut run.nodes {
-            [node.hops, node.status_requests] = of(&node.name);
+            [node.hops, node.status_requests] = hops_of(&node.name);
         }
         let Some((file, plan)) = self.plan else { return };
         run.plan = file;

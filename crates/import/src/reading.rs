@@ -29,11 +29,11 @@ impl Reading {
 
     /// By its name.
     pub fn of(name: &str) -> Option<Reading> {
-        Reading::ALL.into_iter().find(|(own, _)| *own == name).map(|(_, reading)| reading)
+        Reading::ALL.into_iter().find(|(known, _)| *known == name).map(|(_, reading)| reading)
     }
 
     pub fn name(self) -> &'static str {
-        Reading::ALL.into_iter().find(|(_, own)| *own == self).map_or("", |(name, _)| name)
+        Reading::ALL.into_iter().find(|(_, reading)| *reading == self).map_or("", |(name, _)| name)
     }
 
     /// The other answers to the same question.
@@ -50,8 +50,8 @@ impl Reading {
 pub struct Readings(pub Vec<Reading>);
 
 impl Readings {
-    fn last<T>(&self, of: impl Fn(&Reading) -> Option<T>) -> Option<T> {
-        self.0.iter().rev().find_map(of)
+    fn last<T>(&self, value_of: impl Fn(&Reading) -> Option<T>) -> Option<T> {
+        self.0.iter().rev().find_map(value_of)
     }
 
     pub(crate) fn unit(&self) -> Option<Unit> {
@@ -107,9 +107,9 @@ mod tests {
         let chosen = open(text, &["ns", "us"]);
         assert_eq!((chosen.latency[0].max_us, offered(&chosen)), (9_000, vec!["s", "ms", "ns"]));
         // This file states its unit.
-        let said = format!("latency (us)\n{text}");
+        let with_unit = format!("latency (us)\n{text}");
         assert_eq!(
-            (open(&said, &["ms"]).latency[0].max_us, offered(&open(&said, &[]))),
+            (open(&with_unit, &["ms"]).latency[0].max_us, offered(&open(&with_unit, &[]))),
             (9_000, vec![])
         );
     }

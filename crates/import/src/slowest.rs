@@ -40,7 +40,7 @@ impl Draft {
     /// The entries for a run's file. The run began at `start_us`.
     pub(crate) fn slowest_file(&self, start_us: i64, nodes: &[String]) -> Vec<SlowRequest> {
         let all = self.slowest.0.iter().flat_map(|(op, list)| list.iter().map(move |s| (op, s)));
-        let one = |(op, slow): (&usize, &Slow)| SlowRequest {
+        let entry = |(op, slow): (&usize, &Slow)| SlowRequest {
             op: self.ops.get(*op).map(|o| o.0.clone()).unwrap_or_default(),
             at_us: slow.began_us.saturating_sub(start_us).max(0).unsigned_abs(),
             took_us: slow.took_us,
@@ -52,6 +52,6 @@ impl Draft {
             id: String::new(),
             parts_us: [0; 5],
         };
-        all.map(one).collect()
+        all.map(entry).collect()
     }
 }

@@ -165,16 +165,16 @@ fn reader<R: Read>(from: R, delimiter: u8) -> csv::Reader<R> {
 }
 
 /// Whether two names of columns differ only in capitals, spaces and signs.
-pub(crate) fn same_name(one: &str, other: &str) -> bool {
+pub(crate) fn same_name(a: &str, b: &str) -> bool {
     fn letters(name: &str) -> impl Iterator<Item = char> {
         name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase)
     }
-    letters(one).eq(letters(other))
+    letters(a).eq(letters(b))
 }
 
 /// Which columns have one of these names.
 fn named(header: &csv::StringRecord, names: &[&str]) -> Vec<bool> {
-    header.iter().map(|own| names.iter().any(|name| same_name(own, name))).collect()
+    header.iter().map(|column| names.iter().any(|name| same_name(column, name))).collect()
 }
 
 /// The numbers of a column of whole numbers.
@@ -353,24 +353,24 @@ fn decimal(text: &str) -> Option<Sign> {
         return None;
     }
     let count = |c: char| mantissa.matches(c).count();
-    let of = |c: char| if c == ',' { Sign::Comma } else { Sign::Point };
+    let sign_of = |c: char| if c == ',' { Sign::Comma } else { Sign::Point };
     match (count(','), count('.')) {
         (0, 0) => None,
         // With both signs, the last one is the decimal sign.
         (1.., 1..) => {
-            mantissa.rfind([',', '.']).and_then(|at| mantissa[at..].chars().next()).map(of)
+            mantissa.rfind([',', '.']).and_then(|at| mantissa[at..].chars().next()).map(sign_of)
         }
         (0, 2..) | (2.., 0) => {
             let sign = if count(',') > 0 { ',' } else { '.' };
             // The groups of an IP address have other lengths.
             let groups = mantissa.split(sign).skip(1).all(|part| part.len() == 3);
-            groups.then(|| of(if sign == ',' { '.' } else { ',' }))
+            groups.then(|| sign_of(if sign == ',' { '.' } else { ',' }))
         }
         (commas, _) => {
             let sign = if commas > 0 { ',' } else { '.' };
             let (whole, fraction) = mantissa.split_once(sign)?;
             let group = fraction.len() == 3 && whole.len() <= 3 && whole != "0";
-            Some(if group { Sign::Unsure } else { of(sign) })
+            Some(if group { Sign::Unsure } else { sign_of(sign) })
         }
     }
 }
@@ -499,7 +499,7 @@ mod tests {
 
     #[test]
     fn other_rows_decide_what_a_sign_means() {
-        let of = |cells: &str, delimiter: u8| {
+        let numbers = |cells: &str, delimiter: u8| {
             let text = cells.replace(' ', "\n");
             Numbers::of(format!("a\n{text}\n").as_bytes(), delimiter).0
         };
@@ -509,12 +509,12 @@ mod tests {
             ("\"1,234\" 2.5", b',', false),
         ] {
             assert_eq!(
-                of(cells, delimiter),
+                numbers(cells, delimiter),
                 Numbers { decimal_comma: comma, ..Numbers::default() }
             );
         }
-        assert_eq!(of("1,234", b';').unsure.as_deref(), Some("1,234"));
-        assert_eq!(of("1.234", b',').unsure, None);
+        assert_eq!(numbers("1,234", b';').unsure.as_deref(), Some("1,234"));
+        assert_eq!(numbers("1.234", b',').unsure, None);
     }
 
     #[test]

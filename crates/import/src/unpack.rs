@@ -82,8 +82,8 @@ fn zip(name: &str, from: impl ReadSeek, each: &mut Each<'_>) {
         let file = match archive.by_index(i) {
             Ok(file) => file,
             Err(error) => {
-                let own = format!("{name}, file {}", i + 1);
-                if !each(&own, Err(broken(clip(&error.to_string())))) {
+                let entry_name = format!("{name}, file {}", i + 1);
+                if !each(&entry_name, Err(broken(clip(&error.to_string())))) {
                     return;
                 }
                 continue;
@@ -92,8 +92,8 @@ fn zip(name: &str, from: impl ReadSeek, each: &mut Each<'_>) {
         if file.is_dir() || is_hidden(file.name()) {
             continue;
         }
-        let own = clip(file.name());
-        if !stream(&own, Box::new(file), 1, each) {
+        let entry_name = clip(file.name());
+        if !stream(&entry_name, Box::new(file), 1, each) {
             return;
         }
     }
@@ -125,11 +125,11 @@ fn tar(name: &str, from: impl Read, depth: u32, each: &mut Each<'_>) -> bool {
             Ok(entry) => entry,
             Err(error) => return each(name, Err(broken(error))),
         };
-        let own = clip(&String::from_utf8_lossy(&entry.path_bytes()));
-        if !entry.header().entry_type().is_file() || is_hidden(&own) {
+        let entry_name = clip(&String::from_utf8_lossy(&entry.path_bytes()));
+        if !entry.header().entry_type().is_file() || is_hidden(&entry_name) {
             continue;
         }
-        if !stream(&own, Box::new(entry), depth, each) {
+        if !stream(&entry_name, Box::new(entry), depth, each) {
             return false;
         }
     }
@@ -319,13 +319,13 @@ mod tests {
 
     #[test]
     fn frames_of_zstandard_are_one_text() {
-        let one = ruzstd::encoding::compress_to_vec(
+        let frame = ruzstd::encoding::compress_to_vec(
             &b"one "[..],
             ruzstd::encoding::CompressionLevel::Fastest,
         );
         // Skippable frames may be anywhere.
         let skip = b"\x53\x2a\x4d\x18\x03\x00\x00\x00abc".to_vec();
-        let found = all([skip.clone(), one.clone(), one, skip].concat());
+        let found = all([skip.clone(), frame.clone(), frame, skip].concat());
         assert_eq!(found, [("a.gz".to_string(), Ok("one one ".to_string()))]);
     }
 
@@ -372,8 +372,8 @@ mod tests {
         for (bytes, what) in
             [(&b"\xfd7zXZ\0"[..], "xz"), (b"BZh91AY", "bzip2"), (b"Rar!\x1a", "RAR")]
         {
-            let said = all(bytes.to_vec()).remove(0).1.unwrap_err().to_string();
-            assert!(said.contains(what) && said.contains("unpack it first"), "{said}");
+            let message = all(bytes.to_vec()).remove(0).1.unwrap_err().to_string();
+            assert!(message.contains(what) && message.contains("unpack it first"), "{message}");
         }
     }
 

@@ -25,9 +25,9 @@ fn each_fixture_is_its_importers_alone() {
         let who: Vec<String> =
             tools::ALL.iter().filter(knows).map(|i| format!("{} {}", i.tool, i.form)).collect();
         assert_eq!(who.len(), 1, "{}: {who:?}", fixture.name);
-        let own = fixture.folder.replace('-', "").to_lowercase();
+        let folder = fixture.folder.replace('-', "").to_lowercase();
         let tool = who[0].to_lowercase().replace(['-', ' '], "");
-        assert!(tool.starts_with(&own), "{} is in the folder {}", who[0], fixture.folder);
+        assert!(tool.starts_with(&folder), "{} is in the folder {}", who[0], fixture.folder);
     }
 }
 

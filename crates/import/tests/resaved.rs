@@ -9,7 +9,7 @@ use fwit_run::wire::RunFile;
 type Cells = fn(Vec<String>) -> Vec<String>;
 
 fn german(cells: Vec<String>) -> Vec<String> {
-    let one = |cell: String| match cell.as_str() {
+    let converted = |cell: String| match cell.as_str() {
         "true" => "WAHR".into(),
         "false" => "FALSCH".into(),
         text if text.contains('.') && text.trim_end_matches('%').parse::<f64>().is_ok() => {
@@ -17,17 +17,17 @@ fn german(cells: Vec<String>) -> Vec<String> {
         }
         _ => cell,
     };
-    cells.into_iter().map(one).collect()
+    cells.into_iter().map(converted).collect()
 }
 
 fn python(cells: Vec<String>) -> Vec<String> {
-    let one = |cell: String| match cell.as_str() {
+    let converted = |cell: String| match cell.as_str() {
         "true" => "True".into(),
         "false" => "False".into(),
         text if text.len() < 10 && text.parse::<u32>().is_ok() => format!("{cell}.0"),
         _ => cell,
     };
-    cells.into_iter().map(one).collect()
+    cells.into_iter().map(converted).collect()
 }
 
 fn backwards(mut cells: Vec<String>) -> Vec<String> {
@@ -184,7 +184,7 @@ fn small_files_have_their_right_figures() {
     let sums = "timeStamp,elapsed,label,responseCode,threadName,dataType,success,bytes\n\
                 1795814721500,20,a,307,T 1,,true,100\n1795814721520,30,b,200,T 1,text,true,110\n\
                 1795814721500,50,both,200,T 1,,true,210\n";
-    for (text, requests, errors, max_ms, said) in [
+    for (text, requests, errors, max_ms, warning) in [
         (
             format!(
                 "{german}1,79581E+12;20;GET /a;200;OK;T 1;WAHR\n1,79581E+12;45;GET /a;200;OK;T 2;WAHR\n"
@@ -267,7 +267,7 @@ fn small_files_have_their_right_figures() {
         assert_eq!((total.issued, total.errors()), (requests, errors), "{text}");
         assert!((total.cluster.max_us as f64 / 1e3 - max_ms).abs() < 0.1, "{text}");
         let warnings = run.source.unwrap().warnings.join(" ");
-        assert!(warnings.contains(said), "{text}: {warnings}");
+        assert!(warnings.contains(warning), "{text}: {warnings}");
     }
 }
 
@@ -314,7 +314,7 @@ fn json_from_a_terminal_or_from_jq_gives_the_same_run() {
         let Ok(documents) = documents.collect::<Result<Vec<serde_json::Value>, _>>() else {
             continue;
         };
-        let spread: String = documents.iter().map(|one| format!("{one:#}\n")).collect();
+        let spread: String = documents.iter().map(|document| format!("{document:#}\n")).collect();
         let mut ways = vec![format!("[10:00:01] INFO started\n{spread}$ \n")];
         if importer.layout == tools::Layout::Lines {
             ways.extend([spread, format!("{:#}", serde_json::Value::from(documents))]);

@@ -36,7 +36,7 @@ fn packed(files: Vec<(String, Vec<u8>)>) -> Vec<Found> {
     }
     let mut found = Vec::new();
     let archive = Cursor::new(zip.finish().unwrap().into_inner());
-    open("a.zip", archive, &mut |_| true, &mut |one| found.push(one));
+    open("a.zip", archive, &mut |_| true, &mut |file| found.push(file));
     found
 }
 
@@ -95,8 +95,8 @@ fn a_short_history_makes_no_zeros_of_single_operations() {
 #[test]
 fn failures_alone_are_refused_and_other_runs_stay_apart() {
     let found = opened(&["run_failures.csv", "run_exceptions.csv"]);
-    for one in &found {
-        let Err(ImportError::Refused(why)) = &one.item else { panic!("{one:?}") };
+    for file in &found {
+        let Err(ImportError::Refused(why)) = &file.item else { panic!("{file:?}") };
         assert!(why.contains("_stats.csv"), "{why}");
     }
     assert_eq!(found.len(), 2);
@@ -116,7 +116,7 @@ fn files_of_one_name_are_all_opened() {
     }
     let archive = Cursor::new(archive.into_inner().unwrap());
     let mut found = 0;
-    open("a.tar", archive, &mut |_| true, &mut |one| found += u32::from(one.item.is_ok()));
+    open("a.tar", archive, &mut |_| true, &mut |file| found += u32::from(file.item.is_ok()));
     assert_eq!(found, 80);
 }
 

@@ -213,7 +213,7 @@ impl Redactor {
 /// because programs differ in which ones they encode, and in the case of the digits.
 fn percent_encoded(text: &str, key: &str) -> Option<(usize, usize)> {
     let bytes = text.as_bytes();
-    let one = |at: usize, wanted: u8| match bytes.get(at..) {
+    let after_byte = |at: usize, wanted: u8| match bytes.get(at..) {
         Some([b, ..]) if *b == wanted => Some(at + 1),
         Some([b'+', ..]) if wanted == b' ' => Some(at + 1),
         Some([b'%', high, low, ..]) => {
@@ -223,7 +223,7 @@ fn percent_encoded(text: &str, key: &str) -> Option<(usize, usize)> {
         }
         _ => None,
     };
-    let whole = |from: usize| key.bytes().try_fold(from, one);
+    let whole = |from: usize| key.bytes().try_fold(from, after_byte);
     (0..bytes.len()).find_map(|from| whole(from).map(|to| (from, to)))
 }
 

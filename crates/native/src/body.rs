@@ -305,9 +305,9 @@ mod tests {
         let mut bomb = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
         let piece = vec![0; 1 << 20];
         (0..20).for_each(|_| bomb.write_all(&piece).unwrap());
-        let mut one = text("gzip", &memory);
-        one.push(&bomb.finish().unwrap()).unwrap();
-        assert_eq!(one.full(), Some(Limit::TooLong));
+        let mut bomb_text = text("gzip", &memory);
+        bomb_text.push(&bomb.finish().unwrap()).unwrap();
+        assert_eq!(bomb_text.full(), Some(Limit::TooLong));
         let mut all: Vec<Text> = (0..40).map(|_| text("", &memory)).collect();
         for text in &mut all {
             (0..10).for_each(|_| text.push(&piece).unwrap());

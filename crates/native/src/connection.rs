@@ -70,7 +70,7 @@ pub(crate) async fn connect(
     tls: Option<&Arc<ClientConfig>>,
 ) -> Result<(Box<dyn Wire>, bool), NoAnswer> {
     let failed = |why: std::io::Error| {
-        Lack::of(&why, origin.is_known.get()).map_or_else(
+        Lack::from_error(&why, origin.is_known.get()).map_or_else(
             || NoAnswer(format!("can't connect to {}: {why}", origin.root)),
             Lack::failure,
         )
@@ -230,8 +230,9 @@ mod tests {
         let listener = socket.listen(0).unwrap();
         let silent = listener.local_addr().unwrap();
         let mut waiting = Vec::new();
-        while let Ok(one) = timeout(Duration::from_secs(1), TcpStream::connect(silent)).await {
-            waiting.push(one.unwrap());
+        while let Ok(connection) = timeout(Duration::from_secs(1), TcpStream::connect(silent)).await
+        {
+            waiting.push(connection.unwrap());
         }
         let good = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let good = good.local_addr().unwrap();

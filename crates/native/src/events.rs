@@ -23,7 +23,7 @@ use crate::transport::Inner;
 /// Most items that wait to be counted. At this limit, reading from the node pauses.
 const WAITING_MAX: usize = 10_000;
 /// How long to wait for a node's answer to the first message.
-const TOLD_WITHIN: Duration = Duration::from_secs(2);
+const CONFIRMED_WITHIN: Duration = Duration::from_secs(2);
 
 type Item = Result<StreamItem, NoAnswer>;
 
@@ -162,14 +162,14 @@ impl Listener {
             socket.send(Message::text(stream.send.clone())).await.map_err(failed)?;
             // The subscription is active once the node has processed this message. Most nodes
             // confirm that.
-            if let Ok(Some(said)) = tokio::time::timeout(TOLD_WITHIN, socket.next()).await {
-                first = Some(said);
+            if let Ok(Some(message)) = tokio::time::timeout(CONFIRMED_WITHIN, socket.next()).await {
+                first = Some(message);
             }
         }
         self.tell(StreamItem::Open).await?;
         loop {
             let next = match first.take() {
-                Some(said) => Some(said),
+                Some(message) => Some(message),
                 None => socket.next().await,
             };
             match next {

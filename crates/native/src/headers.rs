@@ -16,7 +16,7 @@ pub(crate) const TEXT: HeaderValue = HeaderValue::from_static("text/plain;charse
 const ENCODINGS: [&str; 2] = ["gzip, deflate", "gzip, deflate, br, zstd"];
 
 /// The headers of a protocol's requests, as a browser sends them.
-pub(crate) fn of(
+pub(crate) fn for_request(
     set: &HeaderSet,
     base: &BaseUrl,
     host: &HeaderValue,

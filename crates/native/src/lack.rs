@@ -35,7 +35,7 @@ impl Lack {
 
     /// What was lacking, if a connection failed for this reason. `is_known`: the address was
     /// reached before. Otherwise, the same error means that this machine has no route to it.
-    pub(crate) fn of(error: &io::Error, is_known: bool) -> Option<Lack> {
+    pub(crate) fn from_error(error: &io::Error, is_known: bool) -> Option<Lack> {
         #[cfg(unix)]
         {
             use rustix::io::Errno;
@@ -70,11 +70,11 @@ mod tests {
     #[test]
     fn limits_of_this_machine_are_told_from_failures_of_a_node() {
         use rustix::io::Errno;
-        let of = |errno: Errno, is_known| Lack::of(&errno.into(), is_known);
-        assert_eq!(of(Errno::MFILE, false), Some(Lack::Files));
-        assert_eq!(of(Errno::ADDRNOTAVAIL, true), Some(Lack::Ports));
-        assert_eq!(of(Errno::ADDRNOTAVAIL, false), None, "IPv6 may be off");
-        assert_eq!(of(Errno::CONNREFUSED, true), None);
+        let lack = |errno: Errno, is_known| Lack::from_error(&errno.into(), is_known);
+        assert_eq!(lack(Errno::MFILE, false), Some(Lack::Files));
+        assert_eq!(lack(Errno::ADDRNOTAVAIL, true), Some(Lack::Ports));
+        assert_eq!(lack(Errno::ADDRNOTAVAIL, false), None, "IPv6 may be off");
+        assert_eq!(lack(Errno::CONNREFUSED, true), None);
         assert!(Lack::ALL.iter().all(|lack| Lack::caused(&lack.failure())));
         assert!(!Lack::caused(&NoAnswer("connection refused".into())));
     }

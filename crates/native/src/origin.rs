@@ -74,7 +74,7 @@ impl Origin {
             return Ok(vec![SocketAddr::new(ip, port)]);
         }
         let found = tokio::net::lookup_host((host, port)).await;
-        let found = found.map_err(|why| match Lack::of(&why, false) {
+        let found = found.map_err(|why| match Lack::from_error(&why, false) {
             Some(lack) => lack.failure(),
             None => NoAnswer(format!("the name {host} is unknown: {why}")),
         })?;

@@ -192,7 +192,7 @@ impl Inner {
             return Ok(known.clone());
         }
         let auth = self.settings.auth.as_ref().filter(|_| with_key);
-        let new = headers::of(set, &origin.base, &origin.authority, auth)?;
+        let new = headers::for_request(set, &origin.base, &origin.authority, auth)?;
         origin.headers.borrow_mut().insert(place, new.clone());
         Ok(new)
     }
@@ -336,7 +336,7 @@ impl Inner {
         }
         let clean = |text: String| self.settings.redactor.cleaned(text);
         let status = head.status.as_u16();
-        let of = |name: &str| headers::text(&head.headers, name).map(clean);
+        let header_text = |name: &str| headers::text(&head.headers, name).map(clean);
         let (text, kept) = decoded.unzip();
         let text = text.map(|text| match String::from_utf8(text) {
             Ok(text) => clean(text),
@@ -347,15 +347,15 @@ impl Inner {
             bytes: text.as_ref().map_or(bytes, |text| text.len() as u64),
             text,
             too_long: !is_whole || full == Some(Limit::TooLong),
-            leader: if status >= 400 { of("fwit-leader") } else { None },
-            hint: self.settings.hint.as_deref().and_then(of),
+            leader: if status >= 400 { header_text("fwit-leader") } else { None },
+            hint: self.settings.hint.as_deref().and_then(header_text),
             retry_after: if matches!(status, 429 | 503) {
                 headers::retry_after(&head.headers)
             } else {
                 None
             },
-            served_by: of("x-served-by"),
-            id: of(&self.settings.id),
+            served_by: header_text("x-served-by"),
+            id: header_text(&self.settings.id),
             wire: Wire::Known(timing),
             ..Reply::default()
         };

@@ -58,7 +58,7 @@ async fn servers_with_habits_of_their_own_cost_no_errors() {
                 assert_eq!(read.bytes, text.len() as u64);
             }
             let hops = if matches!(fault, Fault::Slash(_)) { 2 } else { 1 };
-            assert_eq!(Seen::of(&seen.requests), 20 * hops, "{fault:?}");
+            assert_eq!(Seen::value(&seen.requests), 20 * hops, "{fault:?}");
         })
         .await;
     }
@@ -68,11 +68,11 @@ async fn servers_with_habits_of_their_own_cost_no_errors() {
 async fn a_connection_that_was_closed_while_it_was_idle_costs_nothing() {
     for (resets, threads) in [(false, 0), (true, 0), (false, 2)] {
         // On a thread of its own, so that it closes connections while this one is blocked.
-        let (told, server) = std::sync::mpsc::channel();
+        let (sender, server) = std::sync::mpsc::channel();
         std::thread::spawn(move || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
             runtime.unwrap().block_on(async {
-                told.send(serve(Fault::Idle(Duration::from_millis(5), resets)).await).unwrap();
+                sender.send(serve(Fault::Idle(Duration::from_millis(5), resets)).await).unwrap();
                 std::future::pending::<()>().await;
             });
         });
@@ -82,7 +82,7 @@ async fn a_connection_that_was_closed_while_it_was_idle_costs_nothing() {
             for n in 1..20 {
                 // Not even a write is lost, because the client sees that the connection is closed.
                 assert_eq!(put(&transport, &node, "a").await.unwrap().status, 200);
-                while Seen::of(&seen.closed) < n {
+                while Seen::value(&seen.closed) < n {
                     std::thread::sleep(Duration::from_millis(1));
                 }
             }
@@ -102,7 +102,7 @@ async fn reads_are_sent_again_and_writes_are_not() {
             for _ in 0..20 {
                 failed += u32::from(put(transport, node, "a").await.is_err());
             }
-            assert!(Seen::of(&seen.writes) <= 20, "no write came twice");
+            assert!(Seen::value(&seen.writes) <= 20, "no write came twice");
             assert!(failed > 0 || matches!(fault, Fault::Every(_)));
         })
         .await;
@@ -156,7 +156,7 @@ async fn odd_answers_are_read_as_they_are() {
         assert!(reply.redirect && reply.leader.as_deref() == Some(far.as_str()), "{reply:?}");
     })
     .await;
-    assert_eq!(Seen::of(&seen_there.connections), 0);
+    assert_eq!(Seen::value(&seen_there.connections), 0);
 }
 
 #[tokio::test]

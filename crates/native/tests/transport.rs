@@ -118,8 +118,8 @@ async fn answers_are_read_and_failures_named() {
     };
     let closes = || async { ([(header::CONNECTION, "close")], "bye") };
     let headers = |headers: HeaderMap| async move {
-        let said = |name: &str| headers.get(name).map(|v| v.to_str().unwrap().to_owned());
-        format!("{:?} {:?}", said("api-key"), said("host"))
+        let value_of = |name: &str| headers.get(name).map(|v| v.to_str().unwrap().to_owned());
+        format!("{:?} {:?}", value_of("api-key"), value_of("host"))
     };
     let busy = || async { (StatusCode::SERVICE_UNAVAILABLE, [(header::RETRY_AFTER, "3")], "busy") };
     let router = Router::new()
@@ -139,8 +139,8 @@ async fn answers_are_read_and_failures_named() {
                 let reply = ask(&transport, &node, "/closes", false).await.unwrap();
                 assert_eq!((reply.status, reply.text.as_deref()), (200, Some("bye")));
             }
-            let said = ask(&transport, &node, "/headers", false).await.unwrap().text.unwrap();
-            assert_eq!(said, format!("None Some({:?})", node.trim_start_matches("http://")));
+            let text = ask(&transport, &node, "/headers", false).await.unwrap().text.unwrap();
+            assert_eq!(text, format!("None Some({:?})", node.trim_start_matches("http://")));
             let busy = ask(&transport, &node, "/busy", false).await.unwrap();
             assert_eq!((busy.status, busy.retry_after.unwrap().0), (503, 3_000_000));
             let round = why(ask(&transport, &node, "/round", true).await);
@@ -219,8 +219,8 @@ async fn connections_that_break_off_are_failures_with_a_reason() {
         let transport = transport(&node, None, threads);
         let work = async {
             for _ in 0..10 {
-                let said = why(ask(&transport, &node, "/", true).await);
-                assert!(!said.is_empty() && said.len() < 200, "{said}");
+                let message = why(ask(&transport, &node, "/", true).await);
+                assert!(!message.is_empty() && message.len() < 200, "{message}");
             }
         };
         LocalSet::new().run_until(work).await;
@@ -315,14 +315,14 @@ impl ServerCertVerifier for Anything {
 
 #[tokio::test]
 async fn a_websocket_opens_at_a_node_that_prefers_http_2() {
-    let own = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
-    let key = PrivateKeyDer::Pkcs8(own.signing_key.serialize_der().into());
+    let certified = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
+    let key = PrivateKeyDer::Pkcs8(certified.signing_key.serialize_der().into());
     let provider = Arc::new(ring::default_provider());
     let mut server = ServerConfig::builder_with_provider(provider.clone())
         .with_safe_default_protocol_versions()
         .unwrap()
         .with_no_client_auth()
-        .with_single_cert(vec![own.cert.der().clone()], key)
+        .with_single_cert(vec![certified.cert.der().clone()], key)
         .unwrap();
     server.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
     let acceptor = tokio_rustls::TlsAcceptor::from(Arc::new(server));

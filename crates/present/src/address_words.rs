@@ -13,7 +13,7 @@ pub fn looked(plan: &Plan, book: &Book) -> Vec<String> {
     // Nodes with the same result share a sentence.
     let mut groups: Vec<(String, Vec<&str>)> = Vec::new();
     for node in &plan.cluster.nodes {
-        let said = match book.get(&node.url) {
+        let message = match book.get(&node.url) {
             Some(Known::Found(text)) if *text == lines(&node.extra_addresses) => {
                 let count = node.extra_addresses.len();
                 format!(
@@ -24,12 +24,12 @@ pub fn looked(plan: &Plan, book: &Book) -> Vec<String> {
             Some(Known::Not(why)) if node.extra_addresses.len() < 2 => not_found(why),
             _ => continue,
         };
-        match groups.iter_mut().find(|(text, _)| *text == said) {
+        match groups.iter_mut().find(|(text, _)| *text == message) {
             Some((_, nodes)) => nodes.push(&node.name),
-            None => groups.push((said, vec![&node.name])),
+            None => groups.push((message, vec![&node.name])),
         }
     }
-    let one = |(text, nodes): (String, Vec<&str>)| {
+    let sentence = |(text, nodes): (String, Vec<&str>)| {
         let many = nodes.len() > 1;
         let verb = |text: String, one: &str, several: &str| {
             text.replace(&format!("{{{one}}}"), if many { several } else { one })
@@ -38,7 +38,7 @@ pub fn looked(plan: &Plan, book: &Book) -> Vec<String> {
         let text = text.replace("{each}", if many { " each" } else { "" });
         text.replace("{}", &list(&nodes))
     };
-    groups.into_iter().map(one).collect()
+    groups.into_iter().map(sentence).collect()
 }
 
 /// Why a node has no extra addresses. `{}` is replaced by the node's name.
@@ -89,11 +89,14 @@ pub fn connections(plan: &Plan, book: &Book) -> Option<Connections> {
     let (addresses, first) = (counts.iter().sum::<u32>(), *counts.first()?);
     let total = A_ADDRESS * addresses;
     let even = counts.iter().all(|c| *c == first);
-    let of = |n: u32| if n == 1 { "1 address".to_string() } else { format!("{n} addresses") };
+    let address_count =
+        |n: u32| if n == 1 { "1 address".to_string() } else { format!("{n} addresses") };
     let place = match nodes.as_slice() {
-        [node] => format!("{} × {A_ADDRESS} at {}", of(first), node.name),
-        _ if even => format!("{} × {A_ADDRESS} at each of {} nodes", of(first), nodes.len()),
-        _ => format!("{} × {A_ADDRESS}", of(addresses)),
+        [node] => format!("{} × {A_ADDRESS} at {}", address_count(first), node.name),
+        _ if even => {
+            format!("{} × {A_ADDRESS} at each of {} nodes", address_count(first), nodes.len())
+        }
+        _ => format!("{} × {A_ADDRESS}", address_count(addresses)),
     };
     let mut tight = total > limit;
     let mut text = if tight {
@@ -206,42 +209,42 @@ mod tests {
             ),
         ] {
             let book = book(&two, &Known::Not(why));
-            let said = looked(&two, &book);
-            assert!(said.len() == 1 && said[0].starts_with(says), "{said:?}");
+            let messages = looked(&two, &book);
+            assert!(messages.len() == 1 && messages[0].starts_with(says), "{messages:?}");
             let advice = connections(&two, &book).unwrap().advice;
-            assert_eq!(advice.is_some_and(|a| a.contains("127.0.0.2")), other_ways, "{said:?}");
+            assert_eq!(advice.is_some_and(|a| a.contains("127.0.0.2")), other_ways, "{messages:?}");
         }
         let one = plan(1);
-        let said = looked(&one, &book(&one, &Known::Not(NoExtraAddresses::NodeSilent)));
-        assert!(said[0].starts_with("n1 does not answer"), "{said:?}");
+        let messages = looked(&one, &book(&one, &Known::Not(NoExtraAddresses::NodeSilent)));
+        assert!(messages[0].starts_with("n1 does not answer"), "{messages:?}");
     }
 
     #[test]
     fn the_form_says_how_many_connections_there_are() {
         let mut plan = plan(3);
-        let said = |plan: &Plan, book: &Book| {
-            let said = connections(plan, book).unwrap();
-            (said.text, said.tight, said.advice.is_some())
+        let summary = |plan: &Plan, book: &Book| {
+            let line = connections(plan, book).unwrap();
+            (line.text, line.tight, line.advice.is_some())
         };
         let none = Book::new();
         let text = "This plan opens up to 18 connections: 1 address × 6 at each of 3 nodes; the \
                     browser's limit is 256. At n1, n2 and n3: 6 connections for 50 clients, so \
                     up to 44 wait at any time.";
-        assert_eq!(said(&plan, &none), (text.into(), true, false));
+        assert_eq!(summary(&plan, &none), (text.into(), true, false));
         (0..3).for_each(|i| add(&mut plan, i, 9));
         let text = "This plan opens up to 162 connections: 9 addresses × 6 at each of 3 nodes; the \
                     browser's limit is 256.";
-        assert_eq!(said(&plan, &none), (text.into(), false, false));
+        assert_eq!(summary(&plan, &none), (text.into(), false, false));
         add(&mut plan, 0, 40);
-        let (text, tight, _) = said(&plan, &none);
+        let (text, tight, _) = summary(&plan, &none);
         let over = "348 connections: 58 addresses × 6. The browser opens 256";
         assert!(tight && text.contains(over), "{text}");
         plan.cluster.nodes.truncate(1);
         plan.cluster.nodes[0].url = BaseUrl::parse("https://far.example").unwrap();
         plan.cluster.nodes[0].extra_addresses.clear();
-        let (text, tight, advice) = said(&plan, &none);
+        let (text, tight, advice) = summary(&plan, &none);
         assert!(text.contains("6 connections: 1 address × 6 at n1;") && tight && advice, "{text}");
-        assert!(!said(&plan, &book(&plan, &Known::Not(NoExtraAddresses::Multiplexed))).1);
+        assert!(!summary(&plan, &book(&plan, &Known::Not(NoExtraAddresses::Multiplexed))).1);
         assert_eq!(connections(&preset("three regions").unwrap(), &none), None);
     }
 

@@ -51,8 +51,8 @@ fn may_get(plan: &Plan, node: &Node, book: &Book, look: Look) -> bool {
         Look::Settled => node.extra_addresses.is_empty() && known.is_none(),
         Look::Start => node.extra_addresses.is_empty() && known != Some(&Known::User),
         Look::User => {
-            let made = names(plan, node, node.extra_addresses.len()) == node.extra_addresses;
-            made && node.extra_addresses.len() < needed(plan)
+            let generated = names(plan, node, node.extra_addresses.len()) == node.extra_addresses;
+            generated && node.extra_addresses.len() < needed(plan)
         }
     }
 }
@@ -118,11 +118,11 @@ pub fn remove(draft: &mut PlanDraft, book: &mut Book) {
 /// Changes a node's address. Extra addresses that were made from the old one are removed.
 pub fn set_address(node: &mut NodeDraft, text: &str) {
     if let Ok(url) = BaseUrl::parse(&node.url) {
-        let made = |extra_address: &str| {
+        let generated = |extra_address: &str| {
             let extra_address = BaseUrl::parse(extra_address).ok().filter(BaseUrl::is_loopback);
             extra_address.is_some_and(|extra_address| extra_address.with_host(url.host()) == url)
         };
-        if url.is_loopback() && node.extra_addresses.split_whitespace().all(made) {
+        if url.is_loopback() && node.extra_addresses.split_whitespace().all(generated) {
             node.extra_addresses.clear();
         }
     }

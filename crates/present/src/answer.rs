@@ -49,14 +49,18 @@ pub fn answer(run: &RunView) -> Answer {
 /// Compares each run with the first one: failed requests, and the medians of reads and writes. One
 /// sentence per run.
 pub fn compared(runs: &[&RunView], labels: &[String]) -> Vec<String> {
-    let of = |run: &RunView, kind: Kind| {
-        let summary = run.by_kind.iter().find(|(own, _)| *own == kind).map(|(_, summary)| summary);
+    let median_of = |run: &RunView, kind: Kind| {
+        let summary = run
+            .by_kind
+            .iter()
+            .find(|(known_kind, _)| *known_kind == kind)
+            .map(|(_, summary)| summary);
         summary.and_then(median).filter(|us| *us > 0 && !run.has_failed_latencies())
     };
     let Some((first, others)) = runs.split_first() else { return Vec::new() };
     let sentence = |(run, label): (&&RunView, &String)| {
         let part = |(kind, name): (Kind, &str)| {
-            let (a, b) = (of(first, kind)?, of(run, kind)?);
+            let (a, b) = (median_of(first, kind)?, median_of(run, kind)?);
             Some(if (b as f64 / a as f64 - 1.0).abs() < SAME {
                 format!("{name} take {} in both", Micros(b))
             } else {
@@ -118,9 +122,11 @@ fn speed(run: &RunView) -> Option<String> {
     if run.has_failed_latencies() {
         return None;
     }
-    let of = |kind| run.by_kind.iter().find(|(own, _)| *own == kind).and_then(|(_, s)| median(s));
+    let median_of = |kind| {
+        run.by_kind.iter().find(|(known_kind, _)| *known_kind == kind).and_then(|(_, s)| median(s))
+    };
     let time = |us| Micros(us).to_string();
-    Some(match (of(Kind::Write), of(Kind::Read)) {
+    Some(match (median_of(Kind::Write), median_of(Kind::Read)) {
         (Some(write), Some(read)) => {
             let ratio = write.max(read) as f64 / write.min(read).max(1) as f64;
             if ratio < APART {
@@ -146,16 +152,16 @@ fn cause(run: &RunView) -> Option<(String, bool)> {
     }
     let parts = run.total.parts.as_ref()?;
     let response = parts.response_us();
-    let (of, all) = (|us: f64| Micros(us as u64), Micros(response as u64));
+    let (micros, all) = (|us: f64| Micros(us as u64), Micros(response as u64));
     let node = parts.server_us.map_or(0.0, |us| us.min(parts.service_us));
     let text = if parts.wait_us > LARGE * response {
-        let wait = of(parts.wait_us);
+        let wait = micros(parts.wait_us);
         format!("Before that, requests waited {wait} for a connection (mean).")
     } else if parts.redirect_us > LARGE * response {
-        let redirect = of(parts.redirect_us);
+        let redirect = micros(parts.redirect_us);
         format!("Redirects to the leader take {redirect} of the mean response time of {all}.")
     } else if node > LARGE * response {
-        format!("The nodes themselves take {} of the mean response time of {all}.", of(node))
+        format!("The nodes themselves take {} of the mean response time of {all}.", micros(node))
     } else {
         return None;
     };
@@ -178,17 +184,18 @@ fn far_leader(run: &RunView, leader: &NodeFile, away: u64, slowest: u64) -> (Str
     let (name, way) = (&leader.name, Micros(away));
     // Only operations that take longer than the round trip can include it.
     let longer = |kind| {
-        let own = run.by_kind.iter().find(|(own, _)| *own == kind);
-        own.and_then(|(_, summary)| median(summary))
+        let matching = run.by_kind.iter().find(|(known_kind, _)| *known_kind == kind);
+        matching
+            .and_then(|(_, summary)| median(summary))
             .is_none_or(|us| us as f64 > NEARLY * away as f64)
     };
     let text = if away < slowest {
-        let of = match (longer(Kind::Read), longer(Kind::Write)) {
+        let scope = match (longer(Kind::Read), longer(Kind::Write)) {
             (true, false) => "Of a read, ",
             (false, true) => "Of a write, ",
             _ => "Of that, ",
         };
-        format!("{of}{way} are the way to {name}, the leader{others}.")
+        format!("{scope}{way} are the way to {name}, the leader{others}.")
     } else {
         format!("The leader, {name}, is {way} away{others}.")
     };
@@ -215,8 +222,8 @@ mod tests {
     /// Writes of 600 ms, reads of 12 ms; the leader is 400 ms away.
     fn run() -> RunView {
         let mut run = sample("a", 1.0);
-        let of = |us| Summary { at_us: [us; 5], ..run.total.cluster };
-        run.by_kind = vec![(Kind::Read, of(12_000)), (Kind::Write, of(600_000))];
+        let summary = |us| Summary { at_us: [us; 5], ..run.total.cluster };
+        run.by_kind = vec![(Kind::Read, summary(12_000)), (Kind::Write, summary(600_000))];
         run.nodes = vec![
             node("n1", Some(400_000), true),
             node("n2", Some(5_000), false),
@@ -245,10 +252,10 @@ mod tests {
         let labels = ["A".to_string(), "B".to_string()];
         let both = "reads take 12.0 ms in both, writes take 600 ms in both (medians).";
         assert_eq!(compared(&[&good, &good], &labels), [format!("With “B”, {both}")]);
-        let said = &compared(&[&good, &bad], &labels)[0];
+        let sentence = &compared(&[&good, &bad], &labels)[0];
         assert!(
-            said.contains("of the requests fail instead of 0") && said.ends_with(both),
-            "{said}"
+            sentence.contains("of the requests fail instead of 0") && sentence.ends_with(both),
+            "{sentence}"
         );
     }
 
@@ -268,10 +275,10 @@ mod tests {
             ..Row::default()
         };
         run.by_node = vec![row("n1", [0; Outcome::COUNT]), row("n3", outcomes)];
-        let said = answer(&run).headline;
+        let headline = answer(&run).headline;
         assert!(
-            said.starts_with("Most errors are at n3: 90 of its 100 requests failed."),
-            "{said}"
+            headline.starts_with("Most errors are at n3: 90 of its 100 requests failed."),
+            "{headline}"
         );
     }
 

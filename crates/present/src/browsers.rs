@@ -36,7 +36,7 @@ pub fn sentences(view: &RunView) -> Vec<String> {
     let Some(within) = browsers.iter().map(|b| b.clock_within_s).max_by(f64::total_cmp) else {
         return Vec::new();
     };
-    let mut said = vec![format!(
+    let mut sentences = vec![format!(
         "{} browsers ran the plan, each a part of it. All counts and percentiles on this page are \
          of their requests together; this table has what can't be added up: a browser’s speed, \
          its machine, its connections.",
@@ -44,17 +44,17 @@ pub fn sentences(view: &RunView) -> Vec<String> {
     )];
     if within > 0.0 {
         let ms = three_digits(within * 1e3);
-        said.push(format!("Their clocks were compared, to {ms} ms."));
+        sentences.push(format!("Their clocks were compared, to {ms} ms."));
     }
     if !view.subscribers.list.is_empty() {
-        said.push("Each subscriber hears the events of its own browser.".into());
+        sentences.push("Each subscriber hears the events of its own browser.".into());
     }
     if browsers.len() > ROWS_MAX {
-        said.push(format!(
+        sentences.push(format!(
             "{ROWS_MAX} are shown, those with trouble first; the run’s file has all."
         ));
     }
-    said
+    sentences
 }
 
 /// The rows: first browsers that did not finish, then those with warnings, then the others.

@@ -161,7 +161,7 @@ mod tests {
 
     #[test]
     fn each_end_has_its_sentence() {
-        let mut of = Capacity {
+        let mut capacity = Capacity {
             limit: "cluster.p99 < 200ms".into(),
             at_most_per_s: 5_000.0,
             found: Found::Between,
@@ -171,19 +171,24 @@ mod tests {
             steps: Vec::new(),
         };
         assert_eq!(
-            answer(&of),
+            answer(&capacity),
             "The cluster carries 1840 requests/s (1790 to 1881) with cluster.p99 < 200ms."
         );
-        let cause_of = |of: &Capacity| cause(of).unwrap();
-        assert_eq!(cause_of(&of), "Above that, requests to n1, the leader, take too long first.");
-        of.gave_way = Some(GaveWay::Errors(Outcome::RateLimited));
-        assert_eq!(cause_of(&of), "Above that, requests fail first: rate limited.");
-        (of.found, of.interval_per_s, of.gave_way) = (Found::AtLeast, None, Some(GaveWay::Client));
-        assert!(answer(&of).contains("at least 1840 requests/s"));
-        assert!(cause_of(&of).starts_with("Above that, the client was too slow"));
-        (of.found, of.per_s) = (Found::Missed, 2.5);
-        of.steps = vec![CapacityStep { rate_per_s: 2.5, p50_us: 413_000, ..Default::default() }];
-        assert_eq!(cause_of(&of), "A request takes 413 ms there (median).");
-        assert_eq!(answer(&of), "cluster.p99 < 200ms does not hold even at 2.50 requests/s.");
+        let cause_of = |capacity: &Capacity| cause(capacity).unwrap();
+        assert_eq!(
+            cause_of(&capacity),
+            "Above that, requests to n1, the leader, take too long first."
+        );
+        capacity.gave_way = Some(GaveWay::Errors(Outcome::RateLimited));
+        assert_eq!(cause_of(&capacity), "Above that, requests fail first: rate limited.");
+        (capacity.found, capacity.interval_per_s, capacity.gave_way) =
+            (Found::AtLeast, None, Some(GaveWay::Client));
+        assert!(answer(&capacity).contains("at least 1840 requests/s"));
+        assert!(cause_of(&capacity).starts_with("Above that, the client was too slow"));
+        (capacity.found, capacity.per_s) = (Found::Missed, 2.5);
+        capacity.steps =
+            vec![CapacityStep { rate_per_s: 2.5, p50_us: 413_000, ..Default::default() }];
+        assert_eq!(cause_of(&capacity), "A request takes 413 ms there (median).");
+        assert_eq!(answer(&capacity), "cluster.p99 < 200ms does not hold even at 2.50 requests/s.");
     }
 }

@@ -44,12 +44,12 @@ pub enum By {
     Node,
 }
 
-fn curve(label: &str, colour: ColourName, of: &view::Curve) -> Curve {
+fn curve(label: &str, colour: ColourName, measured: &view::Curve) -> Curve {
     let (mut ranks, mut values) = (Vec::new(), Vec::<f64>::new());
     // The largest value has rank 1, which the axis does not reach, so it is drawn half a sample
     // before.
-    let last = 1.0 - 0.5 / (of.count.max(1) as f64);
-    for (rank, value) in &of.points {
+    let last = 1.0 - 0.5 / (measured.count.max(1) as f64);
+    for (rank, value) in &measured.points {
         let rank = rank.clamp(0.0, last);
         if ranks.last().is_none_or(|before| *before < rank) {
             ranks.push(rank);
@@ -64,7 +64,7 @@ fn curve(label: &str, colour: ColourName, of: &view::Curve) -> Curve {
         ranks,
         values,
         band: None,
-        trusted: trusted(of.count, SUPPORT),
+        trusted: trusted(measured.count, SUPPORT),
     }
 }
 
@@ -109,8 +109,8 @@ pub fn selected_percentiles(
 ) -> Result<Drawn, ChartError> {
     let curves = || curves_of(&selected.run, measure).iter().filter(|c| c.node.is_none());
     // With one operation, its curve is the same as that of all.
-    let one = curves().count() == 2;
-    let wanted = curves().filter(|c| !one || c.op.is_some());
+    let one_operation = curves().count() == 2;
+    let wanted = curves().filter(|c| !one_operation || c.op.is_some());
     let title = named("Latency by percentile, of the selection", run.source.is_some(), measure);
     percentile_chart(&title, wanted.map(|c| (op_ink(run, c.op.as_deref()), c)))
 }
@@ -212,10 +212,11 @@ pub fn compared_percentiles(
         .zip(looks)
         .enumerate()
         .filter_map(|(i, (run, look))| {
-            let of = curves_of(run, measure)
+            let measured = curves_of(run, measure)
                 .iter()
                 .find(|c| c.node.is_none() && c.op.as_deref() == op)?;
-            let mut curve = (of.count > 0).then(|| curve(&look.name, look.colour(), of))?;
+            let mut curve =
+                (measured.count > 0).then(|| curve(&look.name, look.colour(), measured))?;
             let spread = spreads.and_then(|s| s.runs.get(i)).and_then(Option::as_ref);
             curve.band = spread.map(|run| band(&curve.ranks, &curve.values, run));
             Some((curve, look.sign))
@@ -303,13 +304,14 @@ mod tests {
             })
             .collect();
         let points = vec![(0.0, 100), (0.5, 200), (0.9, 400), (1.0, 900), (1.0, 950)];
-        let of = |op: Option<&str>, node: Option<&str>| view::Curve {
+        let curve = |op: Option<&str>, node: Option<&str>| view::Curve {
             op: op.map(Into::into),
             node: node.map(Into::into),
             count: 1_000,
             points: points.clone(),
         };
-        run.cluster_curves = vec![of(None, None), of(Some("get"), None), of(None, Some("n1"))];
+        run.cluster_curves =
+            vec![curve(None, None), curve(Some("get"), None), curve(None, Some("n1"))];
         run.clients = ["n1", "n2"]
             .map(|home| ClientView {
                 name: format!("of {home}"),

@@ -28,13 +28,13 @@ pub fn together(run: &RunView) -> Vec<Together> {
     if run.latency_groups.found() {
         for (place, group) in run.latency_groups.groups.iter().enumerate() {
             let groups = run.latency_groups.of_client.iter().enumerate();
-            let own = groups.filter(|(_, group)| group.is_some_and(|c| c as usize == place));
-            own.for_each(|(i, _)| put(group.name.clone(), i));
+            let members = groups.filter(|(_, group)| group.is_some_and(|c| c as usize == place));
+            members.for_each(|(i, _)| put(group.name.clone(), i));
         }
     }
     for node in &run.nodes {
-        let own = run.clients.iter().enumerate().filter(|(_, e)| *at(e) == node.name);
-        own.for_each(|(i, _)| put(format!("at {}", node.name), i));
+        let members = run.clients.iter().enumerate().filter(|(_, e)| *at(e) == node.name);
+        members.for_each(|(i, _)| put(format!("at {}", node.name), i));
     }
     // A group with all clients would select nothing.
     list.retain(|group| group.clients.len() < run.clients.len());
@@ -83,11 +83,11 @@ impl ClientsLine {
 
 /// The table's rows, for these operations or for all.
 pub fn lines(run: &RunView, chosen: &[u32], ops: &[String]) -> Vec<ClientsLine> {
-    let three = |of: ClientOp| {
+    let three = |summary: ClientOp| {
         let some = |least: u64, us: f64| {
-            if of.count < least { "–".to_string() } else { figure::ms(us) }
+            if summary.count < least { "–".to_string() } else { figure::ms(us) }
         };
-        [figure::count(of.count), some(1, of.mean_us), some(2, of.sd_us)]
+        [figure::count(summary.count), some(1, summary.mean_us), some(2, summary.sd_us)]
     };
     let line = |row: ChosenRow| {
         let ([a, b, c], [d, e, f]) = (three(row.chosen), three(row.others));
@@ -99,13 +99,13 @@ pub fn lines(run: &RunView, chosen: &[u32], ops: &[String]) -> Vec<ClientsLine> 
 
 /// The failed requests of the selected clients and of the others, as a sentence.
 pub fn failed(run: &RunView, chosen: &[u32]) -> String {
-    let (mut own, mut others) = (0_u64, 0_u64);
+    let (mut selected, mut others) = (0_u64, 0_u64);
     for (i, client) in run.clients.iter().enumerate() {
-        let sum = if chosen.contains(&(i as u32)) { &mut own } else { &mut others };
+        let sum = if chosen.contains(&(i as u32)) { &mut selected } else { &mut others };
         *sum = sum.saturating_add(client.errors);
     }
     let count = figure::count;
-    format!("Failed requests: {}; of the others: {}.", count(own), count(others))
+    format!("Failed requests: {}; of the others: {}.", count(selected), count(others))
 }
 
 /// Selects these clients, or deselects them if all of them are selected.

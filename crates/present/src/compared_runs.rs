@@ -181,10 +181,10 @@ impl ComparedRuns {
 /// The parts of names that are not in all of them: `sticky` and `not sticky`. Empty if they are not
 /// short and distinct.
 fn what_differs(names: &[&str]) -> Vec<String> {
-    let common = |part: &str| names.iter().all(|name| name.split(", ").any(|own| own == part));
-    let own =
+    let common = |part: &str| names.iter().all(|name| name.split(", ").any(|other| other == part));
+    let difference =
         |name: &&str| name.split(", ").filter(|part| !common(part)).collect::<Vec<_>>().join(", ");
-    let list: Vec<String> = names.iter().map(own).collect();
+    let list: Vec<String> = names.iter().map(difference).collect();
     let is_name = |(i, name): (usize, &String)| {
         !name.is_empty() && name.chars().count() <= NAME_MAX && !list[..i].contains(name)
     };
@@ -197,14 +197,14 @@ impl fmt::Display for ComparedRuns {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.ids().join(","))?;
         let mut mark = '?';
-        let mut list = |name: &str, of: fn(&Look) -> String| {
-            let own: Vec<String> = self.0.iter().map(|side| of(&side.look)).collect();
-            let places = (0..own.len()).map(|n| of(&Look::of_place(n)));
-            if own.iter().cloned().eq(places) {
+        let mut list = |name: &str, value_of: fn(&Look) -> String| {
+            let values: Vec<String> = self.0.iter().map(|side| value_of(&side.look)).collect();
+            let places = (0..values.len()).map(|n| value_of(&Look::of_place(n)));
+            if values.iter().cloned().eq(places) {
                 return Ok(());
             }
             let sign = std::mem::replace(&mut mark, '&');
-            write!(f, "{sign}{name}={}", own.join(","))
+            write!(f, "{sign}{name}={}", values.join(","))
         };
         list("names", |look| encode_query(&look.name))?;
         list("colors", |look| (look.color + 1).to_string())?;

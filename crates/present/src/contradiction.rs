@@ -11,15 +11,16 @@ use fwit_run::verification::{Contradiction, OperationFile};
 use crate::charts::{Drawn, drawn};
 
 /// Explains what happened, without terms such as linearizability.
-pub fn sentence(of: &Contradiction) -> String {
+pub fn sentence(contradiction: &Contradiction) -> String {
     // The last operation has the value that reappeared. That value must also have been there before
     // the other one.
-    let Some(last) = of.operations.iter().max_by_key(|op| op.began_us) else {
+    let Some(last) = contradiction.operations.iter().max_by_key(|op| op.began_us) else {
         return String::new();
     };
     let answered = |returns: bool| {
-        let own = of.operations.iter().filter(|op| (op.value == last.value) == returns);
-        own.filter_map(|op| Some((op.ended_us?, op))).min_by_key(|(ended, _)| *ended)
+        let matching =
+            contradiction.operations.iter().filter(|op| (op.value == last.value) == returns);
+        matching.filter_map(|op| Some((op.ended_us?, op))).min_by_key(|(ended, _)| *ended)
     };
     let (Some((_, first)), Some((_, between))) = (answered(true), answered(false)) else {
         return String::new();
@@ -42,12 +43,12 @@ fn did(op: &OperationFile, begins: bool) -> String {
 }
 
 /// One row per client, and one bar per operation, from its start to its answer.
-pub fn chart(of: &Contradiction) -> Result<Drawn, ChartError> {
-    if of.operations.is_empty() {
+pub fn chart(contradiction: &Contradiction) -> Result<Drawn, ChartError> {
+    if contradiction.operations.is_empty() {
         return Ok(None);
     }
     let mut clients: Vec<u32> = Vec::new();
-    for op in &of.operations {
+    for op in &contradiction.operations {
         if !clients.contains(&op.client) {
             clients.push(op.client);
         }
@@ -61,14 +62,14 @@ pub fn chart(of: &Contradiction) -> Result<Drawn, ChartError> {
         colour: colour(&op.value),
     };
     let rows = clients.iter().map(|client| format!("client {client}")).collect();
-    let spans = of.operations.iter().map(span).collect();
+    let spans = contradiction.operations.iter().map(span).collect();
     let legend = ["A", "B"].map(|value| {
         let order = if value == "A" { "written first" } else { "written after it" };
         (format!("{value}: {order}"), colour(value))
     });
     let axis = Axis::linear("time", Quantity::Elapsed);
-    let title = format!("Operations on the key {}", of.key);
-    SpanChart::new((&title, &sentence(of)), axis, rows, spans, legend.into()).map(drawn)
+    let title = format!("Operations on the key {}", contradiction.key);
+    SpanChart::new((&title, &sentence(contradiction)), axis, rows, spans, legend.into()).map(drawn)
 }
 
 #[cfg(test)]

@@ -25,16 +25,16 @@ pub fn by_kind(seconds: &[Second], marks: Marks) -> Result<Drawn, ChartError> {
     }
     let axis = Axis::linear("failed", Quantity::PerSecond);
     let mut chart = over_time("Errors by kind", axis, seconds, marks)?;
-    let of = |s: &Second, kind: Outcome| {
-        let own = s.kinds.iter().find(|(k, _)| *k == kind);
-        own.map_or(0.0, |(_, n)| f64::from(*n))
+    let count_of = |s: &Second, kind: Outcome| {
+        let matching = s.kinds.iter().find(|(k, _)| *k == kind);
+        matching.map_or(0.0, |(_, n)| f64::from(*n))
     };
     let failed = Outcome::ALL.into_iter().filter(|o| o.is_error());
     let known: Vec<Outcome> =
-        failed.filter(|kind| seconds.iter().any(|s| of(s, *kind) > 0.0)).collect();
+        failed.filter(|kind| seconds.iter().any(|s| count_of(s, *kind) > 0.0)).collect();
     for kind in &known {
         let label = kind.label().to_string();
-        let y = seconds.iter().map(|s| of(s, *kind)).collect();
+        let y = seconds.iter().map(|s| count_of(s, *kind)).collect();
         chart = chart.with(Series {
             label,
             colour: ColourName::series(kind.index()),
@@ -58,20 +58,20 @@ pub fn of_run(run: &RunView, ops: &[String]) -> Result<Drawn, ChartError> {
         return Ok(None);
     }
     let series: Vec<_> = run.op_seconds.iter().filter(|s| ops.contains(&s.op)).collect();
-    let one = |(i, second): (usize, &Second)| {
-        let own = || series.iter().filter_map(|s| s.seconds.get(i));
+    let selected_second = |(i, second): (usize, &Second)| {
+        let op_seconds = || series.iter().filter_map(|s| s.seconds.get(i));
         let kinds = Outcome::ALL.into_iter().map(|kind| {
-            let all = own().flat_map(|s| &s.kinds).filter(|(k, _)| *k == kind);
+            let all = op_seconds().flat_map(|s| &s.kinds).filter(|(k, _)| *k == kind);
             (kind, all.map(|(_, n)| *n).sum::<u32>())
         });
         Second {
             t_s: second.t_s,
-            errors: own().map(|s| s.errors).sum(),
+            errors: op_seconds().map(|s| s.errors).sum(),
             kinds: kinds.filter(|(_, n)| *n > 0).collect(),
             ..Second::default()
         }
     };
-    let seconds: Vec<Second> = whole(run).iter().enumerate().map(one).collect();
+    let seconds: Vec<Second> = whole(run).iter().enumerate().map(selected_second).collect();
     by_kind(&seconds, Marks::of(run))
 }
 
@@ -148,18 +148,19 @@ pub struct KindLine {
 pub fn kinds(groups: &[&ErrorGroup]) -> Vec<KindLine> {
     let mut lines: Vec<(u64, KindLine)> = Vec::new();
     for kind in Outcome::ALL {
-        let own: Vec<&ErrorGroup> = groups.iter().copied().filter(|g| g.outcome == kind).collect();
-        let total = own.iter().fold(0_u64, |sum, g| sum.saturating_add(g.count));
-        let first = own.iter().min_by_key(|g| g.first_us);
-        let last = own.iter().max_by_key(|g| g.last_us);
+        let matching: Vec<&ErrorGroup> =
+            groups.iter().copied().filter(|g| g.outcome == kind).collect();
+        let total = matching.iter().fold(0_u64, |sum, g| sum.saturating_add(g.count));
+        let first = matching.iter().min_by_key(|g| g.first_us);
+        let last = matching.iter().max_by_key(|g| g.last_us);
         if let (Some(first), Some(last)) = (first, last) {
             let line = KindLine {
                 kind: kind.label(),
                 count: count(total),
                 first: when(first, first.first_us),
                 last: when(last, last.last_us),
-                ops: names(own.iter().map(|g| (g.op.as_str(), g.count))),
-                nodes: names(own.iter().map(|g| (g.node.as_str(), g.count))),
+                ops: names(matching.iter().map(|g| (g.op.as_str(), g.count))),
+                nodes: names(matching.iter().map(|g| (g.node.as_str(), g.count))),
             };
             lines.push((total, line));
         }
@@ -178,8 +179,8 @@ fn names<'a>(list: impl Iterator<Item = (&'a str, u64)>) -> String {
         }
     }
     sums.sort_by_key(|(_, n)| std::cmp::Reverse(*n));
-    let one = |(name, n): &(&str, u64)| format!("{name} {}", count(*n));
-    let shown: Vec<String> = sums.iter().take(NAMES_MAX).map(one).collect();
+    let text = |(name, n): &(&str, u64)| format!("{name} {}", count(*n));
+    let shown: Vec<String> = sums.iter().take(NAMES_MAX).map(text).collect();
     let more = sums.len().saturating_sub(NAMES_MAX);
     let rest = if more > 0 { format!(" and {more} more") } else { String::new() };
     format!("{}{rest}", shown.join(", "))
@@ -199,9 +200,9 @@ mod tests {
         };
         let moved = with(r#"HTTP 200: {"SET":[false,"MOVED 866 127.0.0.1:7002"]}"#);
         let full = with("HTTP 429: etcdserver: mvcc: database space exceeded");
-        let said = advice(&[moved.clone(), moved, full]);
-        assert_eq!(said.len(), 2);
-        assert!(said[0].contains("defragment") && said[1].contains("Redis Cluster"));
+        let messages = advice(&[moved.clone(), moved, full]);
+        assert_eq!(messages.len(), 2);
+        assert!(messages[0].contains("defragment") && messages[1].contains("Redis Cluster"));
         assert!(advice(&[with("HTTP 500")]).is_empty());
     }
 

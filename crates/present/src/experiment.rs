@@ -132,8 +132,9 @@ pub fn intervals(c: &ComparisonFile) -> Result<Drawn, ChartError> {
             note: if control { "the same setting against itself".into() } else { verdict(m) },
         })
     };
-    let own = c.primaries.iter().filter_map(|m| row(m, false));
-    let rows: Vec<Estimate> = own.chain(c.control.iter().filter_map(|m| row(m, true))).collect();
+    let primaries = c.primaries.iter().filter_map(|m| row(m, false));
+    let rows: Vec<Estimate> =
+        primaries.chain(c.control.iter().filter_map(|m| row(m, true))).collect();
     if rows.is_empty() {
         return Ok(None);
     }
@@ -154,11 +155,11 @@ pub fn shift(c: &ComparisonFile) -> Result<Drawn, ChartError> {
         LineChart::new(&title, axis, Axis::linear("change", Quantity::Change), x)?.from_zero(true);
     for (i, (name, points)) in c.shift.iter().enumerate() {
         let edge = |side: usize| -> Arc<[f64]> {
-            let of = |b: Option<[f64; 2]>| {
+            let bound = |b: Option<[f64; 2]>| {
                 b.and_then(|b| b.get(side).map(|v| v - 1.0)).unwrap_or(f64::NAN)
             };
             let together = hold_together(c);
-            points.iter().map(|p| of(if together { p.band } else { p.ci95 })).collect()
+            points.iter().map(|p| bound(if together { p.band } else { p.ci95 })).collect()
         };
         chart = chart.with(Series {
             label: name.clone(),
@@ -227,11 +228,11 @@ pub fn paired(
 
 /// Latency by percentile, with one curve per variant: the centre of the percentiles of its periods,
 /// and the interval of that centre.
-pub fn curves(view: &ExperimentView, of: &str) -> Result<Drawn, ChartError> {
+pub fn curves(view: &ExperimentView, operations: &str) -> Result<Drawn, ChartError> {
     let curves: Vec<Curve> = view
         .curves
         .iter()
-        .filter(|c| c.of == of)
+        .filter(|c| c.of == operations)
         .map(|c| {
             let column =
                 |i: usize| c.points.iter().filter_map(|p| p.get(i).copied()).collect::<Vec<f64>>();
@@ -254,7 +255,7 @@ pub fn curves(view: &ExperimentView, of: &str) -> Result<Drawn, ChartError> {
     }
     let axis = Axis::log("latency", Quantity::Micros);
     Ok(Some(Arc::new(PercentileChart::new(
-        &format!("Latency by percentile, centre of the periods, {of}"),
+        &format!("Latency by percentile, centre of the periods, {operations}"),
         axis,
         curves,
     )?)))
@@ -442,25 +443,25 @@ mod tests {
     fn a_question_about_the_leader_ends_in_a_decision() {
         let mut view = view();
         let decide = |view: &ExperimentView, reads: f64, writes: f64| {
-            let of = |name, ratio: f64| {
+            let metric_of = |name, ratio: f64| {
                 let verdict =
                     if ratio == 1.0 { VerdictName::Inconclusive } else { VerdictName::Different };
                 metric(name, ratio, verdict)
             };
-            let primaries = vec![of("read p50", reads), of("write p50", writes)];
+            let primaries = vec![metric_of("read p50", reads), metric_of("write p50", writes)];
             decision(view, &ComparisonFile { primaries, ..view.comparisons[0].clone() })
         };
         assert_eq!(decide(&view, 0.5, 0.5), None, "the variants differ in something else");
         let sticky = "disable_leader_stickiness".to_string();
         view.variants[0].changes = vec![(sticky.clone(), "true".into())];
         view.variants[1].changes = vec![(sticky, "false".into())];
-        for (reads, writes, said) in [
+        for (reads, writes, expected) in [
             (20.0, 0.9, Some("Send reads to a nearby node, and writes to the leader.")),
             (1.0, 0.9, Some("Let clients stick to the leader.")),
             (1.0, 2.0, Some("Don't let clients stick to the leader.")),
             (1.0, 1.0, None),
         ] {
-            assert_eq!(decide(&view, reads, writes), said, "{reads} {writes}");
+            assert_eq!(decide(&view, reads, writes), expected, "{reads} {writes}");
         }
     }
 
@@ -496,12 +497,14 @@ mod tests {
     fn every_chart_can_be_drawn_and_says_what_it_shows() {
         let view = view();
         let c = &view.comparisons[0];
-        let said = |d: Drawn| d.unwrap().sentence();
-        let intervals = said(intervals(c).unwrap());
+        let sentence = |d: Drawn| d.unwrap().sentence();
+        let intervals = sentence(intervals(c).unwrap());
         assert!(intervals.contains("read p50") && intervals.contains("A-A"), "{intervals}");
-        assert!(said(shift(c).unwrap()).contains("Shift function"));
-        assert!(said(paired(&view, c, 0).unwrap()).contains("sticky below plain in 1 of 1 pairs"));
-        assert!(said(curves(&view, "reads").unwrap()).contains("sticky"));
+        assert!(sentence(shift(c).unwrap()).contains("Shift function"));
+        assert!(
+            sentence(paired(&view, c, 0).unwrap()).contains("sticky below plain in 1 of 1 pairs")
+        );
+        assert!(sentence(curves(&view, "reads").unwrap()).contains("sticky"));
         assert!(
             curves(&view, "writes").unwrap().is_none() && paired(&view, c, 7).unwrap().is_none()
         );
@@ -546,10 +549,10 @@ mod tests {
             planned_effect: Some(0.076),
             ..m.clone()
         };
-        let told = more_pairs(&planned).unwrap();
+        let message = more_pairs(&planned).unwrap();
         assert!(
-            told.starts_with("read p50: about 4 more pairs would show a difference of 7.60 %"),
-            "{told}"
+            message.starts_with("read p50: about 4 more pairs would show a difference of 7.60 %"),
+            "{message}"
         );
         assert_ne!(mark(&m).1, mark(&worse).1, "not by colour only");
         assert_eq!((tone(&m), p_value(0.0001).as_str()), ("good", "<0.001"));

@@ -15,7 +15,7 @@ pub fn label(field: &str) -> String {
         ["design", "settle_s"] => "Settle".into(),
         ["design", "stop_when_decided"] => "Stop when decided".into(),
         ["margins", "throughput"] => "Margin of throughput".into(),
-        ["margins", of] => format!("Margin of {of}"),
+        ["margins", metric] => format!("Margin of {metric}"),
         ["arms"] => "Variants".into(),
         ["arms", i, "name"] => format!("{}, name", variant(i)),
         ["arms", i, "changes"] => variant(i),
@@ -98,9 +98,10 @@ mod tests {
         ];
         let problems = problems.map(|field| Problem::new(field, "is wrong")).to_vec();
         let placed = place(problems.clone(), &rows());
-        let told: Vec<_> = placed.iter().map(|p| (p.field.as_str(), p.message.as_str())).collect();
+        let messages: Vec<_> =
+            placed.iter().map(|p| (p.field.as_str(), p.message.as_str())).collect();
         assert_eq!(
-            told,
+            messages,
             [
                 ("base", "Clients is wrong"),
                 ("design.pairs", "is wrong"),

@@ -110,9 +110,9 @@ pub fn percentile_cell(summary: &Summary, i: usize) -> Cell {
 
 /// Explains the marks of uncertain percentiles, and how many answers each percentile needs.
 pub fn needed() -> String {
-    let one =
+    let requirement =
         |p: &f64| format!("{} {}", percentile_name(*p), count((10.0 / (1.0 - p)).round() as u64));
-    let list: Vec<String> = PERCENTILES.iter().map(one).collect();
+    let list: Vec<String> = PERCENTILES.iter().map(requirement).collect();
     format!(
         "≈ is a rough value, – means too few answers. A reliable percentile has ten slower \
          answers; in all it needs: {}.",

@@ -124,9 +124,9 @@ pub fn sort_problems(problems: &mut [Problem]) {
 
 /// The messages to show at a control.
 pub fn messages_at(problems: &[Problem], field: &str) -> Vec<String> {
-    let (own, mut list) = (control(field), Vec::new());
-    for problem in problems.iter().filter(|p| control(&p.field) == own) {
-        let text = if problem.field == own {
+    let (target, mut list) = (control(field), Vec::new());
+    for problem in problems.iter().filter(|p| control(&p.field) == target) {
+        let text = if problem.field == target {
             problem.message.clone()
         } else {
             format!("{} {}", label(&problem.field), problem.message)
@@ -157,17 +157,18 @@ pub fn auto_name(draft: &PlanDraft) -> String {
 
 /// Changes a draft. If its name is automatic, it is updated.
 pub fn edit(draft: &mut PlanDraft, change: impl FnOnce(&mut PlanDraft)) {
-    let made = made_name(draft);
+    let automatic = made_name(draft);
     change(draft);
-    if made.is_some_and(|name| draft.name == name) {
+    if automatic.is_some_and(|name| draft.name == name) {
         draft.name = auto_name(draft);
     }
 }
 
 /// The draft's name, if it is automatic.
 fn made_name(draft: &PlanDraft) -> Option<String> {
-    let made = name::is_default(&draft.name) || name::with_clients(&draft.name) == auto_name(draft);
-    made.then(|| draft.name.clone())
+    let automatic =
+        name::is_default(&draft.name) || name::with_clients(&draft.name) == auto_name(draft);
+    automatic.then(|| draft.name.clone())
 }
 
 /// The draft of a preset. It keeps the nodes of `draft`, if there are any.
@@ -298,9 +299,9 @@ mod tests {
 
     #[test]
     fn between_the_own_cluster_and_a_simulated_one_nothing_is_lost() {
-        let mut own = draft();
-        edit(&mut own, |_| {});
-        let mut changed = own.clone();
+        let mut original = draft();
+        edit(&mut original, |_| {});
+        let mut changed = original.clone();
         simulate(&mut changed, "busy leader");
         assert_eq!(
             (changed.is_simulated(), simulated_preset(&changed)),
@@ -311,7 +312,7 @@ mod tests {
         assert_eq!(PlanDraft::from_plan(&plan).plan(), Ok(plan.clone()));
         assert!(is_preset(&changed, "quick"));
         use_own_cluster(&mut changed);
-        assert_eq!(changed.plan(), own.plan());
+        assert_eq!(changed.plan(), original.plan());
         // A simulated plan from a link has no addresses of a real cluster.
         let mut linked = PlanDraft::from_plan(&plan);
         use_own_cluster(&mut linked);

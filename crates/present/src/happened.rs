@@ -8,19 +8,19 @@ use super::figure::{clock, count, percent};
 
 /// The leaders, and the effects of elections; one sentence each.
 pub fn leadership(leadership: &Leadership) -> Vec<String> {
-    let mut said = Vec::new();
-    said.extend(led(leadership));
+    let mut sentences = Vec::new();
+    sentences.extend(led(leadership));
     let elections = leadership.elections();
-    said.extend(elections.iter().take(20).map(election));
+    sentences.extend(elections.iter().take(20).map(election));
     if elections.len() > 20 {
-        said.push(format!("{} more changes of the leader.", elections.len() - 20));
+        sentences.push(format!("{} more changes of the leader.", elections.len() - 20));
     }
     let alone = |gap: &&fwit_report::run::view::Gap| {
         let of_election = |e: &Election| e.no_writes_s == Some(gap.until_s - gap.from_s);
         !elections.iter().any(of_election)
     };
     let gaps: Vec<_> = leadership.gaps.iter().filter(alone).collect();
-    said.extend(gaps.iter().take(10).map(|gap| {
+    sentences.extend(gaps.iter().take(10).map(|gap| {
         format!(
             "No write was acknowledged for {} from {} on.",
             length(gap.until_s - gap.from_s),
@@ -28,7 +28,7 @@ pub fn leadership(leadership: &Leadership) -> Vec<String> {
         )
     }));
     if gaps.len() > 10 {
-        said.push(format!("{} more such gaps.", gaps.len() - 10));
+        sentences.push(format!("{} more such gaps.", gaps.len() - 10));
     }
     if leadership.writes > 0 {
         let share = leadership.to_leader as f64 / leadership.writes as f64;
@@ -36,13 +36,13 @@ pub fn leadership(leadership: &Leadership) -> Vec<String> {
             0 => String::new(),
             n => format!("; {} more were issued while no leader was known", count(n)),
         };
-        said.push(format!(
+        sentences.push(format!(
             "{} of {} writes were issued to the leader itself{unknown}.",
             percent(share),
             count(leadership.writes)
         ));
     }
-    said
+    sentences
 }
 
 fn led(leadership: &Leadership) -> Option<String> {

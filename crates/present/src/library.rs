@@ -140,7 +140,7 @@ impl Card {
             format!("{}: {} of {} pairs count", variants.join(" / "), view.pairs_used, view.pairs);
         let first =
             view.variants.first().and_then(|a| a.run.as_ref()).map(|run| Card::of(run, bytes));
-        let own = Card {
+        let card = Card {
             kind: CardKind::Experiment,
             about,
             version: CARD_VERSION,
@@ -182,9 +182,9 @@ impl Card {
                 intervals: first.intervals,
                 errors: first.errors,
                 error_share: first.error_share,
-                ..own
+                ..card
             },
-            None => own,
+            None => card,
         }
     }
 
@@ -205,7 +205,7 @@ impl Card {
 fn intervals(view: &RunView) -> [Option<[f64; 2]>; 4] {
     let Some(spread) = &view.spread else { return [None; 4] };
     let at = |p: f64| rank_place(p).and_then(|place| spread.at.get(place).copied().flatten());
-    let ends = |of: Option<Spread>| of.map(|of| [of.low, of.high]);
+    let ends = |interval: Option<Spread>| interval.map(|interval| [interval.low, interval.high]);
     [ends(spread.rate), ends(at(0.5)), ends(at(0.95)), ends(at(0.99))]
 }
 
@@ -248,14 +248,14 @@ pub fn sort(cards: &mut [Card]) {
 /// The ID of the run with this setting that started closest to `at`, except those in `but`.
 /// Completed runs are preferred.
 pub fn nearest(cards: &[Card], setting: u64, but: &[&str], at: &str) -> Option<String> {
-    let of = || {
+    let matching = || {
         cards
             .iter()
             .filter(|c| c.setting == setting && setting != 0 && !but.contains(&c.id.as_str()))
     };
     let at = rfc3339(at).unwrap_or_default();
-    let apart = |c: &Card| rfc3339(&c.started_at).map_or(u64::MAX, |own| own.abs_diff(at));
-    of().min_by_key(|c| (c.ended != Ended::Completed, apart(c))).map(|c| c.id.clone())
+    let apart = |c: &Card| rfc3339(&c.started_at).map_or(u64::MAX, |started| started.abs_diff(at));
+    matching().min_by_key(|c| (c.ended != Ended::Completed, apart(c))).map(|c| c.id.clone())
 }
 
 /// The name of a run's file: letters, digits and dashes from its name, followed by its ID.

@@ -71,8 +71,8 @@ impl Order {
         }
     }
 
-    fn by<K: Ord>(self, cards: &mut [&Card], of: impl Fn(&Card) -> Option<K>) {
-        cards.sort_by(|a, b| match (of(a), of(b)) {
+    fn by<K: Ord>(self, cards: &mut [&Card], value_of: impl Fn(&Card) -> Option<K>) {
+        cards.sort_by(|a, b| match (value_of(a), value_of(b)) {
             (Some(a), Some(b)) if self.descending => b.cmp(&a),
             (Some(a), Some(b)) => a.cmp(&b),
             (a, b) => b.is_some().cmp(&a.is_some()),

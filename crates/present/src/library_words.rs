@@ -77,13 +77,17 @@ pub struct Storage {
 /// The size of the runs, and the limit that the browser sets for the page.
 pub fn storage(cards: &[Card], storage: Storage) -> String {
     let sum = cards.iter().fold(0_u64, |sum, card| sum.saturating_add(card.bytes));
-    let own = format!("{}, {}", runs(cards.len()), figure::bytes(sum));
+    let summary = format!("{}, {}", runs(cards.len()), figure::bytes(sum));
     match (storage.usage, storage.quota) {
         (Some(usage), Some(quota)) if quota > 0.0 => {
             let text = |bytes: f64| figure::bytes(bytes as u64);
-            format!("{own}. The browser has {} stored, of {} at most.", text(usage), text(quota))
+            format!(
+                "{summary}. The browser has {} stored, of {} at most.",
+                text(usage),
+                text(quota)
+            )
         }
-        _ => format!("{own}."),
+        _ => format!("{summary}."),
     }
 }
 
@@ -126,14 +130,14 @@ mod tests {
 
     #[test]
     fn a_card_is_told_in_short() {
-        let own = card();
-        assert_eq!(plan(&own), "50 clients, 3 nodes, 20 s, sticky");
-        let tool = Card { tool: "k6".into(), clients: 0, ..own.clone() };
+        let run = card();
+        assert_eq!(plan(&run), "50 clients, 3 nodes, 20 s, sticky");
+        let tool = Card { tool: "k6".into(), clients: 0, ..run.clone() };
         assert_eq!(plan(&tool), "20 s");
-        let experiment = Card { kind: CardKind::Experiment, about: "A / B".into(), ..own.clone() };
+        let experiment = Card { kind: CardKind::Experiment, about: "A / B".into(), ..run.clone() };
         assert_eq!(plan(&experiment), "A / B");
-        assert_eq!(errors(&Card { errors: 0, ..own.clone() }), "0");
-        let failed = errors(&Card { errors: 12, error_share: 0.05, ..own });
+        assert_eq!(errors(&Card { errors: 0, ..run.clone() }), "0");
+        let failed = errors(&Card { errors: 12, error_share: 0.05, ..run });
         assert_eq!(failed, format!("12 ({})", figure::percent(0.05)));
     }
 

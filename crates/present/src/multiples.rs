@@ -85,8 +85,8 @@ pub fn multiples(
         charts.push(chart);
     }
     let span = all.span();
-    let one = |chart: LineChart| Arc::new(chart.spanning(span)) as Arc<dyn Chart>;
-    let charts: Vec<Arc<dyn Chart>> = charts.into_iter().map(one).collect();
+    let aligned = |chart: LineChart| Arc::new(chart.spanning(span)) as Arc<dyn Chart>;
+    let charts: Vec<Arc<dyn Chart>> = charts.into_iter().map(aligned).collect();
     let all = (!charts.is_empty()).then(|| Arc::new(all) as Arc<dyn Chart>);
     Ok(Multiples { charts, all })
 }
@@ -96,10 +96,10 @@ fn mean_of<'a>(mut rows: impl Iterator<Item = &'a Row>, measure: Measure) -> f64
 }
 
 fn operations(run: &RunView, length: usize, over: Over, measure: Measure) -> Vec<Small<'_>> {
-    let one = |series: &'_ fwit_report::run::view::OpSeries| {
-        let values = |of: &dyn Fn(&Second) -> Option<u32>| -> Vec<f64> {
+    let lines = |series: &'_ fwit_report::run::view::OpSeries| {
+        let values = |value_of: &dyn Fn(&Second) -> Option<u32>| -> Vec<f64> {
             let all = series.seconds.iter().take(length);
-            all.map(|s| of(s).map_or(f64::NAN, f64::from)).collect()
+            all.map(|s| value_of(s).map_or(f64::NAN, f64::from)).collect()
         };
         let at = |i: usize| values(&|s| of_measure(s, measure)?.get(i).copied());
         match over {
@@ -114,7 +114,7 @@ fn operations(run: &RunView, length: usize, over: Over, measure: Measure) -> Vec
     };
     let all = run.op_seconds.iter().map(|series| {
         let rows = run.by_op.iter().filter(|row| row.op.as_ref() == Some(&series.op));
-        Small { name: &series.op, mean_us: mean_of(rows, measure), lines: one(series) }
+        Small { name: &series.op, mean_us: mean_of(rows, measure), lines: lines(series) }
     });
     all.collect()
 }
@@ -122,8 +122,8 @@ fn operations(run: &RunView, length: usize, over: Over, measure: Measure) -> Vec
 /// For single nodes, files have counts and means by second, but no percentiles.
 fn nodes(run: &RunView, length: usize, over: Over) -> Vec<Small<'_>> {
     let small = |series: &'_ fwit_report::run::view::NodeSeries| {
-        let values = |of: &dyn Fn([u32; 3]) -> f64| -> Vec<f64> {
-            series.seconds.iter().take(length).map(|s| of(*s)).collect()
+        let values = |value_of: &dyn Fn([u32; 3]) -> f64| -> Vec<f64> {
+            series.seconds.iter().take(length).map(|s| value_of(*s)).collect()
         };
         match over {
             Over::Latency => {
@@ -165,16 +165,16 @@ mod tests {
             Row { op: Some(op.into()), cluster, ..Row::default() }
         };
         run.by_op = vec![row("fast", 100.0), row("slow", 9_000.0)];
-        let made = multiples(&run, By::Operation, Over::Latency, Measure::Cluster).unwrap();
-        let titles: Vec<&str> = made.charts.iter().map(|c| c.title()).collect();
+        let multiples = multiples(&run, By::Operation, Over::Latency, Measure::Cluster).unwrap();
+        let titles: Vec<&str> = multiples.charts.iter().map(|c| c.title()).collect();
         assert_eq!(titles, ["slow", "fast"]);
         let size = fwit_chart::scene::Size::new(300.0, 120.0);
         let domain = |i: usize| {
             let (view, measure) = (Default::default(), &fwit_chart::scene::rough_width);
-            made.charts[i].draw(&view, size, measure).frame.y.domain()
+            multiples.charts[i].draw(&view, size, measure).frame.y.domain()
         };
         assert_eq!(domain(0), domain(1));
-        assert_eq!(made.all.unwrap().table().headers.len(), 5);
+        assert_eq!(multiples.all.unwrap().table().headers.len(), 5);
     }
 
     #[test]
@@ -183,8 +183,8 @@ mod tests {
         run.seconds = (0..3).map(|t_s| Second { t_s, ..Second::default() }).collect();
         let seconds = vec![[4, 0, 500], [0, 7, 0], [1, 0, 900]];
         run.node_seconds = vec![NodeSeries { node: "n1".into(), seconds }];
-        let made = multiples(&run, By::Node, Over::Latency, Measure::Cluster).unwrap();
-        let rows: Vec<_> = made.all.as_ref().unwrap().table().rows(0, 3).collect();
+        let multiples = multiples(&run, By::Node, Over::Latency, Measure::Cluster).unwrap();
+        let rows: Vec<_> = multiples.all.as_ref().unwrap().table().rows(0, 3).collect();
         assert_eq!(rows[1][1], "–");
         assert!(!has(&run, By::Node));
     }

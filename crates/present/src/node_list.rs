@@ -75,12 +75,12 @@ pub fn states(nodes: &[NodeDraft], known: &Answers) -> Vec<(String, String, bool
 
 /// The nodes in one text. Names are included only if the user chose them.
 pub fn text(nodes: &[NodeDraft]) -> String {
-    let one = |(i, node): (usize, &NodeDraft)| {
-        let own = node.name.is_empty() || node.name == format!("n{}", i + 1);
-        if own { node.url.clone() } else { format!("{}={}", node.name, node.url) }
+    let entry = |(i, node): (usize, &NodeDraft)| {
+        let has_default_name = node.name.is_empty() || node.name == format!("n{}", i + 1);
+        if has_default_name { node.url.clone() } else { format!("{}={}", node.name, node.url) }
     };
     let filled = nodes.iter().enumerate().filter(|(_, node)| !node.url.trim().is_empty());
-    filled.map(one).collect::<Vec<_>>().join(", ")
+    filled.map(entry).collect::<Vec<_>>().join(", ")
 }
 
 /// Replaces the nodes of a draft by those in a text: any list of addresses. Nodes that remain keep
@@ -145,8 +145,8 @@ mod tests {
         let mut known = Answers::new();
         assert!(states(&draft.nodes, &known).is_empty());
         learn(&mut known, &[check(7101, Some(405_000)), check(7103, None)]);
-        let said: Vec<_> = states(&draft.nodes, &known).into_iter().map(|s| (s.1, s.2)).collect();
-        assert_eq!(said, [("leader, 405 ms away".into(), true), ("no answer".into(), false)]);
+        let shown: Vec<_> = states(&draft.nodes, &known).into_iter().map(|s| (s.1, s.2)).collect();
+        assert_eq!(shown, [("leader, 405 ms away".into(), true), ("no answer".into(), false)]);
         assert_eq!(silent(&draft, &known), ["n3"]);
         learn(&mut known, &[check(7101, None), check(7102, None)]);
         assert_eq!(silent(&draft, &known).len(), 3);

@@ -75,10 +75,10 @@ pub fn lines(run: &RunView) -> (Vec<NodeLine>, usize) {
     let issued = run.total.issued.max(1) as f64;
     let others_answer = nodes.iter().any(|node| node.away_us.is_some());
     let line = |node: &Node<'_>| {
-        let (own, silent) = (&node.row, node.is_silent(others_answer));
-        let errors = match own.errors() {
+        let (row, silent) = (&node.row, node.is_silent(others_answer));
+        let errors = match row.errors() {
             0 => String::new(),
-            _ => format!(", {} failed", percent(own.error_share())),
+            _ => format!(", {} failed", percent(row.error_share())),
         };
         NodeLine {
             name: node.name.to_string(),
@@ -88,13 +88,13 @@ pub fn lines(run: &RunView) -> (Vec<NodeLine>, usize) {
                 Some(us) => format!("{} away", Micros(us)),
                 None => String::new(),
             },
-            share: own.issued as f64 / issued,
-            requests: match own.issued {
+            share: row.issued as f64 / issued,
+            requests: match row.issued {
                 0 if silent => String::new(),
                 0 => "no requests".into(),
                 n => format!("{} requests{errors}", count(n)),
             },
-            is_bad: silent || own.error_share() > 0.5,
+            is_bad: silent || row.error_share() > 0.5,
         }
     };
     let mut all: Vec<NodeLine> = nodes.iter().map(line).collect();

@@ -196,7 +196,7 @@ pub fn littles_law_ratio(seconds: &[Second], marks: Marks) -> Result<Drawn, Char
 /// The colour of an operation, which is the same in all charts of a run. All operations together
 /// have the text's colour.
 pub(crate) fn op_ink(run: &RunView, op: Option<&str>) -> ColourName {
-    let place = op.and_then(|op| run.ops.iter().position(|(own, _)| own == op));
+    let place = op.and_then(|op| run.ops.iter().position(|(known_op, _)| known_op == op));
     place.map_or(ColourName::Text, ColourName::series)
 }
 

@@ -53,25 +53,25 @@ pub fn first_custom() -> String {
 /// # Errors
 /// The text has none of these formats. The error is a full sentence, and the draft does not change.
 pub fn import_into(draft: &mut PlanDraft, text: &str) -> Result<String, String> {
-    let made = import(text)?;
-    let count = made.file.operations.len();
+    let imported = import(text)?;
+    let count = imported.file.operations.len();
     let mut added = Vec::new();
     form::edit(draft, |draft| {
         draft.protocol = CUSTOM.into();
-        draft.custom = fwit_model::json::pretty(&made.file);
+        draft.custom = fwit_model::json::pretty(&imported.file);
         draft.take_protocol();
-        added = add_nodes(&mut draft.nodes, &made.nodes);
+        added = add_nodes(&mut draft.nodes, &imported.nodes);
     });
     let operations = if count == 1 { "operation was" } else { "operations were" };
-    let mut said = format!("{count} {operations} made; “Send one of each” tries them.");
+    let mut message = format!("{count} {operations} made; “Send one of each” tries them.");
     if !added.is_empty() && draft.nodes.len() > added.len() {
-        said.push_str(&format!(" {} was added to the nodes.", added.join(", ")));
+        message.push_str(&format!(" {} was added to the nodes.", added.join(", ")));
     }
-    for note in &made.notes {
-        said.push(' ');
-        said.push_str(note);
+    for note in &imported.notes {
+        message.push(' ');
+        message.push_str(note);
     }
-    Ok(said)
+    Ok(message)
 }
 
 /// Adds the addresses that are not in the list yet, and returns them. The default addresses are
@@ -114,11 +114,14 @@ mod tests {
         let plan = fwit_model::plan::preset("quick").unwrap();
         let mut draft = PlanDraft::from_plan(&plan);
         let text = "curl -X PUT http://a:8080/items/x -d hello -H 'X-Api-Key: s3cret'";
-        let said = import_into(&mut draft, text).unwrap();
-        assert!(said.starts_with("1 operation was made") && said.contains("X-Api-Key"), "{said}");
-        let made = draft.plan().unwrap();
-        assert_eq!(made.cluster.nodes[0].url.to_string(), "http://a:8080");
-        assert_eq!(made.mix, [("put_x".to_string(), 1)]);
+        let message = import_into(&mut draft, text).unwrap();
+        assert!(
+            message.starts_with("1 operation was made") && message.contains("X-Api-Key"),
+            "{message}"
+        );
+        let changed = draft.plan().unwrap();
+        assert_eq!(changed.cluster.nodes[0].url.to_string(), "http://a:8080");
+        assert_eq!(changed.mix, [("put_x".to_string(), 1)]);
         assert!(
             !draft.custom.contains("s3cret") && draft.text("subscribers").as_deref() == Some("0")
         );
@@ -126,9 +129,9 @@ mod tests {
         assert!(import_into(&mut draft, "nothing").is_err() && draft == before);
         // A plan with its own protocol must be the same after conversion to a file or link and
         // back.
-        let json = fwit_model::plan::wire::to_json(&made);
-        assert_eq!(fwit_model::plan::wire::read(&json).as_ref(), Ok(&made));
-        assert_eq!(fwit_model::plan::from_link(&fwit_model::plan::to_link(&made)), Ok(made));
+        let json = fwit_model::plan::wire::to_json(&changed);
+        assert_eq!(fwit_model::plan::wire::read(&json).as_ref(), Ok(&changed));
+        assert_eq!(fwit_model::plan::from_link(&fwit_model::plan::to_link(&changed)), Ok(changed));
     }
 
     #[test]
@@ -141,11 +144,11 @@ mod tests {
         };
         draft.nodes = [22001, 22002, 22003].into_iter().enumerate().map(node).collect();
         let before = draft.nodes.clone();
-        let said = import_into(&mut draft, "curl http://localhost:22002/v1/kv/a").unwrap();
-        assert!(draft.nodes == before && !said.contains("added"), "{said}");
-        let said = import_into(&mut draft, "curl http://127.0.0.1:22004/v1/kv/a").unwrap();
+        let message = import_into(&mut draft, "curl http://localhost:22002/v1/kv/a").unwrap();
+        assert!(draft.nodes == before && !message.contains("added"), "{message}");
+        let message = import_into(&mut draft, "curl http://127.0.0.1:22004/v1/kv/a").unwrap();
         assert_eq!((draft.nodes.len(), draft.nodes[3].name.as_str()), (4, "n4"));
-        assert!(said.contains("http://127.0.0.1:22004 was added to the nodes."), "{said}");
+        assert!(message.contains("http://127.0.0.1:22004 was added to the nodes."), "{message}");
     }
 
     #[test]

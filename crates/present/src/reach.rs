@@ -108,7 +108,7 @@ pub fn reach(
     addresses: &[BaseUrl],
     permission: impl Fn(Space) -> Option<Permission>,
 ) -> Reach {
-    let own = Space::of(page);
+    let page_space = Space::of(page);
     let mut found = Reach::default();
     let list = |some: &[&BaseUrl]| {
         let words: Vec<String> = some.iter().take(3).map(ToString::to_string).collect();
@@ -147,7 +147,7 @@ pub fn reach(
     }
     for space in [Space::Loopback, Space::Local] {
         let nearer: Vec<&BaseUrl> =
-            addresses.iter().filter(|a| Space::of(a) == space && space < own).collect();
+            addresses.iter().filter(|a| Space::of(a) == space && space < page_space).collect();
         let Some(first) = nearer.first() else { continue };
         let (words, all) = (space.words(), list(&nearer));
         match permission(space) {
@@ -169,7 +169,8 @@ pub fn reach(
             Some(Permission::Granted) | None => {}
         }
     }
-    if secure && own == Space::Public && permission(Space::Local) == Some(Permission::Prompt) {
+    if secure && page_space == Space::Public && permission(Space::Local) == Some(Permission::Prompt)
+    {
         let mut hosts = vec![page.host()];
         for named in addresses.iter().filter(|a| Space::of(a) == Space::Public && has_name(a)) {
             if !hosts.contains(&named.host()) {
@@ -263,15 +264,15 @@ mod tests {
         let hosts = [url(nodes[0]), url(nodes[2])];
         let page = "https://fwit.example";
         assert_eq!(look(page, &nodes, Some(Permission::Prompt)).ask_first, hosts);
-        for (page, said) in [
+        for (page, permission) in [
             (page, Some(Permission::Granted)),
             (page, None),
             ("http://fwit.example", Some(Permission::Prompt)),
             ("http://127.0.0.1", Some(Permission::Prompt)),
             ("https://db1.corp.example", Some(Permission::Prompt)),
         ] {
-            let asked = look(page, &nodes[..2], said).ask_first;
-            assert!(asked.is_empty(), "{page} {said:?}: {asked:?}");
+            let asked = look(page, &nodes[..2], permission).ask_first;
+            assert!(asked.is_empty(), "{page} {permission:?}: {asked:?}");
         }
     }
 }

@@ -201,15 +201,15 @@ pub fn is_id(text: &str) -> bool {
 /// All values of a parameter in a query.
 pub(crate) fn values(query: &str, wanted: &str) -> Vec<String> {
     let pairs = query.split('&').filter_map(|pair| pair.split_once('='));
-    let own = pairs.filter(|(name, _)| *name == wanted);
-    own.map(|(_, value)| decode(&value.replace('+', " "))).collect()
+    let matching = pairs.filter(|(name, _)| *name == wanted);
+    matching.map(|(_, value)| decode(&value.replace('+', " "))).collect()
 }
 
 /// The items of a comma-separated parameter. Commas within an item are percent-encoded.
 fn list_of(query: &str, wanted: &str) -> Vec<String> {
     let pairs = query.split('&').filter_map(|pair| pair.split_once('='));
-    let own = pairs.filter(|(name, _)| *name == wanted);
-    own.flat_map(|(_, value)| value.split(',')).map(decode).collect()
+    let matching = pairs.filter(|(name, _)| *name == wanted);
+    matching.flat_map(|(_, value)| value.split(',')).map(decode).collect()
 }
 
 fn read_prefill(query: &str) -> Prefill {

@@ -76,8 +76,8 @@ pub fn plan(plan: &Plan) -> String {
         n => format!(", {}", plural(n, "subscriber", "subscribers")),
     };
     let simulated = plan.cluster.sim.as_ref().map_or_else(String::new, |sim| {
-        let own = SIM_PRESETS.iter().find(|p| sim_preset(p.name).as_ref() == Some(sim));
-        let what = own.map_or("with parameters of its own", |p| p.name);
+        let preset = SIM_PRESETS.iter().find(|p| sim_preset(p.name).as_ref() == Some(sim));
+        let what = preset.map_or("with parameters of its own", |p| p.name);
         format!("Simulated cluster ({what}), nothing is really sent: ")
     });
     format!(
@@ -254,7 +254,7 @@ pub fn is_marked(annotation: &Annotation) -> bool {
 
 /// The disturbances that charts over time mark, in a sentence. `None` if there are none.
 pub fn marked(annotations: &[Annotation]) -> Option<String> {
-    let one = |a: &Annotation| {
+    let phrase = |a: &Annotation| {
         if a.until_s - a.at_s < 0.05 {
             format!("{} at {:.1} s", a.words, a.at_s)
         } else {
@@ -262,7 +262,7 @@ pub fn marked(annotations: &[Annotation]) -> Option<String> {
         }
     };
     let marked: Vec<&Annotation> = annotations.iter().filter(|a| is_marked(a)).collect();
-    let mut list: Vec<String> = marked.iter().take(8).map(|a| one(a)).collect();
+    let mut list: Vec<String> = marked.iter().take(8).map(|a| phrase(a)).collect();
     let more = marked.len().saturating_sub(8);
     list.extend((more > 0).then(|| format!("{more} more")));
     (!list.is_empty()).then(|| format!("Marked in the charts: {}.", list.join("; ")))
@@ -381,8 +381,8 @@ mod tests {
         let answers = view.total.answers();
         view.total.outcomes[Outcome::Rejected.index()] = 30;
         view.total.cluster.count = answers + 30;
-        let said = outcome(&view);
-        assert!(!said.contains("half") && said.contains("30 errors"), "{said}");
+        let text = outcome(&view);
+        assert!(!text.contains("half") && text.contains("30 errors"), "{text}");
         view.total.cluster.count = answers;
         assert!(outcome(&view).contains("half of them within"));
     }
@@ -402,8 +402,8 @@ mod tests {
         let mut plan = fwit_model::plan::preset("quick").unwrap();
         assert_eq!(needs(&plan), None);
         plan.load.duration = Micros::from_secs(86_400.0);
-        let said = needs(&plan).unwrap();
-        assert!(said.starts_with("It may need up to ") && said.contains("as a file"), "{said}");
+        let text = needs(&plan).unwrap();
+        assert!(text.starts_with("It may need up to ") && text.contains("as a file"), "{text}");
     }
 
     #[test]
@@ -431,11 +431,13 @@ mod tests {
 
     #[test]
     fn of_a_simulation_nothing_is_said_that_only_a_real_run_can_show() {
-        for of in [HealthVerdict::Healthy, HealthVerdict::Doubtful, HealthVerdict::ClientLimited] {
-            let (word, meaning) = verdict(of, true);
+        for health in
+            [HealthVerdict::Healthy, HealthVerdict::Doubtful, HealthVerdict::ClientLimited]
+        {
+            let (word, meaning) = verdict(health, true);
             assert_eq!(word, "Simulated.");
             assert!(!meaning.contains("browser") && !meaning.contains("cluster"), "{meaning}");
-            assert_ne!(verdict(of, false), verdict(of, true));
+            assert_ne!(verdict(health, false), verdict(health, true));
         }
     }
 

@@ -19,7 +19,8 @@ pub fn shift(reference: &str, series: &[(Look, Vec<ShiftPoint>)]) -> Result<Draw
     let (mut first, mut last) = (f64::INFINITY, 0.0_f64);
     for (look, points) in series.iter().filter(|s| !s.1.is_empty()) {
         signs.push(look.sign);
-        let list = |of: fn(&ShiftPoint) -> f64| points.iter().map(of).collect::<Vec<f64>>();
+        let list =
+            |value_of: fn(&ShiftPoint) -> f64| points.iter().map(value_of).collect::<Vec<f64>>();
         let ranks = list(|s| s.p);
         first = ranks.first().map_or(first, |p| first.min(*p));
         last = ranks.last().map_or(last, |p| last.max(*p));

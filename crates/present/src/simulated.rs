@@ -78,18 +78,20 @@ fn experiment_s(experiment: &Experiment) -> f64 {
 pub fn facts(run: &RunView) -> Vec<(String, String)> {
     let of_browser = |label: &str| label.contains("browser") || label.contains("heartbeat");
     let all = run.health.facts.iter();
-    let own = all.filter(|(label, _)| !(run.is_simulated() && of_browser(label))).cloned();
-    concurrency(run).into_iter().chain(own).collect()
+    let relevant = all.filter(|(label, _)| !(run.is_simulated() && of_browser(label))).cloned();
+    concurrency(run).into_iter().chain(relevant).collect()
 }
 
 /// The mean number of requests in flight.
 fn concurrency(run: &RunView) -> Option<(String, String)> {
     let c = &run.concurrency;
-    let law = c.littles_law_ratio.map(|ratio| format!("; Little's law: {}", percent(ratio)));
+    let littles_law =
+        c.littles_law_ratio.map(|ratio| format!("; Little's law: {}", percent(ratio)));
     let waiting = run.source.is_none().then(|| {
         format!(" of {} clients; {} waited for a connection", c.clients, three_digits(c.waiting))
     });
-    let text = three_digits(c.effective) + &waiting.unwrap_or_default() + &law.unwrap_or_default();
+    let text =
+        three_digits(c.effective) + &waiting.unwrap_or_default() + &littles_law.unwrap_or_default();
     (c.effective > 0.0).then(|| ("requests in flight, mean".to_string(), text))
 }
 

@@ -51,8 +51,8 @@ pub fn cells(slow: &SlowRequest) -> [String; 7] {
 
 /// The trace ID in a request's ID: the whole of it, or a part of a `traceparent`.
 pub fn trace_id(id: &str) -> Option<&str> {
-    let own = id.split('-').find(|part| part.len() == 32)?;
-    own.bytes().all(|byte| byte.is_ascii_hexdigit()).then_some(own)
+    let trace = id.split('-').find(|part| part.len() == 32)?;
+    trace.bytes().all(|byte| byte.is_ascii_hexdigit()).then_some(trace)
 }
 
 /// The address of a trace. `None` unless the viewer's address is http or https and contains

@@ -28,13 +28,13 @@ pub fn latency_groups(run: &RunView) -> Result<Drawn, ChartError> {
 /// clients.
 pub fn strip(run: &RunView, chosen: &[u32]) -> Result<Drawn, ChartError> {
     let latency_groups = &run.latency_groups;
-    let (labels, of): (Vec<String>, Vec<usize>) = if latency_groups.found() {
+    let (labels, group_of_client): (Vec<String>, Vec<usize>) = if latency_groups.found() {
         let alone = latency_groups.groups.len();
         let label = |c: &LatencyGroup| {
             if c.place.is_empty() { c.name.clone() } else { format!("{}: {}", c.name, c.place) }
         };
         let mut labels: Vec<String> = latency_groups.groups.iter().map(label).collect();
-        let of = |i: usize| {
+        let group_of = |i: usize| {
             latency_groups
                 .of_client
                 .get(i)
@@ -42,11 +42,11 @@ pub fn strip(run: &RunView, chosen: &[u32]) -> Result<Drawn, ChartError> {
                 .flatten()
                 .map_or(alone, |c| (c as usize).min(alone))
         };
-        let of: Vec<usize> = (0..run.clients.len()).map(of).collect();
-        if of.contains(&alone) {
+        let group_of_client: Vec<usize> = (0..run.clients.len()).map(group_of).collect();
+        if group_of_client.contains(&alone) {
             labels.push("in no group".into());
         }
-        (labels, of)
+        (labels, group_of_client)
     } else {
         nodes(run)
     };
@@ -59,7 +59,7 @@ pub fn strip(run: &RunView, chosen: &[u32]) -> Result<Drawn, ChartError> {
             group,
         }
     };
-    let clients = run.clients.iter().zip(of).map(client).collect();
+    let clients = run.clients.iter().zip(group_of_client).map(client).collect();
     let strips: Vec<Strip> = run
         .ops
         .iter()
@@ -99,14 +99,14 @@ fn nodes(run: &RunView) -> (Vec<String>, Vec<usize>) {
     let many = nodes.len() > NODES_MAX;
     if many {
         let slowest = |node: &String| {
-            let own = run.clients.iter().filter(|e| at(e) == node);
-            own.flat_map(|e| &e.ops).map(|o| o.mean_us).fold(0.0, f64::max)
+            let clients = run.clients.iter().filter(|e| at(e) == node);
+            clients.flat_map(|e| &e.ops).map(|o| o.mean_us).fold(0.0, f64::max)
         };
         nodes.sort_by(|a, b| slowest(b).total_cmp(&slowest(a)));
         nodes.truncate(SLOWEST);
     }
-    let of = |e: &view::ClientView| nodes.iter().position(|node| *node == at(e));
-    let of = run.clients.iter().map(|e| of(e).unwrap_or(nodes.len())).collect();
+    let node_of = |e: &view::ClientView| nodes.iter().position(|node| *node == at(e));
+    let node_of_client = run.clients.iter().map(|e| node_of(e).unwrap_or(nodes.len())).collect();
     let label = |node: &&String| match node.as_str() {
         "" => "node not known".to_string(),
         node => format!("at {node}"),
@@ -115,5 +115,5 @@ fn nodes(run: &RunView) -> (Vec<String>, Vec<usize>) {
     if many {
         labels.push("at another node".into());
     }
-    (labels, of)
+    (labels, node_of_client)
 }

@@ -7,8 +7,8 @@ use super::verification::Sign;
 
 /// The result in a few words.
 pub fn badge(v: &SubscribersFile) -> (String, Sign) {
-    let sum = |of: fn(&fwit_report::run::view::SubscriberFile) -> u64| -> u64 {
-        v.list.iter().map(of).sum()
+    let sum = |count_of: fn(&fwit_report::run::view::SubscriberFile) -> u64| -> u64 {
+        v.list.iter().map(count_of).sum()
     };
     let lost = sum(|s| s.lost);
     if lost > 0 {
@@ -31,13 +31,13 @@ pub fn sentences(v: &SubscribersFile) -> Vec<String> {
     let missed: u64 = v.list.iter().map(|s| s.missed).sum();
     let away = v.list.iter().filter(|s| s.disconnects > 0).count();
     let deaf = v.list.iter().filter(|s| s.received == 0).count();
-    let mut said = Vec::new();
+    let mut sentences = Vec::new();
     let listeners = if v.list.len() == 1 {
         "the subscriber".to_string()
     } else {
         format!("each of the {} subscribers", v.list.len())
     };
-    said.push(match (v.published, received, lost) {
+    sentences.push(match (v.published, received, lost) {
         (0, ..) => "No event was acknowledged, so loss can't be checked.".to_string(),
         (_, _, 0) if deaf == v.list.len() => "No event was published while a subscriber listened, \
                                               so loss can't be checked."
@@ -69,20 +69,20 @@ pub fn sentences(v: &SubscribersFile) -> Vec<String> {
         let breaks: u32 = v.list.iter().map(|s| s.disconnects).sum();
         let down: f64 = v.list.iter().map(|s| s.down_s).sum();
         let got = if lost == 0 { "; what was published meanwhile came afterwards" } else { "" };
-        said.push(format!(
+        sentences.push(format!(
             "Streams broke {} and were down for {down:.1} s together{got}.",
             if breaks == 1 { "once".to_string() } else { format!("{breaks} times") }
         ));
     }
     if v.delivery.count > 0 {
         let at = [0, 1, 3].map(|i| percentile_cell(&v.delivery, i).text);
-        said.push(format!(
+        sentences.push(format!(
             "Publish to receipt: p50 {} ms, p90 {} ms, p99 {} ms. Both ends are this page’s clock: \
              there is no offset between clocks in it.",
             at[0], at[1], at[2]
         ));
     }
-    said
+    sentences
 }
 
 #[cfg(test)]

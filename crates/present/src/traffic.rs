@@ -23,8 +23,8 @@ impl TrafficLine {
 
 /// The table: one row per operation, then one for all. Empty if the file has no sizes.
 pub fn lines(run: &RunView) -> Vec<TrafficLine> {
-    let one = |row: &Row, total: bool| {
-        let of = row.bytes?;
+    let line = |row: &Row, total: bool| {
+        let sizes = row.bytes?;
         let a_second = |n: u64| match run.window.measured_s > 0.0 {
             true => format!("{}/s", bytes((n as f64 / run.window.measured_s).round() as u64)),
             false => "–".into(),
@@ -33,13 +33,13 @@ pub fn lines(run: &RunView) -> Vec<TrafficLine> {
             0 => "–".into(),
             completed => bytes((n as f64 / completed as f64).round() as u64),
         };
-        let of = [of.sent, of.received].map(|n| [bytes(n), a_second(n), each(n)]);
-        let [[a, b, c], [d, e, f]] = of;
+        let cells = [sizes.sent, sizes.received].map(|n| [bytes(n), a_second(n), each(n)]);
+        let [[a, b, c], [d, e, f]] = cells;
         let name = row.op.clone().unwrap_or_else(|| "all".into());
         Some(TrafficLine { name, cells: [a, b, c, d, e, f], total })
     };
-    let Some(all) = one(&run.total, true) else { return Vec::new() };
-    let mut list: Vec<TrafficLine> = run.by_op.iter().filter_map(|row| one(row, false)).collect();
+    let Some(all) = line(&run.total, true) else { return Vec::new() };
+    let mut list: Vec<TrafficLine> = run.by_op.iter().filter_map(|row| line(row, false)).collect();
     list.push(all);
     list
 }

@@ -164,7 +164,7 @@ impl Trend {
     }
 
     /// A chart of figures over the runs. Runs that have intervals are shown with error bars.
-    fn chart(&self, title: &str, y: Axis, of: &[(&str, usize)]) -> Result<Drawn, ChartError> {
+    fn chart(&self, title: &str, y: Axis, series: &[(&str, usize)]) -> Result<Drawn, ChartError> {
         if self.runs.is_empty() {
             return Ok(None);
         }
@@ -181,7 +181,7 @@ impl Trend {
             .with_marks(self.marks())
             .with_breaks(self.changes().map(|(n, _, _)| n).collect())
             .with_whiskers();
-        for (place, (label, figure)) in of.iter().enumerate() {
+        for (place, (label, figure)) in series.iter().enumerate() {
             let value = |run: &TrendRun| figures(&run.card)[*figure].unwrap_or(f64::NAN);
             let ends = |run: &TrendRun| run.card.intervals.get(*figure).copied().flatten();
             let some = self.runs.iter().any(|run| ends(run).is_some());

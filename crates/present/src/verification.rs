@@ -49,24 +49,24 @@ pub fn badge(v: &Verification) -> (&'static str, Sign) {
 
 /// The results, one sentence each.
 pub fn sentences(v: &Verification) -> Vec<(Sign, String)> {
-    let mut said: Vec<_> = v.linearizable.iter().map(order).collect();
-    said.push(keys(v));
-    said.extend(counters(v));
-    said.extend(reads(v));
-    said
+    let mut sentences: Vec<_> = v.linearizable.iter().map(order).collect();
+    sentences.push(keys(v));
+    sentences.extend(counters(v));
+    sentences.extend(reads(v));
+    sentences
 }
 
 fn order(l: &Linearizable) -> (Sign, String) {
     if let Some(why) = &l.not_checked {
         return (Sign::Doubt, format!("Whether keys are linearizable was not checked: {why}."));
     }
-    let of = format!("{} on {}", counted(l.operations, "operation"), counted(l.keys, "key"));
+    let checked = format!("{} on {}", counted(l.operations, "operation"), counted(l.keys, "key"));
     match l.broken {
-        0 => (Sign::Good, format!("Linearizable as far as checked: {of}.")),
-        1 => (Sign::Bad, format!("Not linearizable: 1 key contradicts itself ({of}).")),
+        0 => (Sign::Good, format!("Linearizable as far as checked: {checked}.")),
+        1 => (Sign::Bad, format!("Not linearizable: 1 key contradicts itself ({checked}).")),
         n => {
             let n = count(n);
-            (Sign::Bad, format!("Not linearizable: {n} keys contradict themselves ({of})."))
+            (Sign::Bad, format!("Not linearizable: {n} keys contradict themselves ({checked})."))
         }
     }
 }
@@ -156,8 +156,9 @@ fn counters(v: &Verification) -> Option<(Sign, String)> {
 }
 
 fn reads(v: &Verification) -> Option<(Sign, String)> {
-    let sum =
-        |of: fn(&fwit_report::run::view::ReadsFile) -> u64| v.reads.iter().map(of).sum::<u64>();
+    let sum = |count_of: fn(&fwit_report::run::view::ReadsFile) -> u64| {
+        v.reads.iter().map(count_of).sum::<u64>()
+    };
     let (checked, stale, foreign) = (sum(|r| r.checked), v.stale(), sum(|r| r.foreign));
     if checked + sum(|r| r.unjudged) == 0 {
         return None;
@@ -236,7 +237,7 @@ mod tests {
     use super::*;
     use fwit_report::run::view::{Counters, ReadsFile};
 
-    fn said(v: &Verification) -> Vec<String> {
+    fn messages(v: &Verification) -> Vec<String> {
         sentences(v).into_iter().map(|(_, words)| words).collect()
     }
 
@@ -250,7 +251,7 @@ mod tests {
         };
         assert_eq!(badge(&v), ("nothing lost", Sign::Good));
         assert_eq!(
-            said(&v),
+            messages(&v),
             [
                 "1040 keys that this run wrote were read back after the load: all are as the \
                  acknowledged writes leave them.",
@@ -276,7 +277,7 @@ mod tests {
         };
         assert_eq!(badge(&v), ("acknowledged writes were lost", Sign::Bad));
         assert_eq!(
-            said(&v),
+            messages(&v),
             [
                 "10 keys that this run wrote were read back after the load: 7 right, 2 missing \
                  although the write was acknowledged, 1 with an older value than the one \
@@ -294,7 +295,7 @@ mod tests {
     fn what_was_not_checked_is_said() {
         let v = Verification { unchecked: 5, ..Verification::default() };
         assert_eq!(badge(&v), ("not all could be checked", Sign::Doubt));
-        assert_eq!(said(&v), ["No key was read back. 5 could not be checked."]);
+        assert_eq!(messages(&v), ["No key was read back. 5 could not be checked."]);
         assert_eq!(badge(&Verification::default()).0, "nothing was written");
     }
 }

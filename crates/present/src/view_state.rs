@@ -97,7 +97,7 @@ impl ViewState {
         let query = hash.split_once('?').map_or("", |(_, query)| query);
         let first = |name: &str| values(query, name).into_iter().next();
         let measure = first("measure")
-            .and_then(|own| Measure::ALL.into_iter().find(|measure| measure.name() == own));
+            .and_then(|name| Measure::ALL.into_iter().find(|measure| measure.name() == name));
         let seconds = first("at").and_then(|at| {
             let (from, to) = at.split_once('-')?;
             let (from, to) = (from.parse().ok()?, to.parse().ok()?);
@@ -111,8 +111,8 @@ impl ViewState {
                 hidden.entry(title.to_string()).or_default().push(series.to_string());
             }
         }
-        let tab = first("show").and_then(|own| {
-            Tab::ALL.into_iter().find(|tab| tab.label().eq_ignore_ascii_case(&own))
+        let tab = first("show").and_then(|label| {
+            Tab::ALL.into_iter().find(|tab| tab.label().eq_ignore_ascii_case(&label))
         });
         ViewState {
             tab: tab.unwrap_or_default(),

@@ -27,7 +27,7 @@ impl Vital {
     /// All metrics, in the order of the view.
     pub const ALL: [Vital; 4] = [Vital::Cpu, Vital::Memory, Vital::Tasks, Vital::OpenFiles];
 
-    fn of(self, node: &NodeVitals) -> &[Option<f64>] {
+    fn values(self, node: &NodeVitals) -> &[Option<f64>] {
         match self {
             Vital::Cpu => &node.cpu,
             Vital::Memory => &node.memory_bytes,
@@ -57,7 +57,7 @@ impl Vital {
 /// A metric over the time of a run. `None` if no node reports it.
 pub fn chart(vitals: Option<&Vitals>, marks: Marks, vital: Vital) -> Result<Drawn, ChartError> {
     let Some(vitals) = vitals else { return Ok(None) };
-    if vitals.nodes.iter().all(|node| vital.of(node).iter().all(Option::is_none)) {
+    if vitals.nodes.iter().all(|node| vital.values(node).iter().all(Option::is_none)) {
         return Ok(None);
     }
     let x = vitals.t_s.iter().copied().collect();
@@ -67,7 +67,7 @@ pub fn chart(vitals: Option<&Vitals>, marks: Marks, vital: Vital) -> Result<Draw
         .with_marks(marks.drawn());
     let scale = if vital == Vital::Memory { 1e-6 } else { 1.0 };
     for node in &vitals.nodes {
-        let values = vital.of(node).iter().map(|v| v.map(|v| v * scale));
+        let values = vital.values(node).iter().map(|v| v.map(|v| v * scale));
         chart = chart.with_values(&node.node, values)?;
     }
     Ok(drawn(chart))
@@ -75,9 +75,10 @@ pub fn chart(vitals: Option<&Vitals>, marks: Marks, vital: Vital) -> Result<Draw
 
 /// The metrics that at least one node reports.
 pub fn known(vitals: &Vitals) -> Vec<Vital> {
-    let told =
-        |vital: &Vital| vitals.nodes.iter().any(|node| vital.of(node).iter().any(Option::is_some));
-    Vital::ALL.into_iter().filter(told).collect()
+    let reported = |vital: &Vital| {
+        vitals.nodes.iter().any(|node| vital.values(node).iter().any(Option::is_some))
+    };
+    Vital::ALL.into_iter().filter(reported).collect()
 }
 
 /// Metrics that grew or shrank steadily, one sentence per node.
@@ -123,7 +124,7 @@ mod tests {
         assert!(chart(run.vitals.as_ref(), Marks::of(&run), Vital::Cpu).unwrap().is_none());
         let drawn = chart(run.vitals.as_ref(), Marks::of(&run), Vital::Memory).unwrap().unwrap();
         assert_eq!(drawn.legend()[0].label, "n2");
-        let said = sentences(&run);
-        assert!(said[0].starts_with("n2’s memory grew 5.77"), "{said:?}");
+        let messages = sentences(&run);
+        assert!(messages[0].starts_with("n2’s memory grew 5.77"), "{messages:?}");
     }
 }

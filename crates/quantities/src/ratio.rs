@@ -154,7 +154,7 @@ mod tests {
     }
 
     /// The ratio that a text such as `half as long` means.
-    fn told(words: &str) -> f64 {
+    fn ratio_of(words: &str) -> f64 {
         let number = |text: &str| text.replace('\u{202f}', "").parse::<f64>().unwrap();
         let (first, rest) = words.split_once(' ').unwrap();
         match (first, rest) {
@@ -174,7 +174,7 @@ mod tests {
             let ratio = (f64::from(i) / 1_000.0).exp();
             let (there, back) =
                 (ratio_words(ratio, Kind::LATENCY), ratio_words(1.0 / ratio, Kind::LATENCY));
-            assert!((told(&there) * told(&back) - 1.0).abs() < 0.06, "{there}, {back}");
+            assert!((ratio_of(&there) * ratio_of(&back) - 1.0).abs() < 0.06, "{there}, {back}");
             let factors = [&there, &back].map(|w| !w.contains('%') && w.as_str() != "the same");
             assert_eq!(factors[0], factors[1], "{there}, {back}");
         }

@@ -16,14 +16,14 @@ mod power;
 #[path = "../../stats/examples/common/share.rs"]
 mod share;
 
-use power::{Busy, CASE, Case, Judged, Said, one};
+use power::{Busy, CASE, Case, Judged, Verdicts, run_case};
 use share::share;
 
 /// All experiments of a case, on two threads. Each row of the tables has its own seeds.
-fn many(case: Case, each: u64, row: u64) -> Vec<Said> {
+fn many(case: Case, each: u64, row: u64) -> Vec<Verdicts> {
     let part = |from: u64| {
         let seeds = (from..each).step_by(2).map(|number| 1_000_000 * row + number);
-        seeds.map(|seed| one(case, seed)).collect::<Vec<Said>>()
+        seeds.map(|seed| run_case(case, seed)).collect::<Vec<Verdicts>>()
     };
     std::thread::scope(|scope| {
         let other = scope.spawn(|| part(1));
@@ -55,15 +55,15 @@ fn main() {
                 let pairs = pairs.unwrap_or(10);
                 let case = Case { factor, drifting, pairs, random_order, ..CASE };
                 row += 1;
-                let said = many(case, each, row);
-                let metrics = || said.iter().flat_map(|s| &s.metrics);
+                let verdicts = many(case, each, row);
+                let metrics = || verdicts.iter().flat_map(|s| &s.metrics);
                 let throughput = count(metrics().filter(|m| m.name == "throughput" && m.differs));
                 println!(
                     "| {} | {} | {} | {each} | {} | {} | {} |",
                     if factor == 1.0 { "none" } else { "5 %, of all times" },
                     if drifting { "drifting" } else { "steady" },
                     if random_order { "coins" } else { "balanced" },
-                    share(count(said.iter().filter(|s| s.any())), each),
+                    share(count(verdicts.iter().filter(|s| s.any())), each),
                     share(throughput, each),
                     share(count(metrics().filter(|m| m.holds)), count(metrics())),
                 );
@@ -92,9 +92,9 @@ fn busy(each: u64, mut row: u64) {
     for (busy, name) in machines {
         for factor in [1.0, 1.25] {
             row += 1;
-            let said = many(Case { factor, drifting: true, busy, ..CASE }, each, row);
+            let verdicts = many(Case { factor, drifting: true, busy, ..CASE }, each, row);
             let any = |is: fn(&Judged) -> bool| {
-                share(count(said.iter().filter(|s| s.metrics.iter().any(is))), each)
+                share(count(verdicts.iter().filter(|s| s.metrics.iter().any(is))), each)
             };
             println!(
                 "| {name} | {} | {each} | {} | {} |",

@@ -47,7 +47,7 @@ fn simulated(plan: &fwit_model::plan::Plan) -> String {
 
 fn time<T>(what: &str, work: impl FnOnce() -> T) -> T {
     let began = Instant::now();
-    let made = work();
+    let result = work();
     println!("{what}: {:.1} ms", began.elapsed().as_secs_f64() * 1e3);
-    made
+    result
 }

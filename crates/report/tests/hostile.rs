@@ -237,8 +237,8 @@ proptest! {
     fn what_nodes_say(edits in edits(), any in "\\PC{0,80}", status in any::<u16>()) {
         for name in protocol::BUILT_IN {
             let protocol = protocol::built_in(name).unwrap();
-            let said = br#"{"status":"ok","node":"n1","role":"leader","leader_url":"http://h:1","data":{"topic":"t","run":"r1","publisher":1,"seq":2,"sent_us":3}}"#;
-            let bytes = changed(said, &edits);
+            let status_json = br#"{"status":"ok","node":"n1","role":"leader","leader_url":"http://h:1","data":{"topic":"t","run":"r1","publisher":1,"seq":2,"sent_us":3}}"#;
+            let bytes = changed(status_json, &edits);
             let text = String::from_utf8_lossy(&bytes);
             for text in [&*text, &*any] {
                 let _ = protocol.read_status(text);

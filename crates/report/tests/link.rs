@@ -21,16 +21,16 @@ fn tables_and_verdicts_come_through_a_link_as_they_are() {
         assert_eq!(counts(a), counts(b));
         assert_eq!(a.parts, b.parts);
         for measure in [Measure::Cluster, Measure::Response] {
-            let (one, other) = (a.measure(measure), b.measure(measure));
+            let (first, other) = (a.measure(measure), b.measure(measure));
             assert_eq!(
-                (one.at_us, one.max_us, one.count),
+                (first.at_us, first.max_us, first.count),
                 (other.at_us, other.max_us, other.count)
             );
-            assert_eq!(one.censored, other.censored);
+            assert_eq!(first.censored, other.censored);
             assert!(
-                (one.mean_us - other.mean_us).abs() < 0.01,
+                (first.mean_us - other.mean_us).abs() < 0.01,
                 "{} {}",
-                one.mean_us,
+                first.mean_us,
                 other.mean_us
             );
         }

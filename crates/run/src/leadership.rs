@@ -120,14 +120,14 @@ mod tests {
             gaps: vec![Gap { from_s: 9.1, until_s: 12.7 }],
             ..Leadership::default()
         };
-        let told: Vec<_> = leadership
+        let elections: Vec<_> = leadership
             .elections()
             .into_iter()
             .map(|e| (e.at_s, e.from, e.to, e.no_leader_s, e.no_writes_s.map(f64::round)))
             .collect();
         let n = |name: &str| Some(name.to_string());
         assert_eq!(
-            told,
+            elections,
             [
                 (10.0, "n1".into(), n("n2"), 2.5, Some(4.0)),
                 (20.0, "n2".into(), n("n2"), 0.0, None),

@@ -107,9 +107,10 @@ impl Counts {
         self.sum(Outcome::is_error)
     }
 
-    fn sum(&self, of: fn(Outcome) -> bool) -> u64 {
+    fn sum(&self, is_counted: fn(Outcome) -> bool) -> u64 {
         let all = Outcome::ALL.into_iter().zip(self.outcomes);
-        all.filter(|(outcome, _)| of(*outcome)).fold(0, |sum: u64, (_, n)| sum.saturating_add(n))
+        all.filter(|(outcome, _)| is_counted(*outcome))
+            .fold(0, |sum: u64, (_, n)| sum.saturating_add(n))
     }
 }
 
@@ -254,10 +255,11 @@ impl Measurements {
     fn histogram(
         &self,
         wanted: Wanted<'_>,
-        of: impl Fn(&Times) -> Option<&Histogram<u64>>,
+        histogram_of: impl Fn(&Times) -> Option<&Histogram<u64>>,
     ) -> Cow<'_, Histogram<u64>> {
         let places = self.places().filter(|(op, node, _)| wanted(op, node));
-        let mut list = places.flat_map(|(.., place)| place.all_times()).filter_map(|(_, t)| of(t));
+        let mut list =
+            places.flat_map(|(.., place)| place.all_times()).filter_map(|(_, t)| histogram_of(t));
         let Some(first) = list.next() else { return Cow::Owned(new_histogram()) };
         // A single histogram is not copied.
         let mut sum = Cow::Borrowed(first);
@@ -331,11 +333,11 @@ fn latencies(
     redirected: bool,
     times: &Times,
 ) -> impl Iterator<Item = LatencyFile> {
-    let of = |measure| times.answers(measure).filter(|h| !h.is_empty());
+    let histogram_of = |measure| times.answers(measure).filter(|h| !h.is_empty());
     let measures = Measure::ALL.into_iter().filter(|measure| *measure != Measure::FirstByte);
     measures.filter_map(move |measure| {
-        let histogram = of(measure)?;
-        let first_byte = of(Measure::FirstByte).filter(|_| measure == Measure::Service);
+        let histogram = histogram_of(measure)?;
+        let first_byte = histogram_of(Measure::FirstByte).filter(|_| measure == Measure::Service);
         let (mean_us, max_us) = match times.exact(measure) {
             Some((sum_us, max_us)) => (sum_us / histogram.len() as f64, max_us),
             None => (histogram.mean(), histogram.max()),

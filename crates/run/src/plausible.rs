@@ -178,7 +178,7 @@ mod tests {
     use crate::wire::SecondFile;
 
     /// The error for a run with this change.
-    fn of(change: impl FnOnce(&mut RunFile)) -> Option<String> {
+    fn error_of(change: impl FnOnce(&mut RunFile)) -> Option<String> {
         let mut file = a_run();
         change(&mut file);
         check(&file).err().map(|error| format!("{}: {}", error.place, error.what))
@@ -190,7 +190,7 @@ mod tests {
 
     #[test]
     fn what_can_not_be_is_refused_with_its_place() {
-        assert_eq!(of(|_| ()), None);
+        assert_eq!(error_of(|_| ()), None);
         for (change, place) in [
             (
                 (|f: &mut RunFile| f.window.measured_s = -5.0) as fn(&mut RunFile),
@@ -207,8 +207,8 @@ mod tests {
             (|f| f.latency[0].mean_us = -1.0, "latency[0].mean_us"),
             (|f| f.concurrency.waiting = f64::INFINITY, "concurrency.waiting"),
         ] {
-            let said = of(change).unwrap();
-            assert!(said.contains(place), "{said} does not name {place}");
+            let message = error_of(change).unwrap();
+            assert!(message.contains(place), "{message} does not name {place}");
         }
     }
 }

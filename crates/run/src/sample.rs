@@ -39,7 +39,7 @@ pub fn run(id: &str, factor: f64) -> RunFile {
         }
     }
     let counts = CountsFile { issued: 1_000, ok: 1_000, ..CountsFile::default() };
-    let of = |op: &str| NodeCountsFile {
+    let counts_of = |op: &str| NodeCountsFile {
         op: op.into(),
         node: "n1".into(),
         redirected: 1,
@@ -57,7 +57,7 @@ pub fn run(id: &str, factor: f64) -> RunFile {
             OperationFile { name: "set".into(), kind: Kind::Write },
         ],
         totals: [("get".to_string(), counts), ("set".to_string(), counts)].into(),
-        counts: vec![of("get"), of("set")],
+        counts: vec![counts_of("get"), counts_of("set")],
         latency,
         clients: vec![ClientFile {
             name: "entity-0".into(),

@@ -81,7 +81,7 @@ pub struct GivenFile {
 impl GivenFile {
     /// The value at a percentile, if the file has it.
     pub fn at(&self, p: f64) -> Option<u64> {
-        self.percentiles.iter().find(|(own, _)| (own - p).abs() < 1e-9).map(|(_, us)| *us)
+        self.percentiles.iter().find(|(known, _)| (known - p).abs() < 1e-9).map(|(_, us)| *us)
     }
 }
 

@@ -24,10 +24,12 @@ pub struct Times {
 impl Times {
     /// The times of answers; `None` if there are none.
     pub fn answers(&self, measure: Measure) -> Option<&Histogram<u64>> {
-        let of = |measure: Measure| self.answers[measure as usize].as_ref();
+        let histogram_of = |measure: Measure| self.answers[measure as usize].as_ref();
         match measure {
-            Measure::Cluster => of(Measure::Cluster).or_else(|| of(Measure::Service)),
-            measure => of(measure),
+            Measure::Cluster => {
+                histogram_of(Measure::Cluster).or_else(|| histogram_of(Measure::Service))
+            }
+            measure => histogram_of(measure),
         }
     }
 

@@ -236,7 +236,7 @@ impl Verification {
     /// The cluster's guarantees, and whether it kept them. Guarantees that the run did not test are
     /// not listed.
     pub fn promises(&self) -> Vec<Promise> {
-        let sum = |of: fn(&ReadsFile) -> u64| self.reads.iter().map(of).sum::<u64>();
+        let sum = |count: fn(&ReadsFile) -> u64| self.reads.iter().map(count).sum::<u64>();
         let c = &self.counters;
         let (checked, allowed) = (sum(|r| r.checked), self.stale() - self.broken());
         let allowed = match allowed {
@@ -339,8 +339,12 @@ impl Verification {
 
     /// That only the existence of keys was checked, and why.
     pub fn only_existence(&self) -> String {
-        let (of, all) = (thousands(self.not_compared), thousands(self.present));
-        let keys = if self.not_compared == self.present { all } else { format!("{of} of {all}") };
+        let (not_compared, all) = (thousands(self.not_compared), thousands(self.present));
+        let keys = if self.not_compared == self.present {
+            all
+        } else {
+            format!("{not_compared} of {all}")
+        };
         format!(
             "{keys} keys were only checked for existence, because the protocol does not say where a \
              response has the value"
@@ -357,10 +361,10 @@ impl Verification {
 /// `2 keys are absent, 1 key holds an older value`, without the parts whose count is 0.
 fn listed(parts: &[(u64, &str, &str)]) -> String {
     let some = parts.iter().filter(|part| part.0 > 0);
-    let one = |(n, one, many): &(u64, &str, &str)| {
-        format!("{} {}", thousands(*n), if *n == 1 { one } else { many })
+    let counted = |(n, singular, plural): &(u64, &str, &str)| {
+        format!("{} {}", thousands(*n), if *n == 1 { singular } else { plural })
     };
-    some.map(one).collect::<Vec<_>>().join(", ")
+    some.map(counted).collect::<Vec<_>>().join(", ")
 }
 
 /// The result for one guarantee.

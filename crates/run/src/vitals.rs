@@ -69,10 +69,11 @@ fn growth(t_s: &[f64], node: &NodeVitals) -> Option<Growth> {
         return None;
     }
     let n = points.len() as f64;
-    let mean = |of: fn(&(f64, f64)) -> f64| points.iter().map(of).sum::<f64>() / n;
+    let mean = |value: fn(&(f64, f64)) -> f64| points.iter().map(value).sum::<f64>() / n;
     let (t, y) = (mean(|p| p.0), mean(|p| p.1));
-    let sum =
-        |of: &dyn Fn(f64, f64) -> f64| points.iter().map(|p| of(p.0 - t, p.1 - y)).sum::<f64>();
+    let sum = |value: &dyn Fn(f64, f64) -> f64| {
+        points.iter().map(|p| value(p.0 - t, p.1 - y)).sum::<f64>()
+    };
     let (tt, ty, yy) = (sum(&|a, _| a * a), sum(&|a, b| a * b), sum(&|_, b| b * b));
     if tt <= 0.0 || yy <= 0.0 || y <= 0.0 || ty * ty / (tt * yy) < R_SQUARED_LEAST {
         return None;

@@ -58,7 +58,7 @@ fn draw(cell: Cell, seed: u64) -> (Vec<PairOrder>, Vec<Vec<f64>>) {
     // own variance.
     let phi = 0.5_f64;
     let mut common = s.normal();
-    let mut own: [f64; 5] = std::array::from_fn(|_| s.normal());
+    let mut per_metric: [f64; 5] = std::array::from_fn(|_| s.normal());
     let list = metrics();
     let mut ratios = vec![Vec::new(); list.len()];
     let mut at = 0.0;
@@ -68,9 +68,9 @@ fn draw(cell: Cell, seed: u64) -> (Vec<PairOrder>, Vec<Vec<f64>>) {
             let innovation = (1.0 - phi * phi).sqrt();
             common = phi * common + innovation * s.normal();
             for (k, metric) in list.iter().enumerate() {
-                own[k] = phi * own[k] + innovation * s.normal();
+                per_metric[k] = phi * per_metric[k] + innovation * s.normal();
                 let spread = cell.spread * SPREAD[usize::from(metric.margin > 0.1)];
-                let noise = 0.6_f64.sqrt() * common + 0.4_f64.sqrt() * own[k];
+                let noise = 0.6_f64.sqrt() * common + 0.4_f64.sqrt() * per_metric[k];
                 // var(y2 - y1) = 2 (1 - phi) of a unit AR(1).
                 place[k] = cell.drift * at + spread / (2.0 * (1.0 - phi)).sqrt() * noise;
             }
@@ -93,18 +93,19 @@ fn judged(
 ) -> Vec<(Judged, Comparison)> {
     let redraws = Redraws::new(orders, seed);
     let list = metrics();
-    let own: Vec<Comparison> = ratios.iter().map(|d| redraws.compare(d.clone()).unwrap()).collect();
-    let family: Vec<_> = list.iter().zip(&own).collect();
+    let comparisons: Vec<Comparison> =
+        ratios.iter().map(|d| redraws.compare(d.clone()).unwrap()).collect();
+    let family: Vec<_> = list.iter().zip(&comparisons).collect();
     let basis = Basis { random_order: cell.random_order, looked: cell.looked, ..Basis::PLAIN };
-    judge_family(&redraws, &family, basis, VARIANTS).unwrap().into_iter().zip(own).collect()
+    judge_family(&redraws, &family, basis, VARIANTS).unwrap().into_iter().zip(comparisons).collect()
 }
 
 /// Runs `each` experiments in two threads, and adds up the counts.
-fn count<const N: usize>(each: u64, one: impl Fn(u64) -> [u64; N] + Sync) -> [u64; N] {
+fn count<const N: usize>(each: u64, experiment: impl Fn(u64) -> [u64; N] + Sync) -> [u64; N] {
     let part = |from: u64| {
         let mut sum = [0; N];
         for seed in (from..each).step_by(2) {
-            sum.iter_mut().zip(one(seed)).for_each(|(s, v)| *s += v);
+            sum.iter_mut().zip(experiment(seed)).for_each(|(s, v)| *s += v);
         }
         sum
     };

@@ -275,9 +275,9 @@ mod tests {
 
     #[test]
     fn bad_buckets_are_refused_and_empty_ones_have_no_quantile() {
-        let one = |low: f64| Bucket { low, width: 1.0, shown: low, count: 1 };
-        assert!(Buckets::new(vec![one(0.0), one(0.5)]).is_err());
-        assert!(Buckets::new(vec![one(f64::NAN)]).is_err());
+        let bucket = |low: f64| Bucket { low, width: 1.0, shown: low, count: 1 };
+        assert!(Buckets::new(vec![bucket(0.0), bucket(0.5)]).is_err());
+        assert!(Buckets::new(vec![bucket(f64::NAN)]).is_err());
         assert!(Buckets::from_values(&[1.0, f64::INFINITY], 0.0).is_err());
         let none = Buckets::default();
         assert!(none.quantile(0.5).is_none() && none.mean().is_none() && none.spread(5).is_empty());
@@ -302,25 +302,25 @@ mod tests {
         }
         assert_eq!((b.interpolated(1.1), Buckets::default().interpolated(0.5)), (None, None));
         // The 20 samples of one bucket are spread over it.
-        let one = Buckets::new(vec![Bucket { low: 10.0, width: 2.0, shown: 11.0, count: 20 }]);
-        assert!((one.unwrap().interpolated(0.5).unwrap() - 11.0).abs() < 1e-9);
+        let single = Buckets::new(vec![Bucket { low: 10.0, width: 2.0, shown: 11.0, count: 20 }]);
+        assert!((single.unwrap().interpolated(0.5).unwrap() - 11.0).abs() < 1e-9);
     }
 
     /// For any n, the median p99 of 2,000 exponential samples is the true one.
     #[test]
     fn unequal_counts_make_no_difference() {
-        let typical = |n: usize, of: fn(&Buckets) -> f64| {
+        let typical = |n: usize, statistic: fn(&Buckets) -> f64| {
             let mut draws: Vec<f64> = (0..2_000)
                 .map(|seed| {
                     let mut s = crate::random::Stream::new(seed, "counts", n as u64);
                     let values: Vec<f64> = (0..n).map(|_| s.exponential(1.0)).collect();
-                    of(&Buckets::from_values(&values, 0.0).unwrap())
+                    statistic(&Buckets::from_values(&values, 0.0).unwrap())
                 })
                 .collect();
             draws.sort_by(f64::total_cmp);
             draws[1_000]
         };
-        let ratio = |of| typical(399, of) / typical(300, of);
+        let ratio = |statistic| typical(399, statistic) / typical(300, statistic);
         let ranked = ratio(|b| b.quantile(0.99).unwrap());
         let between = ratio(|b| b.interpolated(0.99).unwrap());
         assert!(ranked > 1.04, "the rank alone makes them differ: {ranked}");

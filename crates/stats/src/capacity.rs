@@ -132,7 +132,7 @@ impl Search {
         let others = self.steps.iter().enumerate().filter(|(_, s)| near(s)).map(without);
         let others: Vec<f64> = others.collect();
         let mean = others.iter().sum::<f64>() / n.max(1.0);
-        let squares = others.iter().map(|own| (own - mean) * (own - mean)).sum::<f64>();
+        let squares = others.iter().map(|other| (other - mean) * (other - mean)).sum::<f64>();
         let half = ERRORS * libm::sqrt((n - 1.0).max(0.0) / n.max(1.0) * squares);
         let [mut low, mut high] = [best - half, best + half].map(libm::exp);
         if broke > held {

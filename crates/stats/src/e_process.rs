@@ -162,8 +162,8 @@ mod tests {
         assert_eq!(log_e(&[], 0.05), Ok(Vec::new()));
         // With two values, both are 1 after scaling.
         let factor = |t: f64| 2.0 / (1.0 + (-2.0 * t).exp());
-        let of = |t: f64| factor(t).powi(2);
-        let six: f64 = LAMBDAS.iter().map(|l| of(*l) + of(-l)).sum();
+        let product = |t: f64| factor(t).powi(2);
+        let six: f64 = LAMBDAS.iter().map(|l| product(*l) + product(-l)).sum();
         assert!((log_e(&[0.05, 0.05], 0.05).unwrap()[1] - (six / 6.0).ln()).abs() < 1e-12);
         assert!(log_e(&[f64::NAN], 0.05).is_err() && log_e(&[0.1], 0.0).is_err());
         assert!(log_e(&[0.0, 0.0, 1.0], 0.05).unwrap()[2].is_finite());
@@ -190,8 +190,9 @@ mod tests {
     #[test]
     fn a_difference_is_found_and_a_small_one_is_equivalent() {
         let found = |n: usize, bar: f64| {
-            let of = |seed| largest(&log_e(&draws(seed, n, 0.06, 0.05), 0.05).unwrap()) >= bar.ln();
-            (0..200).filter(|seed| of(*seed)).count()
+            let is_found =
+                |seed| largest(&log_e(&draws(seed, n, 0.06, 0.05), 0.05).unwrap()) >= bar.ln();
+            (0..200).filter(|seed| is_found(*seed)).count()
         };
         // With 1.2 standard deviations, 89 % are found within 20 pairs, according to an independent
         // simulation.

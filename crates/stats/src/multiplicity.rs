@@ -57,7 +57,7 @@ mod tests {
         #[test]
         fn never_below_the_raw_value(p in prop::collection::vec(0.0_f64..=1.0, 0..30)) {
             let adjusted = hochberg(&p).unwrap();
-            prop_assert!(p.iter().zip(&adjusted).all(|(raw, own)| raw <= own && *own <= 1.0));
+            prop_assert!(p.iter().zip(&adjusted).all(|(raw, corrected)| raw <= corrected && *corrected <= 1.0));
         }
     }
 }

@@ -49,13 +49,13 @@ pub fn pairs_needed(
     within("the level", level, 1e-12, 1.0 - 1e-12)?;
     within("the degrees of freedom", freedom as f64, 1.0, f64::MAX)?;
     let z = normal_quantile(1.0 - level / 2.0);
-    let of = |sd: f64| {
+    let pairs_for = |sd: f64| {
         let root = (z + normal_quantile(POWER)) * sd / effect;
         ((root * root + z * z / 2.0 - 1e-9).ceil() as u64).max(fewest)
     };
     let freedom = freedom as f64;
     let upper = sd * (freedom / chi2_quantile(1.0 - POWER, freedom)).sqrt();
-    Ok(Needed { pairs: of(sd), at_most: of(upper) })
+    Ok(Needed { pairs: pairs_for(sd), at_most: pairs_for(upper) })
 }
 
 /// The `p`-quantile of the chi-squared distribution.
@@ -79,10 +79,10 @@ mod tests {
             assert!((chi2_quantile(0.2, freedom) - quantile).abs() < 1e-5, "{freedom}");
         }
         // (1.959964 + 0.841621)^2 (0.05 / 0.07)^2 + 1.92 = 5.92; at 0.01: 7.05 + 3.32 = 9.28.
-        let of = |level| pairs_needed(0.05, 8, 0.07, level, 6).unwrap();
-        assert_eq!((of(0.05).pairs, of(0.01).pairs), (6, 10));
+        let needed = |level| pairs_needed(0.05, 8, 0.07, level, 6).unwrap();
+        assert_eq!((needed(0.05).pairs, needed(0.01).pairs), (6, 10));
         // The upper limit of `sd` is 1.3197 times `sd`, so 11.68 (0.9427)^2 ... + 3.32.
-        assert_eq!(of(0.01).at_most, 14);
+        assert_eq!(needed(0.01).at_most, 14);
     }
 
     #[test]

@@ -225,11 +225,11 @@ impl Redraws {
     /// The share of orders whose statistic is at least, or at most, that of the actual order, if
     /// the true difference is `shift`.
     fn tails(&self, log_ratios: &[f64], shift: f64) -> [f64; 2] {
-        let own = self.prepared(log_ratios, shift);
-        let mut all = self.rows.iter().map(|row| estimate(row, &own));
+        let prepared = self.prepared(log_ratios, shift);
+        let mut all = self.rows.iter().map(|row| estimate(row, &prepared));
         let drawn = all.next().unwrap_or_default();
         // Sums of the same numbers in another order differ by rounding.
-        let close = 1e-12 * own.scale;
+        let close = 1e-12 * prepared.scale;
         let (mut above, mut below) = (1_u32, 1_u32);
         for other in all {
             above += u32::from(other >= drawn - close);
@@ -275,12 +275,12 @@ impl Redraws {
     /// per pair. If the metrics are correlated, this loses less power than dividing the level by
     /// the number of metrics.
     pub fn family(&self, family: &[&[f64]]) -> Result<Vec<f64>, StatsError> {
-        let mut own = Vec::with_capacity(family.len());
+        let mut prepared = Vec::with_capacity(family.len());
         for log_ratios in family {
             self.check(log_ratios)?;
-            own.push(self.prepared(log_ratios, 0.0));
+            prepared.push(self.prepared(log_ratios, 0.0));
         }
-        Ok(self.step_down(&own, |estimate, _| estimate.abs()))
+        Ok(self.step_down(&prepared, |estimate, _| estimate.abs()))
     }
 
     /// p of equivalence of each metric, corrected for testing several metrics. The hypothesis is
@@ -291,21 +291,21 @@ impl Redraws {
     /// Source: Schuirmann, J. Pharmacokin. Biopharm. 15, 1987, for the two one-sided tests. The
     /// nearer margin has the larger p of the two.
     pub fn equivalence(&self, family: &[(&[f64], f64)]) -> Result<Vec<f64>, StatsError> {
-        let mut own = Vec::with_capacity(family.len());
-        let mut sides = Vec::with_capacity(family.len());
+        let mut prepared = Vec::with_capacity(family.len());
+        let mut signs = Vec::with_capacity(family.len());
         for (log_ratios, margin) in family {
             self.check(log_ratios)?;
             let estimate = estimate(
                 self.rows.first().map_or(&[], Vec::as_slice),
                 &self.prepared(log_ratios, 0.0),
             );
-            let side = if estimate < 0.0 { -1.0 } else { 1.0 };
-            own.push(self.prepared(log_ratios, side * margin));
-            sides.push(side);
+            let sign = if estimate < 0.0 { -1.0 } else { 1.0 };
+            prepared.push(self.prepared(log_ratios, sign * margin));
+            signs.push(sign);
         }
         // The values are relative to the margin, so an estimate far from it, on the side of 0, is
         // evidence of equivalence.
-        Ok(self.step_down(&own, |estimate, metric| -estimate * sides[metric]))
+        Ok(self.step_down(&prepared, |estimate, metric| -estimate * signs[metric]))
     }
 
     /// Step-down maxT over all orders. `extremity` takes an estimate and its metric; its result is
@@ -315,9 +315,9 @@ impl Redraws {
             family
                 .iter()
                 .enumerate()
-                .map(|(metric, own)| {
-                    let one = extremity(estimate(row, own), metric);
-                    if own.scale > 0.0 { one / own.scale } else { f64::NEG_INFINITY }
+                .map(|(metric, prepared)| {
+                    let evidence = extremity(estimate(row, prepared), metric);
+                    if prepared.scale > 0.0 { evidence / prepared.scale } else { f64::NEG_INFINITY }
                 })
                 .collect()
         };
@@ -372,8 +372,8 @@ fn search(mut low: f64, mut high: f64, holds: impl Fn(f64) -> bool) -> f64 {
 }
 
 /// The weighted sum of a metric's values.
-fn estimate(row: &[f64], own: &Prepared) -> f64 {
-    row.iter().zip(&own.values).map(|(w, v)| w * v).sum()
+fn estimate(row: &[f64], prepared: &Prepared) -> f64 {
+    row.iter().zip(&prepared.values).map(|(w, v)| w * v).sum()
 }
 
 #[cfg(test)]

@@ -124,12 +124,12 @@ mod tests {
             let guilty = 1 + random.below(32) as usize;
             let mut search = Search::new(32);
             while let Some(version) = search.next() {
-                let own = if version >= guilty { change } else { 0.0 };
+                let effect = if version >= guilty { change } else { 0.0 };
                 let mut ratios = Vec::new();
                 let mut changed = None;
                 for look in LOOKS {
                     while ratios.len() < look as usize {
-                        ratios.push(own + noise * random.normal());
+                        ratios.push(effect + noise * random.normal());
                     }
                     let n = ratios.len() as f64;
                     let mean = ratios.iter().sum::<f64>() / n;

@@ -173,18 +173,18 @@ mod tests {
         /// histogram.
         #[test]
         fn gaps_and_merging(a in proptest::collection::vec(any::<u64>(), 0..50), b in proptest::collection::vec(any::<u64>(), 0..50)) {
-            let of = |values: &[u64]| {
+            let histogram = |values: &[u64]| {
                 let mut s = Sparse::default();
                 values.iter().for_each(|v| s.record(*v));
                 s
             };
-            let (sa, sb) = (of(&a), of(&b));
+            let (sa, sb) = (histogram(&a), histogram(&b));
             prop_assert_eq!(Sparse::from_gaps(&sa.to_gaps()), Some(sa.clone()));
             let (mut ab, mut ba) = (sa.clone(), sb.clone());
             ab.merge(&sb);
             ba.merge(&sa);
             prop_assert_eq!(&ab, &ba);
-            prop_assert_eq!(ab, of(&[a, b].concat()));
+            prop_assert_eq!(ab, histogram(&[a, b].concat()));
         }
 
         /// Invalid numbers in a file never cause a panic.

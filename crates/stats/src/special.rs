@@ -141,12 +141,11 @@ pub fn beta_quantile(a: f64, b: f64, p: f64) -> f64 {
     f64::midpoint(low, high)
 }
 
-/// Clopper and Pearson's interval of a share, for `hits` of `of` trials. Its coverage is at least
-/// `level`.
+/// Clopper and Pearson's interval of the share `hits` / `trials`. Its coverage is at least `level`.
 ///
 /// Source: Clopper and Pearson, Biometrika 26, 1934.
-pub fn clopper_pearson(hits: u64, of: u64, level: f64) -> [f64; 2] {
-    let (k, rest) = (hits as f64, of.saturating_sub(hits) as f64);
+pub fn clopper_pearson(hits: u64, trials: u64, level: f64) -> [f64; 2] {
+    let (k, rest) = (hits as f64, trials.saturating_sub(hits) as f64);
     let half = (1.0 - level) / 2.0;
     let low = if k > 0.0 { beta_quantile(k, rest + 1.0, half) } else { 0.0 };
     let high = if rest > 0.0 { beta_quantile(k + 1.0, rest, 1.0 - half) } else { 1.0 };

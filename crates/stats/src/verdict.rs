@@ -52,7 +52,7 @@ impl Metric {
 
     /// A latency percentile such as ("read", 0.5). The margin is 5 % up to the median, 10 % up to
     /// p90, and 20 % for higher percentiles.
-    pub fn latency(of: &str, p: f64) -> Self {
+    pub fn latency(op: &str, p: f64) -> Self {
         let margin = if p <= 0.5 {
             0.05
         } else if p <= 0.9 {
@@ -61,7 +61,7 @@ impl Metric {
             0.20
         };
         let percent = (p * 1e6).round() / 1e4;
-        Self { name: format!("{of} p{percent}"), better: Better::Lower, margin }
+        Self { name: format!("{op} p{percent}"), better: Better::Lower, margin }
     }
 
     /// The margin as a log ratio, ln(1 + margin).
@@ -180,28 +180,28 @@ pub fn judge_family(
     let p_equivalence = redraws.equivalence(&with_margins)?;
     let bar = log_e_claim(family.len(), basis.comparisons);
     let mut list = Vec::with_capacity(family.len());
-    for (i, (metric, own)) in family.iter().enumerate() {
+    for (i, (metric, comparison)) in family.iter().enumerate() {
         // The corrected p is never smaller than the metric's own, so that the verdict can't
         // contradict the interval.
-        let p = (p[i] * times).min(1.0).max(own.p);
+        let p = (p[i] * times).min(1.0).max(comparison.p);
         let p_equivalence = (p_equivalence[i] * times).min(1.0);
         let log_e = basis
             .random_order
-            .then(|| e_process::log_e(&own.log_ratios, margins[i]))
+            .then(|| e_process::log_e(&comparison.log_ratios, margins[i]))
             .transpose()?
             .map(|path| e_process::largest(&path));
         let (shown, same, interval) = if basis.looked {
-            let same = e_process::log_e_equivalent(&own.log_ratios, margins[i])?;
-            let interval = e_process::interval(&own.log_ratios, margins[i], ALPHA)?;
+            let same = e_process::log_e_equivalent(&comparison.log_ratios, margins[i])?;
+            let interval = e_process::interval(&comparison.log_ratios, margins[i], ALPHA)?;
             let enough = |log: f64| basis.random_order && log >= bar;
             let interval = interval.filter(|_| basis.random_order);
             (log_e.is_some_and(enough), enough(e_process::largest(&same)), interval)
         } else {
-            (p <= ALPHA, p_equivalence <= ALPHA, own.ci95)
+            (p <= ALPHA, p_equivalence <= ALPHA, comparison.ci95)
         };
         let verdict = decide(shown, same, interval, margins[i]);
-        let plan = plan(metric, own, family.len() * basis.comparisons.max(1), basis.fewest);
-        let text = sentence(metric, own, interval, variants, verdict, plan);
+        let plan = plan(metric, comparison, family.len() * basis.comparisons.max(1), basis.fewest);
+        let text = sentence(metric, comparison, interval, variants, verdict, plan);
         list.push(Judged { verdict, p, p_equivalence, log_e, interval, plan, text });
     }
     Ok(list)
@@ -224,23 +224,24 @@ const WORTH_WAITING: u64 = 50;
 /// The additional pairs needed to show a difference of 1.5 margins, or the observed difference if
 /// that is larger. If there are enough pairs for this already, the plan is for 1 margin, then for
 /// half a margin. `None` if more than [`WORTH_WAITING`] pairs are needed.
-fn plan(metric: &Metric, own: &Comparison, tests: usize, fewest: u64) -> Option<Plan> {
-    let have = own.log_ratios.len() as u64;
-    let of = |margins: f64| {
-        let effect = (margins * metric.log_margin()).max(own.estimate.abs());
+fn plan(metric: &Metric, comparison: &Comparison, tests: usize, fewest: u64) -> Option<Plan> {
+    let have = comparison.log_ratios.len() as u64;
+    let plan_for = |margins: f64| {
+        let effect = (margins * metric.log_margin()).max(comparison.estimate.abs());
         let needed =
-            pairs_needed(own.sd, own.freedom, effect, ALPHA / tests as f64, fewest).ok()?;
+            pairs_needed(comparison.sd, comparison.freedom, effect, ALPHA / tests as f64, fewest)
+                .ok()?;
         let pairs = needed.pairs.checked_sub(have).filter(|more| *more > 0)?;
         let more = Needed { pairs, at_most: needed.at_most - have };
         Some(Plan { effect: libm::expm1(effect), more })
     };
-    let plan = [PLANNED_MARGINS, 1.0, 0.5].into_iter().find_map(of);
+    let plan = [PLANNED_MARGINS, 1.0, 0.5].into_iter().find_map(plan_for);
     plan.filter(|plan| plan.more.pairs <= WORTH_WAITING)
 }
 
 fn sentence(
     metric: &Metric,
-    own: &Comparison,
+    comparison: &Comparison,
     interval: Option<Interval>,
     variants: Variants<'_>,
     verdict: Verdict,
@@ -251,7 +252,7 @@ fn sentence(
         || "no 95 % interval yet".to_owned(),
         |i| format!("95 % interval {}", ratio_range(libm::exp(i.low), libm::exp(i.high))),
     );
-    let seen = described(metric.better, own.estimate, variants);
+    let seen = described(metric.better, comparison.estimate, variants);
     match verdict {
         Verdict::Larger => format!("{name}: {seen} ({range})"),
         Verdict::MarginOpen => {
@@ -266,7 +267,7 @@ fn sentence(
             format!("{name}: no relevant difference (within \u{b1}{margin}; {range})")
         }
         Verdict::Inconclusive => {
-            let so_far = ratio_signs(own.ratio());
+            let so_far = ratio_signs(comparison.ratio());
             let largest = interval.map(|i| libm::expm1(i.low.abs().max(i.high.abs())));
             let needed = match (plan, largest) {
                 (Some(plan), _) => takes(plan),

@@ -24,37 +24,37 @@ fn judge(metric: &Metric, c: &Comparison, basis: Basis) -> Judged {
 #[test]
 fn each_of_the_five_and_its_words() {
     let m = Metric::latency("read", 0.5);
-    let of = |centre, spread| judge(&m, &comparison(centre, spread, 10), Basis::PLAIN);
-    let j = of(0.10, 0.02);
+    let judged = |centre, spread| judge(&m, &comparison(centre, spread, 10), Basis::PLAIN);
+    let j = judged(0.10, 0.02);
     assert_eq!(j.verdict, Verdict::Larger);
     assert!(
         j.text.starts_with("read p50: sticky is 10.5 % slower than random (95 % interval +"),
         "{}",
         j.text
     );
-    let j = of(-0.10, 0.02);
+    let j = judged(-0.10, 0.02);
     assert!(j.text.starts_with("read p50: sticky is 9.5"), "{}", j.text);
     assert!(j.text.contains("faster than random (95 % interval −"), "{}", j.text);
-    let j = of(0.05, 0.03);
+    let j = judged(0.05, 0.03);
     assert_eq!(j.verdict, Verdict::MarginOpen);
     assert!(j.text.ends_with("; whether by more than your margin of 5 % is open"), "{}", j.text);
-    let j = of(0.02, 0.01);
+    let j = judged(0.02, 0.01);
     assert_eq!(j.verdict, Verdict::Smaller);
     assert!(j.text.ends_with("; that is less than your margin of 5 %"), "{}", j.text);
-    let j = of(0.0, 0.02);
+    let j = judged(0.0, 0.02);
     assert_eq!(j.verdict, Verdict::Equivalent);
     assert!(
         j.text.starts_with("read p50: no relevant difference (within \u{b1}5 %; 95 % interval"),
         "{}",
         j.text
     );
-    let j = of(0.02, 0.40);
+    let j = judged(0.02, 0.40);
     assert_eq!(j.verdict, Verdict::Inconclusive);
     assert!(j.text.contains("; about ") && j.text.contains("would show a difference of 7.6 %"));
     // Differences of more than 50 % are described as factors, in both directions.
-    let twice = of(std::f64::consts::LN_2, 0.02);
+    let twice = judged(std::f64::consts::LN_2, 0.02);
     assert!(twice.text.contains("sticky takes 2.00 times as long as random"), "{}", twice.text);
-    let half = of(-std::f64::consts::LN_2, 0.02);
+    let half = judged(-std::f64::consts::LN_2, 0.02);
     assert!(half.text.contains("sticky takes half as long as random"), "{}", half.text);
     let rate = judge(&Metric::throughput(), &comparison(-3.0, 0.02, 10), Basis::PLAIN);
     assert!(rate.text.contains("sticky is 0.05 times as high") || rate.text.contains("1/20"));
@@ -62,8 +62,11 @@ fn each_of_the_five_and_its_words() {
 
 #[test]
 fn margins_of_the_plan() {
-    let of = |p| Metric::latency("write", p).margin;
-    assert_eq!((of(0.5), of(0.9), of(0.99), Metric::throughput().margin), (0.05, 0.10, 0.20, 0.05));
+    let margin = |p| Metric::latency("write", p).margin;
+    assert_eq!(
+        (margin(0.5), margin(0.9), margin(0.99), Metric::throughput().margin),
+        (0.05, 0.10, 0.20, 0.05)
+    );
     assert_eq!(Metric::latency("write", 0.999).name, "write p99.9");
     assert_eq!(Metric::latency("write", 0.99).name, "write p99");
 }
@@ -73,8 +76,8 @@ fn margins_of_the_plan() {
 fn a_family_and_comparisons_have_their_price() {
     let m = Metric::throughput();
     let clear = |n: usize, comparisons| {
-        let own: Vec<Comparison> = (0..5).map(|_| comparison(0.2, 0.02, n)).collect();
-        let family: Vec<_> = own.iter().map(|c| (&m, c)).collect();
+        let compared: Vec<Comparison> = (0..5).map(|_| comparison(0.2, 0.02, n)).collect();
+        let family: Vec<_> = compared.iter().map(|c| (&m, c)).collect();
         let basis = Basis { comparisons, ..Basis::PLAIN };
         judge_family(&redraws(n), &family, basis, VARIANTS).unwrap()
     };
@@ -89,14 +92,15 @@ fn a_family_and_comparisons_have_their_price() {
 #[test]
 fn too_few_pairs_are_never_a_verdict() {
     let m = Metric::throughput();
-    let one = judge(&m, &redraws(1).compare(vec![0.7]).unwrap(), Basis::PLAIN);
-    assert_eq!((one.verdict, one.plan), (Verdict::Inconclusive, None));
+    let one_pair = judge(&m, &redraws(1).compare(vec![0.7]).unwrap(), Basis::PLAIN);
+    assert_eq!((one_pair.verdict, one_pair.plan), (Verdict::Inconclusive, None));
     assert!(
-        one.text.contains("no 95 % interval yet") && one.text.ends_with("more pairs are needed")
+        one_pair.text.contains("no 95 % interval yet")
+            && one_pair.text.ends_with("more pairs are needed")
     );
-    let five = judge(&m, &comparison(0.3, 0.01, 5), Basis::PLAIN);
-    assert_eq!(five.verdict, Verdict::Inconclusive);
-    assert!(five.text.contains("about 1 more pair would show"), "{}", five.text);
+    let five_pairs = judge(&m, &comparison(0.3, 0.01, 5), Basis::PLAIN);
+    assert_eq!(five_pairs.verdict, Verdict::Inconclusive);
+    assert!(five_pairs.text.contains("about 1 more pair would show"), "{}", five_pairs.text);
 }
 
 /// After a look at the results, only e-values are used. Without random orders, there is neither an

@@ -44,8 +44,8 @@ async fn a_page_that_is_not_allowed_reaches_nothing() {
     }
     // The gateway's own port is not an allowed origin either: a page that a node serves there may
     // not act for the user.
-    let own = gateway.bare("POST", "/a").header("origin", gateway.node(0));
-    assert_eq!(own.send().await.unwrap().status(), 403);
+    let request = gateway.bare("POST", "/a").header("origin", gateway.node(0));
+    assert_eq!(request.send().await.unwrap().status(), 403);
     assert!(node.seen().is_empty(), "{:?}", node.seen());
     assert_eq!(socket(&gateway, Some(PAGE)).await, 101);
     assert_eq!(node.only().line, "GET /socket");
@@ -74,7 +74,7 @@ async fn a_request_without_an_origin_reaches_nothing() {
 async fn the_token_lets_programs_in_and_is_asked_of_pages_too() {
     let node = Node::start().await;
     let gateway = Gateway::start(&[&node.url], &["--token"]);
-    let token = gateway.said("token: every path begins with ").to_owned();
+    let token = gateway.printed("token: every path begins with ").to_owned();
     assert_eq!(token.len(), 33);
     assert!(gateway.node(0).ends_with(&token));
     let answer = gateway.bare("GET", "/a?b=1").send().await.unwrap();
@@ -107,7 +107,7 @@ async fn the_token_lets_programs_in_and_is_asked_of_pages_too() {
     assert_eq!(foreign.send().await.unwrap().status(), 403);
     assert!(node.seen().is_empty(), "{:?}", node.seen());
     let other = Gateway::start(&[&node.url], &["--token"]);
-    assert_ne!(other.said("token: every path begins with "), token, "new at each start");
+    assert_ne!(other.printed("token: every path begins with "), token, "new at each start");
 }
 
 #[tokio::test]
@@ -160,17 +160,17 @@ async fn the_node_does_not_learn_of_the_page() {
 async fn all_addresses_are_served_only_when_told() {
     let node = Node::start().await;
     // An address of this machine that is not loopback; sends nothing.
-    let Some(own) = std::net::UdpSocket::bind("0.0.0.0:0").ok().and_then(|socket| {
+    let Some(machine_address) = std::net::UdpSocket::bind("0.0.0.0:0").ok().and_then(|socket| {
         socket.connect("192.0.2.1:9").ok()?;
         socket.local_addr().ok().map(|address| address.ip()).filter(|ip| !ip.is_loopback())
     }) else {
         return;
     };
     let loopback = Gateway::start(&[&node.url], &[]);
-    assert!(tokio::net::TcpStream::connect((own, loopback.port(0))).await.is_err());
+    assert!(tokio::net::TcpStream::connect((machine_address, loopback.port(0))).await.is_err());
     let everywhere = Gateway::start(&[&node.url], &["--listen-all", "--token"]);
-    let token = everywhere.said("token: every path begins with ").to_owned();
-    let url = format!("http://{own}:{}{token}", everywhere.port(0));
+    let token = everywhere.printed("token: every path begins with ").to_owned();
+    let url = format!("http://{machine_address}:{}{token}", everywhere.port(0));
     let ask = |path: &str| everywhere.client.get(format!("{url}{path}")).header("origin", PAGE);
     assert_eq!(ask("/a").send().await.unwrap().status(), 200);
     let moved = ask("/redirect/307").header("to", "/").send().await.unwrap();

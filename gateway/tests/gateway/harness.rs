@@ -63,14 +63,14 @@ impl Gateway {
     }
 
     /// The rest of the printed line that begins with `start`.
-    pub fn said(&self, start: &str) -> &str {
+    pub fn printed(&self, start: &str) -> &str {
         let found = self.lines.iter().find_map(|line| line.strip_prefix(start));
         found.unwrap_or_else(|| panic!("no {start:?} in {:?}", self.lines))
     }
 
     /// The address of a node at the gateway, by the node's index.
     pub fn node(&self, index: usize) -> &str {
-        self.said(&format!("gateway: n{} ", index + 1)).split(' ').next().unwrap()
+        self.printed(&format!("gateway: n{} ", index + 1)).split(' ').next().unwrap()
     }
 
     pub fn port(&self, index: usize) -> u16 {

@@ -48,8 +48,8 @@ async fn the_time_is_that_of_the_node() {
     let gateway = Gateway::start(&[&node.url], &[]);
     let slow = gateway.get("/slow").await;
     assert!(upstream_ms(&slow) >= 30.0, "{}", upstream_ms(&slow));
-    let own = gateway.request("OPTIONS", "/slow").send().await.unwrap();
-    assert_eq!(all(&own, "server-timing"), "upstream;dur=0.000");
+    let preflight = gateway.request("OPTIONS", "/slow").send().await.unwrap();
+    assert_eq!(all(&preflight, "server-timing"), "upstream;dur=0.000");
 }
 
 #[tokio::test]

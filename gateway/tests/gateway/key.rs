@@ -9,8 +9,8 @@ async fn the_node_gets_the_key_and_the_page_does_not() {
     let gateway = Gateway::start(&[&node.url], &["--key-env", VARIABLE]);
     gateway.get("/a").await;
     assert_eq!(node.only().headers["authorization"], format!("Bearer {KEY}"));
-    let own = gateway.request("GET", "/a").header("authorization", "Bearer mine");
-    own.send().await.unwrap();
+    let request = gateway.request("GET", "/a").header("authorization", "Bearer mine");
+    request.send().await.unwrap();
     let seen = node.only();
     assert_eq!(seen.headers.get_all("authorization").iter().count(), 1);
     assert_eq!(seen.headers["authorization"], format!("Bearer {KEY}"), "in place of the page's");

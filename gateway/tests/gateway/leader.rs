@@ -11,11 +11,11 @@ async fn moved(gateway: &Gateway, path: &str, to: &str) -> Response {
 
 #[tokio::test]
 async fn a_redirect_names_the_node_that_leads() {
-    let (one, two) = (Node::start().await, Node::start().await);
-    let gateway = Gateway::start(&[&one.url, &format!("{}/base", two.url)], &[]);
-    let to_two = format!("{}/base/db/set?a=1", two.url);
+    let (first, second) = (Node::start().await, Node::start().await);
+    let gateway = Gateway::start(&[&first.url, &format!("{}/base", second.url)], &[]);
+    let to_second = format!("{}/base/db/set?a=1", second.url);
     for code in [301, 302, 303, 307, 308] {
-        let answer = moved(&gateway, &format!("/redirect/{code}"), &to_two).await;
+        let answer = moved(&gateway, &format!("/redirect/{code}"), &to_second).await;
         assert_eq!(answer.status(), 503, "{code}");
         readable(&answer, "leader");
         assert_eq!(header(&answer, "fwit-leader"), gateway.node(1));
@@ -24,10 +24,10 @@ async fn a_redirect_names_the_node_that_leads() {
     }
     for (to, leader) in [
         ("/elsewhere", gateway.node(0)),
-        (&format!("{}/x", one.url), gateway.node(0)),
+        (&format!("{}/x", first.url), gateway.node(0)),
         ("https://far.example:9/base/x?y", "https://far.example:9"),
         ("https://far.example/base/x?y", "https://far.example"),
-        (&format!("{}/other", two.url), &two.url),
+        (&format!("{}/other", second.url), &second.url),
     ] {
         let answer = moved(&gateway, "/redirect/307", to).await;
         assert_eq!(
@@ -36,17 +36,17 @@ async fn a_redirect_names_the_node_that_leads() {
             "{to}"
         );
     }
-    let address = gateway.request("POST", "/redirect/307").header("to", &to_two);
+    let address = gateway.request("POST", "/redirect/307").header("to", &to_second);
     let address = address.header("host", "l3.localhost:1").send().await.unwrap();
     assert_eq!(
         header(&address, "fwit-leader"),
         gateway.node(1),
         "as in the link, by whatever lane"
     );
-    assert!(two.seen().is_empty(), "no redirect was followed");
+    assert!(second.seen().is_empty(), "no redirect was followed");
     // There were six requests. On a busy machine, a connection may be returned to the pool only
     // after the next request began.
-    let connections = one.connections.load(std::sync::atomic::Ordering::Relaxed);
+    let connections = first.connections.load(std::sync::atomic::Ordering::Relaxed);
     assert!(connections < 6, "{connections}: none is used again");
 }
 
@@ -69,13 +69,13 @@ async fn what_is_no_redirect_passes() {
 
 #[tokio::test]
 async fn with_a_token_the_leader_has_it_too() {
-    let (one, two) = (Node::start().await, Node::start().await);
-    let gateway = Gateway::start(&[&one.url, &two.url], &["--token"]);
-    let token = gateway.said("token: every path begins with ");
-    let answer = moved(&gateway, "/redirect/307", &two.url).await;
+    let (first, second) = (Node::start().await, Node::start().await);
+    let gateway = Gateway::start(&[&first.url, &second.url], &["--token"]);
+    let token = gateway.printed("token: every path begins with ");
+    let answer = moved(&gateway, "/redirect/307", &second.url).await;
     let leader = format!("http://127.0.0.1:{}{token}", gateway.port(1));
     assert_eq!(header(&answer, "fwit-leader"), leader);
     let there = gateway.client.get(format!("{leader}/a")).header("origin", PAGE);
     assert_eq!(there.send().await.unwrap().status(), 200);
-    assert_eq!(two.only().line, "GET /a");
+    assert_eq!(second.only().line, "GET /a");
 }

@@ -108,17 +108,19 @@ async fn listen(
         connections.fetch_add(1, Ordering::Relaxed);
         let (service, tls) = (TowerToHyperService::new(routes.clone()), tls.clone());
         open.spawn(async move {
-            let one = http1::Builder::new();
+            let http_1 = http1::Builder::new();
             let Some(tls) = tls else {
-                let _ = one.serve_connection(TokioIo::new(stream), service).with_upgrades().await;
+                let _ =
+                    http_1.serve_connection(TokioIo::new(stream), service).with_upgrades().await;
                 return;
             };
             let Ok(stream) = tls.accept(stream).await else { return };
             if stream.get_ref().1.alpn_protocol() == Some(b"h2") {
-                let two = http2::Builder::new(TokioExecutor::new());
-                let _ = two.serve_connection(TokioIo::new(stream), service).await;
+                let http_2 = http2::Builder::new(TokioExecutor::new());
+                let _ = http_2.serve_connection(TokioIo::new(stream), service).await;
             } else {
-                let _ = one.serve_connection(TokioIo::new(stream), service).with_upgrades().await;
+                let _ =
+                    http_1.serve_connection(TokioIo::new(stream), service).with_upgrades().await;
             }
         });
     }
@@ -126,7 +128,7 @@ async fn listen(
 
 fn routes(book: &Book) -> Router {
     Router::new()
-        .route("/own", any(own))
+        .route("/own", any(browser_headers))
         .route("/slow", any(slow))
         .route("/never", any(never))
         .route("/pieces", any(pieces))
@@ -138,7 +140,7 @@ fn routes(book: &Book) -> Router {
         )
         .route("/redirect/{code}", any(redirect))
         .route("/key", any(key))
-        .fallback(told)
+        .fallback(echo_request)
         .layer(axum::extract::DefaultBodyLimit::disable())
         .layer(middleware::from_fn_with_state(book.clone(), write_down))
         .with_state(book.clone())
@@ -159,14 +161,14 @@ async fn write_down(State(book): State<Book>, request: Request, next: Next) -> R
 }
 
 /// Echoes the request line and the body.
-async fn told(request: Request) -> Response {
+async fn echo_request(request: Request) -> Response {
     let line = format!("{} {}\n", request.method(), request.uri());
     let body = axum::body::to_bytes(request.into_body(), usize::MAX).await.unwrap();
     [line.as_bytes(), &body].concat().into_response()
 }
 
 /// Sends the headers for browsers that the gateway has to replace.
-async fn own() -> Response {
+async fn browser_headers() -> Response {
     let headers = [
         ("access-control-allow-origin", "*"),
         ("access-control-allow-credentials", "true"),

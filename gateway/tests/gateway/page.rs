@@ -5,15 +5,15 @@ use crate::node::Node;
 
 #[tokio::test]
 async fn the_page_is_served_and_may_use_the_gateway() {
-    let (one, two) = (Node::start().await, Node::start().await);
+    let (first, second) = (Node::start().await, Node::start().await);
     let folder = tempfile::tempdir().unwrap();
     let dist = folder.path().join("dist");
     std::fs::create_dir(&dist).unwrap();
     std::fs::write(folder.path().join("secret.txt"), "secret").unwrap();
     std::fs::write(dist.join("index.html"), "<!DOCTYPE html>").unwrap();
     std::fs::write(dist.join("fwit_bg.wasm"), b"\0asm").unwrap();
-    let gateway = Gateway::start(&[&one.url, &two.url], &["--page", dist.to_str().unwrap()]);
-    let (page, nodes) = gateway.said("open: ").split_once("/#/?nodes=").unwrap();
+    let gateway = Gateway::start(&[&first.url, &second.url], &["--page", dist.to_str().unwrap()]);
+    let (page, nodes) = gateway.printed("open: ").split_once("/#/?nodes=").unwrap();
     assert_eq!(nodes, format!("n1={},n2={}", gateway.node(0), gateway.node(1)));
     for (path, kind, body) in [
         ("/", "text/html", "<!DOCTYPE html>"),
@@ -52,15 +52,15 @@ async fn with_a_token_the_link_has_it() {
     std::fs::write(folder.path().join("index.html"), "").unwrap();
     let flags = ["--token", "--page", folder.path().to_str().unwrap()];
     let gateway = Gateway::start(&[&node.url], &flags);
-    assert!(gateway.node(0).ends_with(gateway.said("token: every path begins with ")));
-    assert!(gateway.said("open: ").ends_with(gateway.node(0)));
+    assert!(gateway.node(0).ends_with(gateway.printed("token: every path begins with ")));
+    assert!(gateway.printed("open: ").ends_with(gateway.node(0)));
 }
 
 #[tokio::test]
 async fn a_node_is_served_at_as_many_addresses_as_asked() {
-    let (one, two) = (Node::start().await, Node::start().await);
-    let gateway = Gateway::start(&[&one.url, &two.url], &["--lanes=3"]);
-    let printed = gateway.said("lanes: ");
+    let (first, second) = (Node::start().await, Node::start().await);
+    let gateway = Gateway::start(&[&first.url, &second.url], &["--lanes=3"]);
+    let printed = gateway.printed("lanes: ");
     let mut addresses = vec!["127.0.0.1"];
     if cfg!(target_os = "linux") {
         addresses.extend(["127.0.0.2", "127.0.0.3"]);
@@ -71,7 +71,7 @@ async fn a_node_is_served_at_as_many_addresses_as_asked() {
     if std::net::TcpListener::bind("[::1]:0").is_ok() {
         addresses.push("[::1]");
     }
-    for (index, node) in [(0, &one), (1, &two)] {
+    for (index, node) in [(0, &first), (1, &second)] {
         for address in &addresses {
             let url = format!("http://{address}:{}/lane", gateway.port(index));
             let request = gateway.client.get(url).header("origin", crate::harness::PAGE);

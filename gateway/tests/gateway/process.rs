@@ -8,10 +8,10 @@ use crate::harness::{Gateway, VARIABLE, refused};
 fn it_says_what_it_does() {
     let nodes = ["http://127.0.0.1:1/base/", "https://node.example:8443"];
     let gateway = Gateway::start(&nodes, &["--key-env", VARIABLE, "--insecure"]);
-    assert!(gateway.said("gateway: n1 ").ends_with(" -> http://127.0.0.1:1/base"));
-    assert!(gateway.said("gateway: n2 ").ends_with(" -> https://node.example:8443/"));
-    assert_eq!(gateway.said("key: "), format!("from {VARIABLE}, in the header authorization"));
-    assert_eq!(gateway.said("allowed: "), "pages of https://fwit.example");
+    assert!(gateway.printed("gateway: n1 ").ends_with(" -> http://127.0.0.1:1/base"));
+    assert!(gateway.printed("gateway: n2 ").ends_with(" -> https://node.example:8443/"));
+    assert_eq!(gateway.printed("key: "), format!("from {VARIABLE}, in the header authorization"));
+    assert_eq!(gateway.printed("allowed: "), "pages of https://fwit.example");
     let plain = Gateway::start(&["http://10.0.0.9:1"], &["--key-env", VARIABLE]);
     assert!(plain.stop().contains("WARNING: n1: the key goes to 10.0.0.9 unencrypted"));
 }

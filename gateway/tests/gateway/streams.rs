@@ -86,9 +86,9 @@ async fn a_body_has_a_limit() {
     let most = gateway.request("POST", "/size").body(vec![7; MIB]).send().await.unwrap();
     assert_eq!(most.text().await.unwrap(), MIB.to_string());
     node.only();
-    let told = gateway.request("POST", "/size").body(vec![7; MIB + 1]).send().await.unwrap();
-    assert_eq!(told.status(), 413);
-    assert!(told.text().await.unwrap().contains("more than 1 MiB; start"));
+    let refused = gateway.request("POST", "/size").body(vec![7; MIB + 1]).send().await.unwrap();
+    assert_eq!(refused.status(), 413);
+    assert!(refused.text().await.unwrap().contains("more than 1 MiB; start"));
     assert!(node.seen().is_empty());
 
     // This body has no `Content-Length`.

@@ -40,15 +40,15 @@ impl Certificate {
 
     /// A self-signed certificate. With `authority`, it is also its own authority, as `openssl req
     /// -x509` makes it.
-    fn own(name: &str, authority: bool) -> Self {
+    fn self_signed(name: &str, authority: bool) -> Self {
         let key = KeyPair::generate().unwrap();
         let mut params = CertificateParams::new([name.to_owned()]).unwrap();
         params.distinguished_name.push(DnType::CommonName, name);
         if authority {
             params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         }
-        let own = params.self_signed(&key).unwrap();
-        Self::new(own.der().clone(), key, own.der())
+        let certificate = params.self_signed(&key).unwrap();
+        Self::new(certificate.der().clone(), key, certificate.der())
     }
 
     /// A certificate that an authority has signed.
@@ -60,8 +60,8 @@ impl Certificate {
         let issuer = Issuer::new(params, key);
         let key = KeyPair::generate().unwrap();
         let params = CertificateParams::new([name.to_owned()]).unwrap();
-        let own = params.signed_by(&key, &issuer).unwrap();
-        Self::new(own.der().clone(), key, authority.der())
+        let certificate = params.signed_by(&key, &issuer).unwrap();
+        Self::new(certificate.der().clone(), key, authority.der())
     }
 
     fn acceptor(&self, protocols: &[&str]) -> TlsAcceptor {
@@ -84,8 +84,8 @@ impl Certificate {
 #[tokio::test]
 async fn a_certificate_is_taken_when_it_is_named() {
     for certificate in [
-        Certificate::own("127.0.0.1", false),
-        Certificate::own("127.0.0.1", true),
+        Certificate::self_signed("127.0.0.1", false),
+        Certificate::self_signed("127.0.0.1", true),
         Certificate::signed("127.0.0.1"),
     ] {
         let node = Node::with(Some(certificate.acceptor(&[]))).await;
@@ -100,14 +100,14 @@ async fn a_certificate_is_taken_when_it_is_named() {
 
 #[tokio::test]
 async fn a_certificate_that_nobody_named_is_refused_with_a_reason() {
-    let own = Certificate::own("127.0.0.1", false);
-    let authority = Certificate::own("127.0.0.1", true);
-    let other = Certificate::own("another", true);
-    let name = Certificate::own("other.example", true);
+    let self_signed = Certificate::self_signed("127.0.0.1", false);
+    let authority = Certificate::self_signed("127.0.0.1", true);
+    let other = Certificate::self_signed("another", true);
+    let name = Certificate::self_signed("other.example", true);
     let leaf = Certificate::signed("other.example");
     for (certificate, flag, wanted) in [
-        (&own, None, "UnknownIssuer"),
-        (&own, Some(other.ca()), "UnknownIssuer"),
+        (&self_signed, None, "UnknownIssuer"),
+        (&self_signed, Some(other.ca()), "UnknownIssuer"),
         (&authority, Some(other.ca()), "CaUsedAsEndEntity"),
         (&name, Some(name.ca()), "not valid for name"),
         (&leaf, Some(leaf.ca()), "not valid for name"),
@@ -127,7 +127,7 @@ async fn a_certificate_that_nobody_named_is_refused_with_a_reason() {
 
 #[tokio::test]
 async fn any_certificate_is_taken_when_told_so_and_it_is_said() {
-    let certificate = Certificate::own("other.example", true);
+    let certificate = Certificate::self_signed("other.example", true);
     let node = Node::with(Some(certificate.acceptor(&["h2"]))).await;
     let gateway = Gateway::start(&[&node.url], &["--insecure"]);
     assert_eq!(gateway.get("/a").await.status(), 200);
@@ -136,7 +136,7 @@ async fn any_certificate_is_taken_when_told_so_and_it_is_said() {
 
 #[tokio::test]
 async fn http_2_is_spoken_where_the_node_offers_it() {
-    let certificate = Certificate::own("127.0.0.1", false);
+    let certificate = Certificate::self_signed("127.0.0.1", false);
     let node = Node::with(Some(certificate.acceptor(&["h2", "http/1.1"]))).await;
     let gateway = Gateway::start(&[&node.url], &[&certificate.ca(), "--key-env", VARIABLE]);
     assert_eq!(gateway.get("/a").await.status(), 200);

@@ -76,9 +76,9 @@ fn a_hidden_series_is_not_drawn_read_or_scaled_for() {
     let c = chart(20);
     let all = c.draw(&view, size(), &rough_width);
     view.hidden = [1, 2].into();
-    let one = c.draw(&view, size(), &rough_width);
-    assert!(one.frame.y.domain()[1] < all.frame.y.domain()[1] / 2.0);
-    let r = c.readout(&view, &one.frame);
+    let one_series = c.draw(&view, size(), &rough_width);
+    assert!(one_series.frame.y.domain()[1] < all.frame.y.domain()[1] / 2.0);
+    let r = c.readout(&view, &one_series.frame);
     assert_eq!((r.at.as_str(), r.values.len(), r.of(0)), ("3 s", 1, Some("1.15 ms")));
 }
 

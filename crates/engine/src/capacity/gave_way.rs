@@ -38,7 +38,7 @@ pub(super) fn gave_way(
     name: impl Fn(usize) -> (String, bool),
     ops: &[String],
 ) -> Option<GaveWay> {
-    let total = |of: fn(&Judged) -> f64| above.iter().map(|j| of(j)).sum::<f64>();
+    let total = |value_of: fn(&Judged) -> f64| above.iter().map(|j| value_of(j)).sum::<f64>();
     let late = total(|j| j.step.late * step(j).requests);
     if above.is_empty() || late <= 0.0 {
         return None;
@@ -65,18 +65,18 @@ pub(super) fn gave_way(
         return Some(GaveWay::Client);
     }
     // The growth of each part's latency.
-    let sums = |list: &[&Judged], of: fn(&Judged) -> &[Part], i: usize| {
-        list.iter().filter_map(|j| of(j).get(i)).fold(Part::default(), |a, b| Part {
+    let sums = |list: &[&Judged], parts_of: fn(&Judged) -> &[Part], i: usize| {
+        list.iter().filter_map(|j| parts_of(j).get(i)).fold(Part::default(), |a, b| Part {
             requests: a.requests + b.requests,
             took: a.took + b.took,
         })
     };
     // A result for an operation needs a second one in the mix. A node can be the only one with
     // requests, if the plan has several.
-    let alone = |of: fn(&Judged) -> &[Part], least: usize| {
-        let parts = above.iter().map(|j| of(j).len()).max().unwrap_or_default();
+    let alone = |parts_of: fn(&Judged) -> &[Part], least: usize| {
+        let parts = above.iter().map(|j| parts_of(j).len()).max().unwrap_or_default();
         let grown: Vec<(usize, f64)> = (0..parts)
-            .map(|i| (i, sums(above, of, i), sums(below, of, i)))
+            .map(|i| (i, sums(above, parts_of, i), sums(below, parts_of, i)))
             .filter(|(_, above, _)| above.requests > 0.0)
             .map(|(i, above, below)| {
                 let before = below.took / below.requests.max(1.0);

@@ -128,32 +128,32 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         };
         let (mut times, mut late, mut ended, mut answers) = (Sparse::default(), 0.0, 0.0, 0.0);
         for second in recorder.seconds().iter().take(to as usize).skip(from as usize) {
-            for (i, own) in second.ops.iter().enumerate() {
+            for (i, op) in second.ops.iter().enumerate() {
                 let limited = search.limit.op.as_ref().is_none_or(|op| ops[i].name == *op);
-                let of =
-                    if search.measure == Measure::Response { &own.response } else { &own.cluster };
-                let slow = if latency { beyond(of, search.limit.limit) } else { 0.0 };
+                let latencies =
+                    if search.measure == Measure::Response { &op.response } else { &op.cluster };
+                let slow = if latency { beyond(latencies, search.limit.limit) } else { 0.0 };
                 let part = &mut judged.ops[i];
-                part.took += of
+                part.took += latencies
                     .cells()
                     .iter()
                     .map(|(bucket, count)| bucket_range(*bucket).0 as f64 * f64::from(*count))
                     .sum::<f64>();
-                answers += f64::from(own.answers);
+                answers += f64::from(op.answers);
                 if limited {
-                    let failed = f64::from(own.errors);
-                    part.requests += f64::from(own.answers) + failed;
-                    ended += f64::from(own.answers) + failed;
-                    for (outcome, count) in &own.kinds {
+                    let failed = f64::from(op.errors);
+                    part.requests += f64::from(op.answers) + failed;
+                    ended += f64::from(op.answers) + failed;
+                    for (outcome, count) in &op.kinds {
                         judged.failures[outcome.index()] += u64::from(*count);
                     }
                     late += failed + slow;
-                    times.merge(of);
+                    times.merge(latencies);
                 }
             }
-            for (part, own) in judged.nodes.iter_mut().zip(&second.nodes) {
-                part.requests += f64::from(own.answers);
-                part.took += own.cluster_us as f64;
+            for (part, node) in judged.nodes.iter_mut().zip(&second.nodes) {
+                part.requests += f64::from(node.answers);
+                part.took += node.cluster_us as f64;
             }
         }
         let seconds = (to - from) as f64;

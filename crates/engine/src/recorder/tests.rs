@@ -70,7 +70,7 @@ fn all(r: &Recorder, measure: Measure) -> Histogram<u64> {
 
 /// The counts of an operation.
 fn counts(r: &Recorder, window: Window, op: &str) -> Counts {
-    r.measurements().counts(window, &|own, _| own == op)
+    r.measurements().counts(window, &|name, _| name == op)
 }
 
 fn run(recorder: &mut Recorder, s: Sample, late: Option<u64>) {

@@ -91,7 +91,7 @@ fn figure(chart: &dyn Chart, more: &str, id: &str, size: Size) -> String {
 
 /// The section with percentile curves and histograms.
 pub(super) fn distribution(run: &RunView) -> Result<Option<Section>, ExportError> {
-    let own = run.source.is_none();
+    let by_fwit = run.source.is_none();
     let mut all = Charts::new("d");
     all.add(
         "Latency by percentile",
@@ -100,11 +100,11 @@ pub(super) fn distribution(run: &RunView) -> Result<Option<Section>, ExportError
         charts::percentiles(run, Measure::Cluster, By::Operation),
     )?;
     all.add("Histogram", HALF, 320.0, charts::spread(run, None))?;
-    if own || run.nodes.len() > 1 {
+    if by_fwit || run.nodes.len() > 1 {
         let drawn = charts::percentiles(run, Measure::Cluster, By::Node);
         all.add("Latency by percentile, by node", HALF, 320.0, drawn)?;
     }
-    if own {
+    if by_fwit {
         let drawn = charts::percentiles(run, Measure::Response, By::Operation);
         all.add("Response by percentile", HALF, 320.0, drawn)?;
     }
@@ -129,7 +129,7 @@ pub(super) fn distribution(run: &RunView) -> Result<Option<Section>, ExportError
 
 /// The section with charts over time.
 pub(super) fn over_time(run: &RunView) -> Result<Option<Section>, ExportError> {
-    let own = run.source.is_none();
+    let by_fwit = run.source.is_none();
     let (seconds, marks) = (whole(run), Marks::of(run));
     let mut all = Charts::new("t");
     if !run.seconds.is_empty() {
@@ -137,14 +137,14 @@ pub(super) fn over_time(run: &RunView) -> Result<Option<Section>, ExportError> {
         all.half("Latency over time", charts::latency(seconds, marks, Measure::Cluster))?;
         all.add("Latency by time", WHOLE, 300.0, charts::heat(run))?;
         all.half("p50 by operation", charts::by_operation(run, Measure::Cluster))?;
-        if own {
+        if by_fwit {
             let drawn = charts::latency(seconds, marks, Measure::Response);
             all.half("Response over time", drawn)?;
         }
-        if own || run.seconds.iter().any(|s| s.in_flight > 0.0) {
+        if by_fwit || run.seconds.iter().any(|s| s.in_flight > 0.0) {
             all.half("In flight and waiting", charts::concurrency(seconds, marks))?;
         }
-        if own {
+        if by_fwit {
             all.half("Little's law", charts::littles_law_ratio(seconds, marks))?;
         }
         for vital in run.vitals.as_ref().map(vitals::known).unwrap_or_default() {

@@ -32,36 +32,38 @@ pub struct Compared<'a> {
 }
 
 /// The report of a comparison.
-pub(crate) fn report(of: &Compared) -> Result<String, ExportError> {
-    let c = of.comparison;
+pub(crate) fn report(compared: &Compared) -> Result<String, ExportError> {
+    let c = compared.comparison;
     let names: Vec<&str> = c.runs.iter().map(|run| run.label.as_str()).collect();
     let title = names.join(" against ");
     let sections = [
         says(c),
         plans(c),
-        section("numbers", "Numbers", &numbers(of, "Whole runs", |m| m.op.is_none())),
+        section("numbers", "Numbers", &numbers(compared, "Whole runs", |m| m.op.is_none())),
         section(
             "operations",
             "Operation by operation",
-            &numbers(of, "Operation by operation", |m| m.op.is_some()),
+            &numbers(compared, "Operation by operation", |m| m.op.is_some()),
         ),
-        distribution(of)?,
-        over_time(of)?,
+        distribution(compared)?,
+        over_time(compared)?,
     ];
     let sections: Vec<Section> = sections.into_iter().flatten().collect();
     let foot = format!(
         "Comparison written by fwit {}. Its numbers are those of fwit’s page. Dates are in UTC.",
         env!("CARGO_PKG_VERSION")
     );
-    Ok(page(&title, &head(of, &title), &sections, &foot))
+    Ok(page(&title, &head(compared, &title), &sections, &foot))
 }
 
 /// The table of the runs, each with its sign.
-fn head(of: &Compared, title: &str) -> String {
+fn head(compared: &Compared, title: &str) -> String {
     let heads =
         ["run", "name", "began", "measured", "timed by"].map(|text| (text, text == "measured"));
     let mut table = Table::new("The runs", &heads);
-    for ((head, run), look) in of.comparison.runs.iter().zip(of.runs).zip(of.looks) {
+    for ((head, run), look) in
+        compared.comparison.runs.iter().zip(compared.runs).zip(compared.looks)
+    {
         table.row([
             Cell::html(signed(look)),
             Cell::text(&head.name).class("wrap").title(Some(head.id.clone())),
@@ -70,7 +72,7 @@ fn head(of: &Compared, title: &str) -> String {
             Cell::text(&head.time_source),
         ]);
     }
-    let first = of.looks.first().map_or("", |look| &look.name);
+    let first = compared.looks.first().map_or("", |look| &look.name);
     format!(
         "<header>\n{}{}{}</header>\n",
         element("h1", title),
@@ -124,11 +126,11 @@ fn plans(c: &Comparison) -> Option<Section> {
 
 /// A table with one row per metric and one column per run: the value, and how it differs from the
 /// baseline's.
-fn numbers(of: &Compared, name: &'static str, keep: fn(&Metric) -> bool) -> String {
-    let looks = of.looks.iter().map(|look| Cell::html(signed(look)).class("number"));
+fn numbers(compared: &Compared, name: &'static str, keep: fn(&Metric) -> bool) -> String {
+    let looks = compared.looks.iter().map(|look| Cell::html(signed(look)).class("number"));
     let heads = std::iter::once(Cell::text("metric")).chain(looks);
     let mut table = Table::headed(name, heads);
-    for metric in of.comparison.metrics.iter().filter(|m| keep(m)) {
+    for metric in compared.comparison.metrics.iter().filter(|m| keep(m)) {
         let op = metric.op.as_ref().map_or_else(String::new, |op| format!("{op}, "));
         let cells = (0..metric.values.len()).map(|i| {
             let value = esc(&metric_value(metric, i));
@@ -156,28 +158,34 @@ fn change_html(change: &ChangeWords) -> String {
 }
 
 /// The section with percentile curves, their bands, and the shift function.
-fn distribution(of: &Compared) -> Result<Option<Section>, ExportError> {
+fn distribution(compared: &Compared) -> Result<Option<Section>, ExportError> {
     let mut all = Charts::new("d");
-    let measure = of.comparison.measure;
-    let drawn = charts::compared_percentiles(of.runs, of.looks, measure, None, of.intervals);
+    let measure = compared.comparison.measure;
+    let drawn = charts::compared_percentiles(
+        compared.runs,
+        compared.looks,
+        measure,
+        None,
+        compared.intervals,
+    );
     all.half("Latency by percentile", drawn)?;
-    let first = of.looks.first().map_or("", |look| &look.name);
+    let first = compared.looks.first().map_or("", |look| &look.name);
     let shifts: Vec<_> =
-        of.looks.iter().cloned().zip(of.comparison.shift.iter().cloned()).collect();
+        compared.looks.iter().cloned().zip(compared.comparison.shift.iter().cloned()).collect();
     all.half("Shift function", shift(first, &shifts))?;
     Ok(section("distribution", "Distribution", &all.html()))
 }
 
 /// The section with throughput, p50 and p99 by second.
-fn over_time(of: &Compared) -> Result<Option<Section>, ExportError> {
+fn over_time(compared: &Compared) -> Result<Option<Section>, ExportError> {
     let mut all = Charts::new("t");
-    let measure = of.comparison.measure;
+    let measure = compared.comparison.measure;
     for (title, over) in [
         ("Throughput", Over::Throughput),
         ("p50 over time", Over::Latency(0, measure)),
         ("p99 over time", Over::Latency(1, measure)),
     ] {
-        all.half(title, charts::compared_series(of.runs, of.looks, over))?;
+        all.half(title, charts::compared_series(compared.runs, compared.looks, over))?;
     }
     Ok(section("time", "Over time", &all.html()))
 }

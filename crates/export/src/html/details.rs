@@ -66,7 +66,7 @@ pub(super) fn errors(run: &RunView) -> Option<Section> {
             Cell::text(&group.node),
             Cell::number(when(group.first_us)),
             Cell::number(when(group.last_us)),
-            Cell::html(said(group)).class("wrap"),
+            Cell::html(message(group)).class("wrap"),
         ]
     };
     let table = |label: &'static str, groups: &[ErrorGroup]| {
@@ -85,12 +85,12 @@ pub(super) fn errors(run: &RunView) -> Option<Section> {
 }
 
 /// The error text of the node or the browser, with samples.
-fn said(group: &ErrorGroup) -> String {
+fn message(group: &ErrorGroup) -> String {
     let text = if group.text.is_empty() { "nothing" } else { &group.text };
     if group.samples.is_empty() {
         return esc(text);
     }
-    let one = |s: &fwit_report::run::view::ErrorSample| {
+    let sample = |s: &fwit_report::run::view::ErrorSample| {
         let status = match s.status {
             0 => "no status".to_string(),
             status => format!("HTTP {status}"),
@@ -98,7 +98,7 @@ fn said(group: &ErrorGroup) -> String {
         let (at, took) = (Micros(s.at_us), Micros(s.took_us));
         format!("<li>{}</li>", esc(&format!("at {at}, client {}: {status} after {took}", s.client)))
     };
-    let samples: String = group.samples.iter().map(one).collect();
+    let samples: String = group.samples.iter().map(sample).collect();
     format!("<details><summary>{}</summary><ul>{samples}</ul></details>", esc(text))
 }
 
@@ -174,8 +174,8 @@ pub(super) fn nodes(run: &RunView) -> Option<Section> {
 
 /// The section with browser, machine, and facts about the measurement.
 pub(super) fn environment(run: &RunView) -> Option<Section> {
-    let own = facts(run).into_iter().chain(run.environment.clone());
-    let list: String = own
+    let facts = facts(run).into_iter().chain(run.environment.clone());
+    let list: String = facts
         .map(|(label, text)| format!("<dt>{}</dt><dd>{}</dd>\n", esc(&label), esc(&text)))
         .collect();
     let body = if list.is_empty() { list } else { format!("<dl class=\"facts\">\n{list}</dl>\n") };

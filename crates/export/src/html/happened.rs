@@ -136,8 +136,8 @@ fn stacked(bars: &[parts::PartsBar]) -> String {
         );
         for part in &bar.parts {
             let share = part.us / most;
-            let (part_ms, of) = (parts::ms(part.us), percent(bar.share(part)));
-            let title = format!("{}: {part_ms} ms, {of}: {}", part.name, part.about);
+            let (part_ms, percentage) = (parts::ms(part.us), percent(bar.share(part)));
+            let title = format!("{}: {part_ms} ms, {percentage}: {}", part.name, part.about);
             // If the text does not fit, only the tooltip has it.
             let text = if share > 0.06 { part_ms } else { String::new() };
             out += &format!(
@@ -157,14 +157,14 @@ fn stacked(bars: &[parts::PartsBar]) -> String {
 
 /// The section with leaders and events, and the figures around them.
 pub(super) fn events(run: &RunView) -> Option<Section> {
-    let mut said: Vec<String> =
+    let mut sentences: Vec<String> =
         run.leadership.as_ref().map(happened::leadership).unwrap_or_default();
-    said.extend(happened::redirect_tax(run));
-    if run.source.is_some() || (said.is_empty() && run.episodes.is_empty()) {
+    sentences.extend(happened::redirect_tax(run));
+    if run.source.is_some() || (sentences.is_empty() && run.episodes.is_empty()) {
         return None;
     }
-    said.extend(vitals::sentences(run));
-    let mut body: String = said.iter().map(|text| p(text)).collect();
+    sentences.extend(vitals::sentences(run));
+    let mut body: String = sentences.iter().map(|text| p(text)).collect();
     let heads = [
         ("what", false),
         ("when", true),

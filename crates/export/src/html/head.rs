@@ -16,8 +16,8 @@ use crate::when;
 pub(super) fn head(run: &RunView, name: &str) -> String {
     let mut out = String::from("<header>\n");
     out += &element("h1", name);
-    let of = run.source.as_ref().map_or_else(String::new, |s| format!(" · from “{}”", s.file));
-    out += &element("p class=\"hint\"", &format!("{} · {}{of}", when::start(run), run.id));
+    let origin = run.source.as_ref().map_or_else(String::new, |s| format!(" · from “{}”", s.file));
+    out += &element("p class=\"hint\"", &format!("{} · {}{origin}", when::start(run), run.id));
     match &run.source {
         Some(source) => out += &element("p class=\"lead\"", &about(source)),
         None => {
@@ -138,12 +138,12 @@ fn verdict(run: &RunView) -> String {
 
 /// The main figures.
 fn tiles(run: &RunView) -> String {
-    let (total, own) = (&run.total, run.source.is_none());
+    let (total, by_fwit) = (&run.total, run.source.is_none());
     let percentile = |i| cell(Column::Percentile(i), total, Measure::Cluster).text;
     let (mean, max) = figure::mean_and_max(&total.cluster);
     let span = Micros::from_secs(run.window.measured_s);
     let c = &run.concurrency;
-    let effective = match (own, c.clients) {
+    let effective = match (by_fwit, c.clients) {
         (true, clients) => {
             let ratio = c
                 .littles_law_ratio
@@ -162,9 +162,9 @@ fn tiles(run: &RunView) -> String {
     let list = [
         (
             "Throughput".to_string(),
-            known(own || run.window.measured_s > 0.0, total.rate_per_s),
+            known(by_fwit || run.window.measured_s > 0.0, total.rate_per_s),
             "/s",
-            if own {
+            if by_fwit {
                 format!("over {span}")
             } else {
                 format!("{} answers in {span}", figure::count(total.completed))
@@ -175,12 +175,12 @@ fn tiles(run: &RunView) -> String {
         ("Errors".into(), figure::count(total.errors()), "", errors),
         (
             "Effective concurrency".into(),
-            known(own || c.effective > 0.0, c.effective),
+            known(by_fwit || c.effective > 0.0, c.effective),
             "",
             effective,
         ),
     ];
-    let one = |(name, value, unit, note): &(String, String, &str, String)| {
+    let tile = |(name, value, unit, note): &(String, String, &str, String)| {
         let bad = name == "Errors" && total.errors() > 0;
         format!(
             "<div{}><dt>{}</dt><dd><b>{}</b> <span>{}</span><small>{}</small></dd></div>\n",
@@ -191,6 +191,6 @@ fn tiles(run: &RunView) -> String {
             esc(note)
         )
     };
-    let tiles: String = list.iter().map(one).collect();
+    let tiles: String = list.iter().map(tile).collect();
     format!("<dl class=\"tiles\">\n{tiles}</dl>\n")
 }

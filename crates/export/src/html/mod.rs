@@ -36,8 +36,8 @@ const STYLE: &str = include_str!("report.css");
 
 /// The report of a run.
 pub(crate) fn report(run: &RunView) -> Result<String, ExportError> {
-    let own = run.source.is_none();
-    let groups = (own || !run.clients.is_empty()).then(|| happened::groups(run)).flatten();
+    let by_fwit = run.source.is_none();
+    let groups = (by_fwit || !run.clients.is_empty()).then(|| happened::groups(run)).flatten();
     let sections: Vec<Section> = [
         groups,
         happened::parts(run),
@@ -51,9 +51,9 @@ pub(crate) fn report(run: &RunView) -> Result<String, ExportError> {
         details::slowest(run),
         details::errors(run),
         details::subscribers(run),
-        if own { details::nodes(run) } else { None },
+        if by_fwit { details::nodes(run) } else { None },
         details::environment(run),
-        if own { details::plan(run) } else { details::missing(run) },
+        if by_fwit { details::plan(run) } else { details::missing(run) },
     ]
     .into_iter()
     .flatten()
@@ -98,8 +98,8 @@ fn page(name: &str, head: &str, sections: &[Section], foot: &str) -> String {
 
 /// The report's footer: which program made it, and from what.
 fn foot(run: &RunView) -> String {
-    let made = run.environment.get("fwit");
-    let by = match (&run.source, made) {
+    let version = run.environment.get("fwit");
+    let by = match (&run.source, version) {
         (Some(source), _) => format!("measured by {}, opened in fwit", source.tool),
         (None, Some(version)) => format!("measured by fwit {version}"),
         (None, None) => "measured by fwit".into(),

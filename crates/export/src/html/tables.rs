@@ -10,10 +10,10 @@ use super::text::{Cell, Section, Table, folded, hint, section};
 
 /// The section with the tables by operation.
 pub(super) fn by_operation(run: &RunView) -> Option<Section> {
-    let own = run.source.is_none();
+    let by_fwit = run.source.is_none();
     let share = browser_share::of_run(run);
     let mut body = String::new();
-    if own {
+    if by_fwit {
         let words = Measure::Cluster.about();
         body += &hint(&format!("Latency: {words}."));
         body += &browser_share::sentence(run).map_or_else(String::new, |text| hint(&text));
@@ -30,7 +30,7 @@ pub(super) fn by_operation(run: &RunView) -> Option<Section> {
     body += &hint(
         "≈ is a rough value, – means too few answers: a reliable percentile has ten slower ones.",
     );
-    if own {
+    if by_fwit {
         for measure in measures(&[&run.total]).into_iter().skip(1) {
             let name = fwit_quantities::units::capital(measure.label());
             body += &folded(&format!("{name} time: {}", measure.about()), &table(measure));

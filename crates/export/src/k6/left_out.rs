@@ -25,7 +25,7 @@ pub fn left_out(plan: &Plan) -> Vec<String> {
     let faults: Vec<String> = plan.chaos.iter().map(|c| format!("“{}”", c.text)).collect();
     add(!faults.is_empty(), format!("Faults: {} must be caused by hand.", faults.join(", ")));
     for threshold in &plan.thresholds {
-        match options::one(threshold, &plan.load) {
+        match options::threshold_entry(threshold, &plan.load) {
             Err(why) => add(true, format!("The threshold “{}”: {why}.", threshold.text)),
             Ok(_) => add(
                 threshold.abort,

@@ -15,7 +15,7 @@ const GRACE_S: f64 = 10.0;
 pub(super) fn options(plan: &Plan) -> Value {
     let mut thresholds = Map::new();
     for threshold in &plan.thresholds {
-        let Ok((metric, entry)) = one(threshold, &plan.load) else { continue };
+        let Ok((metric, entry)) = threshold_entry(threshold, &plan.load) else { continue };
         let list = thresholds.entry(metric).or_insert_with(|| Value::Array(Vec::new()));
         if let Value::Array(list) = list {
             list.push(entry);
@@ -118,7 +118,10 @@ fn seconds(s: f64) -> String {
 ///
 /// # Errors
 /// k6 has no equivalent. The error is the reason, worded to follow “is left out: ”.
-pub(super) fn one(threshold: &Threshold, load: &Load) -> Result<(String, Value), &'static str> {
+pub(super) fn threshold_entry(
+    threshold: &Threshold,
+    load: &Load,
+) -> Result<(String, Value), &'static str> {
     let sign = match threshold.sign {
         Sign::Less => "<",
         Sign::AtMost => "<=",

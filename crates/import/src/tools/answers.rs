@@ -37,12 +37,13 @@ pub(super) fn read(
     mut left_out: impl FnMut(&mut Draft, u64),
 ) -> Result<Option<Read>, ImportError> {
     let header = input.line()?.unwrap_or_default().into_owned();
-    let own: Vec<String> = header.split(',').map(ToString::to_string).collect();
-    let columns = own.len();
-    let (Some(took), Some(status)) = (column(&own, names.took), column(&own, names.status)) else {
+    let titles: Vec<String> = header.split(',').map(ToString::to_string).collect();
+    let columns = titles.len();
+    let (Some(took), Some(status)) = (column(&titles, names.took), column(&titles, names.status))
+    else {
         return Ok(None);
     };
-    let start = column(&own, names.began);
+    let start = column(&titles, names.began);
     let mut read = Read { rows: 0, cut_off: false };
     loop {
         let line = input.line_number() + 1;

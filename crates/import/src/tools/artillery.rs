@@ -32,8 +32,8 @@ const TIMES: &str = "plugins.metrics-by-endpoint.response_time.";
 const PERIOD_MS: i64 = 10_000;
 
 fn recognizes(head: &[u8]) -> bool {
-    let own = ["\"aggregate\"", "\"counters\"", "\"firstCounterAt\""];
-    figures::has_all(head, &own)
+    let keys = ["\"aggregate\"", "\"counters\"", "\"firstCounterAt\""];
+    figures::has_all(head, &keys)
         || figures::has_all(head, &["\"aggregate\"", "\"counters\"", "\"vusers.created\""])
 }
 
@@ -229,12 +229,12 @@ impl Times {
             (99.0, &self.p99),
             (99.9, &self.p999),
         ];
-        let one = |(p, value)| Some((p, figures::time(value, 1e3)?));
+        let percentile = |(p, value)| Some((p, figures::time(value, 1e3)?));
         Given {
             count: figures::count(&self.count).unwrap_or_default(),
             mean_us: figures::exact(&self.mean, 1e3),
             max_us: figures::time(&self.max, 1e3),
-            percent: list.into_iter().filter_map(one).collect(),
+            percent: list.into_iter().filter_map(percentile).collect(),
             ..Given::default()
         }
     }

@@ -27,8 +27,8 @@ pub const JSON: Importer =
     Importer { tool: "autocannon", form: "JSON", layout: Layout::Whole, recognizes, read };
 
 fn recognizes(head: &[u8]) -> bool {
-    let own = ["\"non2xx\"", "\"pipelining\"", "\"timeouts\"", "\"latency\"", "\"throughput\""];
-    figures::has_all(head, &own)
+    let keys = ["\"non2xx\"", "\"pipelining\"", "\"timeouts\"", "\"latency\"", "\"throughput\""];
+    figures::has_all(head, &keys)
 }
 
 #[derive(Default, Deserialize)]
@@ -178,8 +178,8 @@ fn answers(draft: &mut Draft, place: crate::draft::Place, file: &File) -> Answer
 }
 
 fn latency(draft: &mut Draft, place: crate::draft::Place, file: &File, answers: &Answers) {
-    let told = file.latency.get("totalCount").and_then(figures::count);
-    draft.about.corrected = match told {
+    let total_count = file.latency.get("totalCount").and_then(figures::count);
+    draft.about.corrected = match total_count {
         // autocannon has added latencies of requests that it would have sent in the meantime.
         Some(timed) if timed > answers.all => Correction::Corrected,
         Some(timed) if timed == answers.all || timed == answers.done => Correction::Uncorrected,
@@ -189,20 +189,20 @@ fn latency(draft: &mut Draft, place: crate::draft::Place, file: &File, answers: 
         draft.warn(format!(
             "autocannon corrected the latencies: {} are of answers, {} were added by it.",
             answers.all,
-            told.unwrap_or_default().saturating_sub(answers.all)
+            total_count.unwrap_or_default().saturating_sub(answers.all)
         ));
     }
-    if told.is_some_and(|timed| timed < answers.all) {
+    if total_count.is_some_and(|timed| timed < answers.all) {
         draft.warn("The latencies are of 2xx answers only (--excludeErrorStats).");
     }
     let named = |(key, value): (&String, &Value)| Some((percent(key)?, figures::time(value, 1e3)?));
-    let of = |key: &str| file.latency.get(key);
-    let lowest = of("min").and_then(|v| figures::time(v, 1e3)).map(|us| (0.0, us));
-    let mean = of("mean").or_else(|| of("average"));
+    let value_of = |key: &str| file.latency.get(key);
+    let lowest = value_of("min").and_then(|v| figures::time(v, 1e3)).map(|us| (0.0, us));
+    let mean = value_of("mean").or_else(|| value_of("average"));
     let given = Given {
-        count: told.unwrap_or(answers.all),
+        count: total_count.unwrap_or(answers.all),
         mean_us: mean.and_then(|v| figures::exact(v, 1e3)),
-        max_us: of("max").and_then(|v| figures::time(v, 1e3)),
+        max_us: value_of("max").and_then(|v| figures::time(v, 1e3)),
         percent: lowest.into_iter().chain(file.latency.iter().filter_map(named)).collect(),
         ..Given::default()
     };
@@ -247,9 +247,9 @@ mod tests {
 
     #[test]
     fn a_damaged_run_leaves_those_before_it() {
-        let one = r#"{"url":"http://u:secret@a:1/x?y","pipelining":1,"timeouts":0,"throughput":{},
+        let run = r#"{"url":"http://u:secret@a:1/x?y","pipelining":1,"timeouts":0,"throughput":{},
             "2xx":10,"non2xx":0,"duration":1,"latency":{"mean":2,"totalCount":10},"requests":{}}"#;
-        let text = format!("{one}\n{one}\n{}", &one[..60]);
+        let text = format!("{run}\n{run}\n{}", &run[..60]);
         let mut input = Input::new("x", text.as_bytes()).unwrap();
         let drafts = read(&mut input).unwrap();
         assert_eq!(drafts.len(), 2);

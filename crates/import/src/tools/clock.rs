@@ -154,7 +154,7 @@ impl Cycle {
         let last = self.last_us.unwrap_or(us);
         let cycles = match repeats_us {
             0 => 0,
-            one => (last - us + one / 2).div_euclid(one),
+            cycle_us => (last - us + cycle_us / 2).div_euclid(cycle_us),
         };
         let us = us + cycles * repeats_us;
         self.last_us = Some(us);
@@ -177,7 +177,7 @@ fn parts(date: &str) -> Option<[u32; 3]> {
     const MONTHS: &str = "jan feb mar apr may jun jul aug sep oct nov dec";
     let month = |name: &str| {
         let name = name.get(..3)?.to_ascii_lowercase();
-        MONTHS.split(' ').zip(1..).find(|(own, _)| *own == name).map(|(_, number)| number)
+        MONTHS.split(' ').zip(1..).find(|(known, _)| *known == name).map(|(_, number)| number)
     };
     let mut numbers =
         date.split(['-', '/', '.']).map(|part| part.parse().ok().or_else(|| month(part)));

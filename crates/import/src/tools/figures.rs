@@ -41,9 +41,9 @@ pub(super) fn documents<T: DeserializeOwned>(
     text: &str,
 ) -> Result<(Vec<T>, Option<String>), ImportError> {
     let mut all = Vec::new();
-    for one in serde_json::Deserializer::from_str(text).into_iter::<T>() {
-        match one {
-            Ok(one) => all.push(one),
+    for document in serde_json::Deserializer::from_str(text).into_iter::<T>() {
+        match document {
+            Ok(document) => all.push(document),
             Err(error) if all.is_empty() => return Err(broken(form, &error)),
             Err(error) => {
                 let text = format!(
@@ -138,13 +138,13 @@ impl Given {
     fn tidy(mut self, draft: &mut Draft) -> GivenFile {
         self.percent.retain(|(p, _)| (0.0..=100.0).contains(p));
         self.percent.truncate(ENTRIES_MAX);
-        let own = std::mem::take(&mut self.more);
+        let more = std::mem::take(&mut self.more);
         let agrees = |(p, us): &(f64, u64)| {
             let fits = |(q, v): &(f64, u64)| (q <= p || v >= us) && (q >= p || v <= us);
-            self.percent.iter().all(|one| one.0 != *p && fits(one))
+            self.percent.iter().all(|given| given.0 != *p && fits(given))
         };
-        let own: Vec<(f64, u64)> = own.into_iter().filter(agrees).collect();
-        self.percent.extend(own.into_iter().filter(|(p, _)| (0.0..=100.0).contains(p)));
+        let more: Vec<(f64, u64)> = more.into_iter().filter(agrees).collect();
+        self.percent.extend(more.into_iter().filter(|(p, _)| (0.0..=100.0).contains(p)));
         self.percent.sort_by(|a, b| a.0.total_cmp(&b.0).then(a.1.cmp(&b.1)));
         let mut percentiles: Vec<(f64, u64)> = Vec::new();
         for (p, us) in self.percent {

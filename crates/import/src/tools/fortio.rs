@@ -160,10 +160,10 @@ fn answers(draft: &mut Draft, place: Place, codes: &BTreeMap<String, Value>, tim
 
 fn latency(draft: &mut Draft, place: Place, histogram: &Histogram, timed: u64, nighthawk: bool) {
     let lowest = figures::time(&histogram.min, 1e6).map(|us| (0.0, us));
-    let told = histogram.percentiles.iter().flatten().take(ENTRIES_MAX);
+    let percentiles = histogram.percentiles.iter().flatten().take(ENTRIES_MAX);
     // Nighthawk's percentiles are fractions of 1.
     let scale = if nighthawk { 100.0 } else { 1.0 };
-    let told = told.filter_map(|p| {
+    let percentiles = percentiles.filter_map(|p| {
         Some((figures::number(&p.percentile)? * scale, figures::time(&p.value, 1e6)?))
     });
     let mut more: Vec<(f64, u64)> = Vec::new();
@@ -179,7 +179,7 @@ fn latency(draft: &mut Draft, place: Place, histogram: &Histogram, timed: u64, n
         count: timed,
         mean_us: figures::exact(&histogram.avg, 1e6),
         max_us: figures::time(&histogram.max, 1e6).or_else(|| more.last().map(|(_, us)| *us)),
-        percent: lowest.into_iter().chain(told).collect(),
+        percent: lowest.into_iter().chain(percentiles).collect(),
         more,
     };
     given.only(draft, place);

@@ -83,9 +83,9 @@ fn is_other(head: &[u8]) -> bool {
 }
 
 fn refuse(_: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
-    let said = "This is js/stats.js of Gatling’s HTML report, a script. Open the report’s \
+    let message = "This is js/stats.js of Gatling’s HTML report, a script. Open the report’s \
                 simulation.log instead.";
-    Err(ImportError::Refused(said.into()))
+    Err(ImportError::Refused(message.into()))
 }
 
 pub(super) fn about(form: &'static str, carries: Carries) -> About {
@@ -193,7 +193,7 @@ fn read_stats(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
     } else {
         let stats: Stats = serde_json::from_str(&text).map_err(broken)?;
         draft.warn("It has the figures of all requests together only.");
-        one(&mut draft, "all requests", &stats);
+        add_requests(&mut draft, "all requests", &stats);
         stats
     };
     let Some([total, ..]) = stats.counts() else {
@@ -213,14 +213,14 @@ fn read_stats(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
 fn request_rows(draft: &mut Draft, node: &Node, depth: usize) {
     if node.kind == "REQUEST" {
         let name = [&node.path, &node.name, &node.stats.name].into_iter().find(|n| !n.is_empty());
-        one(draft, name.map_or(UNNAMED, String::as_str), &node.stats);
+        add_requests(draft, name.map_or(UNNAMED, String::as_str), &node.stats);
     }
     if depth < DEPTH_MAX {
         node.contents.values().for_each(|child| request_rows(draft, child, depth + 1));
     }
 }
 
-fn one(draft: &mut Draft, name: &str, stats: &Stats) {
+fn add_requests(draft: &mut Draft, name: &str, stats: &Stats) {
     let Some([total, ok, ko]) = stats.counts() else {
         draft.warn("Requests whose counts are missing or do not add up were left out.");
         return;
@@ -303,8 +303,8 @@ fn run(draft: &mut Draft, fields: &[&str]) -> Option<()> {
     draft.started_us = fields.get(at).and_then(|f| time_of(f));
     let text = |field: Option<&&str>| field.map(|f| f.trim().to_string()).filter(|f| !f.is_empty());
     draft.version = text(fields.get(at + 2));
-    let said = text(fields.get(at + 1)).or_else(|| text(fields.get(1)));
-    draft.name = said.map(|said| format!("Gatling: {said}")).unwrap_or_default();
+    let title = text(fields.get(at + 1)).or_else(|| text(fields.get(1)));
+    draft.name = title.map(|title| format!("Gatling: {title}")).unwrap_or_default();
     Some(())
 }
 
@@ -380,11 +380,11 @@ mod tests {
     #[test]
     fn what_can_not_be_read_is_refused_with_what_to_do() {
         let script = b"var stats = {\n type: \"GROUP\", \"numberOfRequests\": {";
-        let mut said = String::new();
+        let mut message = String::new();
         crate::open("x", std::io::Cursor::new(script), &mut |_| true, &mut |found| {
-            said = found.item.unwrap_err().to_string();
+            message = found.item.unwrap_err().to_string();
         });
-        assert!(said.contains("a script") && said.contains("simulation.log"), "{said}");
+        assert!(message.contains("a script") && message.contains("simulation.log"), "{message}");
     }
 
     #[test]
@@ -432,8 +432,11 @@ mod tests {
 
     #[test]
     fn counts_are_numbers_or_texts() {
-        let of = |text: &str| counted(&serde_json::from_str(text).unwrap());
-        assert_eq!((of("388"), of("\"   32,682\""), of("\"-\"")), (Some(388), Some(32_682), None));
-        assert_eq!((of("-1"), of("1e300"), of("1.5")), (None, None, None));
+        let count_of = |text: &str| counted(&serde_json::from_str(text).unwrap());
+        assert_eq!(
+            (count_of("388"), count_of("\"   32,682\""), count_of("\"-\"")),
+            (Some(388), Some(32_682), None)
+        );
+        assert_eq!((count_of("-1"), count_of("1e300"), count_of("1.5")), (None, None, None));
     }
 }

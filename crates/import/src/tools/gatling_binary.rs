@@ -141,8 +141,8 @@ fn begin<R: BufRead>(records: &mut Records<R>, draft: &mut Draft) -> Result<Run,
     draft.version = Some(records.text()?);
     let class = records.text()?;
     let start = i64::from_be_bytes(records.bytes()?);
-    let said = records.text()?;
-    let name = if said.trim().is_empty() { &class } else { &said };
+    let description = records.text()?;
+    let name = if description.trim().is_empty() { &class } else { &description };
     draft.name = format!("Gatling: {}", name.trim());
     draft.started_us = time(start);
     if draft.started_us.is_none() {
@@ -338,11 +338,11 @@ mod tests {
         // The log is read up to its last whole record.
         let draft = open(&log[..log.len() - 2]).unwrap().remove(0);
         assert!(draft.finish("x").unwrap().source.unwrap().warnings.join(" ").contains("cut off"));
-        let said = |bytes: &[u8]| open(bytes).map(|_| ()).unwrap_err().to_string();
-        assert!(said(&log[..30]).contains("beginning"));
+        let message = |bytes: &[u8]| open(bytes).map(|_| ()).unwrap_err().to_string();
+        assert!(message(&log[..30]).contains("beginning"));
         let mut wrong = log;
         wrong.push(77);
-        let text = said(&wrong);
+        let text = message(&wrong);
         assert!(text.contains("record 12") && text.contains("unknown kind 77"), "{text}");
     }
 

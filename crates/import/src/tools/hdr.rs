@@ -210,20 +210,20 @@ mod tests {
             values.iter().for_each(|(v, n)| h.record_n(*v, *n).unwrap());
             let mut bytes = Vec::new();
             V2DeflateSerializer::new().serialize(&h, &mut bytes).unwrap();
-            let own: Vec<(u64, u64)> =
+            let decoded: Vec<(u64, u64)> =
                 decode(&STANDARD.encode(bytes)).unwrap().iter().map(|b| (b.high, b.count)).collect();
             let library: Vec<(u64, u64)> = h
                 .iter_recorded()
                 .map(|v| (h.highest_equivalent(v.value_iterated_to()), v.count_at_value()))
                 .collect();
-            prop_assert_eq!(own, library);
+            prop_assert_eq!(decoded, library);
         }
 
         #[test]
         fn damage_is_an_error_or_a_histogram(plain in proptest::collection::vec(any::<u8>(), 0..200), version in 0..3_usize) {
             let (outer, inner) = [V0, V1, V2][version];
-            let own = [&(FAMILY | 0x80 | inner).to_be_bytes()[..], &plain].concat();
-            let _ = decode(&pack(FAMILY | 0x80 | outer, &own));
+            let with_header = [&(FAMILY | 0x80 | inner).to_be_bytes()[..], &plain].concat();
+            let _ = decode(&pack(FAMILY | 0x80 | outer, &with_header));
             let _ = decode(&pack(FAMILY | 0x80 | outer, &plain));
         }
     }

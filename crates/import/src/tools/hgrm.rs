@@ -193,11 +193,11 @@ impl Spectrum {
     }
 }
 
-/// The unit of a table, and the reason for the choice. `said`: the unit that a text in the file
+/// The unit of a table, and the reason for the choice. `stated`: the unit that a text in the file
 /// names.
-fn unit_of(spectrum: &Spectrum, said: Option<Unit>) -> (Unit, String) {
+fn unit_of(spectrum: &Spectrum, stated: Option<Unit>) -> (Unit, String) {
     let largest = spectrum.rows.last().map_or(0.0, |row| row.value);
-    if let Some(unit) = said {
+    if let Some(unit) = stated {
         return (unit, format!("Values were taken as {}, as a text in the file says.", unit.0));
     }
     let smaller = match largest {
@@ -232,36 +232,36 @@ pub(super) fn named(line: &str) -> Option<Unit> {
 
 fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
     let mut drafts = Vec::new();
-    let (mut spectrum, mut said) = (None::<Spectrum>, None);
+    let (mut spectrum, mut stated) = (None::<Spectrum>, None);
     let chosen = input.readings().unit();
     loop {
         let number = input.line_number() + 1;
         let Some(line) = input.line()? else { break };
         if is_header(&line) {
             let before = spectrum.replace(Spectrum::default());
-            drafts.extend(before.and_then(|block| draft(&block, said, chosen)));
-            said = named(&line).or(said);
+            drafts.extend(before.and_then(|block| draft(&block, stated, chosen)));
+            stated = named(&line).or(stated);
             if drafts.len() >= RUNS_ENOUGH {
                 return Ok(drafts);
             }
         } else if !spectrum.as_mut().is_some_and(|block| block.line(&line, number)) {
-            said = named(&line).or(said);
+            stated = named(&line).or(stated);
         }
     }
-    drafts.extend(spectrum.and_then(|block| draft(&block, said, chosen)));
+    drafts.extend(spectrum.and_then(|block| draft(&block, stated, chosen)));
     if drafts.is_empty() {
         return Err(ImportError::empty(FORM, "it has no row of percentiles"));
     }
     Ok(drafts)
 }
 
-fn draft(spectrum: &Spectrum, said: Option<Unit>, chosen: Option<Unit>) -> Option<Draft> {
+fn draft(spectrum: &Spectrum, stated: Option<Unit>, chosen: Option<Unit>) -> Option<Draft> {
     if spectrum.is_empty() {
         return None;
     }
-    let (unit, why) = match chosen.filter(|_| said.is_none()) {
+    let (unit, why) = match chosen.filter(|_| stated.is_none()) {
         Some(unit) => (unit, super::chosen(unit)),
-        None => unit_of(spectrum, said),
+        None => unit_of(spectrum, stated),
     };
     let mut draft = Draft::new(About {
         tool: "HdrHistogram",
@@ -274,7 +274,7 @@ fn draft(spectrum: &Spectrum, said: Option<Unit>, chosen: Option<Unit>) -> Optio
     let place = draft.place("request", Kind::Read, "");
     draft.count(place, Outcome::Ok, spectrum.total());
     draft.warn(why);
-    if said.is_none() {
+    if stated.is_none() {
         draft.readings = Reading::Times(unit).others();
     }
     draft.warn("The file does not say which requests failed: all count as successful.");
@@ -288,7 +288,7 @@ fn draft(spectrum: &Spectrum, said: Option<Unit>, chosen: Option<Unit>) -> Optio
 mod tests {
     use super::*;
 
-    fn of(text: &str) -> Vec<Draft> {
+    fn opened(text: &str) -> Vec<Draft> {
         assert!(recognizes(text.as_bytes()));
         read(&mut Input::new("x", text.as_bytes()).unwrap()).unwrap()
     }
@@ -314,7 +314,7 @@ mod tests {
             (whole, "µs"),
             (large, "ns"),
         ] {
-            let drafts = of(&text);
+            let drafts = opened(&text);
             assert_eq!(drafts[0].about.unit, unit);
             assert!(drafts[0].warnings().iter().any(|w| w.contains(unit)));
         }
@@ -324,10 +324,10 @@ mod tests {
     fn rows_that_fall_or_are_cut_off_are_left_out() {
         let mut text = table(&[(1.9, 0.0, 1), (-5.0, 0.2, 3), (9.8, 0.5, 5), (9.9, 0.6, 4)]);
         text += "       90.1 0.75000000 1";
-        let draft = of(&text).remove(0);
-        let said = draft.warnings().join("\n");
-        assert!(said.contains("3 lines were left out, the first of them line 4"), "{said}");
-        assert!(said.contains("cut off"), "{said}");
+        let draft = opened(&text).remove(0);
+        let warnings = draft.warnings().join("\n");
+        assert!(warnings.contains("3 lines were left out, the first of them line 4"), "{warnings}");
+        assert!(warnings.contains("cut off"), "{warnings}");
         let run = draft.finish("x").unwrap();
         assert_eq!((run.totals["request"].issued, run.latency[0].count), (5, 5));
     }
@@ -335,7 +335,7 @@ mod tests {
     #[test]
     fn each_percentile_of_the_file_has_its_value() {
         let rows = [(1.0, 0.25, 3_000), (2.0, 0.5, 8_000), (3.0, 0.9, 9_800), (20.0, 1.0, 10_000)];
-        let run = of(&table(&rows)).remove(0).finish("x").unwrap();
+        let run = opened(&table(&rows)).remove(0).finish("x").unwrap();
         let times = run.latency[0].hist.histogram();
         let at = [0.5, 0.9, 1.0].map(|p| (times.value_at_quantile(p) as f64 / 1e3).round());
         assert_eq!(at, [2.0, 3.0, 20.0]);
@@ -347,7 +347,7 @@ mod tests {
         let text = text + "#[Mean    =       10.500, StdDeviation   =        0.567]\n";
         let german = |text: String| text.replace('.', ",");
         let [run, other] = [text.clone(), german(text)].map(|text| {
-            let run = of(&text).remove(0).finish("x").unwrap();
+            let run = opened(&text).remove(0).finish("x").unwrap();
             (run.latency[0].mean_us, run.latency[0].max_us, run.totals["request"].issued)
         });
         assert_eq!(run, other);
@@ -355,7 +355,7 @@ mod tests {
 
     #[test]
     fn several_in_a_file_are_several_runs() {
-        let one = table(&[(1.9, 0.0, 1), (9.8, 1.0, 5)]);
-        assert_eq!(of(&format!("{one}\n{one}{one}")).len(), 3);
+        let run = table(&[(1.9, 0.0, 1), (9.8, 1.0, 5)]);
+        assert_eq!(opened(&format!("{run}\n{run}{run}")).len(), 3);
     }
 }

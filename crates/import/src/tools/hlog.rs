@@ -161,7 +161,7 @@ fn several_times(head: &[u8]) -> BTreeSet<String> {
     let text = String::from_utf8_lossy(head);
     let tags = text.lines().filter_map(|line| line.strip_prefix("Tag=")?.split(',').next());
     let parts: Vec<(&str, Part)> = tags.map(part).collect();
-    let other = |op: &str| parts.iter().any(|(own, part)| *own == op && *part != Part::Response);
+    let other = |op: &str| parts.iter().any(|(name, part)| *name == op && *part != Part::Response);
     let responses = parts.iter().filter(|(op, part)| *part == Part::Response && other(op));
     responses.map(|(op, _)| (*op).to_string()).collect()
 }
@@ -316,8 +316,8 @@ fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
         }
         if line.starts_with('#') {
             base_s = time(&line, "BaseTime").or(base_s);
-            if let Some(own) = logged(&line) {
-                op = part(own).0.to_string();
+            if let Some(name) = logged(&line) {
+                op = part(name).0.to_string();
             }
             continue;
         }
@@ -410,15 +410,15 @@ mod tests {
     /// seconds, and a damaged line.
     #[test]
     fn a_log_begun_anew_is_another_run() {
-        let one = format!("0.0,3.0,0.0,{}\n", ten_values(1_000_000));
+        let interval = format!("0.0,3.0,0.0,{}\n", ten_values(1_000_000));
         let text = format!(
-            "#[StartTime: 1441812279.5 (seconds since epoch), x]\n{one}3.0,3.0,0.0,HIST\n\
-             #[StartTime: 1441812400.5 (seconds since epoch), x]\n{one}"
+            "#[StartTime: 1441812279.5 (seconds since epoch), x]\n{interval}3.0,3.0,0.0,HIST\n\
+             #[StartTime: 1441812400.5 (seconds since epoch), x]\n{interval}"
         );
         let drafts = read(&mut Input::new("x", text.as_bytes()).unwrap()).unwrap();
         assert_eq!(drafts.len(), 2);
-        let said = drafts[0].warnings().join("\n");
-        assert!(said.contains("Line 3 was left out"), "{said}");
+        let warnings = drafts[0].warnings().join("\n");
+        assert!(warnings.contains("Line 3 was left out"), "{warnings}");
         let run = drafts.into_iter().next().unwrap().finish("x").unwrap();
         assert_eq!(run.started_at, "2015-09-09T15:24:39.500Z");
         assert_eq!(run.totals["request"].issued, 10);

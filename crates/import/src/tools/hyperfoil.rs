@@ -153,8 +153,8 @@ impl Summary {
     fn counts(&self) -> Option<Counts> {
         let n = |n: i64| (0..=COUNT_MAX).contains(&n).then_some(n as u64);
         let (requests, responses) = (n(self.request_count)?, n(self.response_count)?);
-        let status = |of: fn(&Statuses) -> i64| {
-            n(of(&self.statuses))?.checked_add(n(of(&self.extensions.http))?)
+        let status = |field: fn(&Statuses) -> i64| {
+            n(field(&self.statuses))?.checked_add(n(field(&self.extensions.http))?)
         };
         // A response may be invalid because of its status, or because of a check of its content.
         let unavailable = status(|s| s.status_5xx)?.min(responses);
@@ -216,7 +216,7 @@ fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
             0 | 1 => entry.metric.clone(),
             _ => format!("{}: {}", entry.phase, entry.metric),
         };
-        one(&mut draft, entry, &op, measured.len() == 1);
+        add_metric(&mut draft, entry, &op, measured.len() == 1);
     }
     let starts = measured.iter().filter_map(|e| time(e.total.start));
     let ends = measured.iter().filter_map(|e| time(e.total.end));
@@ -227,10 +227,10 @@ fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
     let sessions = measured.iter().map(|e| e.total.max_sessions).max();
     draft.clients_planned = sessions.and_then(|n| u32::try_from(n).ok()).filter(|n| *n > 0);
     for failure in file.failures.iter().take(100) {
-        let of: Vec<&str> =
+        let names: Vec<&str> =
             [&failure.phase, &failure.metric].into_iter().flatten().map(String::as_str).collect();
         draft.thresholds.push(ThresholdResult {
-            text: clip(&format!("SLA of {}", of.join(", "))),
+            text: clip(&format!("SLA of {}", names.join(", "))),
             value: None,
             words: clip(failure.message.as_deref().unwrap_or("not met")),
             pass: Some(false),
@@ -240,7 +240,7 @@ fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
     Ok(vec![draft])
 }
 
-fn one(draft: &mut Draft, entry: &Entry, op: &str, alone: bool) {
+fn add_metric(draft: &mut Draft, entry: &Entry, op: &str, alone: bool) {
     let summary = &entry.total.summary;
     let Some(counts) = summary.counts() else {
         draft.warn("Metrics whose counts can't be right were left out.");
@@ -291,14 +291,14 @@ fn latencies(draft: &mut Draft, place: Place, entry: &Entry) {
         let width = if bucket.percentile > 0.0 { to.saturating_sub(from) } else { 0 };
         steps.push((to, width, count));
     }
-    let sum = |of: fn(&(u64, u64, u64)) -> f64| steps.iter().map(of).sum::<f64>();
+    let sum = |value: fn(&(u64, u64, u64)) -> f64| steps.iter().map(value).sum::<f64>();
     let timed = sum(|(_, _, count)| *count as f64);
     let upper = sum(|(to, _, count)| *to as f64 * *count as f64);
     let most = sum(|(_, width, count)| *width as f64 * (*count - 1) as f64 / 2.0);
-    let told = Some(entry.total.summary.mean_response_time).filter(|ns| *ns > 0.0);
-    let told = told.and_then(from_ns).map(|us| us as f64 * timed);
-    let deep = match told {
-        Some(told) if most > 0.0 => ((upper - told) / most).clamp(0.0, 1.0),
+    let mean_ns = Some(entry.total.summary.mean_response_time).filter(|ns| *ns > 0.0);
+    let sum_us = mean_ns.and_then(from_ns).map(|us| us as f64 * timed);
+    let deep = match sum_us {
+        Some(sum_us) if most > 0.0 => ((upper - sum_us) / most).clamp(0.0, 1.0),
         _ => 1.0,
     };
     let before = *draft.sum_us(place);
@@ -312,7 +312,7 @@ fn latencies(draft: &mut Draft, place: Place, entry: &Entry) {
             draft.latency(place, to.saturating_sub(down as u64), share);
         }
     }
-    if let Some(told) = told {
-        *draft.sum_us(place) = before + told;
+    if let Some(sum_us) = sum_us {
+        *draft.sum_us(place) = before + sum_us;
     }
 }

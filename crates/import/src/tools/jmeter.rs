@@ -83,7 +83,7 @@ pub(super) fn columns<R: BufRead>(rows: &Rows<R>) -> Option<Vec<String>> {
         return None;
     }
     let all: Vec<String> = all.iter().map(|name| column(name)).collect();
-    let has = |names: &[&str]| names.iter().all(|name| all.iter().any(|own| own == name));
+    let has = |names: &[&str]| names.iter().all(|name| all.iter().any(|known| known == name));
     let is_header = has(&["elapsed", "timeStamp"])
         || has(&["elapsed", "label", "success"])
         || has(&["elapsed", "label", "responseCode"]);
@@ -92,8 +92,8 @@ pub(super) fn columns<R: BufRead>(rows: &Rows<R>) -> Option<Vec<String>> {
 
 /// A column's name as JMeter writes it.
 fn column(name: &str) -> String {
-    let own = [&OLD[..], &NEW[..]].concat().into_iter().find(|own| same_name(own, name));
-    own.unwrap_or(name).to_string()
+    let known = [&OLD[..], &NEW[..]].concat().into_iter().find(|known| same_name(known, name));
+    known.unwrap_or(name).to_string()
 }
 
 /// Whether a file that begins like this has a header; `None` if it is not a JTL file.
@@ -231,7 +231,7 @@ impl Run {
         let draft = &mut self.requests;
         let status = row.code.parse::<u16>().ok().filter(|s| (100..1000).contains(s));
         let status = status.unwrap_or_default();
-        let said = match row.failure.trim() {
+        let message = match row.failure.trim() {
             "" => row.message.trim_start_matches("Non HTTP response message: "),
             failure => failure,
         };
@@ -254,7 +254,7 @@ impl Run {
             redirected: row.redirected || (300..400).contains(&status),
             client: Some(row.thread.as_str()).filter(|name| !name.is_empty()),
             status,
-            error: said,
+            error: message,
         });
         let Some((began, ended)) = span else { return };
         if let Ok(threads) = row.threads.parse::<f64>() {
@@ -452,7 +452,7 @@ impl Row {
     /// Reads the columns of a row that are used.
     pub(super) fn take<R: BufRead>(&mut self, columns: &[String], rows: &Rows<R>) {
         let cell = |name: &str| {
-            let at = columns.iter().position(|own| own == name);
+            let at = columns.iter().position(|column| column == name);
             at.map(|at| short(&rows.text(Some(at))).to_string())
         };
         let text = |name: &str| cell(name).unwrap_or_default();
@@ -612,9 +612,9 @@ mod tests {
             at += took;
             ends += &format!("{at},{took},GET a,T 1,true\n");
         }
-        let told =
+        let warns =
             |text: &str| csv(text)[0].warnings().iter().any(|w| w.contains("may be the ends"));
-        assert!(told(&ends));
-        assert!(!told(&starts));
+        assert!(warns(&ends));
+        assert!(!warns(&starts));
     }
 }

@@ -104,7 +104,7 @@ mod tests {
     use super::*;
 
     fn early(rows: &[(&str, &str, i64, i64)]) -> Vec<Early> {
-        let one = |&(thread, label, at, took): &(&str, &str, i64, i64)| Early {
+        let sample = |&(thread, label, at, took): &(&str, &str, i64, i64)| Early {
             thread: thread.into(),
             label: label.into(),
             at_us: (at >= 0).then_some(at * 1_000),
@@ -113,7 +113,7 @@ mod tests {
             is_transaction: false,
             samples: 0,
         };
-        rows.iter().map(one).collect()
+        rows.iter().map(sample).collect()
     }
 
     #[test]
@@ -131,7 +131,7 @@ mod tests {
             let found = names.map(|name| parts.part(name));
             assert_eq!(found, [Part::No, part, part, Part::No, Part::No], "{rows:?}");
         }
-        let own = [("1", "Step", 0, 30), ("1", "Step-1", 40, 100), ("1", "Step-2", 150, 10)];
-        assert_eq!(Parts::of(&early(&own), 1_000).part("Step-1"), Part::No);
+        let steps = [("1", "Step", 0, 30), ("1", "Step-1", 40, 100), ("1", "Step-2", 150, 10)];
+        assert_eq!(Parts::of(&early(&steps), 1_000).part("Step-1"), Part::No);
     }
 }

@@ -123,9 +123,9 @@ fn read_xml(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
                 samples += at.close(&mut runs);
             }
             Ok(Event::End(_)) => samples += at.close(&mut runs),
-            Ok(Event::Text(text)) => at.said(&text.decode().unwrap_or_default()),
-            Ok(Event::CData(text)) => at.said(&text.decode().unwrap_or_default()),
-            Ok(Event::GeneralRef(name)) => at.said(match &*name {
+            Ok(Event::Text(text)) => at.add_text(&text.decode().unwrap_or_default()),
+            Ok(Event::CData(text)) => at.add_text(&text.decode().unwrap_or_default()),
+            Ok(Event::GeneralRef(name)) => at.add_text(match &*name {
                 b"amp" => "&",
                 b"lt" => "<",
                 b"gt" => ">",
@@ -205,7 +205,7 @@ impl Place {
         1
     }
 
-    fn said(&mut self, text: &str) {
+    fn add_text(&mut self, text: &str) {
         let (Some(field), Some(sample)) = (self.text, self.samples.last_mut()) else { return };
         let slot = match field {
             Field::Url => &mut sample.row.url,

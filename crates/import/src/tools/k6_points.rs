@@ -255,9 +255,9 @@ impl Runs {
         dropped(&mut self.now, self.dropped);
         self.dropped = 0.0;
         k6_script::end(&mut self.now, self.last_us.take());
-        let one = std::mem::replace(&mut self.now, draft(self.form));
-        if !one.is_empty() {
-            self.done.push(one);
+        let finished = std::mem::replace(&mut self.now, draft(self.form));
+        if !finished.is_empty() {
+            self.done.push(finished);
         }
     }
 

@@ -40,7 +40,7 @@ pub(super) struct Tags<'a> {
 
 /// The data that the script's `handleSummary` adds to that of k6.
 #[derive(Debug, Deserialize)]
-pub(super) struct Told {
+pub(super) struct ScriptData {
     plan: Option<Value>,
     /// ms since 1970.
     started: Option<f64>,
@@ -165,10 +165,10 @@ pub(super) fn end(draft: &mut Draft, last_us: Option<i64>) {
 }
 
 /// Reads the script's sums from a summary.
-pub(super) fn read_summary(draft: &mut Draft, metrics: &Metrics, told: Told) {
-    let file = told.plan.and_then(|plan| fwit_model::json::read_value::<PlanFile>(&plan).ok());
+pub(super) fn read_summary(draft: &mut Draft, metrics: &Metrics, data: ScriptData) {
+    let file = data.plan.and_then(|plan| fwit_model::json::read_value::<PlanFile>(&plan).ok());
     planned(draft, file, false);
-    let started_us = told.started.filter(|ms| (0.0..1e15).contains(ms)).map(|ms| (ms * 1e3) as i64);
+    let started_us = data.started.filter(|ms| (0.0..1e15).contains(ms)).map(|ms| (ms * 1e3) as i64);
     let length_us = draft.duration_s.map(|s| (s.clamp(0.0, 1e9) * 1e6) as i64);
     draft.started_us = started_us;
     end(draft, started_us.zip(length_us).map(|(from, length)| from.saturating_add(length)));

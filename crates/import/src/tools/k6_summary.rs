@@ -59,7 +59,7 @@ struct Document {
     config: Option<Config>,
     metadata: Option<Metadata>,
     /// Only in results of a script exported by fwit.
-    fwit: Option<k6_script::Told>,
+    fwit: Option<k6_script::ScriptData>,
 }
 
 #[derive(Deserialize)]
@@ -138,7 +138,7 @@ fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
     let users = metrics.get("vus_max").and_then(|m| m.get(&["max", "value"]));
     draft.clients_planned = users.filter(|n| (0.0..=1e9).contains(n)).map(|n| n as u32);
     match document.fwit {
-        Some(told) => k6_script::read_summary(&mut draft, &metrics, told),
+        Some(data) => k6_script::read_summary(&mut draft, &metrics, data),
         None => requests(&mut draft, &metrics, total),
     }
     thresholds(&mut draft, &metrics);
@@ -150,26 +150,26 @@ fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
 
 /// The run's duration, s: from the file, or computed from the number and the rate of requests.
 fn duration_s(state: Option<State>, config: Option<Config>, metrics: &Metrics) -> Option<f64> {
-    let told = state.and_then(|s| s.duration_ms).map(|ms| ms / 1e3);
-    let told = told.or_else(|| config.and_then(|c| c.duration));
+    let reported_s = state.and_then(|s| s.duration_ms).map(|ms| ms / 1e3);
+    let reported_s = reported_s.or_else(|| config.and_then(|c| c.duration));
     let by_rate = || {
         let requests = metrics.get("http_reqs")?;
         let rate = requests.get(&["rate"]).filter(|rate| *rate > 0.0)?;
         Some(requests.get(&["count"])? / rate)
     };
-    told.filter(|s| s.is_finite() && *s > 0.0).or_else(by_rate)
+    reported_s.filter(|s| s.is_finite() && *s > 0.0).or_else(by_rate)
 }
 
 /// Adds counts and latencies: of all requests, and of each name for which k6 has submetrics.
 fn requests(draft: &mut Draft, metrics: &Metrics, total: u64) {
-    let of = |name: &str, tag: &str| {
+    let metric_of = |name: &str, tag: &str| {
         metrics.get(&format!("{name}{tag}")).or_else(|| {
             // Some shapes have a space after the colon.
             metrics.get(&format!("{name}{}", tag.replace(':', ": ")))
         })
     };
     let failed_of = |tag: &str, count: u64| -> Option<u64> {
-        let metric = of("http_req_failed", tag)?;
+        let metric = metric_of("http_req_failed", tag)?;
         let share = || metric.get(&["rate", "value"]).map(|share| share * count as f64);
         let known = metric.count(&["passes", "matches"]);
         let by_share =
@@ -202,7 +202,7 @@ fn requests(draft: &mut Draft, metrics: &Metrics, total: u64) {
         (rest, rest_failed) = (after, after_failed);
         named = true;
         add(draft, &op, count, bad);
-        if let Some(trend) = of("http_req_duration", tag) {
+        if let Some(trend) = metric_of("http_req_duration", tag) {
             let given = given(draft, trend, Some(op), count);
             draft.given.push(given);
         }
@@ -253,11 +253,11 @@ fn add(draft: &mut Draft, op: &str, count: u64, failed: u64) {
 /// The submetrics of a metric, by their tags: `{name:get}`.
 fn submetrics<'m>(
     metrics: &'m Metrics,
-    of: &'m str,
+    parent: &'m str,
 ) -> impl Iterator<Item = (&'m str, &'m Metric)> {
-    let from = metrics.range(format!("{of}{{")..);
+    let from = metrics.range(format!("{parent}{{")..);
     from.map_while(move |(name, metric)| {
-        Some((name.strip_prefix(of).filter(|tag| tag.starts_with('{'))?, metric))
+        Some((name.strip_prefix(parent).filter(|tag| tag.starts_with('{'))?, metric))
     })
 }
 
@@ -280,8 +280,8 @@ fn tag_of(tag: &str) -> Option<(&str, &str)> {
     let inner = tag.strip_prefix('{')?.strip_suffix('}')?.trim();
     let (key, value) = inner.split_once(':')?;
     let (key, value) = (key.trim(), value.trim().trim_matches('"'));
-    let one = !value.is_empty() && !value.contains(',') && !value.contains("://");
-    (one && !key.is_empty()).then_some((key, value))
+    let is_single = !value.is_empty() && !value.contains(',') && !value.contains("://");
+    (is_single && !key.is_empty()).then_some((key, value))
 }
 
 fn thresholds(draft: &mut Draft, metrics: &Metrics) {
@@ -345,7 +345,7 @@ fn checks_fact(draft: &mut Draft, metrics: &Metrics, machine: &[Value]) {
 mod tests {
     use super::*;
 
-    fn one(text: &str) -> Draft {
+    fn opened(text: &str) -> Draft {
         read(&mut Input::new("x", text.as_bytes()).unwrap()).unwrap().remove(0)
     }
 
@@ -360,7 +360,7 @@ mod tests {
         for (value, pass) in
             [("true", false), ("false", true), (r#"{"ok":true}"#, true), (r#"{"ok":false}"#, false)]
         {
-            let draft = one(&text(value));
+            let draft = opened(&text(value));
             let found = &draft.thresholds[0];
             assert_eq!((found.pass, found.value), (Some(pass), Some(9.0)), "{value}");
         }
@@ -379,13 +379,16 @@ mod tests {
             )
         };
         // The file does not show which operation's requests failed.
-        let whole = one(&text(""));
-        let said = whole.warnings().join(" ");
-        assert!(said.contains("Tags that were left out: 3, the first is {gateway:fast}"), "{said}");
+        let whole = opened(&text(""));
+        let warnings = whole.warnings().join(" ");
+        assert!(
+            warnings.contains("Tags that were left out: 3, the first is {gateway:fast}"),
+            "{warnings}"
+        );
         assert_eq!(whole.finish("x").unwrap().totals.len(), 1);
         let failed = r#""http_req_failed{gateway:fast}":{"passes":1,"fails":199},
             "http_req_failed{gateway:slow}":{"passes":2,"fails":98},"#;
-        let run = one(&text(failed)).finish("x").unwrap();
+        let run = opened(&text(failed)).finish("x").unwrap();
         assert_eq!(run.totals["gateway:fast"].issued, 200);
         assert_eq!(run.totals["gateway:slow"].outcomes().iter().sum::<u64>(), 100);
         let slow = run.given.iter().find(|g| g.op.as_deref() == Some("gateway:slow")).unwrap();
@@ -405,7 +408,7 @@ mod tests {
         for (end, version) in [("generatedAt", "k6Version"), ("generated_at", "k6_version")] {
             let text = text(end, version);
             assert!(recognizes(text.as_bytes()));
-            let draft = one(&text);
+            let draft = opened(&text);
             assert_eq!(draft.version.as_deref(), Some("1.7.1"));
             let run = draft.finish("x").unwrap();
             assert_eq!(run.started_at, "2026-05-19T13:29:31.000Z");
@@ -417,7 +420,7 @@ mod tests {
     fn setup_data_goes_nowhere() {
         let text = r#"{"setup_data":{"token":"hush"},"options":{"hush":1},"metrics":{"http_reqs":
             {"count":2,"rate":1},"http_req_failed":{"value":0.5}}}"#;
-        let run = one(text).finish("x").unwrap();
+        let run = opened(text).finish("x").unwrap();
         assert!(!fwit_model::json::write(&run).contains("hush"));
         assert_eq!(run.window.measured_s, 2.0);
     }

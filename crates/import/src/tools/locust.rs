@@ -141,7 +141,7 @@ fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
     }
     let mut means = BTreeMap::<Place, (f64, u64)>::new();
     for entry in entries {
-        one(&mut draft, entry, span, &mut means);
+        add_entry(&mut draft, entry, span, &mut means);
     }
     for (place, (mean_us, max_us)) in means {
         draft.exact(place, Some(mean_us), Some(max_us));
@@ -149,7 +149,7 @@ fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
     Ok(vec![draft])
 }
 
-fn one(
+fn add_entry(
     draft: &mut Draft,
     entry: &Entry,
     span: Option<(i64, i64)>,
@@ -208,7 +208,7 @@ fn seconds(draft: &mut Draft, op: (&str, Kind), entry: &Entry, span: Option<(i64
 mod tests {
     use super::*;
 
-    fn of(text: &str) -> Result<Vec<Draft>, ImportError> {
+    fn opened(text: &str) -> Result<Vec<Draft>, ImportError> {
         assert!(recognizes(text.as_bytes()));
         read(&mut Input::new("x", text.as_bytes()).unwrap())
     }
@@ -220,15 +220,15 @@ mod tests {
             "start_time": 1795814788.3, "last_request_timestamp": 1795814789.2,
             "num_reqs_per_sec": {"1795814788": 3, "x": 1, "1": 1}}, {"name": "/b", "num_requests": -1,
             "num_failures": 0, "total_response_time": 1}]"#;
-        let draft = of(text).unwrap().remove(0);
-        let said = draft.warnings().join("\n");
+        let draft = opened(text).unwrap().remove(0);
+        let warnings = draft.warnings().join("\n");
         for part in [
             "3 times",
             "“/b” was left out",
             "but 2 response times",
             "Seconds that can't be were left out. (2 times)",
         ] {
-            assert!(said.contains(part), "{part}: {said}");
+            assert!(warnings.contains(part), "{part}: {warnings}");
         }
         let run = draft.finish("x").unwrap();
         assert_eq!((run.totals["GET /a"].issued, run.latency[0].mean_us), (3, 7000.0));
@@ -237,7 +237,7 @@ mod tests {
     #[test]
     fn a_file_that_is_cut_off_is_broken_at_a_place() {
         let text = "[\n{\"num_requests\": 1, \"num_failures\": 0, \"total_response_time\": 1";
-        let Err(ImportError::Broken { place, .. }) = of(text) else { panic!("not broken") };
+        let Err(ImportError::Broken { place, .. }) = opened(text) else { panic!("not broken") };
         assert!(place.starts_with("line 2, column"), "{place}");
     }
 }

@@ -105,7 +105,7 @@ struct Columns {
 impl Columns {
     fn new(header: &csv::StringRecord, form: &str) -> Result<Columns, ImportError> {
         let column = |names: &[&str]| {
-            header.iter().position(|own| names.iter().any(|name| same_name(own, name)))
+            header.iter().position(|title| names.iter().any(|name| same_name(title, name)))
         };
         let needed = |names: &[&str]| {
             let what = format!("there is no column “{}”", names.first().unwrap_or(&""));

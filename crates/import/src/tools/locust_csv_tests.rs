@@ -25,9 +25,9 @@ fn what_a_row_has_more_is_its_second() {
         "1795814792,5,,Aggregated,0,0,6,8,9,-4,0,6,7.5,1,9,0",
         "1795814793,5,,Aggre",
     ]);
-    let said = draft.warnings().join("\n");
+    let warnings = draft.warnings().join("\n");
     for part in ["set them back", "2 lines were left out, the first of them line 6", "cut off"] {
-        assert!(said.contains(part), "{part}: {said}");
+        assert!(warnings.contains(part), "{part}: {warnings}");
     }
     let run = draft.finish("x").unwrap();
     let seconds: Vec<_> = run

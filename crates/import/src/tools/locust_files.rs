@@ -40,8 +40,8 @@ pub(crate) fn join(run: &str, mut parts: Parts) -> Vec<(String, Result<Draft, Im
         if other.about.form == locust_csv::HISTORY.form {
             add_seconds(&mut first, &other);
         }
-        let said = other.warnings();
-        said.iter().filter(|text| !is_usual(text)).for_each(|text| first.warn(text));
+        let warnings = other.warnings();
+        warnings.iter().filter(|text| !is_usual(text)).for_each(|text| first.warn(text));
         first.readings.extend(other.readings);
         names.push(file);
     }
@@ -115,7 +115,8 @@ fn add_seconds(run: &mut Draft, history: &Draft) {
 fn explain(run: &mut Draft, failures: &Draft) {
     for (group, span) in &failures.errors {
         let known = run.ops.iter().find(|(name, _)| *name == group.op).map(|op| op.1);
-        let unknown = run.errors.iter_mut().find(|(own, _)| is_unknown(own) && own.op == group.op);
+        let unknown =
+            run.errors.iter_mut().find(|(error, _)| is_unknown(error) && error.op == group.op);
         let (Some(kind), Some((unknown, _))) = (known, unknown) else { continue };
         let n = group.count.min(unknown.count);
         unknown.count -= n;
@@ -129,10 +130,10 @@ fn explain(run: &mut Draft, failures: &Draft) {
         let span = Some((span[0], span[1])).filter(|s| *s != (0, 0) && run.base_us.is_some());
         run.errors(place, group.outcome, &group.text, n, span);
     }
-    run.errors.retain(|(own, _)| own.count > 0);
+    run.errors.retain(|(error, _)| error.count > 0);
     run.retract(WHY);
-    let unknown = run.errors.iter().filter(|(own, _)| is_unknown(own));
-    let left = unknown.fold(0_u64, |sum, (own, _)| sum.saturating_add(own.count));
+    let unknown = run.errors.iter().filter(|(error, _)| is_unknown(error));
+    let left = unknown.fold(0_u64, |sum, (error, _)| sum.saturating_add(error.count));
     if left > 0 {
         run.warn(format!(
             "The files do not say why {left} of the requests failed: they count as network errors."

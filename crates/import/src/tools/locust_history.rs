@@ -86,7 +86,7 @@ impl History {
             self.users.insert(second, users);
             self.most_users = self.most_users.max(users);
         }
-        let at = |p: f64| now.percentiles.iter().find(|(own, _)| (own - p).abs() < 1e-9);
+        let at = |p: f64| now.percentiles.iter().find(|(known, _)| (known - p).abs() < 1e-9);
         if let (Some((_, p50)), Some((_, p99))) = (at(0.5), at(0.99))
             && *p99 > 0
         {

@@ -52,9 +52,9 @@ impl Totals {
         let named = |all| self.sums.iter().position(|row| same_name(&row.name, all));
         // Somebody may have translated its name, or put it into the column of methods.
         let equal = || self.sums.iter().position(|row| row.figures.requests == requests);
-        let own = named(ALL).or_else(|| named(TOTAL)).or_else(equal);
+        let total_at = named(ALL).or_else(|| named(TOTAL)).or_else(equal);
         let moved = |row: &Total| row.name.is_empty() && 2 * row.figures.requests == requests;
-        let all = match own {
+        let all = match total_at {
             Some(at) => Some(self.sums.remove(at)),
             None => self.names.iter().position(moved).map(|at| self.names.remove(at)),
         };

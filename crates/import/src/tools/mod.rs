@@ -147,7 +147,7 @@ fn first_line_has(head: &[u8], names: &[&str]) -> bool {
 
 /// The position of a column in a header, whatever its capitals, spaces and signs.
 fn column(header: &[String], name: &str) -> Option<usize> {
-    header.iter().position(|own| same_name(own, name))
+    header.iter().position(|title| same_name(title, name))
 }
 
 /// The warning about a unit that the user chose.

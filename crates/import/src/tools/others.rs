@@ -210,8 +210,8 @@ mod tests {
             ("Label,# Samples,Average,Median,90% Line,Error %,Throughput", ".jtl"),
             ("second,time_utc,phase,scope,operation,answers", "Save JSON"),
         ] {
-            let said = unknown(text.as_bytes()).to_string();
-            assert!(said.contains(what), "{text}: {said}");
+            let message = unknown(text.as_bytes()).to_string();
+            assert!(message.contains(what), "{text}: {message}");
         }
         assert!(unknown(b"hello").to_string().contains("“hello”"));
     }

@@ -156,8 +156,8 @@ impl Reading {
 
 fn recognizes_lines(head: &[u8]) -> bool {
     let first = head.split(|b| *b == b'\n').next().unwrap_or_default();
-    let own = ["\"attack\":", "\"seq\":", "\"code\":", "\"timestamp\":", "\"latency\":"];
-    figures::has_all(first, &own) && figures::has_all(first, &["\"bytes_out\":"])
+    let keys = ["\"attack\":", "\"seq\":", "\"code\":", "\"timestamp\":", "\"latency\":"];
+    figures::has_all(first, &keys) && figures::has_all(first, &["\"bytes_out\":"])
 }
 
 fn read_lines(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
@@ -291,7 +291,7 @@ mod tests {
     const ROW: &str =
         "1793613600000000001,200,9800000,3,7,,,run1,0,PUT,http://a:1/kv/a?x=1,aGVhZA==";
 
-    fn of(text: &str) -> Draft {
+    fn opened(text: &str) -> Draft {
         let mut input = Input::new("x", text.as_bytes()).unwrap();
         assert!(recognizes_csv(input.head()));
         read_csv(&mut input).unwrap().remove(0)
@@ -317,7 +317,7 @@ mod tests {
         let quoted = ROW.replace(",,,run1", ",\"Put \"\"http://a?token\"\": one,\ntwo\",,run1");
         let quoted = quoted.replace(",200,", ",0,");
         let old = "1793613600000000001,200,9800000,3,7,,,run1,0";
-        let draft = of(&format!("{ROW}\n{quoted}\n{old}\n"));
+        let draft = opened(&format!("{ROW}\n{quoted}\n{old}\n"));
         let run = draft.clone().finish("x").unwrap();
         assert_eq!(draft.warnings(), Vec::<String>::new());
         assert_eq!(run.totals["PUT /kv/a"].issued, 2);
@@ -329,7 +329,7 @@ mod tests {
     #[test]
     fn a_cut_off_row_and_a_quote_without_end_are_told() {
         for end in [&ROW[..40], &ROW[..ROW.len() - 15], "1793613600000000001,200,9,3,7,\"open"] {
-            let draft = of(&format!("{ROW}\n{end}"));
+            let draft = opened(&format!("{ROW}\n{end}"));
             let warnings = draft.warnings().join(" ");
             assert!(warnings.contains("cut off") && warnings.contains("line 2"), "{warnings}");
             assert_eq!(draft.finish("x").unwrap().totals["PUT /kv/a"].issued, 1);

@@ -26,8 +26,8 @@ pub const REPORT: Importer =
     Importer { tool: "vegeta", form: "report", layout: Layout::Whole, recognizes, read };
 
 fn recognizes(head: &[u8]) -> bool {
-    let own = ["\"latencies\"", "\"bytes_in\"", "\"bytes_out\"", "\"status_codes\""];
-    figures::has_all(head, &own)
+    let keys = ["\"latencies\"", "\"bytes_in\"", "\"bytes_out\"", "\"status_codes\""];
+    figures::has_all(head, &keys)
 }
 
 #[derive(Default, Deserialize)]
@@ -72,16 +72,16 @@ fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
             texts.join("”, “")
         ));
     }
-    let of = |key: &str| file.latencies.get(key);
+    let value_of = |key: &str| file.latencies.get(key);
     let named = |(key, value): (&String, &Value)| {
         let p = key.strip_suffix("th")?.parse().ok()?;
         Some((p, figures::time(value, 1e-3)?))
     };
-    let lowest = of("min").and_then(|v| figures::time(v, 1e-3)).map(|us| (0.0, us));
+    let lowest = value_of("min").and_then(|v| figures::time(v, 1e-3)).map(|us| (0.0, us));
     let given = Given {
         count: requests,
-        mean_us: of("mean").and_then(|v| figures::exact(v, 1e-3)),
-        max_us: of("max").and_then(|v| figures::time(v, 1e-3)),
+        mean_us: value_of("mean").and_then(|v| figures::exact(v, 1e-3)),
+        max_us: value_of("max").and_then(|v| figures::time(v, 1e-3)),
         percent: lowest.into_iter().chain(file.latencies.iter().filter_map(named)).collect(),
         more: edges(file.buckets.as_ref()),
     };
@@ -92,12 +92,12 @@ fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
 
 /// The boundaries of its buckets: percentage of faster requests, and latency.
 fn edges(buckets: Option<&BTreeMap<String, Value>>) -> Vec<(f64, u64)> {
-    let one = |(key, n): (&String, &Value)| {
+    let bucket = |(key, n): (&String, &Value)| {
         let edge = figures::time(&Value::String(key.clone()), 1e-3)?;
         Some((edge, figures::count(n)?))
     };
     let some = buckets.into_iter().flatten().take(ENTRIES_MAX);
-    let mut list: Vec<(u64, u64)> = some.filter_map(one).collect();
+    let mut list: Vec<(u64, u64)> = some.filter_map(bucket).collect();
     list.sort_unstable();
     let all: u64 = list.iter().map(|(_, n)| n).sum();
     let mut below = 0;

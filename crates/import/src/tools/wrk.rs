@@ -110,8 +110,8 @@ impl Test {
         } else if let Some(list) = text.strip_prefix("Socket errors: ") {
             let names = ["connect", "read", "write", "timeout"];
             for (slot, name) in self.socket.iter_mut().zip(names) {
-                let own = list.split(", ").find_map(|part| part.strip_prefix(name));
-                *slot = own.and_then(|n| count(n.trim())).unwrap_or_default();
+                let number = list.split(", ").find_map(|part| part.strip_prefix(name));
+                *slot = number.and_then(|n| count(n.trim())).unwrap_or_default();
             }
         } else if let Some(n) = text.strip_prefix("Non-2xx or 3xx responses: ") {
             self.status = count(n.trim()).unwrap_or_default();
@@ -326,14 +326,14 @@ fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
 mod tests {
     use super::*;
 
-    fn of(text: &str) -> Vec<Draft> {
+    fn opened(text: &str) -> Vec<Draft> {
         assert!(is_wrk(text.as_bytes()), "{text}");
         read(&mut Input::new("x", text.as_bytes()).unwrap()).unwrap()
     }
 
     #[test]
     fn short_runs_of_wrk2_are_known_by_their_rate() {
-        let one = |command: &str, rates: &str| {
+        let output = |command: &str, rates: &str| {
             format!(
                 "{command}\nRunning 10s test @ http://h:1\n  4 threads and 50 connections\n  \
                  Thread Stats   Avg      Stdev     Max   +/- Stdev\n    Latency     1.75ms    1.11ms  \
@@ -351,7 +351,8 @@ mod tests {
             ("wrk -t4 -c50 -d10s http://h:1", rates, "output"),
             ("Unlike wrk2, this has no rate:", rates, "output"),
         ] {
-            let drafts = of(&(one(command, rates) + &one("wrk http://h:1", "1.00k 2.00 3.00 4%")));
+            let drafts =
+                opened(&(output(command, rates) + &output("wrk http://h:1", "1.00k 2.00 3.00 4%")));
             let forms: Vec<_> = drafts.iter().map(|draft| draft.about.form).collect();
             assert_eq!(forms, [form, "output"], "{command}");
         }
@@ -373,7 +374,7 @@ mod tests {
             #[Max     =     1415.168, Total count    =        40000]\n\
             ----------------------------------------------------------\n  \
             60055 requests in 30.00s, 19.88MB read\nRequests/sec:   2001.70\n";
-        let run = of(text).remove(0).finish("x").unwrap();
+        let run = opened(text).remove(0).finish("x").unwrap();
         let times = run.latency[0].hist.histogram();
         let at = [0.5, 0.99].map(|p| (times.value_at_quantile(p) as f64 / 1e4).round() * 10.0);
         assert_eq!((at, run.latency[0].count), ([10.0, 1270.0], 40_000));
@@ -383,7 +384,7 @@ mod tests {
     fn secrets_of_an_address_are_not_kept() {
         let text = "Running 1s test @ http://me:pw@h:1/a?token=x\n  1 threads and 1 connections\n  \
                     2 requests in 1.00s, 1KB read\nRequests/sec:  2.00\n";
-        let run = of(text).remove(0).finish("x").unwrap();
+        let run = opened(text).remove(0).finish("x").unwrap();
         let json = fwit_model::json::write(&run);
         assert!(!json.contains("pw") && !json.contains("token"), "{json}");
         assert_eq!(run.totals["/a"].issued, 2);
@@ -392,15 +393,15 @@ mod tests {
 
     #[test]
     fn several_tests_are_several_runs_and_the_cut_off_one_says_so() {
-        let one = |n: u32| {
+        let output = |n: u32| {
             format!(
                 "$ wrk …\nRunning 2s test @ http://h:1\n  1 threads and 1 connections\n  Thread Stats\n    \
                  Latency   635.91us    0.89ms  12.92ms   93.69%\n  {n} requests in 2.00s, 1KB read\n\
                  Requests/sec:  2.00\n"
             )
         };
-        let text = one(4) + &one(5);
-        let drafts = of(&text[..text.len() - 30]);
+        let text = output(4) + &output(5);
+        let drafts = opened(&text[..text.len() - 30]);
         assert_eq!(drafts.len(), 2);
         assert!(!drafts[0].warnings().join(" ").contains("cut off"));
         assert!(drafts[1].warnings().join(" ").contains("cut off"));

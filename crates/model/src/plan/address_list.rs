@@ -59,9 +59,12 @@ mod tests {
     #[test]
     fn names_stay_with_their_addresses() {
         let found = addresses("n1=http://a.example:1/x?k=v,n2=http://[::1]:2");
-        let of =
+        let listed =
             |name: &str, address: &str| Listed { name: Some(name.into()), address: address.into() };
-        assert_eq!(found, [of("n1", "http://a.example:1/x?k=v"), of("n2", "http://[::1]:2")]);
+        assert_eq!(
+            found,
+            [listed("n1", "http://a.example:1/x?k=v"), listed("n2", "http://[::1]:2")]
+        );
     }
 
     proptest! {

@@ -234,17 +234,17 @@ mod tests {
         let chaos = read("every 10s with 25%: remove a client").unwrap();
         assert_eq!(chaos.when, When::Every(Micros(10_000_000), 0.25));
         assert_eq!(chaos.action, Action::RemoveClient(None));
-        let of = |text: &str| read(&format!("at 1m: {text}")).unwrap().action;
+        let action = |text: &str| read(&format!("at 1m: {text}")).unwrap().action;
         let node = Place::Node(1);
         assert_eq!(
-            of("crash n2"),
+            action("crash n2"),
             Action::Fault { fault: FaultId::Protocol(2), at: node, lasts: None }
         );
         assert_eq!(
-            of("step-down"),
+            action("step-down"),
             Action::Fault { fault: FaultId::Protocol(1), at: Place::Leader, lasts: None }
         );
-        assert_eq!(of("say Pull the plug: now"), Action::Say("Pull the plug: now".into()));
+        assert_eq!(action("say Pull the plug: now"), Action::Say("Pull the plug: now".into()));
         let etcd = built_in("etcd").unwrap();
         let moved = parse("every 30s: move-leader", &etcd, &[]).unwrap();
         assert_eq!(

@@ -490,9 +490,12 @@ mod tests {
         let mut draft = PlanDraft::from_plan(&preset("quick").unwrap());
         for (path, text) in [("load.entities", "many"), ("mix.get", "-1"), ("load.think_ms", "x")] {
             draft.set(path, text);
-            let told = plan_field(path).unwrap().read(text).unwrap_err();
+            let message = plan_field(path).unwrap().read(text).unwrap_err();
             let problems = draft.plan().unwrap_err();
-            assert!(problems.iter().any(|p| p.field == path && p.message == told), "{problems:?}");
+            assert!(
+                problems.iter().any(|p| p.field == path && p.message == message),
+                "{problems:?}"
+            );
         }
         assert_eq!(
             plan_field("load.arrivals").unwrap().read("rare").unwrap_err(),

@@ -26,7 +26,7 @@ pub struct PlanFile {
     pub version: u32,
     #[serde(default)]
     pub name: String,
-    #[serde(default = "one")]
+    #[serde(default = "default_seed")]
     pub seed: u64,
     pub cluster: ClusterFile,
     #[serde(default)]
@@ -58,7 +58,7 @@ impl Default for PlanFile {
             format: format_name(),
             version: version(),
             name: String::new(),
-            seed: one(),
+            seed: default_seed(),
             cluster: ClusterFile::default(),
             load: LoadFile::default(),
             mix: BTreeMap::new(),
@@ -214,6 +214,6 @@ fn version() -> u32 {
 fn is_zero(n: &u32) -> bool {
     *n == 0
 }
-fn one() -> u64 {
+fn default_seed() -> u64 {
     1
 }

@@ -114,8 +114,8 @@ impl Node {
     /// All addresses to send requests to: the extra addresses if there are any, otherwise the
     /// node's own.
     pub fn address_urls(&self) -> impl Iterator<Item = &BaseUrl> {
-        let own = if self.extra_addresses.is_empty() { Some(&self.url) } else { None };
-        own.into_iter().chain(&self.extra_addresses)
+        let url = if self.extra_addresses.is_empty() { Some(&self.url) } else { None };
+        url.into_iter().chain(&self.extra_addresses)
     }
 }
 

@@ -87,9 +87,9 @@ pub(super) fn nodes(files: &[NodeFile], found: &mut Problems) -> Vec<Node> {
         for (j, text) in file.extra_addresses.iter().enumerate() {
             // A node's own address may be repeated among its extra addresses. Then it is one of
             // them.
-            let own = BaseUrl::parse(text).ok().filter(|l| Some(l) == url.as_ref());
-            match own.filter(|l| !extra_addresses.contains(l)) {
-                Some(own) => extra_addresses.push(own),
+            let repeated = BaseUrl::parse(text).ok().filter(|l| Some(l) == url.as_ref());
+            match repeated.filter(|l| !extra_addresses.contains(l)) {
+                Some(repeated) => extra_addresses.push(repeated),
                 None => {
                     let field = format!("{at}.lanes.{j}");
                     extra_addresses.extend(addresses.read(&field, text, &name, found));

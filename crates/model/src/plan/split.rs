@@ -72,30 +72,31 @@ pub fn split(plan: &Plan, browsers: u32) -> Result<Split, SplitError> {
     Ok(Split { parts, notes: notes(plan) })
 }
 
-fn part(plan: &Plan, number: u32, of: u32) -> Plan {
+fn part(plan: &Plan, number: u32, parts: u32) -> Plan {
     let mut part = plan.clone();
-    let tail = format!(", browser {} of {of}", number + 1);
+    let tail = format!(", browser {} of {parts}", number + 1);
     part.name =
         plan.name.chars().take(NAME_MAX - tail.chars().count()).chain(tail.chars()).collect();
     part.seed = (plan.seed ^ (u64::from(number) << PART_BIT)) & ((1 << SEED_BITS) - 1);
-    part.load.clients = share(plan.load.clients, number, of);
+    part.load.clients = share(plan.load.clients, number, parts);
     if let Model::Open { rate_per_s, .. } = &mut part.load.model {
-        *rate_per_s = share_of_level(*rate_per_s, number, of);
-        part.load.queue_max = share(plan.load.queue_max, number, of).max(1);
+        *rate_per_s = share_of_level(*rate_per_s, number, parts);
+        part.load.queue_max = share(plan.load.queue_max, number, parts).max(1);
     }
     for Stage { target, .. } in &mut part.load.stages {
-        *target = share_of_level(*target, number, of);
+        *target = share_of_level(*target, number, parts);
     }
-    part.subscribers = share(plan.subscribers, number, of);
+    part.subscribers = share(plan.subscribers, number, parts);
     if part.subscribers > 0 {
         // Subscribers are assigned to nodes in turn. Each part continues where the one before
         // ended.
-        let first = before(plan.subscribers, number, of) as usize % plan.cluster.nodes.len().max(1);
+        let first =
+            before(plan.subscribers, number, parts) as usize % plan.cluster.nodes.len().max(1);
         part.cluster.nodes.rotate_left(first);
     }
     if plan.verify {
-        part.keys.space = share(plan.keys.space, number, of);
-        part.keys.first += before(plan.keys.space, number, of);
+        part.keys.space = share(plan.keys.space, number, parts);
+        part.keys.first += before(plan.keys.space, number, parts);
     }
     if number > 0 {
         part.chaos.clear();
@@ -105,20 +106,20 @@ fn part(plan: &Plan, number: u32, of: u32) -> Plan {
 }
 
 /// A part's share of a number. If it can't be divided evenly, the first parts get one more.
-fn share(whole: u32, number: u32, of: u32) -> u32 {
-    whole / of + u32::from(number < whole % of)
+fn share(whole: u32, number: u32, parts: u32) -> u32 {
+    whole / parts + u32::from(number < whole % parts)
 }
 
 /// The sum of the shares of all parts before this one.
-fn before(whole: u32, number: u32, of: u32) -> u32 {
-    whole / of * number + number.min(whole % of)
+fn before(whole: u32, number: u32, parts: u32) -> u32 {
+    whole / parts * number + number.min(whole % parts)
 }
 
 /// A part's share of a level, in whole clients or arrivals per second. The first part also gets the
 /// fraction. The sum of all parts is exactly the level.
-fn share_of_level(level: f64, number: u32, of: u32) -> f64 {
+fn share_of_level(level: f64, number: u32, parts: u32) -> f64 {
     let rest = if number == 0 { level.fract() } else { 0.0 };
-    f64::from(share(level as u32, number, of)) + rest
+    f64::from(share(level as u32, number, parts)) + rest
 }
 
 fn notes(plan: &Plan) -> Vec<String> {
@@ -244,12 +245,12 @@ mod tests {
 
     #[test]
     fn more_browsers_than_work_are_refused_with_words() {
-        let said = |plan: &Plan, browsers| split(plan, browsers).unwrap_err().to_string();
-        let text = said(&plan(4, None, 0, 9), 5);
+        let message = |plan: &Plan, browsers| split(plan, browsers).unwrap_err().to_string();
+        let text = message(&plan(4, None, 0, 9), 5);
         assert!(text.starts_with("5 browsers can't share 4 clients"), "{text}");
-        assert!(said(&plan(50, Some(7.5), 0, 90), 8).contains("share 7 requests a second"));
-        assert!(said(&plan(50, None, 0, 9), 10).contains("9 keys"));
-        assert!(said(&plan(50, None, 0, 9), 0).contains("at least one"));
+        assert!(message(&plan(50, Some(7.5), 0, 90), 8).contains("share 7 requests a second"));
+        assert!(message(&plan(50, None, 0, 9), 10).contains("9 keys"));
+        assert!(message(&plan(50, None, 0, 9), 0).contains("at least one"));
         let mut unchecked = plan(50, None, 0, 9);
         unchecked.verify = false;
         assert_eq!(split(&unchecked, 10).unwrap().parts[9].keys, unchecked.keys);

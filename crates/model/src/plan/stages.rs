@@ -167,15 +167,15 @@ pub(super) fn validate(file: &LoadFile, found: &mut Problems) -> Vec<Stage> {
     let most = if open { 100_000.0 } else { 10_000.0 };
     for (i, stage) in file.stages.iter().enumerate() {
         let n = i + 1;
-        let (own, other, name) = if open {
+        let (given, other, name) = if open {
             (stage.rate_per_s, stage.clients, "rate_per_s")
         } else {
             (stage.clients, stage.rate_per_s, "entities")
         };
-        if own.is_none() || other.is_some() {
+        if given.is_none() || other.is_some() {
             wrong(format!("stage {n}: give “{name}”, and only that, in this load model"));
         }
-        let target = own.unwrap_or_default();
+        let target = given.unwrap_or_default();
         if !(0.0..=most).contains(&target) || (!open && target.fract() != 0.0) {
             let whole = if open { "a number" } else { "a whole number" };
             wrong(format!(
@@ -217,13 +217,13 @@ mod tests {
 
     use super::*;
 
-    fn of(text: &str) -> Vec<Stage> {
+    fn parsed(text: &str) -> Vec<Stage> {
         parse(text).unwrap()
     }
 
     #[test]
     fn levels_ramp_step_and_hold() {
-        let s = of("0→50 in 30s, 50 for 2m\n20 for 10, 0 in 10s");
+        let s = parsed("0→50 in 30s, 50 for 2m\n20 for 10, 0 in 10s");
         assert_eq!(total(&s), Micros(170_000_000));
         for (at, wanted) in [
             (0.0, 0.0),
@@ -237,7 +237,7 @@ mod tests {
             assert!((level(&s, Micros::from_secs(at)) - wanted).abs() < 1e-9, "{at}");
         }
         assert_eq!(to_text(&s), "0→50 in 30s, 50 for 2m, 20 for 10s, 20→0 in 10s");
-        assert_eq!(level(&of("10 for 0s, 10→20 in 10s"), Micros(5_000_000)), 15.0);
+        assert_eq!(level(&parsed("10 for 0s, 10→20 in 10s"), Micros(5_000_000)), 15.0);
     }
 
     #[test]
@@ -258,7 +258,7 @@ mod tests {
     #[test]
     fn arrivals_of_a_ramp_come_at_the_root() {
         // From 0 to 10 per second in 10 s: 50 arrivals, the n-th of them at sqrt(2 n).
-        let s = of("0→10 in 10s, 10 for 1s");
+        let s = parsed("0→10 in 10s, 10 for 1s");
         for n in [1.0, 8.0, 50.0] {
             assert!((due_s(&s, n).unwrap() - libm::sqrt(2.0 * n)).abs() < 1e-9);
         }

@@ -159,7 +159,7 @@ fn simulated(file: &PlanFile, found: &mut Problems) -> (Vec<Node>, Option<SimClu
     let mut some = nodes(&file.cluster.nodes, found);
     for (i, node) in some.iter_mut().enumerate() {
         match all.iter().find(|n| n.url == node.url) {
-            Some(own) if node.extra_addresses.is_empty() => node.name.clone_from(&own.name),
+            Some(known) if node.extra_addresses.is_empty() => node.name.clone_from(&known.name),
             Some(_) => found.add(
                 &format!("cluster.nodes.{i}.lanes"),
                 "a simulated node has no extra addresses: its clients share no browser",
@@ -371,9 +371,9 @@ mod tests {
             );
             wire::read(&json).err().unwrap_or_default()
         };
-        let one = r#"{"url":"http://a:1"}"#;
-        assert_eq!(problems(5, one), []);
-        assert!(problems(6, one)[0].message.contains("up to 5 here"));
+        let node = r#"{"url":"http://a:1"}"#;
+        assert_eq!(problems(5, node), []);
+        assert!(problems(6, node)[0].message.contains("up to 5 here"));
         // Two nodes with the same origin share its six connections.
         let shared = r#"{"url":"http://a:1/x"},{"url":"http://a:1/y"}"#;
         assert!(problems(9, shared)[0].message.contains("up to 4 here"));
@@ -399,11 +399,11 @@ mod tests {
         };
         let get =
             r#"{"name":"get","kind":"read","key":"any","request":{"method":"GET","path":"/a"}}"#;
-        let own = format!(r#"{{"title":"x","operations":[{get}]}}"#);
-        let read = plan("custom", &own).unwrap();
+        let custom = format!(r#"{{"title":"x","operations":[{get}]}}"#);
+        let read = plan("custom", &custom).unwrap();
         assert_eq!((read.cluster.protocol.name(), read.mix), ("custom", vec![("get".into(), 1)]));
-        assert_eq!(fields(&plan("etcd", &own).unwrap_err())[0], "cluster.custom");
-        let wrong = plan("custom", &own.replace("/a", "a b")).unwrap_err();
+        assert_eq!(fields(&plan("etcd", &custom).unwrap_err())[0], "cluster.custom");
+        let wrong = plan("custom", &custom.replace("/a", "a b")).unwrap_err();
         // No problems are reported for the thresholds.
         assert!(
             wrong.iter().all(|p| p.field == "cluster.custom.operations.0.request.path"),

@@ -14,17 +14,17 @@ use crate::protocol::CUSTOM;
 /// # Errors
 /// All problems, each with the field's path in the file.
 pub fn read(json: &str) -> Result<Plan, Vec<Problem>> {
-    let one = |field: &str, message: String| vec![Problem::new(field, message)];
+    let problem = |field: &str, message: String| vec![Problem::new(field, message)];
     let head: Head = crate::json::read_file(json.as_bytes())
-        .map_err(|e| one("", format!("This is not JSON: {e}.")))?;
+        .map_err(|e| problem("", format!("This is not JSON: {e}.")))?;
     let format = head.format.as_ref().map_or("fwit-plan", |f| f.as_str().unwrap_or("?"));
     if format != "fwit-plan" {
-        return Err(one("format", format!("This file is a “{format}”, not a “fwit-plan”.")));
+        return Err(problem("format", format!("This file is a “{format}”, not a “fwit-plan”.")));
     }
     match head.version.as_ref().map(|v| (v.as_u64(), v)) {
         Some((None | Some(0), v)) => {
             let text = crate::json::write(v);
-            return Err(one(
+            return Err(problem(
                 "version",
                 format!("{text} is not a version: this fwit reads version 1."),
             ));
@@ -33,12 +33,12 @@ pub fn read(json: &str) -> Result<Plan, Vec<Problem>> {
             let text = format!(
                 "This plan has version {v}; this fwit reads up to {VERSION}. Use a newer fwit."
             );
-            return Err(one("version", text));
+            return Err(problem("version", text));
         }
         _ => {}
     }
     let file: PlanFile = crate::json::read(json.as_bytes())
-        .map_err(|e| one("", format!("The plan does not fit: {e}.")))?;
+        .map_err(|e| problem("", format!("The plan does not fit: {e}.")))?;
     validate(&file)
 }
 

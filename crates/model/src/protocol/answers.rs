@@ -159,7 +159,7 @@ impl Condition {
     }
 
     /// Like [`Condition::holds`], but `None` if there is no value at the pointer.
-    pub fn told(&self, body: &mut Body) -> Option<bool> {
+    pub fn holds_if_present(&self, body: &mut Body) -> Option<bool> {
         if let (Some(pointer), false) = (&self.pointer, matches!(self.test, Test::Present(_))) {
             let found = pointer.find(body.json()?)?;
             if found.as_str() == Some("") {

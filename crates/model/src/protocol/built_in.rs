@@ -41,7 +41,7 @@ pub fn built_in(name: &str) -> Option<Arc<Protocol>> {
     let (place, text) = if name == SIMULATED {
         (FILES.len(), FILES.first()?.1)
     } else {
-        let place = FILES.iter().position(|(own, _)| *own == name)?;
+        let place = FILES.iter().position(|(known, _)| *known == name)?;
         (place, FILES.get(place)?.1)
     };
     COMPILED.get(place)?.get_or_init(|| read(name, text).ok().map(Arc::new)).clone()

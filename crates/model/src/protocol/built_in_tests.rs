@@ -6,7 +6,7 @@ use super::super::{
 use super::*;
 use fwit_quantities::sample::Outcome;
 
-fn of(name: &str) -> Arc<Protocol> {
+fn protocol_of(name: &str) -> Arc<Protocol> {
     built_in(name).unwrap()
 }
 
@@ -34,14 +34,14 @@ fn every_built_in_protocol_compiles_and_is_written_as_it_was_read() {
         assert_eq!(serde_json::to_value(protocol.file()).unwrap(), file, "{name}");
         assert!(built_in(name).is_some_and(|d| *d == protocol));
     }
-    assert_eq!(of(SIMULATED).name(), SIMULATED);
-    assert_eq!(of(SIMULATED).file(), of("insi").file());
+    assert_eq!(protocol_of(SIMULATED).name(), SIMULATED);
+    assert_eq!(protocol_of(SIMULATED).file(), protocol_of("insi").file());
     assert!(built_in("none").is_none());
 }
 
 #[test]
 fn insis_requests() {
-    let insi = of("insi");
+    let insi = protocol_of("insi");
     assert_eq!(request(&insi, "get").path, "/db/api/v1/get?key=k-1");
     assert_eq!(request(&insi, "set").body, r#"{"key":"k-1","value":"\"v\""}"#);
     assert_eq!(request(&insi, "publish").body, r#"{"topic":"k-1","data":"v"}"#);
@@ -58,7 +58,7 @@ fn insis_requests() {
 
 #[test]
 fn insis_answers() {
-    let insi = of("insi");
+    let insi = protocol_of("insi");
     for (op, status, text, outcome) in [
         ("set", 200, "", Outcome::Ok),
         ("get", 200, "", Outcome::RateLimited),
@@ -92,7 +92,7 @@ fn insis_answers() {
 
 #[test]
 fn insis_events() {
-    let insi = of("insi");
+    let insi = protocol_of("insi");
     let data = r#"{"run":"r","publisher":2,"seq":3,"sent_us":4}"#;
     let message = format!(r#"{{"topic":"s:t","data":{data},"emitted_at":"2026-11-21T00:00:00Z"}}"#);
     let event = Published { run: "r".into(), publisher: 2, seq: 3, sent_us: 4 };
@@ -110,7 +110,7 @@ fn insis_events() {
 
 #[test]
 fn etcd_speaks_base64_and_answers_200_to_nearly_all() {
-    let etcd = of("etcd");
+    let etcd = protocol_of("etcd");
     let get = request(&etcd, "get");
     assert_eq!((&*get.path, &*get.body), ("/v3/kv/range", r#"{"key":"ay0x"}"#));
     let cas = request(&etcd, "compare_and_put");
@@ -173,7 +173,7 @@ fn etcd_speaks_base64_and_answers_200_to_nearly_all() {
 
 #[test]
 fn webdis_says_not_leader_with_status_200() {
-    let webdis = of("redis-webdis");
+    let webdis = protocol_of("redis-webdis");
     let choice = Choice { key: "a.b/c", value: "{\"x\":1}", version: "" };
     let set = webdis.request(place(&webdis, "set"), &choice);
     assert_eq!(set.path, "/SET/a%2Eb%2Fc/%7B%22x%22%3A1%7D");
@@ -198,16 +198,16 @@ fn webdis_says_not_leader_with_status_200() {
 
 #[test]
 fn others_name_their_leader_in_their_own_ways() {
-    let openraft = of("openraft-kv");
+    let openraft = protocol_of("openraft-kv");
     let text = r#"{"Err":{"ForwardToLeader":{"leader_id":1,"leader_node":{"raft_addr":"127.0.0.1:22001","data":"127.0.0.1:21001"}}}}"#;
     assert_eq!(judge(&openraft, "write", 200, text), Outcome::NotLeader);
     assert_eq!(openraft.hint(Some(text)).as_deref(), Some("127.0.0.1:21001"));
     let none = r#"{"Ok":{"value":null}}"#;
     assert_eq!(judge(&openraft, "read", 200, none), Outcome::NotFound);
     let status = r#"{"id":2,"state":"Follower","current_term":1,"current_leader":1}"#;
-    assert_eq!(of("r-nacos").read_status(status).unwrap().leads, Some(false));
+    assert_eq!(protocol_of("r-nacos").read_status(status).unwrap().leads, Some(false));
     let says = |name: &str, text: &str| {
-        let status = of(name).read_status(text).unwrap();
+        let status = protocol_of(name).read_status(text).unwrap();
         (status.leads, status.term)
     };
     let consul = r#"{"Stats":{"consul":{"leader":"true"},"raft":{"term":"4"}}}"#;
@@ -215,7 +215,7 @@ fn others_name_their_leader_in_their_own_ways() {
     let nomad = r#"{"stats":{"nomad":{"leader":"false"},"raft":{"term":"2"}}}"#;
     assert_eq!(says("nomad", nomad), (Some(false), Some(2)));
     let vault = r#"{"ha_enabled":true,"is_self":false,"leader_address":"http://127.0.0.1:22001"}"#;
-    let vault = of("vault-kv2").read_status(vault).unwrap();
+    let vault = protocol_of("vault-kv2").read_status(vault).unwrap();
     assert_eq!(vault.leads, Some(false));
     assert_eq!(vault.leader_url.as_deref(), Some("http://127.0.0.1:22001"));
     let rqlite = r#"{"store":{"raft":{"state":"Follower","term":2}}}"#;
@@ -223,8 +223,8 @@ fn others_name_their_leader_in_their_own_ways() {
     for name in
         ["nacos", "nacos-3", "couchdb", "elasticsearch", "opensearch", "seaweedfs", "hazelcast"]
     {
-        assert!(!of(name).finds_leader() && !of(name).has_events(), "{name}");
-        assert!(of(name).read_status("anything").is_some());
+        assert!(!protocol_of(name).finds_leader() && !protocol_of(name).has_events(), "{name}");
+        assert!(protocol_of(name).read_status("anything").is_some());
     }
 }
 
@@ -284,7 +284,11 @@ fn answers_recorded_from_real_systems() {
         ("seaweedfs", "get", 404, "", Outcome::NotFound),
         ("seaweedfs", "delete", 204, "", Outcome::Ok),
     ] {
-        assert_eq!(judge(&of(name), op, status, text), outcome, "{name} {op} {status} {text}");
+        assert_eq!(
+            judge(&protocol_of(name), op, status, text),
+            outcome,
+            "{name} {op} {status} {text}"
+        );
     }
     for (name, text, value, version) in [
         ("vault-kv2", vault_found, "a", Some("1")),
@@ -293,7 +297,7 @@ fn answers_recorded_from_real_systems() {
         ("opensearch", search_found, "3", None),
         ("seaweedfs", "a", "a", None),
     ] {
-        let (protocol, get) = (of(name), place(&of(name), "get"));
+        let (protocol, get) = (protocol_of(name), place(&protocol_of(name), "get"));
         assert_eq!(protocol.value(get, text).as_deref(), Some(value), "{name}");
         assert_eq!(protocol.version(get, Some(text)).as_deref(), version, "{name}");
     }
@@ -301,7 +305,7 @@ fn answers_recorded_from_real_systems() {
 
 #[test]
 fn every_run_on_couchdb_writes_documents_of_its_own() {
-    let couch = of("couchdb");
+    let couch = protocol_of("couchdb");
     let uses: Vec<_> = couch.operations().iter().map(|o| o.key).collect();
     let known = KeyUse::Known(Pool::Blobs);
     assert_eq!(uses, [KeyUse::Fresh(Pool::Blobs), known, known]);
@@ -311,7 +315,7 @@ fn every_run_on_couchdb_writes_documents_of_its_own() {
 fn counters_are_read_as_values_are() {
     // The engine reads a counter with the first operation that reads known values.
     for name in ["elasticsearch", "opensearch"] {
-        let search = of(name);
+        let search = protocol_of(name);
         let body = request(&search, "increment").body.into_owned();
         assert!(
             body.contains("ctx._source.v=") && body.contains(r#""upsert":{"v":"1"}"#),
@@ -334,10 +338,10 @@ fn a_missing_path_is_no_fast_answer() {
         ("couchdb", "update", no_database, Outcome::Rejected),
         ("elasticsearch", "delete", r#"{"result":"not_found"}"#, Outcome::NotFound),
     ] {
-        assert_eq!(judge(&of(name), op, 404, text), outcome, "{name} {op}");
+        assert_eq!(judge(&protocol_of(name), op, 404, text), outcome, "{name} {op}");
     }
     let found = r#"{"code":0,"message":"success","data":{"content":"v"}}"#;
-    let nacos = of("nacos-3");
+    let nacos = protocol_of("nacos-3");
     assert_eq!(judge(&nacos, "get_config", 200, found), Outcome::Ok);
     assert_eq!(nacos.value(place(&nacos, "get_config"), found).as_deref(), Some("v"));
     assert_eq!(judge(&nacos, "publish_config", 200, r#"{"code":10000}"#), Outcome::Unavailable);
@@ -348,7 +352,7 @@ fn the_documentation_has_the_same_table_and_its_examples_compile() {
     let page = include_str!("../../../../docs/dialects.md");
     let mut table = String::from("| name in plans | system | tested with |\n| --- | --- | --- |\n");
     for name in BUILT_IN {
-        let file = of(name).file().clone();
+        let file = protocol_of(name).file().clone();
         let tested = if file.tested.is_empty() { "untested" } else { &file.tested };
         table.push_str(&format!("| `{name}` | {} | {tested} |\n", file.title));
     }

@@ -56,14 +56,14 @@ impl Events {
         let Some(resume) = &self.resume else { return before };
         let Some(position) = &resume.position else { return before };
         let body = &mut Body::new(message.len() as u64, Some(message));
-        let told: Vec<Position> =
+        let positions: Vec<Position> =
             position.texts(body).iter().filter_map(|text| Position::new(text)).collect();
         let begins = |body: &mut Body| Position::new(&resume.begins.as_ref()?.text(body)?);
         let newest = |a: Position, b: Position| match (a.number(), b.number()) {
             (Some(old), Some(new)) if new < old => a,
             _ => b,
         };
-        let last = told.into_iter().reduce(newest);
+        let last = positions.into_iter().reduce(newest);
         match (before, last) {
             (Some(before), Some(last)) if self.kind != StreamKind::Poll => {
                 Some(newest(before, last))

@@ -124,11 +124,12 @@ mod tests {
             "resume": { "position_at": "/index",
                 "path": "/hear/${key}?index=${position}&from=${version}" } });
         let protocol = protocol(&events).unwrap();
-        let told = |before: Option<&str>, message| protocol.position(before.map(at), message);
-        assert_eq!(told(None, r#"{"index": 12, "items": []}"#), Some(at("12")));
+        let position_after =
+            |before: Option<&str>, message| protocol.position(before.map(at), message);
+        assert_eq!(position_after(None, r#"{"index": 12, "items": []}"#), Some(at("12")));
         // If a node starts counting again, its position is used.
-        assert_eq!(told(Some("12"), r#"{"index": 3}"#), Some(at("3")));
-        assert_eq!(told(Some("12"), "no JSON"), Some(at("12")));
+        assert_eq!(position_after(Some("12"), r#"{"index": 3}"#), Some(at("3")));
+        assert_eq!(position_after(Some("12"), "no JSON"), Some(at("12")));
         let after = protocol.stream_after("t", Some("s3"), &at("12")).unwrap();
         assert_eq!(after.path, "/hear/t?index=12&from=13&k=s3");
         assert!(after.send.is_empty() && after.last_event_id.is_empty());

@@ -287,7 +287,7 @@ impl Protocol {
             (word(&leader.name), word(&leader.url), word(&leader.host));
         let term = word(&leader.term).and_then(|term| term.parse().ok());
         let id = word(&leader.id);
-        let leads = leader.leads.as_ref().and_then(|leads| leads.told(body));
+        let leads = leader.leads.as_ref().and_then(|leads| leads.holds_if_present(body));
         Some(NodeStatus { name, leads, leader_url, leader_host, term, id })
     }
 

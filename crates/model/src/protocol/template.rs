@@ -58,7 +58,7 @@ pub struct Filling<'a> {
 }
 
 impl Filling<'_> {
-    fn of(&self, variable: Variable) -> &str {
+    fn text_of(&self, variable: Variable) -> &str {
         match variable {
             Variable::Key => self.key,
             Variable::Value => self.value,
@@ -156,15 +156,15 @@ impl Template {
         }
         let places = self.pieces.iter().map(|piece| match piece {
             Piece::Text(_) => 0,
-            Piece::Place(variable, Encoder::Base64) => filling.of(*variable).len() * 4 / 3 + 4,
-            Piece::Place(variable, _) => filling.of(*variable).len(),
+            Piece::Place(variable, Encoder::Base64) => filling.text_of(*variable).len() * 4 / 3 + 4,
+            Piece::Place(variable, _) => filling.text_of(*variable).len(),
         });
         let mut out = String::with_capacity(self.length + places.sum::<usize>());
         for piece in &self.pieces {
             match piece {
                 Piece::Text(text) => out.push_str(text),
                 Piece::Place(variable, encoder) => {
-                    encode(filling.of(*variable), *encoder, &mut out);
+                    encode(filling.text_of(*variable), *encoder, &mut out);
                 }
             }
         }

@@ -35,7 +35,7 @@ impl Compiler {
 impl VitalsFile {
     /// The names of the metrics, in the order of [`VITALS`].
     pub fn names(&self) -> [&str; VITALS.len()] {
-        let own = [&self.cpu_seconds, &self.memory_bytes, &self.tasks, &self.open_files];
-        std::array::from_fn(|i| own[i].as_deref().unwrap_or(VITALS[i]))
+        let names = [&self.cpu_seconds, &self.memory_bytes, &self.tasks, &self.open_files];
+        std::array::from_fn(|i| names[i].as_deref().unwrap_or(VITALS[i]))
     }
 }

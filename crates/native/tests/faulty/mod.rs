@@ -67,7 +67,7 @@ pub struct Seen {
 }
 
 impl Seen {
-    pub fn of(count: &AtomicU32) -> u32 {
+    pub fn value(count: &AtomicU32) -> u32 {
         count.load(Ordering::SeqCst)
     }
 }
@@ -81,7 +81,7 @@ pub async fn serve(fault: Fault) -> (String, Arc<Seen>) {
     tokio::spawn(async move {
         loop {
             let accepted = match fault {
-                Fault::Gone(after) if Seen::of(&all.requests) >= after => return,
+                Fault::Gone(after) if Seen::value(&all.requests) >= after => return,
                 Fault::Gone(_) => {
                     match timeout(Duration::from_millis(5), listener.accept()).await {
                         Ok(accepted) => accepted,

@@ -32,9 +32,9 @@ pub fn analyze(file: &ExperimentFile) -> Result<ExperimentView, RunError> {
     let mut variants = Vec::with_capacity(file.variants.len());
     let mut curves = Vec::new();
     for (i, variant) in file.variants.iter().enumerate() {
-        let own: Vec<&PeriodFile> =
+        let periods: Vec<&PeriodFile> =
             compared.pairs.iter().filter_map(|p| file.periods.get(*p.get(i)?)).collect();
-        let run = merge(&own, &variant.name);
+        let run = merge(&periods, &variant.name);
         curves.extend(variant_curves(i, &compared));
         variants.push(VariantView {
             name: variant.name.clone(),
@@ -54,7 +54,7 @@ pub fn analyze(file: &ExperimentFile) -> Result<ExperimentView, RunError> {
         attempt: p.attempt,
         variant: p.variant,
         started_s: p.started_s,
-        values: wanted.iter().map(|w| w.of(measured)).collect(),
+        values: wanted.iter().map(|w| w.value_of(measured)).collect(),
         excluded: excluded(file, &compared, p),
         leader: p.leader[1].clone(),
         error_share: measured.error_share,
@@ -108,24 +108,25 @@ fn excluded(file: &ExperimentFile, compared: &Compared, period: &PeriodFile) -> 
 }
 
 fn drift(file: &ExperimentFile, compared: &Compared) -> Vec<DriftView> {
-    let own: Vec<usize> = compared.pairs.iter().filter_map(|p| p.first().copied()).collect();
-    let at: Vec<f64> = own.iter().filter_map(|i| Some(file.periods.get(*i)?.started_s)).collect();
+    let places: Vec<usize> = compared.pairs.iter().filter_map(|p| p.first().copied()).collect();
+    let at: Vec<f64> =
+        places.iter().filter_map(|i| Some(file.periods.get(*i)?.started_s)).collect();
     // One step of the series is the mean distance between two periods.
     let span = at.last().copied().unwrap_or_default() - at.first().copied().unwrap_or_default();
     let minutes = span / at.len().saturating_sub(1).max(1) as f64 / 60.0;
-    let one = |what: super::metrics::What| {
+    let drift_view = |what: super::metrics::What| {
         let values: Option<Vec<f64>> =
-            own.iter().map(|i| what.of(compared.measured.get(*i)?)).collect();
+            places.iter().map(|i| what.value_of(compared.measured.get(*i)?)).collect();
         let d = mann_kendall(&values?).ok()?;
         let name = what.metric(&file.margins).name;
         Some(DriftView { name, p: d.p, drifts: d.drifts(), per_minute: d.relative_slope / minutes })
     };
-    primaries().into_iter().filter_map(one).collect()
+    primaries().into_iter().filter_map(drift_view).collect()
 }
 
 /// The percentile curves of a variant, as described at [`CurveView`].
 fn variant_curves(variant: usize, compared: &Compared) -> Vec<CurveView> {
-    let one = |(group, name): (usize, &&str)| {
+    let group_curve = |(group, name): (usize, &&str)| {
         let period =
             |pair: &Vec<usize>| compared.measured.get(*pair.get(variant)?)?.groups.get(group);
         let periods: Vec<&Latency> = compared.pairs.iter().filter_map(period).collect();
@@ -134,7 +135,7 @@ fn variant_curves(variant: usize, compared: &Compared) -> Vec<CurveView> {
         let view = CurveView { variant: variant as u32, of: (*name).to_string(), count, points };
         (!view.points.is_empty()).then_some(view)
     };
-    GROUPS.iter().enumerate().filter_map(one).collect()
+    GROUPS.iter().enumerate().filter_map(group_curve).collect()
 }
 
 /// The points of [`CurveView`], up to the highest percentile for which every period has enough
@@ -230,17 +231,18 @@ fn notes(file: &ExperimentFile, compared: &Compared) -> Vec<String> {
 
 /// A note on failures and leader changes per variant. They are included in the numbers.
 fn failures(file: &ExperimentFile) -> Option<String> {
-    let own = |variant: usize| file.periods.iter().filter(move |p| p.variant as usize == variant);
+    let periods_of =
+        |variant: usize| file.periods.iter().filter(move |p| p.variant as usize == variant);
     let mut parts = Vec::new();
     for (i, variant) in file.variants.iter().enumerate() {
         let (mut failed, mut all) = (0_u64, 0_u64);
-        for [answers, errors] in own(i).map(|p| answers_and_errors(&p.run)) {
+        for [answers, errors] in periods_of(i).map(|p| answers_and_errors(&p.run)) {
             failed = failed.saturating_add(errors);
             all = all.saturating_add(answers).saturating_add(errors);
         }
         let moved =
             |p: &&PeriodFile| matches!(&p.leader, [Some(before), Some(after)] if before != after);
-        let elections = own(i).filter(moved).count();
+        let elections = periods_of(i).filter(moved).count();
         if failed > 0 {
             let share = 100.0 * failed as f64 / all.max(1) as f64;
             parts.push(format!(

@@ -15,12 +15,12 @@ pub(super) const FIXED: [&str; 6] =
 pub(super) fn apply(plan: &mut Value, changes: &BTreeMap<String, Value>) -> Vec<(String, String)> {
     let mut problems = Vec::new();
     for (path, value) in changes {
-        let told = if FIXED.iter().any(|f| path == f) {
+        let problem = if FIXED.iter().any(|f| path == f) {
             Some("is the experiment's to set: variants can't differ in it".to_string())
         } else {
             set(plan, path, value).err()
         };
-        problems.extend(told.map(|message| (path.clone(), message)));
+        problems.extend(problem.map(|message| (path.clone(), message)));
     }
     problems
 }
@@ -85,7 +85,7 @@ mod tests {
             "",
         ];
         let changes = wrong.iter().map(|p| ((*p).to_string(), json!(1))).collect();
-        let told = apply(&mut plan, &changes);
-        assert_eq!(told.len(), wrong.len(), "{told:?}");
+        let problems = apply(&mut plan, &changes);
+        assert_eq!(problems.len(), wrong.len(), "{problems:?}");
     }
 }

@@ -259,7 +259,7 @@ mod tests {
         file.variants[1].changes.insert("load.entities".into(), json!(0));
         file.variants[0].changes.insert("load.fly".into(), json!(1));
         file.design.order = vec![vec![0, 0]];
-        let told = fields(&file);
+        let reported = fields(&file);
         for field in [
             "design.pairs",
             "design.stop_when_decided",
@@ -270,7 +270,7 @@ mod tests {
             "arms.0.changes",
             "design.order",
         ] {
-            assert!(told.iter().any(|f| f == field), "{field} in {told:?}");
+            assert!(reported.iter().any(|f| f == field), "{field} in {reported:?}");
         }
         file.base.load.timeout_ms = -1.0;
         assert!(fields(&file).contains(&"base.load.timeout_ms".to_string()));

@@ -38,10 +38,10 @@ pub struct Compared {
 /// differ in it.
 fn clocks(file: &ExperimentFile) -> Option<Vec<f64>> {
     let share = |variant: usize| {
-        let own =
+        let periods =
             file.periods.iter().filter(|p| p.variant as usize == variant && p.invalid.is_none());
         let mut sources = TimeSources::default();
-        own.for_each(|p| sources.merge(p.run.time_sources));
+        periods.for_each(|p| sources.merge(p.run.time_sources));
         sources.page_share().unwrap_or_default()
     };
     let shares: Vec<f64> = (0..file.variants.len()).map(share).collect();
@@ -106,8 +106,9 @@ fn compared(
         let further = if primaries_alone { Vec::new() } else { exploratory(&out.measured) };
         for what in further {
             // Exploratory metrics are judged one by one, without a correction.
-            let one: Vec<Paired> = out.paired(file, &what, variant, &redraws).into_iter().collect();
-            more.extend(views(&redraws, &one, basis, variants).map_err(|e| broken(&e))?);
+            let paired: Vec<Paired> =
+                out.paired(file, &what, variant, &redraws).into_iter().collect();
+            more.extend(views(&redraws, &paired, basis, variants).map_err(|e| broken(&e))?);
         }
         let counted = counted(file, &out.pairs, variant);
         let (mut control, mut shift) = (Vec::new(), Vec::new());
@@ -188,13 +189,13 @@ fn views(
 
 /// The number of included pairs, and of excluded periods of the first variant and of this one.
 fn counted(file: &ExperimentFile, pairs: &[Vec<usize>], variant: usize) -> Counted {
-    let of = |variant: usize| {
-        let own = || file.periods.iter().filter(|p| p.variant as usize == variant);
-        [own().filter(|p| p.invalid.is_some()).count() as u32, own().count() as u32]
+    let counts_of = |variant: usize| {
+        let periods = || file.periods.iter().filter(|p| p.variant as usize == variant);
+        [periods().filter(|p| p.invalid.is_some()).count() as u32, periods().count() as u32]
     };
     Counted {
         pairs: pairs.len(),
-        excluded: [of(0), of(variant)],
+        excluded: [counts_of(0), counts_of(variant)],
         claim: claim_pairs(file.variants.len()),
     }
 }
@@ -211,14 +212,16 @@ fn pairs(file: &ExperimentFile) -> Vec<Vec<usize>> {
             tries.push((period.pair, period.attempt));
         }
     }
-    let place = |of: (u32, u32), variant: usize| {
+    let place = |attempt: (u32, u32), variant: usize| {
         file.periods.iter().position(|p| {
-            (p.pair, p.attempt) == of && p.variant as usize == variant && p.invalid.is_none()
+            (p.pair, p.attempt) == attempt && p.variant as usize == variant && p.invalid.is_none()
         })
     };
     tries
         .into_iter()
-        .filter_map(|of| (0..file.variants.len()).map(|variant| place(of, variant)).collect())
+        .filter_map(|attempt| {
+            (0..file.variants.len()).map(|variant| place(attempt, variant)).collect()
+        })
         .collect()
 }
 
@@ -296,7 +299,7 @@ fn ratios(i: Interval) -> [f64; 2] {
 
 impl Compared {
     fn value(&self, what: &What, period: Option<&usize>) -> Option<f64> {
-        what.of(self.measured.get(*period?)?)
+        what.value_of(self.measured.get(*period?)?)
     }
 
     /// Which variant ran first in each included pair.
@@ -335,10 +338,11 @@ impl Compared {
         variant: usize,
     ) -> Result<Vec<MetricFile>, StatsError> {
         let mut places: Vec<(usize, usize)> = Vec::new();
-        for of in [0, variant] {
-            let own: Vec<usize> = self.pairs.iter().filter_map(|p| p.get(of).copied()).collect();
-            let pairs = control_pairs(own.len()).into_iter();
-            places.extend(pairs.filter_map(|(i, j)| Some((*own.get(i)?, *own.get(j)?))));
+        for variant in [0, variant] {
+            let periods: Vec<usize> =
+                self.pairs.iter().filter_map(|p| p.get(variant).copied()).collect();
+            let pairs = control_pairs(periods.len()).into_iter();
+            places.extend(pairs.filter_map(|(i, j)| Some((*periods.get(i)?, *periods.get(j)?))));
         }
         let order = |(i, j): &(usize, usize)| if i < j { PairOrder::Ab } else { PairOrder::Ba };
         let redraws = Redraws::new(&places.iter().map(order).collect::<Vec<_>>(), file.seed);
@@ -358,13 +362,13 @@ impl Compared {
     ) -> Result<Vec<(String, Vec<ShiftFile>)>, StatsError> {
         let mut out = Vec::new();
         for (group, name) in GROUPS.iter().enumerate() {
-            let of = |place: Option<&usize>| {
+            let answers_of = |place: Option<&usize>| {
                 Some(self.measured.get(*place?)?.groups.get(group)?.answers.clone())
             };
             let pairs: Vec<_> = self
                 .pairs
                 .iter()
-                .filter_map(|p| Some((of(p.first())?, of(p.get(variant))?)))
+                .filter_map(|p| Some((answers_of(p.first())?, answers_of(p.get(variant))?)))
                 .collect();
             let points = shift_function(&pairs, file.seed)?;
             let views: Vec<ShiftFile> = points

@@ -83,8 +83,9 @@ impl Template {
         if clusters || self == Template::Clusters {
             return clusters && self == Template::Clusters;
         }
-        let own = ExperimentDraft::of(self, plan).variants;
-        own.iter()
+        let variants = ExperimentDraft::of(self, plan).variants;
+        variants
+            .iter()
             .map(|variant| &variant.changes)
             .eq(draft.variants.iter().map(|variant| &variant.changes))
     }
@@ -104,14 +105,16 @@ impl Template {
             changes: BTreeMap::from_iter([(path.to_string(), value)]),
         };
         let clients = plan.load.clients;
-        let of = |n: u32| variant(format!("{n} clients"), "load.entities", n.into());
+        let with_clients = |n: u32| variant(format!("{n} clients"), "load.entities", n.into());
         let think = match plan.load.model {
             Model::Closed { think, .. } => think.as_millis(),
             Model::Open { .. } => 0.0,
         };
         match self {
             Template::Sticky => super::sticky_or_not(plan).variants,
-            Template::Clients => vec![of(clients), of(clients.saturating_mul(2))],
+            Template::Clients => {
+                vec![with_clients(clients), with_clients(clients.saturating_mul(2))]
+            }
             Template::Think => {
                 let mut none = variant("no think time".into(), "load.think_ms", 0.0.into());
                 none.changes.insert("load.think_jitter_ms".into(), 0.0.into());
@@ -133,8 +136,8 @@ impl ExperimentDraft {
         if template == Template::Clusters {
             // Omits the extra addresses, which only the plan's own cluster has, so that both
             // clusters get the same number of connections.
-            let own = PlanDraft::from_plan(plan).text(&NODES.path).unwrap_or_default();
-            (0..2).for_each(|variant| draft.set_cell(variant, &NODES.path, &own));
+            let nodes = PlanDraft::from_plan(plan).text(&NODES.path).unwrap_or_default();
+            (0..2).for_each(|variant| draft.set_cell(variant, &NODES.path, &nodes));
         }
         draft
     }
@@ -312,8 +315,8 @@ mod tests {
         draft.set_cell(1, "cluster.nodes", "10.0.0.1:80, 10.0.0.2:80");
         assert!(Template::Clusters.asks(&draft, &plan) && !Template::Same.asks(&draft, &plan));
         let experiment = draft.experiment(&plan).unwrap();
-        let [own, other] = experiment.variants.as_slice() else { panic!() };
-        assert_eq!((own.name.as_str(), other.name.as_str()), ("127.0.0.1:7101", "10.0.0.1:80"));
+        let [first, other] = experiment.variants.as_slice() else { panic!() };
+        assert_eq!((first.name.as_str(), other.name.as_str()), ("127.0.0.1:7101", "10.0.0.1:80"));
         assert_eq!(other.plan.cluster.nodes.len(), 2);
         // The form of a saved file gives the same experiment.
         let again = ExperimentDraft::from_file(&experiment.file).experiment(&plan).unwrap();
@@ -343,7 +346,7 @@ mod tests {
         draft.period_s = "1".into();
         draft.variants[0].changes = "load.entities\nload.think_ms = 5".into();
         draft.variants[1].changes = "load.model = fast".into();
-        let told = fields(&draft);
+        let reported = fields(&draft);
         for field in [
             "design.pairs",
             "margins.p50",
@@ -351,14 +354,14 @@ mod tests {
             "arms.0.changes",
             "arms.1.load.model",
         ] {
-            assert!(told.iter().any(|f| f == field), "{field} in {told:?}");
+            assert!(reported.iter().any(|f| f == field), "{field} in {reported:?}");
         }
-        assert_eq!(told.iter().filter(|f| *f == "design.pairs").count(), 1);
+        assert_eq!(reported.iter().filter(|f| *f == "design.pairs").count(), 1);
         draft.variants[1].changes =
             "load.entities = many\nload.timeout_ms = 0\nload.fly = 1".into();
-        let told = fields(&draft);
+        let reported = fields(&draft);
         for field in ["arms.1.load.entities", "arms.1.changes"] {
-            assert!(told.iter().any(|f| f == field), "{field} in {told:?}");
+            assert!(reported.iter().any(|f| f == field), "{field} in {reported:?}");
         }
         draft = ExperimentDraft::of(Template::Sticky, &preset("quick").unwrap());
         draft.pairs = "7.5".into();

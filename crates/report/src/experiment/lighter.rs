@@ -67,9 +67,9 @@ mod tests {
         (open.base.load.model, open.base.load.rate_per_s) = ("open".into(), Some(90.0));
         assert_eq!(lighter(&open).unwrap().1, "45.0 requests a second");
 
-        let mut one = file.clone();
-        one.base.load.clients = 1;
-        assert!(lighter(&one).is_none());
+        let mut one_client = file.clone();
+        one_client.base.load.clients = 1;
+        assert!(lighter(&one_client).is_none());
         let mut differ = file;
         differ.variants[1].changes.insert("load.entities".into(), 10.into());
         assert!(lighter(&differ).is_none());

@@ -50,8 +50,8 @@ fn add(out: &mut RunFile, run: &RunFile) {
             None => out.nodes.push(node.clone()),
         }
     }
-    let (own, more) = (&mut out.health, &run.health);
-    for (list, more) in [(&mut own.signs, &more.signs), (&mut own.limits, &more.limits)] {
+    let (health, more) = (&mut out.health, &run.health);
+    for (list, more) in [(&mut health.signs, &more.signs), (&mut health.limits, &more.limits)] {
         for sign in more {
             if !list.contains(sign) {
                 list.push(sign.clone());

@@ -119,7 +119,7 @@ pub(super) fn exploratory(periods: &[Measured]) -> Vec<What> {
 
 impl What {
     /// Its value in a period; `None` if the period has too few answers.
-    pub(super) fn of(&self, period: &Measured) -> Option<f64> {
+    pub(super) fn value_of(&self, period: &Measured) -> Option<f64> {
         let value = match self {
             What::Throughput => Some(period.throughput),
             What::Group(group, p) => period.groups.get(*group)?.at(*p),
@@ -139,12 +139,12 @@ impl What {
 
     pub(super) fn metric(&self, margins: &MarginsFile) -> Metric {
         match self {
-            What::Throughput => margins.of(Metric::throughput(), None),
+            What::Throughput => margins.apply_to(Metric::throughput(), None),
             What::Group(group, p) => {
                 let name = ["read", "write", "all"].get(*group).copied().unwrap_or_default();
-                margins.of(Metric::latency(name, *p), Some(*p))
+                margins.apply_to(Metric::latency(name, *p), Some(*p))
             }
-            What::Op(op, p) => margins.of(Metric::latency(op, *p), Some(*p)),
+            What::Op(op, p) => margins.apply_to(Metric::latency(op, *p), Some(*p)),
         }
     }
 
@@ -178,8 +178,8 @@ pub(super) fn measured(run: &RunFile, measure: Measure) -> Measured {
     let mut by_op: BTreeMap<String, [Histogram<u64>; 2]> = BTreeMap::new();
     let answered = run.latency.iter().map(|e| (0, &e.op, e.measure, &e.hist));
     let cut = run.censored.iter().map(|e| (1, &e.op, e.measure, &e.hist));
-    for (side, op, of, latencies) in answered.chain(cut) {
-        if of != measure {
+    for (side, op, entry_measure, latencies) in answered.chain(cut) {
+        if entry_measure != measure {
             continue;
         }
         let kind = run.operations.iter().find(|o| o.name == *op).map(|o| o.kind);
@@ -200,8 +200,8 @@ pub(super) fn measured(run: &RunFile, measure: Measure) -> Measured {
     let ended = answers.saturating_add(errors);
     let failed = |kind: Option<Kind>| {
         let is_of = |op: &str| {
-            let own = run.operations.iter().find(|o| o.name == *op).map(|o| o.kind);
-            kind.is_none() || own == kind
+            let op_kind = run.operations.iter().find(|o| o.name == *op).map(|o| o.kind);
+            kind.is_none() || op_kind == kind
         };
         let [answers, errors] = of_operations(run, is_of);
         (errors > answers).then_some(run.plan.load.timeout_ms * 1e3)

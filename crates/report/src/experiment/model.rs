@@ -83,7 +83,7 @@ impl Experiment {
 
 impl MarginsFile {
     /// Sets a metric's margin to the one of these that applies.
-    pub fn of(&self, mut metric: Metric, p: Option<f64>) -> Metric {
+    pub fn apply_to(&self, mut metric: Metric, p: Option<f64>) -> Metric {
         metric.margin = match p {
             None => self.throughput,
             Some(p) if p <= 0.5 => self.p50,

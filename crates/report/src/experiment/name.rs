@@ -16,11 +16,11 @@ impl Experiment {
             self.variants.iter().map(|variant| NameParts::of(&variant.plan)).collect();
         let Some(first) = parts.first() else { return self };
         let same_sticky = parts.iter().all(|p| p.sticky == first.sticky);
-        let of = first.join(same_sticky);
+        let subject = first.join(same_sticky);
         self.file.name = match question {
-            Some(question) if question.ends_with('?') => format!("{question} {of}"),
-            Some(question) => format!("{question}: {of}"),
-            None => of,
+            Some(question) if question.ends_with('?') => format!("{question} {subject}"),
+            Some(question) => format!("{question}: {subject}"),
+            None => subject,
         };
         self
     }
@@ -52,7 +52,7 @@ mod tests {
     fn a_users_own_name_stays() {
         let mut file = sticky_or_not(&preset("quick").unwrap());
         file.name = "after the update".into();
-        let own = Experiment::from_file(&file).unwrap();
-        assert_eq!(own.clone().named(), own);
+        let experiment = Experiment::from_file(&file).unwrap();
+        assert_eq!(experiment.clone().named(), experiment);
     }
 }

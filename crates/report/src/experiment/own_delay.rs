@@ -32,7 +32,7 @@ impl What {
     fn delay_share(&self, period: &Measured) -> f64 {
         let value = match self {
             What::Throughput => period.cycle_us,
-            _ => self.of(period),
+            _ => self.value_of(period),
         };
         value.map_or(0.0, |value| self.delay(period) / value)
     }
@@ -40,7 +40,7 @@ impl What {
     /// The value without the delay. A closed load sends more requests without it.
     pub(super) fn without_delay(&self, period: &Measured) -> Option<f64> {
         let left = (1.0 - self.delay_share(period)).max(LEFT_LEAST);
-        let value = self.of(period)?;
+        let value = self.value_of(period)?;
         Some(if *self == What::Throughput { value / left } else { value * left })
     }
 
@@ -79,10 +79,10 @@ pub(super) fn confirm(
 
 /// A sentence on how busy this machine was, if that matters. `periods`: those of each variant.
 pub(super) fn sentence(names: [&str; 2], periods: [&[&Measured]; 2]) -> Option<String> {
-    let of = |periods: &[&Measured], at: usize| {
+    let delay_of = |periods: &[&Measured], at: usize| {
         median(periods.iter().map(|period| period.own_delay[at]).collect())
     };
-    let [a, b] = periods.map(|periods| [0, 1].map(|at| of(periods, at)));
+    let [a, b] = periods.map(|periods| [0, 1].map(|at| delay_of(periods, at)));
     let reported = |delay: &[f64; 2]| delay.iter().zip(REPORTED_FROM).any(|(us, from)| *us > from);
     if !reported(&a) && !reported(&b) {
         return None;
@@ -100,9 +100,9 @@ pub(super) fn sentence(names: [&str; 2], periods: [&[&Measured]; 2]) -> Option<S
 /// The median delay of each variant that a metric may include, µs, and the larger median of its
 /// share of the values.
 pub(super) fn delays(what: &What, periods: [&[&Measured]; 2]) -> ([f64; 2], f64) {
-    let of = |get: fn(&What, &Measured) -> f64| {
+    let medians_of = |get: fn(&What, &Measured) -> f64| {
         periods.map(|periods| median(periods.iter().map(|period| get(what, period)).collect()))
     };
-    let [a, b] = of(What::delay_share);
-    (of(What::delay), a.max(b))
+    let [a, b] = medians_of(What::delay_share);
+    (medians_of(What::delay), a.max(b))
 }

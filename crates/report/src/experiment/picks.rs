@@ -112,8 +112,8 @@ mod tests {
         assert_eq!([0, 1].map(|variant| draft.cell(variant, "load.entities")), ["", "100"]);
         let experiment = draft.experiment(&plan).unwrap();
         let variants = experiment.variants.iter();
-        let told: Vec<_> = variants.map(|a| (a.name.as_str(), a.plan.load.clients)).collect();
-        assert_eq!(told, [("50 clients", 50), ("100 clients", 100)]);
+        let clients: Vec<_> = variants.map(|a| (a.name.as_str(), a.plan.load.clients)).collect();
+        assert_eq!(clients, [("50 clients", 50), ("100 clients", 100)]);
         // An empty cell means the plan's value, and its row stays.
         draft.set_cell(1, "load.entities", "");
         assert_eq!(draft.experiment(&plan).unwrap().variants[1].plan.load.clients, 50);
@@ -134,9 +134,9 @@ mod tests {
         draft.set_cell(1, "mix.get", "-1");
         draft.set_cell(1, "load.timeout_ms", "0");
         let problems = draft.experiment(&plan).unwrap_err();
-        let mut told: Vec<&str> = problems.iter().map(|p| p.field.as_str()).collect();
-        told.sort_unstable();
-        assert_eq!(told, ["arms.0.load.entities", "arms.1.load.timeout_ms", "arms.1.mix.get"]);
+        let mut fields: Vec<&str> = problems.iter().map(|p| p.field.as_str()).collect();
+        fields.sort_unstable();
+        assert_eq!(fields, ["arms.0.load.entities", "arms.1.load.timeout_ms", "arms.1.mix.get"]);
         let mut form = base;
         form.set("load.timeout_ms", "0");
         let same = &form.plan().unwrap_err()[0].message;

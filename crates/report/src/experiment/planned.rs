@@ -35,12 +35,12 @@ pub struct Earlier {
 impl Earlier {
     /// From an open experiment; `None` if its plan can't be read.
     pub fn of(view: &ExperimentView) -> Option<Earlier> {
-        let own = view.comparisons.iter().flat_map(|c| &c.primaries).filter(|m| m.pairs >= 2);
+        let metrics = view.comparisons.iter().flat_map(|c| &c.primaries).filter(|m| m.pairs >= 2);
         Some(Earlier {
             name: view.name.clone(),
             cluster: view.plan.cluster.clone(),
             periods_s: [view.period_s, view.settle_s],
-            spreads: own.map(|m| (m.name.clone(), m.pairs, m.sd)).collect(),
+            spreads: metrics.map(|m| (m.name.clone(), m.pairs, m.sd)).collect(),
         })
     }
 
@@ -74,8 +74,8 @@ impl Earlier {
         for what in primaries() {
             let metric = what.metric(&experiment.file.margins);
             let effect = PLANNED_MARGINS * metric.log_margin();
-            let own = self.spreads.iter().filter(|(name, ..)| *name == metric.name);
-            let needed = own.filter_map(|(_, pairs, sd)| {
+            let spreads = self.spreads.iter().filter(|(name, ..)| *name == metric.name);
+            let needed = spreads.filter_map(|(_, pairs, sd)| {
                 pairs_needed(*sd, freedom(*pairs as usize), effect, level, fewest).ok()
             });
             // If there are several comparisons, the one that needs the most pairs is used.

@@ -95,13 +95,13 @@ fn from_carried_out(file: &ExperimentFile) -> Result<Experiment, Vec<Problem>> {
 
 fn checked(
     bytes: &[u8],
-    of: impl Fn(&ExperimentFile) -> Result<Experiment, Vec<Problem>>,
+    experiment_of: impl Fn(&ExperimentFile) -> Result<Experiment, Vec<Problem>>,
 ) -> Result<(ExperimentFile, Experiment), ExperimentError> {
     let mut file = read_json(&unpacked(bytes)?)?;
     // Version 3 adds fields. Their defaults are right for older files: orders are balanced, and no
     // pairs were added.
     file.version = VERSION;
-    let experiment = of(&file).map_err(ExperimentError::Invalid)?;
+    let experiment = experiment_of(&file).map_err(ExperimentError::Invalid)?;
     let broken = |place: String, what: &str| ExperimentError::Broken { place, what: what.into() };
     if file.periods.len() > (PAIRS_MAX + REPEATS_MAX) as usize * VARIANTS_MAX {
         return Err(broken("periods".into(), "there are more than any experiment has"));

@@ -66,18 +66,19 @@ pub async fn in_order<E: Display>(
     let offset = begin.since_start.max(Micros::from_secs(last + 1.0));
     let fresh = begin.before.is_empty();
     let elapsed = || {
-        let own = (begin.passed)();
-        if fresh { own } else { Micros(own.0.saturating_add(offset.0)) }
+        let passed = (begin.passed)();
+        if fresh { passed } else { Micros(passed.0.saturating_add(offset.0)) }
     };
     let mut file = experiment.file.clone();
     // Older files may have excluded periods, and pairs of which only a part was run.
     let tries = |pair: usize| {
-        let own = begin.before.iter().filter(|p| p.pair as usize == pair);
-        own.map(|p| p.attempt).max().unwrap_or(0)
+        let periods = begin.before.iter().filter(|p| p.pair as usize == pair);
+        periods.map(|p| p.attempt).max().unwrap_or(0)
     };
     let is_whole = |pair: usize, attempt: u32| {
-        let own = begin.before.iter().filter(|p| (p.pair as usize, p.attempt) == (pair, attempt));
-        own.filter(|p| p.invalid.is_none()).count() == experiment.variants.len()
+        let periods =
+            begin.before.iter().filter(|p| (p.pair as usize, p.attempt) == (pair, attempt));
+        periods.filter(|p| p.invalid.is_none()).count() == experiment.variants.len()
     };
     let queue: Vec<(usize, u32)> = (0..experiment.pairs())
         .map(|pair| (pair, tries(pair)))
@@ -131,7 +132,7 @@ pub async fn in_order<E: Display>(
 /// Verdicts on the pairs so far. They rest on e-values alone, so they are valid at any time.
 fn safe_claims(file: &ExperimentFile) -> Vec<SafeClaim> {
     let Ok(compared) = compare::at_any_time(file) else { return Vec::new() };
-    let of = |c: &ComparisonFile| -> Vec<SafeClaim> {
+    let claims_of = |c: &ComparisonFile| -> Vec<SafeClaim> {
         c.primaries
             .iter()
             .map(|m| SafeClaim {
@@ -142,14 +143,14 @@ fn safe_claims(file: &ExperimentFile) -> Vec<SafeClaim> {
             })
             .collect()
     };
-    compared.iter().flat_map(of).collect()
+    compared.iter().flat_map(claims_of).collect()
 }
 
 /// Whether the metric in `stop_when_decided` is decided in every comparison.
 fn is_decided(experiment: &Experiment, claims: &[SafeClaim]) -> bool {
     let Some(metric) = &experiment.file.design.stop_when_decided else { return false };
-    let mut own = claims.iter().filter(|c| c.metric == *metric).peekable();
-    own.peek().is_some() && own.all(|c| c.verdict != VerdictName::Inconclusive)
+    let mut matching = claims.iter().filter(|c| c.metric == *metric).peekable();
+    matching.peek().is_some() && matching.all(|c| c.verdict != VerdictName::Inconclusive)
 }
 
 /// Estimated remaining time for the remaining pairs, and the remaining periods of the current pair.

@@ -24,8 +24,9 @@ const T_MIN: f64 = 4.0;
 fn badness(compared: &Compared, what: &What, variant: usize) -> Vec<(usize, f64)> {
     let places = compared.pairs.iter().filter_map(|pair| pair.get(variant).copied());
     let sign = if *what == What::Throughput { -1.0 } else { 1.0 };
-    let value =
-        |place: usize| Some((place, sign * libm::log(what.of(compared.measured.get(place)?)?)));
+    let value = |place: usize| {
+        Some((place, sign * libm::log(what.value_of(compared.measured.get(place)?)?)))
+    };
     places.filter_map(value).collect()
 }
 
@@ -37,7 +38,7 @@ pub(super) fn median(mut values: Vec<f64>) -> f64 {
 
 /// For each variant with such periods, a sentence about those that were much worse than the others.
 pub(super) fn periods(file: &ExperimentFile, compared: &Compared) -> Vec<String> {
-    let one = |variant: usize| {
+    let sentence = |variant: usize| {
         let mut found: Vec<(usize, String)> = Vec::new();
         let mut all = 0;
         for what in primaries() {
@@ -68,7 +69,7 @@ pub(super) fn periods(file: &ExperimentFile, compared: &Compared) -> Vec<String>
             )
         })
     };
-    (0..file.variants.len()).filter_map(one).collect()
+    (0..file.variants.len()).filter_map(sentence).collect()
 }
 
 /// "read p50 300 ms instead of 41.0 ms".
@@ -88,8 +89,8 @@ pub(super) fn effect_on_next(file: &ExperimentFile, compared: &Compared) -> Opti
     for what in primaries() {
         for variant in 1..file.variants.len() {
             let mut after: [Vec<f64>; 2] = Default::default();
-            for own in [0, variant] {
-                let values = badness(compared, &what, own);
+            for follower in [0, variant] {
+                let values = badness(compared, &what, follower);
                 let groups = [0, variant].map(|first| -> Vec<f64> {
                     let follows = values.iter().filter(|(place, _)| before(*place) == Some(first));
                     follows.map(|(_, value)| *value).collect()

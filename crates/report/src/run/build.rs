@@ -286,7 +286,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
     fn subscribers(&self) -> SubscribersFile {
         let ledger = self.run.shared.ledger.borrow();
         let topology = self.run.shared.topology.borrow();
-        let one = |s: usize| {
+        let subscriber = |s: usize| {
             let counts = ledger.of_all(s);
             let (disconnects, trouble, _) = ledger.stream(s);
             SubscriberFile {
@@ -305,7 +305,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
             }
         };
         SubscribersFile {
-            list: (0..self.run.shared.plan.subscribers as usize).map(one).collect(),
+            list: (0..self.run.shared.plan.subscribers as usize).map(subscriber).collect(),
             published: ledger.acknowledged_by_all(),
             delivery: summary::summarize(ledger.delivery()),
         }
@@ -345,7 +345,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
     fn client_files(&self, recorder: &Recorder) -> Vec<ClientFile> {
         let measured = recorder.measurements();
         let name = |names: &[String], i: usize| names.get(i).cloned().unwrap_or_default();
-        let one = |(client, tally): (&Rc<Client<T, C>>, &ClientTally)| ClientFile {
+        let client_file = |(client, tally): (&Rc<Client<T, C>>, &ClientTally)| ClientFile {
             name: format!("entity-{}", client.number),
             home: name(&measured.nodes, client.home.into()),
             latched: client.latch.get().map(|node| name(&measured.nodes, node.into())),
@@ -362,6 +362,6 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
         let took_part = |(client, tally): &(&Rc<Client<T, C>>, &ClientTally)| {
             client.number < planned || tally.errors > 0 || tally.ops.iter().any(|m| m.count() > 0)
         };
-        self.run.clients.iter().zip(recorder.clients()).filter(took_part).map(one).collect()
+        self.run.clients.iter().zip(recorder.clients()).filter(took_part).map(client_file).collect()
     }
 }

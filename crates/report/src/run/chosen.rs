@@ -23,10 +23,10 @@ pub fn rows(run: &RunView, chosen: &[u32], ops: &[String]) -> Vec<ChosenRow> {
     for (place, (op, _)) in run.ops.iter().enumerate().filter(|(_, (op, _))| wanted(op)) {
         let mut row = ChosenRow { op: Some(op.clone()), ..ChosenRow::default() };
         for (i, client) in run.clients.iter().enumerate() {
-            let Some(own) = client.ops.get(place) else { continue };
+            let Some(client_op) = client.ops.get(place) else { continue };
             let is_chosen = chosen.iter().any(|c| *c as usize == i);
             let sum = if is_chosen { &mut row.chosen } else { &mut row.others };
-            *sum = joined(*sum, *own);
+            *sum = joined(*sum, *client_op);
         }
         total.chosen = joined(total.chosen, row.chosen);
         total.others = joined(total.others, row.others);
@@ -48,7 +48,7 @@ fn joined(a: ClientOp, b: ClientOp) -> ClientOp {
     }
     let (n, m) = (a.count as f64, b.count as f64);
     let apart = b.mean_us - a.mean_us;
-    let squares = |of: ClientOp| of.sd_us.powi(2) * (of.count as f64 - 1.0);
+    let squares = |op: ClientOp| op.sd_us.powi(2) * (op.count as f64 - 1.0);
     let spread = squares(a) + squares(b) + apart.powi(2) * n * m / (n + m);
     ClientOp {
         count: a.count + b.count,
@@ -64,7 +64,7 @@ mod tests {
     use crate::run::view::ClientView;
     use fwit_stats::moments::Moments;
 
-    fn of(values: &[u64]) -> ClientOp {
+    fn client_op(values: &[u64]) -> ClientOp {
         let mut m = Moments::default();
         values.iter().for_each(|v| m.add(*v));
         ClientOp { count: m.count(), mean_us: m.mean(), sd_us: m.sd() }
@@ -74,15 +74,15 @@ mod tests {
     fn clients_together_are_as_their_answers_together() {
         let mut run = sample("a", 1.0);
         run.clients = [&[3, 9][..], &[1, 100, 7], &[5], &[]]
-            .map(|values| ClientView { ops: vec![of(values)], ..ClientView::default() })
+            .map(|values| ClientView { ops: vec![client_op(values)], ..ClientView::default() })
             .to_vec();
         let rows = rows(&run, &[0, 1, 3], &[]);
         let [row] = &rows[..] else { panic!("{rows:?}") };
-        let all = of(&[3, 9, 1, 100, 7]);
+        let all = client_op(&[3, 9, 1, 100, 7]);
         assert_eq!((row.op.as_deref(), row.chosen.count), (Some("get"), 5));
         assert!((row.chosen.mean_us - all.mean_us).abs() < 1e-9);
         assert!((row.chosen.sd_us - all.sd_us).abs() < 1e-9);
-        assert_eq!(row.others, of(&[5]));
+        assert_eq!(row.others, client_op(&[5]));
         assert_eq!(super::rows(&run, &[0], &["set".into()]).len(), 1, "the sum of nothing");
     }
 }

@@ -221,8 +221,9 @@ pub fn compare(runs: &[&RunView], labels: &[String], measure: Measure) -> Compar
     let has_foreign = runs.iter().any(|run| run.source.is_some());
     let mut metrics = whole_run(runs, measure, has_foreign);
     for op in operations(runs) {
-        let own = |row: &&Row| row.op.as_deref() == Some(&op);
-        let rows: Vec<Option<&Row>> = runs.iter().map(|run| run.by_op.iter().find(own)).collect();
+        let is_same_op = |row: &&Row| row.op.as_deref() == Some(&op);
+        let rows: Vec<Option<&Row>> =
+            runs.iter().map(|run| run.by_op.iter().find(is_same_op)).collect();
         let columns = OF_AN_OPERATION.into_iter().filter(|c| *c != Column::Mean || has_foreign);
         metrics.extend(columns.map(|column| of_column(Some(&op), column, &rows, measure)));
     }
@@ -288,12 +289,12 @@ fn whole_run(runs: &[&RunView], measure: Measure, has_foreign: bool) -> Vec<Metr
 /// Compares one number of all runs.
 fn of_column(op: Option<&str>, column: Column, rows: &[Option<&Row>], measure: Measure) -> Metric {
     let values = rows.iter().map(|row| row.and_then(|row| column.compared(row, measure))).collect();
-    let of = |is: fn(Column, &Row, Measure) -> bool| {
+    let flags = |is: fn(Column, &Row, Measure) -> bool| {
         rows.iter().map(|row| row.is_some_and(|row| is(column, row, measure))).collect()
     };
     let (unit, better) = (column.unit(), column.better());
-    let mut metric = metric(op, &column.name(), unit, better, values, of(Column::is_reliable));
-    metric.beyond = of(Column::is_bound);
+    let mut metric = metric(op, &column.name(), unit, better, values, flags(Column::is_reliable));
+    metric.beyond = flags(Column::is_bound);
     // A lower bound has no meaningful ratio.
     let first = metric.beyond.first().copied().unwrap_or_default();
     for (change, beyond) in metric.changes.iter_mut().zip(&metric.beyond) {

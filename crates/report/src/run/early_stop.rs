@@ -102,7 +102,8 @@ impl Look<'_> {
         };
         match threshold.metric {
             Metric::Latency(measure, stat) => {
-                let wanted = |op: &str, _: &str| threshold.op.as_ref().is_none_or(|own| own == op);
+                let wanted =
+                    |op: &str, _: &str| threshold.op.as_ref().is_none_or(|name| name == op);
                 let histogram = self.recorder.measurements().answers(measure, &wanted);
                 let n = histogram.len() as f64;
                 match stat {
@@ -192,24 +193,24 @@ mod tests {
 
     #[test]
     fn a_bound_and_not_the_value_is_held_against_the_limit() {
-        let of = |text: &str, low: f64, high: f64| {
+        let words_if_past = |text: &str, low: f64, high: f64| {
             let t = parse(text, &["get"]).unwrap();
             let bounds = Bounds { low, high };
             past(t.sign, t.limit, bounds).then(|| words(&t, bounds))
         };
-        assert_eq!(of("service.p95 < 50ms", 49e3, 70e3), None);
-        let text = of("get.service.p95 < 50ms", 51_234.0, 70e3).unwrap();
+        assert_eq!(words_if_past("service.p95 < 50ms", 49e3, 70e3), None);
+        let text = words_if_past("get.service.p95 < 50ms", 51_234.0, 70e3).unwrap();
         assert_eq!(text, "p95 at least 51.2 ms, with the limit 50.0 ms");
-        assert_eq!(of("service.mean <= 50ms", 50e3, 70e3), None);
+        assert_eq!(words_if_past("service.mean <= 50ms", 50e3, 70e3), None);
         // For a minimum, the upper bound is compared.
-        assert_eq!(of("rate > 200/s", 150.0, 210.0), None);
-        let text = of("rate > 200/s", 150.0, 180.0).unwrap();
+        assert_eq!(words_if_past("rate > 200/s", 150.0, 210.0), None);
+        let text = words_if_past("rate > 200/s", 150.0, 180.0).unwrap();
         assert_eq!(text, "rate at most 180/s, with the limit 200/s");
         // The maximum may still grow.
-        assert_eq!(of("service.max >= 50ms", 20e3, f64::INFINITY), None);
-        let text = of("errors = 0", 0.012, 0.03).unwrap();
+        assert_eq!(words_if_past("service.max >= 50ms", 20e3, f64::INFINITY), None);
+        let text = words_if_past("errors = 0", 0.012, 0.03).unwrap();
         assert_eq!(text, "errors at least 1.20%, with the limit 0%");
-        assert_eq!(of("health = healthy", 1.0, 1.0), Some(String::new()));
+        assert_eq!(words_if_past("health = healthy", 1.0, 1.0), Some(String::new()));
     }
 
     #[test]

@@ -86,7 +86,7 @@ pub(super) fn vitals<T: Transport, C: Clock>(run: &LiveRun<T, C>, to: Micros) ->
     let count = rounds.iter().take_while(|at| **at <= to).count();
     let rounds = rounds.get(..count)?;
     let value = |v: f64| Some(short(v)).filter(|v| v.is_finite());
-    let one = |(node, readings): (u16, &[Option<Reading>])| {
+    let node_vitals = |(node, readings): (u16, &[Option<Reading>])| {
         let at = |i: usize| readings.get(i).copied().flatten();
         let all =
             |which: usize| (0..count).map(|i| at(i).and_then(|r| value(r.values[which]))).collect();
@@ -104,7 +104,7 @@ pub(super) fn vitals<T: Transport, C: Clock>(run: &LiveRun<T, C>, to: Micros) ->
             open_files: all(3),
         }
     };
-    let nodes: Vec<NodeVitals> = vitals.nodes().map(one).collect();
+    let nodes: Vec<NodeVitals> = vitals.nodes().map(node_vitals).collect();
     let t_s = rounds.iter().map(|at| short(at.since(start).as_secs())).collect();
     (!nodes.is_empty()).then_some(Vitals { t_s, nodes })
 }

@@ -62,16 +62,16 @@ pub(super) fn of_file(file: &RunFile, total: &Row) -> Vec<String> {
         seconds.extend(more.map(|t_s| SecondFacts { t_s, answers: 0, wanted: 1.0 }));
         seconds.iter_mut().for_each(|second| second.wanted = second.wanted.max(1.0));
     }
-    let mut said = sentences(total, &file.errors, &seconds);
+    let mut headlines = sentences(total, &file.errors, &seconds);
     if nothing_found(total).is_none() {
-        said.extend(never_found(&file.totals));
+        headlines.extend(never_found(&file.totals));
     }
-    said.extend(fwit_run::browsers::headline(&file.browsers));
-    said.extend(file.verification.iter().flat_map(Verification::headlines));
+    headlines.extend(fwit_run::browsers::headline(&file.browsers));
+    headlines.extend(file.verification.iter().flat_map(Verification::headlines));
     if total.issued == 0 && total.completed == 0 {
-        said.extend(before(file));
+        headlines.extend(before(file));
     }
-    said
+    headlines
 }
 
 /// Whether clients want to send requests all the time, also while they pause.
@@ -115,8 +115,8 @@ pub(super) fn sentences(
     if total.answers() == 0 && total.completed == 0 && total.errors() > 0 {
         return vec![all_failed(total, errors)];
     }
-    let said = most_failed(total, errors).into_iter();
-    said.chain(nothing_found(total)).chain(gap(total, seconds)).collect()
+    let failures = most_failed(total, errors).into_iter();
+    failures.chain(nothing_found(total)).chain(gap(total, seconds)).collect()
 }
 
 /// A warning if nearly every answer was “not found”: a wrong path results in very good
@@ -224,34 +224,41 @@ mod tests {
     }
 
     fn seconds(answers: &[u32]) -> Vec<SecondFacts> {
-        let one = |(t, answers): (usize, &u32)| SecondFacts {
+        let second = |(t, answers): (usize, &u32)| SecondFacts {
             t_s: t as u32,
             answers: *answers,
             wanted: 2.0,
         };
-        answers.iter().enumerate().map(one).collect()
+        answers.iter().enumerate().map(second).collect()
     }
 
     #[test]
     fn a_run_in_which_everything_fails_begins_with_that() {
-        let said = sentences(&total(0, 1_314), &[group(1_314, "Failed to fetch")], &[]);
-        assert_eq!(said, ["Every request failed: 1,314 times “Failed to fetch” at n1 (network)."]);
-        let said = sentences(&total(0, 30), &[group(20, "HTTP 500"), group(10, "x")], &[]);
-        assert!(said[0].contains("all 30, most often 20 times “HTTP 500”"), "{said:?}");
+        let headlines = sentences(&total(0, 1_314), &[group(1_314, "Failed to fetch")], &[]);
+        assert_eq!(
+            headlines,
+            ["Every request failed: 1,314 times “Failed to fetch” at n1 (network)."]
+        );
+        let headlines = sentences(&total(0, 30), &[group(20, "HTTP 500"), group(10, "x")], &[]);
+        assert!(headlines[0].contains("all 30, most often 20 times “HTTP 500”"), "{headlines:?}");
         assert_eq!(sentences(&total(0, 0), &[], &[]), ["No request was measured."]);
         assert_eq!(sentences(&total(90, 10), &[group(10, "x")], &[]), Vec::<String>::new());
     }
 
     #[test]
     fn answers_that_find_nothing_are_named() {
-        let of = |found: u64, none: u64| {
+        let warning = |found: u64, none: u64| {
             let mut row = total(found, 0);
             row.outcomes[Outcome::NotFound.index()] = none;
             (row.issued, row.completed) = (found + none, found + none);
             sentences(&row, &[], &[]).join(" ")
         };
-        assert!(of(0, 500).starts_with("100 % of the answers were “not found”"), "{}", of(0, 500));
-        assert_eq!(of(50, 450) + &of(0, 19), "");
+        assert!(
+            warning(0, 500).starts_with("100 % of the answers were “not found”"),
+            "{}",
+            warning(0, 500)
+        );
+        assert_eq!(warning(50, 450) + &warning(0, 19), "");
     }
 
     #[test]
@@ -262,13 +269,13 @@ mod tests {
             outcomes[Outcome::NotFound.index()] = not_found;
             CountsFile::new(ok + not_found, outcomes)
         };
-        let of = |wrong| {
+        let warning = |wrong| {
             let totals = [("get", counts(100, 20)), ("list", wrong), ("rare", counts(0, 5))];
             never_found(&totals.map(|(op, counts)| (op.to_string(), counts)).into())
         };
-        assert_eq!(of(counts(1, 90)), None);
-        let said = of(counts(0, 90)).unwrap();
-        assert_eq!(said, "Every answer to “list” was “not found”: is the path right?");
+        assert_eq!(warning(counts(1, 90)), None);
+        let text = warning(counts(0, 90)).unwrap();
+        assert_eq!(text, "Every answer to “list” was “not found”: is the path right?");
     }
 
     #[test]
@@ -276,11 +283,11 @@ mod tests {
         let mut answers = [100; 24];
         assert_eq!(gap(&total(2_400, 0), &seconds(&answers)), None);
         answers[16..].fill(0);
-        let said = gap(&total(1_600, 0), &seconds(&answers)).unwrap();
-        assert_eq!(said, "No answer came in the last 8 s of the measured time.");
+        let text = gap(&total(1_600, 0), &seconds(&answers)).unwrap();
+        assert_eq!(text, "No answer came in the last 8 s of the measured time.");
         answers[20] = 1;
-        let said = gap(&total(1_601, 0), &seconds(&answers)).unwrap();
-        assert_eq!(said, "No answer came for 4 s, from 0:16 on.");
+        let text = gap(&total(1_601, 0), &seconds(&answers)).unwrap();
+        assert_eq!(text, "No answer came for 4 s, from 0:16 on.");
         // At about one answer per second, three seconds without an answer are not unusual.
         let slow = [1, 1, 0, 0, 0, 1, 1, 2, 1];
         assert_eq!(gap(&total(7, 0), &seconds(&slow)), None);

@@ -136,8 +136,8 @@ pub(super) fn judge(facts: &Facts) -> HealthFile {
         (true, littles_law_sign(facts, &health.annotations)),
         (true, pressure(facts)),
     ];
-    for (own, sign) in signs {
-        health.instrument.extend(sign.clone().filter(|_| own));
+    for (is_instrument, sign) in signs {
+        health.instrument.extend(sign.clone().filter(|_| is_instrument));
         health.signs.extend(sign);
     }
     health.verdict = match health.signs.len() {
@@ -191,9 +191,10 @@ impl Facts<'_> {
 
     /// The p50 and p99 above which a delay in the browser matters, for these service times, µs.
     fn limits(&self) -> [u64; 2] {
-        let of = |share: f64, us: u64| (share * us as f64) as u64;
-        let own = [of(OF_SERVICE, self.service_p50_us), of(OF_SERVICE_P99, self.service_p99_us)];
-        std::array::from_fn(|i| own[i].max(DELAY_FLOOR[i]))
+        let scaled = |share: f64, us: u64| (share * us as f64) as u64;
+        let limits =
+            [scaled(OF_SERVICE, self.service_p50_us), scaled(OF_SERVICE_P99, self.service_p99_us)];
+        std::array::from_fn(|i| limits[i].max(DELAY_FLOOR[i]))
     }
 
     /// Whether a delay matters.

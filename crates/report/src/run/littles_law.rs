@@ -33,8 +33,12 @@ fn ratio(recorder: &Recorder, seconds: std::ops::Range<usize>) -> Option<f64> {
 pub fn failing(recorder: &Recorder, now: Micros) -> Vec<(usize, f64)> {
     let (start, _, to) = recorder.windows();
     let over = (now.min(to).since(start).0 / 1_000_000) as usize / INTERVAL;
-    let of = |i: usize| Some((i * INTERVAL, ratio(recorder, i * INTERVAL..(i + 1) * INTERVAL)?));
-    (0..over).filter_map(of).filter(|(_, ratio)| (ratio - 1.0).abs() > TOLERANCE).collect()
+    let interval_ratio =
+        |i: usize| Some((i * INTERVAL, ratio(recorder, i * INTERVAL..(i + 1) * INTERVAL)?));
+    (0..over)
+        .filter_map(interval_ratio)
+        .filter(|(_, ratio)| (ratio - 1.0).abs() > TOLERANCE)
+        .collect()
 }
 
 #[cfg(test)]
@@ -45,11 +49,11 @@ mod tests {
     const S: u64 = 1_000_000;
 
     /// Consecutive requests of 100 ms. The cluster hangs during `hang`, and the page does not run
-    /// during `away`. `told` converts a request's true time to the recorded one.
+    /// during `away`. `recorded` converts a request's true time to the recorded one.
     fn run(
         hang: std::ops::Range<u64>,
         away: std::ops::Range<u64>,
-        told: impl Fn(u64) -> u64,
+        recorded: impl Fn(u64) -> u64,
     ) -> Recorder {
         let within = |at: u64, span: &std::ops::Range<u64>| span.contains(&(at / S));
         let mut r = Recorder::new(
@@ -76,7 +80,7 @@ mod tests {
                 issued: Micros(at),
                 sent: Micros(at),
                 redirect: Micros(0),
-                done: Micros(at + told(done - at)),
+                done: Micros(at + recorded(done - at)),
                 outcome: Outcome::Ok,
                 bytes: Bytes::default(),
             };

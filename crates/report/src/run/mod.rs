@@ -21,7 +21,6 @@ pub mod merge;
 pub mod needs;
 mod numbers;
 pub(crate) mod over_time;
-mod parts;
 pub mod recovery;
 #[cfg(any(test, feature = "sample"))]
 pub mod sample;

@@ -15,10 +15,10 @@ pub(super) fn by_node(file: &RunFile) -> Vec<NodeSeries> {
     let seconds = &file.series.seconds;
     let mut all: BTreeMap<&str, Vec<[u32; 3]>> = BTreeMap::new();
     for (i, second) in seconds.iter().enumerate() {
-        for (node, own) in &second.nodes {
+        for (node, counts) in &second.nodes {
             let list = all.entry(node).or_insert_with(|| vec![[0; 3]; seconds.len()]);
             if let Some(place) = list.get_mut(i) {
-                *place = *own;
+                *place = *counts;
             }
         }
     }
@@ -34,7 +34,10 @@ pub(super) fn heat(file: &RunFile, times: &[Sparse]) -> HeatMap {
     let seconds = || file.series.seconds.iter().map(|second| second.t_s as usize);
     let length = seconds().map(|t_s| t_s + 1).max().unwrap_or_default().min(90_000);
     let column_s = length.div_ceil(HEAT_COLUMNS).max(1);
-    let ends = times.iter().flat_map(|own| [own.cells().first(), own.cells().last()]).flatten();
+    let ends = times
+        .iter()
+        .flat_map(|latencies| [latencies.cells().first(), latencies.cells().last()])
+        .flatten();
     let ends = ends.map(|(bucket, _)| *bucket);
     let (Some(lowest), Some(highest)) = (ends.clone().min(), ends.max()) else {
         return HeatMap::default();
@@ -45,11 +48,12 @@ pub(super) fn heat(file: &RunFile, times: &[Sparse]) -> HeatMap {
         log_bin(low as f64 + width as f64 / 2.0)
     };
     let (first, last) = (bin(lowest), bin(highest));
-    let row_of: Vec<usize> = (lowest..=highest).map(|own| (bin(own) - first) as usize).collect();
+    let row_of: Vec<usize> =
+        (lowest..=highest).map(|bucket| (bin(bucket) - first) as usize).collect();
     let rows = (last - first + 1) as usize;
     let mut counts = vec![0_u32; rows * length.div_ceil(column_s)];
-    for (t_s, own) in seconds().zip(times) {
-        for (bucket, count) in own.cells() {
+    for (t_s, latencies) in seconds().zip(times) {
+        for (bucket, count) in latencies.cells() {
             let row = row_of.get(usize::from(bucket - lowest)).copied().unwrap_or_default();
             if let Some(cell) = counts.get_mut(t_s / column_s * rows + row) {
                 *cell = cell.saturating_add(*count);

@@ -123,11 +123,11 @@ fn of_seconds(part: &mut RunFile, from: u32, to: u32) {
     let (mut ops, mut parts) = (BTreeMap::<&String, Sum>::new(), PartSums::default());
     for second in &seconds {
         parts.merge(&PartSums::of_list(second.parts));
-        for (op, own) in &second.ops {
+        for (op, cell) in &second.ops {
             let sum = ops.entry(op).or_default();
-            count(&mut sum.outcomes, own);
-            sum.cluster.merge(&own.cluster);
-            sum.response.merge(&own.response);
+            count(&mut sum.outcomes, cell);
+            sum.cluster.merge(&cell.cluster);
+            sum.response.merge(&cell.response);
         }
     }
     let mut measured = Measurements::default();
@@ -145,8 +145,8 @@ fn of_seconds(part: &mut RunFile, from: u32, to: u32) {
     let several = PartsFile { sums: parts, ..PartsFile::default() };
     part.parts = Vec::from_iter((parts.answers > 0).then_some(several));
     let count = seconds.len().max(1) as f64;
-    let mean = |of: fn(&SecondFile) -> f32| {
-        short(seconds.iter().map(|second| f64::from(of(second))).sum::<f64>() / count)
+    let mean = |value_of: fn(&SecondFile) -> f32| {
+        short(seconds.iter().map(|second| f64::from(value_of(second))).sum::<f64>() / count)
     };
     part.concurrency.effective = mean(|second| second.in_flight);
     part.concurrency.waiting = mean(|second| second.waiting);

@@ -58,13 +58,13 @@ mod tests {
     use super::*;
 
     fn run(rate: impl Fn(u32) -> f64) -> Vec<Second> {
-        let one = |t| Second {
+        let second = |t| Second {
             t_s: t,
             answers: rate(t) as u32,
             response_us: Some([5_000, 9_000]),
             ..Second::default()
         };
-        (0..62).map(one).collect()
+        (0..62).map(second).collect()
     }
 
     #[test]

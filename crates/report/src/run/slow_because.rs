@@ -23,7 +23,7 @@ const CHANCE: f64 = 0.001 / 6.0;
 const AFTER_US: u64 = 300_000;
 
 /// One sentence per common property; empty if there is none.
-pub(super) fn of(file: &RunFile) -> Vec<String> {
+pub(super) fn sentences(file: &RunFile) -> Vec<String> {
     let mut slow: Vec<&SlowRequest> = file.slowest.iter().collect();
     slow.sort_by_key(|request| std::cmp::Reverse(request.took_us));
     slow.truncate(LOOKED_AT);
@@ -141,8 +141,8 @@ impl Shares {
     fn of(file: &RunFile) -> Shares {
         let mut all: BTreeMap<String, BTreeMap<String, u64>> = BTreeMap::new();
         for entry in &file.counts {
-            let own = all.entry(entry.op.clone()).or_default().entry(entry.node.clone());
-            let sum = own.or_default();
+            let place = all.entry(entry.op.clone()).or_default().entry(entry.node.clone());
+            let sum = place.or_default();
             *sum = sum.saturating_add(entry.counts.issued);
         }
         Shares(all)

@@ -84,7 +84,7 @@ pub fn view(file: &RunFile) -> RunView {
         headlines,
         clients: clients(file, &used),
         latency_groups: super::latency_groups::of_file(file),
-        slow_because: super::slow_because::of(file),
+        slow_because: super::slow_because::sentences(file),
         episodes: super::episodes::of_file(file),
         ops: used,
         warnings,
@@ -152,8 +152,8 @@ fn exact(file: &RunFile, wanted: &dyn Fn(&str, &str) -> bool, summary: &mut Summ
     if let Some(mean) = mean(file, wanted, Measure::Cluster) {
         summary.mean_us = mean;
         let entries = file.latency.iter().filter(|e| e.measure == Measure::Cluster);
-        let own = entries.filter(|e| wanted(&e.op, &e.node));
-        summary.max_us = own.map(|e| e.max_us).max().unwrap_or_default();
+        let matching = entries.filter(|e| wanted(&e.op, &e.node));
+        summary.max_us = matching.map(|e| e.max_us).max().unwrap_or_default();
         // The tool or the histogram may have rounded them up.
         if summary.max_us > 0 {
             summary.at_us = summary.at_us.map(|us| us.min(summary.max_us));
@@ -203,15 +203,15 @@ pub fn summarize_cut(histogram: &Histogram<u64>, censored: &Histogram<u64>) -> S
         return Summary::default();
     };
     let longest = survival::maximum(histogram, censored);
-    let of = |i: usize| found.get(i).copied();
+    let estimate_at = |i: usize| found.get(i).copied();
     Summary {
         count: histogram.len(),
         mean_us: if histogram.is_empty() { 0.0 } else { short(histogram.mean()) },
         max_us: longest.map_or(0, Estimate::value),
-        at_us: std::array::from_fn(|i| of(i).map_or(0, Estimate::value)),
+        at_us: std::array::from_fn(|i| estimate_at(i).map_or(0, Estimate::value)),
         censored: (!censored.is_empty()).then(|| Censored {
             count: censored.len(),
-            beyond: std::array::from_fn(|i| of(i).is_some_and(Estimate::is_beyond)),
+            beyond: std::array::from_fn(|i| estimate_at(i).is_some_and(Estimate::is_beyond)),
             max_beyond: longest.is_some_and(Estimate::is_beyond),
             answers_at_us: PERCENTILES.map(|p| histogram.value_at_quantile(p)),
         }),
@@ -256,7 +256,7 @@ fn op_seconds(file: &RunFile, ops: &[(String, Kind)]) -> Vec<OpSeries> {
     let known = ops.iter().filter(|(op, _)| cells.iter().any(|cell| cell.ops.contains_key(op)));
     let series = |(op, _): &(String, Kind)| {
         let second = |cell: &SecondFile| match cell.ops.get(op) {
-            Some(own) => op_second(cell.t_s, own),
+            Some(op_cell) => op_second(cell.t_s, op_cell),
             None => Second { t_s: cell.t_s, ..Second::default() },
         };
         OpSeries { op: op.clone(), seconds: cells.iter().map(second).collect() }
@@ -303,18 +303,18 @@ fn curves(
 }
 
 fn log_histograms(measured: &Measurements, ops: &[(String, Kind)]) -> Vec<LogHistogram> {
-    let one = |op: Option<&str>| {
+    let histogram = |op: Option<&str>| {
         let h = measured.answers(Measure::Cluster, &|o, _| op.is_none_or(|op| op == o));
         log_histogram(op, &h)
     };
-    std::iter::once(one(None))
-        .chain(ops.iter().map(|(op, _)| one(Some(op))))
+    std::iter::once(histogram(None))
+        .chain(ops.iter().map(|(op, _)| histogram(Some(op))))
         .filter(|h| !h.counts.is_empty())
         .collect()
 }
 
 fn clients(file: &RunFile, ops: &[(String, Kind)]) -> Vec<ClientView> {
-    let one = |e: &fwit_run::wire::ClientFile| ClientView {
+    let client = |e: &fwit_run::wire::ClientFile| ClientView {
         name: e.name.clone(),
         home: e.home.clone(),
         latched: e.latched.clone(),
@@ -330,5 +330,5 @@ fn clients(file: &RunFile, ops: &[(String, Kind)]) -> Vec<ClientView> {
             .collect(),
         errors: e.errors,
     };
-    file.clients.iter().map(one).collect()
+    file.clients.iter().map(client).collect()
 }

@@ -90,35 +90,35 @@ mod tests {
         let mut total = Row { rate_per_s: 210.0, service, ..Row::default() };
         (total.outcomes[0], total.outcomes[7]) = (990, 10);
         let get = Row { op: Some("get".into()), rate_per_s: 20.0, ..Row::default() };
-        let of = |text: &str| {
+        let checked = |text: &str| {
             let t = parse(text, &["get", "set"]).unwrap();
             let r = check(&t, &total, std::slice::from_ref(&get), HealthVerdict::Doubtful, 5.0);
             (r.value, r.words, r.pass)
         };
-        assert_eq!(of("service.p95 < 50ms"), (Some(47.0), "47.0 ms".into(), Some(true)));
-        assert_eq!(of("errors < 0.1%"), (Some(0.01), "1.00%".into(), Some(false)));
-        assert_eq!(of("rate > 200/s").2, Some(true));
-        assert_eq!(of("get.rate > 200/s").2, Some(false));
-        assert_eq!(of("health = healthy"), (Some(1.0), "doubtful".into(), Some(false)));
-        assert_eq!(of("health <= doubtful").2, Some(true));
+        assert_eq!(checked("service.p95 < 50ms"), (Some(47.0), "47.0 ms".into(), Some(true)));
+        assert_eq!(checked("errors < 0.1%"), (Some(0.01), "1.00%".into(), Some(false)));
+        assert_eq!(checked("rate > 200/s").2, Some(true));
+        assert_eq!(checked("get.rate > 200/s").2, Some(false));
+        assert_eq!(checked("health = healthy"), (Some(1.0), "doubtful".into(), Some(false)));
+        assert_eq!(checked("health <= doubtful").2, Some(true));
         // Figures with too few samples are not judged.
-        assert_eq!(of("service.p99.9 < 1ms").2, None);
-        assert_eq!(of("get.service.p50 < 1ms").2, None);
-        assert_eq!(of("set.errors < 1%").2, None);
+        assert_eq!(checked("service.p99.9 < 1ms").2, None);
+        assert_eq!(checked("get.service.p50 < 1ms").2, None);
+        assert_eq!(checked("set.errors < 1%").2, None);
     }
 
     #[test]
     fn a_service_time_that_hides_redirects_says_so() {
-        let of = |us| Summary { count: 1_000, at_us: [us; 5], ..Summary::default() };
-        let row = Row { service: of(47_000), cluster: of(90_000), ..Row::default() };
+        let summary = |us| Summary { count: 1_000, at_us: [us; 5], ..Summary::default() };
+        let row = Row { service: summary(47_000), cluster: summary(90_000), ..Row::default() };
         let words = |text: &str| {
             let t = parse(text, &[]).unwrap();
             let found = check(&t, &row, &[], HealthVerdict::Healthy, 20.0);
             assert_eq!(found.pass, Some(true));
             found.words
         };
-        let said = "47.0 ms without redirects; “cluster” includes them: 90.0 ms, which fails";
-        assert_eq!(words("service.p95 < 50ms"), said);
+        let expected = "47.0 ms without redirects; “cluster” includes them: 90.0 ms, which fails";
+        assert_eq!(words("service.p95 < 50ms"), expected);
         assert_eq!(words("service.p95 < 100ms"), "47.0 ms");
     }
 }

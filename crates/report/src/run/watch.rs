@@ -150,12 +150,12 @@ impl Watched {
 /// The increase of a count since then, over all browsers. Each browser's counts begin again at 0
 /// after its warm-up, and with each period of an experiment.
 fn came(before: &[Seen], now: &[Seen], count: fn(&Numbers) -> u64) -> u64 {
-    let one = |(i, now): (usize, &Seen)| {
+    let increase = |(i, now): (usize, &Seen)| {
         let same = |then: &&Seen| (then.phase == Phase::Warmup) == (now.phase == Phase::Warmup);
         let then = before.get(i).filter(same).map_or(0, |then| count(&then.numbers));
         count(&now.numbers).checked_sub(then).unwrap_or(count(&now.numbers))
     };
-    now.iter().enumerate().map(one).sum()
+    now.iter().enumerate().map(increase).sum()
 }
 
 #[cfg(test)]

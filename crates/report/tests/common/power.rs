@@ -52,7 +52,7 @@ pub const CASE: Case = Case {
 
 /// The verdicts of one experiment on the five primary metrics.
 #[derive(Clone, Debug, Default)]
-pub struct Said {
+pub struct Verdicts {
     pub metrics: Vec<Judged>,
 }
 
@@ -68,7 +68,7 @@ pub struct Judged {
     pub holds: bool,
 }
 
-impl Said {
+impl Verdicts {
     /// Whether a difference is reported for any primary metric.
     pub fn any(&self) -> bool {
         self.metrics.iter().any(|m| m.differs)
@@ -77,7 +77,7 @@ impl Said {
 
 /// A small cluster with all times multiplied by `factor`.
 fn cluster(factor: f64, drifting: bool) -> SimCluster {
-    let law = |mean_ms: f64, sigma| Service {
+    let service = |mean_ms: f64, sigma| Service {
         shape: Shape::Lognormal,
         sigma,
         ..Service::exponential(mean_ms * factor)
@@ -89,14 +89,14 @@ fn cluster(factor: f64, drifting: bool) -> SimCluster {
     let node = SimNode {
         name: String::new(),
         distance: delay(0.5, 0.2),
-        read: law(1.0, 0.5),
-        write: law(3.0, 0.5),
-        redirect: law(0.2, 0.3),
+        read: service(1.0, 0.5),
+        write: service(3.0, 0.5),
+        redirect: service(0.2, 0.3),
     };
     SimCluster {
         nodes: vec![node.clone(), node],
         between: delay(0.5, 0.1),
-        fsync: law(1.0, 0.4),
+        fsync: service(1.0, 0.4),
         // A period lasts only four seconds. Scaled to real periods of thirty seconds, this is 2 %
         // per minute, and a random walk of 1 % per period.
         drift: if drifting {
@@ -132,7 +132,7 @@ fn experiment(case: Case, seed: u64) -> Experiment {
 }
 
 /// Runs one experiment, and returns its verdicts.
-pub fn one(case: Case, seed: u64) -> Said {
+pub fn run_case(case: Case, seed: u64) -> Verdicts {
     let experiment = experiment(case, seed);
     let time = VirtualClock::default();
     let machine = Machine::new(case.busy, time.clone(), seed);
@@ -146,7 +146,7 @@ pub fn one(case: Case, seed: u64) -> Said {
         .collect();
     // Without a difference, both variants use the same cluster; otherwise, clusters that differ
     // only in their times.
-    let of = |variant: usize| {
+    let transport_of = |variant: usize| {
         machine.variant.set(variant);
         let cluster = if case.factor == 1.0 { &sims[0] } else { &sims[variant] };
         BusyTransport(machine.clone(), cluster.clone())
@@ -165,7 +165,7 @@ pub fn one(case: Case, seed: u64) -> Said {
                 (0..2).flat_map(|variant| (0..case.pairs as usize).map(move |pair| (variant, pair)))
             {
                 let environment = PeriodEnvironment {
-                    transport: of(variant),
+                    transport: transport_of(variant),
                     clock: &clock,
                     api_key: None,
                     stop: &stop,
@@ -181,7 +181,7 @@ pub fn one(case: Case, seed: u64) -> Said {
             }
         } else {
             let world = ExperimentEnvironment {
-                transport: &of,
+                transport: &transport_of,
                 clock: clock.clone(),
                 api_key: None,
                 stop: stop.clone(),
@@ -204,5 +204,5 @@ pub fn one(case: Case, seed: u64) -> Said {
         equal: m.verdict == VerdictName::NoRelevantDifference,
         holds: m.ci95.is_none_or(|[low, high]| (low..=high).contains(&truth(&m.name))),
     });
-    Said { metrics: metrics.collect() }
+    Verdicts { metrics: metrics.collect() }
 }

@@ -111,8 +111,8 @@ fn limits_that_no_search_can_use_are_refused() {
         ("errors <= 0", "allows none"),
         ("cluster.p99", "there is no comparison"),
     ] {
-        let said = question(limit, 60.0).set_up(plan()).map(|_| ()).unwrap_err();
-        assert!(said.contains(wrong), "{said}");
+        let error = question(limit, 60.0).set_up(plan()).map(|_| ()).unwrap_err();
+        assert!(error.contains(wrong), "{error}");
     }
     let most = Question { at_most: Some(f64::NAN), ..question("errors < 1%", 60.0) };
     assert!(most.set_up(plan()).is_err());

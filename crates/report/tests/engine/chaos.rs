@@ -50,20 +50,20 @@ fn by_hand(plan: Plan, cluster: &Pretend, acts: &[(f64, Control)]) -> (RunFile, 
     (file, view)
 }
 
-fn told(view: &RunView) -> Vec<(f64, f64, EventKind, &str)> {
+fn events_of(view: &RunView) -> Vec<(f64, f64, EventKind, &str)> {
     let round = |s: f64| (s * 10.0).round() / 10.0;
-    let one = |e| {
+    let event = |e| {
         let e: &fwit_report::run::view::TimelineEvent = e;
         (round(e.at_s), round(e.until_s), e.kind, e.words.as_str())
     };
-    view.timeline.iter().map(one).collect()
+    view.timeline.iter().map(event).collect()
 }
 
 #[test]
 fn a_leader_that_is_paused_goes_on_again_and_the_gap_is_told() {
     let cluster = Pretend::new(5.0);
     let (_, view) = carry_out(with("at 8s: pause leader for 3s"), &cluster, None);
-    assert_eq!(told(&view), [(8.0, 11.0, EventKind::Fault, "pause n1 for 3.00 s")]);
+    assert_eq!(events_of(&view), [(8.0, 11.0, EventKind::Fault, "pause n1 for 3.00 s")]);
     assert!(cluster.state.paused.borrow().is_empty());
     let leadership = view.run.leadership.unwrap();
     let spans: Vec<_> = leadership.spans.iter().map(|s| s.node.as_deref()).collect();
@@ -83,7 +83,7 @@ fn a_fault_at_the_leader_waits_for_the_end_of_an_election() {
     // Node 3 leads a second later.
     cluster.state.dies_at.set(Some(Micros::from_secs(8.0)));
     let (_, view) = carry_out(with("at 8.5s: pause leader for 1s"), &cluster, None);
-    let events = told(&view);
+    let events = events_of(&view);
     assert_eq!(events.len(), 1, "{events:?}");
     assert_eq!(events[0].3, "pause n3 for 1.00 s");
     assert!(events[0].0 >= 9.0, "{events:?}");
@@ -98,7 +98,7 @@ fn a_node_that_is_paused_twice_goes_on_after_the_later_end() {
     let resumed = cluster.state.resumed.take();
     assert_eq!(resumed.len(), 1, "{resumed:?}");
     assert!(resumed[0] >= Micros::from_secs(15.0), "{resumed:?}");
-    let until: Vec<f64> = told(&view).iter().map(|e| e.1).collect();
+    let until: Vec<f64> = events_of(&view).iter().map(|e| e.1).collect();
     assert_eq!(until, [12.0, 15.0]);
 }
 
@@ -121,7 +121,7 @@ fn a_fault_that_lasts_is_undone_at_the_end_and_at_stop() {
         let cluster = Pretend::new(5.0);
         let (_, view) = carry_out(with("at 8s: pause n2"), &cluster, stop_at);
         assert!(cluster.state.paused.borrow().is_empty(), "{stop_at:?}");
-        let until = told(&view)[0].1;
+        let until = events_of(&view)[0].1;
         assert!((until - stop_at.map_or(22.0, Micros::as_secs)).abs() < 0.3, "{until}");
     }
 }
@@ -129,10 +129,10 @@ fn a_fault_that_lasts_is_undone_at_the_end_and_at_stop() {
 #[test]
 fn a_fault_without_an_end_is_a_moment_and_a_refusal_is_told() {
     let (_, view) = carry_out(with("at 5s: step-down"), &Pretend::new(5.0), None);
-    assert_eq!(told(&view), [(5.0, 5.0, EventKind::Fault, "step-down n1")]);
+    assert_eq!(events_of(&view), [(5.0, 5.0, EventKind::Fault, "step-down n1")]);
     assert_eq!(view.run.leadership.unwrap().elections()[0].to.as_deref(), Some("n2"));
     let (_, view) = carry_out(with("at 5s: crash n3"), &Pretend::new(5.0), None);
-    assert_eq!(told(&view)[0].3, "crash n3: refused with HTTP 404: no");
+    assert_eq!(events_of(&view)[0].3, "crash n3: refused with HTTP 404: no");
 }
 
 #[test]
@@ -140,7 +140,7 @@ fn chaos_comes_by_the_seed_again_and_again() {
     let run =
         || carry_out(with("every 1s with 50%: remove a client for 2s"), &Pretend::new(5.0), None);
     let (first, second) = (run().1, run().1);
-    assert_eq!(told(&first), told(&second));
+    assert_eq!(events_of(&first), events_of(&second));
     let times = first.timeline.len();
     assert!((4..=18).contains(&times), "{times}");
 }
@@ -157,15 +157,15 @@ fn the_load_can_be_changed_by_hand() {
     let (before, after) = (rate(6, 11), rate(15, 20));
     assert!(after > 2 * before && after < 4 * before, "{before} {after}");
     assert_eq!(file.clients.len(), 15);
-    let said: Vec<_> = told(&view).iter().map(|e| (e.2, e.3)).collect();
-    assert_eq!(said, [(EventKind::Level, "15 clients"), (EventKind::Note, "looked")]);
+    let events: Vec<_> = events_of(&view).iter().map(|e| (e.2, e.3)).collect();
+    assert_eq!(events, [(EventKind::Level, "15 clients"), (EventKind::Note, "looked")]);
 
     let mut open = plan();
     open.load.model = Model::Open { rate_per_s: 50.0, arrivals: Arrivals::Constant };
     let (file, view) = by_hand(open, &Pretend::new(5.0), &[(12.0, Control::Level(100.0))]);
     let due = file.concurrency.due.unwrap();
     assert!((due as f64 - (12.0 * 50.0 + 10.0 * 100.0)).abs() < 40.0, "{due}");
-    assert_eq!(told(&view)[0].3, "100 requests/s");
+    assert_eq!(events_of(&view)[0].3, "100 requests/s");
 }
 
 #[test]
@@ -178,10 +178,10 @@ fn what_is_asked_of_the_user_counts_when_it_is_done() {
         (12.0, Control::Act("fly n3".into())),
     ];
     let (_, view) = by_hand(with("at 5s: say Pull the plug of n2"), &Pretend::new(5.0), &acts);
-    let said = told(&view);
-    assert_eq!(said[0], (9.0, 9.0, EventKind::Fault, "Pull the plug of n2"));
-    assert_eq!(said[1], (11.0, 12.0, EventKind::Fault, "pause n3 for 1.00 s"));
-    assert!(said[2].3.starts_with("fly n3: “fly” is no fault"), "{said:?}");
+    let events = events_of(&view);
+    assert_eq!(events[0], (9.0, 9.0, EventKind::Fault, "Pull the plug of n2"));
+    assert_eq!(events[1], (11.0, 12.0, EventKind::Fault, "pause n3 for 1.00 s"));
+    assert!(events[2].3.starts_with("fly n3: “fly” is no fault"), "{events:?}");
 }
 
 #[test]

@@ -92,7 +92,7 @@ fn a_load_that_is_to_begin_later_waits() {
 /// Runs in which all answers are 500, 429, resets or empty 200s.
 #[test]
 fn a_run_in_which_everything_fails_begins_with_that_sentence() {
-    for (always, said) in [
+    for (always, cause) in [
         ((500, 10), "“HTTP 500” at n1"),
         ((429, 10), "“HTTP 429” at n1"),
         ((0, 0), "“Failed to fetch” at n1"),
@@ -105,7 +105,7 @@ fn a_run_in_which_everything_fails_begins_with_that_sentence() {
         let (_, view) = carry_out(plan, &cluster, None);
         assert_eq!(view.total.answers(), 0);
         let first = view.headlines.first().unwrap();
-        assert!(first.starts_with("Every request failed: ") && first.contains(said), "{first}");
+        assert!(first.starts_with("Every request failed: ") && first.contains(cause), "{first}");
     }
 }
 
@@ -121,9 +121,9 @@ fn a_run_without_a_measured_request_has_no_verdict() {
 fn a_token_that_has_ended_is_named_before_any_load() {
     let cluster = Pretend::new(2.0);
     cluster.state.always.set(Some((401, 20)));
-    let said = carry_out_with(Some("token"), plan(), &cluster, None).unwrap_err();
-    assert!(matches!(said, CannotStart::KeyRefused(_)), "{said}");
-    assert!(said.to_string().contains("it may have ended"));
+    let error = carry_out_with(Some("token"), plan(), &cluster, None).unwrap_err();
+    assert!(matches!(error, CannotStart::KeyRefused(_)), "{error}");
+    assert!(error.to_string().contains("it may have ended"));
     assert_eq!(cluster.state.asked.get(), 1, "one read and no load");
     // Without a key, the run is allowed.
     assert!(carry_out_with(None, plan(), &cluster, None).is_ok());

@@ -23,8 +23,8 @@ fn a_redirect_is_a_part_of_the_response_and_not_of_the_service() {
     assert!(writes_elsewhere > 1_000);
     assert_eq!(view.total.redirected, writes_elsewhere);
     let mean = |redirected: bool, measure| {
-        let of = |l: &&LatencyFile| l.redirected == redirected && l.measure == measure;
-        file.latency.iter().find(of).unwrap().mean_us
+        let matching = |l: &&LatencyFile| l.redirected == redirected && l.measure == measure;
+        file.latency.iter().find(matching).unwrap().mean_us
     };
     // The follower takes 1 ms, the leader 5.
     for (redirected, measure, us) in [
@@ -91,8 +91,8 @@ fn a_loop_ends_after_one_look_and_says_so() {
     cluster.state.loops.set(true);
     let (file, view) = carry_out(not_sticky(), &cluster, None);
     assert!(view.total.count(Outcome::NotLeader) > 100, "{:?}", view.errors);
-    let said = |text: &str| view.errors.iter().any(|e| e.text.contains(text));
-    assert!(said("n1 redirects, although it says that it leads"), "{:?}", view.errors);
+    let reported = |text: &str| view.errors.iter().any(|e| e.text.contains(text));
+    assert!(reported("n1 redirects, although it says that it leads"), "{:?}", view.errors);
     let hits: u64 = cluster.state.redirects.get();
     let issued: u64 = issued(&file);
     assert!(hits <= 6 * issued, "{hits} redirects for {issued} requests");

@@ -87,7 +87,7 @@ fn what_the_page_tells_stands_in_the_run_and_a_hidden_tab_is_no_sign() {
 
 #[test]
 fn a_browser_at_its_ceiling_is_a_sign() {
-    let of = |requests_per_s: f64, overhead_p50_us: u64| {
+    let warnings = |requests_per_s: f64, overhead_p50_us: u64| {
         let cluster = Pretend::new(20.0);
         let run = LiveRun::new(
             few(),
@@ -106,9 +106,9 @@ fn a_browser_at_its_ceiling_is_a_sign() {
         RunReport::of(&run).file(ended, &About::default()).health.signs
     };
     // Five clients with 20 ms latency and 15 ms think time send about 143 requests per second.
-    assert_eq!(of(400.0, 500), Vec::<String>::new());
-    assert!(of(200.0, 500)[0].contains("more than half"));
-    assert!(of(400.0, 2_500)[0].contains("a good part"));
+    assert_eq!(warnings(400.0, 500), Vec::<String>::new());
+    assert!(warnings(200.0, 500)[0].contains("more than half"));
+    assert!(warnings(400.0, 2_500)[0].contains("a good part"));
 }
 
 #[test]

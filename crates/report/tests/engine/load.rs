@@ -134,14 +134,14 @@ fn an_open_ramp_keeps_its_schedule() {
 
 #[test]
 fn a_threshold_that_fails_ends_the_run_where_it_may() {
-    let of = |texts: &[&str]| {
+    let run_with = |texts: &[&str]| {
         let mut plan = open(100.0);
         let parse = |t: &&str| fwit_model::plan::threshold::parse(t, &["get", "set"]).unwrap();
         plan.thresholds = texts.iter().map(parse).collect();
         carry_out(plan, &Pretend::new(30.0), None)
     };
     let (file, view) =
-        of(&["service.p50 < 50ms", "get.service.p50 < 10ms", "errors < 1%", "rate > 80/s"]);
+        run_with(&["service.p50 < 50ms", "get.service.p50 < 10ms", "errors < 1%", "rate > 80/s"]);
     assert_eq!(file.ended, Ended::Completed);
     let passed: Vec<_> = view.thresholds.iter().map(|t| (t.pass, t.stopped)).collect();
     assert_eq!(
@@ -150,16 +150,16 @@ fn a_threshold_that_fails_ends_the_run_where_it_may() {
     );
     assert!((view.thresholds[0].value.unwrap() - 30.0).abs() < 0.1);
 
-    let (file, view) = of(&["service.p50 < 50ms", "abort: service.p50 < 10ms"]);
+    let (file, view) = run_with(&["service.p50 < 50ms", "abort: service.p50 < 10ms"]);
     assert_eq!((file.ended, view.thresholds[1].stopped), (Ended::Stopped, true));
     assert!(file.window.measured_s < 6.0, "{:?}", file.window);
     let words = &view.thresholds[1].words;
     assert!(words.contains("p50 at least 30.") && words.ends_with("the limit 10.0 ms"), "{words}");
 
     // A threshold that is not certainly exceeded does not end the run, whatever its final value is.
-    let (file, view) = of(&["abort: rate > 99/s", "abort: errors < 1%"]);
+    let (file, view) = run_with(&["abort: rate > 99/s", "abort: errors < 1%"]);
     assert_eq!(file.ended, Ended::Completed, "{:?}", view.thresholds);
-    let (file, view) = of(&["abort: rate > 200/s"]);
+    let (file, view) = run_with(&["abort: rate > 200/s"]);
     assert_eq!((file.ended, view.thresholds[0].stopped), (Ended::Stopped, true));
     assert!(view.thresholds[0].words.contains("rate at most 1"), "{:?}", view.thresholds);
 }

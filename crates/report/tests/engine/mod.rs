@@ -94,8 +94,8 @@ fn carry_out_with(
         assert_eq!(count, view.total.answers(), "{measure:?}");
     }
     // Every request that was due in the window has a response time, a bound, or failed.
-    let law = view.concurrency.littles_law_ratio;
-    assert!(law.is_none_or(|ratio| (ratio - 1.0).abs() < 0.02), "{law:?}");
+    let littles_law = view.concurrency.littles_law_ratio;
+    assert!(littles_law.is_none_or(|ratio| (ratio - 1.0).abs() < 0.02), "{littles_law:?}");
     Ok((file, view))
 }
 
@@ -264,11 +264,11 @@ fn published_events_are_accounted_for() {
 
 #[test]
 fn a_rate_limit_is_counted_and_its_pause_kept() {
-    let mut one = plan();
-    one.load.clients = 1;
-    one.load.warmup = Micros::ZERO;
-    one.mix.iter_mut().for_each(|(op, weight)| *weight = u32::from(op == "publish"));
-    let (_, view) = carry_out(one, &Pretend::new(5.0), None);
+    let mut one_client = plan();
+    one_client.load.clients = 1;
+    one_client.load.warmup = Micros::ZERO;
+    one_client.mix.iter_mut().for_each(|(op, weight)| *weight = u32::from(op == "publish"));
+    let (_, view) = carry_out(one_client, &Pretend::new(5.0), None);
     assert_eq!(view.total.count(Outcome::RateLimited), 1);
     assert!(
         view.seconds[1].answers == 0 && view.seconds[3].answers > 20,

@@ -248,10 +248,10 @@ mod tests {
         let s = list(&v["S"]);
         let classes =
             multi(&[vec![s[0]], vec![s[1]]], &[0.0; 2], &list(&v["Z"]), &[15, 5]).unwrap();
-        let of = |f: fn(&Class) -> f64| classes.iter().map(f).collect::<Vec<_>>();
-        assert_close(&of(|c| c.throughput), &list(&v["X"]), 1e-3);
-        assert_close(&of(|c| c.response), &list(&v["R"]), 1e-3);
-        assert_close(&of(|c| c.queue[0]), &list(&v["Q"]), 1e-3);
+        let values_of = |f: fn(&Class) -> f64| classes.iter().map(f).collect::<Vec<_>>();
+        assert_close(&values_of(|c| c.throughput), &list(&v["X"]), 1e-3);
+        assert_close(&values_of(|c| c.response), &list(&v["R"]), 1e-3);
+        assert_close(&values_of(|c| c.queue[0]), &list(&v["Q"]), 1e-3);
     }
 
     #[test]

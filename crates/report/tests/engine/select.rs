@@ -9,7 +9,7 @@ use fwit_run::wire::RunFile;
 use super::cluster::Pretend;
 use super::{carry_out, plan};
 
-fn of(file: &RunFile, selection: &Selection) -> RunView {
+fn selected(file: &RunFile, selection: &Selection) -> RunView {
     select(file, selection).run
 }
 
@@ -18,13 +18,13 @@ fn stretch(from: u32, to: u32) -> Selection {
 }
 
 fn seconds(file: &RunFile, from: u32, to: u32) -> RunView {
-    of(file, &stretch(from, to))
+    selected(file, &stretch(from, to))
 }
 
 #[test]
 fn all_that_can_be_selected_has_the_numbers_of_the_run() {
     let (file, view) = carry_out(plan(), &Pretend::new(5.0), None);
-    let all = of(&file, &Selection::default());
+    let all = selected(&file, &Selection::default());
     assert_eq!(all.total, view.total);
     assert!(all.by_op == view.by_op && all.histograms == view.histograms);
     // Nodes without requests have no row.
@@ -61,11 +61,14 @@ fn a_part_is_a_run_that_can_be_saved_and_compared() {
     let (file, view) = carry_out(plan(), &Pretend::new(5.0), None);
     let of_file = part(&file, &stretch(3, 9));
     let text = fwit_model::json::write(&of_file);
-    let (again, own) = fwit_report::run::open(text.as_bytes()).unwrap();
-    assert_eq!((&again, own.id.as_str()), (&of_file, view.id.as_str()));
-    assert_eq!((own.window.warmup_s, own.window.measured_s, own.seconds.len()), (0.0, 6.0, 6));
-    assert_eq!(own.total, seconds(&file, 3, 9).total);
-    assert!(own.warnings.is_empty(), "{:?}", own.warnings);
+    let (again, part_view) = fwit_report::run::open(text.as_bytes()).unwrap();
+    assert_eq!((&again, part_view.id.as_str()), (&of_file, view.id.as_str()));
+    assert_eq!(
+        (part_view.window.warmup_s, part_view.window.measured_s, part_view.seconds.len()),
+        (0.0, 6.0, 6)
+    );
+    assert_eq!(part_view.total, seconds(&file, 3, 9).total);
+    assert!(part_view.warnings.is_empty(), "{:?}", part_view.warnings);
     // A part of a part is the same as that part of the whole run.
     let inner = part(&of_file, &stretch(2, 4));
     assert_eq!(summary::view(&inner).total, seconds(&file, 5, 7).total);
@@ -78,7 +81,7 @@ fn what_was_given_up_without_an_answer_counts_as_longer() {
     let mut plan = plan();
     plan.load.timeout = Micros::from_millis(100.0);
     let (file, view) = carry_out(plan, &cluster, None);
-    let all = of(&file, &Selection::default());
+    let all = selected(&file, &Selection::default());
     assert!(view.total.cluster.censored.is_some());
     assert_eq!(all.total.cluster, view.total.cluster);
     assert_eq!(all.by_op[0].response, view.by_op[0].response);
@@ -103,19 +106,19 @@ fn parts_add_up_and_nothing_beyond_is_there() {
 #[test]
 fn operations_and_nodes_are_chosen() {
     let (file, view) = carry_out(plan(), &Pretend::new(5.0), None);
-    let own = &view.by_op_node[0];
-    let (op, node) = (own.op.clone().unwrap(), own.node.clone().unwrap());
-    let one = Selection { ops: vec![op.clone()], nodes: vec![node], ..Selection::default() };
-    let found = of(&file, &one);
+    let row = &view.by_op_node[0];
+    let (op, node) = (row.op.clone().unwrap(), row.node.clone().unwrap());
+    let selection = Selection { ops: vec![op.clone()], nodes: vec![node], ..Selection::default() };
+    let found = selected(&file, &selection);
     assert_eq!((found.by_op.len(), found.by_node.len()), (1, 1));
-    assert_eq!(found.total.completed, own.completed);
-    assert_eq!(found.total.cluster.at_us, own.cluster.at_us);
+    assert_eq!(found.total.completed, row.completed);
+    assert_eq!(found.total.cluster.at_us, row.cluster.at_us);
     let nobody = Selection { nodes: vec!["nobody".into()], ..Selection::default() };
-    assert_eq!(of(&file, &nobody).total.completed, 0);
+    assert_eq!(selected(&file, &nobody).total.completed, 0);
     // Seconds of one operation.
     let part = Selection { seconds: Some((5, 9)), ops: vec![op.clone()], ..Selection::default() };
-    let part = of(&file, &part);
+    let part = selected(&file, &part);
     let series = view.op_seconds.iter().find(|s| s.op == op).unwrap();
-    let own = series.seconds.iter().filter(|s| (5..9).contains(&s.t_s));
-    assert_eq!(part.total.completed, own.map(|s| u64::from(s.answers)).sum::<u64>());
+    let inside = series.seconds.iter().filter(|s| (5..9).contains(&s.t_s));
+    assert_eq!(part.total.completed, inside.map(|s| u64::from(s.answers)).sum::<u64>());
 }

@@ -111,15 +111,15 @@ fn as_many_requests_are_under_way_as_there_are_clients() {
 
 #[test]
 fn a_seed_makes_the_same_run_again_and_another_one_not() {
-    let of = |seed| {
+    let json_of = |seed| {
         let mut plan = plan(sim("drifting"), false, 20.0);
         plan.seed = seed;
         serde_json::to_string(&carry_out(plan).0).unwrap()
     };
-    let first = of(1);
-    assert_eq!(first, of(1));
+    let first = json_of(1);
+    assert_eq!(first, json_of(1));
     assert_ne!(first.len(), 0);
-    assert_ne!(first, of(2));
+    assert_ne!(first, json_of(2));
 }
 
 #[test]
@@ -351,8 +351,8 @@ fn a_large_regression_is_found_although_the_runs_drift() {
     let rules = [regression::parse("get.cluster.p50 +60 %", &["get"]).unwrap()];
     let (before, again, slower) = (drifting(1, 1.0), drifting(2, 1.0), drifting(3, 4.0));
     let side = |run: &'_ (RunFile, RunView)| -> Judgement {
-        let [first, own] = [&before, run].map(|(file, view)| Side { file, view });
-        regression::judge(&rules, first, own).remove(0).judgement
+        let [first, second] = [&before, run].map(|(file, view)| Side { file, view });
+        regression::judge(&rules, first, second).remove(0).judgement
     };
     let unfit = regression::unfit(Side { file: &before.0, view: &before.1 });
     assert!(unfit.unwrap().contains("it drifted too slowly"));

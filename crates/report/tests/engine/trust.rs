@@ -17,8 +17,8 @@ fn led_from(at_s: f64, name: &'static str) -> Pretend {
 
 fn with_key(plan: Plan, cluster: &Pretend) -> Result<(RunFile, RunView), CannotStart> {
     let run = carry_out_with(Some("secret"), plan, cluster, None);
-    let own = |url: &String| url.contains("//127.0.0.1:710");
-    assert!(cluster.state.streams.borrow().iter().all(own), "event streams hold the key");
+    let is_of_plan = |url: &String| url.contains("//127.0.0.1:710");
+    assert!(cluster.state.streams.borrow().iter().all(is_of_plan), "event streams hold the key");
     run
 }
 

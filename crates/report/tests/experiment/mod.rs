@@ -154,8 +154,8 @@ fn a_leader_change_stays_in_and_is_told() {
     assert!(carried.periods.iter().all(|p| p.invalid.is_none()));
     let view = analyze(&with(file(), &carried)).unwrap();
     assert_eq!(view.pairs_used, 8);
-    let told = view.notes.iter().any(|n| n.contains("the leader changed in 1 period"));
-    assert!(told, "{:?}", view.notes);
+    let reported = view.notes.iter().any(|n| n.contains("the leader changed in 1 period"));
+    assert!(reported, "{:?}", view.notes);
 }
 
 #[test]
@@ -275,10 +275,10 @@ fn a_cluster_that_does_not_answer_is_told_at_once() {
     let experiment = Experiment::from_file(&file()).unwrap();
     let dead = Pretend::new(5.0);
     dead.state.dies_at.set(Some(Micros::ZERO));
-    let mut one = file();
-    one.base.cluster.nodes.truncate(1);
-    let one = Experiment::from_file(&one).unwrap();
-    assert_eq!(experiment.pairs(), one.pairs());
+    let mut single_node = file();
+    single_node.base.cluster.nodes.truncate(1);
+    let single_node = Experiment::from_file(&single_node).unwrap();
+    assert_eq!(experiment.pairs(), single_node.pairs());
     let world = ExperimentEnvironment {
         transport: &|_| dead.clone(),
         clock: dead.clock.clone(),
@@ -290,6 +290,6 @@ fn a_cluster_that_does_not_answer_is_told_at_once() {
         before: Vec::new(),
         since_start: Micros::ZERO,
     };
-    let error = dead.clock.run(carry_out(&one, world, &|_| {})).unwrap().unwrap_err();
+    let error = dead.clock.run(carry_out(&single_node, world, &|_| {})).unwrap().unwrap_err();
     assert!(error.to_string().contains("None of the plan's nodes answers"));
 }

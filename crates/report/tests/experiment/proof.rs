@@ -10,14 +10,14 @@ use fwit_engine::sim::variants::transports;
 use fwit_model::plan::wire;
 use fwit_quantities::units::Micros;
 use fwit_report::experiment::{Experiment, ExperimentEnvironment, carry_out, sticky_or_not};
-use power::{CASE, Case, Said, one};
+use power::{CASE, Case, Verdicts, run_case};
 
-fn many(case: Case, seeds: std::ops::Range<u64>) -> Vec<Said> {
-    seeds.map(|seed| one(case, seed)).collect()
+fn many(case: Case, seeds: std::ops::Range<u64>) -> Vec<Verdicts> {
+    seeds.map(|seed| run_case(case, seed)).collect()
 }
 
-fn claims(said: &[Said]) -> usize {
-    said.iter().filter(|s| s.any()).count()
+fn claims(verdicts: &[Verdicts]) -> usize {
+    verdicts.iter().filter(|s| s.any()).count()
 }
 
 #[test]
@@ -29,9 +29,9 @@ fn without_a_difference_almost_none_is_claimed_drift_or_not() {
 
 #[test]
 fn five_percent_are_found_and_the_interval_holds_them() {
-    let said = many(Case { factor: 1.05, drifting: true, ..CASE }, 1..7);
-    assert!(claims(&said) >= 5, "{} of 6 found", claims(&said));
-    let held = said.iter().flat_map(|s| &s.metrics).filter(|m| m.holds).count();
+    let verdicts = many(Case { factor: 1.05, drifting: true, ..CASE }, 1..7);
+    assert!(claims(&verdicts) >= 5, "{} of 6 found", claims(&verdicts));
+    let held = verdicts.iter().flat_map(|s| &s.metrics).filter(|m| m.holds).count();
     assert!(held >= 25, "the truth lay in {held} of 30 intervals");
 }
 
@@ -39,8 +39,8 @@ fn five_percent_are_found_and_the_interval_holds_them() {
 /// distinguished then, so no difference must be reported.
 #[test]
 fn one_variant_after_the_other_claims_nothing() {
-    let said = many(Case { sequential: true, drifting: true, factor: 1.05, ..CASE }, 1..4);
-    assert_eq!(claims(&said), 0);
+    let verdicts = many(Case { sequential: true, drifting: true, factor: 1.05, ..CASE }, 1..4);
+    assert_eq!(claims(&verdicts), 0);
 }
 
 #[test]

@@ -121,7 +121,7 @@ fn a_browser_that_died_is_told_and_its_part_is_kept() {
     assert_eq!(broken.ended, Ended::Recovered);
     let measured = broken.window.measured_s;
     assert!((3.0..7.0).contains(&measured), "{measured}");
-    let own: u64 = broken.totals.values().map(|c| c.issued).sum();
+    let broken_issued: u64 = broken.totals.values().map(|c| c.issued).sum();
     let mut merge = Merge::new(&plan(), 3).unwrap();
     merge.lost(2, "browser 3", "the grid had no place for it").unwrap();
     let trouble = Some("the browser was killed".into());
@@ -132,7 +132,7 @@ fn a_browser_that_died_is_told_and_its_part_is_kept() {
     let file = merge.finish("merged").unwrap();
     let view = view(&file);
     assert_eq!(file.ended, Ended::Completed);
-    assert_eq!((view.total.issued, view.window.measured_s), (first + own, 10.0));
+    assert_eq!((view.total.issued, view.window.measured_s), (first + broken_issued, 10.0));
     assert!(file.totals.values().chain(file.warmup_totals.values()).all(|c| c.is_conserved()));
     assert_eq!(
         view.headlines,

@@ -85,9 +85,9 @@ fn events(clients: u32, ops: u32, nodes: u32) -> Vec<(u64, Event)> {
     events
 }
 
-/// The file of a run from these events. `own` selects its clients, and returns their numbers in
-/// that run.
-fn file(plan: &Plan, events: &[(u64, Event)], own: impl Fn(u32) -> Option<u32>) -> RunFile {
+/// The file of a run from these events. `number_of` selects its clients, and returns their numbers
+/// in that run.
+fn file(plan: &Plan, events: &[(u64, Event)], number_of: impl Fn(u32) -> Option<u32>) -> RunFile {
     let clock = VirtualClock::default();
     let way = SimTransport::new(plan.cluster.sim.as_ref().unwrap(), 1, clock);
     let run = LiveRun::new(
@@ -104,7 +104,8 @@ fn file(plan: &Plan, events: &[(u64, Event)], own: impl Fn(u32) -> Option<u32>) 
     let nodes = plan.cluster.nodes.iter().map(|node| node.name.clone()).collect();
     let mut r = Recorder::new(ops, nodes, run.clients.len(), Micros(0), (from, to));
     for (at, event) in events {
-        let sample = |sample: &Sample| Some(Sample { client: own(sample.client)?, ..*sample });
+        let sample =
+            |sample: &Sample| Some(Sample { client: number_of(sample.client)?, ..*sample });
         match event {
             Event::Issued(s) => {
                 let Some(s) = sample(s) else { continue };
@@ -145,9 +146,9 @@ fn parts_merged_are_what_one_recorder_saw() {
     let parts = split(&plan, BROWSERS).unwrap().parts;
     let mut merge = Merge::new(&plan, BROWSERS).unwrap();
     let mut first = 0;
-    for (number, own) in (0..).zip(&parts) {
-        let clients = first..first + own.load.clients;
-        let run = file(own, &events, |e| clients.contains(&e).then(|| e - clients.start));
+    for (number, part_plan) in (0..).zip(&parts) {
+        let clients = first..first + part_plan.load.clients;
+        let run = file(part_plan, &events, |e| clients.contains(&e).then(|| e - clients.start));
         merge.add(part(number, run)).unwrap();
         first = clients.end;
     }
@@ -163,18 +164,18 @@ fn parts_merged_are_what_one_recorder_saw() {
     assert_eq!(counts(&merged), counts(&whole));
     let key = |op: &str, node: &str, redirected| (op.to_string(), node.to_string(), redirected);
     let latency = |f: &RunFile| {
-        let one = |l: &LatencyFile| {
+        let entry = |l: &LatencyFile| {
             let place = (key(&l.op, &l.node, l.redirected), l.measure);
             (place, l.count, l.max_us, l.mean_us.to_string(), cells(&l.hist))
         };
-        sorted(&f.latency.iter().map(one).collect::<Vec<_>>(), |l| l.0.clone())
+        sorted(&f.latency.iter().map(entry).collect::<Vec<_>>(), |l| l.0.clone())
     };
     assert_eq!(latency(&merged), latency(&whole));
     let censored = |f: &RunFile| {
-        let one = |l: &CensoredFile| {
+        let entry = |l: &CensoredFile| {
             ((key(&l.op, &l.node, l.redirected), l.measure), l.count, cells(&l.hist))
         };
-        sorted(&f.censored.iter().map(one).collect::<Vec<_>>(), |l| l.0.clone())
+        sorted(&f.censored.iter().map(entry).collect::<Vec<_>>(), |l| l.0.clone())
     };
     assert!(!whole.censored.is_empty());
     assert_eq!(censored(&merged), censored(&whole));
@@ -196,8 +197,8 @@ fn parts_merged_are_what_one_recorder_saw() {
         assert_law(a, b);
     }
     assert!((merged.concurrency.effective - whole.concurrency.effective).abs() < 0.003);
-    let law = |f: &RunFile| f.concurrency.littles_law_ratio.unwrap();
-    assert!((law(&merged) - law(&whole)).abs() < 0.003);
+    let ratio = |f: &RunFile| f.concurrency.littles_law_ratio.unwrap();
+    assert!((ratio(&merged) - ratio(&whole)).abs() < 0.003);
     let hops = |f: &RunFile| f.nodes.iter().map(|n| (n.name.clone(), n.hops)).collect::<Vec<_>>();
     assert_eq!(hops(&merged), hops(&whole));
 }

@@ -59,10 +59,11 @@ pub struct Mean {
 }
 
 impl ClientMeans {
-    /// Mean over the operations that `of` selects. `None` without finished requests, or if no mean
-    /// is a valid number.
-    pub fn mean(&self, of: impl Fn(&OpMean) -> bool) -> Option<Mean> {
-        let good = |o: &&OpMean| of(o) && o.count > 0 && o.mean_us.is_finite() && o.mean_us >= 0.0;
+    /// Mean over the operations for which `selected` is true. `None` without finished requests, or
+    /// if no mean is a valid number.
+    pub fn mean(&self, selected: impl Fn(&OpMean) -> bool) -> Option<Mean> {
+        let good =
+            |o: &&OpMean| selected(o) && o.count > 0 && o.mean_us.is_finite() && o.mean_us >= 0.0;
         let ops: Vec<&OpMean> = self.ops.iter().filter(good).collect();
         let count: u64 = ops.iter().fold(0, |n, o| n.saturating_add(o.count));
         if count == 0 {

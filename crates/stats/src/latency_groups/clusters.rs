@@ -171,11 +171,15 @@ mod tests {
             let w = case.get("w").map(list).unwrap_or_default();
             let k = case["k"].as_u64().unwrap() as usize;
             let found = clusters(&list(&case["x"]), &w, k).unwrap().clusters;
-            let of = |f: fn(&Cluster) -> f64| found.iter().map(f).collect::<Vec<_>>();
-            let size = if w.is_empty() { of(|c| c.members.len() as f64) } else { of(|c| c.weight) };
+            let values = |f: fn(&Cluster) -> f64| found.iter().map(f).collect::<Vec<_>>();
+            let size = if w.is_empty() {
+                values(|c| c.members.len() as f64)
+            } else {
+                values(|c| c.weight)
+            };
             assert_close(&size, &list(&case["size"]), 1e-12);
-            assert_close(&of(|c| c.centre), &list(&case["centers"]), 1e-12);
-            assert_close(&of(|c| c.within), &list(&case["withinss"]), 1e-12);
+            assert_close(&values(|c| c.centre), &list(&case["centers"]), 1e-12);
+            assert_close(&values(|c| c.within), &list(&case["withinss"]), 1e-12);
         }
     }
 

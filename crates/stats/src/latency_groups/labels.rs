@@ -128,14 +128,14 @@ mod tests {
     /// counts would reach 0.5, and 22 % with a random node for each request (computed with numpy).
     #[test]
     fn few_requests_a_group_explain_nothing() {
-        let reach = |of: &[usize]| {
-            let one = |seed: &u64| {
+        let reach = |counts: &[usize]| {
+            let is_explained = |seed: &u64| {
                 let mut s = Stream::new(*seed, "few", 0);
-                let groups = of.iter().map(|n| group(&mut s, "n", *n, 20.0)).collect();
+                let groups = counts.iter().map(|n| group(&mut s, "n", *n, 20.0)).collect();
                 let found = explained(&Labelling { label: "node".to_owned(), groups });
                 found.is_some_and(|found| found.eta_squared >= EXPLAINS)
             };
-            (0..200).filter(one).count()
+            (0..200).filter(is_explained).count()
         };
         assert_eq!(reach(&[2, 2, 2, 2, 2, 2, 2, 2, 3, 3]), 0);
         assert_eq!(reach(&[10; 10]), 0);
@@ -152,14 +152,25 @@ mod tests {
 
     #[test]
     fn nothing_to_explain() {
-        let one = |v: &[f64]| Buckets::from_values(v, 0.0).unwrap();
-        let of = |groups| explained(&Labelling { label: String::new(), groups });
-        assert!(of(vec![]).is_none() && of(vec![("a".to_owned(), one(&[1.0, 2.0]))]).is_none());
+        let buckets = |v: &[f64]| Buckets::from_values(v, 0.0).unwrap();
+        let explanation = |groups| explained(&Labelling { label: String::new(), groups });
         assert!(
-            of(vec![("a".to_owned(), one(&[2.0; 9])), ("b".to_owned(), one(&[2.0; 9]))]).is_none()
+            explanation(vec![]).is_none()
+                && explanation(vec![("a".to_owned(), buckets(&[1.0, 2.0]))]).is_none()
         );
         assert!(
-            of(vec![("a".to_owned(), one(&[])), ("b".to_owned(), one(&[-1.0, 0.0]))]).is_none()
+            explanation(vec![
+                ("a".to_owned(), buckets(&[2.0; 9])),
+                ("b".to_owned(), buckets(&[2.0; 9]))
+            ])
+            .is_none()
+        );
+        assert!(
+            explanation(vec![
+                ("a".to_owned(), buckets(&[])),
+                ("b".to_owned(), buckets(&[-1.0, 0.0]))
+            ])
+            .is_none()
         );
     }
 }

@@ -74,8 +74,8 @@ pub struct GroupReport {
     pub sentences: Vec<String>,
 }
 
-/// The whole pipeline. `sample` and `labels` must only contain the operations that `of` selects.
-/// The clients' means are computed from these operations.
+/// The whole pipeline. `sample` and `labels` must only contain the operations for which `selected`
+/// is true. The clients' means are computed from these operations.
 ///
 /// # Errors
 /// Errors of its parts, except for those that only mean too little data.
@@ -84,11 +84,11 @@ pub fn latency_groups(
     tick: f64,
     labels: &[Labelling],
     clients: &[ClientMeans],
-    of: impl Fn(&OpMean) -> bool,
+    selected: impl Fn(&OpMean) -> bool,
 ) -> Result<GroupReport, StatsError> {
     let label = best(labels);
     let requests = request_groups(sample, tick);
-    let means: Vec<_> = clients.iter().map(|e| e.mean(&of)).collect();
+    let means: Vec<_> = clients.iter().map(|e| e.mean(&selected)).collect();
     let found = client_groups(&means).ok();
     let profile = found.as_ref().map(|f| profile(clients, &f.latency_groups)).transpose()?;
     let mut sentences = Vec::new();

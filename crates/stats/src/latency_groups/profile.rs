@@ -59,9 +59,11 @@ pub fn profile(
     }
     let latency_groups: Vec<GroupProfile> =
         latency_groups.iter().map(|c| group(clients, c, &ops)).collect();
-    let of = |kind| move |e: &ClientMeans| e.mean(|o| o.kind == kind).map(|m| m.mean_us);
-    let (reads, writes): (Vec<f64>, Vec<f64>) =
-        clients.iter().filter_map(|e| Some((of(OpKind::Read)(e)?, of(OpKind::Write)(e)?))).unzip();
+    let mean_of = |kind| move |e: &ClientMeans| e.mean(|o| o.kind == kind).map(|m| m.mean_us);
+    let (reads, writes): (Vec<f64>, Vec<f64>) = clients
+        .iter()
+        .filter_map(|e| Some((mean_of(OpKind::Read)(e)?, mean_of(OpKind::Write)(e)?)))
+        .unzip();
     let (pearson, spearman) =
         (correlation(&reads, &writes), correlation(&ranks(&reads), &ranks(&writes)));
     let sentences = sentences(&ops, &latency_groups, spearman);
@@ -108,19 +110,19 @@ fn sentences(
                     words[1].push(text);
                 }
             }
-            let said: Vec<String> = ["faster", "slower"]
+            let differences: Vec<String> = ["faster", "slower"]
                 .iter()
                 .zip(&words)
                 .filter(|(_, w)| !w.is_empty())
                 .map(|(word, w)| format!("{word} at {}", w.join(", ")))
                 .collect();
-            let said = if said.is_empty() {
+            let differences = if differences.is_empty() {
                 "within 10 % of each other at every operation".to_owned()
             } else {
-                said.join(", but ")
+                differences.join(", but ")
             };
             out.push(format!(
-                "Latency group 1 ({}) against group {} ({}): {said}.",
+                "Latency group 1 ({}) against group {} ({}): {differences}.",
                 who(first),
                 i + 2,
                 who(other)

@@ -87,11 +87,11 @@ fn hills(raw: &[f64]) -> Vec<usize> {
 
 /// Averages each bin with its neighbours, which have half the weight.
 fn smoothed(raw: &[f64]) -> Vec<f64> {
-    let one = |i: usize| {
+    let average = |i: usize| {
         let at = |j: Option<usize>| j.and_then(|j| raw.get(j)).copied().unwrap_or(raw[i]);
         0.25 * at(i.checked_sub(1)) + 0.5 * raw[i] + 0.25 * at(Some(i + 1))
     };
-    (0..raw.len()).map(one).collect()
+    (0..raw.len()).map(average).collect()
 }
 
 /// The clearest valley with at least `side` samples on each side: its score, its bin and its depth.
@@ -193,16 +193,16 @@ mod tests {
         let hill = |middle: f64, count: f64| {
             move |bin: usize| count * libm::exp(-((bin as f64 - middle) / 2.0).powi(2))
         };
-        let of = |list: &[&dyn Fn(usize) -> f64]| -> Vec<usize> {
+        let hills_of = |list: &[&dyn Fn(usize) -> f64]| -> Vec<usize> {
             let counts = (0..40).map(|bin| list.iter().map(|hill| hill(bin)).sum::<f64>().floor());
             hills(&counts.collect::<Vec<_>>())
         };
         let (a, b, c) = (hill(6.0, 900.0), hill(18.0, 400.0), hill(32.0, 500.0));
-        assert_eq!(of(&[&a]), [6]);
-        assert_eq!(of(&[&a, &b, &c]), [6, 18, 32]);
+        assert_eq!(hills_of(&[&a]), [6]);
+        assert_eq!(hills_of(&[&a, &b, &c]), [6, 18, 32]);
         // Too few samples for a significant difference, and less than 5 %.
-        assert_eq!(of(&[&hill(6.0, 9.0), &hill(18.0, 1.9)]), [6]);
-        assert_eq!(of(&[&a, &hill(25.0, 20.0)]), [6]);
+        assert_eq!(hills_of(&[&hill(6.0, 9.0), &hill(18.0, 1.9)]), [6]);
+        assert_eq!(hills_of(&[&a, &hill(25.0, 20.0)]), [6]);
         assert_eq!(hills(&[100.0]), [0]);
     }
 
@@ -210,12 +210,12 @@ mod tests {
     fn the_steps_of_a_clock_are_no_modes() {
         // Whole milliseconds, as in JMeter's files, with 20 bins per decade.
         let edges: Vec<f64> = (54..=74).map(|bin| libm::pow(10.0, f64::from(bin) / 20.0)).collect();
-        let of = |times: &[(f64, usize)]| {
+        let modes_of = |times: &[(f64, usize)]| {
             let values = times.iter().flat_map(|(ms, n)| vec![ms * 1_000.0; *n]);
             modes(&Buckets::from_values(&values.collect::<Vec<_>>(), 0.0).unwrap(), &edges)
         };
-        assert_eq!(of(&[(1.0, 300), (2.0, 500), (3.0, 200)]).len(), 1);
-        assert_eq!(of(&[(1.0, 20)]), Vec::<usize>::new());
-        assert_eq!(of(&[(1.0, 300), (1.1, 300), (4.0, 300), (4.4, 200)]).len(), 2);
+        assert_eq!(modes_of(&[(1.0, 300), (2.0, 500), (3.0, 200)]).len(), 1);
+        assert_eq!(modes_of(&[(1.0, 20)]), Vec::<usize>::new());
+        assert_eq!(modes_of(&[(1.0, 300), (1.1, 300), (4.0, 300), (4.4, 200)]).len(), 2);
     }
 }

@@ -185,7 +185,7 @@ pub fn flag<'a>(command: &'a str, name: &str) -> Option<&'a str> {
             continue;
         };
         match bare.split_once('=') {
-            Some((own, value)) if own == name => return Some(value),
+            Some((key, value)) if key == name => return Some(value),
             None if bare == name => return words.next(),
             _ => {}
         }
@@ -307,7 +307,7 @@ pub fn header(cells: &[&str]) -> Option<Vec<Column>> {
     let column = |cell: &&str| {
         let name = cell.to_ascii_lowercase();
         let name = name.split('(').next().unwrap_or_default().trim();
-        match OPS.iter().position(|(own, ..)| *own == name) {
+        match OPS.iter().position(|(known, ..)| *known == name) {
             Some(op) => Column::Op(op),
             None if name == "failures" => Column::Failures,
             None => Column::Unknown,

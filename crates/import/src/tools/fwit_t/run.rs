@@ -68,7 +68,7 @@ pub struct Sums {
 /// A client's failures: by the table, in the list, and those that the end of the run cut off.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Failures {
-    told: u64,
+    in_table: u64,
     listed: u64,
     cut_off: u64,
 }
@@ -150,7 +150,7 @@ pub fn longer(span: &mut Option<(i64, i64)>, at: i64) {
 impl Run {
     pub fn fact(&mut self, label: &str, text: Option<&str>) {
         if let Some(text) = text.filter(|t| !t.is_empty()) {
-            self.draft.facts.retain(|(own, _)| own != label);
+            self.draft.facts.retain(|(known, _)| known != label);
             self.draft.facts.push((label.to_string(), crate::error::clip(&clean(text))));
         }
     }
@@ -194,7 +194,7 @@ impl Run {
         }
         self.rows.failures = self.rows.failures.saturating_add(sums.failures);
         self.draft.client_errors(name, 0);
-        self.failures.entry(name.to_string()).or_default().told = sums.failures;
+        self.failures.entry(name.to_string()).or_default().in_table = sums.failures;
     }
 
     pub fn failed(&mut self, at: Option<i64>, client: &str, text: &str) {
@@ -302,8 +302,8 @@ impl Run {
     fn unlisted(&mut self) -> u64 {
         let mut unlisted: u64 = 0;
         for (client, f) in &self.failures {
-            unlisted = unlisted.saturating_add(f.told.saturating_sub(f.listed));
-            self.draft.client_errors(client, f.told.max(f.listed).saturating_sub(f.cut_off));
+            unlisted = unlisted.saturating_add(f.in_table.saturating_sub(f.listed));
+            self.draft.client_errors(client, f.in_table.max(f.listed).saturating_sub(f.cut_off));
         }
         // The totals may include rows that are missing.
         let totals = self.totals.as_ref().map_or(0, |t| t.failures);

@@ -189,7 +189,7 @@ fn encoded(text: &str) -> String {
 /// tool, such as `{}`, `{id}` or `<id>`, becomes a mark with its name, and a list that is too long
 /// one without.
 pub(super) fn globs(url: &str) -> Vec<String> {
-    let mut made = vec![String::new()];
+    let mut urls = vec![String::new()];
     let mut rest = url;
     while let Some(at) = rest.find(['{', '[', '<']) {
         let (before, from) = rest.split_at(at);
@@ -207,21 +207,21 @@ pub(super) fn globs(url: &str) -> Vec<String> {
             (Some(choices), Some(inside)) => (choices, inside.len() + 2),
             _ => (vec![from.get(..1).unwrap_or_default().to_string()], 1),
         };
-        let choices = match made.len() * choices.len() {
+        let choices = match urls.len() * choices.len() {
             0..=GLOBS_MAX => choices,
             _ => vec![MARKS.iter().collect()],
         };
-        if let [one] = choices.as_slice() {
-            made.iter_mut().for_each(|start| *start += &format!("{before}{one}"));
+        if let [choice] = choices.as_slice() {
+            urls.iter_mut().for_each(|start| *start += &format!("{before}{choice}"));
         } else {
             let each = |start: &String| {
-                choices.iter().map(|one| format!("{start}{before}{one}")).collect::<Vec<_>>()
+                choices.iter().map(|choice| format!("{start}{before}{choice}")).collect::<Vec<_>>()
             };
-            made = made.iter().flat_map(each).collect();
+            urls = urls.iter().flat_map(each).collect();
         }
         rest = from.get(length..).unwrap_or_default();
     }
-    made.into_iter().map(|start| start + rest).collect()
+    urls.into_iter().map(|start| start + rest).collect()
 }
 
 /// The texts that a list or a range stands for; a mark for a place. `None` if it is neither.

@@ -30,7 +30,7 @@ impl Keys {
             (*count, auth.header.eq_ignore_ascii_case("authorization"))
         };
         let most = self.0.iter().map(rank).max()?;
-        let key = self.0.iter().find(|one| rank(one) == most)?.0.clone();
+        let key = self.0.iter().find(|entry| rank(entry) == most)?.0.clone();
         let what = if key.basic { " (user:password)" } else { "" };
         let note = format!("Type the API key{what}: it is sent in {}.", key.header);
         notes.insert(0, note);

@@ -48,8 +48,8 @@ fn all(text: &str) -> Result<Option<Found>, String> {
         set(&words, &mut variables);
         let Some(options) = options_of_curl(&words) else { continue };
         any = true;
-        for one in options.split(|word| word == "--next" || word == "-:") {
-            match request(one, input.as_deref(), &variables, &mut notes) {
+        for request_words in options.split(|word| word == "--next" || word == "-:") {
+            match request(request_words, input.as_deref(), &variables, &mut notes) {
                 Ok(found) => requests.extend(found),
                 Err(note) => notes.push(note),
             }
@@ -113,8 +113,8 @@ fn set(words: &[String], variables: &mut Variables) {
     {
         let list = format!("{{{}}}", values.join(","));
         // The values of an array are not known.
-        let own = name(variable).filter(|_| !list.contains(MARKS[0]));
-        variables.extend(own.map(|name| (format!("{LOOP}{name}"), list)));
+        let known = name(variable).filter(|_| !list.contains(MARKS[0]));
+        variables.extend(known.map(|name| (format!("{LOOP}{name}"), list)));
         return;
     }
     for word in words.iter().take_while(|word| !is_curl(word)) {
@@ -177,7 +177,7 @@ fn options(word: &str) -> Vec<(String, Option<String>)> {
 
 /// What the options of one command specify.
 #[derive(Default)]
-struct Said {
+struct Settings {
     raw: Raw,
     urls: Vec<String>,
     /// Parts of the body, joined by `&`. Those of `--json` are joined without a separator.
@@ -201,7 +201,7 @@ fn request(
     variables: &Variables,
     notes: &mut Vec<String>,
 ) -> Result<Vec<Raw>, String> {
-    let mut said = Said::default();
+    let mut settings = Settings::default();
     let mut others = Vec::new();
     let mut rest = words.iter();
     while let Some(word) = rest.next() {
@@ -209,7 +209,7 @@ fn request(
             if looks_like_address(word) {
                 // In a sentence, a comma or a full stop may follow.
                 let end = if word.contains('?') { &[][..] } else { &['.', ','] };
-                said.urls.push(word.trim_end_matches(end).into());
+                settings.urls.push(word.trim_end_matches(end).into());
             } else {
                 // Brackets and the like belong to the text around the command.
                 others.extend(word.contains(char::is_alphanumeric).then(|| readable(word)));
@@ -218,17 +218,17 @@ fn request(
         }
         for (name, inline) in options(word) {
             let mut value = || inline.clone().or_else(|| rest.next().cloned()).unwrap_or_default();
-            said.take(&name, &mut value, input, notes)?;
+            settings.take(&name, &mut value, input, notes)?;
         }
     }
     if !others.is_empty() {
         let text: String = others.join(" ").chars().take(60).collect();
         notes.push(format!("“{text}” is no address: it was left out."));
     }
-    said.requests(input, variables, notes)
+    settings.requests(input, variables, notes)
 }
 
-impl Said {
+impl Settings {
     fn take(
         &mut self,
         name: &str,

@@ -5,8 +5,8 @@ use crate::protocol::words::Kind;
 use serde_json::{Value, json};
 
 /// Method, path and body of each operation.
-fn requests(made: &Imported) -> Vec<Value> {
-    let all = made.file.operations.iter().map(|o| &o.request);
+fn requests(imported: &Imported) -> Vec<Value> {
+    let all = imported.file.operations.iter().map(|o| &o.request);
     all.map(|r| json!([r.method.name(), r.path, r.body])).collect()
 }
 
@@ -17,9 +17,9 @@ fn commands_are_read_as_a_shell_reads_them() {
                 curl -sXDELETE \"http://b:8080/items/a b\" -H 'X-Trace: 1' -o /dev/null\n\
                 /usr/bin/curl --get --data-urlencode 'q=a b' http://a:8080/find\n\
                 curl --json '[1]' a:8080/j && curl -sSo /dev/null -km 2 http://a:8080/x --retry-delay 2 2>&1 > out.json";
-    let made = import(text).unwrap();
+    let imported = import(text).unwrap();
     assert_eq!(
-        requests(&made),
+        requests(&imported),
         [
             json!(["POST", "/v3/kv/put", { "key": "Zm9v" }]),
             json!(["DELETE", "/items/a%20b", null]),
@@ -29,14 +29,14 @@ fn commands_are_read_as_a_shell_reads_them() {
         ]
     );
     let types: Vec<_> =
-        made.file.operations.iter().map(|o| o.request.content_type.as_deref()).collect();
+        imported.file.operations.iter().map(|o| o.request.content_type.as_deref()).collect();
     assert_eq!(
         (types[0], types[3]),
         (Some("application/x-www-form-urlencoded"), Some("application/json"))
     );
-    assert_eq!(made.file.operations[1].request.headers["X-Trace"], "1");
-    assert_eq!(made.nodes, ["http://a:8080", "http://b:8080"]);
-    let names: Vec<&str> = made.file.operations.iter().map(|o| o.name.as_str()).collect();
+    assert_eq!(imported.file.operations[1].request.headers["X-Trace"], "1");
+    assert_eq!(imported.nodes, ["http://a:8080", "http://b:8080"]);
+    let names: Vec<&str> = imported.file.operations.iter().map(|o| o.name.as_str()).collect();
     assert_eq!(names, ["post_put", "delete_a_20b", "get_find", "post_j", "get_x"]);
 }
 
@@ -79,17 +79,17 @@ fn whatever_is_around_a_command_it_is_read() {
         ("curl N/a --next -d x N/b", json!([["GET", "/a", null], ["POST", "/b", "x"]])),
         ("curl.exe --url N/a `\n --data '{\"a\":1}'", json!([["POST", "/a", { "a": 1 }]])),
     ] {
-        let made = import(&text.replace("N/", &format!("{node}/"))).unwrap();
-        assert_eq!(json!(requests(&made)), wanted, "{text}");
-        assert_eq!(made.nodes, [node], "{text}");
-        assert!(super::super::super::compile("custom", made.file).is_ok(), "{text}");
+        let imported = import(&text.replace("N/", &format!("{node}/"))).unwrap();
+        assert_eq!(json!(requests(&imported)), wanted, "{text}");
+        assert_eq!(imported.nodes, [node], "{text}");
+        assert!(super::super::super::compile("custom", imported.file).is_ok(), "{text}");
     }
 }
 
 #[test]
 fn a_form_with_files_keeps_its_parts() {
-    let made = import("curl -F 'file=@a/b.png' -F name=lamp http://a/upload").unwrap();
-    let request = &made.file.operations[0].request;
+    let imported = import("curl -F 'file=@a/b.png' -F name=lamp http://a/upload").unwrap();
+    let request = &imported.file.operations[0].request;
     let body = request.body.as_ref().and_then(Value::as_str).unwrap();
     assert_eq!(
         body,
@@ -100,40 +100,44 @@ fn a_form_with_files_keeps_its_parts() {
     );
     let kind = request.content_type.as_deref();
     assert_eq!(kind, Some("multipart/form-data; boundary=fwit-form-part"));
-    assert!(made.notes.concat().contains("The file a/b.png can't be read"), "{:?}", made.notes);
+    assert!(
+        imported.notes.concat().contains("The file a/b.png can't be read"),
+        "{:?}",
+        imported.notes
+    );
 }
 
 #[test]
 fn a_shells_variables_are_named() {
     let text = "curl -u \"$ADMIN:$PASS\" \"$BASE_URL/items\" -d '{\"a\":1}'\n\
                 curl \"http://a:1/items/${ITEM_ID}\" -H \"Authorization: Bearer $TOKEN\"";
-    let made = import(text).unwrap();
+    let imported = import(text).unwrap();
     assert_eq!(
-        requests(&made),
+        requests(&imported),
         [json!(["POST", "/items", { "a": 1 }]), json!(["GET", "/items/${key}", null])]
     );
-    assert_eq!(made.nodes, ["http://a:1"]);
-    let notes = made.notes.join(" ");
+    assert_eq!(imported.nodes, ["http://a:1"]);
+    let notes = imported.notes.join(" ");
     assert!(notes.contains("$BASE_URL is a variable") && notes.contains("ITEM_ID became ${key}"));
-    assert!(!crate::json::write(&made.file).contains("TOKEN"));
+    assert!(!crate::json::write(&imported.file).contains("TOKEN"));
 }
 
 #[test]
 fn other_services_get_no_load() {
     let text = "curl http://127.0.0.1:7201/login -d user=a\ncurl http://127.0.0.1:7101/items/7\n\
                 curl http://127.0.0.1:7101/items/8 http://127.0.0.1:7301/ping http://127.0.0.1:7102/items/8";
-    let made = import(text).unwrap();
-    assert_eq!(made.nodes, ["http://127.0.0.1:7101", "http://127.0.0.1:7102"]);
-    let left_out = made.notes.iter().filter(|note| note.contains("another service")).count();
-    assert_eq!(left_out, 2, "{:?}", made.notes);
+    let imported = import(text).unwrap();
+    assert_eq!(imported.nodes, ["http://127.0.0.1:7101", "http://127.0.0.1:7102"]);
+    let left_out = imported.notes.iter().filter(|note| note.contains("another service")).count();
+    assert_eq!(left_out, 2, "{:?}", imported.notes);
 }
 
 #[test]
 fn what_can_not_be_taken_is_said() {
-    let made =
+    let imported =
         import("curl http://a/ -X PURGE\ncurl http://a/b -d @f -b 'a=b'\ncurl ftp://x").unwrap();
-    assert_eq!(made.file.operations.len(), 1);
-    let notes = made.notes.join(" ");
+    assert_eq!(imported.file.operations.len(), 1);
+    let notes = imported.notes.join(" ");
     for part in [
         "PURGE is a method",
         "file f can't be read",
@@ -150,12 +154,12 @@ const NODE: &str = "http://127.0.0.1:7101";
 /// Each text must give these requests to one node. `N` is the node's address.
 fn check(rows: &[(&str, Value)]) {
     for (text, wanted) in rows {
-        let made = import(&text.replace("N/", &format!("{NODE}/"))).unwrap_or_else(|why| {
+        let imported = import(&text.replace("N/", &format!("{NODE}/"))).unwrap_or_else(|why| {
             panic!("{text}: {why}");
         });
-        assert_eq!(json!(requests(&made)), *wanted, "{text}");
-        assert_eq!(made.nodes, [NODE], "{text}");
-        assert!(super::super::super::compile("custom", made.file).is_ok(), "{text}");
+        assert_eq!(json!(requests(&imported)), *wanted, "{text}");
+        assert_eq!(imported.nodes, [NODE], "{text}");
+        assert!(super::super::super::compile("custom", imported.file).is_ok(), "{text}");
     }
 }
 
@@ -295,20 +299,21 @@ fn one_header_has_the_api_key() {
         ("curl a.test/x -H 'X-Api-Key: s3' -H 'X-Author: me'", "X-Api-Key", "", false),
         ("curl http://me:s3@a.test/x", "Authorization", "", true),
     ] {
-        let made = import(text).unwrap();
-        let auth = made.file.auth.clone().unwrap();
+        let imported = import(text).unwrap();
+        let auth = imported.file.auth.clone().unwrap();
         assert_eq!(
             (auth.header.as_str(), auth.prefix.as_str(), auth.basic),
             (header, prefix, basic),
             "{text}"
         );
-        assert!(!crate::json::write(&made.file).contains("s3"), "{text}");
-        assert!(!made.nodes.concat().contains("s3"), "{text}");
+        assert!(!crate::json::write(&imported.file).contains("s3"), "{text}");
+        assert!(!imported.nodes.concat().contains("s3"), "{text}");
     }
-    let made = import("curl 'a.test/x?keyword=lamp&author=me&page_token=9&api_key=s3'").unwrap();
-    let path = &made.file.operations[0].request.path;
+    let imported =
+        import("curl 'a.test/x?keyword=lamp&author=me&page_token=9&api_key=s3'").unwrap();
+    let path = &imported.file.operations[0].request.path;
     assert_eq!(
-        (path.as_str(), made.file.auth),
+        (path.as_str(), imported.file.auth),
         ("/x?keyword=lamp&author=me&page_token=9&api_key=", None)
     );
 }
@@ -317,11 +322,11 @@ fn one_header_has_the_api_key() {
 fn headers_are_sent_as_curl_sends_them() {
     let text = "curl a.test/x -H 'Accept: text/csv' -H 'X-Empty;' -H 'X-Gone:' -H @more.txt\n\
                 curl a.test/y -H 'Accept: */*' -H 'Content-Type:' -d hello";
-    let made = import(text).unwrap();
-    let request = |at: usize| &made.file.operations[at].request;
+    let imported = import(text).unwrap();
+    let request = |at: usize| &imported.file.operations[at].request;
     assert_eq!(json!(request(0).headers), json!({ "Accept": "text/csv", "X-Empty": "" }));
     assert_eq!((json!(request(1).headers), request(1).content_type.clone()), (json!({}), None));
-    assert!(made.notes.concat().contains("The headers in more.txt"), "{:?}", made.notes);
+    assert!(imported.notes.concat().contains("The headers in more.txt"), "{:?}", imported.notes);
 }
 
 #[test]
@@ -362,8 +367,8 @@ fn only_one_service_gives_nodes() {
 fn a_form_is_quoted_as_postman_writes_it() {
     let text = "curl a.test/up --form 'name=\"a \\\"b\\\"; c\"' --form 'f=@\"x/lamp.png\"' \
                 -F 'g=@a;filename=front.pdf' -F 'm={};type=application/json'";
-    let made = import(text).unwrap();
-    let body = made.file.operations[0].request.body.clone().unwrap();
+    let imported = import(text).unwrap();
+    let body = imported.file.operations[0].request.body.clone().unwrap();
     let body = body.as_str().unwrap();
     for part in [
         "name=\"name\"\r\n\r\na \"b\"; c\r\n",
@@ -379,9 +384,9 @@ fn a_form_is_quoted_as_postman_writes_it() {
 fn a_loop_over_nodes_gives_them_all() {
     let text =
         "for ip in 10.0.0.1 10.0.0.2; do\n  curl -X PUT http://$ip:2379/kv/$i -d \"n=$i\"\ndone";
-    let made = import(text).unwrap();
-    assert_eq!(made.nodes, ["http://10.0.0.1:2379", "http://10.0.0.2:2379"]);
-    assert_eq!(requests(&made), [json!(["PUT", "/kv/${key}", "n=${key}"])]);
+    let imported = import(text).unwrap();
+    assert_eq!(imported.nodes, ["http://10.0.0.1:2379", "http://10.0.0.2:2379"]);
+    assert_eq!(requests(&imported), [json!(["PUT", "/kv/${key}", "n=${key}"])]);
     let array = "N=(http://a:1 http://b:1)\nfor n in \"${N[@]}\"; do curl \"$n/kv/foo\"; done";
     assert_eq!(requests(&import(array).unwrap()), [json!(["GET", "/kv/foo", null])]);
 }
@@ -407,8 +412,8 @@ fn variables_and_places_have_their_meaning() {
             json!([["POST", "/items", { "name": "${value}", "n": "${value}" }]]),
         ),
     ]);
-    let made = import("T=acme\ncurl a.test/x -H \"X-Tenant: $T\" -H \"X-Other: $O\"").unwrap();
-    let headers = &made.file.operations[0].request.headers;
+    let imported = import("T=acme\ncurl a.test/x -H \"X-Tenant: $T\" -H \"X-Other: $O\"").unwrap();
+    let headers = &imported.file.operations[0].request.headers;
     assert_eq!(json!(headers), json!({ "X-Tenant": "acme", "X-Other": "" }));
 }
 
@@ -427,8 +432,8 @@ fn bodies_keep_their_order_and_lose_their_secrets() {
         "curl 'a.test/q?u=ann&p=s3&q=x'",
         "curl 'a.test/q?key=AIzas3T9xQsecretsecretsecret1'",
     ] {
-        let made = import(text).unwrap();
-        let json = crate::json::write(&made.file);
+        let imported = import(text).unwrap();
+        let json = crate::json::write(&imported.file);
         assert!(!json.contains("s3") && !json.contains("PASSWORD"), "{text}: {json}");
     }
     let id = "/q?key=3fa85f64-5717-4562-b3fc-2c963f66afa6";
@@ -445,16 +450,16 @@ fn what_a_page_can_not_send_is_said() {
         ("--aws-sigv4 aws:amz -u a:b a.test/x", "can't sign requests (--aws-sigv4)"),
         ("-X GET a.test/x -d a", "choose POST"),
     ] {
-        let made = import(&format!("curl {text}")).unwrap();
-        assert!(made.notes.concat().contains(note), "{text}: {:?}", made.notes);
-        assert_eq!(made.file.auth, None, "{text}");
+        let imported = import(&format!("curl {text}")).unwrap();
+        assert!(imported.notes.concat().contains(note), "{text}: {:?}", imported.notes);
+        assert_eq!(imported.file.auth, None, "{text}");
     }
     let text = "curl -X GET a.test/i/_search --json '{\"query\":1}' -H 'If-None-Match: \"v1\"'\n\
                 curl -X POST a.test/run -H 'Content-Type: application/json'";
-    let made = import(text).unwrap();
-    let [search, run] = made.file.operations.as_slice() else { panic!("{:?}", made.notes) };
+    let imported = import(text).unwrap();
+    let [search, run] = imported.file.operations.as_slice() else { panic!("{:?}", imported.notes) };
     assert_eq!((search.request.method.name(), search.kind), ("POST", Kind::Read));
     assert_eq!(search.request.headers.get("If-None-Match"), None);
     assert_eq!(run.request.headers["Content-Type"], "application/json");
-    assert!(super::super::super::compile("custom", made.file).is_ok());
+    assert!(super::super::super::compile("custom", imported.file).is_ok());
 }

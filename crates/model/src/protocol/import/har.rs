@@ -163,11 +163,11 @@ fn body(entry: &Value, kind: String) -> (Option<String>, String) {
             parts.iter().map(|part| format!("{}={}", encoded(&part.name), encoded(&part.text)));
         return (Some(pairs.collect::<Vec<_>>().join("&")), kind);
     }
-    let own =
+    let recorded =
         kind.split_once("boundary=").map(|(_, boundary)| boundary.trim_matches('"').to_string());
-    let boundary = own.as_deref().unwrap_or(BOUNDARY);
+    let boundary = recorded.as_deref().unwrap_or(BOUNDARY);
     let body = literal(&form::body(&parts, boundary)).replace(OWN_VALUE, VALUE);
-    (Some(body), if own.is_some() { kind } else { form::content_type() })
+    (Some(body), if recorded.is_some() { kind } else { form::content_type() })
 }
 
 /// Encodes a field of a form. Some recorders write it encoded already.
@@ -201,11 +201,11 @@ mod tests {
             entry("http://a/page", "text/html; charset=utf-8", json!({})),
             entry("http://a/note", "", json!({ "text": "Dear ${name}" })),
         ] } });
-        let made = import(&text.to_string()).unwrap();
+        let imported = import(&text.to_string()).unwrap();
         let bodies: Vec<_> =
-            made.file.operations.iter().map(|o| o.request.body.clone().unwrap()).collect();
+            imported.file.operations.iter().map(|o| o.request.body.clone().unwrap()).collect();
         assert_eq!(bodies, ["user=a%20b&done=a%20b&next=%2Fx%3Fy%3D1", "Dear ${$}{name}"]);
-        assert!(super::super::super::compile("custom", made.file).is_ok());
+        assert!(super::super::super::compile("custom", imported.file).is_ok());
     }
 
     #[test]
@@ -227,16 +227,16 @@ mod tests {
             {}
         ] } })
         .to_string();
-        let made = import(&text).unwrap();
-        let json = serde_json::to_value(&made.file.operations).unwrap();
-        assert_eq!(made.file.operations.len(), 2, "{json:#}");
+        let imported = import(&text).unwrap();
+        let json = serde_json::to_value(&imported.file.operations).unwrap();
+        assert_eq!(imported.file.operations.len(), 2, "{json:#}");
         assert_eq!(json[0]["request"]["path"], "/api/items?x=1");
         assert_eq!(json[0]["request"]["headers"], json!({ "X-Own": "1" }));
         assert_eq!(json[0]["request"]["body"], json!({ "a": 1 }));
         assert_eq!(json[1]["request"]["body"], json!(null), "a GET has none");
-        assert_eq!(made.nodes, ["https://a"]);
-        assert!(made.notes[0].contains("such as “7”"), "{:?}", made.notes);
-        assert_eq!(made.notes.len(), 5, "{:?}", made.notes);
+        assert_eq!(imported.nodes, ["https://a"]);
+        assert!(imported.notes[0].contains("such as “7”"), "{:?}", imported.notes);
+        assert_eq!(imported.notes.len(), 5, "{:?}", imported.notes);
     }
 
     /// Whether each request is an operation. Pages load their parts with GET only.
@@ -267,8 +267,8 @@ mod tests {
                 entry["_resourceType"] = json!(kind);
             }
             let data = json!({ "request": { "method": "GET", "url": "data:application/json,1" } });
-            let made = import(&json!({ "log": { "entries": [data, entry] } }).to_string());
-            let nodes = made.map(|made| made.nodes).unwrap_or_default();
+            let imported = import(&json!({ "log": { "entries": [data, entry] } }).to_string());
+            let nodes = imported.map(|imported| imported.nodes).unwrap_or_default();
             assert_eq!(nodes == ["http://a"], is_call, "{method} {url} {kind} {mime}");
         }
     }
@@ -299,8 +299,8 @@ mod tests {
         ] {
             let request = json!({ "method": "POST", "url": "http://a/x", "postData": data });
             let text = json!({ "log": { "entries": [{ "request": request }] } }).to_string();
-            let made = import(&text).unwrap().file.operations.remove(0).request;
-            assert_eq!((made.body, made.content_type.as_deref()), (Some(body), Some(kind)));
+            let request = import(&text).unwrap().file.operations.remove(0).request;
+            assert_eq!((request.body, request.content_type.as_deref()), (Some(body), Some(kind)));
         }
     }
 

@@ -167,7 +167,7 @@ fn finish(title: &str, (requests, mut notes): Found) -> Result<Imported, String>
             break;
         }
         let raw = Raw { path: address::clean_path(&raw.path, &mut notes), ..raw };
-        let request = request::made(method, &raw, &mut keys, &mut notes);
+        let request = request::to_file(method, &raw, &mut keys, &mut notes);
         let reads = !method.has_body() || method == Method::Post && is_search;
         let uses = |what: &str| {
             let body = request.body.as_ref().map(crate::json::write).unwrap_or_default();
@@ -198,8 +198,8 @@ fn finish(title: &str, (requests, mut notes): Found) -> Result<Imported, String>
         notes.insert(0, text);
     }
     let auth = keys.chosen(&mut notes);
-    let mut told = BTreeSet::new();
-    notes.retain(|note| told.insert(note.clone()));
+    let mut seen = BTreeSet::new();
+    notes.retain(|note| seen.insert(note.clone()));
     let title: String = title.chars().take(60).collect();
     let file = ProtocolFile {
         format: format_name(),
@@ -305,12 +305,12 @@ mod tests {
             integer}}\n    get: {operationId: getLamp, responses: *ok}\n    delete:\n      \
             operationId: dropLamp\n      description: >\n        Folded,\n        and long.\n      \
             responses: *ok\n";
-        let made = import(text).unwrap();
+        let imported = import(text).unwrap();
         assert_eq!(
-            (made.file.title.as_str(), made.nodes),
+            (imported.file.title.as_str(), imported.nodes),
             ("Lamps", vec!["http://127.0.0.1:7101".into()])
         );
-        let names: Vec<_> = made.file.operations.iter().map(|o| o.name.as_str()).collect();
+        let names: Vec<_> = imported.file.operations.iter().map(|o| o.name.as_str()).collect();
         assert_eq!(names.len(), 2, "{names:?}");
     }
 
@@ -345,23 +345,23 @@ mod tests {
     fn secrets_of_other_names_are_left_out_too() {
         let text =
             "curl -H 'X-Vault-Token: s3cret' 'http://a:1/x?api_key=s3cret&key=k&q={\"a\":\"b c\"}'";
-        let made = import(text).unwrap();
-        let json = crate::json::write(&made.file);
+        let imported = import(text).unwrap();
+        let json = crate::json::write(&imported.file);
         assert!(!json.contains("s3cret"), "{json}");
-        let path = &made.file.operations[0].request.path;
+        let path = &imported.file.operations[0].request.path;
         assert_eq!(path, "/x?api_key=&key=k&q=%7B%22a%22:%22b%20c%22%7D");
-        assert!(compile("custom", made.file).is_ok() && made.notes.len() == 2);
+        assert!(compile("custom", imported.file).is_ok() && imported.notes.len() == 2);
     }
 
     #[test]
     fn keys_of_an_api_are_left_out_and_their_header_kept() {
         let text = "curl -H 'Authorization: Bearer s3cret' http://a:1/x\ncurl -u u:p http://a:1/y";
-        let made = import(text).unwrap();
-        let auth = made.file.auth.clone().unwrap();
+        let imported = import(text).unwrap();
+        let auth = imported.file.auth.clone().unwrap();
         assert_eq!((auth.header.as_str(), auth.prefix.as_str()), ("Authorization", "Bearer "));
-        let json = crate::json::write(&made.file);
+        let json = crate::json::write(&imported.file);
         assert!(!json.contains("s3cret") && !json.contains("u:p"), "{json}");
-        assert!(made.notes[0].contains("API key"), "{:?}", made.notes);
+        assert!(imported.notes[0].contains("API key"), "{:?}", imported.notes);
     }
 
     proptest! {
@@ -373,8 +373,8 @@ mod tests {
             )
         ) {
             // Headers or places from the source may be invalid. The form then reports them.
-            if let Ok(made) = import(&words.join(" "))
-                && let Err(problems) = compile("custom", made.file)
+            if let Ok(imported) = import(&words.join(" "))
+                && let Err(problems) = compile("custom", imported.file)
             {
                 prop_assert!(!problems.is_empty());
             }

@@ -25,7 +25,7 @@ const BROWSERS: [&str; 8] = [
 ];
 
 /// The request. Its secrets are left out, and their headers added to `keys`.
-pub(super) fn made(
+pub(super) fn to_file(
     method: Method,
     raw: &Raw,
     keys: &mut Keys,

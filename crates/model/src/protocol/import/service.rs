@@ -33,9 +33,9 @@ const TRACKERS: [&str; 14] = [
 /// otherwise, the one that received most. `pages`: the origins of the recorded pages.
 pub(super) fn of_page(requests: Vec<Raw>, pages: &[String], notes: &mut Vec<String>) -> Vec<Raw> {
     let rank = |origin: &str| {
-        let own = pages.iter().any(|page| site(host(page)) == site(host(origin)));
+        let same_site = pages.iter().any(|page| site(host(page)) == site(host(origin)));
         let is_tracker = TRACKERS.iter().any(|word| host(origin).contains(word));
-        if own { 2 } else { usize::from(!is_tracker) }
+        if same_site { 2 } else { usize::from(!is_tracker) }
     };
     keep(requests, notes, rank, |raw, origin, _| is_near(&raw.origin, origin))
 }
@@ -81,17 +81,17 @@ fn keep(
         (preference(origin), count.0, is_local(origin), count.1)
     };
     let most = counts.iter().map(rank).max().unwrap_or_default();
-    let Some(kept) = counts.iter().find(|one| rank(one) == most) else { return requests };
+    let Some(kept) = counts.iter().find(|entry| rank(entry) == most) else { return requests };
     let kept = kept.0.clone();
-    let own = requests.iter().filter(|raw| raw.origin == kept);
-    let paths: Vec<String> = own.map(|raw| path(&raw.path).to_string()).collect();
-    let (own, others): (Vec<Raw>, Vec<Raw>) =
+    let same_origin = requests.iter().filter(|raw| raw.origin == kept);
+    let paths: Vec<String> = same_origin.map(|raw| path(&raw.path).to_string()).collect();
+    let (kept_requests, others): (Vec<Raw>, Vec<Raw>) =
         requests.into_iter().partition(|raw| is_own(raw, &kept, &paths));
     for (origin, (_, count)) in counted(&others) {
         let requests = if count == 1 { "1 request" } else { &format!("{count} requests") };
         notes.push(format!("Left out: {requests} to {origin}, another service than {kept}."));
     }
-    own
+    kept_requests
 }
 
 /// Gives each server one origin: `localhost` and `127.0.0.1` are the same, and so are addresses
@@ -103,10 +103,10 @@ fn join_names(requests: &mut [Raw]) {
         let host = host(&raw.origin).to_ascii_lowercase();
         let host =
             if ["localhost", "[::1]"].contains(&host.as_str()) { "127.0.0.1" } else { &host };
-        let one = format!("{scheme}://{host}:{port}");
-        match known.iter().find(|(name, _)| *name == one) {
+        let server = format!("{scheme}://{host}:{port}");
+        match known.iter().find(|(name, _)| *name == server) {
             Some((_, first)) => raw.origin.clone_from(first),
-            None => known.push((one, raw.origin.clone())),
+            None => known.push((server, raw.origin.clone())),
         }
     }
 }
@@ -139,8 +139,8 @@ fn is_local(origin: &str) -> bool {
 /// Whether two origins look like nodes of a cluster: they have the same port. If many services have
 /// that port, their names may differ in numbers and single letters only.
 fn is_near(a: &str, b: &str) -> bool {
-    let (own, other) = (port(a), port(b));
-    own == other && (!WEB_PORTS.contains(&own.1) || family(host(a)) == family(host(b)))
+    let (port_a, port_b) = (port(a), port(b));
+    port_a == port_b && (!WEB_PORTS.contains(&port_a.1) || family(host(a)) == family(host(b)))
 }
 
 /// A host's name without numbers and single letters: `node-.test` for `node-a.test`.
@@ -159,12 +159,13 @@ fn family(host: &str) -> String {
 /// `/api/v1`, so these are compared on the same host only.
 fn is_beside(a: &str, b: &str, same_host: bool) -> bool {
     let (a, b) = (path(a), path(b));
-    let [own, other] = [a, b].map(|path| path.rsplit_once('/').map_or("", |(folder, _)| folder));
+    let [folder_a, folder_b] =
+        [a, b].map(|path| path.rsplit_once('/').map_or("", |(folder, _)| folder));
     let is_version =
         |part: &str| part.strip_prefix('v').is_some_and(|n| n.bytes().all(|b| b.is_ascii_digit()));
     let is_common = |part: &str| part.is_empty() || part == "api" || is_version(part);
-    let is_telling = own.matches('/').count() > 1 && !own.split('/').all(is_common);
-    a == b && a != "/" || own == other && !own.is_empty() && (same_host || is_telling)
+    let is_telling = folder_a.matches('/').count() > 1 && !folder_a.split('/').all(is_common);
+    a == b && a != "/" || folder_a == folder_b && !folder_a.is_empty() && (same_host || is_telling)
 }
 
 /// Removes the query.
@@ -184,6 +185,6 @@ fn host(origin: &str) -> &str {
 fn port(origin: &str) -> (&str, &str) {
     let (scheme, host) = origin.split_once("://").unwrap_or(("", origin));
     let port = host.rsplit_once(':').map(|(_, port)| port).filter(|port| !port.ends_with(']'));
-    let own = if scheme == "https" { "443" } else { "80" };
-    (scheme, port.filter(|port| *port != own).unwrap_or_default())
+    let default_port = if scheme == "https" { "443" } else { "80" };
+    (scheme, port.filter(|port| *port != default_port).unwrap_or_default())
 }

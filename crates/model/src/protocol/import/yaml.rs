@@ -163,9 +163,9 @@ mod tests {
         });
         assert_eq!(read(text), Ok(wanted));
         let text = "a: &a {x: 1, y: 1}\nb: &b {z: 3}\nc: {<<: *a, y: 2}\nd:\n  <<: [*a, *b]\n";
-        let made = read(text).unwrap();
-        assert_eq!(made["c"], json!({ "x": 1, "y": 2 }));
-        assert_eq!(made["d"], json!({ "x": 1, "y": 1, "z": 3 }));
+        let value = read(text).unwrap();
+        assert_eq!(value["c"], json!({ "x": 1, "y": 2 }));
+        assert_eq!(value["d"], json!({ "x": 1, "y": 1, "z": 3 }));
     }
 
     #[test]

@@ -58,7 +58,7 @@ pub(super) fn notes(runs: &[&RunView], heads: &[Head]) -> Vec<String> {
     const MODEL: &str = "These runs are simulated: the same plan and seed give the same run, so a \
         difference comes from what differs between the plans, or, with another seed, from chance. \
         It says nothing of a real cluster.";
-    let of = |simulated: bool| {
+    let labels_of = |simulated: bool| {
         let labels: Vec<&str> =
             heads.iter().filter(|h| h.simulated == simulated).map(|h| h.label.as_str()).collect();
         labels.join(", ")
@@ -70,13 +70,13 @@ pub(super) fn notes(runs: &[&RunView], heads: &[Head]) -> Vec<String> {
             "Simulated runs ({}) are compared with real ones ({}): a difference shows how far the \
              model is from the cluster, not what a setting changes. Compare a simulated run with \
              simulated ones, and a real run with real ones.",
-            of(true),
-            of(false)
+            labels_of(true),
+            labels_of(false)
         )],
     };
     let heads_real = || heads.iter().filter(|h| !h.simulated);
     if mixture(heads) == Mixture::Both && heads_real().count() > 1 {
-        notes.push(format!("{}: {HOUR}", of(false)));
+        notes.push(format!("{}: {HOUR}", labels_of(false)));
     }
     if two_clocks(runs) {
         let list: Vec<_> =
@@ -146,7 +146,7 @@ fn failover(runs: &[&RunView], heads: &[Head]) -> Option<String> {
 /// Why runs from other tools are hard to compare, one sentence each.
 fn sources(runs: &[&RunView], heads: &[Head]) -> Vec<String> {
     let mut notes = Vec::new();
-    let of = |run: &RunView| run.source.as_ref().map(|s| (s.tool.clone(), s.form.clone()));
+    let tool_of = |run: &RunView| run.source.as_ref().map(|s| (s.tool.clone(), s.form.clone()));
     if runs.iter().all(|run| run.source.is_none()) {
         return notes;
     }
@@ -155,12 +155,12 @@ fn sources(runs: &[&RunView], heads: &[Head]) -> Vec<String> {
         None => "what the cluster took, redirects included; answers only".to_string(),
     };
     let list = |text: &dyn Fn(&RunView) -> String| {
-        let one = |(run, head): (&&RunView, &Head)| format!("{}: {}", head.label, text(run));
-        runs.iter().zip(heads).map(one).collect::<Vec<_>>().join("; ")
+        let entry = |(run, head): (&&RunView, &Head)| format!("{}: {}", head.label, text(run));
+        runs.iter().zip(heads).map(entry).collect::<Vec<_>>().join("; ")
     };
     let differ =
         |text: &dyn Fn(&RunView) -> String| runs.iter().any(|run| text(run) != text(runs[0]));
-    if runs.iter().any(|run| of(run) != of(runs[0])) {
+    if runs.iter().any(|run| tool_of(run) != tool_of(runs[0])) {
         notes.push(
             "These runs were made by different tools, or are of different files of one: what they \
              count and time is not the same, so a difference may be the tools'."

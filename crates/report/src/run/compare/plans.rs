@@ -64,10 +64,10 @@ pub fn differences(plans: &[&str]) -> Vec<PlanDifference> {
 fn without_repeats(mut all: Vec<PlanDifference>) -> Vec<PlanDifference> {
     let nodes: Vec<String> = all
         .iter()
-        .filter_map(|one| one.field.strip_suffix(".url"))
+        .filter_map(|difference| difference.field.strip_suffix(".url"))
         .map(|node| format!("{node}.lanes."))
         .collect();
-    all.retain(|one| !nodes.iter().any(|node| one.field.starts_with(node)));
+    all.retain(|difference| !nodes.iter().any(|node| difference.field.starts_with(node)));
     all
 }
 

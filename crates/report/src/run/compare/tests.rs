@@ -179,10 +179,10 @@ fn runs_of_other_tools_say_what_can_not_be_compared() {
         run.by_op.clear();
         run
     };
-    let own = sample("own", 1.0);
+    let from_fwit = sample("own", 1.0);
     let k6 = foreign("k6", source("k6", Correction::Uncorrected, "ms"));
     let wrk = foreign("wrk", source("wrk2", Correction::Corrected, "ms"));
-    let c = compare(&[&k6, &wrk, &own], &[], Measure::Cluster);
+    let c = compare(&[&k6, &wrk, &from_fwit], &[], Measure::Cluster);
     let all = c.notes.join("\n");
     for part in
         ["made by different tools", "A: what k6 calls one; B:", "due or sent", "different steps"]

@@ -41,7 +41,8 @@ impl Seconds {
         let mut out = Seconds { ops: Vec::new(), count };
         for (i, second) in file.series.seconds.iter().filter(|s| inside(s.t_s)).enumerate() {
             for (name, cell) in &second.ops {
-                let own = if measure == Measure::Cluster { &cell.cluster } else { &cell.response };
+                let latencies =
+                    if measure == Measure::Cluster { &cell.cluster } else { &cell.response };
                 let place = match out.ops.iter().position(|o| o.0 == *name) {
                     Some(place) => place,
                     None => {
@@ -50,7 +51,7 @@ impl Seconds {
                     }
                 };
                 if let Some(slot) = out.ops.get_mut(place).and_then(|o| o.1.get_mut(i)) {
-                    slot.clone_from(own);
+                    slot.clone_from(latencies);
                 }
             }
         }
@@ -94,7 +95,7 @@ fn is_measured(file: &RunFile, t_s: u32) -> bool {
 pub(super) fn of_run(file: &RunFile, times: &[Sparse]) -> Option<RunSpread> {
     let seconds = file.series.seconds.iter().zip(times);
     let measured = seconds.filter(|(second, _)| is_measured(file, second.t_s));
-    let cells: Vec<Sparse> = measured.map(|(_, own)| own.clone()).collect();
+    let cells: Vec<Sparse> = measured.map(|(_, histogram)| histogram.clone()).collect();
     let of_summary = |p: f64| if SUMMARY.contains(&p) { p } else { f64::NAN };
     let found = RunEstimates::new(&cells, &RANKS.map(of_summary));
     scope(None, &[found]).runs.pop().flatten()

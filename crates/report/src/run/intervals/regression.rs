@@ -142,14 +142,14 @@ const REDIRECTED_MAX: f64 = 0.1;
 pub fn judge(rules: &[Rule], baseline: Side<'_>, run: Side<'_>) -> Vec<Judged> {
     // Each rule gets an equal share of the 5 %.
     let level = 1.0 - 0.05 / rules.len().max(1) as f64;
-    let one = |rule: &Rule| {
+    let judged = |rule: &Rule| {
         let (judgement, words) = match change(rule, baseline, run, level) {
             Ok(change) => (change.judge(rule, baseline, run), change.words()),
             Err(why) => (Judgement::Unknown(why), String::new()),
         };
         Judged { text: rule.text.clone(), judgement, words }
     };
-    rules.iter().map(one).collect()
+    rules.iter().map(judged).collect()
 }
 
 /// For rules on latencies: a text if more requests failed than in the baseline.
@@ -175,13 +175,13 @@ fn own_delay(
     run: Side<'_>,
 ) -> Option<String> {
     let before = baseline.file.health.own_delay_us.unwrap_or_default();
-    let own = run.file.health.own_delay_us?;
-    let delays = [0, 1].map(|i| own[i].saturating_sub(before[i]));
+    let after = run.file.health.own_delay_us?;
+    let delays = [0, 1].map(|i| after[i].saturating_sub(before[i]));
     let row = run.row(rule.op.as_deref())?;
     let (delay, value) = match rule.what {
         What::Rate => (delays[0], row.response.at_us[0]),
         What::Percentile(measure, p) => {
-            let place = PERCENTILES.iter().position(|own| *own == p)?;
+            let place = PERCENTILES.iter().position(|known| *known == p)?;
             (delays[usize::from(p > 0.5)], Column::Percentile(place).value(row, measure)? as u64)
         }
     };
@@ -294,17 +294,17 @@ fn change(rule: &Rule, baseline: Side<'_>, run: Side<'_>, level: f64) -> Result<
         });
         Ok(Sections { values, estimate: estimate.ok_or_else(|| problem().unwrap_or_default()) })
     };
-    let (first, own) = (sections("The baseline", baseline)?, sections("The run", run)?);
+    let (first, second) = (sections("The baseline", baseline)?, sections("The run", run)?);
     let grain = match rule.what {
         What::Rate => 0.0,
-        What::Percentile(..) => grain(first.least()).max(grain(own.least())),
+        What::Percentile(..) => grain(first.least()).max(grain(second.least())),
     };
     let wider = |[low, high]: [f64; 2]| [low / (1.0 + grain), high * (1.0 + grain)];
-    let apart = wider([own.least() / first.most(), own.most() / first.least()]);
+    let apart = wider([second.least() / first.most(), second.most() / first.least()]);
     let shown = shown_ratio(rule, baseline, run);
-    let (ratio, interval) = match (first.estimate, own.estimate) {
-        (Ok(first), Ok(own)) => {
-            let (ratio, interval) = own.over(&first, level);
+    let (ratio, interval) = match (first.estimate, second.estimate) {
+        (Ok(first), Ok(second)) => {
+            let (ratio, interval) = second.over(&first, level);
             // The histograms of whole runs have a higher resolution than those of seconds, so the
             // interval is moved to the ratio that is shown.
             let shown = shown.unwrap_or(ratio);
@@ -340,13 +340,13 @@ fn shown_ratio(rule: &Rule, baseline: Side<'_>, run: Side<'_>) -> Option<f64> {
         match rule.what {
             What::Rate => Some(row.rate_per_s),
             What::Percentile(measure, p) => {
-                let i = PERCENTILES.iter().position(|own| *own == p)?;
+                let i = PERCENTILES.iter().position(|known| *known == p)?;
                 Column::Percentile(i).value(row, measure)
             }
         }
     };
-    let (first, own) = (value(baseline)?, value(run)?);
-    (first > 0.0 && own > 0.0).then_some(own / first)
+    let (first, second) = (value(baseline)?, value(run)?);
+    (first > 0.0 && second > 0.0).then_some(second / first)
 }
 
 #[cfg(test)]

@@ -153,8 +153,8 @@ fn what_the_browser_adds_is_said_of_one_plan_sent_both_ways() {
         c.findings[0].clone()
     };
     let adds = "The browser adds 1.00 ms to a typical request (0.";
-    let [one, other] = [says([&page, &native], [4e3, 3e3]), says([&native, &page], [3e3, 4e3])];
-    assert!(one.contains(adds) && other.contains(adds), "{one}\n{other}");
+    let [first, other] = [says([&page, &native], [4e3, 3e3]), says([&native, &page], [3e3, 4e3])];
+    assert!(first.contains(adds) && other.contains(adds), "{first}\n{other}");
     assert!(!says([&page, &page], [4e3, 3e3]).contains("browser"));
     let mut another = native.clone();
     another.plan.load.clients += 100;

@@ -61,10 +61,10 @@ pub fn apply(c: &mut Comparison, intervals: &RunIntervals, control: Option<Contr
     // The worker refers to the runs by letters.
     let named = |problem: &String| {
         let mut labels = c.runs.iter().enumerate().map(|(i, run)| (letter(i), &run.label));
-        let own = labels.find_map(|(letter, label)| {
+        let labelled = labels.find_map(|(letter, label)| {
             problem.strip_prefix(&format!("{letter} ")).map(|rest| format!("{label} {rest}"))
         });
-        own.unwrap_or_else(|| problem.clone())
+        labelled.unwrap_or_else(|| problem.clone())
     };
     let problems: Vec<String> = intervals.problems.iter().map(named).collect();
     c.findings.extend(problems);
@@ -93,7 +93,7 @@ fn named(c: &Comparison) -> impl Iterator<Item = &Metric> {
 
 /// `B against A: throughput 12% higher (95 % interval +10 % to +14 %), …`
 fn finding(c: &Comparison, run: usize) -> Option<String> {
-    let (first, own) = (c.runs.first()?, c.runs.get(run)?);
+    let (first, other) = (c.runs.first()?, c.runs.get(run)?);
     let parts: Vec<String> = named(c)
         .filter_map(|m| {
             let change = m.changes.get(run)?.as_ref()?;
@@ -105,7 +105,7 @@ fn finding(c: &Comparison, run: usize) -> Option<String> {
     (!parts.is_empty()).then(|| {
         let adds = browser_adds(c, run).unwrap_or_default();
         let parts = parts.join(", ");
-        format!("{} against {}, with 95 % intervals: {parts}.{adds}", own.label, first.label)
+        format!("{} against {}, with 95 % intervals: {parts}.{adds}", other.label, first.label)
     })
 }
 

@@ -107,7 +107,7 @@ pub fn material(file: &RunFile) -> Material {
 
 /// The requests of an operation with their labels: node asked, its role, redirected or not.
 fn op_requests(histograms: &Histograms, op: &str, roles: &[(String, bool)]) -> Option<OpRequests> {
-    let of = |wanted: &dyn Fn(&str, bool) -> bool| {
+    let latencies_of = |wanted: &dyn Fn(&str, bool) -> bool| {
         let mut sum = new_histogram();
         for ((o, node, redirected), h) in histograms {
             if o == op && wanted(node, *redirected) {
@@ -116,7 +116,7 @@ fn op_requests(histograms: &Histograms, op: &str, roles: &[(String, bool)]) -> O
         }
         Buckets::from_histogram(&sum)
     };
-    let sample = of(&|_, _| true);
+    let sample = latencies_of(&|_, _| true);
     if sample.total() == 0 {
         return None;
     }
@@ -127,18 +127,21 @@ fn op_requests(histograms: &Histograms, op: &str, roles: &[(String, bool)]) -> O
         }
     }
     let leads = |node: &str| roles.iter().find(|r| r.0 == node).map(|r| r.1);
-    let role = |wanted: bool| of(&|node, _| leads(node) == Some(wanted));
+    let role = |wanted: bool| latencies_of(&|node, _| leads(node) == Some(wanted));
     let label = |label: &str, groups| Labelling { label: label.into(), groups };
     // If several explain equally much, the first is used.
     let labels = vec![
         label(
             "redirect",
-            vec![("direct".into(), of(&|_, r| !r)), ("redirected".into(), of(&|_, r| r))],
+            vec![
+                ("direct".into(), latencies_of(&|_, r| !r)),
+                ("redirected".into(), latencies_of(&|_, r| r)),
+            ],
         ),
         label("role", vec![("leader".into(), role(true)), ("followers".into(), role(false))]),
         label(
             "node",
-            nodes.into_iter().map(|node| (node.clone(), of(&|n, _| n == node))).collect(),
+            nodes.into_iter().map(|node| (node.clone(), latencies_of(&|n, _| n == node))).collect(),
         ),
     ];
     Some(OpRequests { op: op.into(), sample, labels })
@@ -161,7 +164,7 @@ pub fn of_file(file: &RunFile) -> LatencyGroupsView {
 pub fn find(material: &Material) -> LatencyGroupsView {
     let mut evidence = Vec::new();
     let mut parted: Option<(&'static str, OpKind, Vec<Vec<usize>>)> = None;
-    for (of, kind) in
+    for (operations, kind) in
         [("reads", OpKind::Read), ("writes", OpKind::Write), ("other operations", OpKind::Other)]
     {
         let means: Vec<Option<Mean>> =
@@ -169,9 +172,9 @@ pub fn find(material: &Material) -> LatencyGroupsView {
         let Ok(found) = client_groups(&means) else { continue };
         let clients = found.latency_groups.iter().map(Vec::len).sum::<usize>();
         let latency_groups = found.latency_groups.len();
-        evidence.push(words::evidence(of, clients, &found));
+        evidence.push(words::evidence(operations, clients, &found));
         if latency_groups > 1 && parted.is_none() {
-            parted = Some((of, kind, found.latency_groups));
+            parted = Some((operations, kind, found.latency_groups));
         }
     }
     let all: Vec<usize> = (0..material.clients.len()).collect();
@@ -222,8 +225,8 @@ fn latency_groups(
         p.ops.iter().enumerate().map(|(i, o)| (o.1, weight(i))).collect();
     let mixed = |ops: &[Option<Mean>], kind: OpKind| {
         let (mut sum, mut all) = (0.0, 0.0);
-        for (op, (of, weight)) in ops.iter().zip(&weights) {
-            if let (Some(mean), Some(weight), true) = (op, weight, *of == kind) {
+        for (op, (op_kind, weight)) in ops.iter().zip(&weights) {
+            if let (Some(mean), Some(weight), true) = (op, weight, *op_kind == kind) {
                 sum += mean.mean_us * weight;
                 all += weight;
             }

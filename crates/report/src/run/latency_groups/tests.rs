@@ -50,9 +50,9 @@ fn two_groups_are_told_with_place_role_and_speed() {
         view.headline,
         "Two groups of clients: 34 on n2, n3 (followers) and 16 on n1 (leader)."
     );
-    let said = &view.sentences[0];
-    assert!(said.starts_with("The follower group reads 2.1 times faster (1.2"), "{said}");
-    assert!(said.contains(" and writes 1.3 times slower ("), "{said}");
+    let sentence = &view.sentences[0];
+    assert!(sentence.starts_with("The follower group reads 2.1 times faster (1.2"), "{sentence}");
+    assert!(sentence.contains(" and writes 1.3 times slower ("), "{sentence}");
     assert_eq!((view.by.as_deref(), view.groups.len()), (Some("reads"), 2));
     assert_eq!((view.of_client[0], view.of_client[49]), (Some(1), Some(0)));
     assert_eq!(view.groups[0].nodes, [("n2".into(), 17), ("n3".into(), 17)]);

@@ -31,7 +31,7 @@ fn small(share: f64) -> String {
 fn list(items: &[String]) -> String {
     match items {
         [] => String::new(),
-        [one] => one.clone(),
+        [item] => item.clone(),
         [most @ .., last] => format!("{} and {last}", most.join(", ")),
     }
 }
@@ -45,24 +45,26 @@ fn p_value(p: f64) -> String {
 }
 
 /// The results of the tests on the clients' means.
-pub(super) fn evidence(of: &str, clients: usize, found: &ClientGroups) -> Evidence {
+pub(super) fn evidence(operations: &str, clients: usize, found: &ClientGroups) -> Evidence {
     let noise = found.heterogeneity;
     let number = |v: f64| v.is_finite().then_some(v);
     let mut words = match noise {
         Some(h) if h.beyond_noise() => format!(
-            "The means of {of} differ by more than chance (Cochran’s Q {}, {}, I² {})",
+            "The means of {operations} differ by more than chance (Cochran’s Q {}, {}, I² {})",
             three_digits(h.q),
             p_value(h.p),
             percent(h.i_squared)
         ),
         Some(h) => format!(
-            "The means of {of} are no further apart than requests scatter by themselves \
+            "The means of {operations} are no further apart than requests scatter by themselves \
              (Cochran’s Q {}, {}, I² {}; p below 0.001 and I² of 75 % are needed)",
             three_digits(h.q),
             p_value(h.p),
             percent(h.i_squared)
         ),
-        None => format!("How much single {of} scatter is unknown, so chance is not ruled out"),
+        None => {
+            format!("How much single {operations} scatter is unknown, so chance is not ruled out")
+        }
     };
     let fit = match found.latency_groups.len() {
         3.. => format!("; three groups explain {} of it", percent(found.gvf3)),
@@ -77,7 +79,7 @@ pub(super) fn evidence(of: &str, clients: usize, found: &ClientGroups) -> Eviden
     words += &fit;
     words.push('.');
     Evidence {
-        of: of.into(),
+        of: operations.into(),
         clients: clients as u32,
         groups: found.latency_groups.len() as u32,
         q: noise.and_then(|h| number(h.q)),
@@ -155,7 +157,7 @@ pub(super) fn name(latency_groups: &mut [LatencyGroup]) {
         let shares = |j: usize| {
             nodes
                 .get(j)
-                .is_some_and(|n| n.iter().any(|n| group.nodes.iter().any(|own| own.0 == n.0)))
+                .is_some_and(|n| n.iter().any(|n| group.nodes.iter().any(|node| node.0 == n.0)))
         };
         group.name = match &group.role {
             Some(role) if alone(&|j| roles.get(j) == Some(&group.role)) => format!("{role} group"),
@@ -170,15 +172,15 @@ pub(super) fn name(latency_groups: &mut [LatencyGroup]) {
 }
 
 /// `reads 2.1 times faster (1.20 ms instead of 2.50)`.
-fn speed(verb: &str, own: Option<f64>, other: Option<f64>) -> Option<String> {
-    let (own, other) = (own.filter(|v| *v > 0.0)?, other.filter(|v| *v > 0.0)?);
-    let ratio = (other / own).max(own / other);
+fn speed(verb: &str, mean: Option<f64>, other: Option<f64>) -> Option<String> {
+    let (mean, other) = (mean.filter(|v| *v > 0.0)?, other.filter(|v| *v > 0.0)?);
+    let ratio = (other / mean).max(mean / other);
     if ratio < WORTH_SAYING {
-        return Some(format!("{verb} as fast ({} ms and {})", ms(own), ms(other)));
+        return Some(format!("{verb} as fast ({} ms and {})", ms(mean), ms(other)));
     }
-    let word = if own < other { "faster" } else { "slower" };
+    let word = if mean < other { "faster" } else { "slower" };
     let times = if ratio < 9.95 { format!("{ratio:.1}") } else { format!("{ratio:.0}") };
-    Some(format!("{verb} {times} times {word} ({} ms instead of {})", ms(own), ms(other)))
+    Some(format!("{verb} {times} times {word} ({} ms instead of {})", ms(mean), ms(other)))
 }
 
 /// Fills in the headline and the sentences.
@@ -187,7 +189,8 @@ pub(super) fn say(view: &mut LatencyGroupsView, material: &Material, by: Option<
     let grouped: Vec<&Requests> = view.requests.iter().filter(|r| r.hills.is_some()).collect();
     let labelled: Vec<&Requests> =
         view.requests.iter().filter(|r| r.labels.first().is_some_and(Label::explains)).collect();
-    let names = |of: &[&Requests]| list(&of.iter().map(|r| r.op.clone()).collect::<Vec<_>>());
+    let names =
+        |requests: &[&Requests]| list(&requests.iter().map(|r| r.op.clone()).collect::<Vec<_>>());
     let mut sentences = Vec::new();
     view.headline = if by.is_some() {
         let who: Vec<String> = view.groups.iter().map(who).collect();
@@ -265,11 +268,11 @@ fn who(group: &LatencyGroup) -> String {
 /// How the groups differ, for reads and writes and for each operation.
 fn compared(view: &LatencyGroupsView, by: Option<OpKind>) -> Vec<String> {
     let [fast, slow] = view.groups.as_slice() else {
-        let line = |what: &str, of: fn(&LatencyGroup) -> Option<f64>| {
+        let line = |what: &str, mean_of: fn(&LatencyGroup) -> Option<f64>| {
             let each: Option<Vec<String>> = view
                 .groups
                 .iter()
-                .map(|c| of(c).map(|us| format!("{} {} ms", c.name, ms(us))))
+                .map(|c| mean_of(c).map(|us| format!("{} {} ms", c.name, ms(us))))
                 .collect();
             each.map(|each| format!("{what}: {}.", each.join(", ")))
         };
@@ -300,16 +303,16 @@ fn compared(view: &LatencyGroupsView, by: Option<OpKind>) -> Vec<String> {
     out
 }
 
-/// `get and blob_get (1.9 to 2.1 times)`: the operations at which `own` is faster (or slower) than
-/// `other`.
+/// `get and blob_get (1.9 to 2.1 times)`: the operations at which `group` is faster (or slower)
+/// than `other`.
 fn by_operation(
     view: &LatencyGroupsView,
-    own: &LatencyGroup,
+    group: &LatencyGroup,
     other: &LatencyGroup,
     faster: bool,
 ) -> Option<String> {
     let (mut names, mut least, mut most) = (Vec::new(), f64::INFINITY, 0.0_f64);
-    for (op, pair) in view.ops.iter().zip(own.ops.iter().zip(&other.ops)) {
+    for (op, pair) in view.ops.iter().zip(group.ops.iter().zip(&other.ops)) {
         let (Some(a), Some(b)) = pair else { continue };
         let ratio = if faster { b.mean_us / a.mean_us } else { a.mean_us / b.mean_us };
         if ratio >= WORTH_SAYING {
@@ -327,13 +330,13 @@ fn by_operation(
 fn why(labelled: &[&Requests]) -> Vec<String> {
     let mut out = Vec::new();
     for name in ["role", "node", "redirect"] {
-        let of: Vec<(&str, &Label)> = labelled
+        let explained: Vec<(&str, &Label)> = labelled
             .iter()
             .filter_map(|r| Some((r.op.as_str(), r.labels.first().filter(|l| l.name == name)?)))
             .collect();
         let ops: Vec<String> =
-            of.iter().map(|(op, l)| format!("{op} ({})", percent(l.eta_squared))).collect();
-        if let Some((_, first)) = of.first() {
+            explained.iter().map(|(op, l)| format!("{op} ({})", percent(l.eta_squared))).collect();
+        if let Some((_, first)) = explained.first() {
             let label = label_name(first);
             out.push(format!(
                 "{}{} explains most of the variation of {}.",

@@ -142,7 +142,7 @@ mod tests {
 
     use super::*;
 
-    fn of(values: &[u64]) -> Histogram<u64> {
+    fn histogram_of(values: &[u64]) -> Histogram<u64> {
         let mut histogram = new_histogram();
         values.iter().for_each(|value| histogram.record(*value).unwrap());
         histogram
@@ -157,7 +157,7 @@ mod tests {
             b in proptest::collection::vec(0..60_000_u64, 0..300),
             p in 0.0..1.0_f64,
         ) {
-            let both = [of(&a), of(&b)];
+            let both = [histogram_of(&a), histogram_of(&b)];
             let exact = both[0].value_at_quantile(p);
             let mut ends = Ends::new(20, both[0].max().max(both[1].max()));
             ends.keep(exact);

@@ -27,14 +27,14 @@ pub(super) fn part(
 ) -> Result<Common, MergeError> {
     let contradicts = |what| MergeError::Contradicts { browser: part.name.clone(), what };
     let run = &part.run;
-    if let Some((field, own, wanted)) = difference(&comparable(&run.plan), &comparable(plan)) {
-        return Err(contradicts(format!("its plan has {own} as {field}, not {wanted}")));
+    if let Some((field, found, wanted)) = difference(&comparable(&run.plan), &comparable(plan)) {
+        return Err(contradicts(format!("its plan has {found} as {field}, not {wanted}")));
     }
     for node in &plan.cluster.nodes {
         match run.nodes.iter().find(|n| n.name == node.name) {
-            Some(own) if own.url == node.url => {}
-            Some(own) => {
-                let text = format!("its node {} is {}, not {}", node.name, own.url, node.url);
+            Some(part_node) if part_node.url == node.url => {}
+            Some(part_node) => {
+                let text = format!("its node {} is {}, not {}", node.name, part_node.url, node.url);
                 return Err(contradicts(text));
             }
             None => return Err(contradicts(format!("it knows no node {}", node.name))),

@@ -30,7 +30,7 @@ type Span = (i64, i64);
 struct Word<T> {
     rank: (u64, Reverse<u32>),
     start_us: i64,
-    said: T,
+    reported: T,
 }
 
 /// The merged data so far.
@@ -58,7 +58,7 @@ impl MergedEvents {
             let counts = [leadership.writes, leadership.to_leader, leadership.unknown];
             self.writes.iter_mut().zip(counts).for_each(|(a, b)| *a = a.saturating_add(b));
             let rank = (leadership.polls, Reverse(part));
-            keep(&mut self.leadership, Word { rank, start_us, said: leadership });
+            keep(&mut self.leadership, Word { rank, start_us, reported: leadership });
         }
         silent.push((end_us, i64::MAX));
         self.gaps = Some(match self.gaps.take() {
@@ -67,7 +67,7 @@ impl MergedEvents {
         });
         if let Some(vitals) = run.vitals.take() {
             let rank = (vitals.t_s.len() as u64, Reverse(part));
-            keep(&mut self.vitals, Word { rank, start_us, said: vitals });
+            keep(&mut self.vitals, Word { rank, start_us, reported: vitals });
         }
         let events = std::mem::take(&mut run.timeline).into_iter();
         self.events.extend(events.map(|e| ((at(e.at_s), at(e.until_s)), e)));
@@ -86,7 +86,7 @@ impl MergedEvents {
                 until_s: seconds_since(run_us, until),
             })
             .collect();
-        let Word { said, start_us, .. } = self.leadership.take()?;
+        let Word { reported, start_us, .. } = self.leadership.take()?;
         let later = |s: f64| seconds_since(run_us, start_us.saturating_add((s * 1e6) as i64));
         let span = |span: LeaderSpan| LeaderSpan {
             from_s: later(span.from_s),
@@ -94,16 +94,16 @@ impl MergedEvents {
             ..span
         };
         let [writes, to_leader, unknown] = self.writes;
-        let spans = said.spans.into_iter().map(span).collect();
-        Some(Leadership { polls: said.polls, spans, gaps, writes, to_leader, unknown })
+        let spans = reported.spans.into_iter().map(span).collect();
+        Some(Leadership { polls: reported.polls, spans, gaps, writes, to_leader, unknown })
     }
 
     /// The nodes' vitals.
     pub(super) fn vitals(&mut self, run_us: i64) -> Option<Vitals> {
-        let Word { mut said, start_us, .. } = self.vitals.take()?;
+        let Word { mut reported, start_us, .. } = self.vitals.take()?;
         let later = start_us.saturating_sub(run_us) as f64 / 1e6;
-        said.t_s.iter_mut().for_each(|t| *t = fwit_run::hist::short(*t + later));
-        Some(said)
+        reported.t_s.iter_mut().for_each(|t| *t = fwit_run::hist::short(*t + later));
+        Some(reported)
     }
 
     /// Faults, notes and changes of the load. Events that happened in several browsers at once are
@@ -113,11 +113,11 @@ impl MergedEvents {
         events.sort_by(|a, b| (&a.1.words, a.0).cmp(&(&b.1.words, b.0)));
         events.dedup_by(|later, kept| {
             let same = (later.1.kind, &later.1.words) == (kept.1.kind, &kept.1.words);
-            let one = same && later.0.0.saturating_sub(kept.0.0) < ONE_THING;
-            if one {
+            let repeated = same && later.0.0.saturating_sub(kept.0.0) < ONE_THING;
+            if repeated {
                 kept.0.1 = kept.0.1.max(later.0.1);
             }
-            one
+            repeated
         });
         events.sort_by(|a, b| (a.0, &a.1.words).cmp(&(b.0, &b.1.words)));
         events.truncate(EVENTS_MAX);
@@ -144,7 +144,7 @@ impl MergedEvents {
                 _ => united.push((kind, span, BTreeSet::from([part]))),
             }
         }
-        let one = |(kind, (from, until), parts): (_, Span, BTreeSet<u32>)| {
+        let annotation = |(kind, (from, until), parts): (_, Span, BTreeSet<u32>)| {
             let first = parts.first().and_then(|part| names.get(*part as usize));
             let whose = match parts.len() {
                 1 => first.cloned().unwrap_or_default(),
@@ -153,7 +153,7 @@ impl MergedEvents {
             let (at_s, until_s) = (seconds_since(run_us, from), seconds_since(run_us, until));
             Annotation { at_s, until_s, kind, words: format!("{} ({whose})", words(kind)) }
         };
-        let mut list: Vec<Annotation> = united.into_iter().map(one).collect();
+        let mut list: Vec<Annotation> = united.into_iter().map(annotation).collect();
         list.sort_by(|a, b| a.at_s.total_cmp(&b.at_s));
         list
     }

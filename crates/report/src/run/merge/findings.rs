@@ -148,7 +148,7 @@ impl Findings {
     /// The slowest requests of each operation. `firsts`: as for [`Findings::finish`].
     pub(super) fn slowest(&mut self, run_us: i64, firsts: &[(u32, u32)]) -> Vec<SlowRequest> {
         let all = std::mem::take(&mut self.slowest).into_iter().map(|(at, part, slow)| {
-            let client = slow.client.map(|own| client(firsts, part, own));
+            let client = slow.client.map(|number| client(firsts, part, number));
             SlowRequest { at_us: since(run_us, at), client, ..slow }
         });
         let mut all: Vec<SlowRequest> = all.collect();
@@ -171,7 +171,7 @@ impl Findings {
         run_us: i64,
         firsts: &[(u32, u32)],
     ) -> (Vec<ErrorGroup>, Option<Verification>) {
-        let client = |part: u32, own: u32| client(firsts, part, own);
+        let client = |part: u32, number: u32| client(firsts, part, number);
         let mut errors: Vec<(Key, Group)> = self.errors.into_iter().collect();
         let order =
             |a: &(Key, Group), b: &(Key, Group)| b.1.count.cmp(&a.1.count).then(a.0.cmp(&b.0));
@@ -207,7 +207,7 @@ impl Findings {
             checks.findings =
                 Vec::from_iter(self.found.into_iter().map(|(at, part, f)| FindingFile {
                     at_us: since(run_us, at),
-                    client: f.client.map(|own| client(part, own)),
+                    client: f.client.map(|number| client(part, number)),
                     ..f
                 }));
             if let Some(order) = &mut checks.linearizable {
@@ -232,8 +232,8 @@ impl Findings {
 }
 
 /// Converts the number of a part's client to its number in the merged run.
-fn client(firsts: &[(u32, u32)], part: u32, own: u32) -> u32 {
-    firsts.get(part as usize).map_or(0, |range| range.0).saturating_add(own)
+fn client(firsts: &[(u32, u32)], part: u32, number: u32) -> u32 {
+    firsts.get(part as usize).map_or(0, |range| range.0).saturating_add(number)
 }
 
 impl Group {

@@ -43,9 +43,9 @@ pub(super) fn ended(browsers: &[BrowserFile]) -> Ended {
 
 /// The environment that all browsers have in common. Each browser's own is saved with that browser.
 pub(super) fn environment(browsers: &[BrowserFile]) -> BTreeMap<String, String> {
-    let mut told = browsers.iter().filter(|b| b.ended.is_some()).map(|b| &b.environment);
-    let mut common = told.next().cloned().unwrap_or_default();
-    told.for_each(|own| common.retain(|label, text| own.get(label) == Some(text)));
+    let mut environments = browsers.iter().filter(|b| b.ended.is_some()).map(|b| &b.environment);
+    let mut common = environments.next().cloned().unwrap_or_default();
+    environments.for_each(|other| common.retain(|label, text| other.get(label) == Some(text)));
     common.insert("Browsers".into(), browsers.len().to_string());
     common
 }
@@ -54,7 +54,8 @@ pub(super) fn environment(browsers: &[BrowserFile]) -> BTreeMap<String, String> 
 /// `unchecked` is `None` if the plan asks for no checks.
 pub(super) fn hints(browsers: &[BrowserFile], unchecked: Option<&BTreeSet<u32>>) -> Vec<String> {
     let mut hints = Vec::new();
-    let most = |of: fn(&BrowserFile) -> f64| browsers.iter().map(of).fold(0.0, f64::max);
+    let most =
+        |value_of: fn(&BrowserFile) -> f64| browsers.iter().map(value_of).fold(0.0, f64::max);
     let (apart, within) = (most(|b| b.started_s), most(|b| b.clock_within_s));
     if apart > SECOND_HALF {
         hints.push(format!(
@@ -86,7 +87,8 @@ pub(super) fn whole(plan: &Plan, file: &mut RunFile) {
     let (verdict, measured_s) = (file.health.verdict, file.window.measured_s);
     let judge = |t| threshold::check(t, &view.total, &view.by_op, verdict, measured_s);
     file.thresholds = plan.thresholds.iter().map(judge).collect();
-    let sum = |of: fn(&NodeFile) -> u64| file.nodes.iter().map(of).sum::<u64>().to_string();
+    let sum =
+        |count_of: fn(&NodeFile) -> u64| file.nodes.iter().map(count_of).sum::<u64>().to_string();
     file.health.facts = vec![
         ("new connections in the measured window".into(), sum(|node| node.new_connections)),
         ("redirected requests".into(), view.total.redirected.to_string()),
@@ -101,23 +103,23 @@ pub(super) fn whole(plan: &Plan, file: &mut RunFile) {
 /// Combines equal warnings of several browsers into one sentence, with their number.
 fn sentences(
     browsers: &[BrowserFile],
-    of: impl Fn(&HealthFile) -> &Vec<String>,
+    sentences_of: impl Fn(&HealthFile) -> &Vec<String>,
     hints: &mut Vec<String>,
 ) -> Vec<String> {
     let mut kinds: BTreeMap<String, Vec<(&BrowserFile, &String)>> = BTreeMap::new();
     for browser in browsers {
-        for sentence in of(&browser.health) {
+        for sentence in sentences_of(&browser.health) {
             kinds.entry(kind(sentence)).or_default().push((browser, sentence));
         }
     }
     let all = browsers.iter().map(|b| b.issued as f64).sum::<f64>();
     let mut list: Vec<Vec<(&BrowserFile, &String)>> = kinds.into_values().collect();
-    list.sort_by_key(|said| std::cmp::Reverse(said.len()));
+    list.sort_by_key(|reports| std::cmp::Reverse(reports.len()));
     let mut signs = Vec::new();
-    for said in list {
-        let share = said.iter().map(|(b, _)| b.issued as f64).sum::<f64>() / all.max(1.0);
-        let Some((browser, sentence)) = said.first() else { continue };
-        let text = match said.len() {
+    for reports in list {
+        let share = reports.iter().map(|(b, _)| b.issued as f64).sum::<f64>() / all.max(1.0);
+        let Some((browser, sentence)) = reports.first() else { continue };
+        let text = match reports.len() {
             1 => format!("{}: {sentence}", browser.name),
             n => format!("{n} of {} browsers, {} first: {sentence}", browsers.len(), browser.name),
         };

@@ -10,7 +10,6 @@
 //! Tests: crates/report/tests/merge/.
 
 mod check;
-mod clients;
 mod concurrency;
 mod events;
 mod exact;

@@ -19,7 +19,7 @@ struct Node {
     /// Requests in flight, multiplied by the time in seconds, in millionths.
     in_flight: u64,
     http_versions: BTreeSet<String>,
-    said: Option<Rank>,
+    leads_rank: Option<Rank>,
 }
 
 /// The plan's nodes in its order, then those that were discovered.
@@ -51,7 +51,7 @@ impl Nodes {
     pub(super) fn finish(mut self, measured_s: f64) -> Vec<NodeFile> {
         // The plan's nodes keep their order, because the sort is stable.
         self.0.sort_by_key(|n| n.file.discovered.then(|| n.file.name.clone()));
-        let one = |node: Node| {
+        let node_file = |node: Node| {
             let seen: Vec<String> = node.http_versions.into_iter().collect();
             let unknown = || HttpVersion::Unknown.label().to_string();
             NodeFile {
@@ -60,7 +60,7 @@ impl Nodes {
                 ..node.file
             }
         };
-        self.0.into_iter().map(one).collect()
+        self.0.into_iter().map(node_file).collect()
     }
 }
 
@@ -81,32 +81,32 @@ impl Node {
             away_us: None,
             discovered,
         };
-        Node { file, in_flight: 0, http_versions: BTreeSet::new(), said: None }
+        Node { file, in_flight: 0, http_versions: BTreeSet::new(), leads_rank: None }
     }
 
     fn add(&mut self, more: &NodeFile, rank: Rank, measured_s: f64) {
-        let own = &mut self.file;
+        let file = &mut self.file;
         for address in &more.addresses {
-            if !own.addresses.contains(address) {
-                own.addresses.push(address.clone());
+            if !file.addresses.contains(address) {
+                file.addresses.push(address.clone());
             }
         }
-        own.addresses.sort_unstable();
-        if self.said.is_none_or(|said| rank > said) {
-            (self.said, own.leads) = (Some(rank), more.leads);
+        file.addresses.sort_unstable();
+        if self.leads_rank.is_none_or(|known| rank > known) {
+            (self.leads_rank, file.leads) = (Some(rank), more.leads);
         }
         if more.http_version != HttpVersion::Unknown.label() {
             self.http_versions.insert(more.http_version.clone());
         }
-        own.timing_header = match (own.timing_header, more.timing_header) {
+        file.timing_header = match (file.timing_header, more.timing_header) {
             (Some(a), Some(b)) => Some(a && b),
             (a, b) => a.or(b),
         };
-        own.slots = own.slots.saturating_add(more.slots);
-        own.new_connections = own.new_connections.saturating_add(more.new_connections);
-        own.hops = own.hops.saturating_add(more.hops);
-        own.status_requests = own.status_requests.saturating_add(more.status_requests);
-        own.away_us = own.away_us.into_iter().chain(more.away_us).min();
+        file.slots = file.slots.saturating_add(more.slots);
+        file.new_connections = file.new_connections.saturating_add(more.new_connections);
+        file.hops = file.hops.saturating_add(more.hops);
+        file.status_requests = file.status_requests.saturating_add(more.status_requests);
+        file.away_us = file.away_us.into_iter().chain(more.away_us).min();
         let time = milli(short(more.in_flight)).saturating_mul(milli(measured_s));
         self.in_flight = self.in_flight.saturating_add(time);
     }

@@ -40,7 +40,7 @@ pub(super) struct Seconds(BTreeMap<i64, BTreeMap<u32, Second>>);
 fn seconds(run: &RunFile) -> impl Iterator<Item = (u32, Second)> {
     let list = &run.series.seconds;
     let in_system = |s: &SecondFile| milli(f64::from(s.in_flight) + f64::from(s.waiting));
-    let one = move |(i, file): (usize, &SecondFile)| {
+    let entry = move |(i, file): (usize, &SecondFile)| {
         let before = list.get((i + 1).saturating_sub(LITTLES_LAW)..=i).unwrap_or_default();
         let counted = before.iter().fold(0_u64, |sum, s| sum.saturating_add(in_system(s)));
         let littles_law = file.littles_law_ratio.map(|ratio| {
@@ -58,7 +58,7 @@ fn seconds(run: &RunFile) -> impl Iterator<Item = (u32, Second)> {
         };
         (file.t_s, second)
     };
-    list.iter().enumerate().map(one)
+    list.iter().enumerate().map(entry)
 }
 
 impl Seconds {

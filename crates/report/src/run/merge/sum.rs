@@ -1,11 +1,13 @@
 //! Adds up the parts of a run, one after the other.
 
+use std::collections::BTreeMap;
+
 use hdrhistogram::Histogram;
 
 use super::concurrency::Load;
 use super::exact::seconds_since;
 use super::part::{MergeError, Part};
-use super::{check, clients, events, findings, health, nodes, seconds};
+use super::{check, events, findings, health, nodes, seconds};
 use crate::run::summary;
 use crate::run::view::{SubscriberFile, SubscribersFile, Summary};
 use fwit_model::plan::Plan;
@@ -19,8 +21,11 @@ use fwit_run::hist::{self, short};
 use fwit_run::latencies::Latencies;
 use fwit_run::measurements::Measurements;
 use fwit_run::moment;
-use fwit_run::wire::{NodeCountsFile, OperationFile, RunFile, SeriesFile, WindowFile};
+use fwit_run::wire::{ClientFile, NodeCountsFile, OperationFile, RunFile, SeriesFile, WindowFile};
 use fwit_stats::histogram::new_histogram;
+
+/// Prefix of a client's name, before its number.
+const CLIENT_NAME: &str = "entity-";
 
 /// The sums of the parts so far.
 #[derive(Debug)]
@@ -38,7 +43,7 @@ pub struct Merge {
     window: WindowFile,
     seconds: seconds::Seconds,
     nodes: nodes::Nodes,
-    clients: clients::Clients,
+    clients: Clients,
     findings: findings::Findings,
     watched: events::MergedEvents,
     subscribers: Vec<(u32, Vec<SubscriberFile>)>,
@@ -63,7 +68,7 @@ impl Merge {
             window: WindowFile { warmup_s: 0.0, measured_s: 0.0 },
             seconds: seconds::Seconds::default(),
             nodes: nodes::Nodes::new(&to_file(&plan)),
-            clients: clients::Clients::default(),
+            clients: Clients::default(),
             findings: findings::Findings::default(),
             watched: events::MergedEvents::default(),
             subscribers: Vec::new(),
@@ -77,8 +82,9 @@ impl Merge {
 
     /// The index of a part that has not been added yet.
     fn place(&self, number: u32) -> Result<usize, MergeError> {
-        let of = self.parts.len() as u32;
-        let unwanted = |why| MergeError::Unwanted { number: number.saturating_add(1), of, why };
+        let parts = self.parts.len() as u32;
+        let unwanted =
+            |why| MergeError::Unwanted { number: number.saturating_add(1), of: parts, why };
         match self.browsers.get(number as usize) {
             None => Err(unwanted("there is no such part")),
             Some(Some(_)) => Err(unwanted("it was there before")),
@@ -167,8 +173,8 @@ impl Merge {
         self.load.add(&run.concurrency, measured_s);
         self.published = self.published.saturating_add(run.subscribers.published);
         self.subscribers.push((number, run.subscribers.list));
-        let sum = |of: fn(&NodeCountsFile) -> u64| {
-            run.counts.iter().fold(0_u64, |sum, counts| sum.saturating_add(of(counts)))
+        let sum = |count_of: fn(&NodeCountsFile) -> u64| {
+            run.counts.iter().fold(0_u64, |sum, counts| sum.saturating_add(count_of(counts)))
         };
         let errors = |c: &NodeCountsFile| {
             let all = Outcome::ALL.into_iter().zip(c.counts.outcomes());
@@ -253,5 +259,48 @@ impl Merge {
         self.measurements.canonical().write(&mut file);
         health::whole(&self.plan, &mut file);
         Ok(file)
+    }
+}
+
+/// The clients of each part, with their numbers in that part.
+#[derive(Debug, Default)]
+struct Clients(BTreeMap<u32, Vec<(u32, ClientFile)>>);
+
+impl Clients {
+    /// Adds the clients of a part.
+    fn add(&mut self, part: u32, list: Vec<ClientFile>) {
+        let most = list.len() as u32 + 10_000;
+        let number = |(place, client): (u32, ClientFile)| {
+            let parsed = client.name.strip_prefix(CLIENT_NAME).and_then(|n| n.parse().ok());
+            (parsed.filter(|n| *n < most).unwrap_or(place), client)
+        };
+        self.0.insert(part, (0..).zip(list).map(number).collect());
+    }
+
+    /// For each part, the first number and the count of its clients, including those that the user
+    /// added during the run.
+    fn ranges(&self, plans: &[PlanFile]) -> Vec<(u32, u32)> {
+        let mut next = 0;
+        let range = |(part, plan): (u32, &PlanFile)| {
+            let clients = self.0.get(&part).into_iter().flatten();
+            let count = clients.map(|(number, _)| number + 1).fold(plan.load.clients, u32::max);
+            let first = next;
+            next += count;
+            (first, count)
+        };
+        (0..).zip(plans).map(range).collect()
+    }
+
+    /// All clients, with their new numbers from these ranges.
+    fn finish(self, ranges: &[(u32, u32)]) -> Vec<ClientFile> {
+        let mut all = Vec::new();
+        for (part, list) in self.0 {
+            let (first, _) = ranges.get(part as usize).copied().unwrap_or_default();
+            all.extend(list.into_iter().map(|(number, client)| ClientFile {
+                name: format!("{CLIENT_NAME}{}", first + number),
+                ..client
+            }));
+        }
+        all
     }
 }

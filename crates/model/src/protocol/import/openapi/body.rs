@@ -14,7 +14,7 @@ const FORM: &str = "application/x-www-form-urlencoded";
 const MULTIPART: &str = "multipart/form-data";
 
 /// The body's text with marks for the request's value, and its content type.
-pub(super) fn made(
+pub(super) fn text_and_type(
     json: &Value,
     operation: &Value,
     parameters: &[&Value],
@@ -47,8 +47,8 @@ pub(super) fn made(
 /// JSON first, then forms, then what has to be written by hand.
 fn order(kind: &str) -> usize {
     let is_any = kind.contains('*') || kind.is_empty();
-    let own = [kind == JSON, is_json(kind), is_any, kind == FORM, kind.starts_with(MULTIPART)];
-    own.iter().position(|own| *own).unwrap_or(own.len())
+    let matching = [kind == JSON, is_json(kind), is_any, kind == FORM, kind.starts_with(MULTIPART)];
+    matching.iter().position(|matches| *matches).unwrap_or(matching.len())
 }
 
 fn is_json(kind: &str) -> bool {

@@ -37,20 +37,21 @@ pub(super) fn read(json: &Value) -> Result<Found, String> {
             if requests.len() >= READ_MAX {
                 break 'all;
             }
-            let parameters = parameter::of(json, item.get("parameters"), operation);
+            let parameters = parameter::all(json, item.get("parameters"), operation);
             let servers = [operation.get("servers"), item.get("servers"), json.get("servers")];
             let (origin, base) = server::chosen(json, servers, &mut notes);
             let mut headers = Vec::new();
             let mut text = None;
             if method.has_body()
-                && let Some((body, kind)) = body::made(json, operation, &parameters, &mut notes)
+                && let Some((body, kind)) =
+                    body::text_and_type(json, operation, &parameters, &mut notes)
             {
                 headers.push(("Content-Type".to_string(), kind));
                 text = Some(literal(&body).replace(OWN_VALUE, VALUE));
             }
             // The specification says to ignore parameters with these names.
             let ignored = |name: &str| {
-                ["accept", "content-type"].iter().any(|own| name.eq_ignore_ascii_case(own))
+                ["accept", "content-type"].iter().any(|known| name.eq_ignore_ascii_case(known))
             };
             headers.extend(
                 parameters
@@ -67,7 +68,7 @@ pub(super) fn read(json: &Value) -> Result<Found, String> {
                 path: format!("{base}{}", parameter::filled(json, path, &parameters)),
                 headers,
                 body: text,
-                auth: security::of(json, operation, &mut notes),
+                auth: security::auth(json, operation, &mut notes),
                 name: name.to_string(),
             });
         }

@@ -21,7 +21,7 @@ pub(super) fn name(parameter: &Value) -> Option<&str> {
 }
 
 /// The parameters of an operation and of its path. The operation's replace those of the same name.
-pub(super) fn of<'a>(
+pub(super) fn all<'a>(
     json: &'a Value,
     of_path: Option<&'a Value>,
     operation: &'a Value,
@@ -47,8 +47,8 @@ fn value(json: &Value, parameter: &Value) -> Value {
     let content = parameter.get("content").and_then(Value::as_object);
     if let Some(media) = content.and_then(|content| content.values().next()) {
         let schema = media.get("schema").unwrap_or(&Value::Null);
-        let made = schema::example(json, media).unwrap_or_else(|| schema::sample(json, schema));
-        return Value::String(crate::json::write(&plain(made)));
+        let example = schema::example(json, media).unwrap_or_else(|| schema::sample(json, schema));
+        return Value::String(crate::json::write(&plain(example)));
     }
     plain(schema::example(json, parameter).unwrap_or_else(|| schema::sample(json, schema)))
 }
@@ -144,7 +144,7 @@ fn pairs(json: &Value, parameter: &Value) -> Vec<(String, String)> {
         Some("tsv") => "\t",
         _ => ",",
     };
-    let one = |text: String| vec![(name.to_string(), text)];
+    let single = |text: String| vec![(name.to_string(), text)];
     let deep = |fields: &Map<String, Value>| {
         fields.iter().map(|(field, value)| (format!("{name}[{field}]"), text(value))).collect()
     };
@@ -158,15 +158,15 @@ fn pairs(json: &Value, parameter: &Value) -> Vec<(String, String)> {
         Value::Array(list) if explode => {
             list.iter().map(|item| (name.to_string(), text(item))).collect()
         }
-        Value::Array(list) => one(list.iter().map(text).collect::<Vec<_>>().join(sign)),
+        Value::Array(list) => single(list.iter().map(text).collect::<Vec<_>>().join(sign)),
         Value::Object(fields) if style == Some("deepObject") => deep(&fields),
         Value::Object(fields) if explode && !is_old => {
             fields.iter().map(|(field, value)| (field.clone(), text(value))).collect()
         }
         Value::Object(fields) => {
             let parts = fields.iter().flat_map(|(field, value)| [field.clone(), text(value)]);
-            one(parts.collect::<Vec<_>>().join(sign))
+            single(parts.collect::<Vec<_>>().join(sign))
         }
-        other => one(text(&other)),
+        other => single(text(&other)),
     }
 }

@@ -27,7 +27,7 @@ struct Maker<'a> {
 /// become the place for the request's value.
 pub(super) fn sample(json: &Value, schema: &Value) -> Value {
     let mut maker = Maker { json, open: Vec::new(), left: VALUES_MAX };
-    maker.made(schema).unwrap_or_else(|| json!({}))
+    maker.value(schema).unwrap_or_else(|| json!({}))
 }
 
 /// Whether a schema is of a file.
@@ -40,12 +40,12 @@ pub(super) fn is_file(json: &Value, schema: &Value) -> bool {
 }
 
 /// The first of a media type's, a parameter's or a schema's own examples.
-pub(super) fn example(json: &Value, of: &Value) -> Option<Value> {
-    let first = match of.get("examples") {
-        Some(Value::Object(all)) => all.values().next().map(|one| resolved(json, one)),
+pub(super) fn example(json: &Value, owner: &Value) -> Option<Value> {
+    let first = match owner.get("examples") {
+        Some(Value::Object(all)) => all.values().next().map(|example| resolved(json, example)),
         _ => None,
     };
-    of.get("example").or_else(|| first?.get("value")).cloned()
+    owner.get("example").or_else(|| first?.get("value")).cloned()
 }
 
 /// The schema's type, without `null`.
@@ -68,7 +68,7 @@ pub(super) fn kind(schema: &Value) -> &str {
 
 impl<'a> Maker<'a> {
     /// `None` if the schema contains itself or is too large. Callers then omit optional values.
-    fn made(&mut self, schema: &'a Value) -> Option<Value> {
+    fn value(&mut self, schema: &'a Value) -> Option<Value> {
         self.left = self.left.checked_sub(1)?;
         // A reference may have an example beside it.
         let whole = resolved(self.json, schema);
@@ -83,27 +83,27 @@ impl<'a> Maker<'a> {
             return None;
         }
         self.open.push(whole);
-        let made = self.of_parts(whole);
+        let value = self.of_parts(whole);
         self.open.pop();
-        made
+        value
     }
 
     /// Joins what a schema says itself with what its parts say.
     fn of_parts(&mut self, schema: &'a Value) -> Option<Value> {
         let list = |name: &str| schema.get(name).and_then(Value::as_array).into_iter().flatten();
         let json = self.json;
-        let is_null = |one: &&Value| {
-            let one = resolved(json, one);
-            one.get("type").and_then(Value::as_str) == Some("null")
+        let is_null = |part: &&Value| {
+            let part = resolved(json, part);
+            part.get("type").and_then(Value::as_str) == Some("null")
         };
         let mut parts: Vec<Value> = Vec::new();
         for part in list("allOf") {
-            parts.extend(self.made(part));
+            parts.extend(self.value(part));
         }
         for name in ["oneOf", "anyOf"] {
-            for one in list(name).filter(|one| !is_null(one)) {
-                if let Some(made) = self.made(one) {
-                    parts.push(made);
+            for part in list(name).filter(|part| !is_null(part)) {
+                if let Some(value) = self.value(part) {
+                    parts.push(value);
                     break;
                 }
             }
@@ -134,21 +134,21 @@ impl<'a> Maker<'a> {
             "array" => {
                 let count = schema.get("minItems").and_then(Value::as_u64).unwrap_or(1);
                 let items = schema.get("items")?;
-                let made = (0..count.clamp(1, ITEMS_MAX)).map_while(|_| self.made(items));
-                Some(Value::Array(made.collect()))
+                let values = (0..count.clamp(1, ITEMS_MAX)).map_while(|_| self.value(items));
+                Some(Value::Array(values.collect()))
             }
             _ => {
                 let fields = schema.get("properties").and_then(Value::as_object);
-                let mut made = Map::new();
+                let mut object = Map::new();
                 for (name, field) in fields.into_iter().flatten() {
                     let read_only = [field, resolved(self.json, field)]
                         .iter()
                         .any(|field| field.get("readOnly") == Some(&Value::Bool(true)));
-                    if !read_only && let Some(value) = self.made(field) {
-                        made.insert(name.clone(), value);
+                    if !read_only && let Some(value) = self.value(field) {
+                        object.insert(name.clone(), value);
                     }
                 }
-                Some(Value::Object(made))
+                Some(Value::Object(object))
             }
         }
     }

@@ -6,12 +6,16 @@ use super::refs::resolved;
 use crate::protocol::file::AuthFile;
 
 /// How an operation's API key is sent. `None` if it needs none, or if fwit can't send it.
-pub(super) fn of(json: &Value, operation: &Value, notes: &mut Vec<String>) -> Option<AuthFile> {
+pub(super) fn auth(json: &Value, operation: &Value, notes: &mut Vec<String>) -> Option<AuthFile> {
     let schemes = json.pointer("/components/securitySchemes").or(json.get("securityDefinitions"));
     let schemes = schemes.and_then(Value::as_object)?;
     let wanted = operation.get("security").or(json.get("security")).and_then(Value::as_array);
     let names: Vec<&String> = match wanted {
-        Some(list) => list.iter().filter_map(Value::as_object).flat_map(|one| one.keys()).collect(),
+        Some(list) => list
+            .iter()
+            .filter_map(Value::as_object)
+            .flat_map(|requirement| requirement.keys())
+            .collect(),
         // Documents often define a scheme, and don't say where it is used.
         None => schemes.keys().collect(),
     };

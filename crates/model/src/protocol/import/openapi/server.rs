@@ -47,7 +47,8 @@ pub(super) fn chosen(
         return (String::new(), base(url.trim_start_matches('.')));
     }
     let others = list.into_iter().flatten().skip(1);
-    let others: Vec<&str> = others.filter_map(|one| one.get("url")?.as_str()).take(5).collect();
+    let others: Vec<&str> =
+        others.filter_map(|server| server.get("url")?.as_str()).take(5).collect();
     if !others.is_empty() {
         notes.push(format!(
             "The description has several servers. {url} is used, and not {}.",

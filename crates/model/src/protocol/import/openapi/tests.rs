@@ -31,12 +31,12 @@ fn operations_of_a_document_become_requests() {
         }
     })
     .to_string();
-    let made = import(&text).unwrap();
+    let imported = import(&text).unwrap();
     assert_eq!(
-        (made.file.title.as_str(), &made.nodes[..]),
+        (imported.file.title.as_str(), &imported.nodes[..]),
         ("Pets", &["https://pets.example".to_string()][..])
     );
-    let protocol = compile("custom", made.file).unwrap();
+    let protocol = compile("custom", imported.file).unwrap();
     let names: Vec<&str> = protocol.operations().iter().map(|o| o.name.as_str()).collect();
     assert_eq!(names, ["get_pet", "put_pet", "get_pets"]);
     let choice = Choice { key: "k-1", value: "v", version: "" };
@@ -50,16 +50,17 @@ fn operations_of_a_document_become_requests() {
 
 #[test]
 fn a_schema_of_itself_many_times_comes_to_an_end() {
-    let own = json!({ "$ref": "#/s" });
-    let fields: Map<String, Value> = (0..40).map(|i| (format!("f{i}"), own.clone())).collect();
+    let reference = json!({ "$ref": "#/s" });
+    let fields: Map<String, Value> =
+        (0..40).map(|i| (format!("f{i}"), reference.clone())).collect();
     let text = json!({
         "openapi": "3.0.0", "info": {}, "s": { "properties": fields },
         "paths": { "/x/{a}/{b}": {
             "parameters": [{ "name": "a", "in": "path", "schema": { "type": "string" } }],
-            "post": { "requestBody": { "content": { "application/json": { "schema": own } } } } } }
+            "post": { "requestBody": { "content": { "application/json": { "schema": reference } } } } } }
     });
-    let made = import(&text.to_string()).unwrap();
-    let request = &made.file.operations[0].request;
+    let imported = import(&text.to_string()).unwrap();
+    let request = &imported.file.operations[0].request;
     assert_eq!(request.path, "/x/text/${key}");
     assert!(crate::json::write(&request.body).len() < 65_536);
 }
@@ -91,9 +92,9 @@ fn documents_say_one_thing_in_many_ways() {
             "schemas": { "Name": { "$ref": "#/components/schemas/Text" }, "Text": { "type": "string" } }
         }
     });
-    let made = import(&text.to_string()).unwrap();
-    assert_eq!(made.nodes, ["http://a:7101"]);
-    let requests = made.file.operations.iter().map(|o| &o.request);
+    let imported = import(&text.to_string()).unwrap();
+    assert_eq!(imported.nodes, ["http://a:7101"]);
+    let requests = imported.file.operations.iter().map(|o| &o.request);
     let requests: Vec<_> = requests.map(|r| json!([r.method.name(), r.path, r.body])).collect();
     for wanted in [
         json!(["GET", "/v2/items/${key}", null]),
@@ -114,9 +115,9 @@ fn the_older_form_is_read_too() {
         "paths": { "/x": { "post": { "parameters": [{ "in": "body", "name": "b",
             "schema": { "type": "object", "properties": { "n": { "type": "number" } } } }] } } }
     });
-    let made = import(&text.to_string()).unwrap();
-    assert_eq!(made.nodes, ["http://a:1"]);
-    let request = &made.file.operations[0].request;
+    let imported = import(&text.to_string()).unwrap();
+    assert_eq!(imported.nodes, ["http://a:1"]);
+    let request = &imported.file.operations[0].request;
     assert_eq!((request.path.as_str(), request.body.clone()), ("/v1/x", Some(json!({ "n": 1 }))));
 }
 
@@ -140,17 +141,17 @@ fn schemas_give_values_that_fit() {
             "parent": { "$ref": "#/components/schemas/Node" },
             "children": { "type": "array", "items": { "$ref": "#/components/schemas/Node" } } } },
     });
-    let of = |name: &str| json!({ "$ref": format!("#/components/schemas/{name}") });
+    let reference = |name: &str| json!({ "$ref": format!("#/components/schemas/{name}") });
     for (schema, wanted) in [
-        (json!({ "allOf": [of("Status")], "description": "x" }), json!("\"open\"")),
+        (json!({ "allOf": [reference("Status")], "description": "x" }), json!("\"open\"")),
         (
-            json!({ "allOf": [of("Pet")], "properties": { "lives": { "default": 9 } } }),
+            json!({ "allOf": [reference("Pet")], "properties": { "lives": { "default": 9 } } }),
             json!({ "name": "Tom", "lives": 9 }),
         ),
-        (json!({ "anyOf": [{ "type": "null" }, of("Pet")] }), json!({ "name": "Tom" })),
+        (json!({ "anyOf": [{ "type": "null" }, reference("Pet")] }), json!({ "name": "Tom" })),
         (json!({ "oneOf": [{ "const": "a" }, { "const": "b" }] }), json!("\"a\"")),
-        (of("Page%3CItem%3E"), json!({ "n": 1 })),
-        (of("Node"), json!({ "name": "a", "children": [] })),
+        (reference("Page%3CItem%3E"), json!({ "n": 1 })),
+        (reference("Node"), json!({ "name": "a", "children": [] })),
         (json!({ "type": "string" }), json!("\"${value}\"")),
         (json!({ "type": "string", "maxLength": 3 }), json!("\"tex\"")),
         (json!({ "example": { "price": "${5}" } }), json!({ "price": "${$}{5}" })),
@@ -167,8 +168,8 @@ fn schemas_give_values_that_fit() {
         let body = json!({ "content": { "application/json": { "schema": schema } } });
         let paths = json!({ "/x": { "post": { "requestBody": body } } });
         let text = document(&paths, json!({ "components": { "schemas": schemas } }));
-        let made = import(&text).unwrap().file.operations.remove(0).request;
-        assert_eq!(made.body, Some(wanted), "{schema}");
+        let request = import(&text).unwrap().file.operations.remove(0).request;
+        assert_eq!(request.body, Some(wanted), "{schema}");
     }
 }
 
@@ -241,10 +242,18 @@ fn bodies_have_the_form_of_their_type() {
         let header =
             json!({ "name": "Content-Type", "in": "header", "required": true, "example": "x/y" });
         let post = json!({ "requestBody": body_of, "parameters": [header] });
-        let made = import(&document(&json!({ "/x": { "post": post } }), json!({}))).unwrap();
-        assert_eq!(made.notes.len(), usize::from(kind == "application/xml"), "{:?}", made.notes);
-        let made = &made.file.operations[0].request;
-        assert_eq!((made.body.as_ref(), made.content_type.as_deref()), (Some(&body), Some(sent)));
+        let imported = import(&document(&json!({ "/x": { "post": post } }), json!({}))).unwrap();
+        assert_eq!(
+            imported.notes.len(),
+            usize::from(kind == "application/xml"),
+            "{:?}",
+            imported.notes
+        );
+        let request = &imported.file.operations[0].request;
+        assert_eq!(
+            (request.body.as_ref(), request.content_type.as_deref()),
+            (Some(&body), Some(sent))
+        );
     }
 }
 
@@ -261,11 +270,11 @@ fn servers_and_keys_are_those_of_the_description() {
         ),
     ] {
         // The operation's servers replace those of the document.
-        let made =
+        let imported =
             import(&document(&json!({ "/x": { "get": { "servers": servers } } }), json!({})));
-        let made = made.unwrap();
-        assert_eq!(made.nodes.first().map(String::as_str), node, "{servers}");
-        assert_eq!(made.file.operations[0].request.path, path, "{servers}");
+        let imported = imported.unwrap();
+        assert_eq!(imported.nodes.first().map(String::as_str), node, "{servers}");
+        assert_eq!(imported.file.operations[0].request.path, path, "{servers}");
     }
     for (scheme, auth) in [
         (
@@ -284,8 +293,8 @@ fn servers_and_keys_are_those_of_the_description() {
         (json!({ "type": "apiKey", "in": "query", "name": "k" }), json!(null)),
     ] {
         let more = json!({ "components": { "securitySchemes": { "k": scheme } }, "security": [{ "k": [] }] });
-        let made = import(&document(&json!({ "/x": { "get": {} } }), more)).unwrap();
-        assert_eq!((json!(made.file.auth), made.notes.len()), (auth, 1), "{scheme}");
+        let imported = import(&document(&json!({ "/x": { "get": {} } }), more)).unwrap();
+        assert_eq!((json!(imported.file.auth), imported.notes.len()), (auth, 1), "{scheme}");
     }
 }
 
@@ -295,8 +304,9 @@ fn other_files_are_named() {
     let paths = json!({ "/x": { "$ref": "./x.yaml" }, "/y": { "post": { "requestBody": body } } });
     let notes = import(&document(&paths, json!({}))).unwrap().notes.concat();
     assert!(notes.contains("./x.yaml") && notes.contains("bodies.yaml"), "{notes}");
-    let made = import("{openapi: 3.0.3, servers: [{url: 'http://a:1'}], paths: {/x: {get: {}}}}");
-    assert_eq!(made.unwrap().nodes, ["http://a:1"]);
+    let imported =
+        import("{openapi: 3.0.3, servers: [{url: 'http://a:1'}], paths: {/x: {get: {}}}}");
+    assert_eq!(imported.unwrap().nodes, ["http://a:1"]);
 }
 
 /// Keys fit the schema of the last parameter, and don't take the place of a table's name.
@@ -316,9 +326,9 @@ fn a_key_fits_its_parameter() {
         let name = path.split(['{', '}']).nth(1).unwrap();
         let parameter = json!({ "name": name, "in": "path", "required": true, "schema": schema });
         let text = document(&json!({ path: { "get": { "parameters": [parameter] } } }), json!({}));
-        let made = import(&text).unwrap();
-        assert_eq!(made.file.operations[0].request.path, wanted);
-        assert!(compile("custom", made.file).is_ok());
+        let imported = import(&text).unwrap();
+        assert_eq!(imported.file.operations[0].request.path, wanted);
+        assert!(compile("custom", imported.file).is_ok());
     }
 }
 
@@ -335,9 +345,9 @@ fn the_address_comes_from_the_first_server() {
         ),
     ] {
         let text = document(&json!({ "/x": { "get": {} } }), json!({ "servers": servers }));
-        let made = import(&text).unwrap();
-        assert_eq!(made.nodes, nodes);
-        assert!(made.notes.concat().contains(note), "{:?}", made.notes);
+        let imported = import(&text).unwrap();
+        assert_eq!(imported.nodes, nodes);
+        assert!(imported.notes.concat().contains(note), "{:?}", imported.notes);
     }
     let text = "info:\n  title: X\n  description: Use curl to try it\nopenapi: 3.0.3\n\
                 servers: [{url: 'http://a:1'}]\npaths:\n  /x: {get: {}}\n";

@@ -194,10 +194,13 @@ mod tests {
     fn here_documents_belong_to_their_command() {
         let text = "a <<'E' | b\nit's\nE\nc <<-E; d <<<\"x y\"\n\tz\n\tE\n";
         let all = commands(text).unwrap();
-        let of = |name: &str| {
+        let input_of = |name: &str| {
             all.iter().find(|c| c.words == [name]).and_then(|c| c.input.clone()).unwrap_or_default()
         };
-        assert_eq!([of("a"), of("b"), of("c"), of("d")], ["it's\n", "", "z\n", "x y\n"]);
+        assert_eq!(
+            [input_of("a"), input_of("b"), input_of("c"), input_of("d")],
+            ["it's\n", "", "z\n", "x y\n"]
+        );
     }
 
     #[test]

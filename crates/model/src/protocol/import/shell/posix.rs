@@ -219,9 +219,9 @@ impl<'t> Shell<'t> {
     fn dash(&mut self) {
         let mut ahead = self.chars.clone();
         let letter = ahead.next().is_some_and(char::is_alphabetic);
-        let one = letter && ahead.next().is_none_or(char::is_whitespace);
+        let is_short = letter && ahead.next().is_none_or(char::is_whitespace);
         self.chars.next_if(|c| matches!(c, '-' | '–'));
-        self.word = Some(if one { "-" } else { "--" }.into());
+        self.word = Some(if is_short { "-" } else { "--" }.into());
     }
 
     /// Reads what follows a backslash outside of quotes.
@@ -341,12 +341,12 @@ impl<'t> Shell<'t> {
                     std::iter::from_fn(|| self.chars.next_if(|c| *c != '}')).skip(1).collect();
                 self.chars.next();
                 let end = name.find(|c: char| !c.is_alphanumeric() && c != '_');
-                let (own, rest) = name.split_at(end.unwrap_or(name.len()));
+                let (variable, rest) = name.split_at(end.unwrap_or(name.len()));
                 // `${NAME:-default}`
                 let default = rest.strip_prefix(':').unwrap_or(rest).strip_prefix(['-', '=']);
                 match default.filter(|text| !text.is_empty() && !text.contains('$')) {
                     Some(text) => self.word.get_or_insert_default().push_str(text),
-                    None => mark(&mut self.word, own),
+                    None => mark(&mut self.word, variable),
                 }
             }
             Some('(') => {

@@ -135,7 +135,7 @@ pub(super) fn powershell(text: &str) -> Result<Vec<Command>, String> {
                 word.get_or_insert_default();
                 loop {
                     match chars.next() {
-                        Some(own) if own == c => match chars.next_if_eq(&c) {
+                        Some(quote) if quote == c => match chars.next_if_eq(&c) {
                             Some(_) => word.get_or_insert_default().push(c),
                             None => break,
                         },
