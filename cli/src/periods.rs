@@ -9,7 +9,8 @@ use fwit_engine::live_run::Stop;
 use fwit_present::experiment::progress as period_words;
 use fwit_quantities::units::Micros;
 use fwit_report::experiment::wire::ExperimentFile;
-use fwit_report::experiment::{self, About, Carried, Event, Experiment, ExperimentEnvironment};
+use fwit_report::experiment::{About, Carried, Event, Experiment};
+use fwit_runner::experiment::ExperimentEnvironment;
 
 use crate::interrupt::Interrupt;
 use crate::progress::Progress;
@@ -73,7 +74,7 @@ pub async fn carry_out<T: Transport + Clone, C: Clock + Clone>(
             }
         }
     };
-    let carried = experiment::carry_out(experiment, world, &on).await;
+    let carried = fwit_runner::experiment::carry_out(experiment, world, &on).await;
     let mut carried = carried.map_err(native::cannot_start)?;
     if let Some(error) = trouble.take() {
         if carried.periods.is_empty() {

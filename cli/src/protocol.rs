@@ -4,9 +4,9 @@
 use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, anyhow};
+use fwit_form::protocol::import_into;
 use fwit_model::plan::{PlanDraft, preset, wire};
 use fwit_model::protocol::import::import;
-use fwit_present::protocol::import_into;
 
 use crate::files;
 use crate::flags::ProtocolFlags;

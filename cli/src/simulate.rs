@@ -18,9 +18,9 @@ use fwit_quantities::units::Micros;
 use fwit_report::experiment::view::ExperimentView;
 use fwit_report::experiment::wire::ExperimentFile;
 use fwit_report::experiment::{self, Experiment};
-use fwit_report::run::build::{About, RunReport};
-use fwit_report::run::early_stop::Looks;
 use fwit_run::wire::RunFile;
+use fwit_runner::early_stop::Looks;
+use fwit_runner::report::{About, RunReport};
 
 use crate::interrupt::Interrupt;
 use crate::live::Now;

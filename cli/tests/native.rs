@@ -7,8 +7,7 @@
     reason = "a test fails by panicking"
 )]
 
-#[path = "../../crates/native/tests/faulty/mod.rs"]
-mod faulty;
+use fwit_test_support::faulty;
 
 use std::fs;
 use std::io::{BufRead as _, BufReader, Read as _};

@@ -18,8 +18,9 @@ use fwit_engine::sim::variants::transports;
 use fwit_model::plan::Cluster;
 use fwit_quantities::units::{Micros, three_digits};
 use fwit_report::experiment::wire::PeriodFile;
-use fwit_report::experiment::{self, About, Carried, Event, Experiment, ExperimentEnvironment};
+use fwit_report::experiment::{self, About, Carried, Event, Experiment};
 use fwit_report::run::view::{Calibration, Ended};
+use fwit_runner::experiment::ExperimentEnvironment;
 
 /// Runs an experiment, from its start to its file.
 pub(super) async fn carry_out(port: Port, start: Start, running: Running) {
@@ -76,7 +77,7 @@ async fn run(port: &Port, start: Start, running: &Running) -> Result<(), Failure
             before: begun.periods,
             since_start,
         };
-        experiment::carry_out(&experiment, world, &tell).await?
+        fwit_runner::experiment::carry_out(&experiment, world, &tell).await?
     } else {
         about.environment.push(("cluster".into(), "simulated".into()));
         let time = VirtualClock::default();
@@ -106,7 +107,7 @@ async fn run(port: &Port, start: Start, running: &Running) -> Result<(), Failure
             }
             // Simulations are not saved in between, because they take only seconds.
         };
-        let work = experiment::carry_out(&experiment, world, &now_and_then);
+        let work = fwit_runner::experiment::carry_out(&experiment, world, &now_and_then);
         simulate(&time, &clock, work).await??
     };
     about.finished_at = environment::now_rfc3339();

@@ -19,10 +19,10 @@ use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
 use fwit_model::plan;
 use fwit_quantities::units::Micros;
-use fwit_report::run::build::{About, RunReport};
-use fwit_report::run::early_stop::Looks;
 use fwit_report::run::recovery::{Kept, OVERLAP};
 use fwit_report::run::view::Phase;
+use fwit_runner::early_stop::Looks;
+use fwit_runner::report::{About, RunReport};
 
 /// Time between two saved states of a run. Snapshots are sent once per second.
 const KEEP_EVERY: Micros = Micros(4_500_000);

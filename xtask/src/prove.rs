@@ -78,12 +78,12 @@ pub const ALL: [Proof; 25] = [
         how: How::Examples(&[
             ("fwit-stats", "verdicts", &["2000"]),
             ("fwit-stats", "single_run_coverage", &["2000"]),
-            ("fwit-report", "experiment_power", &["1000", "300"]),
+            ("fwit-runner", "experiment_power", &["1000", "300"]),
         ]),
         ci: Some(How::Examples(&[
             ("fwit-stats", "verdicts", &["6"]),
             ("fwit-stats", "single_run_coverage", &["12"]),
-            ("fwit-report", "experiment_power", &["2", "2"]),
+            ("fwit-runner", "experiment_power", &["2", "2"]),
         ])),
     },
     Proof {
@@ -100,7 +100,7 @@ pub const ALL: [Proof; 25] = [
                 baseline are wrong (docs/ci.md)",
         takes: "30 min",
         how: How::Several(&[
-            How::Examples(&[("fwit-report", "gate_rates", &["1000", "300"])]),
+            How::Examples(&[("fwit-runner", "gate_rates", &["1000", "300"])]),
             How::EndToEnd("gate::", ("FWIT_GATE", "all")),
         ]),
         ci: None,
@@ -118,7 +118,7 @@ pub const ALL: [Proof; 25] = [
         shows: "what merging the runs of up to 1,000 browsers takes of time, file and memory \
                 (docs/dev/evidence.md)",
         takes: "3 min",
-        how: How::Examples(&[("fwit-report", "merge_scale", &[])]),
+        how: How::Examples(&[("fwit-runner", "merge_scale", &[])]),
         ci: None,
     },
     Proof {
@@ -160,7 +160,7 @@ pub const ALL: [Proof; 25] = [
                 (docs/ab.md)",
         takes: "90 min",
         how: How::Several(&[
-            How::Examples(&[("fwit-report", "experiment_power", &["1000", "1000", "20"])]),
+            How::Examples(&[("fwit-runner", "experiment_power", &["1000", "1000", "20"])]),
             How::Script("ab.sh"),
             How::Tests("fwit-stats", "search", ("FWIT_SEARCHES", "1000")),
             How::Ignored("fwit", "the_slow_commit_is_found"),
@@ -174,7 +174,7 @@ pub const ALL: [Proof; 25] = [
         takes: "40 min",
         how: How::Several(&[
             How::Tests("fwit-stats", "capacity", ("FWIT_SEARCHES", "1000")),
-            How::Tests("fwit-report", "the_interval_holds_the_capacity", ("FWIT_SEARCHES", "100")),
+            How::Tests("fwit-runner", "the_interval_holds_the_capacity", ("FWIT_SEARCHES", "100")),
             How::Script("capacity.sh"),
         ]),
         ci: None,

@@ -1,7 +1,7 @@
 //! What a comparison of two builds found, in one line.
 
 use fwit_present::experiment::{interval, value};
-use fwit_quantities::ratio::{Kind, ratio_words};
+use fwit_quantities::ratio::{Kind, is_factor, ratio_words};
 use fwit_quantities::units::three_digits;
 use fwit_report::experiment::view::{ComparisonFile, MetricFile, VerdictName};
 
@@ -52,7 +52,7 @@ fn largest(list: Vec<&MetricFile>) -> Option<&MetricFile> {
 fn difference(b: &str, m: &MetricFile) -> String {
     let kind = if m.latency { Kind::LATENCY } else { Kind::HEIGHT };
     let words = ratio_words(m.ratio, kind);
-    let what = match (m.latency, words.ends_with("as long")) {
+    let what = match (m.latency, is_factor(m.ratio)) {
         (true, true) => format!("{b} takes"),
         (true, false) => format!("{b} is"),
         (false, _) => format!("The throughput of {b} is"),

@@ -11,8 +11,8 @@
 //! Invariant: every request is counted when it is issued, and again when it ends. At the end of a
 //! run, `issued` is the sum of the outcomes, even if the run was stopped early.
 //!
-//! Tests: next to the code; whole runs on a virtual clock in crates/report/tests/engine; `cargo
-//! test -p fwit-engine -p fwit-report`.
+//! Tests: next to the code; whole runs on a virtual clock in crates/runner/tests/engine; `cargo
+//! test -p fwit-engine -p fwit-runner`.
 
 pub mod addresses;
 pub mod arrivals;

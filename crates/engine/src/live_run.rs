@@ -25,9 +25,9 @@ use super::trust::UntrustedLeader;
 use super::verify::ReadBack;
 use fwit_model::plan::{Model, Plan};
 use fwit_quantities::units::Micros;
+pub use fwit_run::timeline::Phase;
 use fwit_run::verdict::Calibration;
 use fwit_run::wire::Ended;
-use serde::{Deserialize, Serialize};
 
 type Work<'a> = Pin<Box<dyn Future<Output = ()> + 'a>>;
 
@@ -44,20 +44,6 @@ const DRAIN_PATIENCE: Micros = Micros(3_000_000);
 
 /// Time limit for the check after the load, once Stop was pressed.
 const VERIFY_STOPPED: Micros = Micros(2_000_000);
-
-/// The current phase of a run.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Phase {
-    /// Connections open, subscribers connect.
-    #[default]
-    Starting,
-    /// The load has started, but is not in the results yet.
-    Warmup,
-    /// The measured part of the load.
-    Measuring,
-    /// No new requests are sent. The run waits for requests in flight and for the last events.
-    Draining,
-}
 
 /// Ends a run from outside.
 #[derive(Clone, Debug, Default)]

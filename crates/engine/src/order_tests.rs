@@ -4,8 +4,7 @@
 use super::*;
 use fwit_stats::random::Stream;
 
-#[path = "../tests/common/checker.rs"]
-mod checker;
+use fwit_test_support::checker;
 
 /// An operation for the search: a write or a read of a value.
 #[derive(Clone, Copy, Debug, PartialEq)]

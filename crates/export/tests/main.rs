@@ -11,5 +11,4 @@ mod hostile;
 mod k6;
 mod report;
 mod round_trip;
-#[path = "common/simulated.rs"]
-mod simulated;
+use fwit_test_support::simulated;

@@ -2,7 +2,7 @@
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 mod common;
-mod faulty;
+use fwit_test_support::faulty;
 
 use std::time::Duration;
 

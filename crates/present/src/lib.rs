@@ -10,8 +10,6 @@
 //!
 //! Tests: beside the code; `cargo test -p fwit-present`.
 
-pub mod address_words;
-pub mod addresses;
 pub mod answer;
 pub mod browser_share;
 pub mod browsers;
@@ -23,7 +21,6 @@ pub mod compared_runs;
 pub mod contradiction;
 pub mod errors;
 pub mod experiment;
-pub mod experiment_form;
 pub mod figure;
 pub mod form;
 pub mod happened;
@@ -37,14 +34,10 @@ pub mod library_words;
 pub mod linked;
 pub mod method;
 pub mod multiples;
-pub mod node_list;
 pub mod nodes;
 mod over_time;
 pub mod parts;
-pub mod preflights;
-pub mod protocol;
 pub mod published;
-pub mod reach;
 pub mod route;
 pub mod selection;
 pub mod sentence;

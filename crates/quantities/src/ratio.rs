@@ -30,7 +30,7 @@ impl Kind {
 }
 
 /// Whether a ratio is shown as a factor.
-fn is_factor(ratio: f64) -> bool {
+pub fn is_factor(ratio: f64) -> bool {
     ratio >= FACTOR_FROM || ratio * FACTOR_FROM <= 1.0
 }
 

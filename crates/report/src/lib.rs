@@ -6,8 +6,7 @@
 //! May not enter: browser types, real clocks, drawing, statistical formulas (`fwit-stats` has
 //! them).
 //!
-//! Tests: next to the code; whole runs and experiments on virtual time in `tests/`; `cargo test -p
-//! fwit-report`.
+//! Tests: next to the code; whole runs and experiments in crates/runner/tests.
 
 pub mod experiment;
 pub mod live_summary;

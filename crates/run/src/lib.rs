@@ -5,7 +5,7 @@
 //! file format.
 //! Invariant: files of every version can be read. Files are untrusted input and are validated
 //! before use.
-//! Tests: next to the code; files of every version in crates/report/tests/.
+//! Tests: next to the code; files of every version in crates/runner/tests/.
 
 pub mod browsers;
 pub mod capacity;

@@ -25,3 +25,17 @@ pub struct TimelineEvent {
     /// Description.
     pub words: String,
 }
+
+/// The current phase of a run.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Phase {
+    /// Connections open, subscribers connect.
+    #[default]
+    Starting,
+    /// The load has started, but is not in the results yet.
+    Warmup,
+    /// The measured part of the load.
+    Measuring,
+    /// No new requests are sent. The run waits for requests in flight and for the last events.
+    Draining,
+}

@@ -142,3 +142,18 @@ pub struct ThresholdResult {
     #[serde(default)]
     pub stopped: bool,
 }
+
+impl Disturbance {
+    /// A disturbance in a few words.
+    pub fn label(self) -> &'static str {
+        match self {
+            Disturbance::Hidden => "tab hidden",
+            Disturbance::Frozen => "page frozen",
+            Disturbance::Late => "timers late",
+            Disturbance::StoodStill => "fwit was frozen",
+            Disturbance::ClockStep => "clock step",
+            Disturbance::Pressure => "CPU under pressure",
+            Disturbance::NotClosed => "Little's law does not hold",
+        }
+    }
+}

@@ -28,6 +28,10 @@ use fwit_stats::sparse::Sparse;
 /// The newest version of the file format.
 pub const VERSION: u32 = 2;
 
+/// The maximum number of buckets for all seconds together: about 130 MB of memory, and at most 110
+/// MB of a run file. A day with 400 requests per second needs fewer.
+pub const CELLS_MAX: usize = 16_000_000;
+
 /// How a run ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]

@@ -11,9 +11,10 @@ use crate::page::actions::Actions;
 use crate::page::parts::{FilePicker, Icon};
 use crate::page::plan_form::{AddressButtons, AddressNotes, Field, Summary, find_before_start};
 use crate::page::state::{Engine, ExperimentForm, Notices, PlanForm, Status};
+use fwit_form::address_words::connections;
+use fwit_form::experiment_form;
 use fwit_model::plan::PlanDraft;
-use fwit_present::address_words::connections;
-use fwit_present::{experiment as words, experiment_form, sentence};
+use fwit_present::{experiment as words, sentence};
 use fwit_report::experiment::{Experiment, ExperimentDraft, Template, pairs_for_claim};
 
 /// Functions that read and write a text of the draft.

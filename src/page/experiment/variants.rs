@@ -6,8 +6,8 @@ use crate::browser::document;
 use crate::page::parts::Icon;
 use crate::page::plan_form::{Area, Field, Select};
 use crate::page::state::{ExperimentForm, PlanForm};
+use fwit_form::experiment_form::{field_label, options, variant_label};
 use fwit_model::plan::PlanField;
-use fwit_present::experiment_form::{field_label, options, variant_label};
 use fwit_present::form::keyboard;
 use fwit_report::experiment::VARIANTS_MAX;
 

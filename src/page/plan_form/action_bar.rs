@@ -10,8 +10,9 @@ use crate::page::parts::{FilePicker, Icon, Menu, MenuItem};
 use crate::page::state::{Check, Engine, ExperimentForm, Notices, PlanForm, Status, Trial};
 use fwit_engine::preflights::forecast;
 use fwit_export::k6::{Script, script};
+use fwit_form::preflights;
 use fwit_model::plan::{Plan, PlanDraft, wire};
-use fwit_present::{browser_share, preflights, sentence, simulated};
+use fwit_present::{browser_share, sentence, simulated};
 use fwit_quantities::units::Micros;
 use fwit_report::experiment::Template;
 

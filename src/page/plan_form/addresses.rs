@@ -8,11 +8,11 @@ use leptos::prelude::*;
 use crate::browser::document;
 use crate::page::parts::Icon;
 use crate::page::state::{Engine, Notices, PlanForm, Status};
+use fwit_form::address_words::{connections, looked};
+use fwit_form::addresses::Look;
+use fwit_form::node_list::learn;
 use fwit_model::plan::{Plan, PlanDraft};
-use fwit_present::address_words::{connections, looked};
-use fwit_present::addresses::Look;
 use fwit_present::form::{Beginning, beginning};
-use fwit_present::node_list::learn;
 
 /// How long a node's address must be unchanged in the form before the node is asked.
 const SETTLED: Duration = Duration::from_millis(400);

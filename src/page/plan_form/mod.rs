@@ -34,8 +34,8 @@ use super::actions::Actions;
 use super::published::SeeOneFirst;
 use super::state::{Engine, Notices, PlanForm};
 use crate::browser::document;
+use fwit_form::node_list::silent;
 use fwit_present::form::label;
-use fwit_present::node_list::silent;
 use fwit_present::route::Prefill;
 
 #[component]

@@ -9,13 +9,13 @@ use super::protocol::ProtocolPicker;
 use super::reach::ReachNotes;
 use crate::page::parts::{Icon, ManualLink};
 use crate::page::state::{Engine, PlanForm};
-use fwit_model::plan::{NodeDraft, PlanDraft, SIM_PRESETS};
-use fwit_model::secret::key_problem;
-use fwit_present::addresses::{
+use fwit_form::addresses::{
     AddressKind, add_loopback_addresses, can_add_addresses, set_address, to_add,
 };
+use fwit_form::node_list::{states, text};
+use fwit_model::plan::{NodeDraft, PlanDraft, SIM_PRESETS};
+use fwit_model::secret::key_problem;
 use fwit_present::form::simulated_preset;
-use fwit_present::node_list::{states, text};
 
 /// The cluster: the user's own, or a simulated one.
 #[component]

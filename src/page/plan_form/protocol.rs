@@ -6,8 +6,8 @@ use super::field::Area;
 use crate::browser::files::Picked;
 use crate::page::parts::{FilePicker, ManualLink};
 use crate::page::state::PlanForm;
+use fwit_form::protocol::{about, import_into, starting_point, titles};
 use fwit_model::protocol::{BUILT_IN, CUSTOM, built_in};
-use fwit_present::protocol::{about, import_into, starting_point, titles};
 
 /// Selects the protocol, and shows which systems it was tested with.
 #[component]

@@ -9,8 +9,8 @@ use leptos::prelude::*;
 
 use crate::browser::{document, permissions};
 use crate::page::state::{Notices, PlanForm};
+use fwit_form::reach::{Permission, Reach, Space, reach};
 use fwit_model::plan::{BaseUrl, PlanDraft};
-use fwit_present::reach::{Permission, Reach, Space, reach};
 
 /// How long a node that does not answer may delay the start, in ms.
 const PATIENCE_MS: u32 = 30_000;

@@ -6,9 +6,9 @@ use super::checks::Checks;
 use super::navigation::go;
 use super::plan_form::PlanForm;
 use crate::browser::prefs;
+use fwit_form::experiment_form::place;
 use fwit_model::json;
 use fwit_model::plan::{PlanDraft, PlanField, Problem, wire};
-use fwit_present::experiment_form::place;
 use fwit_present::route::Route;
 use fwit_report::experiment::{self, Experiment, ExperimentDraft, Template};
 

@@ -9,18 +9,18 @@ use super::navigation::go;
 use super::notices::Notices;
 use crate::browser::{document, prefs};
 use fwit_engine::check::NodeCheck;
+use fwit_form::addresses::{self, Book, Known, Look};
+use fwit_form::node_list::{Answer, Answers, learn, with_text};
+use fwit_form::protocol::first_custom;
 use fwit_model::json;
 use fwit_model::plan::{
     BaseUrl, Node, NodeDraft, Plan, PlanDraft, SIM_PRESETS, from_link, preset, wire,
 };
 use fwit_model::protocol::{CUSTOM, SIMULATED, built_in};
-use fwit_present::addresses::{self, Book, Known, Look};
 use fwit_present::form::{
     Beginning, apply_preset, beginning, edit, free_name, simulate, sort_problems, use_own_cluster,
     with_nodes,
 };
-use fwit_present::node_list::{Answer, Answers, learn, with_text};
-use fwit_present::protocol::first_custom;
 use fwit_present::route::{Prefill, Route};
 
 /// The tab's storage has the draft under this name, so that it survives a reload.

@@ -11,9 +11,7 @@ use serde_json::{Value, json};
 
 use crate::runs::{PATIENCE, finish, start};
 
-#[path = "../../../crates/report/tests/common/simulated.rs"]
-#[allow(dead_code, reason = "the hash is for native tests")]
-mod simulated;
+use fwit_test_support::hashed_run;
 
 /// Runs a check in Chromium and in Firefox.
 fn in_both(check: impl Fn(&Browser)) {
@@ -75,9 +73,9 @@ fn without_bytes(value: &mut Value) {
 #[test]
 fn a_simulated_run_is_the_same_as_natively() {
     let page = Page::serve().unwrap();
-    let mut native = serde_json::to_value(simulated::file()).unwrap();
+    let mut native = serde_json::to_value(hashed_run::file()).unwrap();
     without_bytes(&mut native);
-    let plan: Value = serde_json::from_str(&wire::to_json(&simulated::plan())).unwrap();
+    let plan: Value = serde_json::from_str(&wire::to_json(&hashed_run::plan())).unwrap();
     in_both(|browser| {
         open(browser, &page);
         start(browser, &plan);

@@ -18,8 +18,7 @@ use fwit_stats::random::Stream;
 use reqwest::blocking::Client;
 use serde_json::{Value, json};
 
-#[path = "../../../crates/engine/tests/common/checker.rs"]
-mod checker;
+use fwit_test_support::checker;
 
 use crate::runs::{PATIENCE, finish, open, start};
 

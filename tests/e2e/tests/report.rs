@@ -10,8 +10,7 @@ use serde_json::{Value, json};
 
 use crate::runs::PATIENCE;
 
-#[path = "../../../crates/export/tests/common/simulated.rs"]
-mod simulated;
+use fwit_test_support::simulated;
 
 /// The cells of the table of operations in an element, row by row.
 const CELLS: &str = "const rows = document.querySelectorAll(`${args[0]} tr`);

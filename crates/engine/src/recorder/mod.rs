@@ -21,6 +21,7 @@ use fwit_quantities::sample::{HttpVersion, Outcome, Sample, TimeSource, TimeSour
 use fwit_quantities::units::Micros;
 use fwit_run::measurements::{Counts, Measurements, Window};
 use fwit_run::times::Times;
+use fwit_run::wire::CELLS_MAX;
 use fwit_run::wire::SecondOp;
 use fwit_stats::errors::ErrorBook;
 use fwit_stats::gauge::{Gauge, WindowArea};
@@ -32,10 +33,6 @@ use fwit_stats::sparse::Sparse;
 /// The maximum time between an answer's last byte and our code. If it takes longer, the page was
 /// not running (a suspended tab, a long task), and the excess does not count as time in the system.
 const PAGE_MAX: Micros = Micros(100_000);
-
-/// The maximum number of buckets for all seconds together: about 130 MB of memory, and at most 110
-/// MB of a run file. A day with 400 requests per second needs fewer.
-pub const CELLS_MAX: usize = 16_000_000;
 
 /// The aggregated data of a run: its measurements, and what only a running load needs.
 #[derive(Debug)]

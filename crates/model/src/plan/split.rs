@@ -4,7 +4,7 @@
 //! are exact. Faults must happen only once, so only the first part has them. No part has
 //! thresholds: they are evaluated on the merged run (`fwit_report::run::merge`).
 //!
-//! Tests: beside the code, and in crates/report/tests/merge/.
+//! Tests: beside the code, and in crates/runner/tests/merge/.
 
 use super::problem::NAME_MAX;
 use super::{Arrivals, Model, Plan, Stage};

@@ -260,7 +260,7 @@ fn failures(file: &ExperimentFile) -> Option<String> {
     (!parts.is_empty()).then(|| format!("In the numbers, as they are the cluster’s: {list}."))
 }
 
-/// The category of an exclusion reason, without its details. `run::disturbed` writes the reasons.
+/// The category of an exclusion reason, without its details. Only older files have reasons.
 fn reason_class(why: &str) -> &str {
     const CLASSES: [&str; 2] = ["the leader changed", "the browser made the numbers"];
     let known = CLASSES.into_iter().find(|class| why.starts_with(class));

@@ -3,7 +3,7 @@
 use super::model::PAIRS_MIN;
 use super::view::{MetricFile, VerdictName};
 use fwit_quantities::ratio::ratio_range;
-use fwit_quantities::ratio::{Kind, ratio_words};
+use fwit_quantities::ratio::{Kind, is_factor, ratio_words};
 use fwit_quantities::units::capital;
 use fwit_stats::verdict::{Variants, more};
 
@@ -127,7 +127,7 @@ fn short(m: &MetricFile) -> String {
     let small =
         if m.verdict == VerdictName::SmallerThanMargin { " (less than your margin)" } else { "" };
     let words = ratio_words(m.ratio, kind);
-    let verb = match (m.latency, words.ends_with("as long")) {
+    let verb = match (m.latency, is_factor(m.ratio)) {
         (true, true) => "take",
         (true, false) => "are",
         (false, _) => "is",

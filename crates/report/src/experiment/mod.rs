@@ -6,11 +6,12 @@
 //! Invariant: the unit of replication is the pair of periods, never the request. The file has every
 //! period that ran to its end, and all of them count. Both variants of a pair have
 //! the same seed and warm connections.
-//! Tests: next to the code; whole experiments on virtual time in tests/experiment/.
+//! Tests: next to the code; whole experiments on virtual time in crates/runner/tests/experiment/.
 
 mod analyze;
 mod answer;
 mod apply;
+mod assemble;
 mod changes;
 mod check;
 mod compare;
@@ -23,11 +24,9 @@ mod metrics;
 mod model;
 mod name;
 mod own_delay;
-mod period;
 mod picks;
 mod planned;
 mod read;
-mod runner;
 #[cfg(any(test, feature = "sample"))]
 pub mod sample;
 mod sequence;
@@ -36,6 +35,7 @@ pub mod view;
 pub mod wire;
 
 pub use analyze::analyze;
+pub use assemble::{About, Which, finish, of_run};
 pub use compare::{Compared, compare};
 pub use draft::{ExperimentDraft, Template, VariantDraft};
 pub use extend::{combine, extend};
@@ -46,8 +46,6 @@ pub use model::{
     Experiment, STICKINESS, VARIANTS_MAX, Variant, claim_pairs, defaults, pairs_for_claim,
     sticky_or_not,
 };
-pub use period::{PeriodEnvironment, Which, carry_out as carry_out_period, of_run};
 pub use planned::{Earlier, Planned};
 pub use read::{ExperimentError, open, read};
-pub use runner::{About, ExperimentEnvironment, carry_out, finish};
 pub use sequence::{Begin, Carried, Event, in_order};

@@ -3,9 +3,9 @@
 
 use std::fmt::Display;
 
+use super::assemble::Which;
 use super::compare;
 use super::model::Experiment;
-use super::period::Which;
 use super::view::{ComparisonFile, Progress, SafeClaim, VerdictName};
 use super::wire::{ExperimentFile, PeriodFile};
 use crate::run::view::Live;

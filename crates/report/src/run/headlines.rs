@@ -28,7 +28,7 @@ const SECONDS_MAX: usize = 86_400;
 
 /// A second of the measured window.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct SecondFacts {
+pub struct SecondFacts {
     /// Seconds since the start of the run.
     pub t_s: u32,
     /// Answers that arrived in it.
@@ -104,11 +104,7 @@ fn before(file: &RunFile) -> Option<String> {
 
 /// The warnings, from the totals, the errors (the most frequent first), and the finished seconds of
 /// the measured window.
-pub(super) fn sentences(
-    total: &Row,
-    errors: &[ErrorGroup],
-    seconds: &[SecondFacts],
-) -> Vec<String> {
+pub fn sentences(total: &Row, errors: &[ErrorGroup], seconds: &[SecondFacts]) -> Vec<String> {
     if total.issued == 0 && total.completed == 0 {
         return vec!["No request was measured.".into()];
     }

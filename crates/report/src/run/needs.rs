@@ -1,7 +1,7 @@
 //! Estimates, before a start, the file size and the memory that a plan needs.
 
-use fwit_engine::recorder::CELLS_MAX;
 use fwit_model::plan::{Model, Plan};
+use fwit_run::wire::CELLS_MAX;
 
 /// Size of an operation's second in the file, without its latencies, bytes.
 const SECOND_BYTES: f64 = 75.0;

@@ -15,7 +15,7 @@ use fwit_run::{RunError, read};
 /// the answer, may have changed these seconds.
 pub const OVERLAP: usize = 3;
 
-/// The saved data of a run in progress, from its file so far ([`super::build::RunReport::so_far`]).
+/// The saved data of a run in progress, from its file so far.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Kept {
     /// The head, as JSON.

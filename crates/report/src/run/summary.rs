@@ -93,7 +93,7 @@ pub fn view(file: &RunFile) -> RunView {
 
 /// A row of a table: the sums of an operation, a node, both, or all, over a window of this length.
 /// Only these latencies are filled.
-pub(super) fn row(
+pub fn row(
     measured: &Measurements,
     window: Window,
     latencies: &[Measure],
@@ -225,7 +225,7 @@ fn places<'a>(names: impl Iterator<Item = &'a str>) -> BTreeMap<&'a str, usize> 
 }
 
 /// A second of a run, with the sum of its operations.
-pub(super) fn second(cell: &SecondFile, sum: &SecondOp) -> Second {
+pub fn second(cell: &SecondFile, sum: &SecondOp) -> Second {
     let second = op_second(cell.t_s, sum);
     Second {
         in_flight: cell.in_flight,

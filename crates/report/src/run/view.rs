@@ -13,7 +13,6 @@ use serde::{Deserialize, Deserializer, Serialize};
 pub use super::episodes::{Episode, Recovery, Stretch};
 use super::intervals::view::RunSpread;
 pub use super::latency_groups::view::LatencyGroupsView;
-pub use fwit_engine::live_run::Phase;
 use fwit_model::plan::wire::PlanFile;
 pub use fwit_model::protocol::Kind;
 use fwit_model::protocol::SIMULATED;
@@ -28,6 +27,7 @@ pub use fwit_run::percentiles::{Censored, Given, PERCENTILES, Shown, Summary, sh
 pub use fwit_run::slowest::{SlowRequest, SlowestOfSecond};
 pub use fwit_run::source::{Carries, Correction, Source};
 pub use fwit_run::subscribers::{SubscriberFile, SubscribersFile};
+pub use fwit_run::timeline::Phase;
 pub use fwit_run::timeline::{EventKind, TimelineEvent};
 pub use fwit_run::verdict::{
     Annotation, Calibration, Disturbance, HealthFile, HealthVerdict, ThresholdResult,

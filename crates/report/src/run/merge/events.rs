@@ -8,7 +8,6 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use super::exact::seconds_since;
-use crate::run::health::words;
 use fwit_run::leadership::{Gap, LeaderSpan, Leadership};
 use fwit_run::timeline::TimelineEvent;
 use fwit_run::verdict::{Annotation, Disturbance};
@@ -151,7 +150,7 @@ impl MergedEvents {
                 n => format!("{n} browsers"),
             };
             let (at_s, until_s) = (seconds_since(run_us, from), seconds_since(run_us, until));
-            Annotation { at_s, until_s, kind, words: format!("{} ({whose})", words(kind)) }
+            Annotation { at_s, until_s, kind, words: format!("{} ({whose})", kind.label()) }
         };
         let mut list: Vec<Annotation> = united.into_iter().map(annotation).collect();
         list.sort_by(|a, b| a.at_s.total_cmp(&b.at_s));

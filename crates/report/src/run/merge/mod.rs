@@ -7,7 +7,7 @@
 //! May not enter: clocks, files, browsers. The offset of a browser's clock is an argument.
 //! Invariant: the order of the parts does not matter; `issued` is always the sum of the outcomes; a
 //! rejected part changes nothing.
-//! Tests: crates/report/tests/merge/.
+//! Tests: crates/runner/tests/merge/.
 
 mod check;
 mod concurrency;

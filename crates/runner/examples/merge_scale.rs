@@ -1,0 +1,118 @@
+//! Measures the cost of merging: CPU time, file size and memory, by number of browsers, length and
+//! operations. Each browser is simulated completely, and its file is written, read and merged like
+//! a real one.
+//!
+//! `cargo run --release -p fwit-runner --example merge_scale -- [most browsers] [longest, s]`
+//! prints the table of docs/dev/evidence.md.
+#![allow(clippy::unwrap_used, reason = "a measurement that fails may panic")]
+
+use std::time::Duration;
+
+use fwit_engine::live_run::{LiveRun, Stop};
+use fwit_engine::sim::clock::VirtualClock;
+use fwit_engine::sim::transport::SimTransport;
+use fwit_model::plan::{Plan, preset, split::split};
+use fwit_quantities::units::Micros;
+use fwit_report::run::merge::{ClockOffset, Merge, Part};
+use fwit_run::read;
+use fwit_runner::report::{About, RunReport};
+
+/// Number of browsers, clients per browser, seconds, and operations.
+#[derive(Clone, Copy)]
+struct Case(u32, u32, u32, usize);
+
+fn main() {
+    let number = |n: usize| std::env::args().nth(n).and_then(|n| n.parse().ok());
+    let (browsers, longest): (u32, u32) = (number(1).unwrap_or(1_000), number(2).unwrap_or(3_600));
+    println!(
+        "| browsers | clients | s | operations | requests | a browser’s file | read | merge | finish | merged file | memory |"
+    );
+    println!("| ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |");
+    for case in [
+        Case(browsers / 100, 10, 60, 9),
+        Case(browsers / 10, 10, 60, 9),
+        Case(browsers, 10, 60, 9),
+        Case(browsers / 10, 10, 60, 1),
+        Case(8, 50, longest / 60, 9),
+        Case(8, 50, longest / 6, 9),
+        Case(8, 50, longest, 9),
+    ] {
+        measure(case);
+    }
+}
+
+fn plan(Case(browsers, clients, seconds, operations): Case) -> Plan {
+    let mut plan = preset("three regions").unwrap();
+    plan.load.clients = browsers.max(2) * clients;
+    plan.load.warmup = Micros(0);
+    plan.load.duration = Micros::from_secs(f64::from(seconds.max(2)));
+    plan.subscribers = 0;
+    plan.mix.iter_mut().skip(operations).for_each(|(_, weight)| *weight = 0);
+    plan
+}
+
+fn measure(case: Case) {
+    let plan = plan(case);
+    let browsers = case.0.max(2);
+    let before = memory();
+    let mut merge = Merge::new(&plan, browsers).unwrap();
+    let (mut reading, mut merging, mut bytes) = (Duration::ZERO, Duration::ZERO, 0);
+    for (number, part) in (0..).zip(split(&plan, browsers).unwrap().parts) {
+        let file = simulated(&part);
+        bytes += file.len();
+        let began = busy();
+        let run = read(&file).unwrap();
+        reading += busy() - began;
+        drop(file);
+        let name = format!("browser {}", number + 1);
+        let began = busy();
+        merge
+            .add(Part { number, name, clock: ClockOffset::default(), trouble: None, run })
+            .unwrap();
+        merging += busy() - began;
+    }
+    let taken = memory().saturating_sub(before);
+    let began = busy();
+    let merged = merge.finish("merged").unwrap();
+    let finishing = busy() - began;
+    let requests: u64 = merged.totals.values().map(|counts| counts.issued).sum();
+    assert!(merged.totals.values().all(fwit_run::wire::CountsFile::is_conserved));
+    let size = serde_json::to_vec(&merged).unwrap().len();
+    let mb = |bytes: usize| format!("{:.1} MB", bytes as f64 / 1e6);
+    println!(
+        "| {browsers} | {} | {} | {} | {requests} | {} | {:.2} s | {:.2} s | {:.2} s | {} | {} |",
+        plan.load.clients,
+        plan.load.duration.as_secs(),
+        plan.mix.iter().filter(|(_, weight)| *weight > 0).count(),
+        mb(bytes / browsers as usize),
+        reading.as_secs_f64(),
+        merging.as_secs_f64(),
+        finishing.as_secs_f64(),
+        mb(size),
+        mb(taken),
+    );
+}
+
+/// The file of one browser's run.
+fn simulated(plan: &Plan) -> Vec<u8> {
+    let sim = plan.cluster.sim.as_ref().unwrap();
+    let way = SimTransport::new(sim, plan.seed, VirtualClock::default());
+    let clock = way.clock().clone();
+    let run = LiveRun::new(plan.clone(), way.clone(), clock, "part".into(), None, Stop::default());
+    let ended = way.clock().run(run.carry_out(|_| ())).unwrap().unwrap();
+    let about = About { started_at: "2026-11-21T10:00:00.000Z".into(), ..About::default() };
+    serde_json::to_vec(&RunReport::of(&run).file(ended, &about)).unwrap()
+}
+
+/// CPU time of this thread so far. Other load on the machine changes it little.
+fn busy() -> Duration {
+    let text = std::fs::read_to_string("/proc/thread-self/schedstat").unwrap_or_default();
+    Duration::from_nanos(text.split(' ').next().and_then(|ns| ns.parse().ok()).unwrap_or_default())
+}
+
+/// Resident memory of this process, bytes; 0 if the system does not report it.
+fn memory() -> usize {
+    let statm = std::fs::read_to_string("/proc/self/statm").unwrap_or_default();
+    statm.split(' ').nth(1).and_then(|pages| pages.parse::<usize>().ok()).unwrap_or_default()
+        * 4_096
+}

@@ -1,0 +1,370 @@
+//! Creates the file of a finished run, and snapshots of a run in progress for the page.
+
+use crate::happened;
+use crate::verified::verification;
+use fwit_engine::client::Client;
+use fwit_engine::environment::{Clock, Transport};
+use fwit_engine::live_run::LiveRun;
+use fwit_engine::recorder::{ClientTally, Recorder};
+use fwit_model::plan::{Model, wire as plan_wire};
+use fwit_quantities::sample::{HttpVersion, Measure};
+use fwit_quantities::units::Micros;
+use fwit_report::run::view::{
+    Ended, ErrorGroup, Live, Phase, RunView, SubscriberFile, SubscribersFile,
+};
+use fwit_report::run::{settled, summary};
+use fwit_run::hist::short;
+use fwit_run::latencies::Latencies;
+use fwit_run::measurements::Window;
+use fwit_run::slowest::SlowRequest;
+use fwit_run::wire::{
+    ClientFile, ClientOpFile, ConcurrencyFile, NodeFile, OperationFile, RunFile, WindowFile,
+};
+use fwit_stats::slowest::Slow;
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::rc::Rc;
+
+/// Most groups of errors that a running test shows.
+const ERRORS_SHOWN: usize = 20;
+
+/// Data of a run that only the page has.
+#[derive(Clone, Debug, Default)]
+pub struct About {
+    /// RFC 3339, UTC.
+    pub started_at: String,
+    /// RFC 3339, UTC.
+    pub finished_at: String,
+    /// Label and text.
+    pub environment: Vec<(String, String)>,
+}
+
+/// Reports on a run: its progress while it runs, its file when it has finished.
+#[allow(missing_debug_implementations, reason = "borrows a run, which holds closures")]
+pub struct RunReport<'a, T: Transport, C: Clock> {
+    pub(crate) run: &'a LiveRun<T, C>,
+}
+
+impl<'a, T: Transport, C: Clock> RunReport<'a, T, C> {
+    pub fn of(run: &'a LiveRun<T, C>) -> RunReport<'a, T, C> {
+        RunReport { run }
+    }
+}
+
+impl<T: Transport, C: Clock> RunReport<'_, T, C> {
+    /// The file of a finished run.
+    pub fn file(&self, ended: Ended, about: &About) -> RunFile {
+        let (start, from, to) = self.run.shared.recorder.borrow().windows();
+        let mut file = self.assemble(ended, about, to, 0);
+        // If the rate changes, the latencies change too, so the hint would be wrong.
+        if self.run.shared.plan.load.stages.is_empty() && file.capacity.is_none() {
+            let whole = file.series.seconds.iter().take((to.since(start).0 / 1_000_000) as usize);
+            let seconds: Vec<_> = whole.map(|cell| summary::second(cell, &cell.sum())).collect();
+            file.health.hints.extend(settled::hint(&seconds, from.since(start).as_secs()));
+        }
+        file
+    }
+
+    /// The file of a run in progress, with its seconds from `from_second` on. It is saved in case
+    /// the run is interrupted. `recovery::recovered` handles the requests that have not ended.
+    pub fn so_far(&self, about: &About, from_second: usize) -> RunFile {
+        let (_, from, to) = self.run.shared.recorder.borrow().windows();
+        let now = self.run.shared.clock.now().min(to).max(from);
+        self.assemble(Ended::Recovered, about, now, from_second)
+    }
+
+    /// The file with all measurements up to `to`.
+    fn assemble(&self, ended: Ended, about: &About, to: Micros, from_second: usize) -> RunFile {
+        let shared = &self.run.shared;
+        let mut run = self.overview(to).run;
+        let recorder = shared.recorder.borrow();
+        recorder.measurements().write(&mut run);
+        // Files list the counts by node first.
+        let place = |node: &str| run.nodes.iter().position(|known| known.name == node);
+        run.counts.sort_by_key(|entry| place(&entry.node));
+        let seconds = from_second..recorder.seconds().len();
+        run.series.seconds = seconds.map(|second| self.second(&recorder, second)).collect();
+        let ledger = shared.ledger.borrow();
+        let delivery = ledger.delivery();
+        RunFile {
+            started_at: about.started_at.clone(),
+            finished_at: about.finished_at.clone(),
+            ended,
+            environment: BTreeMap::from_iter(about.environment.iter().cloned()),
+            clients: self.client_files(&recorder),
+            subscribers: self.subscribers(),
+            deliveries: (!delivery.is_empty()).then(|| Latencies::of(delivery)),
+            slowest: recorder.slowest.sorted().into_iter().map(|slow| self.slow(slow)).collect(),
+            verification: verification(self.run, ended),
+            vitals: happened::vitals(self.run, to),
+            ..run
+        }
+    }
+
+    /// The view of the run up to `to`, without seconds. During the warm-up, its tables are those of
+    /// the warm-up. The latencies of a node are only those at the cluster.
+    fn overview(&self, to: Micros) -> RunView {
+        let shared = &self.run.shared;
+        let recorder = shared.recorder.borrow();
+        let operations = shared.protocol.operations();
+        let (start, from, end) = recorder.windows();
+        let (window, length) = if to < from {
+            (Window::Warmup, to.since(start))
+        } else {
+            (Window::Measured, to.min(end).since(from))
+        };
+        let measured = recorder.measurements();
+        let row = |latencies: &[Measure], op, node| {
+            summary::row(measured, window, latencies, op, node, length.as_secs())
+        };
+        let total = row(&Measure::ALL, None, None);
+        let has_weight = |op: usize| shared.plan.mix.get(op).is_some_and(|(_, weight)| *weight > 0);
+        let by_op = operations.iter().enumerate().filter_map(|(i, op)| {
+            let row = row(&Measure::ALL, Some(&op.name), None);
+            (row.issued > 0 || has_weight(i)).then_some(row)
+        });
+        let by_op: Vec<_> = by_op.collect();
+        let health = self.health(&recorder, to, &total);
+        let stopped_in_warmup = shared.clock.now().min(from).since(start);
+        let run = RunFile {
+            id: shared.run_id.clone(),
+            window: WindowFile {
+                warmup_s: if to > from { from.since(start) } else { stopped_in_warmup }.as_secs(),
+                measured_s: to.since(from).as_secs(),
+            },
+            time_sources: measured.time_sources,
+            operations: operations
+                .iter()
+                .map(|o| OperationFile { name: o.name.clone(), kind: o.kind })
+                .collect(),
+            nodes: self.node_files(&recorder, to),
+            errors: self.errors(&recorder),
+            concurrency: self.concurrency(&recorder, to),
+            thresholds: self.thresholds(&total, &by_op, &health, to),
+            health,
+            leadership: happened::leadership(self.run, to),
+            timeline: happened::timeline(self.run, to),
+            capacity: self.run.found_capacity(),
+            ..RunFile::new(plan_wire::to_file(&shared.plan))
+        };
+        let nodes = run.nodes.iter();
+        let by_node = nodes.map(|node| row(&[Measure::Cluster], None, Some(&node.name))).collect();
+        RunView { total, by_op, by_node, ..RunView::new(run) }
+    }
+
+    /// Returns a snapshot of the run so far. `from_second` is the first second that the page does
+    /// not have yet.
+    pub fn live(&self, from_second: usize) -> Live {
+        let shared = &self.run.shared;
+        let now = shared.clock.now();
+        let mut view = self.overview(now);
+        let recorder = shared.recorder.borrow();
+        view.errors.truncate(ERRORS_SHOWN);
+        view.headlines = self.headlines(&recorder, now, &view.total, &view.errors);
+        let new = self.finished_seconds(&recorder, from_second, now);
+        let new = new.map(|second| self.second(&recorder, second));
+        view.seconds = new.map(|cell| summary::second(&cell, &cell.sum())).collect();
+        // The nodes' answers before the start are older than what polls have found since.
+        if let Some(leader) = shared.roles.borrow().leader() {
+            let nodes = view.nodes.iter_mut().enumerate();
+            nodes.for_each(|(i, node)| node.leads = Some(usize::from(leader) == i));
+        }
+        Live {
+            view,
+            phase: self.run.phase.get(),
+            elapsed_us: now.since(recorder.windows().0).0,
+            total_us: shared.plan.load.total().0,
+            in_flight: recorder.gauges().0.value(),
+            waiting: recorder.gauges().1.value(),
+            latched: self.latched(),
+            events_received: shared.ledger.borrow().received_by_all(),
+            asked: happened::asked(self.run),
+            wanted: shared.wanted(),
+        }
+    }
+
+    /// The finished seconds from `from` on, after allowing time for their wire timings to arrive.
+    fn finished_seconds(&self, recorder: &Recorder, from: usize, now: Micros) -> Range<usize> {
+        let (start, _, _) = recorder.windows();
+        match self.run.phase.get() {
+            // Time starts with the load. Before that, there are no seconds.
+            Phase::Starting => 0..0,
+            Phase::Draining => from..recorder.seconds().len(),
+            _ => from..((now - Micros(400_000)).since(start).0 / 1_000_000) as usize,
+        }
+    }
+
+    fn slow(&self, slow: &Slow) -> SlowRequest {
+        let shared = &self.run.shared;
+        let Slow { sample, parts, key, id } = slow;
+        let parts = parts.unwrap_or_default();
+        let operation = shared.protocol.operations().get(usize::from(sample.op));
+        SlowRequest {
+            op: operation.map(|op| op.name.clone()).unwrap_or_default(),
+            at_us: sample.issued.since(shared.windows.get().0).0,
+            took_us: slow.took().0,
+            client: Some(sample.client),
+            node: shared.name_of(sample.asked),
+            answered: sample
+                .answered
+                .filter(|node| *node != sample.asked)
+                .map(|node| shared.name_of(node))
+                .unwrap_or_default(),
+            key: key.clone(),
+            outcome: sample.outcome,
+            id: id.clone().unwrap_or_default(),
+            parts_us: [parts.wait, parts.redirect, parts.browser, parts.service, parts.page]
+                .map(|part| part.0),
+        }
+    }
+
+    /// The number of clients that stick to each node. Clients whose home node is the leader are
+    /// never redirected, and are counted there.
+    fn latched(&self) -> Vec<(String, u32)> {
+        let shared = &self.run.shared;
+        let topology = shared.topology.borrow();
+        let mut counts = vec![0_u32; topology.nodes.len()];
+        // Clients that were removed, or that the user may still add, are not counted.
+        let present = || self.run.clients.iter().filter(|c| shared.parking.wants(c.number));
+        for latch in present().filter_map(|c| c.latch.get()) {
+            if let Some(count) = counts.get_mut(usize::from(latch)) {
+                *count += 1;
+            }
+        }
+        // If the leader is unknown, because nobody searched for it, the node with the most
+        // redirected clients is used.
+        let most = || (0..counts.len()).rev().max_by_key(|n| counts[*n]).filter(|n| counts[*n] > 0);
+        let leader = shared.leader.known().map(usize::from).or_else(most);
+        if !shared.plan.disable_leader_stickiness
+            && let Some((leader, count)) = leader.and_then(|n| Some((n, counts.get_mut(n)?)))
+        {
+            let at_home = |home: u16, latch: Option<u16>| {
+                u32::from(latch.is_none() && usize::from(home) == leader)
+            };
+            *count += present().map(|c| at_home(c.home, c.latch.get())).sum::<u32>();
+        }
+        topology
+            .nodes
+            .iter()
+            .zip(counts)
+            .filter(|(_, c)| *c > 0)
+            .map(|(n, c)| (n.name.clone(), c))
+            .collect()
+    }
+
+    fn concurrency(&self, recorder: &Recorder, to: Micros) -> ConcurrencyFile {
+        let load = &self.run.shared.plan.load;
+        let (effective, waiting) = recorder.concurrency(to);
+        ConcurrencyFile {
+            clients: load.clients,
+            effective: short(effective),
+            waiting: short(waiting),
+            littles_law_ratio: self.littles_law_ratio(recorder, to).map(short),
+            offered_per_s: self.offered_per_s(recorder, to).map(short),
+            dropped: self.run.dropped.get(),
+            due: matches!(load.model, Model::Open { .. }).then(|| self.run.due.get()),
+        }
+    }
+
+    fn errors(&self, recorder: &Recorder) -> Vec<ErrorGroup> {
+        let topology = self.run.shared.topology.borrow();
+        let operations = self.run.shared.protocol.operations();
+        let list = recorder.errors.sorted().into_iter();
+        list.map(|(key, tally)| ErrorGroup {
+            outcome: key.outcome,
+            op: operations.get(usize::from(key.op)).map_or_else(String::new, |o| o.name.clone()),
+            node: topology
+                .nodes
+                .get(usize::from(key.node))
+                .map_or_else(String::new, |n| n.name.clone()),
+            text: key.text.clone(),
+            count: tally.count,
+            first_us: tally.first_us,
+            last_us: tally.last_us,
+            samples: tally.samples.clone(),
+        })
+        .collect()
+    }
+
+    fn subscribers(&self) -> SubscribersFile {
+        let ledger = self.run.shared.ledger.borrow();
+        let topology = self.run.shared.topology.borrow();
+        let subscriber = |s: usize| {
+            let counts = ledger.of_all(s);
+            let (disconnects, trouble, _) = ledger.stream(s);
+            SubscriberFile {
+                node: topology
+                    .nodes
+                    .get(s % topology.nodes.len().max(1))
+                    .map_or_else(String::new, |n| n.name.clone()),
+                received: counts.received,
+                duplicates: counts.duplicates,
+                reordered: counts.reordered,
+                lost: counts.lost,
+                missed: counts.missed,
+                down_s: short(ledger.down(s, self.run.shared.clock.now()).as_secs()),
+                disconnects,
+                trouble: trouble.map(ToString::to_string),
+            }
+        };
+        SubscribersFile {
+            list: (0..self.run.shared.plan.subscribers as usize).map(subscriber).collect(),
+            published: ledger.acknowledged_by_all(),
+            delivery: summary::summarize(ledger.delivery()),
+        }
+    }
+
+    fn node_files(&self, recorder: &Recorder, to: Micros) -> Vec<NodeFile> {
+        let topology = self.run.shared.topology.borrow();
+        let leads = self.run.shared.leads.borrow();
+        let list = topology.nodes.iter().enumerate();
+        list.map(|(i, node)| {
+            let tally = recorder.nodes().get(i);
+            let answered = tally.filter(|t| t.sources.wire + t.sources.page_clock > 0);
+            NodeFile {
+                name: node.name.clone(),
+                url: node.url.to_string(),
+                addresses: node
+                    .addresses
+                    .iter()
+                    .filter_map(|l| topology.addresses.get(*l))
+                    .map(|l| l.base.to_string())
+                    .collect(),
+                leads: leads.get(i).copied().flatten(),
+                http_version: tally.map_or(HttpVersion::Unknown, |t| t.http_version).label().into(),
+                timing_header: answered.map(|t| t.timing_header),
+                in_flight: tally.map_or(0.0, |t| short(t.in_flight.mean(to))),
+                slots: node.addresses.iter().map(|l| self.run.shared.slots.limit(*l)).sum(),
+                new_connections: tally.map_or(0, |t| t.new_connections),
+                hops: tally.map_or(0, |t| t.hops),
+                status_requests: tally.map_or(0, |t| t.status_requests),
+                away_us: tally.and_then(|t| t.away).map(|away| away.0),
+                discovered: node.discovered,
+            }
+        })
+        .collect()
+    }
+
+    fn client_files(&self, recorder: &Recorder) -> Vec<ClientFile> {
+        let measured = recorder.measurements();
+        let name = |names: &[String], i: usize| names.get(i).cloned().unwrap_or_default();
+        let client_file = |(client, tally): (&Rc<Client<T, C>>, &ClientTally)| ClientFile {
+            name: format!("entity-{}", client.number),
+            home: name(&measured.nodes, client.home.into()),
+            latched: client.latch.get().map(|node| name(&measured.nodes, node.into())),
+            errors: tally.errors,
+            ops: BTreeMap::from_iter(
+                tally.ops.iter().enumerate().filter(|(_, m)| m.count() > 0).map(|(op, m)| {
+                    let (count, mean_us, sd_us) = (m.count(), short(m.mean()), short(m.sd()));
+                    (name(&measured.operations, op), ClientOpFile { count, mean_us, sd_us })
+                }),
+            ),
+        };
+        // Clients beyond the plan are included only if the user added them.
+        let planned = self.run.shared.plan.load.clients;
+        let took_part = |(client, tally): &(&Rc<Client<T, C>>, &ClientTally)| {
+            client.number < planned || tally.errors > 0 || tally.ops.iter().any(|m| m.count() > 0)
+        };
+        self.run.clients.iter().zip(recorder.clients()).filter(took_part).map(client_file).collect()
+    }
+}
