@@ -152,6 +152,12 @@ questions! {
         /// Only if the user asked for extra addresses. Never saved.
         api_key: Option<String>,
     } -> Vec<NodeCheck>;
+    /// Ask the only node of a plan for its status, for a few seconds at most.
+    Identify {
+        plan_json: String,
+        /// Never saved.
+        api_key: Option<String>,
+    } -> Vec<NodeCheck>;
     /// Send one request of each operation of a plan.
     Try {
         plan_json: String,

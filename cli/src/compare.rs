@@ -3,6 +3,8 @@
 use std::rc::Rc;
 
 use anyhow::{Result, ensure};
+use fwit_present::compared_runs::Look;
+use fwit_present::document::comparison::{Compared, document};
 use fwit_report::run::compare::{Comparison, compare};
 use fwit_report::run::intervals::{Job, Seconds, apply};
 use fwit_report::run::view::Measure;
@@ -24,13 +26,22 @@ pub fn carry_out(flags: &CompareFlags) -> Result<()> {
     }
     ensure!(runs.len() >= 2, "a comparison takes two runs or more: name another file");
     let comparison = compared(&runs);
+    let runs: Vec<_> = runs.iter().map(|run| &run.view).collect();
+    let looks: Vec<_> = (0..runs.len()).map(Look::of_place).collect();
+    let document = document(Compared {
+        comparison: &comparison,
+        runs: &runs,
+        whole_runs: &runs,
+        looks: &looks,
+        intervals: None,
+    });
     if flags.json {
         terminal::print(&(fwit_model::json::write(&comparison) + "\n"))?;
     } else if flags.markdown {
-        terminal::print(&fwit_export::comparison(&comparison).text)?;
+        terminal::print(&fwit_export::markdown(&document))?;
     } else {
         let mut sheet = Sheet::new(terminal::width());
-        show::comparison(&mut sheet, &comparison);
+        show::document::write(&mut sheet, &document, |_| ());
         terminal::print(&sheet.text())?;
     }
     Ok(())

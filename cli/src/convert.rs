@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail};
-use fwit_export::{Choice, Document, Form, export};
+use fwit_export::{Choice, Exported, Form, export};
 use fwit_model::json;
 use fwit_present::library::file_name;
 use fwit_quantities::sample::Measure;
@@ -27,7 +27,7 @@ pub fn convert(flags: &ConvertFlags) -> Result<()> {
     let folder = flags.output.as_ref().filter(|path| path.is_dir());
     if let Some(folder) = folder {
         for run in files::runs_as(&flags.file, &flags.read)? {
-            let Document { name, text, .. } = converted(&run, form, &choice)?;
+            let Exported { name, text, .. } = converted(&run, form, &choice)?;
             let path = folder.join(name);
             files::write(&path, &text)?;
             terminal::tell(&path.display().to_string());
@@ -56,10 +56,10 @@ fn by_ending(path: &Path) -> Option<Form> {
 }
 
 /// Converts a run to a format; `None` is fwit's own.
-fn converted(run: &Run, form: Option<Form>, choice: &Choice) -> Result<Document> {
+fn converted(run: &Run, form: Option<Form>, choice: &Choice) -> Result<Exported> {
     let Some(form) = form else {
         let name = file_name(&run.view.name, &run.view.id);
-        return Ok(Document { name, mime: "application/json", text: json::write(&run.file) });
+        return Ok(Exported { name, mime: "application/json", text: json::write(&run.file) });
     };
     export(form, &run.file, &run.view, choice)
         .with_context(|| format!("{} can't become {}", run.from, form.label()))
@@ -68,7 +68,7 @@ fn converted(run: &Run, form: Option<Form>, choice: &Choice) -> Result<Document>
 /// Writes the report of a run.
 pub fn report(flags: &ReportFlags) -> Result<()> {
     let run = files::run(&flags.run)?;
-    let Document { name, text, .. } = converted(&run, Some(Form::Report), &Choice::default())?;
+    let Exported { name, text, .. } = converted(&run, Some(Form::Report), &Choice::default())?;
     let path = flags.output.clone().unwrap_or_else(|| PathBuf::from(name));
     files::write(&path, &text)?;
     if path.as_os_str() != "-" {

@@ -211,7 +211,8 @@ pub fn check(flags: &CheckFlags) -> Result<Exit> {
     let ops: Vec<&str> = run.view.by_op.iter().filter_map(|row| row.op.as_deref()).collect();
     let gate = Gate::read(&flags.gate, &ops)?;
     let mut sheet = Sheet::new(terminal::width());
-    show::thresholds(&mut sheet, &run.view.thresholds);
+    let thresholds = fwit_present::document::lead::thresholds(&run.view.thresholds);
+    show::document::blocks(&mut sheet, thresholds.as_slice());
     let exit = gate.judge(&run, &mut sheet)?;
     let judges = !run.view.thresholds.is_empty() || !flags.gate.fail_on.is_empty();
     if !judges && run.view.verification.is_none() {

@@ -1,21 +1,21 @@
-//! The current run: progress, main numbers, and charts over time. Its tables are in
-//! [`super::live_tables`].
+//! The current run: its progress, and its document so far.
 
 use leptos::prelude::*;
 
-use super::charts::LiveCharts;
+use super::blocks::{Interaction, computed};
 use super::live_controls::LiveControls;
-use super::live_tables::{Clients, Errors, Nodes, Operations, Parts};
-use super::parts::{Headlines, Icon, NodeStrip, Tile, Verdict};
+use super::live_controls::UsualFault;
+use super::parts::Icon;
+use super::sections::DocumentView;
 use super::state::{Engine, PlanForm, Status};
 use fwit_model::plan::PlanDraft;
-use fwit_present::nodes;
+use fwit_present::document::Control;
+use fwit_present::document::live::document;
+use fwit_present::figure;
 use fwit_present::sentence;
 use fwit_present::simulated::{self, Done};
-use fwit_present::table::{Column, cell, failures};
-use fwit_present::{capacity, figure};
-use fwit_quantities::units::three_digits;
-use fwit_report::run::view::{Live, Measure, Phase};
+use fwit_present::view_state::Tab;
+use fwit_report::run::view::Phase;
 
 /// The live view. Without a run, it shows what to do next.
 #[component]
@@ -137,64 +137,32 @@ pub fn Silent(engine: Engine) -> impl IntoView {
 fn Running(engine: Engine) -> impl IntoView {
     let name = move || engine.plan.with(|p| p.as_ref().map(|p| p.name.clone()).unwrap_or_default());
     let about = move || engine.plan.with(|p| p.as_ref().map(sentence::plan).unwrap_or_default());
-    let health = Memo::new(move |_| engine.live.with(|l| (l.health.clone(), l.thresholds.clone())));
-    let headlines = Memo::new(move |_| engine.live.with(|l| l.headlines.clone()));
-    let nodes = Memo::new(move |_| engine.live.with(|live| nodes::lines(live)));
-    let marks = Memo::new(move |_| {
-        engine
-            .live
-            .with(|l| (l.health.annotations.clone(), l.timeline.clone(), l.leadership.clone()))
-    });
-    let warmup_s =
-        engine.plan.with_untracked(|p| p.as_ref().map_or(0.0, |p| p.load.warmup.as_secs()));
-    // The verdict on the instrument is shown only after the warm-up.
-    let measuring = Memo::new(move |_| {
-        engine.live.with(|l| matches!(l.phase, Phase::Measuring | Phase::Draining))
-    });
-    let simulated = engine.is_simulated();
-    let searches = Memo::new(move |_| {
-        engine.live.with(|l| l.capacity.as_ref().map(|found| capacity::progress(found, l.wanted)))
-    });
+    let total_s =
+        engine.plan.with_untracked(|p| p.as_ref().map_or(0.0, |p| p.load.total().as_secs()));
+    let tab = RwSignal::new(Tab::default());
+    let document =
+        computed(move || document(&engine.live.read(), &engine.history.read(), total_s, tab.get()));
+    let can_change = !engine.is_simulated() && engine.experiment.with_untracked(Option::is_none);
+    let control = move |control| {
+        (can_change && control == Control::Load)
+            .then(|| view! { <LiveControls engine /> })
+            .into_any()
+    };
+    let (control, cursor) = (Some(Callback::new(control)), Some(RwSignal::new(None)));
+    let with = Interaction { control, cursor, ..Interaction::default() };
     view! {
         <Silent engine />
         <div class="view-head">
             <h1>{name}</h1>
             <p class="lead">{about}</p>
         </div>
-        <Progress engine />
-        {move || searches.get().map(|text| view! { <p class="answer">{text}</p> })}
-        <div class="live-said">
-            {move || view! { <Headlines lines=headlines.get() /> }}
-            {move || {
-                let (health, thresholds) = health.get();
-                if measuring.get() {
-                    let quiet = headlines.with(|lines| !lines.is_empty());
-                    view! { <Verdict health thresholds simulated quiet /> }.into_any()
-                } else {
-                    view! {
-                        <p class="verdict">"The warm-up is not judged, and counts for nothing."</p>
-                    }
-                        .into_any()
-                }
-            }}
-        </div>
-        <NodeStrip lines=nodes />
-        <Tiles engine />
-        <LiveCharts history=engine.history marks warmup_s />
-        {(!simulated && engine.experiment.with_untracked(Option::is_none))
-            .then(|| view! { <LiveControls engine /> })}
-        <Operations engine />
-        <Nodes engine />
-        <div class="columns">
-            <Errors engine />
-            <Clients engine />
-        </div>
-        <Parts engine />
+        <Progress engine can_change />
+        <DocumentView document tab with />
     }
 }
 
 #[component]
-fn Progress(engine: Engine) -> impl IntoView {
+fn Progress(engine: Engine, can_change: bool) -> impl IntoView {
     let stopping = Memo::new(move |_| engine.status.get() == Status::Stopping);
     let phase = Memo::new(move |_| engine.live.with(|l| l.phase));
     let takes = engine.plan.with_untracked(|p| p.as_ref().and_then(simulated::run_takes));
@@ -236,6 +204,7 @@ fn Progress(engine: Engine) -> impl IntoView {
                 {move || if stopping.get() { "stopping" } else { sentence::phase(phase.get()) }}
             </span>
             <span class="progress-left">{left}</span>
+            {can_change.then(|| view! { <UsualFault engine /> })}
             <button
                 type="button"
                 class="button button-stop"
@@ -248,44 +217,5 @@ fn Progress(engine: Engine) -> impl IntoView {
             </button>
             <p class="visually-hidden" aria-live="polite">{spoken}</p>
         </div>
-    }
-}
-
-/// The main numbers so far.
-#[component]
-pub fn Tiles(engine: Engine) -> impl IntoView {
-    let text_of = move |text: fn(&Live) -> String| Signal::derive(move || engine.live.with(text));
-    view! {
-        <dl class="tiles">
-            <Tile
-                name="Throughput"
-                unit="/s"
-                value=text_of(|l| three_digits(l.total.rate_per_s))
-                note=text_of(|l| format!("{} answers", figure::count(l.total.answers())))
-            />
-            <Tile
-                name="p50, latency"
-                unit="ms"
-                value=text_of(|l| cell(Column::Percentile(0), &l.total, Measure::Cluster).text)
-                note=text_of(|l| format!("mean {} ms", figure::mean_and_max(&l.total.cluster).0))
-            />
-            <Tile
-                name="p99, latency"
-                unit="ms"
-                value=text_of(|l| cell(Column::Percentile(3), &l.total, Measure::Cluster).text)
-                note=text_of(|l| format!("max {} ms", figure::mean_and_max(&l.total.cluster).1))
-            />
-            <Tile
-                name="Errors"
-                value=text_of(|l| figure::count(l.total.errors()))
-                note=text_of(|l| match l.total.errors() {
-                    0 => "none".to_string(),
-                    _ => failures(&l.total),
-                })
-                tone=Signal::derive(move || {
-                    if engine.live.with(|l| l.total.errors() > 0) { "bad" } else { "" }
-                })
-            />
-        </dl>
     }
 }

@@ -1,4 +1,4 @@
-//! Controls during a run: who leads, what the plan asks the user to do, changes of the load, manual
+//! Controls during a run:  what the plan asks the user to do, changes of the load, manual
 //! faults, and notes. All of this is saved with the run.
 
 use leptos::prelude::*;
@@ -7,18 +7,12 @@ use super::parts::Icon;
 use super::state::Engine;
 use fwit_engine::controls::Control;
 use fwit_model::plan::{Model, Plan};
-use fwit_present::happened;
 use fwit_quantities::units::{decimal, three_digits};
-use fwit_report::run::view::TimelineEvent;
 
 #[component]
 pub fn LiveControls(engine: Engine) -> impl IntoView {
     let plan = engine.plan.get_untracked();
     let asked = Memo::new(move |_| engine.live.with(|l| l.asked.clone()));
-    let leader = Memo::new(move |_| {
-        engine.live.with(|l| l.leadership.as_ref().map(happened::leadership).unwrap_or_default())
-    });
-    let timeline = Memo::new(move |_| engine.live.with(|l| l.timeline.clone()));
     view! {
         {move || {
             asked
@@ -40,9 +34,7 @@ pub fn LiveControls(engine: Engine) -> impl IntoView {
                 })
                 .collect_view()
         }}
-        <section class="panel" aria-label="Change the running load">
-            <h2>"Change the running load"</h2>
-            {move || leader.get().into_iter().map(|text| view! { <p>{text}</p> }).collect_view()}
+        <section aria-label="Change the running load">
             <div class="live-controls">
                 {plan.map(|plan| view! {
                     <Level engine open=matches!(plan.load.model, Model::Open { .. }) />
@@ -50,25 +42,22 @@ pub fn LiveControls(engine: Engine) -> impl IntoView {
                 })}
                 <Note engine />
             </div>
-            {move || {
-                let events = timeline.get();
-                (!events.is_empty()).then(|| view! { <Events events /> })
-            }}
-        </section>
+            </section>
     }
 }
 
+/// One button for the protocol's first fault that can be undone, at the leader.
 #[component]
-fn Events(events: Vec<TimelineEvent>) -> impl IntoView {
-    // The latest first. Long runs have many events.
-    let rows = events.into_iter().rev().take(20);
-    view! {
-        <ul class="event-list">
-            {rows
-                .map(|e| view! { <li><span class="number">{happened::at(e.at_s)}</span>{e.words}</li> })
-                .collect_view()}
-        </ul>
-    }
+pub fn UsualFault(engine: Engine) -> impl IntoView {
+    let protocol = engine.plan.get_untracked()?.cluster.protocol;
+    let fault = protocol.faults().iter().find(|fault| fault.has_undo() && !fault.at_leader);
+    let name = &fault.filter(|_| protocol.finds_leader())?.name;
+    let line = format!("{name} leader for 5s");
+    Some(view! {
+        <button type="button" class="button" on:click=move |_| engine.control(Control::Act(line.clone()))>
+            {format!("{} leader for 5 s", fwit_quantities::units::capital(name))}
+        </button>
+    })
 }
 
 /// Changes the number of clients, or the rate, from now on.

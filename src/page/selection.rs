@@ -5,14 +5,16 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
-use super::chart::Slot;
-use super::parts::PartsBars;
+use super::blocks::plain;
 use super::state::{Library, ResultFilters};
 use crate::messages::{Opened, RunKey};
+use fwit_present::document::{Block, Link, Table, pictures};
 use fwit_present::selection::{SelectionLine, about, lines};
+use fwit_present::slowest;
 use fwit_present::{charts, parts};
 use fwit_report::run::select::{Selected, Selection};
 use fwit_report::run::view::Measure;
+use fwit_report::run::view::RunView;
 
 #[component]
 pub fn SelectionPanel(run: Arc<Opened>, looked: ResultFilters) -> impl IntoView {
@@ -59,9 +61,18 @@ pub fn SelectionPanel(run: Arc<Opened>, looked: ResultFilters) -> impl IntoView 
     let names = |list: Vec<String>| if list.len() > 1 { list } else { Vec::new() };
     let all_ops = names(run.view.by_op.iter().filter_map(|r| r.op.clone()).collect());
     let all_nodes = names(run.view.nodes.iter().map(|n| n.name.clone()).collect());
+    let pointed = run.clone();
+    let slowest = move || slowest::of_second(&pointed.view, looked.cursor.get()?.max(0.0) as u32);
     view! {
-        <section class="selection" aria-labelledby="selection-title">
-            <h3 id="selection-title" class="visually-hidden">"Selection"</h3>
+        <Show when=move || !wanted.with(Selection::is_all)>
+            <p class="part-chip">
+                <button type="button" class="chip" aria-pressed="true" title="Show the whole run" on:click=clear>
+                    {move || wanted.with(fwit_present::selection::name)}
+                    " ✕"
+                </button>
+            </p>
+        </Show>
+        <section class="selection" aria-label="Selection">
             <p class="row">
                 <span class="hint" role="status">{move || wanted.with(about)}</span>
                 <Show when=move || !wanted.with(Selection::is_all)>
@@ -69,6 +80,7 @@ pub fn SelectionPanel(run: Arc<Opened>, looked: ResultFilters) -> impl IntoView 
                         "Show all"
                     </button>
                 </Show>
+                <span class="hint pointed">{slowest}</span>
             </p>
             {(all_ops.len() + all_nodes.len() > 0)
                 .then(|| {
@@ -86,7 +98,7 @@ pub fn SelectionPanel(run: Arc<Opened>, looked: ResultFilters) -> impl IntoView 
                 Some(Err(error)) => view! { <p class="wrong" role="alert">{error}</p> }.into_any(),
                 Some(Ok(selected)) => {
                     let run = run.clone();
-                    view! { <Numbers run selected measure /> }.into_any()
+                    plain(move || numbers(&run.view, &selected, measure.get()))
                 }
             }}
         </section>
@@ -130,79 +142,19 @@ fn Choices(
     })
 }
 
-/// The numbers of the part, with those of the whole run below, the part's distribution, and where
-/// its time went.
-#[component]
-fn Numbers(run: Arc<Opened>, selected: Arc<Selected>, measure: RwSignal<Measure>) -> impl IntoView {
-    let (curves, spread, whole) = (selected.clone(), selected.clone(), run.clone());
-    let empty = selected.run.total.issued == 0;
-    let compared_runs = [("selection", &selected.run), ("whole run", &run.view)];
-    let bars =
-        parts::run_bars(compared_runs.into_iter().map(|(name, run)| (name.to_string(), run)));
-    // Not shown if there are only bars of the whole run.
-    let bars = Some(bars).filter(|bars| bars.len() == compared_runs.len());
-    let rows = move || lines(&selected, &run.view, charts::series_measure(measure.get()));
-    let row = |line: SelectionLine| {
-        view! {
-            <tr class=line.whole.then_some("table-total")>
-                <th scope="row">{line.name}</th>
-                {line.cells.into_iter().map(|c| view! { <td class="number">{c}</td> }).collect_view()}
-            </tr>
-        }
-    };
-    view! {
-        <div
-            class="table-scroll"
-            tabindex="0"
-            role="region"
-            aria-label="The selection in numbers"
-        >
-            <table class="table">
-                <caption class="visually-hidden">"The selection in numbers"</caption>
-                <thead>
-                    <tr>
-                        <th scope="col">{move || charts::series_measure(measure.get()).label()}</th>
-                        {SelectionLine::HEADINGS
-                            .map(|(name, unit)| {
-                                view! {
-                                    <th scope="col" class="number">
-                                        {name}
-                                        {(!unit.is_empty()).then(|| view! { " " <small>{unit}</small> })}
-                                    </th>
-                                }
-                            })}
-                    </tr>
-                </thead>
-                <tbody>{move || rows().into_iter().map(row).collect_view()}</tbody>
-            </table>
-        </div>
-        {(!empty)
-            .then(|| {
-                view! {
-                    <div class="charts">
-                        <Slot
-                            make=move || {
-                                charts::selected_percentiles(
-                                    &curves,
-                                    &whole.view,
-                                    charts::series_measure(measure.get()),
-                                )
-                            }
-                            empty="No latency was recorded in this part."
-                        />
-                        <Slot
-                            make=move || charts::selected_spread(&spread)
-                            empty="No latency was recorded in this part."
-                        />
-                    </div>
-                }
-            })}
-        {bars
-            .map(|bars| {
-                view! {
-                    <h4>"Where its time goes"</h4>
-                    <PartsBars bars=Signal::stored(bars) />
-                }
-            })}
-    }
+/// The numbers of the part with those of the whole run, its distribution, and where its time went.
+fn numbers(run: &RunView, part: &Selected, measure: Measure) -> Vec<Block> {
+    let measure = charts::series_measure(measure);
+    let rows = lines(part, run, measure).into_iter().map(|line| (line.name, line.cells.into()));
+    let table = Table::of_figures(
+        "The selection in numbers",
+        measure.label(),
+        &SelectionLine::HEADINGS,
+        rows.collect(),
+    );
+    let curves =
+        vec![charts::selected_percentiles(part, run, measure), charts::selected_spread(part)];
+    let bars = parts::run_bars([("selection".into(), &part.run), ("whole run".into(), run)]);
+    let bars = (bars.len() == 2).then_some(Block::Parts(bars));
+    [table.block(), pictures(260.0, Link::None, curves)].into_iter().chain(bars).collect()
 }

@@ -130,19 +130,19 @@ fn Charts(trend: Memo<Trend>) -> impl IntoView {
             </p>
             <div class="charts">
                 <Slot
-                    make=move || trend.with(Trend::throughput)
+                    make=move || trend.with(Trend::throughput).map_err(|e| e.to_string())
                     cursor=Some(cursor)
                     stretch=Some(stretch)
                     on_pick=Some(open)
                 />
                 <Slot
-                    make=move || trend.with(Trend::latency)
+                    make=move || trend.with(Trend::latency).map_err(|e| e.to_string())
                     cursor=Some(cursor)
                     stretch=Some(stretch)
                     on_pick=Some(open)
                 />
                 <Slot
-                    make=move || trend.with(Trend::errors)
+                    make=move || trend.with(Trend::errors).map_err(|e| e.to_string())
                     cursor=Some(cursor)
                     stretch=Some(stretch)
                     on_pick=Some(open)

@@ -3,11 +3,11 @@
 use gloo_timers::future::TimeoutFuture;
 use leptos::prelude::*;
 
-use super::chart::Slot;
-use super::parts::Tile;
+use super::blocks::plain;
 use crate::browser::links::fetch_text;
 use fwit_present::charts::{self, Marks};
-use fwit_present::watch::{HEADS, SeenRow, cells, place, rows};
+use fwit_present::document::{Block, Cell, Link, Table, Tile, Tone, number, pictures, words};
+use fwit_present::watch::{HEADS, cells, place, rows};
 use fwit_report::run::watch::Watched;
 
 /// The address of the state, and the time between two requests, ms.
@@ -71,18 +71,11 @@ fn Nothing(why: String) -> impl IntoView {
 #[component]
 fn Under(watched: Signal<Watched>, is_over: bool) -> impl IntoView {
     let text_of = move |text: fn(&Watched) -> String| Signal::derive(move || watched.with(text));
-    let sum = Memo::new(move |_| watched.with(|w| cells(&w.now.sum)));
-    let cell =
-        move |i: usize| Signal::derive(move || sum.with(|s| s.get(i).cloned().unwrap_or_default()));
     let share = Memo::new(move |_| {
         watched.with(|w| {
             (1_000 * w.now.elapsed.min(w.now.total).0).checked_div(w.now.total.0).unwrap_or(0)
         })
     });
-    let browsers = Memo::new(move |_| watched.with(|w| rows(&w.now)));
-    let seconds = Memo::new(move |_| watched.with(|w| w.seconds.clone()));
-    let cursor = RwSignal::new(None);
-    let none = Signal::derive(String::new);
     view! {
         <div class="view-head">
             <h1>{text_of(|w| w.name.clone())}</h1>
@@ -110,55 +103,28 @@ fn Under(watched: Signal<Watched>, is_over: bool) -> impl IntoView {
             ></progress>
             <span>{text_of(|w| place(&w.now))}</span>
         </div>
-        <dl class="tiles">
-            <Tile name="Throughput" unit="/s" value=cell(1) note=Signal::derive(move || {
-                sum.with(|[answers, ..]| format!("{answers} answers"))
-            }) />
-            <Tile name="p50, latency" unit="ms" value=cell(3) note=none />
-            <Tile name="p99, latency" unit="ms" value=cell(4) note=none />
-            <Tile name="Errors" value=cell(2) note=none />
-            <Tile name="In flight" value=cell(5) note=none />
-        </dl>
-        <section class="panel charts" aria-label="Over time">
-            <Slot
-                make=move || seconds.with(|s| charts::throughput(s, Marks::default()))
-                height=220.0
-                cursor=Some(cursor)
-                waits=true
-            />
-            <Slot
-                make=move || seconds.with(|s| charts::concurrency(s, Marks::default()))
-                height=220.0
-                cursor=Some(cursor)
-                waits=true
-            />
-        </section>
-        <section class="panel">
-            <h2>"Browsers"</h2>
-            <div class="table-scroll" tabindex="0" role="region" aria-label="Browsers">
-                <table class="table">
-                    <thead>
-                        <tr>
-                            <th scope="col">"browser"</th>
-                            <th scope="col">"state"</th>
-                            {HEADS.map(|head| view! { <th scope="col" class="number">{head}</th> })}
-                        </tr>
-                    </thead>
-                    <tbody>{move || browsers.get().into_iter().map(row).collect_view()}</tbody>
-                </table>
-            </div>
-        </section>
+        {plain(move || watched.with(numbers))}
     }
 }
 
-fn row(browser: SeenRow) -> impl IntoView {
-    view! {
-        <tr>
-            <th scope="row" class="name">{browser.name}</th>
-            <td class="wrap" class:wrong=browser.doubt>
-                {browser.says}
-            </td>
-            {browser.cells.map(|cell| view! { <td class="number">{cell}</td> })}
-        </tr>
-    }
+fn numbers(watched: &Watched) -> Vec<Block> {
+    let [answers, rate, errors, p50, p99, in_flight] = cells(&watched.now.sum);
+    let tile =
+        |name, value, unit| Tile { name, value, unit, note: String::new(), tone: Tone::Plain };
+    let tiles = vec![
+        Tile { note: format!("{answers} answers"), ..tile("Throughput", rate, "/s") },
+        tile("p50 latency", p50, "ms"),
+        tile("p99 latency", p99, "ms"),
+        tile("Errors", errors, ""),
+        tile("In flight", in_flight, ""),
+    ];
+    let charts = [charts::throughput, charts::concurrency]
+        .map(|chart| chart(&watched.seconds, Marks::default()));
+    let heads = ["browser", "state"].map(words).into_iter().chain(HEADS.map(number));
+    let rows = rows(&watched.now).into_iter().map(|browser| {
+        let state = Cell::toned(browser.says, if browser.doubt { Tone::Bad } else { Tone::Plain });
+        [browser.name.into(), state].into_iter().chain(browser.cells.map(Cell::from)).collect()
+    });
+    let table = Table::new("Browsers", heads.collect(), rows.collect());
+    vec![Block::Tiles(tiles), pictures(220.0, Link::None, charts.into()), table.block()]
 }

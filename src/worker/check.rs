@@ -63,6 +63,20 @@ pub(super) async fn look_for_addresses(
     Ok(ask(&port, &plan_json, api_key, effort).await.unwrap_or_default())
 }
 
+/// Asks twice, because the first round trip includes the connection's start.
+pub(super) async fn identify(
+    port: Port,
+    plan_json: String,
+    api_key: Option<String>,
+) -> Result<Vec<NodeCheck>, String> {
+    ask(&port, &plan_json, api_key, |_| Effort {
+        rounds: 2,
+        patience: Micros(3_000_000),
+        blindly: true,
+    })
+    .await
+}
+
 async fn ask(
     port: &Port,
     plan_json: &str,

@@ -4,7 +4,7 @@ use std::cell::RefCell;
 
 use crate::messages::{ExportedFile, LINK, Opened, RunKey};
 use crate::run_cache::RunCache;
-use fwit_export::{Choice, Document, Form, export};
+use fwit_export::{Choice, Exported, Form, export};
 use fwit_report::run::select::{Selected, Selection, part, select};
 use fwit_report::run::{link, summary};
 use fwit_run::read;
@@ -61,7 +61,7 @@ impl Files {
         self.with(key, json, |file| {
             let view = summary::view(file);
             let document = export(form, file, &view, &Choice::default());
-            let Document { name, mime, text } = document.map_err(|error| error.to_string())?;
+            let Exported { name, mime, text } = document.map_err(|error| error.to_string())?;
             Ok(ExportedFile { name, mime: mime.into(), text })
         })
     }

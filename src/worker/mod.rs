@@ -26,8 +26,8 @@ use wasm_bindgen::prelude::*;
 use web_sys::{Blob, DedicatedWorkerGlobalScope, MessageEvent};
 
 use crate::messages::{
-    self, Ask, Calibrate, Check, Export, Failure, FindAddresses, FromWorker, Open, Opened,
-    OpenedExperiment, OpenedItem, Part, Question, Recover, Select, ToWorker, Try,
+    self, Ask, Calibrate, Check, Export, Failure, FindAddresses, FromWorker, Identify, Open,
+    Opened, OpenedExperiment, OpenedItem, Part, Question, Recover, Select, ToWorker, Try,
 };
 use fwit_engine::controls::Control;
 use fwit_engine::live_run::{CannotStart, Stop};
@@ -234,6 +234,12 @@ fn answer(
         Question::FindAddresses(FindAddresses { plan_json, api_key }) => {
             let look = check::look_for_addresses(port.clone(), plan_json, api_key);
             port.answer_after::<FindAddresses>(number, look);
+        }
+        Question::Identify(Identify { plan_json, api_key }) => {
+            port.answer_after::<Identify>(
+                number,
+                check::identify(port.clone(), plan_json, api_key),
+            );
         }
         Question::Try(Try { plan_json, api_key }) => {
             port.answer_after::<Try>(number, trial::send(port.clone(), plan_json, api_key));

@@ -88,6 +88,7 @@ mod tests {
             a: "A".into(),
             b: "B".into(),
             variant: 1,
+            warnings: Vec::new(),
             headline: "headline".into(),
             orders: [10, 10],
             excluded: [[0, 20]; 2],

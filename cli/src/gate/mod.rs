@@ -141,7 +141,7 @@ pub fn experiment(view: &ExperimentView, flags: &VerdictFlags) -> Result<Exit> {
     if let Some(path) = &flags.junit {
         files::write(path, &junit::xml(&view.name, 0.0, &checks))?;
     }
-    let text = fwit_export::experiment(view).text;
+    let text = fwit_export::markdown(&fwit_present::document::experiment::document(view));
     if let Some(path) = &flags.markdown {
         files::write(path, &text)?;
     }

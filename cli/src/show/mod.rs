@@ -1,21 +1,18 @@
 //! `fwit show`: prints the contents of result files of any supported tool.
 
-mod comparison;
-mod experiment;
+pub mod document;
 mod histogram;
-mod run;
 
 use anyhow::Result;
+use fwit_present::document::{experiment, run};
 use fwit_present::sentence;
+use fwit_report::experiment::view::ExperimentView;
+use fwit_report::run::view::RunView;
 
 use crate::files::Opened;
 use crate::flags::ShowFlags;
 use crate::groups::Group;
 use crate::terminal::{self, Sheet, Tone};
-
-pub use comparison::comparison;
-pub use experiment::experiment;
-pub use run::{run, thresholds};
 
 /// Prints files, one after the other.
 ///
@@ -51,4 +48,21 @@ pub fn carry_out(flags: &ShowFlags) -> Result<()> {
         terminal::print(&sheet.text())?;
     }
     failed.map_or(Ok(()), Err)
+}
+
+pub fn run(sheet: &mut Sheet, view: &RunView) {
+    let built = run::document(view, run::Filters::default());
+    document::write(sheet, &built, |sheet| histogram::of(sheet, view));
+    if let Some(source) = view.source.as_ref().filter(|source| !source.readings.is_empty()) {
+        let readings = source.readings.join(", ");
+        sheet.item(
+            "!",
+            Tone::Warn,
+            &format!("Another reading can be chosen with --read-as: {readings}."),
+        );
+    }
+}
+
+pub fn experiment(sheet: &mut Sheet, view: &ExperimentView) {
+    document::write(sheet, &experiment::document(view), |_| ());
 }

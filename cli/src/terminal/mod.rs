@@ -12,7 +12,7 @@ mod tone;
 use std::io::{self, Write as _};
 
 pub use sheet::Sheet;
-pub use table::{Cell, Column, Table};
+pub use table::{Cell, Column, Table, cut};
 pub use tone::{Tone, clean};
 
 /// Maximum width of prose: longer lines are hard to read.

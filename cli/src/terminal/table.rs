@@ -128,7 +128,7 @@ impl Table {
 }
 
 /// Shortens a text to a width.
-fn cut(text: &str, width: usize) -> String {
+pub fn cut(text: &str, width: usize) -> String {
     if display_width(text) <= width {
         return text.to_string();
     }

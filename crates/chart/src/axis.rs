@@ -58,7 +58,7 @@ impl Axis {
 
 const TOP: f64 = 22.0;
 const TOP_BARE: f64 = 10.0;
-const BOTTOM: f64 = 40.0;
+pub(crate) const BOTTOM: f64 = 40.0;
 const RIGHT: f64 = 14.0;
 const TICK: f64 = 4.0;
 /// Left edge of a plot whose row names are above the rows. If names are beside the plot, it begins

@@ -132,21 +132,6 @@ impl Readout {
     }
 }
 
-/// Number of characters that the longest value of a series needs, estimated from a sample of
-/// positions. A legend that reserves this width does not move when the cursor appears.
-pub fn value_room(chart: &dyn Chart, frame: &Frame) -> usize {
-    const PLACES: u32 = 24;
-    let [left, right] = frame.x.range();
-    let longest = |i: u32| {
-        let px = left + (right - left) * f64::from(i) / f64::from(PLACES);
-        let cursor = Some(Cursor { x: frame.x.value(px), y: None });
-        let readout = chart.readout(&Viewport { cursor, ..Viewport::default() }, frame);
-        let of_series = readout.values.iter().filter(|v| v.series.is_some());
-        of_series.map(|v| v.value.chars().count()).max().unwrap_or(0)
-    };
-    (0..=PLACES).map(longest).max().unwrap_or(0)
-}
-
 /// The data of a chart as a table, whose rows are made only when they are shown.
 pub struct Table<'a> {
     /// Names of the columns, units included.

@@ -317,7 +317,7 @@ impl Chart for Heatmap {
         let [low, high] = self.used.unwrap_or([0, g.bins.saturating_sub(1)]);
         let y_domain = [g.edge(low), g.edge(high + 1)];
         let (frame, furniture) = axis::xy(
-            size,
+            self.marks.above_lanes(size),
             &self.x_axis,
             view.domain(self.domain()),
             &self.y_axis,
@@ -382,9 +382,17 @@ impl Chart for Heatmap {
         let mut values = Vec::new();
         if let Some(b) = bin {
             let value = count(u64::from(self.column(column)[b]));
-            values.push(Reading { series: None, label: self.bin_text(b), value });
+            values.push(Reading {
+                series: None,
+                label: format!("requests of {}", self.bin_text(b)),
+                value,
+            });
         }
-        values.push(Reading { series: None, label: "all".to_owned(), value: count(total) });
+        values.push(Reading {
+            series: None,
+            label: "all requests".to_owned(),
+            value: count(total),
+        });
         let at = self.grid.time(column)..self.grid.time(column + 1);
         for line in &self.lines {
             if let Some([_, y]) = line.points.iter().find(|[x, _]| at.contains(x)) {

@@ -170,7 +170,9 @@ impl Chart for IntervalChart {
             data.push(Item::Rects { rects: vec![rect], fill: Fill::faded(ColourName::Band, 0.35) });
         }
         let x = frame.x.px(self.reference);
-        let ends = vec![[Point::new(x, plot.y), Point::new(x, plot.bottom())]];
+        // The line leaves out names that are above their rows.
+        let bottoms = (1..=self.rows.len()).map(|i| frame.y.px(i as f64));
+        let ends = bottoms.map(|y| [Point::new(x, y - rows.room), Point::new(x, y)]).collect();
         data.push(Item::Segments {
             ends,
             stroke: Stroke::px(ColourName::Text, 1.0).dashed(Dash::Dashed),

@@ -289,8 +289,14 @@ impl Chart for LineChart {
     fn draw(&self, view: &Viewport, size: Size, measure: Measure<'_>) -> Figure {
         let x_domain = view.domain(self.domain());
         let y_domain = self.y_domain(view, x_domain, axis::plot_height(size, &self.y_axis));
-        let (frame, furniture) =
-            axis::xy(size, &self.x_axis, x_domain, &self.y_axis, y_domain, measure);
+        let (frame, furniture) = axis::xy(
+            self.marks.above_lanes(size),
+            &self.x_axis,
+            x_domain,
+            &self.y_axis,
+            y_domain,
+            measure,
+        );
         let mut scene = Scene::new(size);
         let mut over = Vec::new();
         let mut data = self.marks.items(&frame, measure, false, &mut over);

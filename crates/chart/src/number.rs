@@ -150,6 +150,7 @@ impl Quantity {
             }
             Self::Count => fixed(v, if v.fract() == 0.0 { 0 } else { 1 }),
             Self::Share => format!("{} %", three(v * 100.0)),
+            Self::Change if v.abs() < 0.000_5 => "0 %".into(),
             Self::Change if v > 0.0 => format!("+{} %", three(v * 100.0)),
             Self::Change => format!("{} %", three(v * 100.0)),
             Self::Rank => rank(v),

@@ -1,14 +1,14 @@
-//! Marked spans of time, and the lane below the data, which shows for example who led. All charts
+//! Marked spans of time, and the lanes below the axis, which show events and who led. All charts
 //! over time use them.
 
 use super::axis;
 use super::colour::{ColourName, Fill};
 use super::number::Quantity;
 use super::scale::Frame;
-use super::scene::{Anchor, Baseline, Item, Measure, Point, Rect, Stroke, TextSize};
+use super::scene::{Anchor, Baseline, Item, Measure, Point, Rect, Size, Stroke, TextSize};
 
 /// Height of the lane, px.
-const LANE: f64 = 13.0;
+const LANE: f64 = 16.0;
 
 /// The meaning of a marked span of time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,8 +55,47 @@ pub struct Marks {
 }
 
 impl Marks {
-    /// Returns the marks behind the data, and adds their labels to `over`. If a picture fills the
-    /// plot, spans have edges but no fill.
+    /// The part of a picture that the lanes leave for the plot and its axes.
+    pub fn above_lanes(&self, size: Size) -> Size {
+        let has_events = self.regions.iter().any(|r| r.kind == RegionKind::Event);
+        let lanes = u8::from(has_events) + u8::from(!self.lane.1.is_empty());
+        Size::new(size.width, size.height - LANE * f64::from(lanes))
+    }
+
+    /// Adds the lanes below the axis, where they hide no data.
+    fn lanes(&self, frame: &Frame, measure: Measure<'_>, items: &mut Vec<Item>) {
+        let mut top = frame.plot.bottom() + axis::BOTTOM;
+        let band = |span: Rect, top| vec![Rect::new(span.x, top, span.w.max(2.0), LANE - 2.0)];
+        let events = self.regions.iter().filter(|r| r.kind == RegionKind::Event);
+        let events: Vec<_> =
+            events.filter_map(|r| Some((across(frame, r.from, r.to)?, r))).collect();
+        for (i, (span, event)) in events.iter().enumerate() {
+            items
+                .push(Item::Rects { rects: band(*span, top), fill: Fill::solid(ColourName::Band) });
+            // A label begins at its own event, and ends before the next one.
+            let later =
+                events.iter().enumerate().filter(|(j, (other, _))| (other.x, *j) > (span.x, i));
+            let right = later.map(|(_, (other, _))| other.x).fold(frame.plot.right(), f64::min);
+            items.extend(caption(&event.label, span.x + 3.0, right, top + 1.0, measure));
+        }
+        top += if events.is_empty() { 0.0 } else { LANE };
+        let (name, stretches) = &self.lane;
+        for s in stretches {
+            let Some(span) = across(frame, s.from, s.to) else { continue };
+            let rects = band(span, top);
+            items.push(match s.colour {
+                Some(colour) => Item::Rects { rects, fill: Fill::faded(colour, 0.25) },
+                None => Item::Hatch { rects, colour: ColourName::Bad },
+            });
+            items.extend(caption(&s.label, span.x + 3.0, span.right(), top + 1.0, measure));
+        }
+        if !stretches.is_empty() && measure(name, TextSize::Small) < frame.plot.x - 2.0 {
+            items.extend(caption(name, 0.0, frame.plot.x, top + 1.0, measure));
+        }
+    }
+
+    /// Returns the marks behind the data, and adds labels and lanes to `over`. If a picture fills
+    /// the plot, spans have edges but no fill.
     pub fn items(
         &self,
         frame: &Frame,
@@ -66,11 +105,7 @@ impl Marks {
     ) -> Vec<Item> {
         let plot = frame.plot;
         let mut items = Vec::new();
-        let mut free = plot.x;
-        let mut regions: Vec<&Region> = self.regions.iter().collect();
-        // Labels are placed side by side, from the left.
-        regions.sort_by(|a, b| a.from.total_cmp(&b.from));
-        for r in regions {
+        for r in &self.regions {
             if over_picture && r.kind == RegionKind::Excluded {
                 continue;
             }
@@ -80,7 +115,6 @@ impl Marks {
                     let line = Rect::between(rect.x, plot.y, rect.right(), plot.y + 3.0);
                     let fill = Fill::faded(ColourName::Muted, 0.6);
                     items.push(Item::Rects { rects: vec![line], fill });
-                    continue;
                 }
                 _ if over_picture => {
                     let edge = |x| [Point::new(x, plot.y), Point::new(x, plot.bottom())];
@@ -88,7 +122,7 @@ impl Marks {
                     items.push(Item::Segments { ends, stroke: Stroke::hair(ColourName::Muted) });
                 }
                 RegionKind::Event => {
-                    let fill = Fill::faded(ColourName::Band, 0.45);
+                    let fill = Fill::faded(ColourName::Band, 0.2);
                     items.push(Item::Rects { rects: vec![rect], fill });
                 }
                 RegionKind::Excluded => {
@@ -96,24 +130,11 @@ impl Marks {
                     items.push(Item::Rects { rects: vec![rect], fill });
                 }
             }
-            let x = (rect.x + 3.0).max(free);
-            if let Some((label, width)) = caption(&r.label, x, plot.right(), plot.y + 2.0, measure)
-            {
-                free = x + width + 8.0;
-                over.push(label);
+            if r.kind == RegionKind::Excluded {
+                over.extend(caption(&r.label, rect.x + 3.0, plot.right(), plot.y + 2.0, measure));
             }
         }
-        for s in &self.lane.1 {
-            let Some(whole) = across(frame, s.from, s.to) else { continue };
-            let top = plot.bottom() - LANE;
-            let rect = Rect::between(whole.x, top, whole.right(), plot.bottom());
-            items.push(match s.colour {
-                Some(colour) => Item::Rects { rects: vec![rect], fill: Fill::faded(colour, 0.35) },
-                None => Item::Hatch { rects: vec![rect], colour: ColourName::Bad },
-            });
-            let caption = caption(&s.label, rect.x + 3.0, rect.right(), top + 1.0, measure);
-            over.extend(caption.map(|(label, _)| label));
-        }
+        self.lanes(frame, measure, over);
         items
     }
 
@@ -138,12 +159,11 @@ fn across(frame: &Frame, from: f64, to: f64) -> Option<Rect> {
     (b > a).then(|| Rect::between(a, plot.y, b, plot.bottom()))
 }
 
-/// A small label, shortened to the available width, and its width.
-fn caption(text: &str, x: f64, right: f64, top: f64, measure: Measure<'_>) -> Option<(Item, f64)> {
+/// A small label, shortened to the available width.
+fn caption(text: &str, x: f64, right: f64, top: f64, measure: Measure<'_>) -> Option<Item> {
     let text = axis::shortened(text, TextSize::Small, right - x, measure);
     (!text.is_empty()).then(|| {
-        let width = measure(&text, TextSize::Small);
         let at = Point::new(x, top);
-        (axis::text(at, text, Anchor::Start, Baseline::Top, ColourName::Text), width)
+        axis::text(at, text, Anchor::Start, Baseline::Top, ColourName::Text)
     })
 }

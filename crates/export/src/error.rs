@@ -6,14 +6,6 @@ pub enum ExportError {
     /// The run lacks what the format needs: a sentence.
     #[error("{0}")]
     Without(String),
-    /// A chart can't be made.
-    #[error("The chart “{title}” can't be drawn: {source}.")]
-    Chart {
-        /// The chart's title.
-        title: &'static str,
-        /// The reason.
-        source: fwit_chart::figure::ChartError,
-    },
     /// The rows can't be written as CSV.
     #[error("The table can't be written ({0}).")]
     Csv(String),

@@ -1,11 +1,12 @@
 //! Exports a run in any format.
 
+use fwit_present::document::run;
 use fwit_present::library::file_name;
 use fwit_report::run::view::RunView;
 use fwit_run::wire::RunFile;
 
 use crate::error::ExportError;
-use crate::form::{Choice, Document, Form};
+use crate::form::{Choice, Exported, Form};
 use crate::{hgrm, hlog, html, markdown, metrics, seconds, summary};
 
 /// Exports a run in a format.
@@ -18,13 +19,14 @@ pub fn export(
     file: &RunFile,
     view: &RunView,
     choice: &Choice,
-) -> Result<Document, ExportError> {
+) -> Result<Exported, ExportError> {
     if let Some(why) = form.why_not(view) {
         return Err(ExportError::Without(why));
     }
+    let document = || run::document(view, run::Filters::default());
     let text = match form {
-        Form::Report => html::with_run(&html::report(view)?, file),
-        Form::Markdown => markdown::run(view),
+        Form::Report => html::with_run(&html::report(&document()), file),
+        Form::Markdown => markdown::markdown(&document()),
         Form::Seconds => seconds::csv(file, view)?,
         Form::Summary => summary::csv(view)?,
         Form::Percentiles => hgrm::text(file, choice)?,
@@ -36,5 +38,5 @@ pub fn export(
     // The name is made from the run's name and ID, which may contain anything in a hostile file.
     let safe = |c: char| if c.is_alphanumeric() || "-_.".contains(c) { c } else { '-' };
     let name: String = name.chars().map(safe).take(120).collect();
-    Ok(Document { name: name + form.ending(), mime: form.mime(), text })
+    Ok(Exported { name: name + form.ending(), mime: form.mime(), text })
 }

@@ -153,7 +153,7 @@ impl Default for Choice {
 
 /// A file to be saved.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Document {
+pub struct Exported {
     /// Its name, made from the run's name and ID.
     pub name: String,
     /// Its MIME type.

@@ -15,9 +15,7 @@
 //! and empty runs; `cargo test -p fwit-export`.
 
 mod cells;
-mod comparison;
 mod error;
-mod experiment;
 mod export;
 mod form;
 mod hgrm;
@@ -31,10 +29,8 @@ mod seconds;
 mod summary;
 mod when;
 
-pub use comparison::{comparison, comparison_report};
 pub use error::ExportError;
-pub use experiment::experiment;
 pub use export::export;
-pub use form::{Choice, Document, Form};
-pub use html::Compared;
-pub use markdown::escaped;
+pub use form::{Choice, Exported, Form};
+pub use html::report;
+pub use markdown::{escaped, markdown};

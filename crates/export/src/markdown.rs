@@ -1,184 +1,76 @@
-//! Exports a run as Markdown, for a pull request or a chat: result, health, the table of
-//! operations, the plan in one line. Tables use the syntax of GitHub and GitLab.
+//! Writes a document as Markdown, for a pull request or a chat. Tables use the syntax of GitHub and
+//! GitLab.
 
-use std::fmt::Write as _;
+use fwit_present::document::{Block, Cell, Document, Style, Table, Tone};
 
-use fwit_model::plan::validate;
-use fwit_present::source::about;
-use fwit_present::table::{Column, cell, failures, outcomes};
-use fwit_present::{figure, sentence, slowest};
-use fwit_quantities::sample::Measure;
-use fwit_report::run::view::{Row, RunView, Shown, ThresholdResult};
+/// Longer texts are cut, characters.
+const TEXT_MAX: usize = 2_000;
 
-use crate::when;
-
-/// The table's columns, after the operation.
-const COLUMNS: [Column; 8] = [
-    Column::Count,
-    Column::Rate,
-    Column::Percentile(0),
-    Column::Percentile(1),
-    Column::Percentile(3),
-    Column::Percentile(4),
-    Column::Max,
-    Column::Errors,
-];
-
-/// Most thresholds that are listed, failed ones first: GitHub rejects comments of more than 65,536
-/// characters.
-const THRESHOLDS_MAX: usize = 50;
-
-/// Most of the slowest requests that are listed.
-const SLOWEST: usize = 5;
-
-/// Names longer than ten times this are cut, characters.
-const NAME_MAX: usize = 200;
-
-/// The text of a run.
-pub(crate) fn run(view: &RunView) -> String {
-    let name = if view.name.is_empty() { "Run without a name" } else { &view.name };
-    let mut out = format!("### {}\n\n", escaped(name));
-    // `write!` to a String never fails.
-    for line in &view.headlines {
-        let _ = write!(out, "> **{}**\n\n", escaped(line));
-    }
-    if let Some(source) = &view.source {
-        let version = source.version.as_deref().unwrap_or_default();
-        let tool = format!("{} {version}", source.tool);
-        let _ = write!(
-            out,
-            "Made by {} ({}). {}\n\n",
-            escaped(tool.trim()),
-            escaped(&source.form),
-            escaped(&about(source))
+/// The first screen of a document, and its brief sections. All but the first are folded.
+pub fn markdown(document: &Document) -> String {
+    let mut out = format!("### {}\n\n{}", escaped(&document.title), blocks(&document.lead));
+    for (i, section) in document.sections.iter().filter(|section| section.is_brief).enumerate() {
+        let (open, heading) = (if i == 0 { " open" } else { "" }, section.heading);
+        out += &format!(
+            "<details{open}><summary>{heading}</summary>\n\n{}</details>\n\n",
+            blocks(&section.blocks)
         );
     }
-    if view.total.issued > 0 {
-        let _ = write!(out, "{}\n\n", escaped(&sentence::outcome(view)));
-    }
-    out.push_str(&verdict(view));
-    out.push_str(&table(view));
-    out.push_str(&slow(view));
-    out.push_str(&errors(view));
-    if view.source.is_none()
-        && let Ok(plan) = validate(&view.plan)
-    {
-        let _ = write!(out, "Plan: {}\n\n", escaped(&sentence::plan(&plan)));
-    }
-    let _ = writeln!(
-        out,
-        "<sub>{} · {} · {} · written by fwit {}</sub>",
-        escaped(&when::start(view)),
-        escaped(sentence::ended(view.ended)),
-        escaped(&view.id),
-        env!("CARGO_PKG_VERSION")
-    );
-    out
+    let version = env!("CARGO_PKG_VERSION");
+    out + &format!("<sub>{} · written by fwit {version}</sub>\n", escaped(&document.byline()))
 }
 
-/// The health of the measurement, and the thresholds.
-fn verdict(view: &RunView) -> String {
-    let mut out = String::new();
-    if view.source.is_none() {
-        let (word, meaning) = sentence::verdict(view.health.verdict, view.is_simulated());
-        let _ = write!(out, "**{word}** {}\n\n", escaped(meaning));
-        let signs: Vec<&String> = view.health.limits.iter().chain(&view.health.signs).collect();
-        for sign in &signs {
-            let _ = writeln!(out, "- {}", escaped(sign));
+fn blocks(blocks: &[Block]) -> String {
+    let texts = blocks.iter().filter(|block| !block.is_empty()).map(block);
+    texts.filter(|text| !text.is_empty()).map(|text| text.trim_end().to_owned() + "\n\n").collect()
+}
+
+fn block(block: &Block) -> String {
+    match block {
+        Block::Text(Style::Code, _) => String::new(),
+        Block::Text(Style::Answer | Style::Heading | Style::Wrong, text) => {
+            format!("**{}**", escaped(text))
         }
-        out.push_str(if signs.is_empty() { "" } else { "\n" });
-    }
-    if let Some((_, text)) = sentence::thresholds(&view.thresholds) {
-        let _ = write!(out, "{}\n\n", escaped(&text));
-        let mut all: Vec<&ThresholdResult> = view.thresholds.iter().collect();
-        all.sort_by_key(|t| t.pass);
-        all.sort_by_key(|t| t.pass != Some(false));
-        for t in all.iter().take(THRESHOLDS_MAX) {
-            let word = match t.pass {
-                Some(true) => "holds",
-                Some(false) => "**failed**",
-                None => "not known",
+        Block::Text(_, text) => escaped(text),
+        Block::Check(Some(true), text) => format!("- holds: {}", escaped(text)),
+        Block::Check(Some(false), text) => format!("- **failed**: {}", escaped(text)),
+        Block::Check(None, text) => format!("- not known: {}", escaped(text)),
+        Block::Note(note) => {
+            let line = match (note.word, escaped(&note.line)) {
+                ("", line) if note.tone == Tone::Bad => format!("**{line}**"),
+                ("", line) => line,
+                (word, line) => format!("**{word}** {line}"),
             };
-            let _ = writeln!(out, "- {word}: {} ({})", code(&t.text), escaped(&t.words));
+            let text = format!("{line}\n\n{}", blocks(&note.reasons));
+            text.trim_end()
+                .lines()
+                .map(|line| format!("> {line}").trim_end().to_owned() + "\n")
+                .collect()
         }
-        if let Some(more @ 1..) = all.len().checked_sub(THRESHOLDS_MAX) {
-            let _ = writeln!(out, "- {more} more are in the run's file.");
+        Block::Choice(_, options) => {
+            options.iter().take(1).map(|option| blocks(&option.1)).collect()
         }
-        out.push('\n');
+        Block::Table(content) => table(content),
+        _ => {
+            let item = |(name, text): &(String, String)| {
+                format!("- {}: {}\n", escaped(name), escaped(text))
+            };
+            block.as_list().iter().map(item).collect()
+        }
     }
-    out
 }
 
-fn table(view: &RunView) -> String {
-    let mut out = String::from("| operation |");
-    for column in COLUMNS {
-        let _ = write!(out, " {} |", column.heading());
-    }
-    out.push_str("\n| --- |");
-    out.push_str(&" ---: |".repeat(COLUMNS.len()));
-    out.push('\n');
-    for row in &view.by_op {
-        let _ = writeln!(out, "{}", line(&escaped(row.op.as_deref().unwrap_or_default()), row));
-    }
-    let _ = write!(out, "{}\n\n", line("**all**", &view.total));
-    out.push_str("Latencies in ms");
-    let greyed =
-        |row: &Row| COLUMNS.iter().any(|c| cell(*c, row, Measure::Cluster).shown != Shown::Full);
-    if view.by_op.iter().chain([&view.total]).any(greyed) {
-        out.push_str("; ≈ is a rough value, – means too few answers");
-    }
-    out.push_str(".\n\n");
-    if let Some(alone) = figure::answers_alone(&view.total.cluster) {
-        let _ = write!(out, "{}\n\n", escaped(&alone));
-    }
-    out
-}
-
-fn line(name: &str, row: &Row) -> String {
-    let mut out = format!("| {name} |");
-    for column in COLUMNS {
-        let cell = cell(column, row, Measure::Cluster);
-        let sign = if cell.shown == Shown::Greyed { "≈" } else { "" };
-        let _ = write!(out, " {sign}{} |", escaped(&cell.text));
-    }
-    out
-}
-
-/// The failed requests, by operation.
-fn errors(view: &RunView) -> String {
-    if view.total.errors() == 0 {
-        return String::new();
-    }
-    let mut out = format!("Errors: {}.", escaped(&failures(&view.total)));
-    let failed = view.by_op.iter().filter(|row| row.errors() > 0);
-    let each = failed.map(|row| {
-        let op = escaped(row.op.as_deref().unwrap_or_default());
-        format!("{op}: {}", escaped(&outcomes(row)))
-    });
-    let each: Vec<String> = each.collect();
-    if each.len() > 1 || view.by_op.len() > 1 {
-        let _ = write!(out, " By operation: {}.", each.join("; "));
-    }
-    out.push_str("\n\n");
-    out
-}
-
-/// What the slowest requests have in common, and a collapsed list of some.
-fn slow(view: &RunView) -> String {
-    let few = slowest::of(view, None, SLOWEST);
-    if few.is_empty() {
-        return String::new();
-    }
-    let mut out: String =
-        view.slow_because.iter().map(|text| format!("{}\n\n", escaped(text))).collect();
-    let row = |cells: &[String]| format!("| {} |\n", cells.join(" | "));
-    out += "<details><summary>Slowest requests</summary>\n\n";
-    out += &row(&slowest::COLUMNS.map(|(name, _)| name.to_string()));
-    out += &row(&slowest::COLUMNS.map(|(_, number)| if number { "---:" } else { "---" }.into()));
-    for slow in few {
-        out += &row(&slowest::cells(slow).map(|text| escaped(&text)));
-    }
-    out + "\n</details>\n\n"
+fn table(table: &Table) -> String {
+    let line = |cells: Vec<String>| format!("| {} |\n", cells.join(" | "));
+    let cell =
+        |cell: &Cell| cell.lines().map(|(_, text)| escaped(text)).collect::<Vec<_>>().join("<br>");
+    let mut out = line(table.heads.iter().map(|head| escaped(&head.text)).collect());
+    out += &line(
+        table.heads.iter().map(|head| if head.is_number { "---:" } else { "---" }.into()).collect(),
+    );
+    let (rows, omitted) = table.brief();
+    out.extend(rows.iter().chain(&table.total).map(|row| line(row.iter().map(cell).collect())));
+    out + "\n" + &omitted.unwrap_or_default()
 }
 
 /// Escapes a text, so that nothing in it becomes markup, HTML, a link, a mention or another line.
@@ -187,7 +79,7 @@ pub fn escaped(text: &str) -> String {
     let mut before = ' ';
     let mut chars = text.chars().enumerate().peekable();
     while let Some((i, c)) = chars.next() {
-        if i >= NAME_MAX * 10 {
+        if i >= TEXT_MAX {
             out.push('…');
             break;
         }
@@ -232,15 +124,6 @@ pub fn escaped(text: &str) -> String {
     }
 }
 
-/// A text as code, also within a table.
-pub(crate) fn code(text: &str) -> String {
-    let plain: String = text.chars().map(|c| if c.is_control() { ' ' } else { c }).collect();
-    if plain.contains('`') || plain.contains('|') {
-        return escaped(&plain);
-    }
-    format!("`{plain}`")
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -260,7 +143,5 @@ mod tests {
         // A text must not begin a list or become a link.
         assert_eq!(escaped("12. x"), "12\\. x");
         assert_eq!(escaped("see http://a.b www.c.d"), "see http&#58;//a.b www&#46;c.d");
-        assert_eq!(code("p99 < 5 ms"), "`p99 < 5 ms`");
-        assert_eq!(code("a`b"), "a\\`b");
     }
 }

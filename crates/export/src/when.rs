@@ -1,7 +1,6 @@
 //! Reads when a run was from the RFC 3339 text in its file.
 
 use fwit_present::source::has_time;
-use fwit_report::run::view::RunView;
 
 /// The start of the run, seconds since 1970. `None` if the file does not have it.
 pub(crate) fn started_s(started_at: &str) -> Option<f64> {
@@ -21,17 +20,6 @@ pub(crate) fn at_second(started_at: &str, t_s: u32) -> String {
     match at() {
         Some(at) if has_time(started_at) => format!("{at:.3}"),
         _ => String::new(),
-    }
-}
-
-/// The start of a run for display: `2026-11-21 10:00:00 UTC`.
-pub(crate) fn start(run: &RunView) -> String {
-    if !has_time(&run.started_at) {
-        return "when it ran is not in the file".into();
-    }
-    match run.started_at.parse::<jiff::Timestamp>() {
-        Ok(at) => at.strftime("%Y-%m-%d %H:%M:%S UTC").to_string(),
-        Err(_) => format!("started at “{}”", run.started_at),
     }
 }
 

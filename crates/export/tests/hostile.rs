@@ -6,8 +6,10 @@ use crate::simulated;
 
 use std::io::Cursor;
 
-use fwit_export::{Choice, ExportError, Form, comparison, export};
+use fwit_export::{Choice, ExportError, Form, export};
 use fwit_import::{Item, open};
+use fwit_present::compared_runs::Look;
+use fwit_present::document::comparison::{Compared, document};
 use fwit_quantities::sample::Measure;
 use fwit_report::run::compare::compare;
 use fwit_report::run::summary;
@@ -100,12 +102,11 @@ fn no_name_becomes_anything_else() {
             Form::Markdown => {
                 assert!(!text.contains("<script") && !text.contains("<img"), "{text}");
                 assert!(!text.contains("[c](") && !text.contains("@all"), "{text}");
-                let table = text.lines().filter(|l| l.starts_with('|'));
-                for line in table {
-                    // The number of columns in the table of operations, or in that of the slowest
-                    // requests.
-                    let edges = line.replace("\\|", "").matches('|').count();
-                    assert!(matches!(edges, 8 | 10), "{line}");
+                for table in text.split("\n\n").filter(|block| block.starts_with('|')) {
+                    let mut edges =
+                        table.lines().map(|line| line.replace("\\|", "").matches('|').count());
+                    let first = edges.next();
+                    assert!(edges.all(|count| Some(count) == first), "{table}");
                 }
             }
             Form::Summary | Form::Seconds => {
@@ -138,7 +139,17 @@ fn no_name_becomes_anything_else() {
         }
     }
     let c = compare(&[&view, &view], &[HOSTILE.into()], Measure::Cluster);
-    let text = comparison(&c).text;
+    let (runs, looks) =
+        ([&view, &view], [0, 1].map(|i| Look { name: HOSTILE.into(), ..Look::of_place(i) }));
+    let document = document(Compared {
+        comparison: &c,
+        runs: &runs,
+        whole_runs: &runs,
+        looks: &looks,
+        intervals: None,
+    });
+    assert!(!fwit_export::report(&document).contains("<script"));
+    let text = fwit_export::markdown(&document);
     assert!(!text.contains("<script") && !text.contains("@all"), "{text}");
 }
 

@@ -18,7 +18,7 @@ fn report(file: &fwit_run::wire::RunFile) -> (String, RunView) {
 
 /// The section of a report with this ID.
 fn section<'t>(html: &'t str, id: &str) -> &'t str {
-    let from = html.find(&format!("<section id=\"{id}\">")).unwrap_or_else(|| panic!("no {id}"));
+    let from = html.find(&format!("<section id=\"{id}\"")).unwrap_or_else(|| panic!("no {id}"));
     let rest = &html[from..];
     &rest[..rest.find("</section>").unwrap()]
 }
@@ -63,7 +63,7 @@ fn its_numbers_are_those_of_the_page() {
         view.latency_groups.headline.clone(),
         "50 clients, sticky".into(),
         "2026-11-21 10:00:00 UTC".into(),
-        "Report of run fixed (2026-11-21 10:00:00 UTC), measured by fwit 0.1.0".into(),
+        "<dt>fwit</dt><dd>0.1.0</dd>".into(),
     ]
     .into_iter()
     .chain(view.headlines.clone())
@@ -79,7 +79,7 @@ fn verdicts_come_before_numbers() {
     view.plan.cluster.protocol = "insi".into();
     view.environment.clear();
     view.health.verdict = HealthVerdict::ClientLimited;
-    view.health.signs = vec!["Timers were late.".into()];
+    view.health.limits = vec!["Timers were late.".into()];
     view.thresholds = vec![ThresholdResult {
         text: "p99 < 5 ms".into(),
         value: Some(9.0),
@@ -93,18 +93,15 @@ fn verdicts_come_before_numbers() {
     for words in [
         "Client-limited.",
         "Timers were late.",
-        "measurement client-limited",
         "failed",
-        "<code>p99 &lt; 5 ms</code>: 9.00 ms",
+        "p99 &lt; 5 ms: 9.00 ms",
         "The counts do not add up.",
     ] {
         assert!(html.find(words).is_some_and(|at| at < tiles), "{words}");
     }
     let markdown = export(Form::Markdown, &file, &view, &Choice::default()).unwrap().text;
-    let table = markdown.find("| operation |").unwrap();
-    for words in
-        ["**Client-limited.**", "- Timers were late.", "- **failed**: `p99 < 5 ms` (9.00 ms)"]
-    {
+    let table = markdown.find("| operation | ").unwrap();
+    for words in ["**Client-limited.** Timers were late.", "- **failed**: p99 &lt; 5 ms: 9.00 ms"] {
         assert!(markdown.find(words).is_some_and(|at| at < table), "{words}");
     }
 }

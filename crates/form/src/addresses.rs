@@ -2,7 +2,7 @@
 //! decided that.
 //!
 //! May not enter: sending requests (the page does it), the number needed
-//! (`fwit_engine::addresses`), texts ([`address_words`](super::lane_words)). Invariant: extra
+//! (`fwit_engine::addresses`), texts ([`address_words`](super::address_words)). Invariant: extra
 //! addresses that the user wrote, and those in a plan that was opened, change only when the user
 //! asks for it. Tests: beside the code.
 

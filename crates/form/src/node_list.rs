@@ -2,75 +2,148 @@
 
 use std::collections::BTreeMap;
 
-use fwit_engine::check::NodeCheck;
+use fwit_engine::check::{AddressFacts, Grade};
 use fwit_model::plan::address_list::{Listed, addresses};
 use fwit_model::plan::{BaseUrl, NodeDraft, PlanDraft};
+use fwit_present::document::Tone;
+use fwit_present::nodes::{NodeLine, times_longer};
 use fwit_quantities::units::Micros;
 
 use fwit_present::form::free_name;
 
-/// A node's answer to a check.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Answer {
-    /// `leader` or `follower`, if the protocol reports it.
-    role: Option<String>,
-    /// Round trip, µs; `None` if it did not answer.
-    away_us: Option<u64>,
-    /// It requires an API key.
-    wants_key: bool,
+/// The headers that a node must send to a page.
+const CORS: &str = "Access-Control-Allow-Origin: *\nAccess-Control-Allow-Headers: Authorization, *\n\
+                    Access-Control-Allow-Methods: *\nTiming-Allow-Origin: *";
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum NodeState {
+    Asking,
+    Ready,
+    NeedsKey,
+    Unusable,
 }
 
-impl Answer {
-    /// Whether the node answered.
-    pub fn is_there(&self) -> bool {
-        self.away_us.is_some()
-    }
+/// The latest question to a node.
+#[derive(Clone, Debug, Default, PartialEq)]
+struct Asked {
+    number: u32,
+    with_key: bool,
+    facts: Option<AddressFacts>,
 }
 
-/// Answers by the node's own address.
-pub type Answers = BTreeMap<BaseUrl, Answer>;
-
-/// Adds the results of checks.
-pub fn learn(known: &mut Answers, checks: &[NodeCheck]) {
-    for facts in checks.iter().filter_map(|check| check.addresses.first()) {
-        let Ok(url) = BaseUrl::parse(&facts.url) else { continue };
-        let wants_key = matches!(facts.status, Some(401 | 403));
-        let is_node = facts.readable && (facts.protocol_fits || wants_key);
-        let away_us = facts.round_trip_us.filter(|_| is_node);
-        known.insert(url, Answer { role: facts.role.clone(), away_us, wants_key });
-    }
-}
-
-fn answer<'a>(known: &'a Answers, address: &str) -> Option<&'a Answer> {
-    known.get(&BaseUrl::parse(address).ok()?)
-}
-
-/// Whether the node at this address was checked and did not answer.
-pub fn is_silent(address: &str, known: &Answers) -> bool {
-    answer(known, address).is_some_and(|answer| !answer.is_there())
-}
-
-/// The names of the nodes that did not answer.
-pub fn silent(draft: &PlanDraft, known: &Answers) -> Vec<String> {
-    let silent = draft.nodes.iter().filter(|node| is_silent(&node.url, known));
-    silent.map(|node| node.name.clone()).collect()
-}
-
-/// A node's name, its answer in words, and whether it answered. Empty if no node was checked.
-pub fn states(nodes: &[NodeDraft], known: &Answers) -> Vec<(String, String, bool)> {
-    let words = |answer: &Answer| match answer {
-        Answer { wants_key: true, .. } => "wants an API key".to_string(),
-        Answer { away_us: None, .. } => "no answer".to_string(),
-        Answer { role, away_us: Some(us), .. } => {
-            let leads = role.as_deref() == Some("leader");
-            format!("{}{} away", if leads { "leader, " } else { "" }, Micros(*us))
+impl Asked {
+    fn state(&self) -> NodeState {
+        match &self.facts {
+            None => NodeState::Asking,
+            Some(facts) if matches!(facts.status, Some(401 | 403)) => NodeState::NeedsKey,
+            Some(facts) if facts.readable && facts.protocol_fits => NodeState::Ready,
+            Some(_) => NodeState::Unusable,
         }
+    }
+
+    fn away_us(&self) -> Option<u64> {
+        self.facts.as_ref()?.round_trip_us.filter(|_| self.state() == NodeState::Ready)
+    }
+}
+
+/// What the nodes have answered, by their own addresses.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Answers(BTreeMap<BaseUrl, Asked>);
+
+impl Answers {
+    /// Notes that a node is asked. Returns the number of the question.
+    pub fn ask(&mut self, url: &BaseUrl) -> u32 {
+        let asked = self.0.entry(url.clone()).or_default();
+        // The last answer stays in view, so that the form does not jump.
+        asked.number += 1;
+        asked.number
+    }
+
+    /// Notes an answer, unless the node was asked again in the meantime.
+    pub fn learn(&mut self, url: &BaseUrl, number: u32, with_key: bool, facts: AddressFacts) {
+        if let Some(asked) = self.0.get_mut(url).filter(|asked| asked.number == number) {
+            (asked.with_key, asked.facts) = (with_key, Some(facts));
+        }
+    }
+
+    /// `None` if the node was never asked.
+    pub fn state(&self, url: &BaseUrl) -> Option<NodeState> {
+        self.0.get(url).map(Asked::state)
+    }
+
+    /// The asked nodes of a draft. A simulated cluster has none.
+    fn of<'a>(&'a self, draft: &'a PlanDraft) -> impl Iterator<Item = (&'a String, &'a Asked)> {
+        let nodes = draft.nodes.iter().filter(|_| !draft.is_simulated());
+        nodes.filter_map(|node| Some((&node.name, self.0.get(&BaseUrl::parse(&node.url).ok()?)?)))
+    }
+
+    /// The names of a draft's nodes in this state.
+    pub fn names(&self, draft: &PlanDraft, state: NodeState) -> Vec<String> {
+        self.of(draft)
+            .filter(|(_, asked)| asked.state() == state)
+            .map(|(name, _)| name.clone())
+            .collect()
+    }
+
+    /// Each node's state, and what to do. Neighbours with the same advice share it.
+    pub fn lines(&self, draft: &PlanDraft) -> Vec<NodeLine> {
+        let nearest = self.of(draft).filter_map(|(_, asked)| asked.away_us()).min();
+        let mut lines: Vec<NodeLine> = Vec::new();
+        for (name, asked) in self.of(draft) {
+            let line = NodeLine { name: name.clone(), ..explain(asked, nearest) };
+            if let Some(before) = lines
+                .last_mut()
+                .filter(|before| before.advice == line.advice && line.tone == Tone::Bad)
+            {
+                (before.advice, before.code) = (String::new(), "");
+            }
+            lines.push(line);
+        }
+        lines
+    }
+}
+
+fn explain(asked: &Asked, nearest_us: Option<u64>) -> NodeLine {
+    let line = |tone, state: &str, advice: &str| NodeLine {
+        tone,
+        state: state.into(),
+        advice: advice.into(),
+        ..NodeLine::default()
     };
-    let state = |node: &NodeDraft| {
-        let answer = answer(known, &node.url)?;
-        Some((node.name.clone(), words(answer), answer.is_there()))
-    };
-    nodes.iter().filter_map(state).collect()
+    let Some(facts) = &asked.facts else { return line(Tone::Faint, "asking…", "") };
+    match asked.state() {
+        NodeState::NeedsKey if asked.with_key => {
+            line(Tone::Bad, "refuses this API key", "Enter another key below.")
+        }
+        NodeState::NeedsKey => line(Tone::Bad, "needs an API key", "Enter the key below."),
+        NodeState::Ready => {
+            let us = asked.away_us().unwrap_or_default();
+            let far = times_longer(us, nearest_us.into_iter());
+            NodeLine {
+                role: if facts.role.as_deref() == Some("leader") { "leader" } else { "" },
+                requests: far
+                    .map(|times| format!("{times} times further than the nearest node"))
+                    .unwrap_or_default(),
+                ..line(Tone::Plain, &format!("{} away", Micros(us)), "")
+            }
+        }
+        _ if !facts.readable && facts.waited_us.is_some() => line(
+            Tone::Bad,
+            "no answer",
+            "It hangs or is very slow, or a firewall drops the request.",
+        ),
+        _ if facts.reachable && !facts.readable && !facts.hidden_redirect => {
+            let advice = "It answers, but the browser hides the answer. Let it answer OPTIONS with 204 and \
+                          add these headers to every answer, or use `fwit gateway`:";
+            NodeLine { code: CORS, ..line(Tone::Bad, "CORS is missing", advice) }
+        }
+        _ => {
+            let finding = facts.findings().into_iter().find(|finding| finding.grade == Grade::Bad);
+            finding
+                .map(|finding| line(Tone::Bad, &finding.what, &finding.advice))
+                .unwrap_or_default()
+        }
+    }
 }
 
 /// The nodes in one text. Names are included only if the user chose them.
@@ -108,7 +181,7 @@ pub fn with_text(mut draft: PlanDraft, text: &str) -> PlanDraft {
 
 #[cfg(test)]
 mod tests {
-    use fwit_engine::check::AddressFacts;
+
     use fwit_model::plan::preset;
 
     use super::*;
@@ -129,26 +202,37 @@ mod tests {
     }
 
     #[test]
-    fn a_node_without_an_answer_is_named() {
-        let draft = PlanDraft::from_plan(&preset("quick").unwrap());
-        let check = |port: u16, away: Option<u64>| NodeCheck {
-            name: String::new(),
-            addresses: vec![AddressFacts {
-                url: format!("http://127.0.0.1:{port}"),
-                readable: away.is_some(),
-                protocol_fits: away.is_some(),
-                round_trip_us: away,
-                role: away.map(|_| "leader".into()),
-                ..AddressFacts::default()
-            }],
+    fn each_cause_has_its_own_state_and_late_answers_are_dropped() {
+        let mut draft = PlanDraft::from_plan(&preset("quick").unwrap());
+        let url = BaseUrl::parse(&draft.nodes[0].url).unwrap();
+        let mut known = Answers::default();
+        assert!(known.lines(&draft).is_empty());
+        let first = known.ask(&url);
+        assert_eq!(known.lines(&draft)[0].state, "asking…");
+        let dead = AddressFacts::default;
+        let answers = |status| AddressFacts {
+            reachable: true,
+            readable: true,
+            status: Some(status),
+            round_trip_us: Some(405_000),
+            ..dead()
         };
-        let mut known = Answers::new();
-        assert!(states(&draft.nodes, &known).is_empty());
-        learn(&mut known, &[check(7101, Some(405_000)), check(7103, None)]);
-        let shown: Vec<_> = states(&draft.nodes, &known).into_iter().map(|s| (s.1, s.2)).collect();
-        assert_eq!(shown, [("leader, 405 ms away".into(), true), ("no answer".into(), false)]);
-        assert_eq!(silent(&draft, &known), ["n3"]);
-        learn(&mut known, &[check(7101, None), check(7102, None)]);
-        assert_eq!(silent(&draft, &known).len(), 3);
+        for (facts, with_key, state) in [
+            (AddressFacts { protocol_fits: true, ..answers(200) }, false, "405 ms away"),
+            (answers(401), false, "needs an API key"),
+            (answers(401), true, "refuses this API key"),
+            (answers(200), false, "another protocol"),
+            (AddressFacts { reachable: true, ..dead() }, false, "CORS is missing"),
+            (AddressFacts { waited_us: Some(1), ..dead() }, false, "no answer"),
+            (dead(), false, "not reachable"),
+        ] {
+            let number = known.ask(&url);
+            known.learn(&url, number, with_key, facts);
+            known.learn(&url, first, false, answers(500));
+            assert_eq!(known.lines(&draft)[0].state, state);
+        }
+        assert_eq!(known.names(&draft, NodeState::Unusable), ["n1"]);
+        fwit_present::form::simulate(&mut draft, "busy leader");
+        assert!(known.names(&draft, NodeState::Unusable).is_empty());
     }
 }

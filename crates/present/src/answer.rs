@@ -6,7 +6,7 @@ use fwit_report::run::view::{HealthVerdict, NodeFile, RunView, Shown, Summary, s
 
 use super::capacity;
 use super::figure::{count, percent};
-use super::nodes::{is_silent, names};
+use super::nodes::{is_silent, names, slowness};
 
 /// Smallest ratio of their medians at which reads and writes are reported separately.
 const APART: f64 = 1.1;
@@ -21,6 +21,10 @@ const FAILURES: f64 = 0.01;
 const FAR: f64 = 0.4;
 /// Other parts are named from this share of the mean response time on.
 const LARGE: f64 = 0.3;
+/// Above this share of failed requests, the failures are the answer.
+const MOSTLY_FAILED: f64 = 0.5;
+/// From this ratio on, the medians before and after an event are reported separately.
+const SHIFTED: f64 = 2.0;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Answer {
@@ -34,6 +38,11 @@ pub struct Answer {
 
 /// The answer of a run.
 pub fn answer(run: &RunView) -> Answer {
+    if run.total.error_share() > MOSTLY_FAILED && run.capacity.is_none() {
+        // The latency of the few answers says nothing about the cluster.
+        let headline = format!("{} of the requests failed.", percent(run.total.error_share()));
+        return Answer { headline, cause: failing(run), near_reads: false };
+    }
     if run.total.answers() == 0 {
         return Answer::default();
     }
@@ -41,23 +50,59 @@ pub fn answer(run: &RunView) -> Answer {
         let (headline, cause) = (capacity::answer(found), capacity::cause(found));
         return Answer { headline, cause, near_reads: false };
     }
-    let headline = failing(run).into_iter().chain(speed(run)).collect::<Vec<_>>().join(" ");
-    let (cause, near_reads) = cause(run).unzip();
+    let shifted = shifted(run);
+    // The leader at the end does not explain the time before an event.
+    let leader = || cause(run).filter(|_| shifted.is_none());
+    let slow_node = run
+        .nodes
+        .iter()
+        .filter(|node| node.leads != Some(true))
+        .find_map(|node| slowness(run, node));
+    let (cause, near_reads) = slow_node.map(|text| (text, false)).or_else(leader).unzip();
+    let speed = shifted.or_else(|| speed(run)).unwrap_or_else(|| crate::sentence::outcome(run));
+    let headline = failing(run).into_iter().chain([speed]).collect::<Vec<_>>().join(" ");
     Answer { headline, cause, near_reads: near_reads.unwrap_or_default() }
 }
 
-/// Compares each run with the first one: failed requests, and the medians of reads and writes. One
-/// sentence per run.
-pub fn compared(runs: &[&RunView], labels: &[String]) -> Vec<String> {
-    let median_of = |run: &RunView, kind: Kind| {
-        let summary = run
-            .by_kind
-            .iter()
-            .find(|(known_kind, _)| *known_kind == kind)
-            .map(|(_, summary)| summary);
-        summary.and_then(median).filter(|us| *us > 0 && !run.has_failed_latencies())
-    };
-    let Some((first, others)) = runs.split_first() else { return Vec::new() };
+/// The medians before and after the first event that changed them a lot.
+fn shifted(run: &RunView) -> Option<String> {
+    run.episodes.iter().find_map(|episode| {
+        let ([before, _], [after, _]) = (episode.before?.cluster_us?, episode.after?.cluster_us?);
+        (f64::from(before.max(after)) >= SHIFTED * f64::from(before.min(after).max(1))).then(|| {
+            let (before, after) = (Micros(before.into()), Micros(after.into()));
+            format!(
+                "Requests took {before} before “{}”, and {after} after it (medians).",
+                episode.words
+            )
+        })
+    })
+}
+
+/// The median of reads or of writes, µs, if it is known and of answers only.
+pub fn median_of(run: &RunView, kind: Kind) -> Option<u64> {
+    let (_, summary) = run.by_kind.iter().find(|(known, _)| *known == kind)?;
+    median(summary).filter(|us| *us > 0 && !run.has_failed_latencies())
+}
+
+/// The runs with the lowest and the highest median, and the one that fails most.
+fn extremes(runs: &[&RunView], labels: &[String]) -> Option<String> {
+    let named = || runs.iter().zip(labels);
+    let medians = || named().filter_map(|(run, label)| Some((median(&run.total.cluster)?, label)));
+    let ((low, fastest), (high, slowest)) = (medians().min()?, medians().max()?);
+    let (low, high) = (Micros(low), Micros(high));
+    let mut text =
+        format!("Requests take from {low} with “{fastest}” to {high} with “{slowest}” (medians).");
+    let shares = named().map(|(run, label)| (run.total.error_share(), label));
+    let (share, label) = shares.max_by(|a, b| a.0.total_cmp(&b.0))?;
+    if share > FAILURES {
+        text += &format!(" With “{label}”, {} of them fail.", percent(share));
+    }
+    Some(text)
+}
+
+/// Compares runs by their failed requests and their medians.
+pub fn compared(runs: &[&RunView], labels: &[String]) -> Option<String> {
+    let ([first, second], [_, label]) = (runs, labels) else { return extremes(runs, labels) };
     let sentence = |(run, label): (&&RunView, &String)| {
         let part = |(kind, name): (Kind, &str)| {
             let (a, b) = (median_of(first, kind)?, median_of(run, kind)?);
@@ -75,7 +120,7 @@ pub fn compared(runs: &[&RunView], labels: &[String]) -> Vec<String> {
             fail.into_iter().chain(kinds.into_iter().filter_map(part)).collect();
         (!parts.is_empty()).then(|| format!("With “{label}”, {} (medians).", parts.join(", ")))
     };
-    others.iter().zip(labels.iter().skip(1)).filter_map(sentence).collect()
+    sentence((second, label)).or_else(|| extremes(runs, labels))
 }
 
 /// The runs whose measurement was disturbed, as a sentence.
@@ -195,7 +240,7 @@ fn far_leader(run: &RunView, leader: &NodeFile, away: u64, slowest: u64) -> (Str
             (false, true) => "Of a write, ",
             _ => "Of that, ",
         };
-        format!("{scope}{way} are the way to {name}, the leader{others}.")
+        format!("{scope}{way} is the round trip to {name}, the leader{others}.")
     } else {
         format!("The leader, {name}, is {way} away{others}.")
     };
@@ -240,7 +285,7 @@ mod tests {
             [headline, cause.unwrap()],
             [
                 "Reads take 12.0 ms, writes 600 ms (medians).",
-                "Of a write, 400 ms are the way to n1, the leader; n2 and n3 are 5.00 ms away."
+                "Of a write, 400 ms is the round trip to n1, the leader; n2 and n3 are 5.00 ms away."
             ]
         );
     }
@@ -251,8 +296,8 @@ mod tests {
         bad.total.outcomes[Outcome::Network.index()] = 2_000;
         let labels = ["A".to_string(), "B".to_string()];
         let both = "reads take 12.0 ms in both, writes take 600 ms in both (medians).";
-        assert_eq!(compared(&[&good, &good], &labels), [format!("With “B”, {both}")]);
-        let sentence = &compared(&[&good, &bad], &labels)[0];
+        assert_eq!(compared(&[&good, &good], &labels), Some(format!("With “B”, {both}")));
+        let sentence = &compared(&[&good, &bad], &labels).unwrap();
         assert!(
             sentence.contains("of the requests fail instead of 0") && sentence.ends_with(both),
             "{sentence}"
@@ -287,5 +332,32 @@ mod tests {
         let mut run = run();
         run.total.outcomes = [0; Outcome::COUNT];
         assert_eq!(answer(&run), Answer::default());
+    }
+
+    #[test]
+    fn a_far_follower_is_named_and_failures_come_before_latency() {
+        let mut run = run();
+        run.nodes = vec![node("n1", Some(2_000), true), node("n3", Some(250_000), false)];
+        run.by_node =
+            ["n1", "n3"].map(|name| Row { node: Some(name.into()), ..run.total.clone() }).into();
+        assert_eq!(
+            answer(&run).cause.unwrap(),
+            "n3 is 125 times further away than the nearest node."
+        );
+        run.total.outcomes[Outcome::Network.index()] = 9 * run.total.answers();
+        assert_eq!(answer(&run).headline, "90.0\u{202f}% of the requests failed.");
+    }
+
+    #[test]
+    fn medians_before_and_after_a_fault_are_apart() {
+        use fwit_report::run::view::{Episode, Stretch};
+        let stretch = |p50| Some(Stretch { cluster_us: Some([p50; 2]), ..Stretch::default() });
+        let (before, after) = (stretch(406_000), stretch(24_000));
+        let mut run = run();
+        run.episodes =
+            vec![Episode { words: "pause n1".into(), before, after, ..Episode::default() }];
+        let headline =
+            "Requests took 406 ms before “pause n1”, and 24.0 ms after it (medians).".into();
+        assert_eq!(answer(&run), Answer { headline, ..Answer::default() });
     }
 }

@@ -86,7 +86,7 @@ pub fn of_run(run: &RunView) -> Option<BrowserShare> {
 
 /// The sentence for the service times. `None` for a simulated cluster.
 pub fn sentence(run: &RunView) -> Option<String> {
-    let unknown = "The browser's own delay is unknown. “How fast is this browser?” measures it.";
+    let unknown = "The browser's own delay is unknown. “Measure browser overhead” measures it.";
     let known = of_run(run).map_or_else(|| unknown.into(), BrowserShare::sentence);
     (!is_simulated(run) && !run.is_native()).then_some(known)
 }

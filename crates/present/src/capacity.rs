@@ -5,6 +5,7 @@ use fwit_chart::figure::ChartError;
 use fwit_chart::line::LineChart;
 use fwit_chart::number::Quantity;
 use fwit_chart::region::{Marks, Region, RegionKind};
+use fwit_model::plan::threshold::{Metric, Threshold, parse};
 use fwit_quantities::units::{Micros, three_digits};
 use fwit_report::run::view::{Capacity, CapacityStep, Found, GaveWay};
 
@@ -32,12 +33,12 @@ pub fn answer(capacity: &Capacity) -> String {
             format!("{limit} does not hold even at {} requests/s.", rate(*per_s))
         }
         (Found::Between, Some([low, high])) => format!(
-            "The cluster carries {} requests/s ({} to {}) with {limit}.",
+            "The cluster sustains {} requests/s ({} to {}) with {limit}.",
             rate(*per_s),
             rate(low),
             rate(high)
         ),
-        _ => format!("The cluster carries at least {} requests/s with {limit}.", rate(*per_s)),
+        _ => format!("The cluster sustains at least {} requests/s with {limit}.", rate(*per_s)),
     }
 }
 
@@ -60,8 +61,7 @@ pub fn cause(capacity: &Capacity) -> Option<String> {
         Some(GaveWay::Client) => {
             return Some(
                 "Above that, the client was too slow: it can't send more, or other programs kept \
-                 this computer busy. The program sends more than a page, and several machines more \
-                 than one."
+                 this computer busy. `fwit capacity` sends more than a page."
                     .into(),
             );
         }
@@ -78,6 +78,17 @@ pub fn cause(capacity: &Capacity) -> Option<String> {
         Some(GaveWay::Cluster) => "requests to all nodes take too long".into(),
     };
     Some(format!("Above that, {above}."))
+}
+
+/// A step with the usual latencies at the capacity: the median of those just below it, else the nearest.
+pub fn step_at(capacity: &Capacity) -> Option<&CapacityStep> {
+    let share = |step: &CapacityStep| step.rate_per_s / capacity.per_s;
+    let mut below: Vec<_> =
+        capacity.steps.iter().filter(|step| (0.9..=1.0).contains(&share(step))).collect();
+    below.sort_by_key(|step| step.p99_us);
+    let distance = |step: &&CapacityStep| (share(step) - 1.0).abs();
+    let nearest = capacity.steps.iter().min_by(|a, b| distance(a).total_cmp(&distance(b)));
+    below.get(below.len().saturating_sub(1) / 2).copied().or(nearest)
 }
 
 /// Answer and cause.
@@ -151,7 +162,12 @@ pub fn chart(capacity: &Capacity) -> Result<Drawn, ChartError> {
     .with_values("p50", steps.iter().map(|step| us(step.p50_us)))?
     .with_values("p99", steps.iter().map(|step| us(step.p99_us)))?
     .with_marks(marks);
-    Ok(drawn(chart))
+    Ok(drawn(match parse(&capacity.limit, &[]) {
+        Ok(Threshold { metric: Metric::Latency(..), limit, .. }) => {
+            chart.with_values("limit", steps.iter().map(|_| Some(limit)))?
+        }
+        _ => chart,
+    }))
 }
 
 #[cfg(test)]
@@ -172,7 +188,7 @@ mod tests {
         };
         assert_eq!(
             answer(&capacity),
-            "The cluster carries 1840 requests/s (1790 to 1881) with cluster.p99 < 200ms."
+            "The cluster sustains 1840 requests/s (1790 to 1881) with cluster.p99 < 200ms."
         );
         let cause_of = |capacity: &Capacity| cause(capacity).unwrap();
         assert_eq!(
@@ -190,5 +206,15 @@ mod tests {
             vec![CapacityStep { rate_per_s: 2.5, p50_us: 413_000, ..Default::default() }];
         assert_eq!(cause_of(&capacity), "A request takes 413 ms there (median).");
         assert_eq!(answer(&capacity), "cluster.p99 < 200ms does not hold even at 2.50 requests/s.");
+    }
+
+    #[test]
+    fn the_numbers_at_capacity_are_not_those_of_higher_rates() {
+        let step =
+            |(rate_per_s, p99_us)| CapacityStep { rate_per_s, p99_us, ..CapacityStep::default() };
+        let steps =
+            [(100.0, 5), (540.0, 300), (550.0, 900), (555.0, 400), (559.0, 3_441)].map(step).into();
+        let capacity = Capacity { per_s: 558.0, steps, ..Capacity::default() };
+        assert_eq!(step_at(&capacity).unwrap().p99_us, 400);
     }
 }

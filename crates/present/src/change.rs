@@ -1,21 +1,19 @@
 //! How a run's value differs from the baseline's, in the same words on the page and in exports.
-//! Signs and words show it, so that nobody depends on colours.
+//! Words show it, so that nobody depends on colours.
 
 use fwit_quantities::ratio::{ratio_range, ratio_signs};
 use fwit_quantities::units::three_digits;
 use fwit_report::run::compare::{Change, Metric, Tendency, Unit};
 
+use crate::document::Tone;
 use crate::figure;
 use crate::method::{CONTROL, SECTIONS};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ChangeWords {
-    /// `▲`, `▼` or `=`.
-    pub sign: &'static str,
-    /// `12.3 % slower`, followed by `, better` or `, worse` if it is one of them.
+    /// `12.3 % slower`, followed by `: better` or `: worse` if it is one of them.
     pub words: String,
-    /// `better`, `worse` or empty: determines the colour.
-    pub tone: &'static str,
+    pub tone: Tone,
     /// The difference in the metric's unit.
     pub title: String,
     /// Its 95 % interval, and an explanation of it.
@@ -30,8 +28,13 @@ impl ChangeWords {
         let excludes = |[low, high]: [f64; 2]| low > 1.0 || high < 1.0;
         let sure = metric.unit == Unit::Share || change.interval.is_some_and(excludes);
         let tone = match change.tendency {
-            Tendency::Better if sure => "better",
-            Tendency::Worse if sure => "worse",
+            Tendency::Better if sure => Tone::Good,
+            Tendency::Worse if sure => Tone::Bad,
+            _ => Tone::Plain,
+        };
+        let judged = match tone {
+            Tone::Good => ": better",
+            Tone::Bad => ": worse",
             _ => "",
         };
         let d = change.difference.abs();
@@ -41,14 +44,8 @@ impl ChangeWords {
             Unit::Share => format!("{} points", three_digits(d * 100.0)),
             Unit::Count => three_digits(d),
         };
-        let comma = if tone.is_empty() { "" } else { ", " };
         ChangeWords {
-            sign: match change.tendency {
-                Tendency::Same => "=",
-                _ if change.difference > 0.0 => "▲",
-                _ => "▼",
-            },
-            words: format!("{}{comma}{tone}", change.words),
+            words: format!("{}{judged}", change.words),
             tone,
             title: format!(
                 "{} by {size}",
@@ -80,16 +77,13 @@ mod tests {
         let c = compare(&[&sample("a", 1.0), &sample("b", 2.0)], &[], Measure::Cluster);
         let p50 = c.metrics.iter().find(|m| m.name == "p50").unwrap();
         let mut change = p50.changes[1].clone().unwrap();
-        assert_eq!(ChangeWords::of(p50, &change).tone, "", "it may be noise");
+        assert_eq!(ChangeWords::of(p50, &change).tone, Tone::Plain, "it may be noise");
         change.interval = Some([0.9, 2.2]);
         let noise = ChangeWords::of(p50, &change);
-        assert!(noise.tone.is_empty() && noise.interval.unwrap().1.contains("holds no change"));
+        assert!(noise.tone == Tone::Plain && noise.interval.unwrap().1.contains("holds no change"));
         change.interval = Some([1.8, 2.2]);
         let words = ChangeWords::of(p50, &change);
-        assert_eq!(
-            (words.sign, words.tone, words.title.as_str()),
-            ("▲", "worse", "higher by 4.00 ms")
-        );
-        assert!(words.words.ends_with(", worse"), "{}", words.words);
+        assert_eq!((words.tone, words.title.as_str()), (Tone::Bad, "higher by 4.00 ms"));
+        assert!(words.words.ends_with(": worse"), "{}", words.words);
     }
 }

@@ -7,9 +7,10 @@ use std::sync::Arc;
 
 use crate::compared_runs::Look;
 pub use crate::over_time::{
-    Marks, by_operation, concurrency, latency, littles_law_ratio, series_measure, throughput, whole,
+    Marks, by_operation, concurrency, latency, littles_law_ratio, live, series_measure, throughput,
+    whole,
 };
-use crate::over_time::{named, of_measure, op_ink};
+use crate::over_time::{named, of_measure, op_colour};
 use crate::shift::band;
 pub use crate::strip::{latency_groups, strip};
 use fwit_chart::axis::Axis;
@@ -83,7 +84,7 @@ pub fn percentiles(run: &RunView, measure: Measure, by: By) -> Result<Drawn, Cha
     let title = named("Latency by percentile", run.source.is_some(), measure);
     if by == By::Operation {
         let wanted = all.filter(|c| c.node.is_none());
-        return percentile_chart(&title, wanted.map(|c| (op_ink(run, c.op.as_deref()), c)));
+        return percentile_chart(&title, wanted.map(|c| (op_colour(run, c.op.as_deref()), c)));
     }
     let mut nodes: Vec<&view::Curve> = all.filter(|c| c.op.is_none() && c.node.is_some()).collect();
     let known = nodes.len();
@@ -93,8 +94,8 @@ pub fn percentiles(run: &RunView, measure: Measure, by: By) -> Result<Drawn, Cha
         nodes.truncate(SLOWEST);
         title += &format!(", the {SLOWEST} slowest of {known} nodes");
     }
-    let inked = nodes.into_iter().enumerate().map(|(i, c)| (ColourName::series(i), c));
-    percentile_chart(&title, inked)
+    let coloured = nodes.into_iter().enumerate().map(|(i, c)| (ColourName::series(i), c));
+    percentile_chart(&title, coloured)
 }
 
 fn median(curve: &view::Curve) -> u64 {
@@ -112,7 +113,7 @@ pub fn selected_percentiles(
     let one_operation = curves().count() == 2;
     let wanted = curves().filter(|c| !one_operation || c.op.is_some());
     let title = named("Latency by percentile, of the selection", run.source.is_some(), measure);
-    percentile_chart(&title, wanted.map(|c| (op_ink(run, c.op.as_deref()), c)))
+    percentile_chart(&title, wanted.map(|c| (op_colour(run, c.op.as_deref()), c)))
 }
 
 fn percentile_chart<'a>(
@@ -161,7 +162,7 @@ pub fn heat(run: &RunView) -> Result<Drawn, ChartError> {
 
 /// The distribution of latencies, of all operations or of one, with its modes.
 pub fn spread(run: &RunView, op: Option<&str>) -> Result<Drawn, ChartError> {
-    let colour = if op.is_some() { op_ink(run, op) } else { ColourName::Muted };
+    let colour = if op.is_some() { op_colour(run, op) } else { ColourName::Muted };
     spread_of(run, op, colour, "How latencies are spread")
 }
 

@@ -1,5 +1,4 @@
-//! Failed requests: over time by kind, in a table with one row per kind, and the groups in a
-//! selection.
+//! Failed requests: over time by kind, advice, and the groups in a selection.
 
 use fwit_chart::axis::Axis;
 use fwit_chart::colour::ColourName;
@@ -128,49 +127,8 @@ pub fn when(group: &ErrorGroup, us: u64) -> String {
     if is_timed(group) { Micros(us).to_string() } else { "–".into() }
 }
 
-/// All failures of one kind.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct KindLine {
-    pub kind: &'static str,
-    /// Number of failures, and of different messages.
-    pub count: String,
-    /// Time of the first failure, since the start.
-    pub first: String,
-    /// Time of the last failure, since the start.
-    pub last: String,
-    /// Operations, most failures first.
-    pub ops: String,
-    /// Nodes that the requests were sent to, most failures first.
-    pub nodes: String,
-}
-
-/// One row per kind, most frequent first.
-pub fn kinds(groups: &[&ErrorGroup]) -> Vec<KindLine> {
-    let mut lines: Vec<(u64, KindLine)> = Vec::new();
-    for kind in Outcome::ALL {
-        let matching: Vec<&ErrorGroup> =
-            groups.iter().copied().filter(|g| g.outcome == kind).collect();
-        let total = matching.iter().fold(0_u64, |sum, g| sum.saturating_add(g.count));
-        let first = matching.iter().min_by_key(|g| g.first_us);
-        let last = matching.iter().max_by_key(|g| g.last_us);
-        if let (Some(first), Some(last)) = (first, last) {
-            let line = KindLine {
-                kind: kind.label(),
-                count: count(total),
-                first: when(first, first.first_us),
-                last: when(last, last.last_us),
-                ops: names(matching.iter().map(|g| (g.op.as_str(), g.count))),
-                nodes: names(matching.iter().map(|g| (g.node.as_str(), g.count))),
-            };
-            lines.push((total, line));
-        }
-    }
-    lines.sort_by_key(|(total, _)| std::cmp::Reverse(*total));
-    lines.into_iter().map(|(_, line)| line).collect()
-}
-
 /// `n1 120, n2 3 and 4 more`.
-fn names<'a>(list: impl Iterator<Item = (&'a str, u64)>) -> String {
+pub(crate) fn names<'a>(list: impl Iterator<Item = (&'a str, u64)>) -> String {
     let mut sums: Vec<(&str, u64)> = Vec::new();
     for (name, n) in list {
         match sums.iter_mut().find(|(known, _)| *known == name) {
@@ -235,10 +193,7 @@ mod tests {
         assert_eq!(count(&selection), 2);
         selection.ops = vec!["set".into()];
         assert_eq!(count(&selection), 0);
-        let lines = kinds(&selected(&groups, &Selection::default()));
-        assert_eq!(lines.len(), 2);
-        assert_eq!((lines[0].kind, lines[0].nodes.as_str()), ("timeout", "n2 9, n1 5"));
-        assert_eq!((lines[0].first.as_str(), lines[0].last.as_str()), ("1.00 s", "20.0 s"));
+        assert_eq!(names([("n1", 2), ("n2", 9), ("n1", 3)].into_iter()), "n2 9, n1 5");
     }
 
     #[test]

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::charts::Drawn;
+use crate::document::Tone;
 use fwit_chart::axis::Axis;
 use fwit_chart::colour::ColourName;
 use fwit_chart::figure::ChartError;
@@ -51,16 +52,6 @@ pub fn e_value(e: Option<f64>) -> String {
     }
 }
 
-/// The sign before a verdict. It has the same meaning as the colour.
-pub fn sign(m: &MetricFile) -> &'static str {
-    match (m.verdict, m.improves) {
-        (VerdictName::Inconclusive, _) => "?",
-        (VerdictName::NoRelevantDifference, _) => "=",
-        (_, true) => "▲",
-        (_, false) => "▼",
-    }
-}
-
 /// The number of further pairs that one metric needs: `read p50: about 12 more pairs would show a
 /// difference of 7.6 % (30 if the spread is as large as it may be)`.
 pub fn more_pairs(m: &MetricFile) -> Option<String> {
@@ -84,13 +75,13 @@ pub fn p_value(p: f64) -> String {
     if p < 0.001 { "<0.001".into() } else { format!("{p:.3}") }
 }
 
-/// The colour of a verdict: `good`, `bad`, `warn` or empty. Its text has the same meaning.
-pub fn tone(m: &MetricFile) -> &'static str {
+/// The colour of a verdict. Its text has the same meaning.
+pub fn tone(m: &MetricFile) -> Tone {
     match (m.verdict, m.improves) {
-        (VerdictName::Different | VerdictName::DifferentMarginOpen, true) => "good",
-        (VerdictName::Different | VerdictName::DifferentMarginOpen, false) => "bad",
-        (VerdictName::Inconclusive, _) => "warn",
-        _ => "",
+        (VerdictName::Different | VerdictName::DifferentMarginOpen, true) => Tone::Good,
+        (VerdictName::Different | VerdictName::DifferentMarginOpen, false) => Tone::Bad,
+        (VerdictName::Inconclusive, _) => Tone::Warn,
+        _ => Tone::Plain,
     }
 }
 
@@ -110,9 +101,9 @@ pub fn verdict(m: &MetricFile) -> String {
 /// Colour and sign of a verdict in a chart.
 fn mark(m: &MetricFile) -> (ColourName, Shape) {
     match tone(m) {
-        "good" => (ColourName::Good, Shape::Up),
-        "bad" => (ColourName::Bad, Shape::Down),
-        "warn" => (ColourName::Warn, Shape::Diamond),
+        Tone::Good => (ColourName::Good, Shape::Up),
+        Tone::Bad => (ColourName::Bad, Shape::Down),
+        Tone::Warn => (ColourName::Warn, Shape::Diamond),
         _ => (ColourName::Text, Shape::Square),
     }
 }
@@ -413,6 +404,7 @@ mod tests {
                 a: "plain".into(),
                 b: "sticky".into(),
                 variant: 1,
+                warnings: Vec::new(),
                 headline: String::new(),
                 primaries: vec![metric("read p50", 0.9, VerdictName::Different)],
                 exploratory: vec![],
@@ -538,9 +530,9 @@ mod tests {
         let m = metric("read p50", 0.9, VerdictName::Different);
         assert_eq!((change(1.042).as_str(), change(2.0).as_str()), ("+4.2 %", "2.00 times"));
         assert_eq!(interval(None), "–");
-        assert_eq!((verdict(&m).as_str(), sign(&m)), ("better", "▲"));
+        assert_eq!((verdict(&m).as_str(), tone(&m)), ("better", Tone::Good));
         let worse = metric("throughput", 1.1, VerdictName::Different);
-        assert_eq!((verdict(&worse).as_str(), sign(&worse)), ("worse", "▼"));
+        assert_eq!((verdict(&worse).as_str(), tone(&worse)), ("worse", Tone::Bad));
         assert_eq!((e_value(None).as_str(), e_value(Some(21.0)).as_str()), ("–", "21.0"));
         assert_eq!(more_pairs(&m), None);
         let planned = MetricFile {
@@ -555,7 +547,7 @@ mod tests {
             "{message}"
         );
         assert_ne!(mark(&m).1, mark(&worse).1, "not by colour only");
-        assert_eq!((tone(&m), p_value(0.0001).as_str()), ("good", "<0.001"));
+        assert_eq!((tone(&m), p_value(0.0001).as_str()), (Tone::Good, "<0.001"));
         let experiment = Experiment::from_file(&sticky_or_not(&preset("quick").unwrap())).unwrap();
         let about = about(&experiment);
         assert!(about.contains("not sticky against sticky: 10 pairs of 8 s"), "{about}");

@@ -15,6 +15,11 @@ pub fn count(n: u64) -> String {
     grouped(i64::try_from(n).unwrap_or(i64::MAX))
 }
 
+/// A count with its noun: `1 request`, `2 requests`.
+pub fn counted(n: u64, noun: &str) -> String {
+    format!("{} {noun}{}", count(n), if n == 1 { "" } else { "s" })
+}
+
 /// A share (0 to 1) in percent.
 pub fn percent(share: f64) -> String {
     let percent = share * 100.0;
@@ -108,18 +113,6 @@ pub fn percentile_cell(summary: &Summary, i: usize) -> Cell {
     Cell { text, shown: how, why }
 }
 
-/// Explains the marks of uncertain percentiles, and how many answers each percentile needs.
-pub fn needed() -> String {
-    let requirement =
-        |p: &f64| format!("{} {}", percentile_name(*p), count((10.0 / (1.0 - p)).round() as u64));
-    let list: Vec<String> = PERCENTILES.iter().map(requirement).collect();
-    format!(
-        "≈ is a rough value, – means too few answers. A reliable percentile has ten slower \
-         answers; in all it needs: {}.",
-        list.join(", ")
-    )
-}
-
 /// Mean and maximum, in milliseconds. A dash if there are no samples.
 pub fn mean_and_max(summary: &Summary) -> (String, String) {
     let mean =
@@ -155,7 +148,7 @@ pub fn answers_alone(summary: &Summary) -> Option<String> {
         format!(" Of answers alone: {}.", list.join(", "))
     };
     Some(format!(
-        "{given_up} {are} given up without an answer (timeout, Stop, or no slot until the end). \
+        "{given_up} {are} given up without an answer (timeout, Stop, or no free connection). \
          Percentiles count these requests as slower than the time that was waited.{alone}"
     ))
 }
@@ -193,6 +186,5 @@ mod tests {
         let hidden = percentile_cell(&at(10), 4);
         assert_eq!((hidden.text.as_str(), hidden.shown), ("–", Shown::Hidden));
         assert_eq!(percentile_cell(&at(10), 9).text, "–");
-        assert!(needed().contains("p95 200, p99 1000, "));
     }
 }

@@ -229,26 +229,9 @@ pub fn simulated_preset(draft: &PlanDraft) -> Option<&'static str> {
         .find(|name| sim_preset(name).is_some_and(|s| sim_text(&s) == draft.sim))
 }
 
-/// What the form starts with, if the address has no plan.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Beginning {
-    /// The plan that was used last.
-    Last,
-    /// The local cluster if it answers, otherwise the simulated one.
-    Ask,
-    /// The simulated cluster. On a hosted page, a request to this machine would make the browser
-    /// ask for access to the local network before the user has done anything.
-    Simulated,
-}
-
-/// What the form starts with. `host`: the page's own host.
-pub fn beginning(has_last: bool, host: &str) -> Beginning {
-    let local = BaseUrl::parse(&format!("http://{host}")).is_ok_and(|url| url.is_loopback());
-    match (has_last, local) {
-        (true, _) => Beginning::Last,
-        (false, true) => Beginning::Ask,
-        (false, false) => Beginning::Simulated,
-    }
+/// Whether a page with this host came from the user's own machine.
+pub fn is_local(host: &str) -> bool {
+    BaseUrl::parse(&format!("http://{host}")).is_ok_and(|url| url.is_loopback())
 }
 
 /// Whether a draft equals the preset, apart from nodes, stickiness and name.
@@ -287,13 +270,12 @@ mod tests {
     }
 
     #[test]
-    fn a_first_visitor_gets_a_cluster_that_answers() {
-        assert_eq!(beginning(true, "example.org"), Beginning::Last);
+    fn only_loopback_hosts_are_local() {
         for local in ["localhost:7080", "127.0.0.1", "[::1]:80", "x.localhost"] {
-            assert_eq!(beginning(false, local), Beginning::Ask, "{local}");
+            assert!(is_local(local), "{local}");
         }
         for hosted in ["fwit.example", "192.168.1.5:80", ""] {
-            assert_eq!(beginning(false, hosted), Beginning::Simulated, "{hosted}");
+            assert!(!is_local(hosted), "{hosted}");
         }
     }
 

@@ -81,7 +81,7 @@ pub(super) fn outcome(e: &Election) -> String {
     match &e.to {
         Some(to) if *to == e.from => format!("{to} leads again"),
         Some(to) => format!("{to} took over from {}", e.from),
-        None => format!("{} was gone, and nobody took over", e.from),
+        None => format!("{} stopped leading, and there was no new leader", e.from),
     }
 }
 
@@ -104,12 +104,17 @@ pub fn redirect_tax(run: &RunView) -> Option<String> {
         return None;
     }
     let share = percent(redirected as f64 / issued as f64);
-    // The mean includes all answers, but only redirected requests have this cost.
-    let tax = run.total.parts.as_ref().map(|parts| {
-        let each = parts.redirect_us * parts.answers as f64 / redirected as f64;
-        format!(", which took {} each", Micros(each.max(0.0) as u64))
+    // Requests that were not redirected may have searched for the leader, so this is not per redirect.
+    let cost = run.total.parts.as_ref().map(|parts| {
+        format!(
+            " Finding the leader adds {} to the mean response time.",
+            Micros(parts.redirect_us as u64)
+        )
     });
-    Some(format!("{share} of the requests were sent on to the leader{}.", tax.unwrap_or_default()))
+    Some(format!(
+        "{share} of the requests were redirected to the leader.{}",
+        cost.unwrap_or_default()
+    ))
 }
 
 /// A time since the start.

@@ -19,6 +19,7 @@ pub mod charts;
 pub mod clients;
 pub mod compared_runs;
 pub mod contradiction;
+pub mod document;
 pub mod errors;
 pub mod experiment;
 pub mod figure;
@@ -48,7 +49,7 @@ pub mod source;
 mod strip;
 pub mod subscribers;
 pub mod table;
-pub mod traffic;
+
 pub mod trend;
 pub mod verification;
 pub mod view_state;

@@ -55,7 +55,7 @@ methods! {
     SHIFT "shift-function" "Shift function"
         "the ratio of the latencies at every percentile, with its interval."
     CONTROL "a-a-control" "A-A control"
-        "a run of the same setting shows what that setting moves by itself."
+        "a run of the same setting shows how much results vary without a change."
     DRIFT "drift" "Mann-Kendall test"
         "whether a series rises or falls all along, with Theil and Sen’s slope."
     MSER "mser-5" "MSER-5"

@@ -156,6 +156,18 @@ pub fn latency(seconds: &[Second], marks: Marks, measure: Measure) -> Result<Dra
     Ok(drawn(chart))
 }
 
+/// p50 and p99 of a run in progress. The time axis has its whole length from the start. The latency
+/// axis changes only if a value leaves it.
+pub fn live(seconds: &[Second], marks: Marks, total_s: f64) -> Result<Drawn, ChartError> {
+    let none = [Second::default()];
+    let seconds = if seconds.is_empty() { &none } else { seconds };
+    let at = |i: usize| seconds.iter().map(move |s| s.cluster_us.map(|us| f64::from(us[i])));
+    let chart =
+        over_time("Latency over time", Axis::log("latency", Quantity::Micros), seconds, marks)?;
+    let chart = chart.until(total_s).spanning(Some([1e3, 1e6]));
+    Ok(drawn(chart.with_values("p50", at(0))?.with_values("p99", at(1))?))
+}
+
 /// Requests in flight, and requests waiting for a connection: means by second.
 pub fn concurrency(seconds: &[Second], marks: Marks) -> Result<Drawn, ChartError> {
     if seconds.is_empty() {
@@ -195,7 +207,7 @@ pub fn littles_law_ratio(seconds: &[Second], marks: Marks) -> Result<Drawn, Char
 
 /// The colour of an operation, which is the same in all charts of a run. All operations together
 /// have the text's colour.
-pub(crate) fn op_ink(run: &RunView, op: Option<&str>) -> ColourName {
+pub(crate) fn op_colour(run: &RunView, op: Option<&str>) -> ColourName {
     let place = op.and_then(|op| run.ops.iter().position(|(known_op, _)| known_op == op));
     place.map_or(ColourName::Text, ColourName::series)
 }
@@ -216,7 +228,7 @@ pub fn by_operation(run: &RunView, measure: Measure) -> Result<Drawn, ChartError
             .take(seconds.len())
             .map(|s| of_measure(s, measure).map(|l| f64::from(l[0])));
         let y = values.map(|v| v.unwrap_or(f64::NAN)).collect();
-        let colour = op_ink(run, Some(&op.op));
+        let colour = op_colour(run, Some(&op.op));
         chart = chart.with(Series { label: op.op.clone(), colour, y, band: None })?;
     }
     Ok(drawn(chart))

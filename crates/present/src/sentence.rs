@@ -1,7 +1,7 @@
 //! Sentences about plans and runs.
 
+use super::figure;
 use super::library::{Card, CardKind};
-use super::{capacity, figure};
 use fwit_model::plan::{Arrivals, Model, Plan, SIM_PRESETS, sim_preset, stages};
 use fwit_model::protocol::SIMULATED;
 use fwit_quantities::units::{Micros, three_digits};
@@ -184,7 +184,7 @@ pub fn verdict(verdict: HealthVerdict, simulated: bool) -> (&'static str, &'stat
         }
         HealthVerdict::Healthy => ("Healthy.", "What sent the load did not distort these results."),
         HealthVerdict::Doubtful => ("Doubtful.", "One thing may have distorted these results:"),
-        HealthVerdict::NotJudged => ("Not judged.", "Nothing was measured yet."),
+        HealthVerdict::NotJudged => ("Not judged.", "Nothing was measured."),
         HealthVerdict::ClientLimited => ("Client-limited.", "What sent the load limited this run:"),
     }
 }
@@ -195,7 +195,13 @@ pub fn verdict_line(health: &HealthFile, simulated: bool) -> (&'static str, Stri
     if let (HealthVerdict::Healthy, Some(hint)) = (health.verdict, short) {
         return ("Too short.", hint.clone());
     }
-    let (word, meaning) = verdict(health.verdict, simulated);
+    let (word, meaning) = match health.verdict {
+        // Several warnings give this verdict too, although none of them limits the load.
+        HealthVerdict::ClientLimited if health.limits.is_empty() => {
+            verdict(HealthVerdict::Doubtful, simulated)
+        }
+        other => verdict(other, simulated),
+    };
     let first = health.limits.iter().chain(&health.signs).next();
     let first = first.map(|text| match text.find(". ") {
         Some(end) => text[..=end].to_string(),
@@ -205,9 +211,15 @@ pub fn verdict_line(health: &HealthFile, simulated: bool) -> (&'static str, Stri
 }
 
 /// What was run, in short: `50 clients · 3 nodes · 20 s · not sticky`.
-pub fn run_facts(run: &RunView) -> String {
+pub fn run_facts(run: &RunView) -> Vec<String> {
     let mut facts = Vec::new();
-    if run.concurrency.clients > 0 {
+    if let Some(source) = &run.source {
+        let tool = format!("{} {}", source.tool, source.version.as_deref().unwrap_or_default());
+        return vec![tool.trim().into(), source.form.clone(), format!("from “{}”", source.file)];
+    }
+    if run.capacity.is_some() {
+        facts.push("capacity search".into());
+    } else if run.concurrency.clients > 0 {
         facts.push(plural(run.concurrency.clients, "client", "clients"));
     }
     facts.push(plural(run.nodes.len() as u32, "node", "nodes"));
@@ -222,7 +234,7 @@ pub fn run_facts(run: &RunView) -> String {
     if run.ended != Ended::Completed {
         facts.push(ended(run.ended).to_string());
     }
-    facts.join(" · ")
+    facts
 }
 
 /// The speed of the browser, in a sentence.
@@ -275,7 +287,7 @@ pub fn thresholds(list: &[ThresholdResult]) -> Option<(bool, String)> {
     let unknown = list.iter().filter(|t| t.pass.is_none()).count();
     let mut text = match failed {
         _ if list.is_empty() => return None,
-        0 if unknown == list.len() => "The thresholds cannot be judged yet.".to_string(),
+        0 if unknown == list.len() => "The thresholds cannot be judged.".to_string(),
         0 if list.len() == 1 => "The threshold holds.".to_string(),
         0 => format!("All {} thresholds hold.", list.len() - unknown),
         n => format!("{n} of {} failed.", plural(list.len() as u32, "threshold", "thresholds")),
@@ -284,21 +296,6 @@ pub fn thresholds(list: &[ThresholdResult]) -> Option<(bool, String)> {
         text.push_str(&format!(" {unknown} cannot be judged: too few requests."));
     }
     Some((failed > 0, text))
-}
-
-/// How many clients waited for a connection on average, and what to change, in a sentence. `None`
-/// if few of them waited.
-pub fn client_limit(c: &fwit_run::wire::ConcurrencyFile) -> Option<String> {
-    let (clients, waiting) = (f64::from(c.clients), c.waiting);
-    (waiting >= 1.0 && waiting > 0.05 * clients).then(|| {
-        format!(
-            "On average {} of {} clients waited for a connection and {} requests were under \
-             way: the cluster did not see that wait. More connections make room.",
-            three_digits(waiting),
-            c.clients,
-            three_digits(c.effective)
-        )
-    })
 }
 
 /// The state of a running test for screen readers: short, and rarely changing.
@@ -344,8 +341,7 @@ pub fn outcome(view: &RunView) -> String {
     } else {
         String::new()
     };
-    let found = view.capacity.as_ref().map(|found| capacity::sentences(found) + " ");
-    let found = found.unwrap_or_default();
+    let found = if view.capacity.is_some() { "All rates together: " } else { "" };
     let answers = match view.total.answers() {
         1 => "1 answer".to_string(),
         n => format!("{} answers", super::figure::count(n)),
@@ -359,7 +355,6 @@ mod tests {
     use fwit_model::plan::preset;
     use fwit_quantities::sample::Outcome;
     use fwit_run::source::{Carries, Correction, Source};
-    use fwit_run::wire::ConcurrencyFile;
 
     #[test]
     fn latencies_of_failed_requests_are_not_those_of_answers() {
@@ -439,18 +434,6 @@ mod tests {
             assert!(!meaning.contains("browser") && !meaning.contains("cluster"), "{meaning}");
             assert_ne!(verdict(health, false), verdict(health, true));
         }
-    }
-
-    #[test]
-    fn the_browsers_limit_is_said_only_where_it_is_one() {
-        let at = |waiting| ConcurrencyFile {
-            clients: 50,
-            effective: 12.0,
-            waiting,
-            ..ConcurrencyFile::default()
-        };
-        assert_eq!(client_limit(&at(0.9)), None);
-        assert!(client_limit(&at(30.0)).unwrap().contains("30.0 of 50"));
     }
 
     #[test]

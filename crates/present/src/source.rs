@@ -80,7 +80,7 @@ fn correction(corrected: Correction) -> (&'static str, &'static str, bool) {
 
 /// What the tool measures as latency, in one sentence.
 pub fn about(source: &Source) -> String {
-    format!("A latency of this file is {}.", source.latency)
+    format!("What {} measures as latency: {}.", source.tool, source.latency)
 }
 
 /// Views that the file has no data for, each with the reason.

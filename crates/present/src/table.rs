@@ -1,6 +1,4 @@
-//! The columns of the latency table: the texts of their cells, and sorting by any of them.
-
-use std::cmp::Ordering;
+//! The columns of the latency table: the texts of their cells.
 
 use super::figure::{self, Cell};
 use fwit_quantities::sample::Outcome;
@@ -50,8 +48,8 @@ pub fn asked(nodes: &[Row]) -> (Vec<Row>, Option<String>) {
     let names: Vec<&str> = others.iter().filter_map(|row| row.node.as_deref()).collect();
     let words = match names.len() {
         0 => None,
-        1..=6 => Some(format!("No request asked {}.", names.join(", "))),
-        n => Some(format!("No request asked {n} other nodes.")),
+        1..=6 => Some(format!("No requests went to {}.", names.join(", "))),
+        n => Some(format!("{n} other nodes got no requests.")),
     };
     (asked.into_iter().cloned().collect(), words)
 }
@@ -90,29 +88,6 @@ pub fn outcomes(row: &Row) -> String {
         .join(", ")
 }
 
-/// Sorts rows by a column, largest or smallest first. Rows without a value come last in both
-/// directions.
-pub fn sort<T>(
-    rows: &mut [T],
-    row: impl Fn(&T) -> &Row,
-    column: Column,
-    measure: Measure,
-    falling: bool,
-) {
-    rows.sort_by(|a, b| {
-        let (a, b) = (column.value(row(a), measure), column.value(row(b), measure));
-        match (a, b) {
-            (Some(a), Some(b)) => {
-                let order = a.total_cmp(&b);
-                if falling { order.reverse() } else { order }
-            }
-            (Some(_), None) => Ordering::Less,
-            (None, Some(_)) => Ordering::Greater,
-            (None, None) => Ordering::Equal,
-        }
-    });
-}
-
 /// The differences between plans: first those that are collapsed, then those that are shown. If
 /// simulated runs are compared with real ones, the parameters of the simulation are collapsed,
 /// because real runs have none.
@@ -132,17 +107,6 @@ mod tests {
         outcomes[Outcome::Timeout.index()] = 2;
         let cluster = Summary { count, at_us: [p50; 5], ..Summary::default() };
         Row { op: Some(op.into()), outcomes, cluster, ..Row::default() }
-    }
-
-    #[test]
-    fn rows_are_sorted_by_what_is_shown() {
-        let mut rows = vec![row("few", 2, 900), row("slow", 100, 500), row("fast", 100, 100)];
-        let p50 = Column::Percentile(0);
-        let names = |rows: &[Row]| rows.iter().filter_map(|r| r.op.clone()).collect::<Vec<_>>();
-        sort(&mut rows, |r| r, p50, Measure::Cluster, true);
-        assert_eq!(names(&rows), ["slow", "fast", "few"]);
-        sort(&mut rows, |r| r, p50, Measure::Cluster, false);
-        assert_eq!(names(&rows), ["fast", "slow", "few"]);
     }
 
     #[test]

@@ -5,7 +5,6 @@
 //! Invariant: unknown parameters are kept, after the known ones. So the run in a link remains the
 //! last parameter. If the link is cut off, part of the run is missing, which is detected.
 //! Tests: beside the code.
-//! Tests: beside the code.
 
 use std::collections::BTreeMap;
 
@@ -33,6 +32,8 @@ pub enum Tab {
     /// Elections, faults, checks, subscribers.
     Events,
     Charts,
+    /// Tests and intervals.
+    Statistics,
     /// Browser, machine and plan.
     Details,
     /// All tabs, one below the other.
@@ -41,16 +42,22 @@ pub enum Tab {
 
 impl Tab {
     /// In the order of the page.
-    pub const ALL: [Tab; 8] = [
+    pub const ALL: [Tab; 9] = [
         Tab::Operations,
         Tab::Nodes,
         Tab::Clients,
         Tab::Errors,
         Tab::Events,
         Tab::Charts,
+        Tab::Statistics,
         Tab::Details,
         Tab::All,
     ];
+
+    /// Its name in addresses, which never changes.
+    fn name(self) -> String {
+        format!("{self:?}").to_ascii_lowercase()
+    }
 
     /// Its label on the page.
     pub fn label(self) -> &'static str {
@@ -61,6 +68,7 @@ impl Tab {
             Tab::Errors => "Errors",
             Tab::Events => "Events",
             Tab::Charts => "Charts",
+            Tab::Statistics => "Statistics",
             Tab::Details => "Details",
             Tab::All => "All",
         }
@@ -112,7 +120,7 @@ impl ViewState {
             }
         }
         let tab = first("show").and_then(|label| {
-            Tab::ALL.into_iter().find(|tab| tab.label().eq_ignore_ascii_case(&label))
+            Tab::ALL.into_iter().find(|tab| tab.name().eq_ignore_ascii_case(&label))
         });
         ViewState {
             tab: tab.unwrap_or_default(),
@@ -129,7 +137,7 @@ impl ViewState {
         let mut put =
             |name: &str, value: &str| pairs.push(format!("{name}={}", encode_query(value)));
         if self.tab != Tab::default() {
-            put("show", &self.tab.label().to_ascii_lowercase());
+            put("show", &self.tab.name());
         }
         if self.measure != Measure::Cluster {
             put("measure", self.measure.name());

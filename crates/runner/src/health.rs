@@ -210,7 +210,7 @@ fn stranger(f: &Facts) -> Option<String> {
     let origins: Vec<_> = f.trust.strangers().iter().map(|s| s.origin.as_str()).collect();
     (f.trust.failed > 0).then(|| {
         format!(
-            "The leader was said to be at {}, which the plan does not name: the API key was not \
+            "Nodes name a leader at {}, which the plan does not name: the API key was not \
              sent there ({} requests failed as not leader). Add the node, or trust its origin{}.",
             origins.join(", "),
             f.trust.failed,
@@ -238,7 +238,7 @@ fn slots(f: &Facts) -> Option<String> {
         let whole = (active - active.round()).abs() < 0.05;
         let all = if whole { format!("{active:.0}") } else { three_digits(active) };
         format!(
-            "{} of {all} clients waited for a connection on average: {limit} set the pace. The load was {} \
+            "{} of {all} clients waited for a connection on average: {limit} limited the load. The load was {} \
              requests at a time. {remedy}, or take the wait into account.",
             three_digits(waiting),
             three_digits(effective),
@@ -294,7 +294,7 @@ fn sources(f: &Facts) -> Option<String> {
     let all = sources.page_clock + sources.wire;
     (sources.page_clock as f64 > PAGE_CLOCK_SHARE * all as f64).then(|| {
         format!(
-            "{} of {all} service times come from the page's clock, not from the wire: they \
+            "{} of {all} service times come from the page's clock: they \
              include what the browser itself costs. Let every node send “Timing-Allow-Origin: *”.",
             sources.page_clock,
         )
@@ -336,7 +336,7 @@ fn lag(f: &Facts) -> Option<String> {
             Model::Open { .. } => "",
         };
         format!(
-            "This machine was busy: latencies can be {} too long (p50), or {} (p99){rate}. fwit's own \
+            "The sending machine was busy: latencies can be {} too long (p50), or {} (p99){rate}. fwit's own \
              timers were late by that, and by {} at most. Close other programs and run again.",
             Micros(lag.value_at_quantile(0.5)),
             Micros(lag.value_at_quantile(0.99)),
@@ -389,7 +389,7 @@ fn cached(f: &Facts) -> Option<String> {
     (cached > 0).then(|| {
         format!(
             "{cached} answers came out of the browser's cache and not from the nodes: with an API \
-             key the browser may keep what the nodes let it. Send “Cache-Control: no-store”."
+             key the browser may cache answers. Send “Cache-Control: no-store”."
         )
     })
 }

@@ -14,13 +14,16 @@ use super::legend::Legend;
 use super::plot::{Plot, PlotCell, Shown};
 use super::table::DataTable;
 use crate::browser::describe;
-use fwit_chart::figure::{Chart, Readout, value_room};
+use fwit_chart::figure::{Chart, Readout};
 use fwit_chart::scene::Point;
 use fwit_chart::viewport::{Cursor, Input, Key, Viewport, reduce};
 use fwit_present::selection::seconds_of;
 
 /// How long the cursor must stay in place before its values are read out, in milliseconds.
 const SPEAK_AFTER_MS: u32 = 600;
+
+/// The most values in a tooltip.
+const TOOLTIP_LINES: usize = 12;
 
 static NEXT_ID: AtomicU32 = AtomicU32::new(0);
 
@@ -89,10 +92,6 @@ pub fn ChartFigure(
     let readout = Memo::new(move |_| match shown.frame.get() {
         Some(frame) => chart.with(|c| view.with(|v| c.readout(v, &frame))),
         None => Readout::default(),
-    });
-    let room = Memo::new(move |_| match shown.frame.get() {
-        Some(frame) => chart.with(|c| value_room(c.as_ref(), &frame)),
-        None => 0,
     });
     let sentence = Memo::new(move |_| chart.with(|c| c.sentence()));
 
@@ -208,18 +207,31 @@ pub fn ChartFigure(
         }
     };
     let zoomed = Memo::new(move |_| view.with(|v| v.x.is_some()));
-    let place = Memo::new(move |_| {
-        readout.with(|r| {
-            let more: Vec<String> = r
-                .values
-                .iter()
-                .filter(|v| small || v.series.is_none())
-                .take(4)
-                .map(|v| format!("{} {}", v.label, v.value))
-                .collect();
-            if more.is_empty() { r.at.clone() } else { format!("{}: {}", r.at, more.join(", ")) }
+    // A box beside the cursor, on the side with more room. Charts that only follow another chart's
+    // cursor have none.
+    let tooltip = move || {
+        let (frame, cursor) = (shown.frame.get()?, viewport.read().cursor?);
+        let (width, _) = shown.size.get()?;
+        let Readout { at, values } = readout.get();
+        let lines =
+            values.iter().take(TOOLTIP_LINES).map(|v| format!("\n{}: {}", v.label, v.value));
+        let text = at + &lines.collect::<String>();
+        let (x, y) = (frame.x.px(cursor.x), cursor.y.map_or(frame.plot.y, |y| frame.y.px(y)));
+        let side = if x > width / 2.0 { "calc(-100% - 12px)" } else { "12px" };
+        (!text.is_empty()).then(|| {
+            view! {
+                <p
+                    class="chart-place"
+                    aria-hidden="true"
+                    style:left=format!("{x:.0}px")
+                    style:top=format!("{y:.0}px")
+                    style:translate=format!("{side} {:.0}%", -100.0 * y / height)
+                >
+                    {text}
+                </p>
+            }
         })
-    });
+    };
 
     view! {
         <figure
@@ -288,12 +300,12 @@ pub fn ChartFigure(
             >
                 <canvas class="chart-data-canvas" node_ref=data aria-hidden="true"></canvas>
                 <canvas class="chart-overlay" node_ref=overlay aria-hidden="true"></canvas>
+                {tooltip}
             </div>
-            <p class="chart-place" aria-hidden="true">{place}</p>
             {(!small)
                 .then(|| {
                     let on_input = Callback::new(apply);
-                    view! { <Legend entries view readout room on_input /> }
+                    view! { <Legend entries view on_input /> }
                 })}
             <p class="chart-spoken" role="status" aria-live="polite">{spoken}</p>
             <Show when=move || failure.get().is_some()>

@@ -1,8 +1,8 @@
-//! The legend: a button for each series, with the series' value at the cursor.
+//! The legend: a button for each series.
 
 use leptos::prelude::*;
 
-use fwit_chart::figure::{Entry, Readout};
+use fwit_chart::figure::Entry;
 use fwit_chart::sign;
 use fwit_chart::viewport::{Input, Viewport};
 
@@ -12,9 +12,6 @@ use fwit_chart::viewport::{Input, Viewport};
 pub fn Legend(
     entries: Memo<Vec<Entry>>,
     #[prop(into)] view: Signal<Viewport>,
-    readout: Memo<Readout>,
-    /// Number of characters to reserve for a value, so that nothing moves when the cursor appears.
-    room: Memo<usize>,
     on_input: Callback<Input>,
 ) -> impl IntoView {
     let count = move || entries.with(|e| e.iter().filter(|e| e.series.is_some()).count());
@@ -28,8 +25,6 @@ pub fn Legend(
             }
             .into_any();
         };
-        // A memo of the displayed text, so that equal values don't update the page.
-        let value = Memo::new(move |_| readout.with(|r| r.of(n).unwrap_or_default().to_owned()));
         let shown = Memo::new(move |_| view.with(|v| v.shows(n)));
         view! {
             <li>
@@ -44,13 +39,7 @@ pub fn Legend(
                 >
                     <span inner_html=sign></span>
                     <span class="chart-key-name">{entry.label}</span>
-                    <span
-                        class="chart-key-value"
-                        style:inline-size=move || format!("{}ch", room.get() + 1)
-                    >
-                        {value}
-                    </span>
-                </button>
+                    </button>
             </li>
         }
         .into_any()

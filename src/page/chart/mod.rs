@@ -2,7 +2,7 @@
 //! [`fwit_chart::figure::Chart`].
 //!
 //! Does not contain: arithmetic on data (in `chart`), painting (in `browser::canvas`), the choice
-//! of charts (in `page::charts`).
+//! of charts (in `fwit_present::document`).
 //! Invariant: only one frame is drawn, however many signals change. A pointer move repaints only
 //! the overlay.
 //! Tests: the reducer, scenes and texts natively in `chart`; the components in a browser.

@@ -5,15 +5,15 @@ use std::sync::Arc;
 use leptos::prelude::*;
 
 use super::figure::ChartFigure;
-use fwit_chart::figure::{Chart, ChartError};
+use fwit_chart::figure::Chart;
 use fwit_present::charts::Drawn;
 
 #[component]
 pub fn Slot(
     /// Creates the chart. Called again when a signal in it changes.
-    make: impl Fn() -> Result<Drawn, ChartError> + Send + Sync + 'static,
+    make: impl Fn() -> Result<Drawn, String> + Send + Sync + 'static,
     /// Shown if there is nothing to draw.
-    #[prop(default = "Nothing to draw yet.")]
+    #[prop(default = "Nothing was recorded.")]
     empty: &'static str,
     /// Height of the plot, CSS pixels.
     #[prop(default = 260.0)]
@@ -27,11 +27,8 @@ pub fn Slot(
     /// Called with the number of the element that the user selected.
     #[prop(optional_no_strip)]
     on_pick: Option<Callback<usize>>,
-    /// The chart will follow, so its space is reserved.
-    #[prop(default = false)]
-    waits: bool,
 ) -> impl IntoView {
-    let drawn = Memo::new_with_compare(move |_| make().map_err(|e| e.to_string()), |_, _| true);
+    let drawn = Memo::new_with_compare(move |_| make(), |_, _| true);
     let state = Memo::new(move |_| {
         drawn.with(|drawn| match drawn {
             Ok(chart) => Ok(chart.is_some()),
@@ -46,12 +43,6 @@ pub fn Slot(
             view! { <ChartFigure chart height cursor stretch on_pick /> }.into_any()
         }
         (Err(error), _) => view! { <p class="wrong">{error}</p> }.into_any(),
-        _ if waits => {
-            // The plot has a head, a line for the cursor, a legend and a line for the table around
-            // it.
-            let height = format!("calc({height}px + 6.5rem)");
-            view! { <p class="hint" style:min-height=height>{empty}</p> }.into_any()
-        }
         _ => view! { <p class="hint">{empty}</p> }.into_any(),
     }
 }

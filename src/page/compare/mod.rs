@@ -2,8 +2,6 @@
 //! how each is shown.
 
 mod body;
-mod numbers;
-mod plans;
 mod runs;
 mod stretch;
 
@@ -140,8 +138,11 @@ fn SideBySide(
         <article class="compare">
             <div class="view-head">
                 <h1>"Comparison"</h1>
+                <details>
+                    <summary class="hint">"Baseline, names and colours"</summary>
+                    <RunList compared_runs runs />
+                </details>
             </div>
-            <RunList compared_runs runs />
             {move || view! { <Body runs=runs.get() looks measure /> }}
         </article>
     }

@@ -40,7 +40,7 @@ pub fn Extension(form: ExperimentForm) -> impl IntoView {
     };
     view! {
         <Switch id="x-extendable" label="Pairs may be added later" on=extendable set=set>
-            "Coins toss the orders then, and you may look, stop and add pairs at any time "
+            "The order is then random, and you may look, stop and add pairs at any time "
             <MethodLink method=E_VALUES />
             ". Balanced orders find a little more with few pairs, and can't be extended."
         </Switch>

@@ -7,11 +7,9 @@
 
 mod design;
 mod more;
-mod pairs;
 mod progress;
 mod result;
 mod setup;
-mod table;
 mod variants;
 
 use leptos::prelude::*;

@@ -4,29 +4,27 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
+use crate::messages::OpenedExperiment;
 use crate::page::actions::Actions;
 use crate::page::parts::{Icon, MethodLink};
 use crate::page::state::{Engine, Notices, PlanForm, Status};
-use fwit_present::experiment as words;
 use fwit_present::method::POWER;
 use fwit_quantities::units::decimal;
-use fwit_report::experiment::view::{ExperimentView, VerdictName};
+use fwit_report::experiment::view::VerdictName;
 
 /// Maximum number of pairs that are proposed at once.
 const PROPOSED_MAX: u64 = 40;
 
-/// The number of pairs that each metric needs, and the buttons "Go on" (for an interrupted
+/// The buttons "Go on" (for an interrupted
 /// experiment) and "Add pairs".
 #[component]
-pub fn MorePairs(view: Arc<ExperimentView>) -> impl IntoView {
+pub fn MorePairs(opened: Arc<OpenedExperiment>) -> impl IntoView {
+    let view = &opened.view;
     let engine = expect_context::<Engine>();
     let (actions, notices) = (expect_context::<Actions>(), expect_context::<Notices>());
     let plan_form = expect_context::<PlanForm>();
     let open = || view.comparisons.iter().flat_map(|c| &c.primaries);
-    let lines: Vec<String> = open()
-        .filter(|m| m.pairs >= 2 && m.verdict == VerdictName::Inconclusive)
-        .filter_map(words::more_pairs)
-        .collect();
+    let is_open = open().any(|m| m.verdict == VerdictName::Inconclusive);
     let needed = open().filter_map(|m| m.more_pairs).filter(|n| *n <= PROPOSED_MAX).max();
     let lacks = view.pairs.saturating_sub(view.pairs_used);
     let was_cut_off = view.ended.is_some() && lacks > 0 && !view.periods.is_empty();
@@ -44,14 +42,12 @@ pub fn MorePairs(view: Arc<ExperimentView>) -> impl IntoView {
         Some(n) if n >= 1.0 && n.fract() == 0.0 && n < 1e6 => go_on(n as u32),
         _ => notices.wrong("Pairs to add: give a whole number, 1 or more.".to_string()),
     };
-    if lines.is_empty() && !was_cut_off && !view.extendable {
+    if !is_open && !was_cut_off && !view.extendable {
         return None;
     }
-    let lines = lines.into_iter().map(|line| view! { <li>{line}</li> }).collect_view();
     Some(view! {
-        <section class="panel" id="more-pairs">
-            <h2>"More pairs " <MethodLink method=POWER /></h2>
-            <ul>{lines}</ul>
+        <details id="more-pairs" open=was_cut_off>
+            <summary>"More pairs"</summary>
             <div class="row">
                 {was_cut_off
                     .then(|| {
@@ -104,7 +100,8 @@ pub fn MorePairs(view: Arc<ExperimentView>) -> impl IntoView {
                      look could not be judged. A new experiment can be set up so that it may be \
                      extended."
                 }}
+                <MethodLink method=POWER />
             </p>
-        </section>
+        </details>
     })
 }

@@ -4,10 +4,14 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
-use super::pairs::Pairs;
-use crate::page::live::{Silent, Tiles};
+use crate::page::blocks::plain;
+use crate::page::live::Silent;
 use crate::page::parts::{Icon, MethodLink, Simulated};
 use crate::page::state::{Engine, Status};
+use fwit_present::charts::{self, Marks};
+use fwit_present::document::experiment::periods;
+use fwit_present::document::lead::tiles;
+use fwit_present::document::{Link, hint, pictures};
 use fwit_present::method::E_VALUES;
 use fwit_present::simulated::{self, Done};
 use fwit_present::{experiment as words, figure};
@@ -35,7 +39,11 @@ pub fn UnderWayView() -> impl IntoView {
         <Safe engine />
         <SoFar engine />
         <h2>"This period"</h2>
-        <Tiles engine />
+        {plain(move || engine.live.with(|live| {
+            let total_s = live.total_us as f64 / 1e6;
+            let chart = charts::live(&engine.history.read(), Marks::of(live), total_s);
+            vec![tiles(live), pictures(220.0, Link::None, vec![chart])]
+        }))}
         <p class="hint"><a href="#/run">"See this period live"</a></p>
     }
 }
@@ -80,26 +88,12 @@ fn SoFar(engine: Engine) -> impl IntoView {
             place(old) != place(new)
         },
     );
-    let comparisons = Memo::new(move |_| {
-        let names = |view: &Arc<ExperimentView>| {
-            view.comparisons.iter().map(|c| format!("{} against {}", c.b, c.a)).collect::<Vec<_>>()
-        };
-        view.with(|view| view.as_ref().map(names).unwrap_or_default())
-    });
-    move || {
-        let panel = |(i, title): (usize, String)| {
-            view! {
-                <section class="panel">
-                    <h2>{title}</h2>
-                    <Pairs view i />
-                    <p class="hint">
-                        "What you see may still be chance: the result at the end says what is proven."
-                    </p>
-                </section>
-            }
-        };
-        comparisons.get().into_iter().enumerate().map(panel).collect_view()
-    }
+    plain(move || match view.get() {
+        None => vec![hint("The first pair is running. Each finished pair appears here.")],
+        Some(view) => {
+            vec![periods(&view), hint("This may still be chance: the result says what is proven.")]
+        }
+    })
 }
 
 #[component]
@@ -143,7 +137,7 @@ fn Progress(engine: Engine) -> impl IntoView {
             let done = Done { elapsed_us, total_us, passed_s: engine.passed_s() };
             return simulated::left(done).unwrap_or_default();
         }
-        format!("about {} left", figure::clock(rest))
+        if rest == 0 { String::new() } else { format!("about {} left", figure::clock(rest)) }
     });
     view! {
         <div class="progress">

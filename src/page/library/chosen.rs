@@ -83,7 +83,7 @@ pub(super) fn TrendButton(search: Memo<String>) -> impl IntoView {
         <button
             type="button"
             class="button"
-            title="How the chosen runs, or all that the search finds, moved from one to the next"
+            title="How the chosen runs, or all that the search finds, changed from run to run"
             on:click=show
         >
             "Trend"

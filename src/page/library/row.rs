@@ -164,7 +164,7 @@ fn Named(card: Memo<Option<Card>>) -> impl IntoView {
                 let ended = (c.ended != Ended::Completed)
                     .then(|| view! { <Badge text=sentence::ended(c.ended) tone=Tone::Warn /> });
                 let doubts =
-                    (c.doubts > 0).then(|| view! { <Badge text="doubtful" tone=Tone::Warn /> });
+                    (c.doubts > 0).then(|| view! { <Badge text="warnings" tone=Tone::Warn /> });
                 let goes = (!c.until.is_empty()).then(|| {
                     let text = format!("will be deleted on {}", local_day(&c.until));
                     view! { <Badge text tone=Tone::Warn /> }

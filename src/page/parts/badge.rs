@@ -2,8 +2,6 @@
 
 use leptos::prelude::*;
 
-use fwit_present::verification::Sign;
-
 /// The colour of a badge. Its words have the same meaning.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Tone {
@@ -21,16 +19,6 @@ impl Tone {
             Tone::Good => "badge badge-good",
             Tone::Warn => "badge badge-warn",
             Tone::Bad => "badge badge-bad",
-        }
-    }
-}
-
-impl From<Sign> for Tone {
-    fn from(sign: Sign) -> Tone {
-        match sign {
-            Sign::Good => Tone::Good,
-            Sign::Doubt => Tone::Warn,
-            Sign::Bad => Tone::Bad,
         }
     }
 }

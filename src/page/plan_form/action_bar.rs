@@ -164,7 +164,7 @@ pub fn ActionBar(
                     on:click=move |_| capacity.update(|open| *open = !*open)
                 >
                     <Icon name="gauge" />
-                    "Capacity"
+                    "Find capacity…"
                 </button>
                 <button
                     type="button"
@@ -187,7 +187,7 @@ pub fn ActionBar(
                         on_click=try_each
                     />
                     <MenuItem
-                        label="How fast is this browser?"
+                        label="Measure browser overhead"
                         about=refused.clone().unwrap_or_else(|| {
                             "Loads the page's own server for four seconds".to_string()
                         })

@@ -10,12 +10,11 @@ use crate::page::parts::Icon;
 use crate::page::state::{Engine, Notices, PlanForm, Status};
 use fwit_form::address_words::{connections, looked};
 use fwit_form::addresses::Look;
-use fwit_form::node_list::learn;
-use fwit_model::plan::{Plan, PlanDraft};
-use fwit_present::form::{Beginning, beginning};
+use fwit_model::plan::PlanDraft;
+use fwit_present::form::is_local;
 
 /// How long a node's address must be unchanged in the form before the node is asked.
-const SETTLED: Duration = Duration::from_millis(400);
+pub(super) const SETTLED: Duration = Duration::from_millis(400);
 
 /// Searches for extra addresses, then calls `then`; at once if no search is necessary. The API key
 /// is sent only if the user started the search.
@@ -28,42 +27,6 @@ fn find(form: PlanForm, engine: Engine, look: Look, then: impl FnOnce() + 'stati
         then();
     };
     engine.look_for_addresses(&asked, key, Box::new(tell));
-}
-
-/// Asks the nodes that the user entered for their identity.
-pub fn ask_named(form: PlanForm, engine: Engine) {
-    ask(form, engine, form.nodes_to_ask(), || ());
-}
-
-/// Asks nodes for their identity, then calls `then`; at once if there are none.
-fn ask(form: PlanForm, engine: Engine, nodes: Option<Plan>, then: impl FnOnce() + 'static) {
-    let Some(nodes) = nodes else { return then() };
-    let tell = move |answers: &[_]| {
-        form.answers.update(|known| learn(known, answers));
-        then();
-    };
-    engine.ask_nodes(&nodes, Box::new(tell));
-}
-
-/// Asks the known nodes again, now and whenever the user returns to the window, because the leader
-/// may have changed. Does nothing with an API key: requests here have no key, and such nodes would
-/// not answer them.
-pub fn ask_again(form: PlanForm, engine: Engine) {
-    let again = move || {
-        if form.key().is_none() && !engine.status.with_untracked(Status::is_busy) {
-            // In a page from another host, a node that does not answer may cause a permission
-            // prompt that the user has already dismissed.
-            ask(form, engine, form.nodes_asked(|answered| answered || is_local()), || ());
-        }
-    };
-    again();
-    let back = window_event_listener(leptos::ev::focus, move |_| again());
-    on_cleanup(move || back.remove());
-}
-
-/// Asks the nodes that did not answer once more, because they may be back. Then calls `then`.
-pub fn ask_silent(form: PlanForm, engine: Engine, then: impl FnOnce() + 'static) {
-    ask(form, engine, form.nodes_asked(|answered| !answered), then);
 }
 
 /// Searches for extra addresses at the user's request, then calls `then`.
@@ -95,11 +58,6 @@ pub fn find_before_start(
     });
 }
 
-/// Whether the page came from this machine.
-fn is_local() -> bool {
-    beginning(false, &document::host()) == Beginning::Ask
-}
-
 /// Searches for extra addresses when the user has entered a node without any, and adapts their
 /// number to the number of clients. A page from another host searches only at the start, because
 /// requests to this machine cause a permission prompt.
@@ -114,16 +72,16 @@ pub fn follow(form: PlanForm, engine: Engine) {
     let cause = Memo::new(move |_| {
         let asked = form.addresses_wanted(Look::Settled).map(|p| p.cluster);
         let needed = form.draft.with(|d| d.plan().ok()).map(|p| fwit_engine::addresses::needed(&p));
-        (asked, needed, engine.status.with(Status::is_busy))
+        (asked, needed, form.may_ask.get(), engine.status.with(Status::is_busy))
     });
     Effect::new(move |_| {
         clear();
-        let (_, needed, busy) = cause.get();
+        let (_, needed, may_ask, busy) = cause.get();
         if busy || needed.is_none() {
             return;
         }
         let settled = move || {
-            if is_local() {
+            if may_ask && is_local(&document::host()) {
                 find(form, engine, Look::Settled, || ());
             } else {
                 form.fit_addresses();

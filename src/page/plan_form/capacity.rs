@@ -94,7 +94,7 @@ pub fn CapacityPanel(open: RwSignal<bool>) -> impl IntoView {
                                 type="text"
                                 id="capacity-most"
                                 inputmode="decimal"
-                                placeholder="as below"
+                                placeholder="default"
                                 prop:value=at_most
                                 on:input:target=move |event| at_most.set(event.target().value())
                             />

@@ -60,6 +60,8 @@ fn report(nodes: Vec<NodeCheck>, finds_leader: bool) -> impl IntoView {
     let count = addresses().count();
     let leaders = addresses().filter(|a| a.role.as_deref() == Some("leader")).count();
     let verdict = match worst {
+        Grade::Good if count == 1 => "The address is ready.".into(),
+        Grade::Limited if count == 1 => "The address can be loaded, with a limit.".into(),
         Grade::Good => format!("All {count} addresses are ready."),
         Grade::Limited => format!("All {count} addresses can be loaded, some with a limit."),
         Grade::Bad => {

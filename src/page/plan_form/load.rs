@@ -82,7 +82,7 @@ pub fn EssentialLoad(form: PlanForm) -> impl IntoView {
             >
                 "On: after its first redirect a client sends everything to the leader, until \
                  that fails. Off: it keeps asking the node it chose, and every write to a \
-                 follower pays for the redirect again."
+                 follower is redirected again."
             </Switch>
             <Show when=move || no_leader.get()>
                 <p class="hint">
@@ -182,7 +182,7 @@ fn ModelFields(form: PlanForm) -> impl IntoView {
 fn ThresholdFields(form: PlanForm) -> impl IntoView {
     view! {
         <fieldset>
-            <legend>"What must hold, and what happens"</legend>
+            <legend>"Thresholds and faults"</legend>
             <Area
                 form
                 field="thresholds"

@@ -9,12 +9,14 @@ mod action_bar;
 mod addresses;
 mod capacity;
 mod check;
+mod examples;
 mod field;
 mod load;
 mod nodes;
 mod protocol;
 mod question;
 mod reach;
+mod status;
 mod summary;
 mod trial;
 
@@ -34,7 +36,7 @@ use super::actions::Actions;
 use super::published::SeeOneFirst;
 use super::state::{Engine, Notices, PlanForm};
 use crate::browser::document;
-use fwit_form::node_list::silent;
+use fwit_form::node_list::{NodeState, text};
 use fwit_present::form::label;
 use fwit_present::route::Prefill;
 
@@ -45,7 +47,7 @@ pub fn PlanView(prefill: Prefill) -> impl IntoView {
     form.prefill(&prefill, notices);
     let engine = expect_context::<Engine>();
     addresses::follow(form, engine);
-    addresses::ask_again(form, engine);
+    status::follow(form, engine);
     let start = move || {
         let Some(plan) = valid(form) else { return };
         form.remember(&plan);
@@ -54,15 +56,23 @@ pub fn PlanView(prefill: Prefill) -> impl IntoView {
     let question = Question::new();
     // Asks first if a node does not answer, because its errors would affect all numbers.
     let begin = move || {
-        let (silent, all) = form.draft.with_untracked(|draft| {
-            (form.answers.with_untracked(|known| silent(draft, known)), draft.nodes.len())
-        });
-        match silent.len() {
-            0 => start(),
-            n if n == all => question.ask(Silent::All),
-            _ => question.ask(Silent::Some(silent)),
+        let draft = form.draft.get_untracked();
+        let names = |state| form.answers.read_untracked().names(&draft, state);
+        match (names(NodeState::NeedsKey), names(NodeState::Unusable)) {
+            (locked, _) if !locked.is_empty() => question.ask(Silent::Locked(locked)),
+            (_, silent) if silent.is_empty() => start(),
+            (_, silent) if silent.len() == draft.nodes.len() => question.ask(Silent::All),
+            (_, silent) => question.ask(Silent::Some(silent)),
         }
     };
+    // The question ends with its reason.
+    let reason = Memo::new(move |_| {
+        (text(&form.draft.read().nodes), form.draft.read().protocol.clone(), form.api_key.get())
+    });
+    Effect::new(move |_| {
+        reason.track();
+        question.withdraw();
+    });
     let choose = Callback::new(move |choice| match choice {
         Choice::Without(nodes) => {
             if !nodes.is_empty() {
@@ -71,6 +81,7 @@ pub fn PlanView(prefill: Prefill) -> impl IntoView {
             start();
         }
         Choice::Check => check(form, engine),
+        Choice::EnterKey => document::focus("f-api-key"),
     });
     let waits = StoredValue::new(false);
     let submit = move || {
@@ -86,7 +97,11 @@ pub fn PlanView(prefill: Prefill) -> impl IntoView {
                 return;
             }
             addresses::find_before_start(form, engine, notices, move || {
-                addresses::ask_silent(form, engine, move || {
+                let answered =
+                    status::ask(form, engine, form.key(), |state| state != Some(NodeState::Ready));
+                leptos::task::spawn_local(async move {
+                    answered.await;
+                    form.may_ask.set(true);
                     if waits.try_set_value(false).is_none() {
                         begin();
                     }
@@ -127,7 +142,10 @@ pub fn PlanView(prefill: Prefill) -> impl IntoView {
                 label
                 show=move |field: String| form.show(&field)
             />
-            <Nodes form />
+            <div class="cluster-choice">
+                <Nodes form />
+                <examples::Examples />
+            </div>
             <CheckReport />
             <TrialReport />
             <EssentialLoad form />

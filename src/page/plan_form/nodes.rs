@@ -3,23 +3,28 @@
 
 use leptos::prelude::*;
 
-use super::addresses::{AddressButtons, AddressNotes, ask_named};
+use super::addresses::{AddressButtons, AddressNotes};
 use super::field::{Area, Field};
 use super::protocol::ProtocolPicker;
 use super::reach::ReachNotes;
+use super::{find_and, status};
+use crate::page::blocks::plain;
 use crate::page::parts::{Icon, ManualLink};
+use crate::page::state::Notices;
 use crate::page::state::{Engine, PlanForm};
 use fwit_form::addresses::{
     AddressKind, add_loopback_addresses, can_add_addresses, set_address, to_add,
 };
-use fwit_form::node_list::{states, text};
+use fwit_form::node_list::text;
 use fwit_model::plan::{NodeDraft, PlanDraft, SIM_PRESETS};
 use fwit_model::secret::key_problem;
+use fwit_present::document::Block;
 use fwit_present::form::simulated_preset;
 
 /// The cluster: the user's own, or a simulated one.
 #[component]
 pub fn Nodes(form: PlanForm) -> impl IntoView {
+    let notices = expect_context::<Notices>();
     let simulated = Memo::new(move |_| form.draft.with(PlanDraft::is_simulated));
     let choice = move |value: bool, label: &'static str, about: &'static str| {
         view! {
@@ -30,7 +35,7 @@ pub fn Nodes(form: PlanForm) -> impl IntoView {
                     prop:checked=move || simulated.get() == value
                     on:change=move |_| {
                         if value {
-                            form.simulate(SIM_PRESETS[0].name);
+                            form.simulate(SIM_PRESETS[0].name, notices);
                         } else {
                             form.use_own_cluster();
                         }
@@ -64,6 +69,7 @@ pub fn Nodes(form: PlanForm) -> impl IntoView {
 /// Selects a simulated cluster, and shows its parameters.
 #[component]
 fn Simulated(form: PlanForm) -> impl IntoView {
+    let notices = expect_context::<Notices>();
     let preset = Memo::new(move |_| form.draft.with(simulated_preset));
     let about = move || {
         let known = SIM_PRESETS.iter().find(|p| Some(p.name) == preset.get());
@@ -76,7 +82,7 @@ fn Simulated(form: PlanForm) -> impl IntoView {
             <select
                 id="f-sim-preset"
                 prop:value=move || preset.get().unwrap_or_default()
-                on:change:target=move |event| form.simulate(&event.target().value())
+                on:change:target=move |event| form.simulate(&event.target().value(), notices)
             >
                 {SIM_PRESETS.map(|p| view! { <option value=p.name>{p.name}</option> })}
                 <option value="" disabled>"parameters of its own"</option>
@@ -118,6 +124,7 @@ fn OwnCluster(form: PlanForm) -> impl IntoView {
     view! {
         <Addresses form typing />
         <States form typing />
+        <ApiKey form />
         <ProtocolPicker form />
         <ReachNotes form />
         <details
@@ -125,7 +132,7 @@ fn OwnCluster(form: PlanForm) -> impl IntoView {
             prop:open=move || open.get()
             on:toggle:target=move |event| open.set(event.target().open())
         >
-            <summary>"Names, connections, API key"</summary>
+            <summary>"Names and connections"</summary>
             <div id="f-cluster-nodes" tabindex="-1" class="nodes">
                 <For each=move || form.rows.get() key=|row| *row let:row>
                     <NodeRow form row />
@@ -139,7 +146,6 @@ fn OwnCluster(form: PlanForm) -> impl IntoView {
                 <AddressButtons form />
             </div>
             <AddressNotes form />
-            <ApiKey form />
             <TrustedOrigins form />
         </details>
     }
@@ -152,7 +158,7 @@ fn Addresses(form: PlanForm, typing: RwSignal<bool>) -> impl IntoView {
     let value = Memo::new(move |_| form.draft.with(|draft| text(&draft.nodes)));
     let take = move |text: String| {
         form.take_addresses(&text);
-        ask_named(form, engine);
+        drop(status::ask(form, engine, None, |state| state.is_none()));
     };
     let field = NodeRef::<leptos::html::Textarea>::new();
     // Pasted text is in the field only after the next frame.
@@ -193,33 +199,20 @@ fn Addresses(form: PlanForm, typing: RwSignal<bool>) -> impl IntoView {
     }
 }
 
-/// Which nodes have answered. Nothing while the user changes the addresses.
+/// The state of each node. It is hidden while the user changes the addresses.
 #[component]
 fn States(form: PlanForm, typing: RwSignal<bool>) -> impl IntoView {
-    let list = Memo::new(move |_| {
-        if typing.get() {
-            return Vec::new();
-        }
-        form.draft.with(|draft| form.answers.with(|known| states(&draft.nodes, known)))
-    });
-    let item = |(name, words, is_there): (String, String, bool)| {
-        view! {
-            <li class:wrong=!is_there>
-                <strong>{name}</strong>
-                " "
-                {words}
-            </li>
-        }
-    };
-    view! {
-        <ul class="node-states" aria-label="Nodes" aria-live="polite">
-            {move || list.get().into_iter().map(item).collect_view()}
-        </ul>
-    }
+    let lines = move || vec![Block::Nodes(form.answers.read().lines(&form.draft.read()))];
+    view! { <div class="node-states" class:outdated=typing aria-live="polite">{plain(lines)}</div> }
 }
 
 #[component]
 fn ApiKey(form: PlanForm) -> impl IntoView {
+    let engine = expect_context::<Engine>();
+    let try_key = move |_| {
+        drop(status::ask(form, engine, form.key(), |_| true));
+        find_and(form, engine, || ());
+    };
     let wrong = Memo::new(move |_| form.api_key.with(|key| key_problem(key.trim())));
     view! {
         <div class="field field-key" class:field-wrong=move || wrong.with(Option::is_some)>
@@ -235,6 +228,15 @@ fn ApiKey(form: PlanForm) -> impl IntoView {
                     prop:value=move || form.api_key.get()
                     on:input:target=move |event| form.api_key.set(event.target().value())
                 />
+                <button
+                    type="button"
+                    class="button"
+                    title="Sends the key to the nodes, and searches for their extra addresses with it"
+                    hidden=move || form.api_key.read().is_empty()
+                    on:click=try_key
+                >
+                    "Try and add connections"
+                </button>
             </span>
             <p class="hint" id="f-api-key-hint">
                 "Kept in this page's memory only: not in plans, links, runs or the browser's \
@@ -314,7 +316,10 @@ fn NodeRow(form: PlanForm, row: u32) -> impl IntoView {
                 keyboard="url"
                 placeholder="http://127.0.0.1:7101"
                 value=url
-                set=move |text: String| write(&|n| set_address(n, &text))
+                set=move |text: String| {
+                    form.may_ask.set(true);
+                    write(&|n| set_address(n, &text));
+                }
             />
             <button
                 type="button"

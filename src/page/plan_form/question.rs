@@ -10,6 +10,8 @@ pub enum Silent {
     /// Their names. Others answer.
     Some(Vec<String>),
     All,
+    /// The names of nodes that refuse requests without the right API key.
+    Locked(Vec<String>),
 }
 
 /// What the user chose.
@@ -18,6 +20,7 @@ pub enum Choice {
     /// Start with all nodes except these.
     Without(Vec<String>),
     Check,
+    EnterKey,
 }
 
 /// The question, while it is shown.
@@ -29,6 +32,10 @@ pub struct Question {
 impl Question {
     pub fn new() -> Question {
         Question { silent: RwSignal::new(None) }
+    }
+
+    pub fn withdraw(self) {
+        self.silent.set(None);
     }
 
     /// Shows the question above the buttons, and moves the focus to its first answer.
@@ -57,7 +64,12 @@ pub fn QuestionNote(question: Question, choose: Callback<Choice>) -> impl IntoVi
                             "Start without it",
                             Choice::Without(nodes),
                         ),
-                        Silent::All => (
+                        Silent::Locked(nodes) => (
+                        format!("A valid API key is needed for {}.", nodes.join(", ")),
+                        "Enter the key",
+                        Choice::EnterKey,
+                    ),
+                    Silent::All => (
                             "No node answers as this protocol expects.".to_string(),
                             "Check connections",
                             Choice::Check,

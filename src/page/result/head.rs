@@ -1,4 +1,4 @@
-//! The head of a result: name, verdicts, main numbers, and actions on the run.
+//! The head of a result: name, facts, and actions on the run.
 
 use std::sync::Arc;
 
@@ -10,124 +10,49 @@ use crate::browser::environment::{local_day, local_time};
 use crate::browser::files;
 use crate::messages::Opened;
 use crate::page::actions::Actions;
-use crate::page::chart::Slot;
-use crate::page::charts::Picture;
 use crate::page::labels::LabelsLine;
-use crate::page::parts::{Headlines, Icon, Menu, MenuItem, NodeStrip, RenameForm, Tile, Verdict};
-use crate::page::plan_form::find_and;
-use crate::page::state::{
-    Engine, ExperimentForm, Library, Notices, PlanForm, ResultFilters, Status, Way, go,
-};
+use crate::page::parts::{Icon, Menu, MenuItem, RenameForm};
+use crate::page::sections::byline;
+use crate::page::state::{Engine, ExperimentForm, Library, Notices, PlanForm, Status, Way, go};
 use fwit_engine::capacity::Question;
 use fwit_model::plan::validate;
-use fwit_present::answer::{Answer, answer};
+use fwit_present::document::Document;
 use fwit_present::library::{Card, CardKind, file_name};
-use fwit_present::nodes::lines;
-use fwit_present::route::{Prefill, Route};
-use fwit_present::selection;
+use fwit_present::route::Route;
 use fwit_present::source::has_time;
-use fwit_present::table::{Column, cell, failures};
-use fwit_present::{capacity, figure, sentence};
-use fwit_quantities::units::three_digits;
 use fwit_report::experiment::Template;
-use fwit_report::run::view::{Capacity, Measure, Row};
-
-/// Number of connections that a browser opens to a node without extra addresses.
-const SLOTS_OF_A_NODE: u32 = fwit_engine::environment::Room::BROWSER.address;
-
-/// With this share of failed requests or more, there is no advice about the browser.
-const FAILING: f64 = 0.2;
 
 #[component]
 pub fn ResultHead(
     run: Arc<Opened>,
     renamed: Callback<Arc<Opened>>,
-    looked: ResultFilters,
+    document: Memo<Document>,
 ) -> impl IntoView {
-    let view = &run.view;
-    let plan = validate(&view.plan).ok();
-    let simulated = view.is_simulated();
-    let about = plan.as_ref().map(sentence::plan).unwrap_or_default();
-    let when = format!("{} · {}", sentence::run_facts(view), local_time(&view.started_at));
-    let Answer { headline, cause, near_reads } = answer(view);
-    let question = plan.clone().filter(|_| near_reads);
-    // Fewer clients don't help if the nodes fail.
-    let fails = view.total.error_share() > FAILING;
-    let limited =
-        !view.health.limits.is_empty() && !simulated && view.browsers.is_empty() && !fails;
-    let advice = plan.clone().filter(|_| limited);
+    let plan = validate(&run.view.plan).ok().filter(|_| run.view.source.is_none());
+    let id = use_context::<Visiting>().is_none().then(|| run.view.id.clone());
     view! {
         <header class="view-head">
             <div class="view-head-row">
                 <NameLine run=run.clone() renamed />
                 <Acts run=run.clone() plan />
             </div>
-            <p class="hint" title=about>{when}</p>
-            <Recovered run=run.clone() />
-            <Headlines lines=view.headlines.clone() />
-            {(!headline.is_empty()).then(|| view! { <p class="answer">{headline}</p> })}
-            {cause
-                .map(|cause| {
-                    view! {
-                        <p class="outcome">
-                            {cause} " "
-                            {question.map(|plan| view! { <NearReads plan /> })}
-                        </p>
-                    }
-                })}
-            <Verdict
-                health=view.health.clone()
-                thresholds=view.thresholds.clone()
-                simulated
-                quiet=!view.headlines.is_empty()
-            >
-                {advice.map(|plan| view! { <Advice plan /> })}
-            </Verdict>
-            {view
-                .warnings
-                .iter()
-                .cloned()
-                .map(|w| view! { <p class="note note-warn">{w}</p> })
-                .collect_view()}
+            <div class="row byline">
+                {byline(document)}
+                <RunBefore run=run.clone() />
+                {id.map(|id| view! { <LabelsLine id /> })}
+            </div>
+            <Recovered run />
         </header>
-        <NodeStrip lines=Signal::stored(lines(view)) />
-        <Numbers run=run.clone() looked />
-        {view.capacity.clone().map(|found| view! { <ByRate found /> })}
-        <Picture run=run.clone() looked />
-        <RunBefore run=run.clone() />
-        {use_context::<Visiting>()
-            .is_none()
-            .then(|| view! { <LabelsLine id=view.id.clone() /> })}
-    }
-}
-
-/// Latency by rate, from a search for the capacity.
-#[component]
-fn ByRate(found: Capacity) -> impl IntoView {
-    view! {
-        <section class="panel picture">
-            <Slot make=move || capacity::chart(&found) height=250.0 />
-        </section>
     }
 }
 
 /// Opens the form of “Sticky or not?” with this plan.
-fn sticky_or_not(plan: fwit_model::plan::Plan) -> impl Fn(leptos::ev::MouseEvent) {
+pub(super) fn sticky_or_not(plan: fwit_model::plan::Plan) -> impl Fn(leptos::ev::MouseEvent) {
     let (form, experiment_form) =
         (expect_context::<PlanForm>(), expect_context::<ExperimentForm>());
     move |_| {
         form.fill(&plan);
         experiment_form.open(form, Template::Sticky);
-    }
-}
-
-/// Opens the experiment that tests whether reads are faster from nearer nodes.
-#[component]
-fn NearReads(plan: fwit_model::plan::Plan) -> impl IntoView {
-    view! {
-        <button type="button" class="button-link" on:click=sticky_or_not(plan)>
-            "Would reads be faster there?"
-        </button>
     }
 }
 
@@ -161,46 +86,6 @@ fn Recovered(run: Arc<Opened>) -> impl IntoView {
                 </div>
             }
         })
-    }
-}
-
-/// Remedies if the browser can't keep up. Each button changes the plan and runs it.
-#[component]
-fn Advice(plan: fwit_model::plan::Plan) -> impl IntoView {
-    let (actions, form) = (expect_context::<Actions>(), expect_context::<PlanForm>());
-    let (engine, notices) = (expect_context::<Engine>(), expect_context::<Notices>());
-    let plan = StoredValue::new(plan);
-    let start = move || {
-        let plan = form.draft.with_untracked(fwit_model::plan::PlanDraft::plan);
-        match plan {
-            Ok(plan) => {
-                form.remember(&plan);
-                notices.check(actions.start(plan, form.key(), None, false));
-            }
-            Err(_) => go(&Route::Plan(Prefill::default())),
-        }
-    };
-    let with_addresses = move |_| {
-        plan.with_value(|plan| form.fill(plan));
-        find_and(form, engine, start);
-    };
-    let fewer = move |_| {
-        plan.with_value(|plan| form.fill(plan));
-        form.draft.update(|draft| draft.set("load.entities", SLOTS_OF_A_NODE.to_string()));
-        start();
-    };
-    let busy = move || engine.looking.get() || engine.status.with(Status::is_busy);
-    view! {
-        <p class="row">
-            <button type="button" class="button" disabled=busy on:click=with_addresses>
-                <Icon name="add" />
-                "Add connections and run again"
-            </button>
-            <button type="button" class="button" disabled=busy on:click=fewer>
-                <Icon name="play" />
-                {format!("Run again with {SLOTS_OF_A_NODE} clients")}
-            </button>
-        </p>
     }
 }
 
@@ -279,70 +164,6 @@ fn RunBefore(run: Arc<Opened>) -> impl IntoView {
                 </p>
             }
         })
-    }
-}
-
-/// The main numbers, of the selection if there is one.
-#[component]
-pub(super) fn Numbers(run: Arc<Opened>, looked: ResultFilters) -> impl IntoView {
-    let foreign = run.view.source.is_some();
-    let total = Memo::new(move |_| {
-        let part = looked
-            .part
-            .with(|part| part.as_ref().map(|p| (p.run.total.clone(), p.run.window.measured_s)));
-        part.unwrap_or_else(|| (run.view.total.clone(), run.view.window.measured_s))
-    });
-    let text_of = move |text: fn(&(Row, f64)) -> String| Signal::derive(move || total.with(text));
-    let percentile =
-        |i| move || total.with(|(row, _)| cell(Column::Percentile(i), row, Measure::Cluster).text);
-    let chosen = move || looked.selection();
-    let (p50, p99) = if foreign { ("p50", "p99") } else { ("p50, latency", "p99, latency") };
-    view! {
-        <Show when=move || !chosen().is_all()>
-            <p class="part-chip">
-                <button
-                    type="button"
-                    class="chip"
-                    aria-pressed="true"
-                    title="Show the whole run"
-                    on:click=move |_| looked.select_all()
-                >
-                    {move || selection::name(&chosen())}
-                    " ✕"
-                </button>
-            </p>
-        </Show>
-        <dl class="tiles">
-            <Tile
-                name="Throughput"
-                unit="/s"
-                value=text_of(|(row, s)| if *s > 0.0 { three_digits(row.rate_per_s) } else { "–".into() })
-                note=text_of(|(row, _)| format!("{} answers", figure::count(row.answers())))
-            />
-            <Tile
-                name=p50
-                unit="ms"
-                value=Signal::derive(percentile(0))
-                note=text_of(|(row, _)| format!("mean {} ms", figure::mean_and_max(&row.cluster).0))
-            />
-            <Tile
-                name=p99
-                unit="ms"
-                value=Signal::derive(percentile(3))
-                note=text_of(|(row, _)| format!("max {} ms", figure::mean_and_max(&row.cluster).1))
-            />
-            <Tile
-                name="Errors"
-                value=text_of(|(row, _)| figure::count(row.errors()))
-                note=text_of(|(row, _)| match row.errors() {
-                    0 => "none".to_string(),
-                    _ => failures(row),
-                })
-                tone=Signal::derive(move || {
-                    if total.with(|(row, _)| row.errors() > 0) { "bad" } else { "" }
-                })
-            />
-        </dl>
     }
 }
 

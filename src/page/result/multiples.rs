@@ -27,8 +27,7 @@ pub fn MultiplesPanel(run: Arc<Opened>, looked: ResultFilters) -> impl IntoView 
         |_, _| true,
     );
     view! {
-        <section class="panel">
-            <h2>"Side by side"</h2>
+        <div>
             <div class="chart-options">
                 {(ways.len() > 1).then(|| view! { <Switch name="multiples-by" legend="Charts" ways chosen=by /> })}
                 <Switch
@@ -43,7 +42,7 @@ pub fn MultiplesPanel(run: Arc<Opened>, looked: ResultFilters) -> impl IntoView 
                 Ok(drawn) => view! { <Charts drawn looked /> }.into_any(),
                 Err(error) => view! { <p class="wrong">{error}</p> }.into_any(),
             }}
-        </section>
+        </div>
     }
     .into_any()
 }

@@ -419,7 +419,7 @@ impl Engine {
     }
 
     /// Asks the worker. `then` is called once, with its answer or an error.
-    fn ask<Q: Ask + 'static>(
+    pub fn ask<Q: Ask + 'static>(
         self,
         question: Q,
         then: impl FnOnce(Result<Q::Reply, String>) + 'static,

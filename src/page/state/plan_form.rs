@@ -7,19 +7,17 @@ use leptos::prelude::*;
 use super::checks::Checks;
 use super::navigation::go;
 use super::notices::Notices;
+use super::notices::UNDO;
 use crate::browser::{document, prefs};
 use fwit_engine::check::NodeCheck;
 use fwit_form::addresses::{self, Book, Known, Look};
-use fwit_form::node_list::{Answer, Answers, learn, with_text};
+use fwit_form::node_list::{Answers, with_text};
 use fwit_form::protocol::first_custom;
 use fwit_model::json;
-use fwit_model::plan::{
-    BaseUrl, Node, NodeDraft, Plan, PlanDraft, SIM_PRESETS, from_link, preset, wire,
-};
+use fwit_model::plan::{BaseUrl, NodeDraft, Plan, PlanDraft, SIM_PRESETS, from_link, preset, wire};
 use fwit_model::protocol::{CUSTOM, SIMULATED, built_in};
 use fwit_present::form::{
-    Beginning, apply_preset, beginning, edit, free_name, simulate, sort_problems, use_own_cluster,
-    with_nodes,
+    apply_preset, edit, free_name, is_local, simulate, sort_problems, use_own_cluster, with_nodes,
 };
 use fwit_present::route::{Prefill, Route};
 
@@ -40,8 +38,11 @@ pub struct PlanForm {
     pub api_key: RwSignal<String>,
     /// All problems of the draft.
     pub checks: Checks,
-    /// Whether to check for the local cluster when the form is first shown.
-    to_ask: StoredValue<bool>,
+    /// Whether the user has typed, pasted or linked addresses, or pressed a button that uses them.
+    /// Before that, the page contacts no address.
+    pub may_ask: RwSignal<bool>,
+    /// The form before a simulated cluster replaced it.
+    own_cluster: StoredValue<Option<PlanDraft>>,
 }
 
 /// A key for a node's row that no other row has.
@@ -55,13 +56,14 @@ impl PlanForm {
     pub fn new() -> PlanForm {
         let before = prefs::of_tab(DRAFT).and_then(|json| json::read(json.as_bytes()).ok());
         let last = prefs::get("plan").and_then(|json| wire::read(&json).ok());
-        let beginning = beginning(last.is_some() || before.is_some(), &document::host());
+        // Visitors of a hosted page have no cluster yet.
+        let simulates = last.is_none() && !is_local(&document::host());
         let plan = last.or_else(|| preset("quick"));
         let first = before.unwrap_or_else(|| {
             let mut first = plan.as_ref().map(PlanDraft::from_plan).unwrap_or_default();
             // Replaces the name of a preset by one that describes the plan.
             edit(&mut first, |_| {});
-            if beginning == Beginning::Simulated {
+            if simulates {
                 simulate(&mut first, SIM_PRESETS[0].name);
             }
             first
@@ -78,38 +80,30 @@ impl PlanForm {
             draft,
             rows: RwSignal::new(rows),
             address_book: RwSignal::new(Book::new()),
-            answers: RwSignal::new(Answers::new()),
+            answers: RwSignal::new(Answers::default()),
             api_key: RwSignal::new(String::new()),
             checks: Checks::new("f", problems),
-            to_ask: StoredValue::new(beginning == Beginning::Ask),
+            may_ask: RwSignal::new(false),
+            own_cluster: StoredValue::new(None),
         }
     }
 
-    /// Checks whether the local cluster answers. If not, and if the form is unchanged, selects the
-    /// simulated cluster.
-    fn ask(self) {
-        leptos::task::spawn_local(async move {
-            let before = self.draft.get_untracked();
-            for node in &before.nodes {
-                if document::answers(&node.url).await {
-                    return;
-                }
-            }
-            if self.draft.try_with_untracked(|now| *now == before) == Some(true) {
-                self.simulate(SIM_PRESETS[0].name);
-            }
-        });
-    }
-
-    /// Replaces the user's cluster by a simulated one.
-    pub fn simulate(self, name: &str) {
-        let mut draft = self.draft.get_untracked();
-        simulate(&mut draft, name);
-        self.replace(draft);
+    /// Fills the form with the whole plan of a simulated cluster.
+    pub fn simulate(self, name: &str, notices: Notices) {
+        let before = self.draft.get_untracked();
+        if !before.is_simulated() {
+            self.own_cluster.set_value(Some(before.clone()));
+        }
+        self.apply_preset(name);
+        let undo = Callback::new(move |()| self.replace(before.clone()));
+        notices.done_with(format!("The form has the plan “{name}” now."), (UNDO.into(), undo));
     }
 
     /// Returns to the user's own cluster.
     pub fn use_own_cluster(self) {
+        if let Some(Some(draft)) = self.own_cluster.try_update_value(Option::take) {
+            return self.replace(draft);
+        }
         let mut draft = self.draft.get_untracked();
         use_own_cluster(&mut draft);
         self.replace(draft);
@@ -135,6 +129,8 @@ impl PlanForm {
 
     /// Fills the form with a plan, without adding extra addresses to it.
     pub fn fill(self, plan: &Plan) {
+        // A plan from a file may name nodes that this user does not want to contact.
+        self.may_ask.set(false);
         self.address_book.update(|book| addresses::decided(book, &plan.cluster.nodes));
         self.replace(PlanDraft::from_plan(plan));
     }
@@ -157,17 +153,12 @@ impl PlanForm {
         }
     }
 
-    /// Fills the form with the settings in the address, and removes them from the address. Without
-    /// such settings, checks once for the local cluster.
+    /// Fills the form with the settings in the address, and removes them from the address.
     pub fn prefill(self, prefill: &Prefill, notices: Notices) {
-        let to_ask = self.to_ask.get_value();
-        self.to_ask.set_value(false);
         if prefill.is_empty() {
-            if to_ask {
-                self.ask();
-            }
             return;
         }
+
         if let Some(link) = &prefill.plan {
             match from_link(link) {
                 Ok(plan) => self.fill(&plan),
@@ -205,6 +196,9 @@ impl PlanForm {
         if let Ok(plan) = self.draft.with_untracked(PlanDraft::plan) {
             self.remember(&plan);
         }
+        if prefill.plan.is_some() || !prefill.nodes.is_empty() {
+            self.may_ask.set(true);
+        }
         document::replace("#/");
     }
 
@@ -228,7 +222,6 @@ impl PlanForm {
 
     /// Adds the results of a search for extra addresses.
     pub fn take_found_addresses(self, look: Look, answers: &[NodeCheck]) {
-        self.answers.update(|known| learn(known, answers));
         self.change_addresses(|draft, book| addresses::take(draft, book, look, answers));
     }
 
@@ -293,6 +286,7 @@ impl PlanForm {
 
     /// Replaces the nodes by those in a text of the user.
     pub fn take_addresses(self, text: &str) {
+        self.may_ask.set(true);
         let before = self.draft.get_untracked();
         let mut draft = before.clone();
         edit(&mut draft, |draft| *draft = with_text(std::mem::take(draft), text));
@@ -301,34 +295,6 @@ impl PlanForm {
             self.replace(draft);
             (0..count).for_each(|i| self.checks.touch(&format!("cluster.nodes.{i}.url")));
         }
-    }
-
-    /// Returns a plan with the nodes that have not answered a status request yet. Nodes on this
-    /// machine are left out if a search for extra addresses is necessary, because that asks them
-    /// too.
-    pub fn nodes_to_ask(self) -> Option<Plan> {
-        let searched = untrack(|| self.addresses_wanted(Look::Settled)).is_some();
-        self.nodes_where(|node, answered| {
-            answered.is_none() && !(searched && node.url.is_loopback())
-        })
-    }
-
-    /// Returns a plan with the nodes that were asked before. `wanted` selects them by whether they
-    /// answered.
-    pub fn nodes_asked(self, wanted: impl Fn(bool) -> bool) -> Option<Plan> {
-        self.nodes_where(|_, answered| answered.is_some_and(&wanted))
-    }
-
-    /// Returns a plan with the nodes that `wanted` selects by whether they answered; `None` if they
-    /// were not asked yet.
-    fn nodes_where(self, wanted: impl Fn(&Node, Option<bool>) -> bool) -> Option<Plan> {
-        let mut plan = self.draft.with_untracked(PlanDraft::plan).ok()?;
-        self.answers.with_untracked(|known| {
-            let answered = |node: &Node| known.get(&node.url).map(Answer::is_there);
-            plan.cluster.nodes.retain(|node| wanted(node, answered(node)));
-        });
-        plan.cluster.nodes.iter_mut().for_each(|node| node.extra_addresses.clear());
-        (plan.cluster.sim.is_none() && !plan.cluster.nodes.is_empty()).then_some(plan)
     }
 
     /// Removes the nodes with these names.

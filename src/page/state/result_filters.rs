@@ -9,7 +9,6 @@ use leptos::prelude::*;
 
 use crate::browser::document;
 use crate::browser::listener::Listener;
-use fwit_present::charts::By;
 use fwit_present::selection::seconds_of;
 use fwit_present::view_state::{Tab, ViewState};
 use fwit_report::run::select::{Selected, Selection};
@@ -38,8 +37,6 @@ pub struct ResultFilters {
     pub nodes: RwSignal<Vec<String>>,
     /// Selected clients, by their positions in the run's list; empty for all. Not in the address.
     pub clients: RwSignal<Vec<u32>>,
-    /// What the percentile curves are grouped by. Not in the address.
-    pub curves: RwSignal<By>,
     /// Hidden series: their names, by the title of their chart.
     pub hidden: RwSignal<BTreeMap<String, Vec<String>>>,
 }
@@ -61,7 +58,7 @@ impl ResultFilters {
             ops: RwSignal::new(Vec::new()),
             nodes: RwSignal::new(Vec::new()),
             clients: RwSignal::new(Vec::new()),
-            curves: RwSignal::new(By::Operation),
+
             hidden: RwSignal::new(BTreeMap::new()),
         };
         let view_path = path(&document::hash()).to_string();

@@ -84,9 +84,12 @@ fn fifty_clients_get_nine_addresses_and_are_under_way_at_once() {
     let said = browser.eval("return document.querySelector('.lane-notes').textContent;", &[]);
     let said = said.unwrap().as_str().unwrap().to_string();
     assert!(said.contains("9 addresses found for n1: 54 connections."), "{said}");
-    // The node and two names, once each and without the load's books.
+    // The node twice for its state; then it and two names, once each.
+    browser
+        .wait("/away/.test(document.querySelector('.node-states').textContent)", PATIENCE)
+        .unwrap();
     let counts = server.counts();
-    assert_eq!((counts.status, counts.requests, counts.with_key), (3, 3, 0), "{counts:?}");
+    assert_eq!((counts.status, counts.requests, counts.with_key), (5, 5, 0), "{counts:?}");
 
     fill_load(&browser);
     server.reset();

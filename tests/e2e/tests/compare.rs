@@ -36,9 +36,10 @@ fn runs_are_named_coloured_compared_and_followed() {
     browser.eval(choose, &ids.clone().map(Value::from)).unwrap();
     press(&browser, "Compare 3 runs");
     browser.wait("document.querySelectorAll('.side').length === 3", PATIENCE).unwrap();
-    browser.wait("document.querySelector('.table-versus')", PATIENCE).unwrap();
+    browser.wait("document.querySelector('#numbers table')", PATIENCE).unwrap();
 
     // The third gets a name and a colour, and is the baseline; a reload keeps it.
+    browser.eval("document.querySelector('.view-head details').open = true;", &[]).unwrap();
     write_into(&browser, "side-name-2", "forty");
     browser.eval("document.getElementById('side-look-2').click();", &[]).unwrap();
     let wine = "document.querySelector('.signs input[aria-label=wine]')";
@@ -54,9 +55,10 @@ fn runs_are_named_coloured_compared_and_followed() {
     browser.wait(&address, PATIENCE).unwrap();
     browser.eval("location.reload();", &[]).unwrap();
     let ready = "document.querySelector('.interval') && !document.querySelector('.busy-line') && \
-                 document.querySelector('.table-versus thead').innerText.includes('forty')";
+                 document.querySelector('#numbers table thead').innerText.includes('forty')";
     browser.wait(ready, PATIENCE).unwrap();
     browser.wait(&address, PATIENCE).unwrap();
+    press(&browser, "All");
     let legends = "[...document.querySelectorAll('.compare .chart-legend')]
         .filter((l) => l.innerText.includes('forty') && l.innerHTML.includes('--series-7')).length";
     browser.wait(&format!("{legends} >= 4"), PATIENCE).unwrap();
@@ -70,20 +72,19 @@ fn runs_are_named_coloured_compared_and_followed() {
     let cells = "const cells = (table) => [...table.querySelectorAll('tbody td')]
             .map((cell) => cell.textContent.replace(/\\s/g, ''));
         const report = new DOMParser().parseFromString(await saved.text(), 'text/html');
-        return [cells(document.querySelector('.table-versus')),
+        return [cells(document.querySelector('#numbers table')),
             cells(report.querySelector('#numbers table')), report.scripts.length];";
     let found = browser.eval(cells, &[]).unwrap();
     assert!(found[0].as_array().unwrap().len() > 20 && found[2] == json!(0), "{found}");
     assert_eq!(found[0], found[1]);
 
     // A stretch that is marked by the keyboard is compared alone, and the focus stays there.
-    let keys = "const plot = [...document.querySelectorAll('h2')]
-            .find((h) => h.innerText === 'Over time').closest('section').querySelector('.chart-plot');
+    let keys = "const plot = document.querySelector('#time .chart-plot');
         const key = (key, shiftKey = false) =>
             plot.dispatchEvent(new KeyboardEvent('keydown', { key, shiftKey, bubbles: true }));
         plot.scrollIntoView(); plot.focus();
         // The cursor moves once the chart is drawn.
-        while (!plot.closest('figure').querySelector('.chart-place').textContent) {
+        while (!plot.closest('figure').querySelector('.chart-place')) {
             key('Home');
             await new Promise(requestAnimationFrame);
         }

@@ -98,7 +98,7 @@ fn the_hosted_page_works_below_a_strict_policy_and_without_a_network() {
     browser.open(&url).unwrap();
     ready();
     let (id, run) = simulate(&browser);
-    browser.wait("document.querySelector('.parts-bar .part')?.style.width", PATIENCE).unwrap();
+    browser.wait("document.querySelector('.parts-bar rect')?.getBBox().width", PATIENCE).unwrap();
     go("#/experiment", "document.querySelector('main form')");
     go("#/runs", "document.querySelector('.table-runs tbody tr')");
     browser

@@ -33,6 +33,7 @@ mod library;
 mod link;
 mod load;
 mod newcomer;
+mod nodes;
 mod order;
 mod plain_server;
 mod program;

@@ -32,7 +32,7 @@ fn sticky_or_not(browser: &Browser, pairs: &str, period_s: &str, settle_s: &str)
     press(browser, "Start");
     let over = "location.hash.startsWith('#/experiment/')";
     browser.wait(over, Duration::from_secs(900)).unwrap();
-    browser.wait("document.querySelector('.experiment-verdict')", PATIENCE).unwrap();
+    browser.wait("document.querySelector('.experiment .answer')", PATIENCE).unwrap();
     let saved = "return fwit.run(location.hash.split('/').pop());";
     browser.eval(saved, &[]).unwrap()
 }
@@ -83,6 +83,7 @@ fn the_first_run_is_healthy_and_sticky_or_not_is_decided() {
     browser.eval("location.hash = '#/';", &[]).unwrap();
     let period_s = std::env::var("FWIT_NEWCOMER_PERIOD_S").unwrap_or_else(|_| "10".into());
     sticky_or_not(&browser, "8", &period_s, "2");
+    press(&browser, "All");
     let page = text(&browser, "article.experiment");
     println!("{}", page.lines().take(12).collect::<Vec<_>>().join("\n"));
     assert!(page.contains("8 of 8 pairs count"), "{page}");

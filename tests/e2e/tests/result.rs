@@ -46,14 +46,12 @@ fn a_part_is_looked_at_and_the_run_goes_out_in_all_forms() {
         .unwrap();
 
     // By the keyboard: from the third value to the seventh, and into that stretch.
-    let keys =
-        "const plot = [...document.querySelectorAll('h2')].find((h) => h.innerText === 'Over time')
-            .closest('section').querySelector('.chart-plot');
+    let keys = "const plot = document.querySelector('.first-screen .chart-plot');
         const key = (key, shiftKey = false) =>
             plot.dispatchEvent(new KeyboardEvent('keydown', { key, shiftKey, bubbles: true }));
         plot.scrollIntoView(); plot.focus();
         // The cursor moves once the chart is drawn.
-        while (!plot.closest('figure').querySelector('.chart-place').textContent) {
+        while (!plot.closest('figure').querySelector('.chart-place')) {
             key('Home');
             await new Promise(requestAnimationFrame);
         }
@@ -162,12 +160,12 @@ fn the_form_finds_how_much_a_cluster_carries() {
     let page = Page::serve().unwrap();
     let browser = Browser::shared().unwrap();
     browser.open(&page.url("#/?preset=busy leader")).unwrap();
-    press(&browser, "Capacity");
+    press(&browser, "Find capacity…");
     browser.wait("document.getElementById('capacity-limit')", PATIENCE).unwrap();
     // Nothing is sent before this.
     assert_eq!(browser.eval("return fwit.live();", &[]).unwrap(), serde_json::Value::Null);
     press(&browser, "Start the search");
-    let answer = "document.querySelector('.answer')?.innerText.startsWith('The cluster carries ')";
+    let answer = "document.querySelector('.answer')?.innerText.startsWith('The cluster sustains ')";
     browser.wait(&format!("location.hash.startsWith('#/run/') && {answer}"), PATIENCE).unwrap();
     let run = "return (await fwit.run(location.hash.slice('#/run/'.length))).capacity;";
     let found = browser.eval(run, &[]).unwrap();

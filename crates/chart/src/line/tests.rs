@@ -22,13 +22,6 @@ fn size() -> Size {
 }
 
 #[test]
-fn a_legend_with_room_for_values_does_not_move() {
-    let c = chart(100);
-    let frame = c.draw(&Viewport::default(), size(), &rough_width).frame;
-    assert_eq!(crate::figure::value_room(&c, &frame), "1.00 ms".len());
-}
-
-#[test]
 fn series_that_do_not_match_the_times_are_refused() {
     let e = chart(10).with_values("bump", [Some(1.0)]).unwrap_err();
     assert_eq!(e, ChartError::Length { what: "bump".into(), found: 1, expected: 10 });

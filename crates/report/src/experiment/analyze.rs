@@ -222,7 +222,7 @@ fn notes(file: &ExperimentFile, compared: &Compared) -> Vec<String> {
     let plans: Vec<_> = file.variants.iter().map(|a| &a.changes).collect();
     if plans.windows(2).all(|w| w[0] == w[1]) {
         notes.push(
-            "All variants run the same plan: this shows how far the same setting moves by itself."
+            "All variants run the same plan: this shows how much results vary without a change."
                 .into(),
         );
     }

@@ -18,21 +18,12 @@ pub(super) struct Counted {
     pub claim: u32,
 }
 
-/// The answer of one comparison: what the differences mean for the question, then how busy this
-/// machine was, and which periods an earlier version has excluded.
-pub(super) fn headline(
+/// What the differences mean for the question.
+pub(super) fn answer(
     primaries: &[MetricFile],
     variants: Variants<'_>,
     counted: &Counted,
-    busy: Option<String>,
 ) -> String {
-    let mut sentences = vec![answer(primaries, variants, counted)];
-    sentences.extend(busy);
-    sentences.extend(left_out(variants, counted));
-    sentences.join(" ")
-}
-
-fn answer(primaries: &[MetricFile], variants: Variants<'_>, counted: &Counted) -> String {
     if primaries.is_empty() {
         return "No pair of periods was finished, so there is no result.".into();
     }
@@ -73,10 +64,14 @@ fn answer(primaries: &[MetricFile], variants: Variants<'_>, counted: &Counted) -
     weighty.retain(|m| m.verdict != VerdictName::SmallerThanMargin);
     let weighty = if weighty.is_empty() { &found } else { &weighty };
     let better = weighty.iter().filter(|m| m.improves).count();
+    // “50 clients is better” would not be English.
+    let is_count = variants.b.split(' ').next().is_some_and(|word| word.parse::<f64>().is_ok());
+    let subject =
+        if is_count { format!("the variant “{}”", variants.b) } else { variants.b.into() };
     let start = if better == weighty.len() {
-        format!("{} is better", variants.b)
+        format!("{subject} is better")
     } else if better == 0 {
-        format!("{} is worse", variants.b)
+        format!("{subject} is worse")
     } else {
         format!("it depends. With “{}”", variants.b)
     };
@@ -136,7 +131,7 @@ fn short(m: &MetricFile) -> String {
 }
 
 /// How many periods of each variant an earlier version has excluded.
-fn left_out(variants: Variants<'_>, counted: &Counted) -> Option<String> {
+pub(super) fn left_out(variants: Variants<'_>, counted: &Counted) -> Option<String> {
     let [[out_a, all_a], [out_b, all_b]] = counted.excluded;
     (out_a + out_b > 0).then(|| {
         format!(

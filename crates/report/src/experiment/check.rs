@@ -58,7 +58,7 @@ fn check(file: &ExperimentFile) -> Result<Experiment, Vec<Problem>> {
             let message = format!("“{metric}” is no primary metric: {}", PRIMARY_NAMES.join(", "));
             add("design.stop_when_decided", message);
         } else if !design.extendable {
-            let message = "needs orders by coins: set “extendable”";
+            let message = "needs a random order: set “extendable”";
             add("design.stop_when_decided", message.into());
         }
     }

@@ -117,11 +117,15 @@ fn compared(
             shift = out.shift(file, variant).map_err(|e| broken(&e))?;
         }
         out.is_busy |= busy.is_some();
+        let warnings: Vec<String> =
+            busy.into_iter().chain(answer::left_out(variants, &counted)).collect();
+        let finding = [answer::answer(&primaries, variants, &counted)];
         let comparison = ComparisonFile {
             a: variants.a.to_string(),
             b: variants.b.to_string(),
             variant: variant as u32,
-            headline: answer::headline(&primaries, variants, &counted, busy),
+            headline: [&finding[..], &warnings].concat().join(" "),
+            warnings,
             exploratory: more,
             control,
             shift,

@@ -14,7 +14,7 @@ pub fn extend(file: &ExperimentFile, more: u32) -> Result<ExperimentFile, Proble
     if !file.design.extendable {
         return problem(
             "can't be more: the orders of this experiment were balanced, so pairs that are added \
-             after a look can't be judged. Start a new one whose orders are by coins"
+             after a look can't be judged. Start a new one whose order is random"
                 .into(),
         );
     }
@@ -62,7 +62,7 @@ pub fn combine(files: &[ExperimentFile]) -> Result<ExperimentFile, Problem> {
         if !(a.extendable && b.extendable) {
             return problem(
                 "design",
-                "is balanced in one of them: only orders by coins can be combined",
+                "is balanced in one of them: only random orders can be combined",
             );
         }
         let had = all.design.pairs;

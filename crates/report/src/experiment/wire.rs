@@ -291,6 +291,9 @@ pub struct ComparisonFile {
     pub variant: u32,
     /// The answer in one sentence, and its restrictions.
     pub headline: String,
+    /// The last sentences of the headline, which restrict the answer.
+    #[serde(default)]
+    pub warnings: Vec<String>,
     /// The number of included pairs in which A ran first, and in which B did.
     #[serde(default)]
     pub orders: [u32; 2],
@@ -306,6 +309,13 @@ pub struct ComparisonFile {
     pub control: Vec<MetricFile>,
     /// The shift function of reads, writes and all operations.
     pub shift: Vec<(String, Vec<ShiftFile>)>,
+}
+
+impl ComparisonFile {
+    /// The headline without its warnings.
+    pub fn finding(&self) -> &str {
+        self.headline.strip_suffix(&self.warnings.join(" ")).unwrap_or(&self.headline).trim_end()
+    }
 }
 
 fn format_name() -> String {

@@ -34,11 +34,11 @@ pub(super) fn heat(file: &RunFile, times: &[Sparse]) -> HeatMap {
     let seconds = || file.series.seconds.iter().map(|second| second.t_s as usize);
     let length = seconds().map(|t_s| t_s + 1).max().unwrap_or_default().min(90_000);
     let column_s = length.div_ceil(HEAT_COLUMNS).max(1);
-    let ends = times
-        .iter()
-        .flat_map(|latencies| [latencies.cells().first(), latencies.cells().last()])
-        .flatten();
-    let ends = ends.map(|(bucket, _)| *bucket);
+    // Other tools give a latency of 0 to requests that were never sent.
+    let sent = |(bucket, _): &&(_, u32)| bucket_range(*bucket).0 > 1;
+    let ends =
+        times.iter().flat_map(|t| [t.cells().iter().find(sent), t.cells().last().filter(sent)]);
+    let ends = ends.flatten().map(|(bucket, _)| *bucket);
     let (Some(lowest), Some(highest)) = (ends.clone().min(), ends.max()) else {
         return HeatMap::default();
     };
@@ -53,7 +53,7 @@ pub(super) fn heat(file: &RunFile, times: &[Sparse]) -> HeatMap {
     let rows = (last - first + 1) as usize;
     let mut counts = vec![0_u32; rows * length.div_ceil(column_s)];
     for (t_s, latencies) in seconds().zip(times) {
-        for (bucket, count) in latencies.cells() {
+        for (bucket, count) in latencies.cells().iter().filter(sent) {
             let row = row_of.get(usize::from(bucket - lowest)).copied().unwrap_or_default();
             if let Some(cell) = counts.get_mut(t_s / column_s * rows + row) {
                 *cell = cell.saturating_add(*count);

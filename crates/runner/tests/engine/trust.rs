@@ -59,7 +59,7 @@ fn a_stranger_elected_in_mid_run_is_not_leader_and_the_verdict_names_it() {
         assert!(file.nodes.iter().all(|n| !n.discovered));
         let signs = &view.health.signs;
         let sign = format!(
-            "The leader was said to be at {ORIGIN}, which the plan does not name: the API key was \
+            "Nodes name a leader at {ORIGIN}, which the plan does not name: the API key was \
              not sent there ({failed} requests failed as not leader)."
         );
         assert!(signs[0].starts_with(&sign), "{signs:?}");

@@ -2,6 +2,7 @@
 //! operation, the search for extra addresses, the calibration.
 
 use leptos::prelude::*;
+use std::sync::atomic::{AtomicU32, Ordering};
 
 use super::{Engine, Inner, OnAddressesLooked, OnCalibrated};
 use crate::browser::document;
@@ -39,8 +40,6 @@ pub(super) struct Look {
     /// `None` after it was sent.
     ask: Option<FindAddresses>,
     tell: OnAddressesLooked,
-    /// Whether it searches for extra addresses, and not only for the nodes' identity.
-    for_addresses: bool,
 }
 
 /// The state of the test that sends one request of each operation.
@@ -62,8 +61,15 @@ impl Engine {
         }
         self.check.set(Check::Running);
         let question = messages::Check { plan_json: wire::to_json(plan), api_key };
+        static LATEST: AtomicU32 = AtomicU32::new(0);
+        let number = LATEST.fetch_add(1, Ordering::Relaxed) + 1;
         self.ask(question, move |result| {
-            self.check.set(result.map_or_else(Check::Failed, Check::Done));
+            // The form may have other nodes by now.
+            if number == LATEST.load(Ordering::Relaxed)
+                && self.check.get_untracked() == Check::Running
+            {
+                self.check.set(result.map_or_else(Check::Failed, Check::Done));
+            }
         });
     }
 
@@ -86,25 +92,9 @@ impl Engine {
         api_key: Option<String>,
         tell: OnAddressesLooked,
     ) {
-        self.ask_in_turn(asked, api_key, tell, true);
-    }
-
-    /// Asks a plan's nodes for their identity, like [`Engine::look_for_addresses`], without the API
-    /// key.
-    pub fn ask_nodes(self, asked: &Plan, tell: OnAddressesLooked) {
-        self.ask_in_turn(asked, None, tell, false);
-    }
-
-    fn ask_in_turn(
-        self,
-        asked: &Plan,
-        api_key: Option<String>,
-        tell: OnAddressesLooked,
-        for_addresses: bool,
-    ) {
         let question = FindAddresses { plan_json: wire::to_json(asked), api_key };
         let was_idle = self.inner.try_update_value(|inner| {
-            inner.looks.push_back(Look { ask: Some(question), tell, for_addresses });
+            inner.looks.push_back(Look { ask: Some(question), tell });
             inner.looks.len() == 1
         });
         self.show_looks();
@@ -115,8 +105,7 @@ impl Engine {
 
     /// Updates the signal that shows whether a search for extra addresses is in progress.
     fn show_looks(self) {
-        let looking =
-            self.inner.with_value(|inner| inner.looks.iter().any(|look| look.for_addresses));
+        let looking = self.inner.with_value(|inner| !inner.looks.is_empty());
         if self.looking.get_untracked() != looking {
             self.looking.set(looking);
         }

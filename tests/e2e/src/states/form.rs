@@ -14,9 +14,8 @@ const NODES: &str =
 /// The initial form, and the form with each preset.
 pub(super) fn plan(stage: &mut Stage<'_>) -> Result<()> {
     stage.first_visit("")?;
-    // `NO_DEMO` blocks the demo's addresses, so the form selects the simulated cluster.
-    stage.keep("first-visit", "document.getElementById('f-sim-preset')")?;
-    stage.act("click('Capacity');", &[])?;
+    stage.keep_saying("first-visit", "No cluster yet?")?;
+stage.act("click('Find capacity');", &[])?;
     stage.keep("capacity", "document.getElementById('capacity-limit')")?;
     stage.first_visit(NODES)?;
     stage.keep("own-cluster", "states.all('.node').length === 3")?;
@@ -44,7 +43,7 @@ pub(super) fn plan(stage: &mut Stage<'_>) -> Result<()> {
 /// The form while its fields are edited.
 pub(super) fn fields(stage: &mut Stage<'_>) -> Result<()> {
     stage.first_visit(NODES)?;
-    stage.act("click('Names, connections'); click('Add node');", &[])?;
+    stage.act("click('Names and connections'); click('Add node');", &[])?;
     stage.keep("node-added", "states.all('.node').length === 4")?;
     stage.act("click('Remove node n2');", &[])?;
     stage.keep("node-removed", "states.all('.node').length === 3")?;

@@ -21,10 +21,6 @@ use crate::{Browser, Page};
 /// Maximum time to reach a state.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// Runs before the page's own scripts, and makes requests to the demo's addresses fail, even if a
-/// demo cluster runs on this machine.
-const NO_DEMO: &str = "
-    const fetch = window.fetch;
     window.fetch = (what, init) => /:710[123]\\b/.test(String(what?.url ?? what))
         ? Promise.reject(new TypeError('Failed to fetch')) : fetch.call(window, what, init);";
 
@@ -98,7 +94,6 @@ impl<'a> Stage<'a> {
     fn new(look: &'a mut Look<'a>) -> Result<Self> {
         let page = Page::serve()?;
         let browser = Browser::start()?;
-        browser.devtools("Page.addScriptToEvaluateOnNewDocument", &json!({ "source": NO_DEMO }))?;
         let replace = vec![(page.origin(), "http://page".to_owned())];
         Ok(Self { page, browser, look, group: "", number: 0, count: 0, replace, runs: Vec::new() })
     }

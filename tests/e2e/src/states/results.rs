@@ -47,8 +47,8 @@ pub(super) fn result(stage: &mut Stage<'_>) -> Result<()> {
     stage.keep("response", "states.field('response').checked")?;
     stage.act("click('p99', document.querySelector('[aria-label=\"Latency by operation\"]')); click('By operation and node');", &[])?;
     stage.keep("sorted", "states.all('[aria-sort=descending]').length")?;
-    stage.act("field('by node').click(); choose('Operation', 'get');", &[])?;
-    stage.keep("curves-by-node", "states.field('by node').checked")?;
+    stage.act(" choose('Operation', 'get');", &[])?;
+    stage.keep("one-operation", "states.field('Operation').value === 'get'")?;
     stage.act("for (const summary of all('.chart-data summary')) summary.click();", &[])?;
     stage.keep(
         "charts-as-tables",
@@ -98,7 +98,7 @@ pub(super) fn compare(stage: &mut Stage<'_>) -> Result<()> {
     let made = "states.all('.interval').length > 4 && !document.querySelector('.busy-line')";
     stage.go(&format!("#/compare/{},{}", ids[0], ids[1]))?;
     stage.keep("two-runs", made)?;
-    stage.act("click('Make baseline');", &[])?;
+    stage.act("click('Baseline, names and colours'); click('Make baseline');", &[])?;
     let swapped = format!("location.hash.includes('/{},{}?') && {made}", ids[1], ids[0]);
     stage.keep("swapped", &swapped)?;
     stage.act("type('Label of run 1', 'off'); field('response').click();", &[])?;
@@ -149,10 +149,10 @@ pub(super) fn experiment(stage: &mut Stage<'_>) -> Result<()> {
     let done = stage.carried_out("experiment", &plan, "experiment-1")?;
     stage.first_visit("#/runs")?;
     stage.open(&[done])?;
-    stage.keep_saying("result", "Period by period")?;
-    stage.act("for (const d of all('details:not(.chart-data)')) d.open = true; choose('Metric', '1');
+    stage.keep_saying("result", "period by period")?;
+    stage.act("click('All'); for (const d of all('details:not(.chart-data)')) d.open = true; choose('Metric', 'read p99');
         const of = field('Operations'); of.selectedIndex = 1; of.dispatchEvent(new Event('change', { bubbles: true }));", &[])?;
-    stage.keep("result-opened", "states.all('details').filter((d) => d.open).length > 3")?;
+    stage.keep("result-opened", "states.all('details').filter((d) => d.open).length > 2")?;
     stage.act("for (const summary of all('.chart-data summary')) summary.click();", &[])?;
     stage.keep(
         "charts-as-tables",

@@ -206,10 +206,7 @@ fn control_says(c: &Comparison, control: &Control) -> Vec<String> {
         }
         let words = [
             (AgainstControl::NoMore, "no further than its interval reaches"),
-            (
-                AgainstControl::SameSize,
-                "at most three times as far, which that setting may well move by itself",
-            ),
+            (AgainstControl::SameSize, "at most three times as far, which may be noise"),
             (
                 AgainstControl::Beyond,
                 "more than three times as far: a hint that the change did it, not a proof",

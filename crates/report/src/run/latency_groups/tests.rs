@@ -134,10 +134,7 @@ fn requests_of_one_group_may_still_fall_into_two_groups() {
         ..Material::default()
     };
     let view = find(&material);
-    assert_eq!(
-        view.headline,
-        "One group of clients: the means of the 20 clients are in no groups."
-    );
+    assert_eq!(view.headline, "One group of clients: the means of the 20 clients form no groups.");
     assert!(view.sentences[0].contains("two groups, at get"), "{:?}", view.sentences);
     assert!(
         view.sentences[1]

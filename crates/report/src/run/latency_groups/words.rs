@@ -214,7 +214,7 @@ pub(super) fn say(view: &mut LatencyGroupsView, material: &Material, by: Option<
             clients(n)
         )
     } else {
-        format!("One group of clients: the means of the {} are in no groups.", clients(n))
+        format!("One group of clients: the means of the {} form no groups.", clients(n))
     };
     if by.is_some() {
         sentences.extend(compared(view, by));

@@ -1,0 +1,140 @@
+//! The blocks about what happened during a run: leaders, faults, checks, subscribers, browsers.
+
+use std::collections::BTreeSet;
+
+use fwit_quantities::units::{Micros, capital, three_digits};
+use fwit_report::run::view::{FindingFile, ReadsFile, RunView};
+
+use super::table::row;
+use super::{Block, Cell, Control, Style, Table, Tone, hint, note, number, picture, text, words};
+use crate::figure::count;
+use crate::verification::{self, Sign};
+use crate::{browsers, contradiction, happened, subscribers, vitals};
+
+fn verdict(words: &str, sign: Sign) -> Block {
+    let tone = match sign {
+        Sign::Good => Tone::Good,
+        Sign::Doubt => Tone::Warn,
+        Sign::Bad => Tone::Bad,
+    };
+    note(tone, capital(words), Vec::new())
+}
+
+pub(super) fn episodes(run: &RunView) -> Vec<Block> {
+    let sentences = run.leadership.iter().flat_map(happened::leadership);
+    let sentences = sentences.chain(happened::redirect_tax(run)).chain(vitals::sentences(run));
+    let mut blocks: Vec<Block> = sentences.map(text).collect();
+    if !run.episodes.is_empty() {
+        let rows = run.episodes.iter().map(|e| {
+            let [before, during, after] =
+                [e.before, e.during, e.after].map(|s| happened::stretch(s.as_ref()));
+            row![&e.words, happened::time(e), before, during, after, happened::recovery(e)]
+        });
+        let heads = ["what", "when", "before", "during", "after", "recovered"].map(words);
+        blocks.push(Table::new("What happened", heads.into(), rows.collect()).block());
+        blocks.push(hint(
+            "Before and after are up to 30 s each. The cluster has recovered when three seconds \
+             together reach 90 % of the rate before.",
+        ));
+    }
+    blocks
+}
+
+pub(super) fn correctness(run: &RunView) -> Vec<Block> {
+    let Some(checked) = &run.verification else { return Vec::new() };
+    let (words, sign) = verification::badge(checked);
+    let mut blocks = vec![verdict(words, sign)];
+    let found = checked.linearizable.iter().flat_map(|l| &l.contradictions);
+    let mut drawn = found.enumerate().map(|(i, c)| {
+        let clients = c.operations.iter().map(|op| op.client).collect::<BTreeSet<_>>().len();
+        let chart = picture(60.0 + 44.0 * clients as f64, contradiction::chart(c));
+        [text(contradiction::sentence(c)), chart, Block::Control(Control::Contradiction(i))]
+    });
+    blocks.extend(drawn.next().into_iter().flatten());
+    blocks.push(Block::Fold("More contradictions".into(), drawn.flatten().collect()));
+    blocks.extend(verification::sentences(checked).into_iter().map(|(sign, words)| {
+        Block::Text(if sign == Sign::Bad { Style::Wrong } else { Style::Plain }, words)
+    }));
+    if checked.reads.iter().any(|r| r.stale + r.foreign + r.refused + r.unjudged > 0) {
+        blocks.push(reads(&checked.reads));
+    }
+    let samples = vec![findings(&checked.findings)];
+    blocks.push(Block::Fold("Samples: the first of each kind".into(), samples));
+    blocks
+}
+
+fn reads(reads: &[ReadsFile]) -> Block {
+    let rows = reads.iter().map(|r| {
+        let age = |us: u64| if r.stale > 0 { Micros(us).to_string() } else { "–".into() };
+        row![
+            &r.op,
+            &r.node,
+            count(r.checked),
+            Cell::failures(r.stale),
+            age(r.stale_mean_us as u64),
+            age(r.stale_max_us),
+            count(r.foreign),
+            count(r.unjudged),
+        ]
+    });
+    let mut heads =
+        vec![words("operation"), words("answered by"), number("checked"), number("stale")];
+    heads.extend(
+        ["stale by (mean)", "stale by (most)", "unknown value", "not judged"]
+            .map(|h| number(h).spare(1)),
+    );
+    Table::new("Reads checked under load", heads, rows.collect()).block()
+}
+
+fn findings(findings: &[FindingFile]) -> Block {
+    let rows = findings.iter().map(|f| {
+        let by = f.client.map_or_else(|| "read-back".into(), |client| format!("client {client}"));
+        let what = Cell::toned(verification::violation(f.what), Tone::Bad);
+        let place = format!("{} on {}, {by}", f.op, f.node);
+        row![what, &f.key, &f.words, Micros(f.at_us).to_string(), place]
+    });
+    let heads = ["what", "key", "found", "at", "by"].map(words);
+    Table::new("Samples", heads.into(), rows.collect()).block()
+}
+
+pub(super) fn subscribers(run: &RunView) -> Vec<Block> {
+    let mut blocks = Vec::new();
+    // Files of other tools can't show whether events were lost.
+    if run.source.is_none() && !run.subscribers.list.is_empty() {
+        let (words, sign) = subscribers::badge(&run.subscribers);
+        blocks.push(verdict(&words, sign));
+        blocks.extend(subscribers::sentences(&run.subscribers).into_iter().map(text));
+    }
+    let rows = run.subscribers.list.iter().map(|s| {
+        row![
+            &s.node,
+            count(s.received),
+            Cell::failures(s.lost),
+            count(s.duplicates),
+            count(s.reordered),
+            count(s.disconnects.into()),
+            three_digits(s.down_s),
+            s.trouble.as_deref().unwrap_or("none"),
+        ]
+    });
+    let mut heads = vec![words("node")];
+    heads.extend(["received", "lost", "duplicates", "reordered", "disconnects"].map(number));
+    heads.extend([number("down").unit("s"), words("last error")]);
+    blocks.push(Table::new("Events by subscriber", heads, rows.collect()).block());
+    blocks
+}
+
+pub(super) fn browsers(run: &RunView) -> Vec<Block> {
+    let rows = browsers::rows(run).into_iter().map(|b| {
+        let name = Cell { why: Some(b.about), ..b.name.into() };
+        let notes = Cell::toned(b.says, if b.doubt { Tone::Bad } else { Tone::Plain });
+        let [p50, p99] = b.service;
+        row![name, b.rate, b.errors, b.in_flight, p50, p99, b.began, notes]
+    });
+    let mut heads =
+        vec![words("browser"), number("answers/s"), number("errors"), number("in flight")];
+    heads.extend(["service p50", "p99"].map(|name| number(name).unit("ms")));
+    heads.extend([number("began").unit("s"), words("notes")]);
+    let table = Table::new("Browsers", heads, rows.collect());
+    browsers::sentences(run).into_iter().map(text).chain([table.block()]).collect()
+}

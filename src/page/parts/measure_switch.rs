@@ -1,0 +1,35 @@
+//! The switch between the kinds of latency.
+
+use fwit_report::run::view::Measure;
+use leptos::prelude::*;
+
+/// Selects the kind of latency for the tables and curves.
+#[component]
+pub fn MeasureSwitch(
+    measure: RwSignal<Measure>,
+    /// The kinds of latency that the run has.
+    measures: Vec<Measure>,
+) -> impl IntoView {
+    view! {
+        <div class="row"><fieldset class="switch">
+            <legend class="visually-hidden">"Latency shown"</legend>
+            {measures
+                .into_iter()
+                .map(|m| {
+                    view! {
+                        <label title=m.about()>
+                            <input
+                                type="radio"
+                                name="measure"
+                                prop:checked=move || measure.get() == m
+                                on:change=move |_| measure.set(m)
+                            />
+                            <span>{m.label()}</span>
+                        </label>
+                    }
+                })
+                .collect_view()}
+        </fieldset>
+        <p class="hint">{move || measure.get().about()}</p></div>
+    }
+}

@@ -1,0 +1,95 @@
+//! The layout of every result: its first screen, then its sections behind tabs.
+
+use std::sync::Arc;
+
+use leptos::prelude::*;
+
+use super::blocks::{Interaction, blocks};
+use super::parts::{Icon, MethodLink};
+use super::state::Notices;
+use crate::browser::environment::local_time_and_zone;
+use crate::browser::files;
+use fwit_export::Form;
+use fwit_present::document::{Document, Section};
+use fwit_present::view_state::Tab;
+
+/// The facts below a title, with the start in local time.
+pub fn byline(document: Memo<Document>) -> impl IntoView {
+    let text = move || {
+        let document = document.read();
+        let start = document.started_at.as_deref().map(local_time_and_zone);
+        document.facts.iter().cloned().chain(start).collect::<Vec<_>>().join(" · ")
+    };
+    view! { <p class="hint">{text}</p> }
+}
+
+/// The page shows one tab at a time. Hidden tabs are laid out too, because a printed page has all.
+#[component]
+pub fn DocumentView(
+    document: Memo<Document>,
+    tab: RwSignal<Tab>,
+    with: Interaction,
+) -> impl IntoView {
+    let tabs = Memo::new(move |_| {
+        let has =
+            |tab: &Tab| *tab == Tab::All || document.read().sections.iter().any(|s| s.tab == *tab);
+        Tab::ALL.into_iter().filter(has).collect::<Vec<_>>()
+    });
+    let open = Memo::new(move |_| {
+        let tabs = tabs.read();
+        tabs.iter().find(|known| **known == tab.get()).or(tabs.first()).copied()
+    });
+    let button = move |value: Tab| {
+        let pressed = move || (open.get() == Some(value)).to_string();
+        view! {
+            <button type="button" class="tab" aria-pressed=pressed on:click=move |_| tab.set(value)>
+                {value.label()}
+            </button>
+        }
+    };
+    let outline = move || {
+        let empty = |section: &Section| Section { blocks: Vec::new(), ..*section };
+        document.read().sections.iter().map(empty).collect::<Vec<_>>()
+    };
+    let section = move |Section { id, tab, heading, method, ignores_selection, .. }: Section| {
+        let content = move || {
+            let document = document.read();
+            let section = document.sections.iter().find(|section| section.id == id);
+            section.map(|section| section.blocks.clone()).unwrap_or_default()
+        };
+        view! {
+            <div class:tab-off=move || ![Some(tab), Some(Tab::All)].contains(&open.get())>
+                <section class="panel" class:of-run=ignores_selection id=id>
+                    <h2>{heading} {method.map(|method| view! { <MethodLink method /> })}</h2>
+                    {blocks(Arc::new(content), with)}
+                </section>
+            </div>
+        }
+    };
+    view! {
+        <div class="first-screen">{blocks(Arc::new(move || document.read().lead.clone()), with)}</div>
+        <nav class="tabs" aria-label="Parts of the result">
+            {move || tabs.get().into_iter().map(button).collect_view()}
+        </nav>
+        <div class="tab-parts">
+            <For each=outline key=|section| section.id children=section />
+        </div>
+    }
+}
+
+/// Buttons that save a document as a report and as Markdown, in files with this name.
+#[component]
+pub fn SaveButtons(document: Memo<Document>, name: &'static str) -> impl IntoView {
+    let notices = expect_context::<Notices>();
+    let button = move |label: &'static str, form: Form, write: fn(&Document) -> String| {
+        let save = move |_| {
+            let name = format!("{name}{}", form.ending());
+            notices.check(files::save(&name, form.mime(), &document.with_untracked(write)));
+        };
+        view! { <button type="button" class="button" on:click=save><Icon name="down" />{label}</button> }
+    };
+    [
+        button("Save report (HTML)", Form::Report, fwit_export::report),
+        button("Save Markdown", Form::Markdown, fwit_export::markdown),
+    ]
+}
