@@ -1,14 +1,17 @@
-//! The program's entry point, in the page and in its workers: one wasm file, compiled once.
+//! The page of fwit, a load tester that runs in a browser, and the viewer of its results.
+//!
+//! Only `browser` uses web-sys, and `page` has the views. The workers' program, and code that needs
+//! no browser, are in `crates/`: see docs/dev/architecture.md.
+
+#[cfg(target_arch = "wasm32")]
+mod browser;
+#[cfg(target_arch = "wasm32")]
+mod page;
 
 #[cfg(target_arch = "wasm32")]
 fn main() {
-    use wasm_bindgen::JsCast as _;
-    if js_sys::global().is_instance_of::<web_sys::Window>() {
-        fwit_page::browser::panic_page::install();
-        fwit_page::page::mount();
-    } else {
-        fwit_page::worker::start();
-    }
+    browser::panic_page::install();
+    page::mount();
 }
 
 #[cfg(not(target_arch = "wasm32"))]

@@ -3,18 +3,9 @@
 use js_sys::{Date, Reflect};
 use wasm_bindgen::JsValue;
 
-use fwit_quantities::units::Micros;
-
 /// Returns the time now as RFC 3339 in UTC, to the millisecond.
 pub fn now_rfc3339() -> String {
     String::from(Date::new_0().to_iso_string())
-}
-
-/// Returns the time `ago` before now as RFC 3339 in UTC, to the millisecond.
-pub fn rfc3339_ago(ago: Micros) -> String {
-    let date = Date::new_0();
-    date.set_time(date.get_time() - ago.as_millis());
-    String::from(date.to_iso_string())
 }
 
 /// Returns the time in `days` days as RFC 3339 in UTC.

@@ -4,17 +4,11 @@
 //! Invariant: every browser resource is a handle that releases it on drop.
 //! Tests: tests/e2e, in a real browser.
 
-mod alarms;
-pub mod blob;
-mod body_events;
 pub mod canvas;
 pub mod channel;
 pub mod clipboard;
-pub mod clock;
 pub mod document;
 pub mod environment;
-pub mod event_stream;
-mod exchange;
 pub mod files;
 pub mod frame;
 pub mod kept_focus;
@@ -26,14 +20,12 @@ pub mod page_lifecycle;
 pub mod panic_page;
 pub mod permissions;
 pub mod prefs;
-pub mod pressure;
-pub mod resource_timing;
 pub mod save;
 pub mod storage;
 pub mod store;
 pub mod theme;
-pub mod transport;
 pub mod worker_link;
+pub mod worker_program;
 
 /// Returns a JavaScript value as text for people: an error's message, a string, or that no reason
 /// was given.

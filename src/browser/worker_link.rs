@@ -11,11 +11,12 @@ use std::rc::Rc;
 
 use futures_channel::oneshot;
 use js_sys::{Array, Uint8Array};
-use wasm_bindgen::{JsCast, JsValue};
-use web_sys::{Blob, ErrorEvent, Event, MessageEvent, Url, Worker, WorkerOptions, WorkerType};
+use wasm_bindgen::JsCast;
+use web_sys::{Blob, ErrorEvent, Event, MessageEvent, Worker, WorkerOptions, WorkerType};
 
 use super::listener::Listener;
-use crate::messages::{self, Answer, Ask, FromWorker, ProtocolError, ToWorker};
+use super::worker_program;
+use fwit_messages::{Answer, Ask, FromWorker, ProtocolError, ToWorker};
 
 /// The worker's loader, in the folder of the page's glue code.
 const LOADER: &str = "worker_loader.js";
@@ -78,15 +79,9 @@ impl WorkerLink {
         let options = WorkerOptions::new();
         options.set_type(WorkerType::Module);
         options.set_name(name);
-        let start = || -> Result<Worker, JsValue> {
-            let glue = glue()?;
-            let loader = Url::new_with_base(LOADER, &glue)?.href();
-            let worker = Worker::new_with_options(&loader, &options)?;
-            // The first message has the page's program. It is the only one that the loader reads.
-            worker.post_message(&Array::of2(&glue.into(), &wasm_bindgen::module()))?;
-            Ok(worker)
-        };
-        let worker = start().map_err(|error| LinkError::Spawn(super::describe(&error)))?;
+        let spawn = |error| LinkError::Spawn(super::describe(&error));
+        let loader = worker_program::address(LOADER).map_err(spawn)?;
+        let worker = Worker::new_with_options(&loader, &options).map_err(spawn)?;
         ALIVE.with(|alive| alive.borrow_mut().push(worker.clone()));
         let shared = Rc::new(Shared {
             worker,
@@ -95,6 +90,14 @@ impl WorkerLink {
             asked: RefCell::default(),
         });
         let callback: Callback = Rc::new(on_message);
+        let (on_failure, link) = (callback.clone(), Rc::downgrade(&shared));
+        wasm_bindgen_futures::spawn_local(async move {
+            let start = worker_program::load().await;
+            let Some(link) = link.upgrade() else { return };
+            if let Err(error) = start.and_then(|start| link.worker.post_message(&start)) {
+                link.fail(spawn(error), &on_failure);
+            }
+        });
         let (on_data, data) = (callback.clone(), shared.clone());
         let message =
             Listener::new(&shared.worker, "message", move |event| data.receive(&event, &on_data));
@@ -154,17 +157,6 @@ impl WorkerLink {
     }
 }
 
-/// Returns the address of the page's glue code. Trunk adds a hash to the name, and writes the
-/// address into a preload line of the page's head.
-fn glue() -> Result<String, JsValue> {
-    let document = web_sys::window().and_then(|w| w.document()).ok_or("there is no document")?;
-    let line = document
-        .query_selector("link[rel=modulepreload]")?
-        .ok_or("the page's head names no glue code")?;
-    let href = line.get_attribute("href").unwrap_or_default();
-    Ok(Url::new_with_base(&href, &document.base_uri()?.unwrap_or_default())?.href())
-}
-
 thread_local! {
     /// All workers, so that a page that has failed can stop a running load.
     static ALIVE: RefCell<Vec<Worker>> = const { RefCell::new(Vec::new()) };
@@ -191,7 +183,7 @@ impl Shared {
         if matches!(*self.state.borrow(), State::Broken) {
             return Err(LinkError::Died("it is gone".into()));
         }
-        let buffer = Uint8Array::from(messages::encode(message)?.as_slice()).buffer();
+        let buffer = Uint8Array::from(fwit_messages::encode(message)?.as_slice()).buffer();
         let transferred = Array::of1(&buffer);
         let sent = match file {
             Some(file) => {
@@ -209,8 +201,16 @@ impl Shared {
         }
         let Some(event) = event.dyn_ref::<MessageEvent>() else { return };
         let bytes = Uint8Array::new(&event.data()).to_vec();
-        match messages::decode::<FromWorker>(&bytes) {
-            Ok(FromWorker::Ready) => self.ready(callback),
+        match fwit_messages::decode::<FromWorker>(&bytes) {
+            Ok(FromWorker::Ready { build }) if build == fwit_messages::BUILD => {
+                self.ready(callback);
+            }
+            Ok(FromWorker::Ready { .. }) => {
+                self.fail(
+                    LinkError::Spawn("it is of another build than the page".into()),
+                    callback,
+                );
+            }
             Ok(FromWorker::Answer { number, answer }) => {
                 let asked = self.asked.borrow_mut().remove(&number);
                 // The view that asked may no longer exist.

@@ -18,7 +18,7 @@ use super::state::{
     Way, go,
 };
 use crate::browser::{clipboard, document};
-use crate::messages::Failure;
+use fwit_messages::Failure;
 use fwit_model::plan::{Plan, Problem, to_link};
 use fwit_model::secret::key_problem;
 use fwit_present::route::Route;

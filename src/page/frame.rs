@@ -51,6 +51,7 @@ fn Page() -> impl IntoView {
     // Kept as long as the page exists.
     StoredValue::new_local((hashes, keys));
     library.follow_other_tabs();
+    leptos::task::spawn_local(crate::browser::worker_program::load_when_idle());
     leptos::task::spawn_local(async move { library.refresh().await });
     expect_context::<Actions>().recover_all();
     let place = place();

@@ -48,7 +48,7 @@ pub fn OpenLinks(runs: Vec<String>, titles: Vec<String>) -> impl IntoView {
     leptos::task::spawn_local(async move { actions.import_links(&runs, &titles).await });
     view! {
         <section class="empty">
-            <h1>"Opening"</h1>
+            <h1 class="busy">"Opening"</h1>
             <ul>{lines.into_iter().map(|run| view! { <li class="wrap">{run}</li> }).collect_view()}</ul>
         </section>
     }

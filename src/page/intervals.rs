@@ -6,7 +6,7 @@ use std::sync::Arc;
 use leptos::prelude::*;
 
 use super::state::{ComparisonUpdate, Library, PendingComparison};
-use crate::messages::Opened;
+use fwit_messages::Opened;
 use fwit_present::charts::series_measure;
 use fwit_report::run::compare::Control;
 use fwit_report::run::intervals::RunIntervals;

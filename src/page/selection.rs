@@ -7,7 +7,7 @@ use leptos::prelude::*;
 
 use super::blocks::plain;
 use super::state::{Library, ResultFilters};
-use crate::messages::{Opened, RunKey};
+use fwit_messages::{Opened, RunKey};
 use fwit_present::document::{Block, Link, Table, pictures};
 use fwit_present::selection::{SelectionLine, about, lines};
 use fwit_present::slowest;

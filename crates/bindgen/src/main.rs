@@ -1,4 +1,4 @@
-//! `fwit-bindgen PROGRAM OUT`: does the same as the command `wasm-bindgen`, in the version that the
+//! `fwit-bindgen PROGRAM OUT NAME`: works like the command `wasm-bindgen`, in the version that the
 //! page needs. It is a separate program so that it compiles at the same time as the page, not
 //! before it.
 
@@ -14,7 +14,7 @@ fn main() -> Result<()> {
     let (program, out) = (next("PROGRAM")?, next("OUT")?);
     Bindgen::new()
         .input_path(&program)
-        .out_name("page")
+        .out_name(&next("NAME")?.to_string_lossy())
         .web(true)?
         .typescript(false)
         .generate(&out)

@@ -16,5 +16,6 @@ if (Number(chromium?.version) >= 123 && navigator.serviceWorker) {
       if (!(await caches.has(`fwit ${page} ${name}`))) await other.unregister();
     }
   };
-  keep().catch(() => {});
+  // They fetch the whole build, which would delay the first view.
+  document.addEventListener("fwit-loaded", () => keep().catch(() => {}));
 }

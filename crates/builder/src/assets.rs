@@ -57,6 +57,8 @@ impl Assets {
                     icon = Some(name);
                     assets.copied.insert(name.to_owned(), read(path)?);
                 }
+                // `program::compile` builds it together with the page.
+                Some("rust") if attribute(line, "data-type") == Some("worker") => {}
                 Some("rust") => {
                     let start = attribute(line, "data-initializer").unwrap_or_default();
                     assets.copied.insert(crate::START.to_owned(), read(start)?);

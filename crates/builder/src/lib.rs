@@ -47,6 +47,8 @@ const HOSTED: [(&str, &str); 2] = [
 /// The files of the program, as wasm-bindgen writes them. The page's script begins with the first.
 const GLUE: &str = "page.js";
 const PROGRAM: &str = "page_bg.wasm";
+const WORKER_GLUE: &str = "fwit-worker.js";
+const WORKER_PROGRAM: &str = "fwit-worker_bg.wasm";
 
 /// Shows the start page while the program is loaded: Trunk's *initializer*.
 const START: &str = "start.js";
@@ -69,12 +71,17 @@ pub fn finish(root: &Path, target: &Path, profile: Profile, out: &Path) -> Resul
     let html =
         fs::read_to_string(&index).with_context(|| format!("cannot read {}", index.display()))?;
     let assets = Assets::read(&html, root)?;
-    let mut files = program::files(root, target, profile)?;
-    let text = |name: &str| files.get(name).and_then(|bytes| std::str::from_utf8(bytes).ok());
-    let glue = text(GLUE).with_context(|| format!("there is no {GLUE}"))?;
-    let module = |address: &str| text(address.trim_start_matches("./"));
-    let worker = worker::one_file(assets.file(WORKER)?, glue, module)
+    let files_of = |names| program::files(root, target, profile, names);
+    let (page, workers) = std::thread::scope(|scope| {
+        let workers = scope.spawn(|| files_of(["fwit-worker"; 2]));
+        (files_of(["fwit-page", "page"]), workers.join())
+    });
+    let (mut files, mut workers) = (page?, workers.ok().context("wasm-bindgen has failed")??);
+    let module = |address: &str| text(&workers, address.trim_start_matches("./")).ok();
+    let worker = worker::one_file(assets.file(WORKER)?, text(&workers, WORKER_GLUE)?, module)
         .context("cannot make the worker one file")?;
+    files.extend(workers.remove_entry(WORKER_PROGRAM));
+    let glue = text(&files, GLUE)?;
     let program = files.get(PROGRAM).with_context(|| format!("there is no {PROGRAM}"))?;
     // One file, so that one digest covers all of it.
     let hooks = assets.file(START)?.replace("export default", "const hooks =");
@@ -102,6 +109,10 @@ pub fn finish(root: &Path, target: &Path, profile: Profile, out: &Path) -> Resul
     }
     folder::write(out, &all)?;
     Ok(build)
+}
+
+fn text<'a>(files: &'a Files, name: &str) -> Result<&'a str> {
+    Ok(std::str::from_utf8(files.get(name).with_context(|| format!("there is no {name}"))?)?)
 }
 
 /// The lines of the page's head that load its files. Each has a digest, so that the browser refuses

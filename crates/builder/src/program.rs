@@ -48,7 +48,7 @@ pub fn compile(root: &Path, target: &Path, profile: Profile) -> Result<Command> 
     }
     let mut command = cargo(root);
     command
-        .args(["build", "--locked", "--package", "fwit-page", "--bin", "fwit-page"])
+        .args(["build", "--locked", "--package", "fwit-page", "--package", "fwit-worker"])
         .args(["--profile", profile.names()[0], "--target", TARGET, "--target-dir"])
         .arg(target);
     Ok(command)
@@ -73,14 +73,19 @@ fn cargo(root: &Path) -> Command {
     command
 }
 
-/// The program's files after [`compile`].
+/// The files of a package's program after [`compile`]. Their names begin with `name`.
 ///
 /// # Errors
 /// When it was not compiled, or wasm-bindgen refuses it.
-pub fn files(root: &Path, target: &Path, profile: Profile) -> Result<Files> {
+pub fn files(
+    root: &Path,
+    target: &Path,
+    profile: Profile,
+    [package, name]: [&str; 2],
+) -> Result<Files> {
     let [_, folder] = profile.names();
-    let compiled = target.join(TARGET).join(folder).join("fwit-page.wasm");
-    let out = target.join(format!("bindgen-{folder}"));
+    let compiled = target.join(TARGET).join(folder).join(package).with_extension("wasm");
+    let out = target.join(format!("bindgen-{folder}-{name}"));
     // Otherwise files of another version would be included.
     let _ = fs::remove_dir_all(&out);
     let run = |command: &mut Command| {
@@ -90,7 +95,7 @@ pub fn files(root: &Path, target: &Path, profile: Profile) -> Result<Files> {
     };
     run(compile_bindgen(root, target).arg("--quiet"))?;
     let bindgen = target.join(BINDGEN).join("debug/fwit-bindgen").with_extension(EXE_EXTENSION);
-    run(Command::new(bindgen).args([&compiled, &out]))?;
+    run(Command::new(bindgen).args([&compiled, &out]).arg(name))?;
     folder::read(&out)
 }
 

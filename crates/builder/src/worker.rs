@@ -64,7 +64,7 @@ fn in_a_function(address: &str, text: &str) -> Result<String> {
 mod tests {
     use super::*;
 
-    const LOADER: &str = include_str!("../../../src/worker/worker_loader.js");
+    const LOADER: &str = include_str!("../../../crates/worker/src/worker_loader.js");
     const GLUE: &str = "import { B } from './b.js';\nimport * as import1 from \"./f.js\"\n\
                         export { __wbg_init as default };\n";
 

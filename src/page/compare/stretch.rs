@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
-use crate::messages::RunKey;
 use crate::page::intervals::Runs;
 use crate::page::state::Library;
+use fwit_messages::RunKey;
 use fwit_present::selection::seconds_of;
 use fwit_report::run::select::Selection;
 

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
-use crate::messages::OpenedExperiment;
 use crate::page::actions::Actions;
 use crate::page::parts::{Icon, MethodLink};
 use crate::page::state::{Engine, Notices, PlanForm, Status};
+use fwit_messages::OpenedExperiment;
 use fwit_present::method::POWER;
 use fwit_quantities::units::decimal;
 use fwit_report::experiment::view::VerdictName;

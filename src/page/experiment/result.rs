@@ -6,7 +6,6 @@ use leptos::prelude::*;
 
 use super::more::MorePairs;
 use crate::browser::files;
-use crate::messages::OpenedExperiment;
 use crate::page::actions::Actions;
 use crate::page::blocks::{Interaction, computed};
 use crate::page::labels::LabelsLine;
@@ -14,6 +13,7 @@ use crate::page::load::load;
 use crate::page::parts::Icon;
 use crate::page::sections::{DocumentView, SaveButtons, byline};
 use crate::page::state::{Library, Notices, go};
+use fwit_messages::OpenedExperiment;
 use fwit_present::document::Document;
 use fwit_present::document::experiment::document;
 use fwit_present::library::{Card, file_name};

@@ -9,8 +9,8 @@ use crate::page::actions::Actions;
 use crate::page::parts::{FilePicker, Icon, Menu, MenuItem};
 use crate::page::state::{Check, Engine, ExperimentForm, Notices, PlanForm, Status, Trial};
 use fwit_engine::preflights::forecast;
-use fwit_export::k6::{Script, script};
 use fwit_form::preflights;
+use fwit_messages::K6Script;
 use fwit_model::plan::{Plan, PlanDraft, wire};
 use fwit_present::{browser_share, sentence, simulated};
 use fwit_quantities::units::Micros;
@@ -122,7 +122,12 @@ pub fn ActionBar(
     let exported = RwSignal::new(None);
     let export_k6 = move |_| {
         if let Some(plan) = valid(form) {
-            exported.set(save_k6_script(&plan, notices));
+            engine.ask(K6Script { plan_json: wire::to_json(&plan) }, move |reply| {
+                let saved = reply.and_then(|(file, left_out)| {
+                    files::save(&file.name, &file.mime, &file.text).map(|()| (file.name, left_out))
+                });
+                exported.try_set(notices.check(saved));
+            });
         }
     };
     view! {
@@ -224,20 +229,12 @@ pub fn ActionBar(
     }
 }
 
-/// Saves the plan as a k6 script, and returns the script. If there is none, a notice gives the
-/// reason.
-fn save_k6_script(plan: &Plan, notices: Notices) -> Option<Script> {
-    let script = notices.check(script(plan))?;
-    notices.check(files::save(&script.name, "text/javascript;charset=utf-8", &script.text))?;
-    Some(script)
-}
-
 /// How to run the last saved script, and what it leaves out.
 #[component]
-fn K6Note(exported: RwSignal<Option<Script>>) -> impl IntoView {
-    let note = move |script: Script| {
-        let command = format!("k6 run --out json=results.json.gz {}", script.name);
-        let left_out = script.left_out.into_iter().map(|text| view! { <li>{text}</li> });
+fn K6Note(exported: RwSignal<Option<(String, Vec<String>)>>) -> impl IntoView {
+    let note = move |(name, left_out): (String, Vec<String>)| {
+        let command = format!("k6 run --out json=results.json.gz {name}");
+        let left_out = left_out.into_iter().map(|text| view! { <li>{text}</li> });
         view! {
             <div class="note">
                 <p>"Run it, then open results.json.gz here: " <code>{command}</code></p>

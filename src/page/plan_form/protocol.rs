@@ -5,8 +5,11 @@ use leptos::prelude::*;
 use super::field::Area;
 use crate::browser::files::Picked;
 use crate::page::parts::{FilePicker, ManualLink};
+use crate::page::state::Engine;
 use crate::page::state::PlanForm;
-use fwit_form::protocol::{about, import_into, starting_point, titles};
+use fwit_form::protocol::{about, starting_point, titles};
+use fwit_messages::ImportProtocol;
+use fwit_model::json;
 use fwit_model::protocol::{BUILT_IN, CUSTOM, built_in};
 
 /// Selects the protocol, and shows which systems it was tested with.
@@ -102,14 +105,19 @@ fn Custom(form: PlanForm) -> impl IntoView {
 fn Import(form: PlanForm) -> impl IntoView {
     let text = RwSignal::new(String::new());
     let import_result = RwSignal::new(None::<Result<String, String>>);
+    let engine = expect_context::<Engine>();
     let make = move |from: &str| {
-        let mut draft = form.draft.get_untracked();
-        let result = import_into(&mut draft, from);
-        if result.is_ok() {
-            form.fill_draft(draft);
-            text.set(String::new());
-        }
-        import_result.set(Some(result));
+        let question = ImportProtocol {
+            draft_json: form.draft.with_untracked(json::write),
+            text: from.into(),
+        };
+        engine.ask(question, move |reply| {
+            import_result.try_set(Some(reply.and_then(|(draft, message)| {
+                form.fill_draft(json::read(draft.as_bytes()).map_err(|error| error.to_string())?);
+                text.try_set(String::new());
+                Ok(message)
+            })));
+        });
     };
     let picked = move |files: Vec<Picked>| {
         let Some(file) = files.into_iter().next() else { return };

@@ -10,9 +10,9 @@ use leptos::prelude::*;
 
 use super::addresses::SETTLED;
 use crate::browser::document;
-use crate::messages::Identify;
 use crate::page::state::{Engine, PlanForm, Status};
 use fwit_form::node_list::NodeState;
+use fwit_messages::Identify;
 use fwit_model::plan::{Node, PlanDraft, wire};
 use fwit_present::form::is_local;
 

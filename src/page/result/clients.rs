@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
-use crate::messages::Opened;
 use crate::page::blocks::plain;
 use crate::page::state::ResultFilters;
+use fwit_messages::Opened;
 use fwit_present::clients::{
     ClientsLine, LIMITS, Together, about, are_chosen, failed, lines, together, turned,
 };

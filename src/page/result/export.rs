@@ -5,10 +5,10 @@ use std::sync::Arc;
 use leptos::prelude::*;
 
 use crate::browser::files;
-use crate::messages::Opened;
 use crate::page::parts::{Menu, MenuItem};
 use crate::page::state::{Library, Notices};
 use fwit_export::Form;
+use fwit_messages::Opened;
 
 /// A button that opens a list of formats. Each one saves the run as a file.
 #[component]

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use leptos::prelude::*;
 
 use crate::browser::{clipboard, document};
-use crate::messages::Opened;
 use crate::page::actions::Actions;
 use crate::page::parts::Icon;
 use crate::page::state::{CurrentRoute, Library, Notices, ResultFilters};
+use fwit_messages::Opened;
 use fwit_model::plan::BaseUrl;
 use fwit_present::linked::{holds, left_out, length};
 use fwit_present::route::Route;

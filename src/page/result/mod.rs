@@ -23,7 +23,7 @@ use super::chart::HiddenSeries;
 use super::load::load;
 use super::sections::DocumentView;
 use super::state::{Item, Library, ResultFilters};
-use crate::messages::Opened;
+use fwit_messages::Opened;
 use fwit_present::clients::turned;
 use fwit_present::document::run::{Filters, document};
 

@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
-use crate::messages::Opened;
 use crate::page::chart::{ChartFigure, DataTable};
 use crate::page::state::ResultFilters;
 use fwit_chart::figure::Chart;
 use fwit_chart::sign;
+use fwit_messages::Opened;
 use fwit_present::charts::By;
 use fwit_present::multiples::{Multiples, Over, SHOWN, has, multiples};
 

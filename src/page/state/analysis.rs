@@ -5,15 +5,18 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use gloo_timers::future::TimeoutFuture;
 
 use super::item::Item;
 use crate::browser::worker_link::WorkerLink;
-use crate::messages::{
+use crate::browser::worker_program;
+use fwit_messages::OpenedItem;
+use fwit_messages::run_cache::RunCache;
+use fwit_messages::{
     Ask, Export, ExportedFile, FromWorker, Open, Opened, Part, Recover, RunKey, Select, ToWorker,
 };
-use crate::run_cache::RunCache;
 use fwit_report::run::intervals::RunIntervals;
 use fwit_report::run::select::{Selected, Selection};
 use fwit_report::run::view::Measure;
@@ -66,7 +69,11 @@ struct Inner {
 impl Analysis {
     /// Reads a run's or an experiment's file.
     pub async fn open(&self, bytes: Vec<u8>) -> Result<Item, String> {
-        self.ask(Open { bytes }).await?.try_into()
+        match open_first(&bytes) {
+            Some(run) => run,
+            None => self.ask(Open { bytes }).await?,
+        }
+        .try_into()
     }
 
     /// Restores a run from its saved state: its latest head, and all parts.
@@ -237,4 +244,23 @@ impl Analysis {
             }
         });
     }
+}
+
+/// The largest file that the page reads itself, bytes. It blocks the page for some tenths of a second.
+pub const FIRST_BYTES_MAX: usize = 3_000_000;
+
+/// Opens the first run in the page itself, if the workers' program has not arrived yet. Other files,
+/// and errors, are left to a worker.
+pub fn open_first(bytes: &[u8]) -> Option<OpenedItem> {
+    static WAS_USED: AtomicBool = AtomicBool::new(false);
+    // Gzip makes a run up to five times smaller.
+    let size = bytes.len() * if bytes.starts_with(b"{") { 1 } else { 5 };
+    if size > FIRST_BYTES_MAX
+        || worker_program::is_loaded()
+        || WAS_USED.swap(true, Ordering::Relaxed)
+    {
+        return None;
+    }
+    let (file, view) = fwit_report::run::open(bytes).ok()?;
+    Some(OpenedItem::Run(Box::new(Opened::new(fwit_model::json::write(&file), view))))
 }

@@ -10,9 +10,11 @@ use futures_util::StreamExt;
 use futures_util::lock::Mutex;
 use leptos::prelude::*;
 
+use super::analysis::{FIRST_BYTES_MAX, open_first};
 use crate::browser::files::Picked;
 use crate::browser::worker_link::{LinkError, WorkerLink};
-use crate::messages::{FromWorker, OpenedItem, ToWorker};
+use crate::browser::worker_program;
+use fwit_messages::{FromWorker, OpenedItem, ToWorker};
 
 /// The progress of the import.
 #[derive(Clone, Debug, PartialEq)]
@@ -145,6 +147,14 @@ impl Imports {
         before: u32,
         found: &mut impl AsyncFnMut(Found),
     ) -> Result<(), String> {
+        if !worker_program::is_loaded()
+            && file.size <= FIRST_BYTES_MAX as u64
+            && let Ok(bytes) = file.read().await
+            && let Some(run) = open_first(&bytes)
+        {
+            found((place, file.name.clone(), Ok(run))).await;
+            return Ok(());
+        }
         let mut messages = self.start(file, readings).map_err(|error| error.to_string())?;
         loop {
             let message = messages.next().await;

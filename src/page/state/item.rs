@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::messages::{Opened, OpenedExperiment, OpenedItem};
+use fwit_messages::{Opened, OpenedExperiment, OpenedItem};
 use fwit_present::library::Card;
 use fwit_present::route::Route;
 use fwit_report::experiment::view::ExperimentView;

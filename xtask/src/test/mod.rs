@@ -170,7 +170,7 @@ fn clippy() -> Result<()> {
 }
 
 fn clippy_wasm() -> Result<()> {
-    let page = ["clippy", "--locked", "--package", "fwit-page", "--lib", "--bins"];
+    let page = ["clippy", "--locked", "--package", "fwit-page", "--package", "fwit-worker"];
     let wasm = ["--target", "wasm32-unknown-unknown", "--", "-D", "warnings"];
     process::show_and_run(cargo().args(page).args(wasm))
 }

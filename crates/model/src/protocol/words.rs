@@ -46,7 +46,7 @@ pub enum Pool {
     Blobs,
 }
 
-/// An HTTP method. `src/browser/fetch.js` lists them in this order.
+/// An HTTP method. The worker's `fetch.js` lists them in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum Method {

@@ -6,9 +6,9 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use super::{Engine, Inner, OnAddressesLooked, OnCalibrated};
 use crate::browser::document;
-use crate::messages::{self, Calibrate, FindAddresses, Try};
 use fwit_engine::check::NodeCheck;
 use fwit_engine::trial::TrialStep;
+use fwit_messages::{Calibrate, FindAddresses, Try};
 use fwit_model::plan::{Plan, wire};
 use fwit_present::browser_share;
 use fwit_report::run::view::Calibration;
@@ -60,7 +60,7 @@ impl Engine {
             return;
         }
         self.check.set(Check::Running);
-        let question = messages::Check { plan_json: wire::to_json(plan), api_key };
+        let question = fwit_messages::Check { plan_json: wire::to_json(plan), api_key };
         static LATEST: AtomicU32 = AtomicU32::new(0);
         let number = LATEST.fetch_add(1, Ordering::Relaxed) + 1;
         self.ask(question, move |result| {

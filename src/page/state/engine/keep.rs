@@ -1,8 +1,8 @@
 //! The saved state of runs in progress, and the locks that show them to other tabs.
 
 use crate::browser::locks::{Held, hold};
-use crate::messages::KeptRun;
 use crate::page::state::Item;
+use fwit_messages::KeptRun;
 
 /// The state of the run or experiment in progress, to be saved until it is over.
 pub enum Keep {

@@ -9,8 +9,8 @@ use leptos::prelude::*;
 
 use super::Library;
 use crate::browser::store::{Store, StoreError, Stored};
-use crate::messages::Opened;
 use crate::page::state::Item;
+use fwit_messages::Opened;
 use fwit_present::library::Card;
 use fwit_present::library_edit::Edit;
 use fwit_run::labels::Labels;

@@ -4,8 +4,8 @@ use super::Library;
 use crate::browser::environment::{now_rfc3339, rfc3339_in_days, seconds_since};
 use crate::browser::locks;
 use crate::browser::store::{Checkpoint, Store, StoreError};
-use crate::messages::KeptRun;
 use crate::page::state::{Item, name_of_load};
+use fwit_messages::KeptRun;
 
 use leptos::prelude::*;
 

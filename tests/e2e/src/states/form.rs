@@ -15,7 +15,7 @@ const NODES: &str =
 pub(super) fn plan(stage: &mut Stage<'_>) -> Result<()> {
     stage.first_visit("")?;
     stage.keep_saying("first-visit", "No cluster yet?")?;
-stage.act("click('Find capacity');", &[])?;
+    stage.act("click('Find capacity');", &[])?;
     stage.keep("capacity", "document.getElementById('capacity-limit')")?;
     stage.first_visit(NODES)?;
     stage.keep("own-cluster", "states.all('.node').length === 3")?;

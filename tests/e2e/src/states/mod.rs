@@ -21,9 +21,6 @@ use crate::{Browser, Page};
 /// Maximum time to reach a state.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-    window.fetch = (what, init) => /:710[123]\\b/.test(String(what?.url ?? what))
-        ? Promise.reject(new TypeError('Failed to fetch')) : fetch.call(window, what, init);";
-
 /// The base plan of all runs here. It is small, and its only random input is the seed.
 const PLAN: &str = r#"{
     "name": "sim", "cluster": { "dialect": "sim", "sim": { "preset": "three regions" } },

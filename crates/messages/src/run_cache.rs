@@ -1,7 +1,7 @@
 //! The runs whose files the worker has cached. Page and worker both keep this list, so that a file
 //! is sent once and the page knows what the worker has.
 
-use crate::messages::RunKey;
+use crate::RunKey;
 
 /// Maximum size of the cached files together, bytes. The last file is always kept.
 const ROOM: usize = 24 * 1024 * 1024;

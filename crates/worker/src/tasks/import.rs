@@ -4,8 +4,8 @@ use web_sys::Blob;
 
 use super::Port;
 use crate::browser::blob::Pieces;
-use crate::messages::{FromWorker, OpenedExperiment, OpenedItem};
 use fwit_import::{Found, Item, Reading, Readings};
+use fwit_messages::{FromWorker, OpenedExperiment, OpenedItem};
 
 /// Sends the page each item of the file, and a last message at the end. A page that needs no more
 /// items ends the worker.
@@ -40,4 +40,11 @@ fn imported(Found { name, item }: Found) -> FromWorker {
         Item::Plan(text) => Ok(OpenedItem::Plan(text)),
     });
     FromWorker::Imported { name, item }
+}
+
+pub(super) fn protocol(draft_json: &str, text: &str) -> Result<(String, String), String> {
+    let mut draft =
+        fwit_model::json::read(draft_json.as_bytes()).map_err(|error| error.to_string())?;
+    let message = fwit_form::protocol::import_into(&mut draft, text)?;
+    Ok((fwit_model::json::write(&draft), message))
 }

@@ -25,12 +25,12 @@ use wasm_bindgen::JsCast;
 use wasm_bindgen::prelude::*;
 use web_sys::{Blob, DedicatedWorkerGlobalScope, MessageEvent};
 
-use crate::messages::{
-    self, Ask, Calibrate, Check, Export, Failure, FindAddresses, FromWorker, Identify, Open,
-    Opened, OpenedExperiment, OpenedItem, Part, Question, Recover, Select, ToWorker, Try,
-};
 use fwit_engine::controls::Control;
-use fwit_engine::live_run::{CannotStart, Stop};
+use fwit_engine::live_run::Stop;
+use fwit_messages::{
+    Ask, Calibrate, Check, Export, FindAddresses, FromWorker, Identify, ImportProtocol, K6Script,
+    Open, Opened, OpenedExperiment, OpenedItem, Part, Question, Recover, Select, ToWorker, Try,
+};
 use fwit_model::plan::{Plan, Problem};
 use fwit_report::experiment::ExperimentError;
 use fwit_report::run::view::Disturbance;
@@ -59,7 +59,7 @@ impl Port {
 
     /// Returns whether it could be sent.
     fn post(&self, message: &FromWorker) -> bool {
-        let sent = messages::encode(message).ok().and_then(|bytes| {
+        let sent = fwit_messages::encode(message).ok().and_then(|bytes| {
             let buffer = Uint8Array::from(bytes.as_slice()).buffer();
             self.scope.post_message_with_transfer(&buffer, &Array::of1(&buffer)).ok()
         });
@@ -88,20 +88,6 @@ impl Port {
     }
 }
 
-impl From<CannotStart> for Failure {
-    fn from(error: CannotStart) -> Failure {
-        let mut failure = Failure { untrusted: error.untrusted(), ..error.to_string().into() };
-        if error == CannotStart::NobodyAnswers {
-            failure.messages.push(
-                "If they are running, this page may not read their answers (CORS): “Check \
-                 connections” shows the cause."
-                    .into(),
-            );
-        }
-        failure
-    }
-}
-
 /// Starts to listen, and reports that to the page.
 pub fn start() {
     console_error_panic_hook::set_once();
@@ -118,7 +104,7 @@ pub fn start() {
             Err(message) => (message, None),
         };
         let bytes = Uint8Array::new(&message).to_vec();
-        match messages::decode::<ToWorker>(&bytes) {
+        match fwit_messages::decode::<ToWorker>(&bytes) {
             Ok(ToWorker::Import { name, readings }) => {
                 import::read(&inside, &name, &readings, file);
             }
@@ -129,7 +115,7 @@ pub fn start() {
     scope.set_onmessage(Some(listener.as_ref().unchecked_ref()));
     // Never removed, because the worker listens until it ends.
     listener.forget();
-    port.send(&FromWorker::Ready);
+    port.send(&FromWorker::Ready { build: fwit_messages::BUILD.into() });
 }
 
 /// The current or last run, for messages to it.
@@ -244,6 +230,12 @@ fn answer(
         Question::Try(Try { plan_json, api_key }) => {
             port.answer_after::<Try>(number, trial::send(port.clone(), plan_json, api_key));
         }
+        Question::ImportProtocol(ImportProtocol { draft_json, text }) => {
+            port.answer::<ImportProtocol>(number, import::protocol(&draft_json, &text));
+        }
+        Question::K6Script(K6Script { plan_json }) => {
+            port.answer::<K6Script>(number, files::k6_script(&plan_json));
+        }
         Question::Open(Open { bytes }) => port.answer::<Open>(number, open(comparisons, &bytes)),
         Question::Recover(Recover { head, parts }) => {
             let file = run::recovery::recovered(&head, &parts).map_err(|error| error.to_string());
@@ -278,7 +270,7 @@ fn open(comparisons: &separate_runs::Comparisons, bytes: &[u8]) -> Result<Opened
     match run::open(bytes) {
         Ok((file, view)) => {
             let opened = Opened::new(fwit_model::json::write(&file), view);
-            comparisons.remember(messages::RunKey::of(&opened), &file);
+            comparisons.remember(fwit_messages::RunKey::of(&opened), &file);
             Ok(OpenedItem::Run(Box::new(opened)))
         }
         Err(RunError::NotARun(what)) => match fwit_report::experiment::open(bytes) {

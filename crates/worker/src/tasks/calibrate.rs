@@ -13,7 +13,7 @@ use std::cell::RefCell;
 
 use super::Port;
 use crate::browser::clock::BrowserClock;
-use crate::browser::environment;
+use crate::browser::clock::now_rfc3339;
 use crate::browser::transport::FetchTransport;
 use fwit_engine::environment::within;
 use fwit_engine::environment::{Call, Clock, Room, Transport};
@@ -108,7 +108,7 @@ pub(super) async fn calibrate(port: &Port, plan: &Plan) -> Result<Calibration, S
         service_p50_us: (2 * entries.len() > page.len()).then(|| entries.value_at_quantile(0.5)),
         page_p50_us: Some(page.value_at_quantile(0.5)),
         url: format!("{base}{path}"),
-        measured_at: environment::now_rfc3339(),
+        measured_at: now_rfc3339(),
     })
 }
 

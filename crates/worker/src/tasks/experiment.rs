@@ -8,13 +8,13 @@ use super::environment::{AnyClock, AnyTransport, simulate};
 use super::watch::Watch;
 use super::{Port, Running};
 use crate::browser::clock::BrowserClock;
-use crate::browser::environment;
+use crate::browser::clock::now_rfc3339;
 use crate::browser::transport::FetchTransport;
-use crate::messages::{Failure, FromWorker, OpenedExperiment, Start};
 use fwit_engine::environment::Clock;
 use fwit_engine::live_run::TICK;
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::variants::transports;
+use fwit_messages::{Failure, FromWorker, OpenedExperiment, Start};
 use fwit_model::plan::Cluster;
 use fwit_quantities::units::{Micros, three_digits};
 use fwit_report::experiment::wire::PeriodFile;
@@ -110,7 +110,7 @@ async fn run(port: &Port, start: Start, running: &Running) -> Result<(), Failure
         let work = fwit_runner::experiment::carry_out(&experiment, world, &now_and_then);
         simulate(&time, &clock, work).await??
     };
-    about.finished_at = environment::now_rfc3339();
+    about.finished_at = now_rfc3339();
     let (file, view) =
         experiment::finish(&experiment, carried, about).map_err(|e| e.to_string())?;
     let json = fwit_model::json::write(&file);
@@ -126,7 +126,7 @@ fn keep(port: &Port, experiment: &Experiment, periods: &[PeriodFile], about: &Ab
         trouble: Some("the page was closed or reloaded before its end".into()),
     };
     let mut about = about.clone();
-    about.finished_at = environment::now_rfc3339();
+    about.finished_at = now_rfc3339();
     if let Ok((file, view)) = experiment::finish(experiment, carried, about) {
         let json = fwit_model::json::write(&file);
         port.send(&FromWorker::ExperimentKept(Box::new(OpenedExperiment { json, view })));

@@ -10,7 +10,7 @@ use std::rc::Rc;
 use gloo_timers::future::TimeoutFuture;
 
 use super::Port;
-use crate::messages::{FromWorker, RunKey};
+use fwit_messages::{FromWorker, RunKey};
 use fwit_report::run::intervals::{Job, RunIntervals, Seconds};
 use fwit_report::run::view::Measure;
 use fwit_run::wire::RunFile;

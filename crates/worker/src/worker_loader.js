@@ -1,5 +1,5 @@
-// Starts the worker. The first message brings the address of the page's glue code and its program,
-// compiled: so this file has one address, for caches, and the worker runs what the page runs.
+// Starts the worker. The first message brings the address of its glue code, and its program,
+// which the page has compiled once for all workers.
 onmessage = async ({ data: [glue, program] }) => {
   onmessage = null;
   try {

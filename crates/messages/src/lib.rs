@@ -1,13 +1,14 @@
 //! Messages between page and worker.
 //!
-//! They have no version, because page and worker are one compiled module.
+//! They have no version: the page refuses a worker of another [`BUILD`].
 //!
 //! Does not contain: behaviour.
 //! Invariant: the worker sends the first message ([`FromWorker::Ready`]), and the page sends
 //! nothing before it. A worker does one thing at a time. The engine and the analysis are two
 //! workers with the same program.
-//! Tests: beside the code; both ends in tests/e2e. docs/dev/protocol.md has a table of the
-//! messages.
+//! Tests: beside the code; both ends in tests/e2e.
+
+pub mod run_cache;
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
@@ -16,11 +17,15 @@ use serde::{Deserialize, Serialize};
 use fwit_engine::capacity;
 use fwit_engine::check::NodeCheck;
 use fwit_engine::controls::Control;
+use fwit_engine::live_run::CannotStart;
 use fwit_engine::trial::TrialStep;
 use fwit_report::experiment::view::{ExperimentView, Progress};
 use fwit_report::run::intervals::RunIntervals;
 use fwit_report::run::select::{Selected, Selection};
 use fwit_report::run::view::{Calibration, Disturbance, Live, Measure, RunView};
+
+/// Differs between builds whose messages may differ.
+pub const BUILD: &str = env!("FWIT_MESSAGES");
 
 /// Messages from the page to a worker.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -164,6 +169,16 @@ questions! {
         /// Never saved.
         api_key: Option<String>,
     } -> Vec<TrialStep>;
+    /// Make a protocol from curl commands, a HAR file or an OpenAPI document. The reply has the new
+    /// form, and a sentence about it.
+    ImportProtocol {
+        draft_json: String,
+        text: String,
+    } -> (String, String);
+    /// Write a plan as a k6 script. The reply also has what the script leaves out.
+    K6Script {
+        plan_json: String,
+    } -> (ExportedFile, Vec<String>);
     /// Read a saved run or experiment.
     Open {
         bytes: Vec<u8>,
@@ -289,8 +304,8 @@ impl From<&str> for Failure {
 /// Messages from a worker to the page.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum FromWorker {
-    /// The worker runs and listens.
-    Ready,
+    /// The worker runs and listens. This variant stays the first, so that every build can read it.
+    Ready { build: String },
     /// The load has started.
     Started {
         /// The run's id.
@@ -417,6 +432,20 @@ pub fn encode<T: Serialize>(message: &T) -> Result<Vec<u8>, ProtocolError> {
 /// Decodes a message.
 pub fn decode<T: for<'a> Deserialize<'a>>(bytes: &[u8]) -> Result<T, ProtocolError> {
     Ok(postcard::from_bytes(bytes)?)
+}
+
+impl From<CannotStart> for Failure {
+    fn from(error: CannotStart) -> Failure {
+        let mut failure = Failure { untrusted: error.untrusted(), ..error.to_string().into() };
+        if error == CannotStart::NobodyAnswers {
+            failure.messages.push(
+                "If they are running, this page may not read their answers (CORS): “Check \
+                 connections” shows the cause."
+                    .into(),
+            );
+        }
+        failure
+    }
 }
 
 #[cfg(test)]

@@ -2,9 +2,9 @@
 
 use std::cell::RefCell;
 
-use crate::messages::{ExportedFile, LINK, Opened, RunKey};
-use crate::run_cache::RunCache;
 use fwit_export::{Choice, Exported, Form, export};
+use fwit_messages::run_cache::RunCache;
+use fwit_messages::{ExportedFile, LINK, Opened, RunKey};
 use fwit_report::run::select::{Selected, Selection, part, select};
 use fwit_report::run::{link, summary};
 use fwit_run::read;
@@ -84,4 +84,11 @@ impl Files {
         // The page removes the run from its list too.
         result.inspect_err(|_| runs.forget(key))
     }
+}
+
+pub fn k6_script(plan_json: &str) -> Result<(ExportedFile, Vec<String>), String> {
+    let script =
+        fwit_export::k6::script(&super::plan(plan_json)?).map_err(|error| error.to_string())?;
+    let mime = "text/javascript;charset=utf-8".into();
+    Ok((ExportedFile { name: script.name, mime, text: script.text }, script.left_out))
 }

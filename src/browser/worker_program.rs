@@ -1,0 +1,74 @@
+//! The workers' program. The page downloads and compiles it once: when the first worker needs it,
+//! or as soon as the page is idle.
+
+use std::cell::{Cell, RefCell};
+
+use gloo_timers::future::TimeoutFuture;
+use js_sys::{Array, Promise, WebAssembly};
+use wasm_bindgen::{JsCast as _, JsValue};
+use wasm_bindgen_futures::{JsFuture, future_to_promise};
+use web_sys::{Event, Response, Url};
+
+/// The names that Trunk gives these files.
+const GLUE: &str = "fwit-worker.js";
+const PROGRAM: &str = "fwit-worker_bg.wasm";
+
+/// Time between two checks whether the page is idle, ms.
+const IDLE_MS: u32 = 200;
+
+thread_local! {
+    static LOADING: RefCell<Option<Promise>> = const { RefCell::new(None) };
+    static IS_LOADED: Cell<bool> = const { Cell::new(false) };
+}
+
+/// The address of a file next to the page's own glue code, which a line of the page's head names.
+pub fn address(name: &str) -> Result<String, JsValue> {
+    let document = web_sys::window().and_then(|w| w.document()).ok_or("there is no document")?;
+    let line = document.query_selector("link[rel=modulepreload]")?;
+    let href = line
+        .and_then(|line| line.get_attribute("href"))
+        .ok_or("the page's head names no glue code")?;
+    let glue = Url::new_with_base(&href, &document.base_uri()?.unwrap_or_default())?;
+    Ok(Url::new_with_base(name, &glue.href())?.href())
+}
+
+pub fn is_loaded() -> bool {
+    IS_LOADED.get()
+}
+
+/// The message that starts a worker's loader. After an error, the next call tries again.
+pub async fn load() -> Result<Array, JsValue> {
+    let loading = LOADING.with_borrow_mut(|loading| {
+        loading.get_or_insert_with(|| future_to_promise(compile())).clone()
+    });
+    let program = JsFuture::from(loading).await.inspect_err(|_| LOADING.set(None))?;
+    IS_LOADED.set(true);
+    Ok(Array::of2(&address(GLUE)?.into(), &program))
+}
+
+async fn compile() -> Result<JsValue, JsValue> {
+    let request = web_sys::window().ok_or("there is no window")?.fetch_with_str(&address(PROGRAM)?);
+    let response: Response = JsFuture::from(request.clone()).await?.unchecked_into();
+    if !response.ok() {
+        return Err(format!("{PROGRAM}: the host answered {}", response.status()).into());
+    }
+    // Browsers compile during the download only if the host sends this type.
+    let compiled = match response.headers().get("content-type")?.as_deref() {
+        Some("application/wasm") => WebAssembly::compile_streaming(&request),
+        _ => WebAssembly::compile(&JsFuture::from(response.array_buffer()?).await?),
+    };
+    JsFuture::from(compiled).await
+}
+
+/// Loads the program once the first view is shown. The event `fwit-loaded` then lets a hosted page
+/// fill its cache.
+pub async fn load_when_idle() {
+    let Some(document) = web_sys::window().and_then(|window| window.document()) else { return };
+    TimeoutFuture::new(IDLE_MS).await;
+    while matches!(document.query_selector("main .busy"), Ok(Some(_))) {
+        TimeoutFuture::new(IDLE_MS).await;
+    }
+    // The first worker reports an error.
+    let _ = load().await;
+    let _ = Event::new("fwit-loaded").and_then(|event| document.dispatch_event(&event));
+}
