@@ -1,4 +1,5 @@
-//! Checks docs/format.md: its examples can be read, and it mentions every field that is written.
+//! Checks docs/format.md, docs/plan.md and docs/examples: the examples can be read, and the pages
+//! mention every field that is written.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,
@@ -9,6 +10,7 @@
 use std::collections::BTreeSet;
 
 use fwit_model::plan::wire as plan;
+use fwit_report::experiment::benchmark::Benchmark;
 use fwit_report::experiment::view::ComparisonFile;
 use fwit_report::experiment::wire::PeriodFile;
 use fwit_report::run::view::BrowserFile;
@@ -16,13 +18,25 @@ use fwit_report::{experiment, run};
 use fwit_stats::sparse::{Sparse, bucket};
 use serde_json::Value;
 
-const PAGE: &str = include_str!("../../../docs/format.md");
+const FORMAT: &str = include_str!("../../../docs/format.md");
+const PLAN: &str = include_str!("../../../docs/plan.md");
+const RUN: &str = include_str!("../../../docs/examples/run.json");
 
-/// The page's text without its examples, and the examples, each with its type and JSON.
-fn page() -> (String, Vec<(String, String)>) {
+/// The examples that are files, each with its type and JSON.
+const FILES: [(&str, &str); 6] = [
+    ("json run", RUN),
+    ("json run", include_str!("../../../docs/examples/imported-run.json")),
+    ("json browser", include_str!("../../../docs/examples/browser.json")),
+    ("json period", include_str!("../../../docs/examples/period.json")),
+    ("json comparison", include_str!("../../../docs/examples/comparison.json")),
+    ("json benchmark", include_str!("../../../docs/examples/benchmark.json")),
+];
+
+/// The pages' text without their examples, and the examples, each with its type and JSON.
+fn pages() -> (String, Vec<(String, String)>) {
     let (mut text, mut examples) = (String::new(), Vec::new());
     let mut inside: Option<(String, String)> = None;
-    for line in PAGE.lines() {
+    for line in FORMAT.lines().chain(PLAN.lines()) {
         inside = match (inside, line.strip_prefix("```")) {
             (None, Some(info)) => Some((info.into(), String::new())),
             (None, None) => {
@@ -42,7 +56,7 @@ fn page() -> (String, Vec<(String, String)>) {
 }
 
 /// Reads an example and writes it again, with every field.
-fn written_again(info: &str, body: &str, run: &str) -> Value {
+fn written_again(info: &str, body: &str) -> Value {
     let failed = |why: &dyn std::fmt::Debug| -> ! { panic!("the example `{info}`: {why:?}") };
     match info {
         "json plan" => {
@@ -57,11 +71,11 @@ fn written_again(info: &str, body: &str, run: &str) -> Value {
             names(&serde_json::from_str(body).unwrap(), &mut given);
             if view.source.is_some() {
                 // Another tool's run omits fields that the first example has.
-                names(&serde_json::from_str(run).unwrap(), &mut given);
+                names(&serde_json::from_str(RUN).unwrap(), &mut given);
             }
             names(&again, &mut written);
             let lacks: Vec<&String> = written.difference(&given).collect();
-            assert!(lacks.is_empty(), "the run in docs/format.md lacks the fields {lacks:?}");
+            assert!(lacks.is_empty(), "a run in docs/examples lacks the fields {lacks:?}");
             again
         }
         "json sparse" => {
@@ -76,7 +90,7 @@ fn written_again(info: &str, body: &str, run: &str) -> Value {
             serde_json::to_value(read.0).unwrap()
         }
         "json period" => {
-            let whole = body.replace("\"<run>\"", run);
+            let whole = body.replace("\"<run>\"", RUN);
             let read: PeriodFile = serde_json::from_str(&whole).unwrap_or_else(|e| failed(&e));
             serde_json::to_value(read).unwrap()
         }
@@ -88,7 +102,11 @@ fn written_again(info: &str, body: &str, run: &str) -> Value {
             let read: ComparisonFile = serde_json::from_str(body).unwrap_or_else(|e| failed(&e));
             serde_json::to_value(read).unwrap()
         }
-        other => panic!("docs/format.md: no reader is known for ```{other}"),
+        "json benchmark" => {
+            let read: Benchmark = serde_json::from_str(body).unwrap_or_else(|e| failed(&e));
+            serde_json::to_value(read).unwrap()
+        }
+        other => panic!("no reader is known for ```{other}"),
     }
 }
 
@@ -111,19 +129,19 @@ fn names(value: &Value, found: &mut BTreeSet<String>) {
 
 #[test]
 fn examples_open_and_their_fields_are_described() {
-    let (text, examples) = page();
+    let (text, mut examples) = pages();
+    examples.extend(FILES.map(|(info, body)| (info.to_owned(), body.to_owned())));
     let kinds: Vec<&str> = examples.iter().map(|(info, _)| info.as_str()).collect();
     for kind in ["plan", "run", "sparse", "experiment", "period", "comparison"] {
         assert!(kinds.contains(&format!("json {kind}").as_str()), "no example of a {kind}");
     }
-    let run = examples.iter().find(|(info, _)| info == "json run").map(|(_, body)| body.as_str());
     let mut fields = BTreeSet::new();
     for (info, body) in &examples {
-        names(&written_again(info, body, run.unwrap()), &mut fields);
+        names(&written_again(info, body), &mut fields);
     }
     let described: BTreeSet<&str> =
         text.split(|c: char| !c.is_alphanumeric() && c != '_').collect();
     let missing: Vec<&String> =
         fields.iter().filter(|name| !described.contains(name.as_str())).collect();
-    assert!(missing.is_empty(), "docs/format.md does not describe the fields {missing:?}");
+    assert!(missing.is_empty(), "the manual does not describe the fields {missing:?}");
 }
