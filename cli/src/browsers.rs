@@ -139,6 +139,9 @@ impl Watch {
 /// Shows the progress in the terminal and in the page.
 fn show_progress(seen: &Seen, progress: &Progress, watch: &Watch) {
     progress.tell(share(seen), &words(seen));
+    if seen.period.is_none() {
+        progress.metrics.run(|| crate::metrics::sum(seen.runs.iter().map(|run| &**run)));
+    }
     watch.tell(seen);
 }
 

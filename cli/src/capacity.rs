@@ -30,6 +30,7 @@ pub fn carry_out(flags: CapacityFlags) -> Result<Exit> {
     let question = Question { limit: flags.limit, at_most: flags.at_most, length };
     let (plan, search) = question.set_up(plan).map_err(|wrong| anyhow!("--limit: {wrong}"))?;
     run::check_writable(&flags.way.save, [&None, &None])?;
+    run::check_json(flags.json, &flags.way.save)?;
     let progress = Progress::start();
     let interrupt = Interrupt::listen(progress.voice(), || (), || ())?;
     let file = if plan.cluster.sim.is_some() {
@@ -51,7 +52,13 @@ pub fn carry_out(flags: CapacityFlags) -> Result<Exit> {
         sheet.gap();
         sheet.say(Tone::Strong, &capacity::sentences(found));
     }
-    run::print(&flags.way.save, sheet, saved)?;
+    if flags.json {
+        terminal::tell(sheet.text().trim_end());
+        let result = serde_json::json!({ "answer": found.map(capacity::sentences), "capacity": found, "file": saved?.map(|path| path.display().to_string()) });
+        terminal::print(&format!("{result}\n"))?;
+    } else {
+        run::print(&flags.way.save, sheet, saved)?;
+    }
     let exit = match found.map(|found| found.found) {
         Some(Found::Between | Found::AtLeast) => Exit::Done,
         Some(Found::Missed) => Exit::Failed,

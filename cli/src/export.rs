@@ -24,7 +24,7 @@ pub fn carry_out(task: &ExportTask) -> Result<()> {
         sheet.item("-", Tone::Plain, line);
     }
     if let Some(path) = output.as_ref().filter(|path| path.as_os_str() != "-") {
-        sheet.say(Tone::Faint, &format!("k6 run {} carries it out.", path.display()));
+        sheet.say(Tone::Faint, &format!("k6 run {} runs it.", path.display()));
     }
     terminal::tell(sheet.text().trim_end());
     Ok(())

@@ -20,12 +20,15 @@ mod gate;
 mod groups;
 mod interrupt;
 mod live;
+mod metrics;
 mod native;
 mod open;
 mod page;
 mod periods;
 mod progress;
 mod protocol;
+#[cfg(test)]
+mod reference;
 mod run;
 mod serve;
 mod show;

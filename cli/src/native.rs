@@ -178,6 +178,16 @@ pub fn run(
                 let report = RunReport::of(run);
                 let snapshot = report.live(usize::MAX);
                 report.enforce(&snapshot, &mut looks.borrow_mut());
+                progress.metrics.run(|| {
+                    Some(report.so_far(
+                        &About {
+                            started_at: started_at.clone(),
+                            environment: environment(),
+                            ..About::default()
+                        },
+                        usize::MAX,
+                    ))
+                });
                 let now = Now::from(&snapshot);
                 progress.tell(now.share(), &now.words());
             })

@@ -65,6 +65,9 @@ pub async fn carry_out<T: Transport + Clone, C: Clock + Clone>(
         if interrupt.is_asked() {
             stop.stop();
         }
+        if let Event::Kept(periods) = event {
+            progress.metrics.periods(&file.variants, periods);
+        }
         if let Event::Period(period) = event {
             let done = f64::from(period.done) / f64::from(period.planned.max(1));
             progress.tell(done, &period_words(&period, &variants));

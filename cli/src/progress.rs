@@ -4,6 +4,8 @@ use std::cell::Cell;
 
 use indicatif::{ProgressBar, ProgressStyle};
 
+use crate::flags::MetricsFlags;
+use crate::metrics::Metrics;
 use crate::terminal;
 
 /// Steps of the bar.
@@ -16,6 +18,7 @@ const LINE_EVERY: u64 = 100;
 pub struct Progress {
     bar: ProgressBar,
     reported: Cell<u64>,
+    pub metrics: Metrics,
 }
 
 impl Progress {
@@ -25,7 +28,14 @@ impl Progress {
         if let Ok(style) = ProgressStyle::with_template("{bar:16.green/dim} {wide_msg}") {
             bar.set_style(style.progress_chars("━╸─"));
         }
-        Progress { bar, reported: Cell::new(0) }
+        Progress { bar, reported: Cell::new(0), metrics: Metrics::default() }
+    }
+
+    /// Like [`Progress::start`], and serves the numbers if the flags ask for it.
+    pub fn with_metrics(flags: &MetricsFlags) -> anyhow::Result<Progress> {
+        let mut progress = Progress::start();
+        progress.metrics = Metrics::serve(flags.metrics)?;
+        Ok(progress)
     }
 
     /// Shows the share that is done, 0 to 1, and a text.

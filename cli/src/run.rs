@@ -50,7 +50,7 @@ pub fn run(flags: &RunFlags) -> Result<Exit> {
     let faults = Commands::read(&flags.native.fault, &flags.native.undo)?;
     faults.check([&plan])?;
     check_writable(&flags.way.save, [&flags.gate.junit, &flags.gate.markdown])?;
-    let (progress, stop) = (Progress::start(), Stop::default());
+    let (progress, stop) = (Progress::with_metrics(&flags.metrics)?, Stop::default());
     if let Some(warning) = gate.warning(plan.load.duration) {
         progress.voice()(&warning);
     }
@@ -82,6 +82,8 @@ pub fn run(flags: &RunFlags) -> Result<Exit> {
         sheet.say(Tone::Faint, &format!("Not usable as --baseline: {why}"));
     }
     print(&flags.way.save, sheet, saved)?;
+    progress.metrics.run(|| Some(run.file.clone()));
+    progress.metrics.wait();
     let exit = judged?;
     let by_hand = interrupt.is_asked() && run.view.ended == Ended::Stopped;
     Ok(exit.of_load(by_hand, browsers::are_whole(&ends)))
@@ -105,7 +107,7 @@ pub fn named_or_opened(path: &Path) -> Result<Plan> {
         }
         Opened::Run(_) => bail!("{name} is another tool's run: there is no plan in it"),
         Opened::Experiment(_) => {
-            bail!("{name} is an experiment: `fwit experiment {name}` carries it out")
+            bail!("{name} is an experiment: `fwit experiment {name}` runs it")
         }
     }
 }
@@ -118,7 +120,7 @@ pub fn experiment(flags: &ExperimentFlags) -> Result<Exit> {
         Experiment::from_file(&file).map_err(|all| files::mistakes("the experiment", &all))?;
     faults.check(variants.variants.iter().map(|variant| &variant.plan))?;
     check_writable(&flags.way.save, [&flags.verdict.junit, &flags.verdict.markdown])?;
-    let (progress, stop) = (Progress::start(), Stop::default());
+    let (progress, stop) = (Progress::with_metrics(&flags.metrics)?, Stop::default());
     let (ask, open) = (stop.clone(), faults.clone());
     let leave = move || open.undo_at_once();
     let interrupt = Interrupt::listen(progress.voice(), move || ask.stop(), leave)?;
@@ -141,6 +143,8 @@ pub fn experiment(flags: &ExperimentFlags) -> Result<Exit> {
     let saved = save(&flags.way.save, &file_name(&view.name, &view.id), &json::write(&file));
     print(&flags.way.save, sheet, saved)?;
     let exit = gate::experiment(&view, &flags.verdict)?;
+    progress.metrics.periods(&file.variants, &file.periods);
+    progress.metrics.wait();
     let whole = browsers::are_whole(&ends) && view.trouble.is_none();
     Ok(exit.of_load(interrupt.is_asked(), whole))
 }
@@ -149,6 +153,9 @@ pub fn experiment(flags: &ExperimentFlags) -> Result<Exit> {
 fn set_up(path: &Path, sim: Option<&str>) -> Result<ExperimentFile> {
     let opened = if path.exists() { files::open(path)?.pop() } else { None };
     let mut file = match opened {
+        Some(Opened::Experiment(experiment)) if experiment.1.is_benchmark => {
+            bail!("{} has no plan: only `fwit ab --load` can repeat it", path.display())
+        }
         Some(Opened::Experiment(experiment)) => experiment.0,
         Some(Opened::Run(_)) => bail!("{} is a run, not an experiment", path.display()),
         Some(Opened::Plan(plan)) => sticky_or_not(&plan),
@@ -223,4 +230,13 @@ pub fn check(flags: &CheckFlags) -> Result<Exit> {
     }
     terminal::print(&sheet.text())?;
     Ok(exit)
+}
+
+/// With `--json`, standard output has only the JSON.
+pub fn check_json(json: bool, to: &SaveFlags) -> Result<()> {
+    anyhow::ensure!(
+        !json || to.output.as_deref() != Some(Path::new("-")),
+        "--json and `-o -` both need standard output: name a file for -o"
+    );
+    Ok(())
 }

@@ -1,7 +1,7 @@
 //! Writes the blocks of a document in the page, and adds sorting, menus and live charts.
 //!
-//! Invariant: when a document changes, blocks that keep their kind and place keep their elements. So
-//! focus, scroll position and open folds stay.
+//! Invariant: when a document changes, blocks that keep their kind and place keep their elements.
+//! So focus, scroll position and open folds stay.
 
 use std::mem::discriminant;
 use std::sync::Arc;

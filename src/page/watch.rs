@@ -58,7 +58,7 @@ fn Nothing(why: String) -> impl IntoView {
             <h1>"No run in other browsers to show"</h1>
             <p>
                 "A run is shown here while " <code>"fwit run PLAN --browsers 8"</code>
-                " carries it out, at the address that it prints."
+                " runs it, at the address that it prints."
             </p>
             <p class="hint">{why}</p>
             <p>
@@ -81,8 +81,8 @@ fn Under(watched: Signal<Watched>, is_over: bool) -> impl IntoView {
             <h1>{text_of(|w| w.name.clone())}</h1>
             <p class="lead">
                 {text_of(|w| match w.now.browsers.len() {
-                    1 => "One browser carries it out.".into(),
-                    n => format!("{n} browsers carry it out together."),
+                    1 => "One browser runs it.".into(),
+                    n => format!("{n} browsers run it together."),
                 })}
             </p>
         </div>

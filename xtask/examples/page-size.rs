@@ -10,22 +10,12 @@ use anyhow::{Context as _, Result, bail, ensure};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 
-/// The budget: bytes of all files of the page together, gzipped. Raise it in the commit that makes
-/// the page larger.
-///
-/// The last 159 kB are for reading more kinds of commands, HAR files, API descriptions and results
-/// of other tools. The 92 kB before them are for judging and drawing the order of operations,
-/// reading YAML and Gatling's binary log, and offering other readings of a file. The 45 kB before
-/// them are for tables that spreadsheets saved again, tar, and commands of all shells. The 250 kB
-/// before them are for the comparison of twelve runs and the trend, results in links, the contents,
-/// clients, errors and bytes of a result, the k6 script, and the progress of runs in other
-/// browsers. The 220 kB before them are for writing runs in other formats (with the report's charts
-/// as SVG), the library (search, tags, zip) and numbers of selections. The 378 kB before them are
-/// for reading other tools' files: 24 kinds of them, XML, CSV, zip and Zstandard. Compiling these
-/// with `"z"` instead of `"s"` would save 20 kB.
+/// The budget for all files of the page, bytes gzipped.
 const GZIPPED: usize = 2_990_000;
+/// The budget for what a visitor waits for: all but the workers' files.
+const FIRST_DOWNLOAD: usize = 1_200_000;
 
-/// The page may be larger than [`GZIPPED`] by this many percent before the test fails.
+/// The page may be larger than a budget by this many percent before the test fails.
 const MARGIN_PERCENT: usize = 5;
 
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -40,10 +30,8 @@ fn main() -> Result<()> {
         .nth(1)
         .map(PathBuf::from)
         .context("argument: the folder of the built page")?;
-    let total = check(&dist, GZIPPED)?;
-    if total * 100 < GZIPPED * (100 - MARGIN_PERCENT) {
-        eprintln!("The page has become smaller: GZIPPED in {} could be {total} now.", file!());
-    }
+    check(&dist, GZIPPED, |_| true).context("GZIPPED")?;
+    check(&dist, FIRST_DOWNLOAD, |name| !name.contains("worker")).context("FIRST_DOWNLOAD")?;
     Ok(())
 }
 
@@ -51,8 +39,9 @@ fn main() -> Result<()> {
 ///
 /// # Errors
 /// When the page exceeds the budget `held` by more than the margin, has no wasm, or can't be read.
-fn check(dist: &Path, held: usize) -> Result<usize> {
-    let files = measure(dist)?;
+fn check(dist: &Path, held: usize, counts: fn(&str) -> bool) -> Result<usize> {
+    let mut files = measure(dist)?;
+    files.retain(|file| counts(&file.name));
     let width = files.iter().map(|file| file.name.len()).max().unwrap_or(0);
     eprintln!("{:<width$} {:>10} {:>10}", "file", "bytes", "gzip 9");
     let mut total = File { name: "total".to_owned(), ..File::default() };
@@ -70,9 +59,8 @@ fn check(dist: &Path, held: usize) -> Result<usize> {
     let File { gzipped, .. } = total;
     if gzipped * 100 > held * (100 + MARGIN_PERCENT) {
         bail!(
-            "the page has {gzipped} bytes gzipped, {:.1} % more than the {held} that are held: \
-             make it smaller, or raise GZIPPED in {} in the same commit and say there what the \
-             bytes are for",
+            "{gzipped} bytes gzipped are {:.1} % more than the budget of {held}: make the page \
+             smaller, or raise the budget in {}",
             percent_more(gzipped, held),
             file!()
         );
@@ -133,7 +121,7 @@ mod tests {
         // This file compresses well: its size is far over the budget, its gzipped size far under
         // it.
         fs::write(dist.join("index.html"), "x".repeat(100_000)).unwrap();
-        assert!(check(&dist, 10_000).unwrap_err().to_string().contains("has no wasm"));
+        assert!(check(&dist, 10_000, |_| true).unwrap_err().to_string().contains("has no wasm"));
         // This file does not compress.
         let mut state = 1_u32;
         let noise = std::iter::repeat_with(|| {
@@ -144,11 +132,11 @@ mod tests {
         let names: Vec<String> =
             measure(&dist).unwrap().into_iter().map(|file| file.name).collect();
         assert_eq!(names, ["sub/a.wasm", "index.html"]);
-        let total = check(&dist, 10_000).unwrap();
-        check(&dist, total * 100 / 105 + 1).unwrap();
-        let message = check(&dist, total * 100 / 105 - 1).unwrap_err().to_string();
+        let total = check(&dist, 10_000, |_| true).unwrap();
+        check(&dist, total * 100 / 105 + 1, |_| true).unwrap();
+        let message = check(&dist, total * 100 / 105 - 1, |_| true).unwrap_err().to_string();
         assert!(
-            message.contains("5.0 % more than") && message.contains("raise GZIPPED"),
+            message.contains("5.0 % more than") && message.contains("raise the budget"),
             "{message}"
         );
         fs::remove_dir_all(&dist).unwrap();

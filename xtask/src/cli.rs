@@ -61,7 +61,7 @@ Usage: cargo xtask TASK
 
   screenshots DIR [ROUTE...]
       Save PNGs of the page (built when there is no dist/) at the given hash routes, `#/` if none:
-      light and dark, 1280 and 400 pixels wide.";
+      light and dark, 1280 and 400 pixels wide. The route `manual` takes the pictures of docs/.";
 
 #[derive(Debug)]
 pub enum Task {
@@ -308,7 +308,7 @@ fn screenshots(mut words: lexopt::Parser) -> Result<Task> {
     let mut routes = Vec::new();
     for route in given {
         let route = route.string()?;
-        if !route.starts_with('#') {
+        if !route.starts_with('#') && route != "manual" {
             bail!("a route starts with `#` (quote it in a shell): `{route}` does not");
         }
         routes.push(route);

@@ -35,6 +35,7 @@ pub mod cluster;
 pub mod demo;
 pub mod dist;
 pub mod e2e;
+mod image;
 pub mod look;
 pub mod need;
 pub mod package;

@@ -1,5 +1,5 @@
-//! `cargo xtask package`: makes a release archive, a Python wheel and a Debian package of the
-//! program.
+//! `cargo xtask package`: makes a release archive, a container image, a Python wheel and a Debian
+//! package of the program.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -14,7 +14,7 @@ use crate::{process, workspace};
 const MATURIN: &str = "1.16.0";
 const CARGO_DEB: &str = "3.8.0";
 
-/// Builds the program with the page in it, and makes the three packages in `target/package`.
+/// Builds the program with the page in it, and makes the packages in `target/package`.
 ///
 /// # Errors
 /// When a tool cannot be installed, or something does not build.
@@ -25,13 +25,16 @@ pub fn run() -> Result<()> {
 
 /// Like [`run`], for a caller that already handles signals. Returns the folder.
 pub fn make() -> Result<PathBuf> {
-    let (maturin, deb) = (maturin()?, cargo_deb()?);
     let folder = workspace::target()?.join("package");
     // Otherwise packages of other versions would be left in the folder.
     let _ = fs::remove_dir_all(&folder);
     fs::create_dir_all(&folder)?;
     process::show_and_run(cargo().args(["build", "--release", "--locked", "--package", "fwit"]))?;
     archive(&folder)?;
+    if cfg!(target_os = "linux") {
+        crate::image::write(&workspace::target()?.join("release/fwit"), &folder)?;
+    }
+    let (maturin, deb) = (maturin()?, cargo_deb()?);
     let root = workspace::root()?;
     let mut wheel = Command::new(maturin);
     wheel.current_dir(&root).args(["build", "--release", "--locked", "--manifest-path"]);

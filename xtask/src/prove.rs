@@ -53,11 +53,11 @@ enum How {
 /// An example's package, its name and its arguments.
 type Example = (&'static str, &'static str, &'static [&'static str]);
 
-pub const ALL: [Proof; 25] = [
+pub const ALL: [Proof; 27] = [
     Proof {
         name: "packages",
         shows: "that each package of `cargo xtask package` serves the page in a new Debian 12 without a \
-                network; needs root and debootstrap",
+                network; needs root, debootstrap, skopeo and umoci",
         takes: "20 min",
         how: How::Packages,
         ci: None,
@@ -97,7 +97,7 @@ pub const ALL: [Proof; 25] = [
     Proof {
         name: "gate",
         shows: "what a CI job learns of each fault of a cluster, and how often rules against a \
-                baseline are wrong (docs/ci.md)",
+                baseline are wrong (docs/dev/evidence.md)",
         takes: "30 min",
         how: How::Several(&[
             How::Examples(&[("fwit-runner", "gate_rates", &["1000", "300"])]),
@@ -157,7 +157,7 @@ pub const ALL: [Proof; 25] = [
         name: "ab",
         shows: "how often `fwit ab` claims or misses a difference, simulated and on real clusters, and \
                 that `fwit bisect` finds the slow one of 32 commits in 9 of 10 searches, and a real one \
-                (docs/ab.md)",
+                (docs/dev/evidence.md)",
         takes: "90 min",
         how: How::Several(&[
             How::Examples(&[("fwit-runner", "experiment_power", &["1000", "1000", "20"])]),
@@ -168,9 +168,24 @@ pub const ALL: [Proof; 25] = [
         ci: None,
     },
     Proof {
+        name: "own-load",
+        shows: "what `fwit ab --load` and `fwit bisect --load` find with real benchmarks, and that \
+                Prometheus scrapes the numbers of the saved file (docs/dev/evidence.md)",
+        takes: "25 min",
+        how: How::Script("own-load.sh"),
+        ci: None,
+    },
+    Proof {
+        name: "damaged-files",
+        shows: "that damaged and cut files of other tools give errors or valid runs",
+        takes: "10 min",
+        how: How::Tests("fwit-import", "are_errors_or", ("FWIT_FUZZ_ROUNDS", "300")),
+        ci: None,
+    },
+    Proof {
         name: "capacity",
         shows: "how often `fwit capacity` is right on queues of known capacity, and how near it comes \
-                to what 50 clients without pauses reach (docs/capacity.md)",
+                to what 50 clients without pauses reach (docs/dev/evidence.md)",
         takes: "40 min",
         how: How::Several(&[
             How::Tests("fwit-stats", "capacity", ("FWIT_SEARCHES", "1000")),
@@ -230,7 +245,7 @@ pub const ALL: [Proof; 25] = [
     Proof {
         name: "kills",
         shows: "that a run whose tab is reloaded, closed, crashed, or whose worker is ended, is \
-                found again (docs/reliability.md)",
+                found again (docs/dev/evidence.md)",
         takes: "10 min",
         how: How::EndToEnd("recovery", ("FWIT_KILLS", "20")),
         ci: None,
@@ -246,7 +261,7 @@ pub const ALL: [Proof; 25] = [
     Proof {
         name: "faults",
         shows: "that no acknowledged write is lost while nodes are killed, paused and started again \
-                (docs/reliability.md)",
+                (docs/dev/evidence.md)",
         takes: "5 min",
         how: How::EndToEnd("faults", ("FWIT_FAULT_ROUNDS", "10")),
         ci: None,
@@ -275,7 +290,7 @@ pub const ALL: [Proof; 25] = [
     Proof {
         name: "soak",
         shows: "that the page's memory after 20 minutes of load is that after five \
-                (docs/reliability.md)",
+                (docs/dev/evidence.md)",
         takes: "22 min",
         how: How::EndToEnd("soak", ("FWIT_SOAK_S", "1200")),
         ci: None,
@@ -352,8 +367,9 @@ fn run_proof(name: &str, how: &How) -> Result<()> {
         How::Trunk => trunk(),
         How::Packages => {
             let folder = package::make()?;
-            let script = workspace::root()?.join("tests/packages.sh");
-            process::show_and_run(Command::new(script).arg(folder))
+            ["tests/image.sh", "tests/packages.sh"].iter().try_for_each(|script| {
+                process::show_and_run(Command::new(workspace::root()?.join(script)).arg(&folder))
+            })
         }
         How::Script(name) => {
             let build = ["build", "--release", "--locked", "--package"];

@@ -51,7 +51,7 @@ pub fn geckodriver(install: bool) -> Result<Option<PathBuf>> {
     let built = cache.join("bin").join(format!("geckodriver{}", env::consts::EXE_SUFFIX));
     let fits = |path: &PathBuf| {
         let version = process::output_of(Command::new(path).arg("--version"));
-        version.is_some_and(|text| text.split_whitespace().nth(1) == Some(GECKODRIVER))
+        version.is_some_and(|text| text.contains(GECKODRIVER.trim_end_matches(char::is_numeric)))
     };
     let found = [on_path("geckodriver"), Some(built.clone())].into_iter().flatten().find(fits);
     if found.is_some() || !install {

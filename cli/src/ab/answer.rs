@@ -3,7 +3,9 @@
 use fwit_present::experiment::{interval, value};
 use fwit_quantities::ratio::{Kind, is_factor, ratio_words};
 use fwit_quantities::units::three_digits;
-use fwit_report::experiment::view::{ComparisonFile, MetricFile, VerdictName};
+use fwit_report::experiment::view::{
+    ComparisonFile, ExperimentView, MetricFile, MetricUnit, VerdictName,
+};
 
 /// The difference with its interval, the largest difference that is ruled out, or how many pairs
 /// are missing.
@@ -50,22 +52,60 @@ fn largest(list: Vec<&MetricFile>) -> Option<&MetricFile> {
 
 /// `B is 8.2 % slower (+5.1 % to +11 %): read p50 is 41.0 ms instead of 38.0 ms.`
 fn difference(b: &str, m: &MetricFile) -> String {
-    let kind = if m.latency { Kind::LATENCY } else { Kind::HEIGHT };
+    let kind = kind(m.unit);
     let words = ratio_words(m.ratio, kind);
-    let what = match (m.latency, is_factor(m.ratio)) {
+    let what = match (m.unit == MetricUnit::Micros, is_factor(m.ratio)) {
         (true, true) => format!("{b} takes"),
         (true, false) => format!("{b} is"),
-        (false, _) => format!("The throughput of {b} is"),
+        (false, _) => format!("The {} of {b} is", m.name),
     };
-    let name = if m.latency { format!("{} is ", m.name) } else { String::new() };
+    let name = if m.unit == MetricUnit::Micros { format!("{} is ", m.name) } else { String::new() };
     let [now, before] = [m.b, m.a].map(|v| value(m.unit, v));
     format!("{what} {words} ({}): {name}{now} instead of {before}.", interval(m.ci95))
 }
 
 /// `read p50 is 12 % faster`.
 fn short(m: &MetricFile) -> String {
-    let kind = if m.latency { Kind::LATENCY } else { Kind::HEIGHT };
+    let kind = kind(m.unit);
     format!("{} is {} ({})", m.name, ratio_words(m.ratio, kind), interval(m.ci95))
+}
+
+pub fn kind(unit: MetricUnit) -> Kind {
+    if unit == MetricUnit::Micros { Kind::LATENCY } else { Kind::HEIGHT }
+}
+
+/// The result for programs. docs/ab.md describes it.
+pub fn json(
+    view: &ExperimentView,
+    answer: &str,
+    file: Option<&std::path::Path>,
+) -> serde_json::Value {
+    let metrics: Vec<&MetricFile> = view.comparisons.iter().flat_map(|c| &c.primaries).collect();
+    let relevant = |m: &MetricFile| {
+        matches!(m.verdict, VerdictName::Different | VerdictName::DifferentMarginOpen)
+    };
+    let verdict = match [true, false]
+        .map(|improves| metrics.iter().any(|m| relevant(m) && m.improves == improves))
+    {
+        [true, true] => "mixed",
+        [true, false] => "better",
+        [false, true] => "worse",
+        _ if metrics.is_empty()
+            || metrics.iter().any(|m| m.verdict == VerdictName::Inconclusive) =>
+        {
+            "inconclusive"
+        }
+        _ => "no_relevant_difference",
+    };
+    let warnings = view.comparisons.iter().flat_map(|c| &c.warnings).chain(&view.notes);
+    serde_json::json!({
+        "verdict": verdict,
+        "answer": answer,
+        "warnings": warnings.collect::<Vec<_>>(),
+        "pairs": view.pairs_used,
+        "metrics": metrics,
+        "file": file.map(|path| path.display().to_string()),
+    })
 }
 
 #[cfg(test)]

@@ -56,9 +56,19 @@ impl fmt::Display for NotStarted {
     }
 }
 
+/// The error of a benchmark that fails at once, with the build's name.
+#[derive(Debug)]
+pub struct LoadFailed(pub String);
+
+impl fmt::Display for LoadFailed {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "--load failed for {}", self.0)
+    }
+}
+
 struct Hunt<'a> {
     flags: &'a BisectFlags,
-    plan: Plan,
+    plan: Option<Plan>,
     /// Hash of the fast commit.
     good: String,
     /// Has the builds and `known.json`.
@@ -73,12 +83,12 @@ struct Hunt<'a> {
 /// # Errors
 /// When the good commit does not build or start, or Ctrl-C ends the search.
 pub fn carry_out(flags: &BisectFlags) -> Result<Exit> {
-    let plan = contest::plan(&flags.plan)?;
+    let plan = contest::plan(flags.plan.as_deref(), &flags.load)?;
     let commits = worktree::between(&flags.good, &flags.bad)?;
     let progress = Progress::start();
     let interrupt = Interrupt::listen(progress.voice(), || {}, || {})?;
     let good = worktree::commit(&flags.good)?;
-    let folder = folder(&plan, flags, &good)?;
+    let folder = folder(plan.as_ref(), flags, &good)?;
     let means =
         Means::new(&NativeFlags::default(), &BrowserFlags::default())?.with_faults(Processes);
     let hunt = Hunt { flags, plan, good, folder, means, interrupt, progress };
@@ -93,7 +103,7 @@ pub fn carry_out(flags: &BisectFlags) -> Result<Exit> {
             let Some((name, change)) = found else {
                 hunt.progress.end();
                 let text = format!("No commit to find: “{last}” is not proven to be slower.");
-                say_last(&text, false)?;
+                report(flags, &text, None, &[])?;
                 return Ok(Exit::NotJudged);
             };
             known.change = Some((name.clone(), change));
@@ -101,7 +111,8 @@ pub fn carry_out(flags: &BisectFlags) -> Result<Exit> {
             (name, change)
         }
     };
-    let words = ratio_words(change.exp(), Kind::LATENCY);
+    let words =
+        ratio_words(change.exp(), if hunt.plan.is_some() { Kind::LATENCY } else { Kind::HEIGHT });
     voice(&format!("After {} commits, {metric} is {words}", commits.len()));
     let mut search = Search::new(commits.len());
     let steps = search.steps();
@@ -148,15 +159,38 @@ pub fn carry_out(flags: &BisectFlags) -> Result<Exit> {
     let sure = 100.0 * (1.0 - WRONG);
     let since = if found.len() == 1 { "" } else { "one of these commits: " };
     let text = format!("{metric} is {words} since {since}{} ({sure} % sure).", found.join(", "));
-    say_last(&text, false)?;
+    let hashes: Vec<_> =
+        search.found().filter_map(|version| Some(&commits.get(version - 1)?.0)).collect();
+    report(flags, &text, Some((&metric, change.exp())), &hashes)?;
     Ok(Exit::Done)
+}
+
+/// Prints the answer. `change` is the metric that got worse, and its ratio.
+fn report(
+    flags: &BisectFlags,
+    answer: &str,
+    change: Option<(&str, f64)>,
+    commits: &[&String],
+) -> Result<()> {
+    say_last(answer, flags.json)?;
+    if flags.json {
+        let (metric, ratio) = change.unzip();
+        let verdict = if commits.is_empty() { "not_found" } else { "found" };
+        let result = serde_json::json!({
+            "verdict": verdict, "answer": answer, "commits": commits, "metric": metric, "ratio": ratio,
+        });
+        crate::terminal::print(&format!("{result}\n"))?;
+    }
+    Ok(())
 }
 
 /// The metric that got worse the most, and the natural logarithm of its ratio.
 fn slower(view: &ExperimentView) -> Option<(String, f64)> {
     let primaries = &view.comparisons.first()?.primaries;
-    let worse = primaries.iter().filter(|m| m.latency && m.verdict.is_difference() && !m.improves);
-    let most = worse.max_by(|a, b| a.ratio.total_cmp(&b.ratio))?;
+    let worse = primaries
+        .iter()
+        .filter(|m| (m.latency || view.is_benchmark) && m.verdict.is_difference() && !m.improves);
+    let most = worse.max_by(|a, b| a.ratio.ln().abs().total_cmp(&b.ratio.ln().abs()))?;
     Some((most.name.clone(), most.ratio.ln()))
 }
 
@@ -170,10 +204,14 @@ fn short(hash: &str) -> &str {
 
 /// The folder of a search. It depends on the plan, the commits, the commands and the length of a
 /// period, so that the same search can continue.
-fn folder(plan: &Plan, flags: &BisectFlags, good: &str) -> Result<PathBuf> {
+fn folder(plan: Option<&Plan>, flags: &BisectFlags, good: &str) -> Result<PathBuf> {
     let mut question = DefaultHasher::new();
     let bad = worktree::commit(&flags.bad)?;
-    (wire::to_json(plan), good, bad, &flags.build, &flags.run, flags.period).hash(&mut question);
+    let plan = plan.map(wire::to_json).unwrap_or_default();
+    (plan, good, bad, &flags.build, &flags.run, flags.period).hash(&mut question);
+    if flags.load.load.is_some() || flags.load.prepare.is_some() {
+        flags.load.hash(&mut question);
+    }
     let named = |name| env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
     let cache = named("XDG_CACHE_HOME").or_else(|| env::home_dir().map(|home| home.join(".cache")));
     let cache = cache.context("there is no home folder: set XDG_CACHE_HOME")?;
@@ -219,10 +257,18 @@ impl Hunt<'_> {
         }
         let builds = [good, other];
         let design = Design { pairs: LOOKS[0], period: self.flags.period, random_order: true };
-        let mut file = contest::experiment(&self.plan, &builds, design);
+        let mut file = contest::experiment(self.plan.as_ref(), &builds, design)?;
         let one_at_a_time = self.flags.one_at_a_time;
         let (interrupt, progress) = (&self.interrupt, &self.progress);
-        let contest = Contest::new(builds, &file, one_at_a_time, &self.means, interrupt, progress)?;
+        let contest = Contest::new(
+            builds,
+            &file,
+            one_at_a_time,
+            &self.flags.load,
+            &self.means,
+            interrupt,
+            progress,
+        )?;
         match contest.start(1) {
             Err(error)
                 if error.downcast_ref::<NotStarted>().is_some_and(|it| it.0 == short(commit)) =>
@@ -233,9 +279,23 @@ impl Hunt<'_> {
             started => started?,
         }
         for (i, look) in LOOKS.iter().enumerate() {
-            let (carried, view) = contest.carry_out(&file)?;
+            let (carried, view) = match contest.carry_out(&file) {
+                Err(error)
+                    if error
+                        .downcast_ref::<LoadFailed>()
+                        .is_some_and(|it| it.0 == short(commit)) =>
+                {
+                    progress.voice()(&format!("{error:#}"));
+                    return Ok(None);
+                }
+                result => result?,
+            };
             ensure!(!interrupt.is_asked(), "stopped; the same command goes on from here");
             if let Some(trouble) = &view.trouble {
+                // The benchmark fails only with this commit.
+                if view.comparisons.iter().any(|c| matches!(c.excluded, [[0, _], [(1..), _]])) {
+                    return Ok(None);
+                }
                 bail!("{trouble}");
             }
             if let Some(verdict) = judge(&view, i + 1 == LOOKS.len()) {

@@ -3,9 +3,11 @@
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::path::Path;
+use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use fwit_engine::environment::Faults as _;
+use fwit_model::plan::preset;
 use fwit_model::plan::{Cluster, Plan};
 use fwit_report::experiment::view::ExperimentView;
 use fwit_report::experiment::wire::{DesignFile, ExperimentFile, VariantFile};
@@ -13,9 +15,12 @@ use fwit_report::experiment::{Experiment, Variant, defaults};
 use serde_json::json;
 
 use super::bisect::NotStarted;
+use super::numbers::Reader;
 use super::processes::{self, Processes};
 use super::ready;
 use super::side::{PORTS, Side};
+use super::{benchmark, command};
+use crate::flags::LoadFlags;
 use crate::interrupt::Interrupt;
 use crate::native::{self, Means};
 use crate::progress::Progress;
@@ -47,6 +52,7 @@ pub struct Contest<'a> {
     /// Whether the plan pauses or kills nodes.
     faults: bool,
     one_at_a_time: bool,
+    load: &'a LoadFlags,
     means: &'a Means,
     interrupt: &'a Interrupt,
     progress: &'a Progress,
@@ -56,26 +62,46 @@ pub struct Contest<'a> {
 ///
 /// # Errors
 /// When it can't be read, is simulated, or has more nodes than a build has ports.
-pub fn plan(path: &Path) -> Result<Plan> {
+pub fn plan(path: Option<&Path>, load: &LoadFlags) -> Result<Option<Plan>> {
+    // Wrong flags are reported before anything is built.
+    Reader::new(&load.number, &load.better)?;
+    let Some(path) = path else { return Ok(None) };
     let plan = run::named_or_opened(path)?;
     ensure!(plan.cluster.sim.is_none(), "a simulated cluster has no builds to compare");
     ensure!(
         plan.cluster.nodes.len() <= usize::from(PORTS),
         "a build has {PORTS} ports for its nodes"
     );
-    Ok(plan)
+    Ok(Some(plan))
 }
 
-/// The experiment that runs the plan's load on the nodes of each build.
-pub fn experiment(plan: &Plan, builds: &[Side; 2], design: Design) -> ExperimentFile {
-    let name = format!("{}: {} or {}", plan.name, builds[0].name, builds[1].name);
-    let mut file = defaults(plan, &name, Vec::new());
-    let nodes = std::mem::take(&mut file.base.cluster.nodes);
+/// The experiment that runs the plan's load on the nodes of each build. Without a plan, it has a
+/// benchmark.
+pub fn experiment(
+    plan: Option<&Plan>,
+    builds: &[Side; 2],
+    design: Design,
+) -> Result<ExperimentFile> {
+    let placeholder = Plan {
+        name: "Benchmark".into(),
+        seed: getrandom::u32()?.into(),
+        ..preset("quick").context("there is no default plan")?
+    };
+    let base = plan.unwrap_or(&placeholder);
+    let mut file = defaults(
+        base,
+        &format!("{}: {} or {}", base.name, builds[0].name, builds[1].name),
+        Vec::new(),
+    );
+    file.benchmark = plan.is_none().then(Default::default);
+    let nodes = file.base.cluster.nodes.clone();
     for side in builds {
-        let build_nodes = side.nodes(&nodes);
-        let changes = BTreeMap::from([("cluster.nodes".into(), json!(build_nodes))]);
+        let mut changes = BTreeMap::new();
+        if plan.is_some() {
+            file.base.cluster.nodes = side.nodes(&nodes);
+            changes.insert("cluster.nodes".into(), json!(file.base.cluster.nodes));
+        }
         file.variants.push(VariantFile { name: side.name.clone(), changes });
-        file.base.cluster.nodes = build_nodes;
     }
     let period_s = f64::from(design.period);
     file.design = DesignFile {
@@ -85,14 +111,15 @@ pub fn experiment(plan: &Plan, builds: &[Side; 2], design: Design) -> Experiment
         extendable: design.random_order,
         ..DesignFile::default()
     };
-    file
+    Ok(file)
 }
 
 impl<'a> Contest<'a> {
     pub fn new(
-        builds: [Side; 2],
+        mut builds: [Side; 2],
         file: &ExperimentFile,
         one_at_a_time: bool,
+        load: &'a LoadFlags,
         means: &'a Means,
         interrupt: &'a Interrupt,
         progress: &'a Progress,
@@ -107,9 +134,17 @@ impl<'a> Contest<'a> {
             ensure!(problems.is_empty(), "{}\n{KNOWN}", files::mistakes("the plan", &problems));
             faults |= !plan.impossible_faults(|_| None).is_empty();
         }
-        let clusters = variants.into_iter().map(|variant| variant.plan.cluster).collect();
+        ensure!(
+            !faults || builds.iter().all(Side::is_build),
+            "`fwit ab` pauses and kills only the builds that it starts: use `fwit experiment --fault` for running clusters"
+        );
+        let clusters: Vec<Cluster> =
+            variants.into_iter().map(|variant| variant.plan.cluster).collect();
+        for (side, cluster) in builds.iter_mut().zip(&clusters).filter(|_| load.load.is_none()) {
+            side.addresses = cluster.nodes.iter().map(|node| node.url.to_string()).collect();
+        }
         let builds = RefCell::new(builds);
-        Ok(Contest { builds, clusters, faults, one_at_a_time, means, interrupt, progress })
+        Ok(Contest { builds, clusters, faults, one_at_a_time, load, means, interrupt, progress })
     }
 
     /// Whether the plan pauses or kills nodes.
@@ -132,15 +167,42 @@ impl<'a> Contest<'a> {
             }
             side.is_alive()?;
             if side.start()? {
-                self.progress.begin(&format!("{} starts", side.name));
-                ready::wait(cluster, self.means, || {
-                    ensure!(!self.interrupt.is_asked(), "stopped while {} started", side.name);
-                    side.is_alive()
-                })
-                .with_context(|| NotStarted(side.name.clone()))?;
+                self.make_ready(side, cluster).with_context(|| NotStarted(side.name.clone()))?;
             }
         }
         Ok(())
+    }
+
+    /// Waits until a build answers, and prepares it. A running cluster must answer at once.
+    fn make_ready(&self, side: &mut Side, cluster: &Cluster) -> Result<()> {
+        let (variables, host, port) = (side.variables(), side.host.clone(), side.port);
+        let is_ready = || match (&self.load.ready, &self.load.load) {
+            (Some(ready), _) => command::run(ready, &variables, ready::TRY, self.interrupt)
+                .map(drop)
+                .context("--ready"),
+            (None, Some(_)) => ready::accepts(&host, port),
+            (None, None) => ready::answers(cluster, self.means),
+        };
+        if side.is_build() || self.load.ready.is_some() {
+            self.progress.begin(&format!("{} starts", side.name));
+            let is_alive = || {
+                ensure!(!self.interrupt.is_asked(), "stopped while {} started", side.name);
+                side.is_alive()
+            };
+            ready::wait(is_alive, is_ready)?;
+        } else {
+            is_ready()?;
+        }
+        if let Some(prepare) = &self.load.prepare {
+            self.progress.begin(&format!("Preparing {}", side.name));
+            command::run(prepare, &variables, self.timeout(), self.interrupt)
+                .context("--prepare")?;
+        }
+        Ok(())
+    }
+
+    fn timeout(&self) -> Duration {
+        Duration::from_secs(self.load.timeout.into())
     }
 
     /// Runs the periods that the file does not have yet.
@@ -149,7 +211,17 @@ impl<'a> Contest<'a> {
     /// When a build ends before its first period is over.
     pub fn carry_out(&self, file: &ExperimentFile) -> Result<(ExperimentFile, ExperimentView)> {
         let start = |wanted: usize| self.start(wanted);
-        native::experiment(file, self.means, &start, self.interrupt, self.progress)
+        let Some(load) = &self.load.load else {
+            return native::experiment(file, self.means, &start, self.interrupt, self.progress);
+        };
+        let reader = Reader::new(&self.load.number, &self.load.better)?;
+        let measure = |variant: usize| {
+            let mut variables = self.builds.borrow()[variant].variables();
+            variables.push(("FWIT_PERIOD", file.design.period_s.to_string()));
+            command::run(load, &variables, self.timeout(), self.interrupt)?
+                .read(|output| reader.read(output))
+        };
+        benchmark::carry_out(file.clone(), &start, &measure, self.interrupt, self.progress)
     }
 
     /// Ends both builds. Their output is deleted if all went `well`.

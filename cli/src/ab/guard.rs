@@ -21,6 +21,15 @@ use crate::flags::GuardFlags;
 const PATIENCE: Duration = Duration::from_secs(5);
 const BETWEEN_LOOKS: Duration = Duration::from_millis(10);
 
+/// The guard of a command. It has a process group of its own, so that Ctrl-C does not end it: this
+/// program does that, by closing its input.
+pub fn command(command: &str, data: &std::path::Path) -> Result<Command> {
+    let mut guard = Command::new(std::env::current_exe()?);
+    guard.arg("guard").arg("--data").arg(data).arg("--").arg(command);
+    guard.process_group(0).stdin(Stdio::piped());
+    Ok(guard)
+}
+
 /// Runs the command until it ends or standard input is closed, with an empty folder for its data.
 /// Returns the command's exit code, or 1 if there is none.
 ///

@@ -1,16 +1,19 @@
 //! `fwit ab` and `fwit bisect`: start two builds of a cluster, load them in turn, and report which
 //! is faster.
 //!
-//! Invariants: commands come only from the command line, and are never saved. Load goes to
+//! Invariants: commands come only from the command line, and are never saved. Builds listen on
 //! 127.0.0.1, at ports that were free. Faults affect only processes of the builds. `fwit ab` leaves
 //! no process, folder or working tree behind. If it is killed, a [`guard`] ends the processes, and
 //! the next `fwit ab` removes the working trees. `fwit bisect` keeps its builds.
 //! Tests: beside the code; tests/ab.rs runs the program.
 
 mod answer;
+mod benchmark;
 mod bisect;
+mod command;
 mod contest;
 mod guard;
+mod numbers;
 mod processes;
 mod ready;
 mod side;
@@ -52,21 +55,31 @@ struct Builds {
 /// # Errors
 /// When one does not build or start, or the result can't be saved.
 pub fn carry_out(flags: &AbFlags) -> Result<Exit> {
-    let plan = contest::plan(&flags.plan)?;
+    let plan = contest::plan(flags.plan.as_deref(), &flags.load)?;
+    run::check_json(flags.json, &flags.save)?;
     run::check_writable(&flags.save, [&flags.verdict.junit, &flags.verdict.markdown])?;
-    let (progress, stop) = (Progress::start(), Stop::default());
+    let (progress, stop) = (Progress::with_metrics(&flags.metrics)?, Stop::default());
     let ask = stop.clone();
     let interrupt = Interrupt::listen(progress.voice(), move || ask.stop(), || {})?;
     let Builds { builds, _trees } = builds(&flags.builds, &progress)?;
     let design = Design { pairs: flags.pairs, period: flags.period, random_order: false };
-    let file = contest::experiment(&plan, &builds, design);
+    let file = contest::experiment(plan.as_ref(), &builds, design)?;
     let means = Means::new(&NativeFlags::default(), &flags.browsers)?.with_faults(Processes);
-    let contest = Contest::new(builds, &file, flags.one_at_a_time, &means, &interrupt, &progress)?;
+    let contest = Contest::new(
+        builds,
+        &file,
+        flags.one_at_a_time,
+        &flags.load,
+        &means,
+        &interrupt,
+        &progress,
+    )?;
     let in_browsers = flags.browsers.browsers.is_some() || flags.browsers.webdriver.is_some();
     ensure!(
         !(in_browsers && contest.has_faults()),
         "a page can't pause or kill a build: leave --browsers out"
     );
+    ensure!(!in_browsers || plan.is_some(), "--load sends the load itself: leave --browsers out");
     contest.start(0)?;
     let (file, view) = if in_browsers {
         let outcome = browsers::experiment(&file, &flags.browsers, &stop, &progress)?;
@@ -86,16 +99,28 @@ pub fn carry_out(flags: &AbFlags) -> Result<Exit> {
         sheet.say(Tone::Faint, &text);
         sheet.gap();
     }
-    let printed = run::print(&flags.save, sheet, saved.map(|_| None));
+    let is_aside = flags.json || flags.save.output.as_deref() == Some(Path::new("-"));
+    if is_aside {
+        terminal::tell(sheet.text().trim_end());
+    } else {
+        terminal::print(&sheet.text())?;
+    }
     let answer = view.comparisons.first().map(answer::answer);
     let none = || "No pair of periods counts, so there is no answer.".into();
     let mut last = answer.unwrap_or_else(none);
     if let Some(trouble) = &view.trouble {
         last = format!("{} {last}", answer::reason(trouble));
     }
-    say_last(&last, flags.save.output.as_deref() == Some(Path::new("-")))?;
-    printed?;
-    Ok(exit.of_load(interrupt.is_asked(), view.trouble.is_none()))
+    say_last(&last, is_aside)?;
+    let saved = saved?;
+    if flags.json {
+        terminal::print(&format!("{}\n", answer::json(&view, &last, saved.as_deref())))?;
+    }
+    if !view.is_benchmark {
+        progress.metrics.periods(&file.variants, &file.periods);
+    }
+    progress.metrics.wait();
+    Ok(exit.of_load(interrupt.is_asked(), view.trouble.is_none() && view.pairs_used == view.pairs))
 }
 
 /// Prints the text as one line, however long: scripts read the last line.
@@ -111,6 +136,10 @@ fn say_last(text: &str, beside_a_file: bool) -> Result<()> {
 
 /// The builds that the command line names, ready to start.
 fn builds(flags: &BuildFlags, progress: &Progress) -> Result<Builds> {
+    if !flags.a_nodes.is_empty() {
+        let builds = [Side::running('a', &flags.a_nodes)?, Side::running('b', &flags.b_nodes)?];
+        return Ok(Builds { builds, _trees: Vec::new() });
+    }
     if let (Some(a), Some(b)) = (&flags.a, &flags.b) {
         let here = env::current_dir()?;
         let a = Side::new(('a', "A".into()), a.clone(), here.clone(), None)?;

@@ -1,9 +1,10 @@
 //! Waits until the nodes of a build answer.
 
+use std::net::{TcpStream, ToSocketAddrs as _};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use fwit_engine::environment::Reply;
 use fwit_model::plan::Cluster;
 
@@ -13,29 +14,46 @@ use crate::native::{self, Means, here};
 const PATIENCE: Duration = Duration::from_secs(120);
 const BETWEEN_LOOKS: Duration = Duration::from_millis(50);
 
-/// Waits until each node answers and, if the protocol reports a leader, one node leads.
-///
-/// # Errors
-/// When that takes two minutes, or when `look` fails, which is called before each try.
-pub fn wait(cluster: &Cluster, means: &Means, mut look: impl FnMut() -> Result<()>) -> Result<()> {
+/// How long one try may take.
+pub const TRY: Duration = Duration::from_secs(10);
+
+/// Waits until `is_ready` succeeds, for two minutes at most. An error of `is_alive` ends the wait.
+pub fn wait(
+    mut is_alive: impl FnMut() -> Result<()>,
+    is_ready: impl Fn() -> Result<()>,
+) -> Result<()> {
     let began = Instant::now();
     loop {
-        look()?;
-        let (answer, leads) = state(cluster, means)?;
-        if answer == cluster.nodes.len() && leads {
-            return Ok(());
+        is_alive()?;
+        match is_ready() {
+            Err(_) if began.elapsed() < PATIENCE => thread::sleep(BETWEEN_LOOKS),
+            result => return result.with_context(|| format!("after {} s", PATIENCE.as_secs())),
         }
-        let nodes = cluster.nodes.iter().map(|node| node.url.to_string()).collect::<Vec<_>>();
-        ensure!(
-            began.elapsed() < PATIENCE,
-            "after {} s, {answer} of {} nodes answer{}. They are expected at {}",
-            PATIENCE.as_secs(),
-            nodes.len(),
-            if leads { "" } else { ", and none leads" },
-            nodes.join(", ")
-        );
-        thread::sleep(BETWEEN_LOOKS);
     }
+}
+
+pub fn accepts(host: &str, port: u16) -> Result<()> {
+    let mut addresses =
+        (host, port).to_socket_addrs().with_context(|| format!("cannot find {host}"))?;
+    ensure!(
+        addresses.any(|address| TcpStream::connect_timeout(&address, TRY).is_ok()),
+        "{host} accepts no connection on port {port}"
+    );
+    Ok(())
+}
+
+/// Checks that each node answers and, if the protocol reports a leader, that one node leads.
+pub fn answers(cluster: &Cluster, means: &Means) -> Result<()> {
+    let (answer, leads) = state(cluster, means)?;
+    let nodes = cluster.nodes.iter().map(|node| node.url.to_string()).collect::<Vec<_>>();
+    ensure!(
+        answer == nodes.len() && leads,
+        "{answer} of {} nodes answer{}. They are expected at {}",
+        nodes.len(),
+        if leads { "" } else { ", and none leads" },
+        nodes.join(", ")
+    );
+    Ok(())
 }
 
 /// How many nodes answer, and whether one leads.

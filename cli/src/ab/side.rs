@@ -2,7 +2,6 @@
 
 use std::fs::{self, File};
 use std::net::{Ipv4Addr, TcpListener};
-use std::os::unix::process::CommandExt as _;
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 
@@ -11,14 +10,11 @@ use fwit_model::plan::BaseUrl;
 use fwit_model::plan::wire::NodeFile;
 
 use crate::progress::Progress;
-use crate::terminal;
 
 /// Number of ports for each build.
 pub const PORTS: u16 = 20;
 /// Where free ports are searched: below those that systems use for outgoing connections.
 const FIRST_PORTS: std::ops::Range<u16> = 10_000..32_000;
-/// Lines of a build's output that an error shows.
-const LAST_LINES: usize = 15;
 
 /// A build.
 #[derive(Debug)]
@@ -27,10 +23,15 @@ pub struct Side {
     letter: char,
     /// Its name in the result.
     pub name: String,
-    command: String,
+    /// `None` for a cluster that is already running.
+    command: Option<String>,
+    /// Its nodes, as commands get them.
+    pub addresses: Vec<String>,
+    pub host: String,
+    is_started: bool,
     /// Where the command runs.
     folder: PathBuf,
-    port: u16,
+    pub port: u16,
     /// The file with the output of its processes.
     log: PathBuf,
     data: PathBuf,
@@ -51,11 +52,62 @@ impl Side {
         };
         let (log, data) = (path(".log"), path("-data"));
         File::create(&log).with_context(|| format!("cannot write {}", log.display()))?;
-        Ok(Side { letter, name, command, folder, port, log, data, guard: None })
+        let (host, addresses) = ("127.0.0.1".into(), vec![format!("http://127.0.0.1:{port}")]);
+        Ok(Side {
+            letter,
+            name,
+            command: Some(command),
+            addresses,
+            host,
+            is_started: false,
+            folder,
+            port,
+            log,
+            data,
+            guard: None,
+        })
+    }
+
+    /// A cluster that is already running. Its addresses may have any scheme, or none.
+    pub fn running(letter: char, addresses: &[String]) -> Result<Side> {
+        let addresses: Vec<String> =
+            addresses.iter().map(|address| address.trim().into()).collect();
+        let first = addresses.first().map_or("", String::as_str);
+        let web = match first.split_once("://") {
+            Some(("https", _)) | None => first,
+            Some((_, rest)) => rest,
+        };
+        let url = BaseUrl::parse(web).map_err(|why| anyhow::anyhow!("--{letter}-nodes: {why}"))?;
+        Ok(Side {
+            letter,
+            name: letter.to_ascii_uppercase().into(),
+            command: None,
+            host: url.host().trim_matches(['[', ']']).into(),
+            port: url.port(),
+            addresses,
+            is_started: false,
+            folder: PathBuf::new(),
+            log: PathBuf::new(),
+            data: PathBuf::new(),
+            guard: None,
+        })
+    }
+
+    /// Whether this program starts and ends it.
+    pub fn is_build(&self) -> bool {
+        self.command.is_some()
     }
 
     /// The plan's nodes, with this build's ports.
     pub fn nodes(&self, nodes: &[NodeFile]) -> Vec<NodeFile> {
+        if !self.is_build() {
+            let node = |(i, url): (usize, &String)| NodeFile {
+                name: nodes.get(i).map_or_else(|| format!("n{}", i + 1), |node| node.name.clone()),
+                url: url.clone(),
+                extra_addresses: Vec::new(),
+            };
+            return self.addresses.iter().enumerate().map(node).collect();
+        }
         let mut nodes = nodes.to_vec();
         for (node, port) in nodes.iter_mut().zip(self.port..) {
             let url = BaseUrl::parse(&node.url).ok();
@@ -68,23 +120,25 @@ impl Side {
         nodes
     }
 
-    /// Starts the build, unless it is running. Returns whether it was started.
+    /// Starts the build, unless it is running. Returns whether it has to be made ready.
     pub fn start(&mut self) -> Result<bool> {
+        let Some(command) = &self.command else {
+            return Ok(!std::mem::replace(&mut self.is_started, true));
+        };
         if self.guard.is_some() {
             return Ok(false);
         }
         let log = File::options().append(true).open(&self.log).context("the build's output")?;
-        let mut guard = Command::new(std::env::current_exe()?);
-        guard.arg("guard").arg("--data").arg(&self.data).arg("--").arg(&self.command);
-        guard.current_dir(&self.folder).envs(self.variables());
-        // In a process group of its own, so that Ctrl-C does not end it: this program does that.
-        guard.process_group(0).stdin(Stdio::piped()).stdout(log.try_clone()?).stderr(log);
+        let mut guard = super::guard::command(command, &self.data)?;
+        guard.current_dir(&self.folder).envs(self.variables()).stdout(log.try_clone()?).stderr(log);
         self.guard = Some(guard.spawn().context("cannot start the build")?);
         Ok(true)
     }
 
-    fn variables(&self) -> [(&'static str, String); 3] {
-        [
+    pub fn variables(&self) -> Vec<(&'static str, String)> {
+        vec![
+            ("FWIT_HOST", self.host.clone()),
+            ("FWIT_NODES", self.addresses.join(",")),
             ("FWIT_PORT", self.port.to_string()),
             ("FWIT_DATA", self.data.display().to_string()),
             ("FWIT_SIDE", self.letter.to_string()),
@@ -126,15 +180,12 @@ impl Side {
     }
 
     fn last_lines(&self) -> String {
-        let text = fs::read(&self.log).unwrap_or_default();
-        let text = String::from_utf8_lossy(&text);
-        let lines: Vec<&str> = text.lines().collect();
-        if lines.is_empty() {
-            return "It printed nothing.".into();
+        match super::command::last_lines(&self.log) {
+            Some(last) => {
+                format!("Its output is in {}, and ends with:\n{last}", self.log.display())
+            }
+            None => "It printed nothing.".into(),
         }
-        let last = &lines[lines.len().saturating_sub(LAST_LINES)..];
-        let last: Vec<String> = last.iter().map(|line| terminal::clean(line)).collect();
-        format!("Its output is in {}, and ends with:\n{}", self.log.display(), last.join("\n"))
     }
 
     /// Deletes the output: nobody needs it after a success.

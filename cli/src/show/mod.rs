@@ -40,7 +40,7 @@ pub fn carry_out(flags: &ShowFlags) -> Result<()> {
                 Opened::Plan(plan) => {
                     sheet.say(Tone::Strong, &plan.name);
                     sheet.say(Tone::Plain, &sentence::plan(&plan));
-                    sheet.say(Tone::Faint, "A plan: `fwit run` carries it out.");
+                    sheet.say(Tone::Faint, "A plan: `fwit run` runs it.");
                 }
             }
         }

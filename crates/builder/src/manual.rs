@@ -68,7 +68,8 @@ impl Page<'_> {
         let title = name_headings(&mut events);
         let mut left_out = Vec::new();
         let events = events.into_iter().filter_map(|event| match event {
-            // HTML in the source becomes text.
+            Event::Html(text) if text.starts_with("<!--") => None,
+            // Other HTML in the source becomes text.
             Event::Html(text) | Event::InlineHtml(text) => Some(Event::Text(text)),
             Event::Start(Tag::Link { link_type, dest_url, title, id }) => {
                 let to = self.address(&dest_url);

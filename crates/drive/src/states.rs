@@ -1,6 +1,7 @@
 //! The current state of all browsers, and their sum.
 
 use std::cell::RefCell;
+use std::sync::Arc;
 
 use fwit_quantities::sample::Measure;
 use fwit_quantities::units::Micros;
@@ -19,7 +20,7 @@ struct Line {
     state: State,
     news: LiveSummary,
     /// The run so far, without seconds.
-    head: Option<RunFile>,
+    head: Option<Arc<RunFile>>,
 }
 
 /// The state of all browsers. Each browser updates its own line.
@@ -49,7 +50,7 @@ impl BrowserStates {
 
     /// Records a browser's run so far.
     pub(crate) fn head(&self, browser: usize, head: RunFile) {
-        self.change(browser, |line| line.head = Some(head));
+        self.change(browser, |line| line.head = Some(Arc::new(head)));
     }
 
     /// Records that a browser ended, successfully or not.
@@ -85,13 +86,14 @@ impl BrowserStates {
         });
         let [p50, p99] = match &seen[..] {
             [browser] => [browser.numbers.p50, browser.numbers.p99],
-            _ => together(lines.iter().filter_map(|line| line.head.as_ref())),
+            _ => together(lines.iter().filter_map(|line| line.head.as_deref())),
         };
         let under_way = |line: &&Line| matches!(line.state, State::Starting | State::Running);
         let first = lines.iter().find(under_way).or(lines.first()).map(|line| &line.news);
         let micros = |s: f64| Micros((s * 1e6) as u64);
         let Some(first) = first else { return Progress::default() };
         Progress {
+            runs: lines.iter().filter_map(|line| line.head.clone()).collect(),
             phase: first.phase,
             elapsed: micros(first.elapsed_s),
             total: micros(first.total_s),

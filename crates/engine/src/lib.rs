@@ -1,9 +1,9 @@
 //! The load engine: the simulated clients, the slots that they wait for, the leader that they use,
 //! and the events that they publish.
 //!
-//! Owns: a run in progress, on any transport; [`recorder`], what it measures; [`sim`], the simulated cluster on a virtual clock;
-//! [`check`], the results of the connection check, with advice; and [`addresses`], how many extra
-//! addresses a plan needs.
+//! Owns: a run in progress, on any transport; [`recorder`], what it measures; [`sim`], the
+//! simulated cluster on a virtual clock; [`check`], the results of the connection check, with
+//! advice; and [`addresses`], how many extra addresses a plan needs.
 //!
 //! May not enter: fetch, timers, wall clocks. The engine only uses the traits `Clock` and
 //! `Transport`, which the browser and the simulation implement.

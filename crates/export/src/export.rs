@@ -31,7 +31,7 @@ pub fn export(
         Form::Summary => summary::csv(view)?,
         Form::Percentiles => hgrm::text(file, choice)?,
         Form::Log => hlog::text(file, choice.measure)?,
-        Form::Metrics => metrics::text(file, view)?,
+        Form::Metrics => metrics::text(file),
     };
     let name = file_name(&view.name, &view.id);
     let name = name.strip_suffix(".fwit.json").unwrap_or(&name);

@@ -24,7 +24,7 @@ mod hlog;
 mod html;
 pub mod k6;
 mod markdown;
-mod metrics;
+pub mod metrics;
 mod seconds;
 mod summary;
 mod when;

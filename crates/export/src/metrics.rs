@@ -5,13 +5,44 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use fwit_quantities::sample::{Measure, Outcome};
-use fwit_report::run::view::{HealthVerdict, RunView};
+use fwit_report::experiment::benchmark::Benchmark;
+use fwit_report::experiment::view::MetricUnit;
+use fwit_report::run::view::HealthVerdict;
 use fwit_run::wire::{CountsFile, RunFile};
 use hdrhistogram::Histogram;
 
-use crate::error::ExportError;
 use crate::histograms::{self, Answers};
 use crate::when;
+
+/// Name, type, labels and help of each metric. A name ends with its unit.
+pub const FAMILIES: [[&str; 4]; 16] = [
+    ["fwit_run", "info", "id, name, started_at, dialect, fwit, tool", "The run."],
+    ["fwit_measured_seconds", "gauge", "", "Length of the measured window."],
+    ["fwit_warmup_seconds", "gauge", "", "Length of the warm-up."],
+    ["fwit_requests", "counter", "op, node, outcome", "Requests in the measured window."],
+    ["fwit_requests_redirected", "counter", "op, node", "Requests that were redirected."],
+    ["fwit_latency_seconds", "histogram", "op, node, measure", "Latencies of answers."],
+    ["fwit_latency_max_seconds", "gauge", "op, node, measure", "The longest latency."],
+    [
+        "fwit_latency_given_up",
+        "counter",
+        "op, node, measure",
+        "Timeouts, which are in no histogram.",
+    ],
+    [
+        "fwit_response_part_seconds",
+        "counter",
+        "op, node, part",
+        "Sum of each part of the response times.",
+    ],
+    ["fwit_requests_in_flight", "gauge", "", "Mean number of requests in flight."],
+    ["fwit_requests_waiting", "gauge", "", "Mean number of requests that wait for a connection."],
+    ["fwit_health", "stateset", "fwit_health", "Whether fwit trusts its numbers."],
+    ["fwit_threshold_passed", "gauge", "threshold", "1 if the threshold holds."],
+    ["fwit_events", "counter", "node, event", "Received, lost, duplicate and reordered events."],
+    ["fwit_node_memory_max_bytes", "gauge", "node", "Most resident memory that a node reported."],
+    ["fwit_benchmark", "gauge", "number", "Latest numbers of `ab --load`; times in seconds."],
+];
 
 /// Upper bounds of the buckets, µs: 1, 2 and 5 in each decade. Prometheus interpolates between
 /// them.
@@ -40,56 +71,72 @@ const BOUNDS_US: [u64; 19] = [
 /// The labels of a sample: names and values.
 type Labels<'a> = Vec<(&'a str, &'a str)>;
 
-pub(crate) fn text(file: &RunFile, view: &RunView) -> Result<String, ExportError> {
-    let mut w = Writer { out: String::new(), at: timestamp(file) };
+pub(crate) fn text(file: &RunFile) -> String {
+    let mut w = Writer { at: timestamp(file), ..Writer::default() };
+    run(&mut w, file);
+    w.finish()
+}
+
+/// Runs for a scrape, without timestamps. A name that is not empty becomes the label `variant`.
+pub fn of_runs(runs: &[(String, RunFile)]) -> String {
+    let mut w = Writer::default();
+    for (variant, file) in runs {
+        w.variant.clone_from(variant);
+        run(&mut w, file);
+    }
+    w.finish()
+}
+
+/// The latest numbers of each variant of a benchmark, for a scrape.
+pub fn of_benchmark(variants: &[String], benchmark: &Benchmark) -> String {
+    let mut w = Writer::default();
+    w.family("fwit_benchmark");
+    for (i, variant) in (0..).zip(variants) {
+        w.variant.clone_from(variant);
+        let latest = benchmark.periods.iter().rfind(|period| period.variant == i);
+        for (number, value) in
+            benchmark.numbers.iter().zip(latest.iter().flat_map(|period| &period.values))
+        {
+            let scale = if number.unit == MetricUnit::Micros { 1e6 } else { 1.0 };
+            if let Some(value) = value {
+                w.sample("fwit_benchmark", &vec![("number", &number.name)], value / scale);
+            }
+        }
+    }
+    w.finish()
+}
+
+fn run(w: &mut Writer, file: &RunFile) {
     let text = |label: &str| file.environment.get(label).map_or_else(String::new, Clone::clone);
     let fwit = text("fwit");
-    w.family("fwit_run", "info", None, "The run that all of these are of.");
+    w.family("fwit_run");
     w.sample(
         "fwit_run_info",
         &vec![
-            ("id", &view.id),
-            ("name", &view.name),
-            ("started_at", &view.started_at),
+            ("id", &file.id),
+            ("name", &file.name),
+            ("started_at", &file.started_at),
             ("dialect", &file.plan.cluster.protocol),
             ("fwit", &fwit),
-            ("tool", view.source.as_ref().map_or("fwit", |s| &s.tool)),
+            ("tool", file.source.as_ref().map_or("fwit", |s| &s.tool)),
         ],
         1.0,
     );
-    w.gauge(
-        "fwit_measured_seconds",
-        "seconds",
-        "Length of the measured window.",
-        view.window.measured_s,
-    );
-    w.gauge(
-        "fwit_warmup_seconds",
-        "seconds",
-        "Length of the warm-up before it.",
-        view.window.warmup_s,
-    );
-    requests(&mut w, file);
-    latencies(&mut w, file)?;
-    parts(&mut w, file);
-    w.gauge_plain(
-        "fwit_requests_in_flight",
-        "Requests in flight, averaged over the measured window.",
-        view.concurrency.effective,
-    );
-    w.gauge_plain(
-        "fwit_requests_waiting",
-        "Requests that waited for a slot, averaged over the measured window.",
-        view.concurrency.waiting,
-    );
-    if view.source.is_none() {
-        health(&mut w, view);
+    w.gauge("fwit_measured_seconds", file.window.measured_s);
+    w.gauge("fwit_warmup_seconds", file.window.warmup_s);
+    requests(w, file);
+    latencies(w, file);
+    parts(w, file);
+    w.gauge("fwit_requests_in_flight", file.concurrency.effective);
+    w.gauge("fwit_requests_waiting", file.concurrency.waiting);
+    if file.source.is_none() {
+        health(w, file);
     }
-    if !view.thresholds.is_empty() {
-        w.family("fwit_threshold_passed", "gauge", None, "1 where a threshold of the plan held.");
+    if !file.thresholds.is_empty() {
+        w.family("fwit_threshold_passed");
         // A plan may have the same threshold twice, but each sample must be unique.
         let judged: BTreeMap<&str, bool> =
-            view.thresholds.iter().filter_map(|t| Some((t.text.as_str(), t.pass?))).collect();
+            file.thresholds.iter().filter_map(|t| Some((t.text.as_str(), t.pass?))).collect();
         for (name, pass) in judged {
             w.sample(
                 "fwit_threshold_passed",
@@ -98,10 +145,8 @@ pub(crate) fn text(file: &RunFile, view: &RunView) -> Result<String, ExportError
             );
         }
     }
-    events(&mut w, view);
-    memory(&mut w, view);
-    w.out.push_str("# EOF\n");
-    Ok(w.out)
+    events(w, file);
+    memory(w, file);
 }
 
 /// The end of the run, seconds since 1970. `None` if the file does not have it.
@@ -110,12 +155,7 @@ fn timestamp(file: &RunFile) -> Option<f64> {
 }
 
 fn requests(w: &mut Writer, file: &RunFile) {
-    w.family(
-        "fwit_requests",
-        "counter",
-        None,
-        "Requests issued in the measured window, by how they ended.",
-    );
+    w.family("fwit_requests");
     let mut counts: BTreeMap<(&str, &str), [u64; Outcome::COUNT]> = BTreeMap::new();
     let mut redirected: BTreeMap<(&str, &str), u64> = BTreeMap::new();
     let add = |sum: &mut [u64; Outcome::COUNT], counts: &CountsFile| {
@@ -134,19 +174,14 @@ fn requests(w: &mut Writer, file: &RunFile) {
             w.sample("fwit_requests_total", &labels, *n as f64);
         }
     }
-    w.family("fwit_requests_redirected", "counter", None, "Of them, those that were redirected.");
+    w.family("fwit_requests_redirected");
     for ((op, node), n) in &redirected {
         w.sample("fwit_requests_redirected_total", &vec![("op", *op), ("node", *node)], *n as f64);
     }
 }
 
-fn latencies(w: &mut Writer, file: &RunFile) -> Result<(), ExportError> {
-    w.family(
-        "fwit_latency_seconds",
-        "histogram",
-        Some("seconds"),
-        "Latencies of answers: cluster (redirects and service), service, wait, response.",
-    );
+fn latencies(w: &mut Writer, file: &RunFile) {
+    w.family("fwit_latency_seconds");
     let mut longest = Vec::new();
     for measure in Measure::ALL {
         let all =
@@ -157,7 +192,7 @@ fn latencies(w: &mut Writer, file: &RunFile) -> Result<(), ExportError> {
             longest.push((op, node, measure, answers.max_us));
         }
     }
-    w.family("fwit_latency_max_seconds", "gauge", Some("seconds"), "The longest of them.");
+    w.family("fwit_latency_max_seconds");
     for (op, node, measure, max_us) in &longest {
         let labels: Labels = vec![("op", op), ("node", node), ("measure", measure.name())];
         w.sample("fwit_latency_max_seconds", &labels, *max_us as f64 / 1e6);
@@ -169,18 +204,12 @@ fn latencies(w: &mut Writer, file: &RunFile) -> Result<(), ExportError> {
         *sum = sum.saturating_add(entry.count);
     }
     if !given_up.is_empty() {
-        w.family(
-            "fwit_latency_given_up",
-            "counter",
-            None,
-            "Requests given up without an answer: in no histogram, longer than was waited.",
-        );
+        w.family("fwit_latency_given_up");
         for ((op, node, measure), n) in given_up {
             let labels = vec![("op", op), ("node", node), ("measure", measure)];
             w.sample("fwit_latency_given_up_total", &labels, n as f64);
         }
     }
-    Ok(())
 }
 
 fn histogram(w: &mut Writer, labels: &Labels, answers: &Answers) {
@@ -212,7 +241,7 @@ fn parts(w: &mut Writer, file: &RunFile) {
         return;
     }
     let name = "fwit_response_part_seconds";
-    w.family(name, "counter", Some("seconds"), "Where the response times of answers went, summed.");
+    w.family(name);
     for ((op, node), parts) in &sums {
         for (part, us) in ["wait", "redirect", "browser", "service", "page"].into_iter().zip(parts)
         {
@@ -222,25 +251,25 @@ fn parts(w: &mut Writer, file: &RunFile) {
     }
 }
 
-fn health(w: &mut Writer, view: &RunView) {
-    w.family("fwit_health", "stateset", None, "The instrument's verdict on its own numbers.");
+fn health(w: &mut Writer, file: &RunFile) {
+    w.family("fwit_health");
     for verdict in [
         HealthVerdict::Healthy,
         HealthVerdict::Doubtful,
         HealthVerdict::ClientLimited,
         HealthVerdict::NotJudged,
     ] {
-        let is = f64::from(u8::from(verdict == view.health.verdict));
+        let is = f64::from(u8::from(verdict == file.health.verdict));
         w.sample("fwit_health", &vec![("fwit_health", verdict.name())], is);
     }
 }
 
-fn events(w: &mut Writer, view: &RunView) {
-    let list = &view.subscribers.list;
+fn events(w: &mut Writer, file: &RunFile) {
+    let list = &file.subscribers.list;
     if list.is_empty() {
         return;
     }
-    w.family("fwit_events", "counter", None, "Published events, by what became of them.");
+    w.family("fwit_events");
     let mut sums: BTreeMap<&str, [u64; 4]> = BTreeMap::new();
     for s in list {
         let sum = sums.entry(s.node.as_str()).or_default();
@@ -254,9 +283,9 @@ fn events(w: &mut Writer, view: &RunView) {
     }
 }
 
-fn memory(w: &mut Writer, view: &RunView) {
+fn memory(w: &mut Writer, file: &RunFile) {
     let mut largest: BTreeMap<&str, f64> = BTreeMap::new();
-    for node in view.vitals.iter().flat_map(|vitals| &vitals.nodes) {
+    for node in file.vitals.iter().flat_map(|vitals| &vitals.nodes) {
         let most = node.memory_bytes.iter().flatten().copied().reduce(f64::max);
         largest.extend(most.map(|most| (node.node.as_str(), most)));
     }
@@ -264,36 +293,44 @@ fn memory(w: &mut Writer, view: &RunView) {
         return;
     }
     let name = "fwit_node_memory_max_bytes";
-    w.family(name, "gauge", Some("bytes"), "Most resident memory that a node reported.");
+    w.family(name);
     for (node, most) in largest {
         w.sample(name, &vec![("node", node)], most);
     }
 }
 
-/// Writes families and their samples.
+/// Collects samples by family, because the samples of a family must be adjacent.
+#[derive(Default)]
 struct Writer {
-    out: String,
+    /// The name and the text of each family.
+    families: Vec<(String, String)>,
+    /// The index of the family that samples are added to.
+    current: usize,
+    variant: String,
     /// The time of all samples, s since 1970.
     at: Option<f64>,
 }
 
 impl Writer {
-    fn family(&mut self, name: &str, kind: &str, unit: Option<&str>, help: &str) {
-        // `write!` to a String never fails.
-        let _ = writeln!(self.out, "# TYPE {name} {kind}");
-        if let Some(unit) = unit {
-            let _ = writeln!(self.out, "# UNIT {name} {unit}");
+    /// `name` is one of [`FAMILIES`].
+    fn family(&mut self, name: &str) {
+        self.current = self.families.iter().take_while(|(known, _)| known != name).count();
+        if self.current == self.families.len()
+            && let Some([_, kind, _, help]) = FAMILIES.iter().find(|family| family[0] == name)
+        {
+            let unit = ["seconds", "bytes"].into_iter().find(|unit| name.ends_with(unit));
+            let unit = unit.map(|unit| format!("# UNIT {name} {unit}\n")).unwrap_or_default();
+            self.families
+                .push((name.into(), format!("# TYPE {name} {kind}\n{unit}# HELP {name} {help}\n")));
         }
-        let _ = writeln!(self.out, "# HELP {name} {help}");
     }
 
-    fn gauge(&mut self, name: &str, unit: &str, help: &str, value: f64) {
-        self.family(name, "gauge", Some(unit), help);
-        self.sample(name, &Vec::new(), value);
+    fn finish(self) -> String {
+        self.families.into_iter().map(|(_, text)| text).collect::<String>() + "# EOF\n"
     }
 
-    fn gauge_plain(&mut self, name: &str, help: &str, value: f64) {
-        self.family(name, "gauge", None, help);
+    fn gauge(&mut self, name: &str, value: f64) {
+        self.family(name);
         self.sample(name, &Vec::new(), value);
     }
 
@@ -304,19 +341,17 @@ impl Writer {
     }
 
     fn sample(&mut self, name: &str, labels: &Labels, value: f64) {
-        self.out.push_str(name);
-        for (i, (label, text)) in labels.iter().enumerate() {
-            self.out.push(if i == 0 { '{' } else { ',' });
-            let _ = write!(self.out, "{label}=\"{}\"", escaped(text));
+        let variant = (!self.variant.is_empty()).then_some(("variant", self.variant.as_str()));
+        let labels = labels
+            .iter()
+            .chain(&variant)
+            .map(|(label, text)| format!("{label}=\"{}\"", escaped(text)));
+        let labels = labels.collect::<Vec<_>>().join(",");
+        let labels = if labels.is_empty() { labels } else { format!("{{{labels}}}") };
+        let at = self.at.map(|at| format!(" {at:.3}")).unwrap_or_default();
+        if let Some((_, out)) = self.families.get_mut(self.current) {
+            let _ = writeln!(out, "{name}{labels} {}{at}", float(value));
         }
-        if !labels.is_empty() {
-            self.out.push('}');
-        }
-        let _ = write!(self.out, " {}", float(value));
-        if let Some(at) = self.at {
-            let _ = write!(self.out, " {at:.3}");
-        }
-        self.out.push('\n');
     }
 }
 

@@ -114,9 +114,9 @@ fn what_is_written_is_read_again() {
 fn files_that_are_cut_off_are_errors_or_shorter() {
     for fixture in fixtures() {
         let whole = fixture.bytes.len();
-        let step = (whole / 40).max(1);
+        let step = |bytes: usize| (bytes / common::rounds() as usize).max(1);
         // More cuts at the beginning, which importers use to recognize a file.
-        for cut in (0..whole.min(400)).step_by(5).chain((0..whole).step_by(step)) {
+        for cut in (0..whole.min(400)).step_by(step(200)).chain((0..whole).step_by(step(whole))) {
             look_at(&fixture, &fixture.bytes[..cut], &format!("cut at {cut}"));
         }
     }

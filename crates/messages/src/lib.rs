@@ -2,7 +2,8 @@
 //!
 //! They have no version: the page refuses a worker of another [`BUILD`].
 //!
-//! Does not contain: behaviour.
+//! Owns: their types and their encoding.
+//! May not enter: behaviour.
 //! Invariant: the worker sends the first message ([`FromWorker::Ready`]), and the page sends
 //! nothing before it. A worker does one thing at a time. The engine and the analysis are two
 //! workers with the same program.

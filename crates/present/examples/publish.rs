@@ -78,10 +78,8 @@ fn entry(bytes: &[u8], name: &str) -> Result<PublishedRun, String> {
 mod tests {
     use super::*;
 
-    /// The example run in docs/format.md.
     fn run() -> &'static str {
-        let page = include_str!("../../../docs/format.md");
-        page.split("```json run\n").nth(1).unwrap().split("```").next().unwrap()
+        include_str!("../../../docs/examples/run.json")
     }
 
     #[test]

@@ -80,13 +80,15 @@ pub fn cause(capacity: &Capacity) -> Option<String> {
     Some(format!("Above that, {above}."))
 }
 
-/// A step with the usual latencies at the capacity: the median of those just below it, else the nearest.
+/// A step with the usual latencies at the capacity: the median of those just below it, else the
+/// nearest. A step above the capacity is overloaded, so it is the last choice.
 pub fn step_at(capacity: &Capacity) -> Option<&CapacityStep> {
     let share = |step: &CapacityStep| step.rate_per_s / capacity.per_s;
     let mut below: Vec<_> =
         capacity.steps.iter().filter(|step| (0.9..=1.0).contains(&share(step))).collect();
     below.sort_by_key(|step| step.p99_us);
-    let distance = |step: &&CapacityStep| (share(step) - 1.0).abs();
+    let distance =
+        |step: &&CapacityStep| if share(step) <= 1.0 { 1.0 - share(step) } else { share(step) };
     let nearest = capacity.steps.iter().min_by(|a, b| distance(a).total_cmp(&distance(b)));
     below.get(below.len().saturating_sub(1) / 2).copied().or(nearest)
 }
@@ -216,5 +218,11 @@ mod tests {
             [(100.0, 5), (540.0, 300), (550.0, 900), (555.0, 400), (559.0, 3_441)].map(step).into();
         let capacity = Capacity { per_s: 558.0, steps, ..Capacity::default() };
         assert_eq!(step_at(&capacity).unwrap().p99_us, 400);
+        let far = |share: f64| CapacityStep {
+            rate_per_s: share * capacity.per_s,
+            ..CapacityStep::default()
+        };
+        let coarse = Capacity { steps: vec![far(0.6), far(1.2)], ..capacity };
+        assert_eq!(step_at(&coarse), coarse.steps.first());
     }
 }

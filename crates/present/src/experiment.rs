@@ -30,6 +30,7 @@ fn quantity(unit: MetricUnit) -> Quantity {
     match unit {
         MetricUnit::PerSecond => Quantity::PerSecond,
         MetricUnit::Micros => Quantity::Micros,
+        MetricUnit::Plain => Quantity::Plain,
     }
 }
 
@@ -394,6 +395,7 @@ mod tests {
             lighter: None,
             variants: vec![variant("plain"), variant("sticky")],
             pairs: 10,
+            is_benchmark: false,
             pairs_used: 2,
             claim_from: 6,
             extendable: false,

@@ -104,7 +104,8 @@ pub fn redirect_tax(run: &RunView) -> Option<String> {
         return None;
     }
     let share = percent(redirected as f64 / issued as f64);
-    // Requests that were not redirected may have searched for the leader, so this is not per redirect.
+    // Requests that were not redirected may have searched for the leader, so this is not per
+    // redirect.
     let cost = run.total.parts.as_ref().map(|parts| {
         format!(
             " Finding the leader adds {} to the mean response time.",

@@ -60,7 +60,7 @@ fn Whole(opened: Arc<OpenedExperiment>) -> impl IntoView {
                 </div>
                 <div class="row byline">{byline(document)} <LabelsLine id /></div>
             </header>
-            <DocumentView document tab=RwSignal::new(Tab::default()) with />
+            <DocumentView document tab=RwSignal::new(Tab::Charts) with />
         </article>
     }
 }
@@ -72,7 +72,7 @@ fn Acts(opened: Arc<OpenedExperiment>, document: Memo<Document>) -> impl IntoVie
     let lighter = opened.view.lighter.clone();
     // Without a counted pair, the lighter load is the main action.
     let nothing = opened.view.pairs_used == 0;
-    let saved = opened.clone();
+    let (saved, is_benchmark) = (opened.clone(), opened.view.is_benchmark);
     let (again, removed) = (opened.clone(), opened);
     view! {
         <div class="row acts">
@@ -96,6 +96,7 @@ fn Acts(opened: Arc<OpenedExperiment>, document: Memo<Document>) -> impl IntoVie
             <button
                 type="button"
                 class="button"
+                hidden=is_benchmark
                 on:click=move |_| {
                     notices.check(actions.set_up(&again.json));
                 }

@@ -69,7 +69,7 @@ pub fn CapacityPanel(open: RwSignal<bool>) -> impl IntoView {
     view! {
         <Show when=move || open.get()>
             <section class="panel" id="capacity" tabindex="-1" aria-labelledby="capacity-title">
-                <h2 id="capacity-title">"How much does the cluster carry?"</h2>
+                <h2 id="capacity-title">"How much load does the cluster sustain?"</h2>
                 <p class="hint">
                     "The search varies the rate and finds the highest one at which a limit holds. "
                     <ManualLink page="capacity.html" text="How it works" />

@@ -15,7 +15,7 @@ type Start = fn(Actions, Plan) -> Result<(), String>;
 const EXAMPLES: [(&str, &str, Start); 4] = [
     ("What does a far leader cost?", "three regions", run),
     ("Should clients stick to the leader?", "three regions", experiment),
-    ("How much does a cluster carry?", "busy leader", capacity),
+    ("How much load does a cluster sustain?", "busy leader", capacity),
     ("Does this database lose values?", "loses values", run),
 ];
 
@@ -32,7 +32,7 @@ fn experiment(actions: Actions, plan: Plan) -> Result<(), String> {
 }
 
 fn capacity(actions: Actions, plan: Plan) -> Result<(), String> {
-    let question = Question { limit: "p99 < 100ms".into(), at_most: None, length: LENGTH };
+    let question = Question { limit: "cluster.p99 < 100ms".into(), at_most: None, length: LENGTH };
     let (plan, search) = question.set_up(plan)?;
     let capacity = Some(Question { at_most: Some(search.at_most()), ..question });
     actions.start_in(Way { capacity, ..Way::default() }, plan, None, None, false)

@@ -189,7 +189,7 @@ fn ThresholdFields(form: PlanForm) -> impl IntoView {
                 label="Thresholds, one a line"
                 value=Signal::derive(move || form.draft.with(|d| d.thresholds.clone()))
                 set=move |text: String| form.edit(|d| d.thresholds = text)
-                hint="Such as “get.service.p95 < 50ms”, “errors < 0.1%”, “rate > 200/s”, “health \
+                hint="Such as “get.cluster.p95 < 50ms”, “errors < 0.1%”, “rate > 200/s”, “health \
                       = healthy”. With “abort:” in front the run ends as soon as it is \
                       certain to fail."
             />
@@ -199,10 +199,8 @@ fn ThresholdFields(form: PlanForm) -> impl IntoView {
                 label="Faults and notes during the run, one per line"
                 value=Signal::derive(move || form.draft.with(|d| d.chaos.clone()))
                 set=move |text: String| form.edit(|d| d.chaos = text)
-                hint="Such as “at 60s: pause leader for 5s”, “every 10s with 25%: remove a \
-                      client”, “at 90s: say Pull the plug of n2”. What a node can be made to do \
-                      is the protocol’s: “pause”, “step-down” and “crash” of the local cluster \
-                      (started with --faults), “move-leader” of etcd."
+                hint="Such as “at 5s: pause leader for 5s” or “at 9s: say Unplug n2”. The \
+                      protocol decides which faults are available."
             />
         </fieldset>
     }

@@ -246,11 +246,12 @@ impl Analysis {
     }
 }
 
-/// The largest file that the page reads itself, bytes. It blocks the page for some tenths of a second.
+/// The largest file that the page reads itself, bytes. It blocks the page for some tenths of a
+/// second.
 pub const FIRST_BYTES_MAX: usize = 3_000_000;
 
-/// Opens the first run in the page itself, if the workers' program has not arrived yet. Other files,
-/// and errors, are left to a worker.
+/// Opens the first run in the page itself, if the workers' program has not arrived yet. Other
+/// files, and errors, are left to a worker.
 pub fn open_first(bytes: &[u8]) -> Option<OpenedItem> {
     static WAS_USED: AtomicBool = AtomicBool::new(false);
     // Gzip makes a run up to five times smaller.

@@ -53,3 +53,4 @@ mod systems;
 mod tabs;
 mod truth;
 mod vitals;
+mod workers;

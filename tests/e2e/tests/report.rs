@@ -72,7 +72,8 @@ fn the_report_opens_from_a_disk_and_has_the_pages_numbers() {
     }
 }
 
-/// The answer, the warnings and the numbers of a first screen, without columns that a terminal may drop.
+/// The answer, the warnings and the numbers of a first screen, without columns that a terminal may
+/// drop.
 const FIRST_SCREEN: &str =
     "return [...document.querySelectorAll(`.first-screen :is(.answer, .outcome,
     p.verdict, .verdict > summary, .tile-value, .node-state, td:not(.spare))`)]

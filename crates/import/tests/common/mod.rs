@@ -208,9 +208,9 @@ pub fn zip(bytes: &[u8]) -> Vec<u8> {
     zip.finish().unwrap().into_inner()
 }
 
-/// Number of damaged copies per fixture. The default is small, so that CI stays fast.
+/// Number of damaged copies per fixture. `cargo xtask prove damaged-files` makes more.
 pub fn rounds() -> u32 {
-    std::env::var("FWIT_FUZZ_ROUNDS").ok().and_then(|n| n.parse().ok()).unwrap_or(60)
+    std::env::var("FWIT_FUZZ_ROUNDS").ok().and_then(|n| n.parse().ok()).unwrap_or(12)
 }
 
 /// Random numbers from a seed (xorshift64*), so that the damage is the same each time.

@@ -1,5 +1,5 @@
 //! The fields of a plan with a single value. Form, messages, defaults, ranges and the table in
-//! docs/format.md are made of this table.
+//! docs/plan.md are made of this table.
 
 use std::borrow::Cow;
 
@@ -455,7 +455,7 @@ mod tests {
             let (path, about) = (&field.path, field.about);
             table += &format!("| `{path}` | {kind} | {model}{about} | {default} |\n");
         }
-        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/format.md");
+        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/plan.md");
         let text = std::fs::read_to_string(page).unwrap();
         let (before, rest) = text.split_once("<!-- plan fields -->\n").unwrap();
         let (old, after) = rest.split_once("<!-- end -->\n").unwrap();

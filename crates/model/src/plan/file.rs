@@ -14,7 +14,7 @@ use crate::protocol::file::ProtocolFile;
 /// The newest version of the plan's file form.
 pub const VERSION: u32 = 1;
 
-/// A plan in its file form, see docs/format.md.
+/// A plan in its file form, see docs/plan.md.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct PlanFile {

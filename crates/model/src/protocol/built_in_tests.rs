@@ -348,7 +348,7 @@ fn a_missing_path_is_no_fast_answer() {
 }
 
 #[test]
-fn the_documentation_has_the_same_table_and_its_examples_compile() {
+fn the_manual_has_every_protocol_and_valid_examples() {
     let page = include_str!("../../../../docs/dialects.md");
     let mut table = String::from("| name in plans | system | tested with |\n| --- | --- | --- |\n");
     for name in BUILT_IN {
@@ -356,7 +356,13 @@ fn the_documentation_has_the_same_table_and_its_examples_compile() {
         let tested = if file.tested.is_empty() { "untested" } else { &file.tested };
         table.push_str(&format!("| `{name}` | {} | {tested} |\n", file.title));
     }
-    assert!(page.contains(&table), "docs/dialects.md needs this table:\n\n{table}");
+    if std::env::var_os("UPDATE_GOLDEN").is_some() {
+        let old = page.split("\n\n").find(|part| part.starts_with("| name in plans")).unwrap();
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/dialects.md");
+        std::fs::write(path, page.replace(old.trim_end(), table.trim_end())).unwrap();
+    } else {
+        assert!(page.contains(&table), "UPDATE_GOLDEN=1 cargo test --workspace the_manual_has");
+    }
     let examples: Vec<&str> = page.split("```json dialect\n").skip(1).collect();
     assert!(!examples.is_empty());
     for example in examples {

@@ -17,7 +17,11 @@ use crate::{charts, method, sentence};
 pub fn document(view: &ExperimentView) -> Document {
     let mut facts = vec![
         format!("{} of {} pairs count", view.pairs_used, view.pairs),
-        format!("periods of {} s", view.period_s),
+        if view.is_benchmark {
+            "load by a command".into()
+        } else {
+            format!("periods of {} s", view.period_s)
+        },
     ];
     facts.extend(view.is_simulated().then(|| "simulated".into()));
     facts.extend(view.ended.filter(|e| *e != Ended::Completed).map(|e| sentence::ended(e).into()));
@@ -36,7 +40,7 @@ pub fn document(view: &ExperimentView) -> Document {
         section(Tab::Statistics, "drift", "Drift of the first variant", vec![drift(view)])
             .method(method::DRIFT),
         section(Tab::Details, "excluded", "Excluded periods", excluded(view)),
-        section(Tab::Details, "plan", "Variants, environment and plan", details(view)),
+        section(Tab::Details, "plan", "Set-up", details(view)),
     ];
     Document::new(&view.name, facts, &view.started_at, first_screen(view)).with(sections)
 }
@@ -58,12 +62,13 @@ fn first_screen(view: &ExperimentView) -> Vec<Block> {
         blocks.extend(effects(c));
     }
     blocks.extend(view.notes.iter().map(|line| note(Tone::Plain, line, Vec::new())));
-    blocks.extend([Block::Control(Control::MorePairs), periods(view)]);
+    blocks.extend((!view.is_benchmark).then_some(Block::Control(Control::MorePairs)));
+    blocks.push(periods(view));
     blocks
 }
 
 /// The table that supports the answer, and the pairs that open metrics need.
-pub fn effects(c: &ComparisonFile) -> Vec<Block> {
+fn effects(c: &ComparisonFile) -> Vec<Block> {
     let rows = c.primaries.iter().map(|m| {
         let cell = |v: f64, colour| Cell {
             bar: Some((v / m.a.max(m.b), colour)),
@@ -137,11 +142,18 @@ fn tests(c: &ComparisonFile) -> Vec<Block> {
     vec![
         statistics(format!("Primary metrics, {}", pair(c)), [&c.a, &c.b], &c.primaries, true),
         pictures(420.0, Link::None, vec![shown::intervals(c), shown::shift(c)]),
-        hint(format!("In the shift function, {}", shown::bands(c))),
+        hint(if c.shift.is_empty() {
+            String::new()
+        } else {
+            format!("In the shift function, {}", shown::bands(c))
+        }),
     ]
 }
 
 fn control(c: &ComparisonFile) -> Vec<Block> {
+    if c.control.is_empty() {
+        return Vec::new();
+    }
     vec![
         hint(
             "Neighbouring periods of one variant, analyzed in the same way. A difference here \
@@ -157,6 +169,9 @@ fn control(c: &ComparisonFile) -> Vec<Block> {
 }
 
 fn further(c: &ComparisonFile) -> Vec<Block> {
+    if c.exploratory.is_empty() {
+        return Vec::new();
+    }
     vec![
         hint(
             "These tests are not corrected for their number: one in twenty reports a difference by chance.",
@@ -224,6 +239,9 @@ fn excluded(view: &ExperimentView) -> Vec<Block> {
 }
 
 fn details(view: &ExperimentView) -> Vec<Block> {
+    if view.is_benchmark {
+        return vec![Block::Facts(view.environment.clone())];
+    }
     let variants = view.variants.iter().map(|variant| {
         let changes = variant.changes.iter().map(|(path, value)| format!("{path} = {value}"));
         let changes = changes.collect::<Vec<_>>().join(", ");

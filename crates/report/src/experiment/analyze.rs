@@ -60,7 +60,8 @@ pub fn analyze(file: &ExperimentFile) -> Result<ExperimentView, RunError> {
         error_share: measured.error_share,
         run_id: p.run.id.clone(),
     });
-    Ok(ExperimentView {
+    let view = ExperimentView {
+        is_benchmark: file.benchmark.is_some(),
         id: file.id.clone(),
         name: file.name.clone(),
         labels: file.labels.clone(),
@@ -89,7 +90,11 @@ pub fn analyze(file: &ExperimentFile) -> Result<ExperimentView, RunError> {
         comparisons: compared.comparisons,
         variants,
         curves,
-    })
+    };
+    match &file.benchmark {
+        Some(benchmark) => super::benchmark::view(file, benchmark, view),
+        None => Ok(view),
+    }
 }
 
 /// Why a period is excluded from the comparison: for its own reason, or because of its pair.

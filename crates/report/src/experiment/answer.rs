@@ -1,7 +1,7 @@
 //! The answer to an experiment's question in one sentence, and its restrictions.
 
 use super::model::PAIRS_MIN;
-use super::view::{MetricFile, VerdictName};
+use super::view::{MetricFile, MetricUnit, VerdictName};
 use fwit_quantities::ratio::ratio_range;
 use fwit_quantities::ratio::{Kind, is_factor, ratio_words};
 use fwit_quantities::units::capital;
@@ -118,11 +118,14 @@ fn short(m: &MetricFile) -> String {
         "write p99" => "the slowest writes (p99)",
         other => other,
     };
-    let kind = if m.latency { Kind::LATENCY } else { Kind::HEIGHT };
+    let is_time = m.unit == MetricUnit::Micros;
+    let kind = if is_time { Kind::LATENCY } else { Kind::HEIGHT };
     let small =
         if m.verdict == VerdictName::SmallerThanMargin { " (less than your margin)" } else { "" };
     let words = ratio_words(m.ratio, kind);
-    let verb = match (m.latency, is_factor(m.ratio)) {
+    let verb = match (is_time, is_factor(m.ratio)) {
+        (true, true) if what == m.name => "takes",
+        (true, false) if what == m.name => "is",
         (true, true) => "take",
         (true, false) => "are",
         (false, _) => "is",

@@ -5,7 +5,7 @@ use super::answer::{self, Counted};
 use super::metrics::{GROUPS, Measured, What, exploratory, measured, primaries};
 use super::model::{claim_pairs, pairs_for_claim};
 use super::own_delay;
-use super::view::{ComparisonFile, MetricFile, ShiftFile, VerdictName};
+use super::view::{ComparisonFile, MetricFile, MetricUnit, ShiftFile, VerdictName};
 use super::wire::ExperimentFile;
 use fwit_quantities::sample::{Measure, TimeSources};
 use fwit_run::RunError;
@@ -170,7 +170,7 @@ fn confirm(
 }
 
 /// The basis of this experiment's verdicts.
-fn basis(file: &ExperimentFile) -> Basis {
+pub(super) fn basis(file: &ExperimentFile) -> Basis {
     Basis {
         comparisons: file.variants.len().saturating_sub(1),
         random_order: file.design.extendable,
@@ -188,7 +188,11 @@ fn views(
 ) -> Result<Vec<MetricFile>, StatsError> {
     let each: Vec<_> = family.iter().map(|p| (&p.metric, &p.comparison)).collect();
     let judged = judge_family(redraws, &each, basis, variants)?;
-    Ok(family.iter().zip(&judged).map(|(p, j)| p.view(j, basis)).collect())
+    Ok(family
+        .iter()
+        .zip(&judged)
+        .map(|(p, j)| metric_file(&p.metric, p.what.unit(), [&p.a, &p.b], &p.comparison, j, basis))
+        .collect())
 }
 
 /// The number of included pairs, and of excluded periods of the first variant and of this one.
@@ -204,7 +208,7 @@ fn counted(file: &ExperimentFile, pairs: &[Vec<usize>], variant: usize) -> Count
     }
 }
 
-fn broken(error: &StatsError) -> RunError {
+pub(super) fn broken(error: &StatsError) -> RunError {
     RunError::Broken { place: "the comparison".into(), what: error.to_string() }
 }
 
@@ -251,41 +255,47 @@ impl Paired {
         let comparison = redraws.compare(log_ratios(&a, &b).ok()?).ok()?;
         Some(Paired { what: what.clone(), metric: what.metric(&file.margins), a, b, comparison })
     }
+}
 
-    fn view(&self, judged: &Judged, basis: Basis) -> MetricFile {
-        let c = &self.comparison;
-        MetricFile {
-            name: self.metric.name.clone(),
-            unit: self.what.unit(),
-            a: geometric_mean(&self.a),
-            b: geometric_mean(&self.b),
-            ratio: c.ratio(),
-            ci95: judged.interval.map(ratios),
-            ci90: c.ci90.filter(|_| !basis.looked).map(ratios),
-            p: c.p,
-            p_corrected: judged.p,
-            p_valid: !basis.looked,
-            p_equivalence: Some(judged.p_equivalence),
-            e: judged.log_e.map(libm::exp),
-            margin: self.metric.margin,
-            verdict: match judged.verdict {
-                Verdict::Larger => VerdictName::Different,
-                Verdict::MarginOpen => VerdictName::DifferentMarginOpen,
-                Verdict::Smaller => VerdictName::SmallerThanMargin,
-                Verdict::Equivalent => VerdictName::NoRelevantDifference,
-                Verdict::Inconclusive => VerdictName::Inconclusive,
-            },
-            more_pairs: judged.plan.map(|p| p.more.pairs),
-            more_pairs_at_most: judged.plan.map(|p| p.more.at_most),
-            planned_effect: judged.plan.map(|p| p.effect),
-            text: judged.text.clone(),
-            pairs: c.log_ratios.len() as u32,
-            // The spread of a single pair is undefined.
-            sd: if c.sd.is_finite() { c.sd } else { 0.0 },
-            all_periods: None,
-            improves: (c.estimate > 0.0) == (self.metric.better == Better::Higher),
-            latency: self.metric.better == Better::Lower,
-        }
+pub(super) fn metric_file(
+    metric: &Metric,
+    unit: MetricUnit,
+    [a, b]: [&[f64]; 2],
+    c: &Comparison,
+    judged: &Judged,
+    basis: Basis,
+) -> MetricFile {
+    MetricFile {
+        name: metric.name.clone(),
+        unit,
+        a: geometric_mean(a),
+        b: geometric_mean(b),
+        ratio: c.ratio(),
+        ci95: judged.interval.map(ratios),
+        ci90: c.ci90.filter(|_| !basis.looked).map(ratios),
+        p: c.p,
+        p_corrected: judged.p,
+        p_valid: !basis.looked,
+        p_equivalence: Some(judged.p_equivalence),
+        e: judged.log_e.map(libm::exp),
+        margin: metric.margin,
+        verdict: match judged.verdict {
+            Verdict::Larger => VerdictName::Different,
+            Verdict::MarginOpen => VerdictName::DifferentMarginOpen,
+            Verdict::Smaller => VerdictName::SmallerThanMargin,
+            Verdict::Equivalent => VerdictName::NoRelevantDifference,
+            Verdict::Inconclusive => VerdictName::Inconclusive,
+        },
+        more_pairs: judged.plan.map(|p| p.more.pairs),
+        more_pairs_at_most: judged.plan.map(|p| p.more.at_most),
+        planned_effect: judged.plan.map(|p| p.effect),
+        text: judged.text.clone(),
+        pairs: c.log_ratios.len() as u32,
+        // The spread of a single pair is undefined.
+        sd: if c.sd.is_finite() { c.sd } else { 0.0 },
+        all_periods: None,
+        improves: (c.estimate > 0.0) == (metric.better == Better::Higher),
+        latency: metric.better == Better::Lower,
     }
 }
 

@@ -12,6 +12,7 @@ mod analyze;
 mod answer;
 mod apply;
 mod assemble;
+pub mod benchmark;
 mod changes;
 mod check;
 mod compare;

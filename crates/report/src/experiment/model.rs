@@ -152,6 +152,7 @@ pub fn defaults(plan: &Plan, name: &str, variants: Vec<VariantFile>) -> Experime
         extended: Vec::new(),
         comparisons: Vec::new(),
         periods: Vec::new(),
+        benchmark: None,
     }
 }
 

@@ -72,7 +72,12 @@ struct Head {
 
 /// Reads an experiment file, with or without results; gzip is unpacked.
 pub fn read(bytes: &[u8]) -> Result<(ExperimentFile, Experiment), ExperimentError> {
-    checked(bytes, Experiment::from_file)
+    checked(bytes, |file| match file.benchmark {
+        Some(_) => {
+            Err(vec![Problem::new("benchmark", "only `fwit ab --load` can run this experiment")])
+        }
+        None => Experiment::from_file(file),
+    })
 }
 
 /// As `Experiment::from_file`, but experiments that were already run can be opened even if load to

@@ -36,6 +36,14 @@ pub(super) fn median(mut values: Vec<f64>) -> f64 {
     values.get(values.len() / 2).copied().unwrap_or_default()
 }
 
+/// The median of some values of [`badness`], and those that are much worse.
+pub(super) fn outliers(values: &[(usize, f64)]) -> (f64, Vec<(usize, f64)>) {
+    let center = median(values.iter().map(|(_, v)| *v).collect());
+    let spread = 1.4826 * median(values.iter().map(|(_, v)| (v - center).abs()).collect());
+    let least = center + (DEVIATIONS * spread).max(libm::log(FACTOR));
+    (center, values.iter().copied().filter(|(_, value)| *value > least).collect())
+}
+
 /// For each variant with such periods, a sentence about those that were much worse than the others.
 pub(super) fn periods(file: &ExperimentFile, compared: &Compared) -> Vec<String> {
     let sentence = |variant: usize| {
@@ -44,10 +52,8 @@ pub(super) fn periods(file: &ExperimentFile, compared: &Compared) -> Vec<String>
         for what in primaries() {
             let values = badness(compared, &what, variant);
             all = all.max(values.len());
-            let center = median(values.iter().map(|(_, v)| *v).collect());
-            let spread = 1.4826 * median(values.iter().map(|(_, v)| (v - center).abs()).collect());
-            let least = center + (DEVIATIONS * spread).max(libm::log(FACTOR));
-            for (place, value) in values.into_iter().filter(|(_, value)| *value > least) {
+            let (center, worse) = outliers(&values);
+            for (place, value) in worse {
                 if found.iter().all(|(known, _)| *known != place) {
                     found.push((place, described(&what, value, center)));
                 }

@@ -64,7 +64,7 @@ pub struct DriftView {
     pub per_minute: f64,
 }
 
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct PeriodView {
     /// Index of its pair, from 0.
     pub pair: u32,
@@ -131,6 +131,8 @@ pub struct ExperimentView {
     pub lighter: Option<(String, String)>,
     #[serde(rename = "arms")]
     pub variants: Vec<VariantView>,
+    /// Whether a command sent the load. Such an experiment has no plan and no runs.
+    pub is_benchmark: bool,
     /// Pairs planned.
     pub pairs: u32,
     /// Included pairs.

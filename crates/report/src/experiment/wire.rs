@@ -72,6 +72,9 @@ pub struct ExperimentFile {
     /// Every period that ran to its end, in time order, also excluded ones.
     #[serde(default)]
     pub periods: Vec<PeriodFile>,
+    /// In place of `periods`, if a command sent the load. `base` has no meaning then.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub benchmark: Option<super::benchmark::Benchmark>,
 }
 
 /// One of `arms`.
@@ -161,6 +164,8 @@ pub enum MetricUnit {
     PerSecond,
     /// Microseconds.
     Micros,
+    /// Any other number of a benchmark.
+    Plain,
 }
 
 /// One of the five fixed verdicts.

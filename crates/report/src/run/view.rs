@@ -422,8 +422,8 @@ impl RunView {
     }
 }
 
-/// A run in progress, sent about once a second: its view so far, with the seconds that were completed
-/// since the last snapshot.
+/// A run in progress, sent about once a second: its view so far, with the seconds that were
+/// completed since the last snapshot.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Live {
     /// During the warm-up, its tables are those of the warm-up.

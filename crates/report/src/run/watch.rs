@@ -22,6 +22,9 @@ pub struct Progress {
     pub browsers: Vec<Seen>,
     /// For an experiment: the current period. The other fields are about this period.
     pub period: Option<PeriodProgress>,
+    /// Each browser's run so far, without its seconds. It may be up to five seconds old.
+    #[serde(skip)]
+    pub runs: Vec<std::sync::Arc<fwit_run::wire::RunFile>>,
 }
 
 /// Numbers of the measured window so far, or, during the warm-up, of the warm-up.

@@ -2,7 +2,7 @@
 //! it with `cargo xtask screenshots DIR [ROUTE...]`.
 
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
@@ -21,6 +21,10 @@ fn main() -> Result<()> {
     let browser = Browser::start()?;
     let mut errors = Vec::new();
     for route in words {
+        if route == "manual" {
+            manual(&browser, &page, &folder)?;
+            continue;
+        }
         for scheme in [Scheme::Light, Scheme::Dark] {
             for (width, height) in SIZES {
                 browser.set_scheme(scheme)?;
@@ -53,6 +57,40 @@ fn main() -> Result<()> {
     if !errors.is_empty() {
         errors.dedup();
         bail!("the pictures were taken, but the console had errors:\n{}", errors.join("\n"));
+    }
+    Ok(())
+}
+
+/// The pictures of the manual: results of simulated clusters.
+fn manual(browser: &Browser, page: &Page, folder: &Path) -> Result<()> {
+    let compare = "const ids = [];
+        for (const sticky of [false, true]) {
+            const plan = { ...fwit.preset('three regions'), name: sticky ? 'sticky' : 'not sticky' };
+            Object.assign(plan.load, { duration_s: 60 });
+            plan.disable_leader_stickiness = !sticky;
+            ids.push((await fwit.start(plan)).id);
+        }
+        location.hash = `#/compare/${ids}`;";
+    for (name, route, script) in [
+        ("result", "#/run/", "document.querySelectorAll('.examples button')[0].click();"),
+        (
+            "experiment",
+            "#/experiment/",
+            "document.querySelectorAll('.examples button')[1].click();",
+        ),
+        ("compare", "#/compare/", compare),
+    ] {
+        browser.resize(1280, 900)?;
+        browser.open(&page.url("#/"))?;
+        browser.wait("window.fwit && document.querySelector('.examples')", PATIENCE)?;
+        browser.eval(script, &[])?;
+        let drawn = "document.querySelector('.first-screen .chart-data-canvas[width]') && !document.querySelector('.busy-line')";
+        browser.wait(&format!("location.hash.startsWith('{route}') && {drawn}"), PATIENCE)?;
+        for scheme in [Scheme::Light, Scheme::Dark] {
+            browser.set_scheme(scheme)?;
+            let picture = browser.run("screenshot", async |client| client.screenshot().await)?;
+            fs::write(folder.join(format!("{name}-{}.png", scheme.name())), picture)?;
+        }
     }
     Ok(())
 }

@@ -37,8 +37,8 @@ pub const SIM_PRESETS: [SimPreset; 5] = [
     },
     SimPreset {
         name: LOSES_VALUES,
-        about: "The leader shows writes too early and crashes every 20 seconds: values that clients \
-                have read are gone. See what “Check correctness” finds.",
+        about: "The leader shows writes too early and a node crashes every 20 seconds: values that \
+                clients have read are gone. See what “Check correctness” finds.",
     },
 ];
 

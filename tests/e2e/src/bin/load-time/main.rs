@@ -95,7 +95,7 @@ fn load(page: &Page, link: &Link) -> Result<(f64, f64)> {
                 observer.disconnect();
                 window.readyAfter = performance.now();
             }});
-            observer.observe(document, {{ childList: true, subtree: true }});
+            observer.observe(document, {{ childList: true, attributes: true, subtree: true }});
         }}",
         page.ready
     );

@@ -14,6 +14,7 @@ use xtask::{process, tools};
 
 use crate::host;
 
+const LINK: &str = include_str!("../../../../fixtures/formats/link-1.txt");
 const LOCUST: &str = "locust==2.47.0";
 const SPEEDSCOPE: &str = "speedscope@1.25.0";
 
@@ -42,6 +43,11 @@ pub(crate) fn all() -> Result<Vec<Page>> {
             "fwit",
             host::serve(&dist, None)?,
             "window.fwit && document.querySelector('#main button')",
+        ),
+        page(
+            "fwit, from a link with a result to its first chart",
+            format!("{}#/link?run={}", host::serve(&dist, None)?, LINK.trim()),
+            "document.querySelector('.chart-data-canvas[width]')",
         ),
         Page {
             _server: Some(server),

@@ -1,5 +1,9 @@
 //! The command line.
 
+mod ab;
+
+pub use ab::{AbFlags, BisectFlags, BuildFlags, GuardFlags, LoadFlags};
+
 use std::net::IpAddr;
 use std::path::PathBuf;
 
@@ -164,6 +168,14 @@ pub struct WayFlags {
     pub save: SaveFlags,
 }
 
+#[derive(Debug, Args)]
+pub struct MetricsFlags {
+    /// Serve live numbers to Prometheus at /metrics, on 127.0.0.1 unless an address is given. At
+    /// the end, wait up to 30 s for a last scrape
+    #[arg(long, value_name = "[IP:]PORT", value_parser = crate::metrics::address)]
+    pub metrics: Option<std::net::SocketAddr>,
+}
+
 /// Where the result is saved.
 #[derive(Clone, Debug, Args)]
 pub struct SaveFlags {
@@ -267,6 +279,8 @@ pub struct RunFlags {
     /// A plan's file, or the name of one that `fwit plan` prints
     pub plan: PathBuf,
     #[command(flatten)]
+    pub metrics: MetricsFlags,
+    #[command(flatten)]
     pub way: WayFlags,
     #[command(flatten)]
     pub browsers: BrowserFlags,
@@ -290,6 +304,10 @@ pub struct CapacityFlags {
     /// Time for the search. More time gives a narrower interval
     #[arg(long, value_name = "SECONDS", default_value_t = 180, value_parser = clap::value_parser!(u32).range(20..=86_400))]
     pub time: u32,
+    /// Print the answer as JSON, and everything else on standard error
+    #[arg(long)]
+    pub json: bool,
+
     #[command(flatten)]
     pub way: WayFlags,
     #[command(flatten)]
@@ -328,6 +346,8 @@ pub struct ExperimentFlags {
     /// clients that don't
     pub file: PathBuf,
     #[command(flatten)]
+    pub metrics: MetricsFlags,
+    #[command(flatten)]
     pub way: WayFlags,
     #[command(flatten)]
     pub browsers: BrowserFlags,
@@ -350,86 +370,6 @@ pub struct VerdictFlags {
     /// Write the result as Markdown, for a pull request
     #[arg(long, value_name = "FILE")]
     pub markdown: Option<PathBuf>,
-}
-
-#[derive(Debug, Args)]
-pub struct AbFlags {
-    /// A plan's file, or the name of one that `fwit plan` prints. Its nodes are expected at
-    /// FWIT_PORT, FWIT_PORT+1 and so on
-    pub plan: PathBuf,
-    #[command(flatten)]
-    pub builds: BuildFlags,
-    /// Number of pairs: one period of A and one of B
-    #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u32).range(2..=200))]
-    pub pairs: u32,
-    /// Length of a period; its first fifth is not measured
-    #[arg(long, value_name = "SECONDS", default_value_t = 5, value_parser = clap::value_parser!(u32).range(2..=3600))]
-    pub period: u32,
-    /// Start and end the builds for each period, if both need the same ports or most of the memory
-    #[arg(long, conflicts_with_all = ["browsers", "webdriver"])]
-    pub one_at_a_time: bool,
-    #[command(flatten)]
-    pub save: SaveFlags,
-    /// Browsers that send the load instead of this program.
-    #[command(flatten)]
-    pub browsers: BrowserFlags,
-    #[command(flatten)]
-    pub verdict: VerdictFlags,
-}
-
-/// Two builds: two commands, or two revisions.
-#[derive(Clone, Debug, Default, Args)]
-#[command(next_help_heading = "Builds")]
-pub struct BuildFlags {
-    /// Starts build A: a command for `sh -c` that stays in the foreground. It gets FWIT_PORT (the
-    /// first of twenty free ports), FWIT_DATA (an empty folder) and FWIT_SIDE (a or b)
-    #[arg(long, value_name = "COMMAND", required_unless_present = "git", requires = "b")]
-    pub a: Option<String>,
-    /// Starts build B
-    #[arg(long, value_name = "COMMAND", requires = "a")]
-    pub b: Option<String>,
-    /// Compare revision A with revision B, or with the working tree if B is missing
-    #[arg(long, value_name = "A[..B]", conflicts_with_all = ["a", "b"], requires = "run")]
-    pub git: Option<String>,
-    /// Builds a revision, in its folder
-    #[arg(long, value_name = "COMMAND", requires = "git")]
-    pub build: Option<String>,
-    /// Starts a revision, in its folder, as --a does
-    #[arg(long, value_name = "COMMAND", requires = "git")]
-    pub run: Option<String>,
-}
-
-#[derive(Debug, Args)]
-pub struct BisectFlags {
-    /// A plan's file, as for `ab`
-    pub plan: PathBuf,
-    /// A revision that is fast
-    #[arg(long, value_name = "REVISION")]
-    pub good: String,
-    /// A later revision that is slow
-    #[arg(long, value_name = "REVISION", default_value = "HEAD")]
-    pub bad: String,
-    /// Builds a revision, in its folder
-    #[arg(long, value_name = "COMMAND")]
-    pub build: Option<String>,
-    /// Starts a revision, in its folder, as `ab --run` does
-    #[arg(long, value_name = "COMMAND")]
-    pub run: String,
-    /// Length of a period; its first fifth is not measured
-    #[arg(long, value_name = "SECONDS", default_value_t = 5, value_parser = clap::value_parser!(u32).range(2..=3600))]
-    pub period: u32,
-    /// Start and end the builds for each period
-    #[arg(long)]
-    pub one_at_a_time: bool,
-}
-
-#[derive(Debug, Args)]
-pub struct GuardFlags {
-    /// A folder to remove at the end.
-    #[arg(long)]
-    pub data: PathBuf,
-    /// The command for `sh -c`.
-    pub command: String,
 }
 
 #[derive(Debug, Args)]
