@@ -39,7 +39,8 @@ pub fn read<'de, T: Deserialize<'de>>(text: &'de [u8]) -> Result<T, JsonError> {
 /// Converts a JSON value.
 pub fn read_value<T: DeserializeOwned>(value: &serde_json::Value) -> Result<T, JsonError> {
     let text = write(value);
-    serde_json::from_str(&text).map_err(|error| {
+    // `from_str` would compile a second reader for each type.
+    serde_json::from_slice(text.as_bytes()).map_err(|error| {
         let path = path_at(text.as_bytes(), error.line(), error.column());
         let place = if path.is_empty() { "the top".to_string() } else { path };
         JsonError { place, what: what(&error) }

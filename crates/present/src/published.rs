@@ -64,8 +64,8 @@ impl PublishedRuns {
         if text.len() > BYTES_MAX {
             return Err(format!("It is longer than {}.", figure::bytes(BYTES_MAX as u64)));
         }
-        let list: PublishedRuns =
-            serde_json::from_str(text).map_err(|error| format!("It is no such list: {error}."))?;
+        let list: PublishedRuns = serde_json::from_slice(text.as_bytes())
+            .map_err(|error| format!("It is no such list: {error}."))?;
         if list.version != VERSION {
             return Err(format!("It is of version {}, not {VERSION}.", list.version));
         }

@@ -70,7 +70,8 @@ pub fn PlanView(prefill: Prefill) -> impl IntoView {
         (text(&form.draft.read().nodes), form.draft.read().protocol.clone(), form.api_key.get())
     });
     Effect::new(move |_| {
-        reason.track();
+        // A memo follows its sources only once it was read.
+        reason.with(|_| ());
         question.withdraw();
     });
     let choose = Callback::new(move |choice| match choice {

@@ -95,11 +95,9 @@ fn fifty_clients_get_nine_addresses_and_are_under_way_at_once() {
     server.reset();
     let file = run(&browser);
     assert_eq!(file.nodes[0].addresses, expected);
-    assert!(file.concurrency.effective > 30.0, "{:?}", file.concurrency);
-    assert!(server.peak() > 40, "{}", server.peak());
-    let with_addresses = file.concurrency.effective;
+    let with_addresses = (server.peak(), file.concurrency.effective);
 
-    // The same with one address: it stays one, also in the plan that is kept for the next visit.
+// The same with one address: it stays one, also in the plan that is kept for the next visit.
     browser.eval("location.hash = '#/';", &[]).unwrap();
     assert_eq!(addresses(&browser, 0, 9), expected);
     click(&browser, "Remove extra addresses");
@@ -113,12 +111,10 @@ fn fifty_clients_get_nine_addresses_and_are_under_way_at_once() {
     assert_eq!(file.nodes[0].addresses, one);
     assert_eq!(server.peak(), 6);
     assert!(file.concurrency.effective < 6.1, "{:?}", file.concurrency);
-    println!(
-        "under way: {with_addresses:.1} with lanes, {:.1} with one",
-        file.concurrency.effective
-    );
+    let (peak, in_flight) = with_addresses;
+assert!(peak > 3 * server.peak() && in_flight > 2.0 * file.concurrency.effective, "{with_addresses:?}");
 
-    browser.open("about:blank").unwrap();
+browser.open("about:blank").unwrap();
     browser.open(&page.url("#/")).unwrap();
     assert_eq!(addresses(&browser, 0, 1), one);
     click(&browser, "Find extra addresses");

@@ -184,7 +184,7 @@ fn the_hosted_page_works_below_a_strict_policy_and_without_a_network() {
     ready();
 }
 
-/// In Chromium and Firefox, with and without isolation: a simulated cluster is ready to start, and
+/// In Chromium and Firefox, with and without isolation: simulated questions are offered, and
 /// sample runs can be opened with one click.
 #[test]
 fn a_visitor_without_a_cluster_has_runs_to_look_at() {
@@ -195,9 +195,8 @@ fn a_visitor_without_a_cluster_has_runs_to_look_at() {
         for isolated in [false, true] {
             let host = Host::serve(Site { isolated, ..site(&folder, &build) }, 0).unwrap();
             browser.open(&host.url("/tools/fwit/")).unwrap();
-            let ready = "window.fwit && [...document.querySelectorAll('.radio input:checked')]
-                .some((choice) => choice.closest('label').innerText.includes('Simulated cluster'))";
-            browser.wait(ready, PATIENCE).unwrap();
+            let ready = "window.fwit && document.querySelector('.examples button')";
+browser.wait(ready, PATIENCE).unwrap();
             assert_eq!(browser.eval("return crossOriginIsolated;", &[]).unwrap(), json!(isolated));
             let link = "[...document.querySelectorAll('.see-first a')]
                 .find((a) => a.textContent.trim() === 'Side by side')";
@@ -217,11 +216,8 @@ fn a_visitor_without_a_cluster_has_runs_to_look_at() {
             let run: Value = serde_json::from_str(&run).unwrap();
             println!("isolated {isolated}: clock step {}", run["environment"]["clock step"]);
             if browser.has_console() {
-                // The form checks whether a cluster runs on this machine. There is none, so the
-                // request fails.
-                let mut errors = browser.console_errors().unwrap();
-                errors.retain(|error| !error.contains("ERR_CONNECTION_REFUSED"));
-                assert_eq!(errors, Vec::<String>::new());
+                let errors = browser.console_errors().unwrap();
+assert_eq!(errors, Vec::<String>::new());
             }
         }
     }

@@ -6,7 +6,7 @@ use fwit_e2e::{Browser, Page};
 use crate::clicks::press;
 use crate::runs::PATIENCE;
 
-/// The rows of the table of operations.
+const TABLE: &str = "[...document.querySelector('#operations table').rows].map((row) => \
 const TABLE: &str = "[...document.querySelector('.result table').rows].map((row) => \
                      [...row.cells].map((cell) => cell.innerText.trim()))";
 

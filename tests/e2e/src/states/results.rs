@@ -80,6 +80,8 @@ pub(super) fn result(stage: &mut Stage<'_>) -> Result<()> {
     let import = "const ids = await fwit.import(new Blob([args[0]]), { name: 'points.json' });
         location.hash = `#/run/${ids[0]}`;";
     stage.act(import, &[json!(text)])?;
+    stage.wait("document.getElementById('missing')")?;
+    stage.act("click('Details');", &[])?;
     stage.keep_saying("another-tools", "What this file can't show")?;
     stage.go(&format!("#/run/{open_id}"))?;
     stage.wait("document.querySelector('h1')?.textContent === 'open load'")?;
@@ -105,7 +107,7 @@ pub(super) fn compare(stage: &mut Stage<'_>) -> Result<()> {
     stage.keep("labels-and-response", &format!("states.says('off') && {made}"))?;
     stage.open(&files[2..])?;
     stage.go(&format!("#/compare/{}", ids.join(",")))?;
-    stage.keep("three-runs", &format!("states.says('Make baseline') && {made}"))?;
+    stage.keep("three-runs", &format!("states.all('.side').length === 3 && {made}"))?;
     stage.go("#/trend")?;
     stage.keep(
         "trend",

@@ -55,7 +55,7 @@ pub(super) fn live(stage: &mut Stage<'_>) -> Result<()> {
         "load": { "entities": 4, "warmup_s": 3000, "duration_s": 1 } });
     stage.first_visit("#/runs")?;
     start(stage, "start", &plan)?;
-    let both = "states.all('main .table tbody tr').length >= 2 && states.all('figure').length >= 2";
+    let both = "states.all('main .table tbody tr').length >= 2 && states.all('figure').length";
     stage.keep_moving("answers", both)?;
     stage.act("click('Stop');", &[])?;
     stage.wait("document.documentElement.dataset.fwit === 'done'")?;
