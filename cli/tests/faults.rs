@@ -108,6 +108,7 @@ fn a_command_causes_an_outage_that_the_run_sees_and_it_is_undone() {
     let more = ["--fault", FAULT, "--undo", UNDO, "--fault", broken, "--undo", mended];
     let output = node.run(&more).output().unwrap();
     assert_eq!(output.status.code(), Some(0), "{output:?}");
+    assert!(String::from_utf8_lossy(&output.stdout).contains("halt n1 for 2.00 s"), "{output:?}");
     // A command that failed may have done a part of its work, so it is undone too.
     let log = node.log();
     let mut last: Vec<&str> = log.lines().skip(2).collect();

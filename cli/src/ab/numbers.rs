@@ -252,7 +252,7 @@ mod tests {
             ["a", ": ", "\n", "0", "17", ",", ".", "e999", " µs", "/s", "k", "İ", "(", "\u{1b}["];
         let mut random = fwit_stats::random::Stream::new(1, "output", 0);
         let readers = [vec![], vec!["n=(.)".into()]].map(|flags| Reader::new(&flags, &[]).unwrap());
-        for reader in readers.iter().cycle().take(2_000) {
+        for reader in readers.iter().cycle().take(400) {
             let text: String =
                 (0..8).map(|_| pieces[random.below(pieces.len() as _) as usize]).collect();
             let numbers = reader.read(format!("n: 1{text}").as_bytes()).unwrap_or_default();

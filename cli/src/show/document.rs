@@ -59,7 +59,7 @@ pub fn blocks(sheet: &mut Sheet, list: &[Block]) {
             }
             Block::Table(content) => table(sheet, content),
             Block::Choice(_, options) => {
-                options.iter().take(1).for_each(|option| blocks(sheet, &option.1))
+                options.iter().take(1).for_each(|option| blocks(sheet, &option.1));
             }
             Block::Text(Style::Code, _)
             | Block::Parts(_)

@@ -37,7 +37,11 @@ impl Sheet {
     fn hang(&mut self, mark: &str, mark_tone: Tone, text: &str, tone: Tone) {
         let indent = " ".repeat(textwrap::core::display_width(mark));
         let room = self.width.saturating_sub(indent.len()).max(20);
-        for (i, line) in textwrap::wrap(&clean(text), Options::new(room)).iter().enumerate() {
+        // Lines break only at spaces, so that file names can be copied.
+        let options = Options::new(room)
+            .word_separator(textwrap::WordSeparator::AsciiSpace)
+            .word_splitter(textwrap::WordSplitter::NoHyphenation);
+        for (i, line) in textwrap::wrap(&clean(text), options).iter().enumerate() {
             let before = if i == 0 { mark_tone.paint(mark) } else { indent.clone() };
             self.text += &format!("{before}{}\n", tone.paint(line));
         }

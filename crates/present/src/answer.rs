@@ -197,16 +197,17 @@ fn cause(run: &RunView) -> Option<(String, bool)> {
     }
     let parts = run.total.parts.as_ref()?;
     let response = parts.response_us();
-    let (micros, all) = (|us: f64| Micros(us as u64), Micros(response as u64));
+    let (micros, all) =
+        (|us: f64| Micros(us as u64), Micros((parts.redirect_us + parts.service_us) as u64));
     let node = parts.server_us.map_or(0.0, |us| us.min(parts.service_us));
     let text = if parts.wait_us > LARGE * response {
         let wait = micros(parts.wait_us);
         format!("Before that, requests waited {wait} for a connection (mean).")
     } else if parts.redirect_us > LARGE * response {
         let redirect = micros(parts.redirect_us);
-        format!("Redirects to the leader take {redirect} of the mean response time of {all}.")
+        format!("Redirects to the leader take {redirect} of the mean latency of {all}.")
     } else if node > LARGE * response {
-        format!("The nodes themselves take {} of the mean response time of {all}.", micros(node))
+        format!("The nodes themselves take {} of the mean latency of {all}.", micros(node))
     } else {
         return None;
     };

@@ -68,7 +68,7 @@ pub struct Card {
     pub errors: u64,
     /// The share of failed requests.
     pub error_share: f64,
-    /// Number of warnings about the measurement.
+    /// Number of warnings about the measurement and the cluster.
     pub doubts: u32,
     /// Size of the run file, bytes.
     pub bytes: u64,
@@ -101,7 +101,7 @@ impl Card {
             let enough = shown(p, cluster.samples()) != Shown::Hidden && cluster.has(i);
             enough.then(|| cluster.at_us[i])
         };
-        Card {
+        let card = Card {
             kind: CardKind::Run,
             about: String::new(),
             version: CARD_VERSION,
@@ -121,7 +121,8 @@ impl Card {
             intervals: intervals(view),
             errors: view.total.errors(),
             error_share: view.total.error_share(),
-            doubts: u32::try_from(view.health.signs.len()).unwrap_or(u32::MAX),
+            doubts: u32::try_from(view.health.signs.len() + view.headlines.len())
+                .unwrap_or(u32::MAX),
             bytes,
             tool: view.source.as_ref().map(|s| s.tool.clone()).unwrap_or_default(),
             setting: setting_key(&view.plan),
@@ -129,6 +130,17 @@ impl Card {
             until: String::new(),
             labels: view.labels.clone(),
             words: words_of(&view.plan),
+        };
+        match view.capacity.as_ref().and_then(crate::capacity::step_at) {
+            Some(step) => Card {
+                rate_per_s: step.answers_per_s,
+                p50_us: Some(step.p50_us),
+                p95_us: None,
+                p99_us: Some(step.p99_us),
+                intervals: [None; 4],
+                ..card
+            },
+            None => card,
         }
     }
 
@@ -323,5 +335,15 @@ mod tests {
     fn file_names_hold_no_strange_characters() {
         assert_eq!(file_name("50 clients, sticky!", "r-1"), "50-clients-sticky-r-1.fwit.json");
         assert_eq!(file_name("../..", "r"), "r.fwit.json");
+    }
+
+    #[test]
+    fn a_capacity_search_is_listed_with_its_numbers_at_capacity() {
+        use fwit_run::capacity::{Capacity, CapacityStep};
+        let step =
+            |rate_per_s, p99_us| CapacityStep { rate_per_s, p99_us, ..CapacityStep::default() };
+        let steps = vec![step(95.0, 7), step(200.0, 900)];
+        let capacity = Some(Capacity { per_s: 100.0, steps, ..Capacity::default() });
+        assert_eq!(Card::of(&RunView { capacity, ..RunView::default() }, 1).p99_us, Some(7));
     }
 }

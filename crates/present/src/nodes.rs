@@ -104,6 +104,13 @@ pub fn lines(run: &RunView, is_starting: bool) -> (Vec<NodeLine>, usize) {
         };
         let mut requests =
             if row.issued == 0 { "no requests".into() } else { counted(row.issued, "request") };
+        if row.issued == 0 && tone == Tone::Plain && run.total.issued > 0 && run.is_sticky() {
+            let has_all =
+                |node| row_of(run, node).is_some_and(|row| row.issued == run.total.issued);
+            if run.nodes.iter().any(|other| other.leads == Some(true) && has_all(other)) {
+                requests += ": all clients use the leader";
+            }
+        }
         if row.errors() > 0 {
             requests += &format!(
                 ", {} failed ({})",

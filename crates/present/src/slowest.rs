@@ -71,7 +71,9 @@ fn most_of_it(slow: &SlowRequest) -> String {
         return slow.outcome.label().to_string();
     }
     let names = ["waiting for a connection", "redirects", "browser", "node and network", "page"];
-    let parts = names.into_iter().zip(slow.parts_us).filter(|(_, us)| *us > 0);
+    // A longer part is not within the time that the table shows.
+    let parts =
+        names.into_iter().zip(slow.parts_us).filter(|(_, us)| (1..=slow.took_us).contains(us));
     let most = parts.max_by_key(|(_, us)| *us);
     most.map_or_else(String::new, |(name, us)| format!("{name}, {}", Micros(us)))
 }

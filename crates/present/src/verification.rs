@@ -47,6 +47,18 @@ pub fn badge(v: &Verification) -> (&'static str, Sign) {
     }
 }
 
+/// The first sentence of a result, if the cluster broke a guarantee.
+pub fn answer(v: &Verification) -> Option<String> {
+    v.headlines().next()?;
+    Some(if v.lost() > 0 {
+        "The cluster loses acknowledged writes.".into()
+    } else if v.linearizable.as_ref().is_some_and(|l| l.broken > 0) {
+        "The cluster loses or reorders values: clients read an old value after a newer one.".into()
+    } else {
+        "The cluster returns wrong data.".into()
+    })
+}
+
 /// The results, one sentence each.
 pub fn sentences(v: &Verification) -> Vec<(Sign, String)> {
     let mut sentences: Vec<_> = v.linearizable.iter().map(order).collect();

@@ -44,7 +44,7 @@ pub fn UnderWayView() -> impl IntoView {
             let chart = charts::live(&engine.history.read(), Marks::of(live), total_s);
             vec![tiles(live), pictures(220.0, Link::None, vec![chart])]
         }))}
-        <p class="hint"><a href="#/run">"See this period live"</a></p>
+        <p class="more-link"><a class="button" href="#/run">"See this period live"</a></p>
     }
 }
 

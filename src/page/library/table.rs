@@ -57,11 +57,6 @@ fn Head(
 ) -> impl IntoView {
     let list = expect_context::<LibraryList>();
     let sorted = move || list.order.get().aria(column);
-    let mark = move || match sorted() {
-        Some("ascending") => "↑",
-        Some(_) => "↓",
-        None => "",
-    };
     view! {
         <th scope="col" role="columnheader" class:number=number aria-sort=sorted>
             <button
@@ -69,9 +64,6 @@ fn Head(
                 class="sort"
                 on:click=move |_| list.order.update(|order| *order = order.clicked(column))
             >
-                <span class="sort-mark" aria-hidden="true">
-                    {mark}
-                </span>
                 {name}
                 {(!unit.is_empty()).then(|| view! { <small>{unit}</small> })}
             </button>

@@ -97,7 +97,7 @@ fn fifty_clients_get_nine_addresses_and_are_under_way_at_once() {
     assert_eq!(file.nodes[0].addresses, expected);
     let with_addresses = (server.peak(), file.concurrency.effective);
 
-// The same with one address: it stays one, also in the plan that is kept for the next visit.
+    // The same with one address: it stays one, also in the plan that is kept for the next visit.
     browser.eval("location.hash = '#/';", &[]).unwrap();
     assert_eq!(addresses(&browser, 0, 9), expected);
     click(&browser, "Remove extra addresses");
@@ -112,9 +112,12 @@ fn fifty_clients_get_nine_addresses_and_are_under_way_at_once() {
     assert_eq!(server.peak(), 6);
     assert!(file.concurrency.effective < 6.1, "{:?}", file.concurrency);
     let (peak, in_flight) = with_addresses;
-assert!(peak > 3 * server.peak() && in_flight > 2.0 * file.concurrency.effective, "{with_addresses:?}");
+    assert!(
+        peak > 3 * server.peak() && in_flight > 2.0 * file.concurrency.effective,
+        "{with_addresses:?}"
+    );
 
-browser.open("about:blank").unwrap();
+    browser.open("about:blank").unwrap();
     browser.open(&page.url("#/")).unwrap();
     assert_eq!(addresses(&browser, 0, 1), one);
     click(&browser, "Find extra addresses");

@@ -196,7 +196,7 @@ fn a_visitor_without_a_cluster_has_runs_to_look_at() {
             let host = Host::serve(Site { isolated, ..site(&folder, &build) }, 0).unwrap();
             browser.open(&host.url("/tools/fwit/")).unwrap();
             let ready = "window.fwit && document.querySelector('.examples button')";
-browser.wait(ready, PATIENCE).unwrap();
+            browser.wait(ready, PATIENCE).unwrap();
             assert_eq!(browser.eval("return crossOriginIsolated;", &[]).unwrap(), json!(isolated));
             let link = "[...document.querySelectorAll('.see-first a')]
                 .find((a) => a.textContent.trim() === 'Side by side')";
@@ -217,7 +217,7 @@ browser.wait(ready, PATIENCE).unwrap();
             println!("isolated {isolated}: clock step {}", run["environment"]["clock step"]);
             if browser.has_console() {
                 let errors = browser.console_errors().unwrap();
-assert_eq!(errors, Vec::<String>::new());
+                assert_eq!(errors, Vec::<String>::new());
             }
         }
     }

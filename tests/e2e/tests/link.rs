@@ -6,9 +6,9 @@ use fwit_e2e::{Browser, Page};
 use crate::clicks::press;
 use crate::runs::PATIENCE;
 
+/// The rows of the table of operations.
 const TABLE: &str = "[...document.querySelector('#operations table').rows].map((row) => \
-const TABLE: &str = "[...document.querySelector('.result table').rows].map((row) => \
-                     [...row.cells].map((cell) => cell.innerText.trim()))";
+                     [...row.cells].map((cell) => cell.textContent.trim()))";
 
 /// The selected operations.
 const CHOSEN: &str = "[...document.querySelectorAll('.selection .chip[aria-pressed=true]')]
@@ -60,13 +60,15 @@ fn a_result_is_sent_as_a_link_and_seen_as_it_was_looked_at() {
     let said = browser.eval("return document.querySelector('.share').innerText;", &[]).unwrap();
     assert!(said.as_str().unwrap().contains("no API key"), "{said}");
     browser.eval("document.querySelector('.share').close();", &[]).unwrap();
-    let table = browser.eval(&format!("return {TABLE};"), &[]).unwrap();
+    // A worker computes the numbers of the selected operation.
+    let selected = format!("{TABLE}.length === 2 && {TABLE}");
+    let table = browser.wait(&selected, PATIENCE).unwrap();
 
     // Another user's browser.
     let other = Browser::start().unwrap();
     other.open(&link).unwrap();
     other.wait("document.querySelector('.from-link')", PATIENCE).unwrap();
-    assert_eq!(other.eval(&format!("return {TABLE};"), &[]).unwrap(), table);
+    assert_eq!(other.wait(&selected, PATIENCE).unwrap(), table);
     other.wait(&format!("{CHOSEN} === '{op}'"), PATIENCE).unwrap();
     assert_eq!(
         other.eval("return document.querySelector('h1').innerText;", &[]).unwrap(),

@@ -43,6 +43,7 @@ fn a_visitor_without_a_cluster_finds_lost_values_and_no_node_is_asked() {
     shows(&browser, ".actions", "for 20 s");
     press(&browser, "Does this database lose values?");
     browser.wait("document.querySelector('#correctness .chart-plot')", PATIENCE).unwrap();
+    shows(&browser, ".answer", "The cluster loses");
     for (question, answer) in [
         ("What does a far leader cost?", "Reads take"),
         ("Should clients stick to the leader?", "Send reads to a nearby node"),

@@ -43,6 +43,11 @@ pub fn document(compared: Compared) -> Document {
         Block::Text(Style::Lead, what_differs(c)),
     ];
     lead.extend(answer::disturbed(runs, &labels).map(|line| note(Tone::Warn, line, Vec::new())));
+    let tool = |run: &RunView| run.source.as_ref().map(|source| source.tool.clone());
+    if runs.windows(2).any(|pair| tool(pair[0]) != tool(pair[1])) {
+        let line = "Different tools made these runs. Their loads and their definitions of latency may differ.";
+        lead.push(note(Tone::Warn, line, Vec::new()));
+    }
     lead.extend([
         overview(compared),
         caution(c),
@@ -100,10 +105,14 @@ fn what_differs(c: &Comparison) -> String {
 /// One row per run, so that twelve runs fit as well as two.
 fn overview(Compared { comparison: c, runs, looks, .. }: Compared) -> Block {
     let mut heads = vec![words("run")];
-    let name = |look: &Look| {
-        row![Cell { sign: Some((look.legend(), look.colour())), ..Cell::from(&look.name) }]
+    let name = |(i, (look, run)): (usize, (&Look, &&RunView))| {
+        let about =
+            [(look.name != run.name).then_some(run.name.as_str()), (i == 0).then_some("baseline")];
+        let about = about.into_iter().flatten().collect::<Vec<_>>().join(" · ");
+        let change = (!about.is_empty()).then_some((Tone::Faint, about));
+        row![Cell { sign: Some((look.legend(), look.colour())), change, ..Cell::from(&look.name) }]
     };
-    let mut rows: Vec<Vec<Cell>> = looks.iter().map(name).collect();
+    let mut rows: Vec<Vec<Cell>> = looks.iter().zip(runs).enumerate().map(name).collect();
     let mut add = |head, cells: Vec<Cell>| {
         let values = || cells.iter().filter_map(|cell| cell.value);
         let Some(most) = values().reduce(f64::max) else { return };

@@ -11,7 +11,7 @@ use crate::figure::count;
 use crate::verification::{self, Sign};
 use crate::{browsers, contradiction, happened, subscribers, vitals};
 
-fn verdict(words: &str, sign: Sign) -> Block {
+pub(super) fn verdict(words: &str, sign: Sign) -> Block {
     let tone = match sign {
         Sign::Good => Tone::Good,
         Sign::Doubt => Tone::Warn,
@@ -30,7 +30,15 @@ pub(super) fn episodes(run: &RunView) -> Vec<Block> {
                 [e.before, e.during, e.after].map(|s| happened::stretch(s.as_ref()));
             row![&e.words, happened::time(e), before, during, after, happened::recovery(e)]
         });
-        let heads = ["what", "when", "before", "during", "after", "recovered"].map(words);
+        let heads = [
+            ("what", 0),
+            ("when", 0),
+            ("before", 2),
+            ("during", 1),
+            ("after", 3),
+            ("recovered", 0),
+        ]
+        .map(|(name, spare)| words(name).spare(spare));
         blocks.push(Table::new("What happened", heads.into(), rows.collect()).block());
         blocks.push(hint(
             "Before and after are up to 30 s each. The cluster has recovered when three seconds \

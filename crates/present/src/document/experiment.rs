@@ -85,7 +85,16 @@ fn effects(c: &ComparisonFile) -> Vec<Block> {
         words("verdict"),
     ];
     let table = Table::new(pair(c), heads, rows.collect()).block();
-    [table].into_iter().chain(c.primaries.iter().filter_map(shown::more_pairs).map(hint)).collect()
+    [table]
+        .into_iter()
+        .chain(
+            c.primaries
+                .iter()
+                .filter(|m| !m.verdict.is_difference())
+                .filter_map(shown::more_pairs)
+                .map(hint),
+        )
+        .collect()
 }
 
 fn verdict(m: &MetricFile) -> Cell {

@@ -206,7 +206,7 @@ pub(super) fn messages(groups: &[&ErrorGroup]) -> Block {
         words("kind"),
         number("count"),
         words("message"),
-        words("node").spare(1),
+        words("node"),
         words("operations").spare(2),
         number("first").spare(3),
         number("last").spare(3),

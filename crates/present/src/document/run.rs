@@ -14,7 +14,9 @@ use crate::answer::answer;
 use crate::charts::{self, By, Marks};
 use crate::table::node_words;
 use crate::view_state::Tab;
-use crate::{capacity, method, multiples, parts, sentence, simulated, source, vitals};
+use crate::{
+    capacity, method, multiples, parts, sentence, simulated, source, verification, vitals,
+};
 
 /// From this number on, a node's connections count as unlimited.
 const NO_LIMIT: u32 = 1_000_000;
@@ -66,7 +68,8 @@ pub fn document(run: &RunView, filters: Filters) -> Document {
         section(Tab::Clients, "entities", "Clients", clients(run, filters)).whole_run(),
         section(Tab::Errors, "errors", "Errors", requests::errors(run, filters))
             .brief(!run.errors.is_empty()),
-        section(Tab::Events, "events", "Leader and events", events::episodes(run)),
+        section(Tab::Events, "events", "Leader and events", events::episodes(run))
+            .brief(!run.episodes.is_empty()),
         section(Tab::Events, "subscribers", "Subscribers", events::subscribers(run)),
         section(Tab::Events, "browsers", "Browsers", events::browsers(run)),
         section(Tab::Charts, "distribution", "Distribution", distribution(run, measure)),
@@ -83,10 +86,23 @@ pub fn document(run: &RunView, filters: Filters) -> Document {
 
 fn first_screen(run: &RunView, part: Option<&Selected>, measure: Measure) -> Vec<Block> {
     let answer = answer(run);
-    let mut blocks = vec![Block::Text(Style::Answer, answer.headline)];
-    blocks.extend(answer.cause.map(|cause| Block::Text(Style::Lead, cause)));
-    blocks.extend(answer.near_reads.then_some(Block::Control(Control::NearReads)));
+    let checked = run.verification.as_ref();
+    // Wrong data matters more than speed.
+    let (first, second) = match checked.and_then(verification::answer) {
+        Some(wrong) => (wrong, Some(answer.headline)),
+        None => (answer.headline, answer.cause),
+    };
+    let mut blocks = vec![Block::Text(Style::Answer, first)];
+    blocks.extend(second.map(|text| Block::Text(Style::Lead, text)));
+    let is_right = checked.is_none_or(|checked| verification::answer(checked).is_none());
+    blocks.extend((answer.near_reads && is_right).then_some(Block::Control(Control::NearReads)));
     blocks.extend(lead::verdicts(run));
+    blocks.extend(
+        checked
+            .filter(|_| is_right)
+            .map(verification::badge)
+            .map(|(words, sign)| events::verdict(&format!("Correctness: {words}."), sign)),
+    );
     let of_file = run.source.iter().flat_map(|source| &source.warnings);
     blocks.extend(notes(Tone::Warn, &of_file.chain(&run.warnings).cloned().collect::<Vec<_>>()));
     blocks.push(Block::Control(Control::Readings));
@@ -139,7 +155,7 @@ fn connections(run: &RunView) -> Block {
             timing,
             three_digits(node.in_flight),
             if node.slots < NO_LIMIT { node.slots.to_string() } else { "no limit".into() },
-            node.addresses.join(" "),
+            node.addresses.get(1..).unwrap_or_default().join(" "),
         ]
     };
     let rows = run.nodes.iter().map(node).collect();
