@@ -35,7 +35,11 @@ same_busy() {
   timeout 3600 sh -c 'while :; do :; done' &
   same
 }
-slower() { redis 10 20 '--appendonly yes'; }
+# Server and benchmark share one core, so that the server's extra work lowers the rate.
+slower() (
+  taskset -pc 0 $BASHPID >/dev/null
+  redis 10 40 '--appendonly yes'
+)
 
 etcd() {
   cat >put.js <<'SCRIPT'

@@ -13,9 +13,9 @@ use crate::ports::check_free;
 use crate::progress::{self, Part};
 use crate::{build, process, workspace};
 
-const PAGE: Part = Part { name: "page", crates: 211 };
-const BINDGEN: Part = Part { name: "wasm-bindgen", crates: 70 };
-const CLUSTER: Part = Part { name: "cluster", crates: 197 };
+const PAGE: Part = Part { name: "page", crates: 210 };
+const BINDGEN: Part = Part { name: "wasm-bindgen", crates: 43 };
+const CLUSTER: Part = Part { name: "cluster", crates: 185 };
 
 /// Round-trip time to the first node, which leads, in ms, unless the user sets the cluster's
 /// latency. It is like a leader on the other side of the world. So the browser can send the load of

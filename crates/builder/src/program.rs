@@ -48,7 +48,7 @@ pub fn compile(root: &Path, target: &Path, profile: Profile) -> Result<Command> 
     }
     let mut command = cargo(root);
     command
-        .args(["build", "--locked", "--package", "fwit-page", "--package", "fwit-worker"])
+        .args(["build", "--locked", "--package", "fwit-page"])
         .args(["--profile", profile.names()[0], "--target", TARGET, "--target-dir"])
         .arg(target);
     Ok(command)

@@ -1,6 +1,7 @@
-//! The program of the page's workers: load engine, simulator, importers, exports and statistics.
+//! The code of the page's workers. It is not in the page's program, so that a result is shown
+//! before it has arrived.
 //!
-//! It is apart from the page's own program, so that a result is shown before it has arrived.
+//! Owns: clock and transport in a browser, and the answers to the page's messages.
 //! May not enter: Leptos, the document. Tests: beside the code; tests/e2e.
 
 #[cfg(target_arch = "wasm32")]
@@ -11,7 +12,7 @@ mod entry_matching;
 #[cfg(target_arch = "wasm32")]
 mod tasks;
 
-fn main() {
+pub fn start() {
     #[cfg(target_arch = "wasm32")]
     tasks::start();
 }
