@@ -343,7 +343,8 @@ mod tests {
         let step =
             |rate_per_s, p99_us| CapacityStep { rate_per_s, p99_us, ..CapacityStep::default() };
         let steps = vec![step(95.0, 7), step(200.0, 900)];
-        let capacity = Some(Capacity { per_s: 100.0, steps, ..Capacity::default() });
-        assert_eq!(Card::of(&RunView { capacity, ..RunView::default() }, 1).p99_us, Some(7));
+        let mut run = sample("r", 1.0);
+        run.capacity = Some(Capacity { per_s: 100.0, steps, ..Capacity::default() });
+        assert_eq!(Card::of(&run, 1).p99_us, Some(7));
     }
 }
