@@ -106,7 +106,7 @@ fn a_command_causes_an_outage_that_the_run_sees_and_it_is_undone() {
     let broken = "broken=echo no such node: ${node} >&2; exit 3";
     let mended = "broken=echo mended ${node} >> log";
     let more = ["--fault", FAULT, "--undo", UNDO, "--fault", broken, "--undo", mended];
-    let output = node.run(&more).output().unwrap();
+    let output = node.run(&more).stdout(Stdio::piped()).output().unwrap();
     assert_eq!(output.status.code(), Some(0), "{output:?}");
     assert!(String::from_utf8_lossy(&output.stdout).contains("halt n1 for 2.00 s"), "{output:?}");
     // A command that failed may have done a part of its work, so it is undone too.

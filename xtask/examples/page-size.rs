@@ -11,9 +11,9 @@ use flate2::Compression;
 use flate2::write::GzEncoder;
 
 /// The budget for all files of the page, bytes gzipped.
-const GZIPPED: usize = 3_540_000;
+const GZIPPED: usize = 3_450_000;
 /// The budget for what a visitor waits for: all but the workers' files.
-const FIRST_DOWNLOAD: usize = 1_790_000;
+const FIRST_DOWNLOAD: usize = 1_770_000;
 
 /// The page may be larger than a budget by this many percent before the test fails.
 const MARGIN_PERCENT: usize = 5;
