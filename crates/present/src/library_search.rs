@@ -148,7 +148,7 @@ mod tests {
 
     fn card() -> Card {
         let labels = Labels::typed("Base line, größe", "After the\nupdate to 1.2").unwrap();
-        Card { name: "Señor Sticky".into(), labels, ..Card::of(&sample("r1", 1.0), 1) }
+        Card { name: "Señor Sticky".into(), labels, doubts: 0, ..Card::of(&sample("r1", 1.0), 1) }
     }
 
     fn finds(text: &str) -> bool {

@@ -96,7 +96,7 @@ impl Files {
                 given: Some(self.run.clone()),
                 ready: "window.fwit && document.querySelector('main input[type=file]')",
                 there: "document.querySelector('.result .chart-data-canvas')?.width > 300",
-                dragged: Some("document.querySelectorAll('.chart-plot')[3]"),
+                dragged: Some("document.querySelector('.chart-plot')"),
                 beside: 0,
             },
             Viewer {
