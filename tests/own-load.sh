@@ -23,11 +23,11 @@ stop() {
 }
 trap 'stop; rm -rf "$work"' EXIT
 
-redis() { # ROUNDS PAIRS FLAGS_OF_B
+redis() { # ROUNDS PAIRS FLAGS_OF_B [FLAGS_OF_THE_BENCHMARK]
   local server='exec redis-server --bind 127.0.0.1 --port $FWIT_PORT --dir $FWIT_DATA --save ""'
   for _ in $(seq "$1"); do
     "$fwit" ab --a "$server" --b "$server $3" --pairs "$2" --no-save \
-      --load 'redis-benchmark -p $FWIT_PORT -t set -n 10000 -q' 2>/dev/null | tail -1
+      --load 'redis-benchmark -p $FWIT_PORT -t set -q '"${4:--n 10000}" 2>/dev/null | tail -1
   done
 }
 same() { redis 20 10 ''; }
@@ -38,7 +38,7 @@ same_busy() {
 # Server and benchmark share one core, so that the server's extra work lowers the rate.
 slower() (
   taskset -pc 0 $BASHPID >/dev/null
-  redis 10 40 '--appendonly yes'
+  redis 10 40 '--appendonly yes' '-n 15000 -P 2'
 )
 
 etcd() {
