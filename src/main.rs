@@ -11,7 +11,7 @@ mod page;
 #[cfg(target_arch = "wasm32")]
 fn main() {
     browser::panic_page::install();
-    page::mount();
+    page::start();
 }
 
 #[cfg(not(target_arch = "wasm32"))]

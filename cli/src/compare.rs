@@ -7,6 +7,8 @@ use fwit_present::compared_runs::Look;
 use fwit_present::document::comparison::{Compared, document};
 use fwit_report::run::compare::{Comparison, compare};
 use fwit_report::run::intervals::{Job, Seconds, apply};
+use fwit_report::run::pairs::{Pairs, rename, unpaired};
+use fwit_report::run::summary;
 use fwit_report::run::view::Measure;
 
 use crate::files::{self, Run};
@@ -25,6 +27,7 @@ pub fn carry_out(flags: &CompareFlags) -> Result<()> {
         runs.extend(files::only_runs(group.path(), group.open(&flags.read)?)?);
     }
     ensure!(runs.len() >= 2, "a comparison takes two runs or more: name another file");
+    pair(&mut runs, &flags.pair)?;
     let comparison = compared(&runs);
     let runs: Vec<_> = runs.iter().map(|run| &run.view).collect();
     let looks: Vec<_> = (0..runs.len()).map(Look::of_place).collect();
@@ -43,6 +46,32 @@ pub fn carry_out(flags: &CompareFlags) -> Result<()> {
         let mut sheet = Sheet::new(terminal::width());
         show::document::write(&mut sheet, &document, |_| ());
         terminal::print(&sheet.text())?;
+    }
+    Ok(())
+}
+
+/// Renames operations of the later runs. `names` has two names per pair.
+fn pair(runs: &mut [Run], names: &[String]) -> Result<()> {
+    let offered = unpaired(&runs.iter().map(|run| run.view.op_names()).collect::<Vec<_>>());
+    let mut pairs = Pairs::new();
+    for [other, first] in names.as_chunks().0 {
+        let can_be = |(op, partners): (&&str, &Vec<&str>)| {
+            format!("“{op}” with “{}”", partners.join("” or “"))
+        };
+        ensure!(
+            offered.get(other.as_str()).is_some_and(|partners| partners.contains(&first.as_str())),
+            "--pair: “{other}” can't be paired with “{first}”. Possible pairs: {}",
+            if offered.is_empty() {
+                "none".into()
+            } else {
+                offered.iter().map(can_be).collect::<Vec<_>>().join("; ")
+            }
+        );
+        pairs.insert(other.clone(), first.clone());
+    }
+    for run in runs.iter_mut().skip(1).filter(|_| !pairs.is_empty()) {
+        rename(&mut run.file, &pairs);
+        run.view = summary::view(&run.file);
     }
     Ok(())
 }

@@ -76,6 +76,21 @@ pub async fn answers(url: &str) -> bool {
     wasm_bindgen_futures::JsFuture::from(window.fetch_with_str_and_init(url, &init)).await.is_ok()
 }
 
+/// Removes the element with this id.
+pub fn remove(id: &str) {
+    if let Some(element) = document().and_then(|d| d.get_element_by_id(id)) {
+        element.remove();
+    }
+}
+
+/// Removes the content of an element, and returns the element.
+#[cfg(feature = "split")]
+pub fn emptied(selector: &str) -> Option<HtmlElement> {
+    let element = document()?.query_selector(selector).ok()??;
+    element.set_text_content(None);
+    element.dyn_into().ok()
+}
+
 /// Sets the tab's title.
 pub fn set_title(title: &str) {
     if let Some(document) = document() {

@@ -25,8 +25,9 @@ use crate::browser::{document, prefs};
 use fwit_present::compared_runs::ComparedRuns;
 use fwit_present::route::{Prefill, Route, TrendOf};
 
-/// Puts the page into the document's body.
+/// Replaces the frame of index.html with the page.
 pub fn mount() {
+    document::remove("start");
     leptos::mount::mount_to_body(Page);
 }
 

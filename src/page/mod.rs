@@ -30,6 +30,8 @@ mod load;
 mod notices;
 mod parts;
 mod plan_form;
+#[cfg(feature = "split")]
+mod preview;
 mod published;
 mod result;
 mod sections;
@@ -38,4 +40,25 @@ mod state;
 mod trend;
 mod watch;
 
-pub use frame::mount;
+/// Shows the page.
+#[cfg(not(feature = "split"))]
+pub fn start() {
+    frame::mount();
+}
+
+/// Shows the result in a link, if there is one. The whole page follows when its code has arrived.
+#[cfg(feature = "split")]
+#[allow(unsafe_code, reason = "`wasm_split` imports the function from the second file")]
+pub fn start() {
+    /// Code that only this function reaches goes into the second file of the program.
+    #[wasm_split_helpers::wasm_split(rest)]
+    fn whole_page() {
+        frame::mount();
+    }
+
+    let preview = preview::show();
+    wasm_bindgen_futures::spawn_local(async move {
+        whole_page().await;
+        drop(preview);
+    });
+}

@@ -9,6 +9,7 @@ use super::parts::{Icon, MethodLink};
 use super::state::Notices;
 use crate::browser::environment::local_time_and_zone;
 use crate::browser::files;
+use crate::browser::listener::Listener;
 use fwit_export::Form;
 use fwit_present::document::{Document, Section};
 use fwit_present::view_state::Tab;
@@ -23,7 +24,8 @@ pub fn byline(document: Memo<Document>) -> impl IntoView {
     view! { <p class="hint">{text}</p> }
 }
 
-/// The page shows one tab at a time. Hidden tabs are laid out too, because a printed page has all.
+/// The page shows one tab at a time. A tab is built when it is first opened, or before printing,
+/// because a printed page has all.
 #[component]
 pub fn DocumentView(
     document: Memo<Document>,
@@ -47,9 +49,20 @@ pub fn DocumentView(
             </button>
         }
     };
+    let was_printed = RwSignal::new(false);
+    StoredValue::new_local(Listener::on_window("beforeprint", move |_| was_printed.set(true)));
+    let built = Memo::new(move |before: Option<&Vec<Tab>>| {
+        let mut built = before.cloned().unwrap_or_default();
+        let wanted = if was_printed.get() { Some(Tab::All) } else { open.get() };
+        built.extend(wanted.filter(|tab| !built.contains(tab)));
+        built
+    });
     let outline = move || {
+        let (built, document) = (built.read(), document.read());
+        let is_built =
+            |section: &&Section| built.contains(&section.tab) || built.contains(&Tab::All);
         let empty = |section: &Section| Section { blocks: Vec::new(), ..*section };
-        document.read().sections.iter().map(empty).collect::<Vec<_>>()
+        document.sections.iter().filter(is_built).map(empty).collect::<Vec<_>>()
     };
     let section = move |Section { id, tab, heading, method, ignores_selection, .. }: Section| {
         let content = move || {

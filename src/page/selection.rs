@@ -7,7 +7,7 @@ use leptos::prelude::*;
 
 use super::blocks::plain;
 use super::state::{Library, ResultFilters};
-use fwit_messages::{Opened, RunKey};
+use fwit_messages::Opened;
 use fwit_present::document::{Block, Link, Table, pictures};
 use fwit_present::selection::{SelectionLine, about, lines};
 use fwit_present::slowest;
@@ -22,7 +22,7 @@ pub fn SelectionPanel(run: Arc<Opened>, looked: ResultFilters) -> impl IntoView 
     let ResultFilters { measure, ops, nodes, .. } = looked;
     let wanted = Memo::new(move |_| looked.selection());
     let found = RwSignal::new(None::<Result<Arc<Selected>, String>>);
-    let (whole_run, key) = (run.clone(), RunKey::of(&run));
+    let whole_run = run.clone();
     let busy = StoredValue::new(false);
     Effect::new(move |_| {
         if wanted.with(Selection::is_all) {
@@ -34,13 +34,13 @@ pub fn SelectionPanel(run: Arc<Opened>, looked: ResultFilters) -> impl IntoView 
             return;
         }
         busy.set_value(true);
-        let (run, key) = (whole_run.clone(), key.clone());
+        let run = whole_run.clone();
         leptos::task::spawn_local(async move {
             let mut last = None;
             while let Some(selection) = wanted.try_get_untracked().filter(|s| !s.is_all())
                 && last.as_ref() != Some(&selection)
             {
-                let result = library.select((&run, key.clone()), selection.clone()).await;
+                let result = library.analysis().select(&run, selection.clone()).await;
                 found.try_set(Some(result.map(Arc::new)));
                 last = Some(selection);
             }

@@ -18,13 +18,24 @@ fn target() -> Result<PathBuf> {
 /// The command that compiles the page's program. Installs the Rust target for it if it is missing
 /// and rustup is there.
 pub fn compile_page(profile: Profile) -> Result<Command> {
+    cargo_for_page("build", profile)
+}
+
+/// The command that lints the page's and the workers' program.
+pub fn lint_page() -> Result<Command> {
+    let mut command = cargo_for_page("clippy", Profile::Page)?;
+    command.args(["--package", "fwit-worker"]);
+    Ok(command)
+}
+
+fn cargo_for_page(subcommand: &str, profile: Profile) -> Result<Command> {
     let root = workspace::root()?;
     if !has_target(&root)? && on_path("rustup").is_some() {
         eprintln!("Adding the Rust target {TARGET} (a download of some 20 MB)");
         let mut add = Command::new("rustup");
         process::must_run(add.args(["target", "add", TARGET]).current_dir(&root))?;
     }
-    compile(&root, &target()?, profile)
+    compile(subcommand, &root, &target()?, profile)
 }
 
 /// Makes the page in `dist` from the compiled program. Returns that folder.
@@ -52,5 +63,5 @@ pub fn cluster() -> Command {
 
 /// The commands that build the page's program and `fwit-bindgen`, which converts it for the web.
 pub fn page_in_parts(profile: Profile) -> Result<[Command; 2]> {
-    Ok([compile_page(profile)?, compile_bindgen(&workspace::root()?, &target()?)])
+    Ok([compile_page(profile)?, compile_bindgen(&workspace::root()?, &target()?, profile)])
 }

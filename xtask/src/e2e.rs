@@ -7,7 +7,7 @@ use anyhow::{Result, bail};
 use fwit_builder::Profile;
 
 use crate::browser::{Browser, Firefox};
-use crate::tools::cargo;
+use crate::tools::{cargo, workspace_cargo};
 use crate::{build, process, workspace};
 
 /// Sets the environment variables that name the built programs, the page and the browsers.
@@ -66,20 +66,27 @@ pub fn with_page(page: &Path, name: &str) -> Result<()> {
 }
 
 fn tests(name: &str, change: impl FnOnce(&mut Command) -> &mut Command) -> Result<()> {
-    process::show_and_run(cargo().args(TESTS).args(PROGRAMS).arg("--no-run"))?;
-    let found = process::output_of(cargo().args(TESTS).args(["--", "--list", name]));
+    process::show_and_run(&mut compile())?;
+    let found = process::output_of(command().args(["--", "--list", name]));
     if !found.is_some_and(|list| list.contains(": test")) {
         bail!("no end-to-end test has `{name}` in its name");
     }
-    let mut command = cargo();
-    command.args(TESTS).args(["--", "--test-threads=1", "--nocapture", "--include-ignored", name]);
+    let mut command = command();
+    command.args(["--", "--test-threads=1", "--nocapture", "--include-ignored", name]);
     process::show_and_run(change(environment(&mut command, &Browser::ready()?)?))
 }
 
-/// The end-to-end tests, in the same selection as the native tests, so that cargo reuses their
-/// builds.
-pub const TESTS: [&str; 5] = ["test", "--locked", "--workspace", "--test", "e2e"];
+/// The command that runs the end-to-end tests.
+pub fn command() -> Command {
+    let mut command = workspace_cargo("test");
+    command.args(["--test", "e2e"]);
+    command
+}
 
-/// Tests of the packages whose programs the end-to-end tests run. Cargo builds the programs with
-/// them.
-pub const PROGRAMS: [&str; 6] = ["--test", "cluster", "--test", "gateway", "--test", "cli"];
+/// The command that compiles the end-to-end tests and the programs that they run. Cargo builds a
+/// package's programs with its tests.
+pub fn compile() -> Command {
+    let mut command = command();
+    command.args(["--test", "cluster", "--test", "gateway", "--test", "cli", "--no-run"]);
+    command
+}

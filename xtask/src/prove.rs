@@ -333,8 +333,7 @@ pub fn run_subset() -> Result<()> {
 
 /// Like [`run_subset`], for a caller that already handles signals.
 pub fn subset_of_ci() -> Result<()> {
-    // The same selection as `cargo test --workspace`, so that cargo reuses its builds.
-    process::must_run(cargo().args(["build", "--locked", "--workspace", "--examples"]))?;
+    process::must_run(crate::tools::workspace_cargo("build").arg("--examples"))?;
     let built = workspace::target()?.join("debug/examples");
     let short = ALL.iter().filter_map(|proof| Some((proof.name, proof.ci.as_ref()?)));
     short.into_iter().try_for_each(|(name, how)| {

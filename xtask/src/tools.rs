@@ -22,6 +22,17 @@ pub fn cargo() -> Command {
     command
 }
 
+/// Cargo's arguments that make Clippy the compiler of this workspace's crates. One build then gives
+/// both the lints and the programs.
+pub const WITH_LINTS: [&str; 2] = ["--config", "build.rustc-workspace-wrapper = 'clippy-driver'"];
+
+/// A command of cargo for all packages, in the one build that all tests share.
+pub fn workspace_cargo(subcommand: &str) -> Command {
+    let mut command = cargo();
+    command.args([subcommand, "--locked", "--workspace"]).args(WITH_LINTS);
+    command
+}
+
 /// The first program of this name on PATH.
 pub fn on_path(program: &str) -> Option<PathBuf> {
     let file = format!("{program}{}", env::consts::EXE_SUFFIX);

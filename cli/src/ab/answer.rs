@@ -1,7 +1,7 @@
 //! What a comparison of two builds found, in one line.
 
-use fwit_present::experiment::{interval, value};
-use fwit_quantities::ratio::{Kind, is_factor, ratio_words};
+use fwit_present::experiment::{value};
+use fwit_quantities::ratio::{Kind, is_multiple, ratio_words};
 use fwit_quantities::units::three_digits;
 use fwit_report::experiment::view::{
     ComparisonFile, ExperimentView, MetricFile, MetricUnit, VerdictName,
@@ -54,20 +54,24 @@ fn largest(list: Vec<&MetricFile>) -> Option<&MetricFile> {
 fn difference(b: &str, m: &MetricFile) -> String {
     let kind = kind(m.unit);
     let words = ratio_words(m.ratio, kind);
-    let what = match (m.unit == MetricUnit::Micros, is_factor(m.ratio)) {
+    let what = match (m.unit == MetricUnit::Micros, is_multiple(m.ratio)) {
         (true, true) => format!("{b} takes"),
         (true, false) => format!("{b} is"),
         (false, _) => format!("The {} of {b} is", m.name),
     };
     let name = if m.unit == MetricUnit::Micros { format!("{} is ", m.name) } else { String::new() };
     let [now, before] = [m.b, m.a].map(|v| value(m.unit, v));
-    format!("{what} {words} ({}): {name}{now} instead of {before}.", interval(m.ci95))
+    format!("{what} {words} ({}): {name}{now} instead of {before}.", range(m))
 }
 
 /// `read p50 is 12 % faster`.
 fn short(m: &MetricFile) -> String {
     let kind = kind(m.unit);
-    format!("{} is {} ({})", m.name, ratio_words(m.ratio, kind), interval(m.ci95))
+    format!("{} is {} ({})", m.name, ratio_words(m.ratio, kind), range(m))
+}
+
+fn range(m: &MetricFile) -> String {
+    m.ci95.map_or_else(|| "–".into(), |[low, high]| kind(m.unit).range(low, high))
 }
 
 pub fn kind(unit: MetricUnit) -> Kind {

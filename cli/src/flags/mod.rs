@@ -392,6 +392,10 @@ pub struct CompareFlags {
     /// Print the comparison as Markdown
     #[arg(long)]
     pub markdown: bool,
+    /// Compare the operation OTHER of the later runs with the operation FIRST of the first run. May
+    /// be repeated
+    #[arg(long, num_args = 2, value_names = ["OTHER", "FIRST"])]
+    pub pair: Vec<String>,
     #[command(flatten)]
     pub read: ReadFlags,
 }

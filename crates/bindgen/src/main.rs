@@ -1,6 +1,6 @@
-//! `fwit-bindgen PROGRAM OUT NAME`: works like the command `wasm-bindgen`, in the version that the
-//! page needs. It is a separate program so that it compiles at the same time as the page, not
-//! before it.
+//! `fwit-bindgen PROGRAM OUT NAME [split]`: works like the command `wasm-bindgen`, in the version
+//! that the page needs. It is a separate program so that it compiles at the same time as the page,
+//! not before it.
 
 use std::env;
 use std::path::PathBuf;
@@ -11,12 +11,32 @@ use wasm_bindgen_cli_support::Bindgen;
 fn main() -> Result<()> {
     let mut paths = env::args_os().skip(1).map(PathBuf::from);
     let mut next = |name| paths.next().with_context(|| format!("{name} is missing"));
-    let (program, out) = (next("PROGRAM")?, next("OUT")?);
-    Bindgen::new()
+    let (program, out, name) = (next("PROGRAM")?, next("OUT")?, next("NAME")?);
+    #[cfg(feature = "split")]
+    let program = if paths.next().is_some() { split(&program, &out)? } else { program };
+    let mut output = Bindgen::new()
         .input_path(&program)
-        .out_name(&next("NAME")?.to_string_lossy())
+        .out_name(&name.to_string_lossy())
         .web(true)?
         .typescript(false)
-        .generate(&out)
-        .with_context(|| format!("wasm-bindgen cannot read {}", program.display()))
+        .generate_output()
+        .with_context(|| format!("wasm-bindgen cannot read {}", program.display()))?;
+    // The linker's relocations are only for the split.
+    let sections = &mut output.wasm_mut().customs;
+    let names: Vec<String> = sections.iter().map(|(_, section)| section.name().into()).collect();
+    for name in names.iter().filter(|name| *name == "linking" || name.starts_with("reloc.")) {
+        sections.remove_raw(name);
+    }
+    output.emit(&out)
+}
+
+/// Writes the second file of the program to `out`. Returns the path of the first.
+#[cfg(feature = "split")]
+fn split(program: &std::path::Path, out: &std::path::Path) -> Result<PathBuf> {
+    let (bytes, first) = (std::fs::read(program)?, out.with_extension("wasm"));
+    let mut options = wasm_split_cli_support::Options::new(&bytes);
+    (options.output_dir, options.main_out_path) = (out, &first);
+    wasm_split_cli_support::transform(options)
+        .map_err(|error| anyhow::anyhow!("cannot split {}: {error:#}", program.display()))?;
+    Ok(first)
 }

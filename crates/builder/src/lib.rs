@@ -10,11 +10,11 @@
 //! Tests: beside the code; `tests/e2e/tests/dist.rs` in a browser.
 
 mod assets;
+mod bundle;
 mod folder;
 mod hosted;
 mod manual;
 mod program;
-mod worker;
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -47,6 +47,10 @@ const HOSTED: [(&str, &str); 2] = [
 /// The files of the program, as wasm-bindgen writes them. The page's script begins with the first.
 const GLUE: &str = "page.js";
 const PROGRAM: &str = "page_bg.wasm";
+/// The second file of a split program, and the script that loads it. `files/rest.js` replaces the
+/// script, because it must check the file's digest, and accept any content type.
+const REST: &str = "split_rest.wasm";
+const REST_LOADER: &str = "__wasm_split.js";
 const WORKER_GLUE: &str = "fwit-worker.js";
 const WORKER_PROGRAM: &str = "fwit-worker_bg.wasm";
 
@@ -78,15 +82,11 @@ pub fn finish(root: &Path, target: &Path, profile: Profile, out: &Path) -> Resul
     });
     let (mut files, mut workers) = (page?, workers.ok().context("wasm-bindgen has failed")??);
     let module = |address: &str| text(&workers, address.trim_start_matches("./")).ok();
-    let worker = worker::one_file(assets.file(WORKER)?, text(&workers, WORKER_GLUE)?, module)
+    let worker = bundle::one_file(assets.file(WORKER)?, text(&workers, WORKER_GLUE)?, module)
         .context("cannot make the worker one file")?;
     files.extend(workers.remove_entry(WORKER_PROGRAM));
-    let glue = text(&files, GLUE)?;
-    let program = files.get(PROGRAM).with_context(|| format!("there is no {PROGRAM}"))?;
-    // One file, so that one digest covers all of it.
-    let hooks = assets.file(START)?.replace("export default", "const hooks =");
-    let load = LOAD.replace("@BYTES@", &program.len().to_string());
-    let script = format!("{glue}{hooks}{load}");
+    let script = script(&files, assets.file(START)?)?;
+    files.retain(|name, _| name.ends_with(".wasm"));
     files.insert(GLUE.into(), script.into());
     files.insert("style.css".into(), assets.styles.clone().into());
     for (name, text) in HOSTED {
@@ -111,6 +111,26 @@ pub fn finish(root: &Path, target: &Path, profile: Profile, out: &Path) -> Resul
     Ok(build)
 }
 
+/// The page's script. It is one file, so that one digest covers all of it.
+fn script(files: &Files, hooks: &str) -> Result<String> {
+    let module = |address: &str| match address.trim_start_matches("./") {
+        REST_LOADER => Some(include_str!("../files/rest.js")),
+        name => text(files, name).ok(),
+    };
+    let glue = bundle::with_imports(text(files, GLUE)?, module)?;
+    let bytes: usize =
+        [PROGRAM, REST].iter().filter_map(|name| files.get(*name)).map(Vec::len).sum();
+    let load = LOAD
+        .replace("@BYTES@", &bytes.to_string())
+        .replace("@REST@", &files.get(REST).map(|rest| digest(rest)).unwrap_or_default());
+    Ok(glue + &hooks.replace("export default", "const hooks =") + &load)
+}
+
+/// The value of an attribute `integrity`.
+fn digest(bytes: &[u8]) -> String {
+    format!("sha384-{}", BASE64.encode(Sha384::digest(bytes)))
+}
+
 fn text<'a>(files: &'a Files, name: &str) -> Result<&'a str> {
     Ok(std::str::from_utf8(files.get(name).with_context(|| format!("there is no {name}"))?)?)
 }
@@ -130,9 +150,9 @@ fn head(build: &str, files: &Files) -> Result<String> {
         (GLUE, "<script type=\"module\" src="),
     ] {
         let bytes = files.get(name).with_context(|| format!("there is no {name}"))?;
-        let digest = BASE64.encode(Sha384::digest(bytes));
+        let digest = digest(bytes);
         let end = if link.starts_with("<script") { "></script>" } else { " />" };
-        writeln!(head, "    {link}\"./{build}/{name}\" integrity=\"sha384-{digest}\"{end}")?;
+        writeln!(head, "    {link}\"./{build}/{name}\" integrity=\"{digest}\"{end}")?;
     }
     Ok(head)
 }

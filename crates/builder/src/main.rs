@@ -8,7 +8,7 @@ use std::env;
 use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, ensure};
-use fwit_builder::{AT, Profile, compile, finish, host, write_manual};
+use fwit_builder::{AT, Profile, compile, compile_bindgen, finish, host, write_manual};
 
 fn main() -> Result<()> {
     if env::args_os().nth(1).is_some_and(|word| word == "manual") {
@@ -20,7 +20,11 @@ fn main() -> Result<()> {
     let mut paths = env::args_os().skip(1).map(PathBuf::from);
     let mut next = |name| paths.next().with_context(|| format!("{name} is missing"));
     let (root, target, out) = (next("ROOT")?, next("TARGET")?, next("OUT")?);
-    let status = compile(&root, &target, Profile::Page)?.status().context("cannot run cargo")?;
+    let mut page =
+        compile("build", &root, &target, Profile::Page)?.spawn().context("cannot run cargo")?;
+    // At the same time, because linking uses only one core. `finish` reports an error.
+    let _ = compile_bindgen(&root, &target, Profile::Page).status();
+    let status = page.wait()?;
     ensure!(status.success(), "the page does not build: {status}");
     let built = target.join("built");
     finish(&root, &target, Profile::Page, &built)?;

@@ -21,7 +21,7 @@ pub const TARGET: &str = "wasm32-unknown-unknown";
 pub enum Profile {
     /// Fast to build after a change.
     Dev,
-    /// Small and fast, for hosted pages.
+    /// Small and fast, for hosted pages. The program has two files: see `src/page/preview.rs`.
     Page,
 }
 
@@ -35,11 +35,12 @@ impl Profile {
     }
 }
 
-/// The command that compiles the program into the folder `target`.
+/// The command that compiles the program into the folder `target`. `subcommand` is `build` or
+/// `clippy`.
 ///
 /// # Errors
 /// When this Rust can't compile for WebAssembly. The error has the command that adds the target.
-pub fn compile(root: &Path, target: &Path, profile: Profile) -> Result<Command> {
+pub fn compile(subcommand: &str, root: &Path, target: &Path, profile: Profile) -> Result<Command> {
     if !has_target(root)? {
         bail!(
             "this Rust cannot compile for {TARGET}. Add it with `rustup target add {TARGET}`, or \
@@ -48,18 +49,23 @@ pub fn compile(root: &Path, target: &Path, profile: Profile) -> Result<Command> 
     }
     let mut command = cargo(root);
     command
-        .args(["build", "--locked", "--package", "fwit-page"])
+        .args([subcommand, "--locked", "--package", "fwit-page"])
         .args(["--profile", profile.names()[0], "--target", TARGET, "--target-dir"])
         .arg(target);
+    if profile == Profile::Page {
+        let relocations = format!("target.{TARGET}.rustflags = ['-Clink-arg=--emit-relocs']");
+        command.args(["--features", "split", "--config", &relocations]);
+    }
     Ok(command)
 }
 
 /// The command that compiles the program `fwit-bindgen`, which [`files`] runs. It uses a separate
 /// target folder, so that it can compile at the same time as the page.
-pub fn compile_bindgen(root: &Path, target: &Path) -> Command {
+pub fn compile_bindgen(root: &Path, target: &Path, profile: Profile) -> Command {
     let mut command = cargo(root);
     command.args(["build", "--locked", "--package", "fwit-bindgen", "--target-dir"]);
     command.arg(target.join(BINDGEN));
+    command.args((profile == Profile::Page).then_some("--features=split"));
     command
 }
 
@@ -93,9 +99,10 @@ pub fn files(
         ensure!(status.success(), "{command:?} failed: {status}");
         Ok(())
     };
-    run(compile_bindgen(root, target).arg("--quiet"))?;
+    run(compile_bindgen(root, target, profile).arg("--quiet"))?;
     let bindgen = target.join(BINDGEN).join("debug/fwit-bindgen").with_extension(EXE_EXTENSION);
-    run(Command::new(bindgen).args([&compiled, &out]).arg(name))?;
+    let split = (profile == Profile::Page && package == "fwit-page").then_some("split");
+    run(Command::new(bindgen).args([&compiled, &out]).arg(name).args(split))?;
     folder::read(&out)
 }
 

@@ -95,7 +95,7 @@ impl Marks {
     }
 
     /// Returns the marks behind the data, and adds labels and lanes to `over`. If a picture fills
-    /// the plot, spans have edges but no fill.
+    /// the plot, spans have edges, and excluded ones fade it.
     pub fn items(
         &self,
         frame: &Frame,
@@ -106,9 +106,6 @@ impl Marks {
         let plot = frame.plot;
         let mut items = Vec::new();
         for r in &self.regions {
-            if over_picture && r.kind == RegionKind::Excluded {
-                continue;
-            }
             let Some(rect) = across(frame, r.from, r.to) else { continue };
             match r.kind {
                 RegionKind::Disturbed => {
@@ -117,6 +114,10 @@ impl Marks {
                     items.push(Item::Rects { rects: vec![line], fill });
                 }
                 _ if over_picture => {
+                    if r.kind == RegionKind::Excluded {
+                        let fill = Fill::faded(ColourName::Surface, 0.65);
+                        items.push(Item::Rects { rects: vec![rect], fill });
+                    }
                     let edge = |x| [Point::new(x, plot.y), Point::new(x, plot.bottom())];
                     let ends = vec![edge(rect.x), edge(rect.right())];
                     items.push(Item::Segments { ends, stroke: Stroke::hair(ColourName::Muted) });
@@ -131,7 +132,9 @@ impl Marks {
                 }
             }
             if r.kind == RegionKind::Excluded {
-                over.extend(caption(&r.label, rect.x + 3.0, plot.right(), plot.y + 2.0, measure));
+                // On a picture, the label is readable only where the picture is faded.
+                let right = if over_picture { rect.right() } else { plot.right() };
+                over.extend(caption(&r.label, rect.x + 3.0, right, plot.y + 2.0, measure));
             }
         }
         self.lanes(frame, measure, over);

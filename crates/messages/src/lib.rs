@@ -22,6 +22,7 @@ use fwit_engine::live_run::CannotStart;
 use fwit_engine::trial::TrialStep;
 use fwit_report::experiment::view::{ExperimentView, Progress};
 use fwit_report::run::intervals::RunIntervals;
+use fwit_report::run::pairs::Pairs;
 use fwit_report::run::select::{Selected, Selection};
 use fwit_report::run::view::{Calibration, Disturbance, Live, Measure, RunView};
 
@@ -204,6 +205,13 @@ questions! {
         /// The run's file, as in [`Select`].
         json: Option<String>,
         selection: Selection,
+    } -> Box<Opened>;
+    /// Give a run's operations the names that they have in the baseline of a comparison.
+    Paired {
+        run: RunKey,
+        /// The run's file, as in [`Select`].
+        json: Option<String>,
+        pairs: Pairs,
     } -> Box<Opened>;
     /// Write a run in another format.
     Export {

@@ -28,9 +28,10 @@ const SHIFTED: f64 = 2.0;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Answer {
-    /// Nodes that failed, and the medians. Empty if there were no answers.
+    /// The effect of a fault; otherwise nodes that failed, and the medians. Empty if there were no
+    /// answers.
     pub headline: String,
-    /// The largest part of the time, if it is large enough to mention.
+    /// The largest part of the time, if it is large enough to mention. After a fault, the medians.
     pub cause: Option<String>,
     /// Whether reads might be faster at other nodes than the leader, which an experiment can show.
     pub near_reads: bool,
@@ -61,6 +62,9 @@ pub fn answer(run: &RunView) -> Answer {
     let (cause, near_reads) = slow_node.map(|text| (text, false)).or_else(leader).unzip();
     let speed = shifted.or_else(|| speed(run)).unwrap_or_else(|| crate::sentence::outcome(run));
     let headline = failing(run).into_iter().chain([speed]).collect::<Vec<_>>().join(" ");
+    if let Some(fault) = crate::happened::fault(run) {
+        return Answer { headline: fault, cause: Some(headline), near_reads: false };
+    }
     Answer { headline, cause, near_reads: near_reads.unwrap_or_default() }
 }
 
@@ -360,5 +364,32 @@ mod tests {
         let headline =
             "Requests took 406 ms before “pause n1”, and 24.0 ms after it (medians).".into();
         assert_eq!(answer(&run), Answer { headline, ..Answer::default() });
+    }
+
+    #[test]
+    fn the_worst_fault_is_the_answer() {
+        use fwit_report::run::view::{
+            Episode, EventKind, Gap, Leadership, Recovery, TimelineEvent,
+        };
+        let mut run = run();
+        let mut add = |words: &str, at_s, kind, recovery| {
+            let (words, until_s) = (words.to_string(), at_s);
+            run.timeline.push(TimelineEvent { at_s, until_s, kind, words: words.clone() });
+            run.episodes.push(Episode { words, at_s, until_s, recovery, ..Episode::default() });
+            answer(&run)
+        };
+        let plain = add("deployed", 3.0, EventKind::Note, Recovery::Unknown).headline;
+        assert!(plain.starts_with("Reads take"), "{plain}");
+        let harmless = add("pause n3", 5.0, EventKind::Fault, Recovery::Undisturbed);
+        assert_eq!(harmless.headline, "After “pause n3” at 0:05, throughput stayed above 90 %.");
+        assert_eq!(harmless.cause, Some(plain));
+        add("kill n1", 12.0, EventKind::Fault, Recovery::After(3.0));
+        let gaps = vec![Gap { from_s: 11.9, until_s: 13.1 }, Gap { from_s: 19.0, until_s: 21.0 }];
+        run.leadership = Some(Leadership { gaps, ..Leadership::default() });
+        assert_eq!(
+            answer(&run).headline,
+            "After “kill n1” at 0:12, no write was acknowledged for 1.20 s, and throughput \
+             recovered in 3.00 s. This was the worst of 2 faults."
+        );
     }
 }

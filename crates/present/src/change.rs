@@ -1,7 +1,7 @@
 //! How a run's value differs from the baseline's, in the same words on the page and in exports.
 //! Words show it, so that nobody depends on colours.
 
-use fwit_quantities::ratio::{ratio_range, ratio_signs};
+use fwit_quantities::ratio::ratio_signs;
 use fwit_quantities::units::three_digits;
 use fwit_report::run::compare::{Change, Metric, Tendency, Unit};
 
@@ -51,18 +51,18 @@ impl ChangeWords {
                 "{} by {size}",
                 if change.difference < 0.0 { "lower" } else { "higher" }
             ),
-            interval: change.interval.map(|ends| interval(ends, change.control)),
+            interval: change.interval.map(|ends| interval(metric.unit, ends, change.control)),
         }
     }
 }
 
-fn interval([low, high]: [f64; 2], control: Option<f64>) -> (String, String) {
+fn interval(unit: Unit, [low, high]: [f64; 2], control: Option<f64>) -> (String, String) {
     let held = if low <= 1.0 && high >= 1.0 { " It holds no change as well." } else { "" };
     let mut title = format!("95 % interval of the change.{held} {}", SECTIONS.title());
     if let Some(moved) = control {
         title += &format!("\n{}: {} by itself.", CONTROL.name, ratio_signs(moved));
     }
-    (ratio_range(low, high), title)
+    (unit.words().range(low, high), title)
 }
 
 #[cfg(test)]

@@ -13,6 +13,7 @@ use fwit_chart::figure::Sign;
 use fwit_chart::scene::{Dash, Shape};
 use fwit_model::protocol::encode_query;
 use fwit_report::run::compare::letter;
+use fwit_report::run::pairs::Pairs;
 
 /// Most runs in one chart: there are no more colours and signs.
 pub const COMPARED_MAX: usize = SERIES;
@@ -83,12 +84,15 @@ pub struct ComparedRun {
 
 /// The runs of a comparison; the first is the baseline.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ComparedRuns(Vec<ComparedRun>);
+pub struct ComparedRuns {
+    list: Vec<ComparedRun>,
+    pub pairs: Pairs,
+}
 
 impl From<Vec<String>> for ComparedRuns {
     fn from(ids: Vec<String>) -> ComparedRuns {
         let side = |(n, id)| ComparedRun { id, look: Look::of_place(n) };
-        ComparedRuns(ids.into_iter().enumerate().map(side).collect())
+        ComparedRuns { list: ids.into_iter().enumerate().map(side).collect(), pairs: Pairs::new() }
     }
 }
 
@@ -106,7 +110,7 @@ impl ComparedRuns {
             let value = list.get(n)?.parse::<usize>().ok()?;
             (1..=SERIES).contains(&value).then(|| value - 1)
         };
-        for (n, side) in compared_runs.0.iter_mut().enumerate() {
+        for (n, side) in compared_runs.list.iter_mut().enumerate() {
             let look = &mut side.look;
             if let Some(name) = names.get(n) {
                 look.name = name.chars().take(NAME_MAX).collect();
@@ -119,12 +123,12 @@ impl ComparedRuns {
 
     /// The runs.
     pub fn list(&self) -> &[ComparedRun] {
-        &self.0
+        &self.list
     }
 
     /// Their ids.
     pub fn ids(&self) -> Vec<String> {
-        self.0.iter().map(|side| side.id.clone()).collect()
+        self.list.iter().map(|side| side.id.clone()).collect()
     }
 
     /// How the runs are shown, in order. A run without a name gets the letter of its position.
@@ -133,7 +137,7 @@ impl ComparedRuns {
             "" => Look { name: letter(n), ..side.look.clone() },
             _ => side.look.clone(),
         };
-        self.0.iter().enumerate().map(look).collect()
+        self.list.iter().enumerate().map(look).collect()
     }
 
     /// Like [`ComparedRuns::looks`], but a run without its own label gets the part of its name that
@@ -154,24 +158,27 @@ impl ComparedRuns {
     /// Moves a run to another position. The others keep their order. The run at the first position
     /// is the baseline.
     pub fn moved(&self, from: usize, to: usize) -> ComparedRuns {
-        let mut list = self.0.clone();
+        let mut list = self.list.clone();
         if from < list.len() && to < list.len() {
             let side = list.remove(from);
             list.insert(to, side);
         }
-        ComparedRuns(list)
+        ComparedRuns { list, pairs: self.pairs.clone() }
     }
 
     /// Removes a run.
     pub fn without(&self, n: usize) -> ComparedRuns {
-        let kept = self.0.iter().enumerate().filter(|(i, _)| *i != n);
-        ComparedRuns(kept.map(|(_, side)| side.clone()).collect())
+        let kept = self.list.iter().enumerate().filter(|(i, _)| *i != n);
+        ComparedRuns {
+            list: kept.map(|(_, side)| side.clone()).collect(),
+            pairs: self.pairs.clone(),
+        }
     }
 
     /// Changes how a run is shown.
     pub fn with_look(&self, n: usize, change: impl FnOnce(&mut Look)) -> ComparedRuns {
         let mut compared_runs = self.clone();
-        if let Some(side) = compared_runs.0.get_mut(n) {
+        if let Some(side) = compared_runs.list.get_mut(n) {
             change(&mut side.look);
         }
         compared_runs
@@ -193,12 +200,12 @@ fn what_differs(names: &[&str]) -> Vec<String> {
 
 impl fmt::Display for ComparedRuns {
     /// `ID,ID`, followed by a query for values that differ from the defaults:
-    /// `?names=…&colors=…&lines=…`.
+    /// `?names=…&colors=…&lines=…&pairs=…`. `pairs` has two names per pair.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.ids().join(","))?;
         let mut mark = '?';
         let mut list = |name: &str, value_of: fn(&Look) -> String| {
-            let values: Vec<String> = self.0.iter().map(|side| value_of(&side.look)).collect();
+            let values: Vec<String> = self.list.iter().map(|side| value_of(&side.look)).collect();
             let places = (0..values.len()).map(|n| value_of(&Look::of_place(n)));
             if values.iter().cloned().eq(places) {
                 return Ok(());
@@ -208,7 +215,10 @@ impl fmt::Display for ComparedRuns {
         };
         list("names", |look| encode_query(&look.name))?;
         list("colors", |look| (look.color + 1).to_string())?;
-        list("lines", |look| (look.sign + 1).to_string())
+        list("lines", |look| (look.sign + 1).to_string())?;
+        let names = self.pairs.iter().flat_map(|(from, to)| [from, to]);
+        let names: Vec<String> = names.map(|name| encode_query(name)).collect();
+        if names.is_empty() { Ok(()) } else { write!(f, "{mark}pairs={}", names.join(",")) }
     }
 }
 

@@ -44,6 +44,11 @@ pub fn interval(ci: Option<[f64; 2]>) -> String {
     ci.map_or_else(|| "–".into(), |[low, high]| ratio_range(low, high))
 }
 
+/// The sentence to act on.
+pub fn answer<'a>(view: &ExperimentView, c: &'a ComparisonFile) -> &'a str {
+    decision(view, c).unwrap_or(c.finding())
+}
+
 /// An e-value: `21`, `>1000`; a dash if there is none.
 pub fn e_value(e: Option<f64>) -> String {
     match e {

@@ -2,9 +2,60 @@
 //! and after each event.
 
 use fwit_quantities::units::{Micros, three_digits};
-use fwit_report::run::view::{Election, Episode, Leadership, Recovery, RunView, Stretch};
+use fwit_report::run::view::{
+    Election, Episode, EventKind, Leadership, Recovery, RunView, Stretch,
+};
 
 use super::figure::{clock, count, percent};
+
+/// A time without writes belongs to a fault if it begins at most this long after the fault's end, s.
+const TAKES_EFFECT_S: f64 = 2.0;
+
+/// The effect of the worst fault in the measured time. Elections count as faults if the run caused
+/// none itself.
+pub(crate) fn fault(run: &RunView) -> Option<String> {
+    let kind = |e: &Episode| {
+        run.timeline.iter().find(|event| event.at_s == e.at_s).map(|event| event.kind)
+    };
+    let of_kind = |wanted| {
+        let measured = run.episodes.iter().filter(|e| e.until_s >= run.window.warmup_s);
+        measured.filter(|e| kind(e) == wanted).collect::<Vec<_>>()
+    };
+    let faults =
+        [Some(EventKind::Fault), None].into_iter().map(of_kind).find(|list| !list.is_empty())?;
+    let no_writes_s = |e: &Episode| {
+        let gaps = run.leadership.iter().flat_map(|leadership| &leadership.gaps);
+        let near =
+            gaps.filter(|gap| gap.until_s >= e.at_s && gap.from_s <= e.until_s + TAKES_EFFECT_S);
+        near.map(|gap| gap.until_s - gap.from_s).reduce(f64::max)
+    };
+    let harm = |e: &Episode| match e.recovery {
+        Recovery::Never => f64::INFINITY,
+        Recovery::After(s) => s.max(no_writes_s(e).unwrap_or_default()),
+        Recovery::Undisturbed | Recovery::Unknown => no_writes_s(e).unwrap_or_default(),
+    };
+    let worst = faults.iter().max_by(|a, b| harm(a).total_cmp(&harm(b)))?;
+    let writes = no_writes_s(worst).map(|s| format!("no write was acknowledged for {}", length(s)));
+    let throughput = match worst.recovery {
+        Recovery::Unknown => None,
+        Recovery::Undisturbed => writes.is_none().then(|| "throughput stayed above 90 %".into()),
+        Recovery::After(s) => Some(format!("throughput recovered in {}", length(s))),
+        Recovery::Never => Some("throughput did not recover by the end".into()),
+    };
+    let effects: Vec<String> = writes.into_iter().chain(throughput).collect();
+    let others = match faults.len() {
+        1 => String::new(),
+        n => format!(" This was the worst of {n} faults."),
+    };
+    (!effects.is_empty()).then(|| {
+        format!(
+            "After “{}” at {}, {}.{others}",
+            worst.words,
+            at(worst.at_s),
+            effects.join(", and ")
+        )
+    })
+}
 
 /// The leaders, and the effects of elections; one sentence each.
 pub fn leadership(leadership: &Leadership) -> Vec<String> {

@@ -10,7 +10,7 @@ use fwit_run::labels::Labels;
 use fwit_run::moment::rfc3339;
 
 /// Version of the card's format. Cards of other versions are created again from their runs.
-pub const CARD_VERSION: u32 = 5;
+pub const CARD_VERSION: u32 = 6;
 
 /// The kind of file that a card describes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -30,6 +30,9 @@ pub struct Card {
     /// An experiment's variants, and its number of valid pairs.
     #[serde(default)]
     pub about: String,
+    /// The first sentence of its result.
+    #[serde(default)]
+    pub answer: String,
     /// [`CARD_VERSION`] when it was written.
     pub version: u32,
     /// The run's ID.
@@ -104,6 +107,7 @@ impl Card {
         let card = Card {
             kind: CardKind::Run,
             about: String::new(),
+            answer: crate::document::run::headline(view),
             version: CARD_VERSION,
             id: view.id.clone(),
             name: view.name.clone(),
@@ -155,6 +159,12 @@ impl Card {
         let card = Card {
             kind: CardKind::Experiment,
             about,
+            answer: view
+                .comparisons
+                .first()
+                .map(|c| crate::experiment::answer(view, c))
+                .unwrap_or_default()
+                .into(),
             version: CARD_VERSION,
             id: view.id.clone(),
             name: view.name.clone(),

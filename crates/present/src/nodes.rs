@@ -12,6 +12,8 @@ const SHOWN: usize = 8;
 /// A node is slow or far from this ratio to the best other node on, if it also loses this many µs.
 const TIMES: u64 = 5;
 const LOSES_US: u64 = 10_000;
+/// Fewest answers from which a node can be called slow.
+const ANSWERS_LEAST: u64 = 20;
 
 /// A node in the form, the live view or a result.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -40,8 +42,8 @@ pub fn times_longer(us: u64, all: impl Iterator<Item = u64>) -> Option<u64> {
 
 /// A sentence if a node that got requests is much further away or slower than another.
 pub fn slowness(run: &RunView, node: &NodeFile) -> Option<String> {
-    let rows = || run.by_node.iter().filter(|row| row.answers() >= 20);
-    let row = rows().find(|row| row.node.as_ref() == Some(&node.name))?;
+    let rows = || run.by_node.iter().filter(|row| row.answers() >= ANSWERS_LEAST);
+    let row = row_of(run, node).filter(|row| row.answers() >= ANSWERS_LEAST)?;
     let distances = run.nodes.iter().filter_map(|node| node.away_us);
     let what = match node.away_us.and_then(|us| times_longer(us, distances)) {
         Some(times) => format!("is {times} times further away than the nearest node"),

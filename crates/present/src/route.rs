@@ -131,7 +131,11 @@ impl Route {
                 if ids.len() >= 2 && ids.iter().all(|id| is_id(id)) {
                     let [names, colors, lines] =
                         ["names", "colors", "lines"].map(|name| list_of(query, name));
-                    Route::Compare(ComparedRuns::read(ids, &names, &colors, &lines))
+                    let mut runs = ComparedRuns::read(ids, &names, &colors, &lines);
+                    let pairs = list_of(query, "pairs");
+                    let pairs = pairs.as_chunks().0.iter().cloned();
+                    runs.pairs = pairs.map(|[from, to]| (from, to)).collect();
+                    Route::Compare(runs)
                 } else {
                     Route::Unknown(hash.to_string())
                 }

@@ -1,15 +1,16 @@
 //! Changes as text: how a value compares with another one.
 //!
 //! May not enter: which value is better, how intervals are computed, whole sentences.
-//! Invariant: the text is symmetric. If b is "2.00 times" a, then a is "half" of b. Changes of less
-//! than half are in percent. Shares are compared by their difference in percentage points, not by a
-//! ratio.
+//! Invariant: words never have a factor below 1, because “0.48 times as long” is hard to read.
+//! Shares are compared by their difference in percentage points, not by a ratio.
 //! Tests: next to the code.
 
 use crate::units::{grouped, three_digits};
 
-/// From this ratio on, and up to its inverse, a change is shown as a factor, not in percent.
+/// From this ratio on, a change is shown as a factor, not in percent.
 const FACTOR_FROM: f64 = 1.5;
+/// Below this ratio, a decrease is shown as a fraction: −95 % and −99 % look too similar.
+const FRACTION_BELOW: f64 = 0.0995;
 
 /// The words for a kind of value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -18,7 +19,7 @@ pub struct Kind {
     more: &'static str,
     /// "11.0 % *faster*".
     less: &'static str,
-    /// "2.00 times *as long*", "half *as long*".
+    /// "2.00 times *as long*".
     times: &'static str,
 }
 
@@ -27,15 +28,28 @@ impl Kind {
     pub const HEIGHT: Kind = Kind { more: "higher", less: "lower", times: "as high" };
     /// Latencies: slower, faster, as long.
     pub const LATENCY: Kind = Kind { more: "slower", less: "faster", times: "as long" };
+
+    fn is_speed_up(self, ratio: f64) -> bool {
+        self == Kind::LATENCY && ratio > 0.0 && ratio * FACTOR_FROM <= 1.0
+    }
+
+    /// A range of ratios in the unit of [`ratio_words`]: `1.92 to 2.22 times as fast`.
+    pub fn range(self, low: f64, high: f64) -> String {
+        if self.is_speed_up(low) && high < 1.0 {
+            format!("{} to {} times as fast", times(1.0 / high), times(1.0 / low))
+        } else {
+            ratio_range(low, high)
+        }
+    }
 }
 
-/// Whether a ratio is shown as a factor.
-pub fn is_factor(ratio: f64) -> bool {
-    ratio >= FACTOR_FROM || ratio * FACTOR_FROM <= 1.0
+/// Whether a ratio is shown as a multiple: `2.00 times as long`.
+pub fn is_multiple(ratio: f64) -> bool {
+    ratio >= FACTOR_FROM
 }
 
-/// A ratio, b / a, as text about b: `12.3 % slower`, `2.00 times as long`, `half as long`, `21
-/// times as long`, `1/21 as long`, `the same`. `–` for a ratio that is negative or not finite.
+/// A ratio, b / a, as text about b: `12.3 % slower`, `2.00 times as long`, `2.08 times as fast`,
+/// `52.0 % lower`, `1/21 as high`, `the same`. `–` for a ratio that is negative or not finite.
 pub fn ratio_words(ratio: f64, kind: Kind) -> String {
     if !ratio.is_finite() || ratio < 0.0 {
         return "–".into();
@@ -43,38 +57,31 @@ pub fn ratio_words(ratio: f64, kind: Kind) -> String {
     if ratio == 0.0 {
         return "down to 0".into();
     }
-    if !is_factor(ratio) {
-        let size = three_digits((ratio - 1.0).abs() * 100.0);
-        let word = if ratio > 1.0 { kind.more } else { kind.less };
-        return if is_zero(&size) { "the same".into() } else { format!("{size} % {word}") };
+    if kind.is_speed_up(ratio) {
+        return format!("{} times as fast", times(1.0 / ratio));
     }
-    let part = match times(1.0 / ratio).as_str() {
-        "2.00" => "half".into(),
-        "3.00" => "a third".into(),
-        "4.00" => "a quarter".into(),
-        _ if ratio < 0.0995 => factor(ratio),
-        _ => format!("{} times", factor(ratio)),
-    };
-    format!("{part} {}", kind.times)
+    if is_multiple(ratio) || ratio < FRACTION_BELOW {
+        return format!("{} {}", ratio_signs(ratio), kind.times);
+    }
+    let size = three_digits((ratio - 1.0).abs() * 100.0);
+    let word = if ratio > 1.0 { kind.more } else { kind.less };
+    if is_zero(&size) { "the same".into() } else { format!("{size} % {word}") }
 }
 
-/// A ratio in short form, where words are too long: `+12 %`, `−3.1 %`, `0 %`, `2.00 times`,
-/// `1/21`.
+/// A ratio in short form, where words are too long: `+12 %`, `−52 %`, `0 %`, `2.00 times`, `1/21`.
 pub fn ratio_signs(ratio: f64) -> String {
-    if !ratio.is_finite() || ratio < 0.0 {
-        return "–".into();
+    match ratio {
+        _ if !ratio.is_finite() || ratio < 0.0 => "–".into(),
+        FACTOR_FROM.. => format!("{} times", times(ratio)),
+        FRACTION_BELOW.. => percent(ratio),
+        _ => factor(ratio),
     }
-    if !is_factor(ratio) {
-        return percent(ratio);
-    }
-    let times = if (0.0..0.0995).contains(&ratio) { "" } else { " times" };
-    factor(ratio) + times
 }
 
 /// A range of ratios: `+10 % to +14 %`; if one end is shown as a factor, both are: `0.90 to 1.80
 /// times`.
 pub fn ratio_range(low: f64, high: f64) -> String {
-    if is_factor(low) || is_factor(high) {
+    if is_multiple(high) || low < FRACTION_BELOW {
         format!("{} to {} times", factor(low), factor(high))
     } else {
         format!("{} to {}", percent(low), percent(high))
@@ -112,7 +119,7 @@ fn times(factor: f64) -> String {
 fn factor(ratio: f64) -> String {
     if ratio <= 0.0 {
         "0".into()
-    } else if ratio < 0.0995 {
+    } else if ratio < FRACTION_BELOW {
         format!("1/{}", times(1.0 / ratio))
     } else {
         times(ratio)
@@ -138,11 +145,8 @@ mod tests {
             (2.0, "2.00 times as long"),
             (21.0, "21 times as long"),
             (2_500_000.0, "2\u{202f}500\u{202f}000 times as long"),
-            (0.5, "half as long"),
-            (0.3334, "a third as long"),
-            (0.25, "a quarter as long"),
-            (0.4, "0.40 times as long"),
-            (1.0 / 21.0, "1/21 as long"),
+            (0.48, "2.08 times as fast"),
+            (1.0 / 21.0, "21 times as fast"),
             (0.0, "down to 0"),
             (f64::NAN, "–"),
             (f64::INFINITY, "–"),
@@ -150,21 +154,20 @@ mod tests {
             assert_eq!(ratio_words(ratio, Kind::LATENCY), words, "{ratio}");
         }
         assert_eq!(ratio_words(1.2, Kind::HEIGHT), "20.0 % higher");
-        assert_eq!(ratio_words(0.5, Kind::HEIGHT), "half as high");
+        assert_eq!(ratio_words(0.5, Kind::HEIGHT), "50.0 % lower");
+        assert_eq!(ratio_words(0.05, Kind::HEIGHT), "1/20 as high");
     }
 
-    /// The ratio that a text such as `half as long` means.
+    /// The ratio that a text such as `2.00 times as fast` means.
     fn ratio_of(words: &str) -> f64 {
         let number = |text: &str| text.replace('\u{202f}', "").parse::<f64>().unwrap();
         let (first, rest) = words.split_once(' ').unwrap();
         match (first, rest) {
             ("the", _) => 1.0,
-            ("half", _) => 0.5,
-            ("a", rest) if rest.starts_with("third") => 1.0 / 3.0,
-            ("a", _) => 0.25,
             (n, "% slower") => 1.0 + number(n) / 100.0,
             (n, "% faster") => 1.0 - number(n) / 100.0,
-            (n, _) => n.strip_prefix("1/").map_or_else(|| number(n), |n| 1.0 / number(n)),
+            (n, "times as fast") => 1.0 / number(n),
+            (n, _) => number(n),
         }
     }
 
@@ -185,10 +188,13 @@ mod tests {
         assert_eq!(ratio_range(1.1, 1.14), "+10 % to +14 %");
         assert_eq!(ratio_range(0.969, 1.0), "−3.1 % to 0 %");
         assert_eq!(ratio_range(0.9, 1.8), "0.90 to 1.80 times");
+        assert_eq!(Kind::LATENCY.range(0.45, 0.52), "1.92 to 2.22 times as fast");
+        assert_eq!(Kind::LATENCY.range(0.45, 1.1), "−55 % to +10 %");
+        assert_eq!(Kind::HEIGHT.range(0.45, 0.52), "−55 % to −48 %");
         assert_eq!(ratio_range(0.0, 0.05), "0 to 1/20 times");
         assert_eq!(
             [1.12, 2.0, 0.45, 1.0 / 21.0, f64::NAN].map(ratio_signs),
-            ["+12 %", "2.00 times", "0.45 times", "1/21", "–"]
+            ["+12 %", "2.00 times", "−55 %", "1/21", "–"]
         );
     }
 

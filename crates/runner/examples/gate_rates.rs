@@ -13,15 +13,13 @@
 #[path = "../../stats/examples/common/share.rs"]
 mod share;
 
-use fwit_engine::live_run::{LiveRun, Stop};
-use fwit_engine::sim::clock::VirtualClock;
-use fwit_engine::sim::transport::SimTransport;
 use fwit_model::plan::wire;
 use fwit_report::run::intervals::regression::{self, Judgement, Rule, Side};
 use fwit_report::run::summary::view;
 use fwit_report::run::view::RunView;
 use fwit_run::wire::RunFile;
-use fwit_runner::report::{About, RunReport};
+use fwit_runner::report::About;
+use fwit_test_support::simulated;
 use share::share;
 
 const RULES: [&str; 4] =
@@ -44,11 +42,7 @@ fn run(seed: u64, factor: f64) -> (RunFile, RunView) {
     }
     sim.between.mean_ms *= factor;
     sim.fsync.mean_ms *= factor;
-    let way = SimTransport::new(sim, seed, VirtualClock::default());
-    let clock = way.clock().clone();
-    let run = LiveRun::new(plan, way, clock.clone(), "r".into(), None, Stop::default());
-    let ended = clock.run(run.carry_out(|_| ())).unwrap().unwrap();
-    let file = RunReport::of(&run).file(ended, &About::default());
+    let file = simulated::run(plan, "r", None, &About::default());
     let view = view(&file);
     (file, view)
 }

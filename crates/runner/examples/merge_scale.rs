@@ -8,14 +8,12 @@
 
 use std::time::Duration;
 
-use fwit_engine::live_run::{LiveRun, Stop};
-use fwit_engine::sim::clock::VirtualClock;
-use fwit_engine::sim::transport::SimTransport;
 use fwit_model::plan::{Plan, preset, split::split};
 use fwit_quantities::units::Micros;
 use fwit_report::run::merge::{ClockOffset, Merge, Part};
 use fwit_run::read;
-use fwit_runner::report::{About, RunReport};
+use fwit_runner::report::About;
+use fwit_test_support::simulated;
 
 /// Number of browsers, clients per browser, seconds, and operations.
 #[derive(Clone, Copy)]
@@ -95,13 +93,8 @@ fn measure(case: Case) {
 
 /// The file of one browser's run.
 fn simulated(plan: &Plan) -> Vec<u8> {
-    let sim = plan.cluster.sim.as_ref().unwrap();
-    let way = SimTransport::new(sim, plan.seed, VirtualClock::default());
-    let clock = way.clock().clone();
-    let run = LiveRun::new(plan.clone(), way.clone(), clock, "part".into(), None, Stop::default());
-    let ended = way.clock().run(run.carry_out(|_| ())).unwrap().unwrap();
     let about = About { started_at: "2026-11-21T10:00:00.000Z".into(), ..About::default() };
-    serde_json::to_vec(&RunReport::of(&run).file(ended, &about)).unwrap()
+    serde_json::to_vec(&simulated::run(plan.clone(), "part", None, &about)).unwrap()
 }
 
 /// CPU time of this thread so far. Other load on the machine changes it little.

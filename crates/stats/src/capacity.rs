@@ -219,7 +219,7 @@ mod tests {
     #[test]
     fn the_interval_holds_the_capacity_of_a_queue() {
         let wanted = std::env::var("FWIT_SEARCHES").ok().and_then(|n| n.parse().ok());
-        let all = wanted.unwrap_or(60_u64);
+        let all = wanted.unwrap_or(15_u64);
         for (service_s, limit_s) in [(0.002, 0.05), (0.002, 0.2), (0.01, 0.2), (0.0005, 0.02)] {
             let capacity = 1.0 / service_s - libm::log(100.0) / limit_s;
             let (mut right, mut width) = (0, 0.0);

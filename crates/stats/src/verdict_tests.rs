@@ -55,7 +55,7 @@ fn each_of_the_five_and_its_words() {
     let twice = judged(std::f64::consts::LN_2, 0.02);
     assert!(twice.text.contains("sticky takes 2.00 times as long as random"), "{}", twice.text);
     let half = judged(-std::f64::consts::LN_2, 0.02);
-    assert!(half.text.contains("sticky takes half as long as random"), "{}", half.text);
+    assert!(half.text.contains("sticky is 2.00 times as fast as random"), "{}", half.text);
     let rate = judge(&Metric::throughput(), &comparison(-3.0, 0.02, 10), Basis::PLAIN);
     assert!(rate.text.contains("sticky is 0.05 times as high") || rate.text.contains("1/20"));
 }

@@ -100,11 +100,8 @@ pub fn ChartFigure(
         else {
             return;
         };
-        match Plot::mount(&host, &data, &overlay, shown, cell) {
-            Ok(plot) => {
-                plot.request();
-                cell.set_value(Some(plot));
-            }
+        match untrack(|| Plot::mount(&host, &data, &overlay, shown, cell)) {
+            Ok(plot) => cell.set_value(Some(plot)),
             Err(error) => {
                 failure.set(Some(format!("The chart cannot be drawn: {}", describe(&error))));
             }

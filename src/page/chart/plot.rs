@@ -1,6 +1,7 @@
 //! The two canvases of a figure, and the frame that draws them.
 
 use leptos::prelude::*;
+use std::cell::RefCell;
 use std::sync::Arc;
 use wasm_bindgen::JsValue;
 use web_sys::{Element, HtmlCanvasElement};
@@ -39,6 +40,7 @@ pub struct Plot {
     pump: FramePump,
     _resize: Resize,
     _theme: theme::Watch,
+    drawn: RefCell<Option<Drawn>>,
 }
 
 /// The picture on the data canvas, and the state that it was drawn from.
@@ -55,7 +57,7 @@ struct Drawn {
 pub type PlotCell = StoredValue<Option<Plot>, LocalStorage>;
 
 impl Plot {
-    /// Sets up the canvases in `host`. They are drawn after each call of [`Plot::request`].
+    /// Sets up the canvases in `host`, and draws them. They are drawn again after each call of [`Plot::request`].
     ///
     /// # Errors
     /// When the browser gives no 2D canvas or no observers.
@@ -66,13 +68,8 @@ impl Plot {
         shown: Shown,
         cell: PlotCell,
     ) -> Result<Self, JsValue> {
-        let mut drawn: Option<Drawn> = None;
         let pump = FramePump::new(move || {
-            cell.try_with_value(|plot| {
-                if let Some(plot) = plot {
-                    plot.draw(shown, &mut drawn);
-                }
-            });
+            cell.try_with_value(|plot| plot.iter().for_each(|plot| plot.draw(shown)));
         });
         let resize = Resize::new(host, move |w, h| {
             shown.size.try_set(Some((w, h)));
@@ -80,7 +77,7 @@ impl Plot {
         let watch = theme::Watch::new(move || {
             shown.theme.try_update(|n| *n = n.wrapping_add(1));
         })?;
-        Ok(Self {
+        let plot = Self {
             host: host.clone(),
             painter: Painter::new(host)?,
             data: Surface::new(data)?,
@@ -88,7 +85,13 @@ impl Plot {
             pump,
             _resize: resize,
             _theme: watch,
-        })
+            drawn: RefCell::default(),
+        };
+        // Without waiting for a frame: there is none between `beforeprint` and the printed page.
+        let size = host.get_bounding_client_rect();
+        shown.size.set((size.width() > 0.0).then(|| (size.width(), size.height())));
+        plot.draw(shown);
+        Ok(plot)
     }
 
     /// Requests a redraw in the next frame.
@@ -96,7 +99,8 @@ impl Plot {
         self.pump.request();
     }
 
-    fn draw(&self, shown: Shown, drawn: &mut Option<Drawn>) {
+    fn draw(&self, shown: Shown) {
+        let drawn = &mut *self.drawn.borrow_mut();
         let (Some(chart), Some(view), Some(Some((w, h))), Some(theme)) = (
             shown.chart.try_get_untracked(),
             shown.view.try_get_untracked(),

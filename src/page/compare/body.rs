@@ -61,6 +61,7 @@ pub(super) fn Body(
     let measures = measures(&runs.iter().map(|run| &run.view.total).collect::<Vec<_>>());
     let ids = runs.iter().map(|run| run.view.id.clone()).collect();
     let trend = Route::Trend(TrendOf { ids, ..TrendOf::default() }).to_string();
+    let own_names = runs.clone();
     let document = computed(move || {
         let mut document = document(Compared {
             comparison: &comparison.read(),
@@ -77,6 +78,7 @@ pub(super) fn Body(
             view! { <MeasureSwitch measure measures=measures.clone() /> }.into_any()
         }
         Control::Selection => view! { <Progress compared intervals /> }.into_any(),
+        Control::PairOperations => super::pairs::menus(&own_names),
         _ => ().into_any(),
     };
     let (control, cursor) = (Some(Callback::new(control)), Some(RwSignal::new(None)));

@@ -2,6 +2,7 @@
 //! how each is shown.
 
 mod body;
+mod pairs;
 mod runs;
 mod stretch;
 

@@ -139,14 +139,16 @@ pub(super) fn RunRow(
     }
 }
 
-/// The name with the run's badges, tags and note.
+/// The name with the run's badges, tags, answer and note.
 #[component]
 fn Named(card: Memo<Option<Card>>) -> impl IntoView {
     let text = move |get: fn(&Card) -> String| {
         Memo::new(move |_| card.with(|c| c.as_ref().map(get).unwrap_or_default()))
     };
     let name = text(|c| c.name.clone());
-    let note = text(|c| c.labels.note.clone());
+    let line = move |class: &'static str, text: Memo<String>| {
+        move || (!text.read().is_empty()).then(|| view! { <p class=class title=text>{text}</p> })
+    };
     let tags = Memo::new(move |_| {
         card.with(|c| c.as_ref().map(|c| c.labels.tags.clone()).unwrap_or_default())
     });
@@ -179,10 +181,8 @@ fn Named(card: Memo<Option<Card>>) -> impl IntoView {
         </a>
         {badges}
         <Tags tags=tags />
-        {move || {
-            let note = note.get();
-            (!note.is_empty()).then(|| view! { <p class="row-note" title=note.clone()>{note.clone()}</p> })
-        }}
+        {line("row-answer", text(|c| c.answer.clone()))}
+        {line("row-note", text(|c| c.labels.note.clone()))}
     }
 }
 

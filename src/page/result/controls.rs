@@ -61,7 +61,7 @@ pub fn view(
         Control::Multiples => view! { <MultiplesPanel run looked /> }.into_any(),
         Control::TraceViewer => view! { <Viewer viewer /> }.into_any(),
         Control::Contradiction(i) => save_contradiction(view, i).into_any(),
-        Control::MorePairs | Control::Load => ().into_any(),
+        Control::MorePairs | Control::PairOperations | Control::Load => ().into_any(),
     }
 }
 

@@ -21,7 +21,7 @@ pub fn ExportMenu(run: Arc<Opened>) -> impl IntoView {
         let save = move |_| {
             let run = run.clone();
             leptos::task::spawn_local(async move {
-                let file = library.written_as(&run, form).await;
+                let file = library.analysis().export(&run, form.name()).await;
                 let saved = file.and_then(|file| files::save(&file.name, &file.mime, &file.text));
                 notices.check(saved);
             });

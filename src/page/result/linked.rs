@@ -8,7 +8,7 @@ use crate::browser::{clipboard, document};
 use crate::page::actions::Actions;
 use crate::page::parts::Icon;
 use crate::page::state::{CurrentRoute, Library, Notices, ResultFilters};
-use fwit_messages::Opened;
+use fwit_messages::{LINK, Opened};
 use fwit_model::plan::BaseUrl;
 use fwit_present::linked::{holds, left_out, length};
 use fwit_present::route::Route;
@@ -89,7 +89,8 @@ pub(super) fn ShareLink(run: Arc<Opened>) -> impl IntoView {
         }
         let run = linked.clone();
         leptos::task::spawn_local(async move {
-            let link = library.link_of(&run).await.and_then(|link| {
+            let link = library.analysis().export(&run, LINK).await.and_then(|file| {
+                let link = file.text;
                 let lacks = from_link(&link).map_err(|error| error.to_string())?.left_out;
                 let state = looked.measure.try_get_untracked().map(|_| untrack(|| looked.state()));
                 let hash = state.unwrap_or_default().write(&Route::Linked(link).to_string());

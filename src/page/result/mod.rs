@@ -22,10 +22,12 @@ use super::blocks::{Interaction, computed};
 use super::chart::HiddenSeries;
 use super::load::load;
 use super::sections::DocumentView;
-use super::state::{Item, Library, ResultFilters};
+use super::state::{Library, ResultFilters};
 use fwit_messages::Opened;
 use fwit_present::clients::turned;
 use fwit_present::document::run::{Filters, document};
+use fwit_report::run::link::from_link;
+use fwit_report::run::summary;
 
 /// Opens a run of the library by its id, and shows it.
 #[component]
@@ -49,25 +51,17 @@ pub fn ResultView(id: String) -> impl IntoView {
 /// Shows the run in a link, which is not in the library.
 #[component]
 pub fn LinkedView(run: String) -> impl IntoView {
-    let library = expect_context::<Library>();
-    let opened = load(move || {
-        let file = fwit_report::run::link::from_link(&run).map_err(|error| error.to_string());
-        async move {
-            let json = fwit_model::json::write(&file?).into_bytes();
-            match library.read(json).await? {
-                Item::Run(run) => Ok(run),
-                Item::Experiment(_) => Err("There is no run in this link.".to_string()),
-            }
-        }
-    });
-    move || match opened.get() {
-        None => view! { <p class="busy">"Opening the link…"</p> }.into_any(),
-        Some(Err(message)) => view! { <Missing message /> }.into_any(),
-        Some(Ok(run)) => {
-            // Provided here, because this context must end with the view. The component's own owner
-            // is also that of the next view.
-            provide_context(Visiting);
-            view! { <Whole run renamed=Callback::new(|_| ()) /> }.into_any()
+    match from_link(&run) {
+        Err(error) => view! { <Missing message=error.to_string() /> }.into_any(),
+        Ok(file) => {
+            let run = Arc::new(Opened::new(fwit_model::json::write(&file), summary::view(&file)));
+            // Inside a closure, because this context must end with the view. The component's own
+            // owner is also that of the next view.
+            let whole = move || {
+                provide_context(Visiting);
+                view! { <Whole run=run.clone() renamed=Callback::new(|_| ()) /> }
+            };
+            whole.into_any()
         }
     }
 }

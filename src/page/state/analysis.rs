@@ -15,9 +15,11 @@ use crate::browser::worker_program;
 use fwit_messages::OpenedItem;
 use fwit_messages::run_cache::RunCache;
 use fwit_messages::{
-    Ask, Export, ExportedFile, FromWorker, Open, Opened, Part, Recover, RunKey, Select, ToWorker,
+    Ask, Export, ExportedFile, FromWorker, Open, Opened, Paired, Part, Recover, RunKey, Select,
+    ToWorker,
 };
 use fwit_report::run::intervals::RunIntervals;
+use fwit_report::run::pairs::Pairs;
 use fwit_report::run::select::{Selected, Selection};
 use fwit_report::run::view::Measure;
 
@@ -82,25 +84,27 @@ impl Analysis {
     }
 
     /// Computes the numbers of a part of a run.
-    pub async fn select(
-        &self,
-        (run, key): (&Opened, RunKey),
-        selection: Selection,
-    ) -> Result<Selected, String> {
+    pub async fn select(&self, run: &Opened, selection: Selection) -> Result<Selected, String> {
+        let key = RunKey::of(run);
         let json = self.lacks(run, &key);
         let result = self.ask(Select { run: key.clone(), json, selection }).await;
         self.or_forgotten(&key, result).map(|selected| *selected)
     }
 
     /// Makes a run from a part of a run.
-    pub async fn part(
-        &self,
-        (run, key): (&Opened, &RunKey),
-        selection: Selection,
-    ) -> Result<Arc<Opened>, String> {
-        let json = self.lacks(run, key);
+    pub async fn part(&self, run: &Opened, selection: Selection) -> Result<Arc<Opened>, String> {
+        let key = RunKey::of(run);
+        let json = self.lacks(run, &key);
         let result = self.ask(Part { run: key.clone(), json, selection }).await;
-        self.or_forgotten(key, result).map(Arc::from)
+        self.or_forgotten(&key, result).map(Arc::from)
+    }
+
+    /// Gives a run's operations the baseline's names.
+    pub async fn paired(&self, run: &Opened, pairs: Pairs) -> Result<Arc<Opened>, String> {
+        let key = RunKey::of(run);
+        let json = self.lacks(run, &key);
+        let result = self.ask(Paired { run: key.clone(), json, pairs }).await;
+        self.or_forgotten(&key, result).map(Arc::from)
     }
 
     /// Writes a run in another format.

@@ -19,11 +19,9 @@ use super::item::Item;
 use crate::browser::channel::Channel;
 use crate::browser::environment::now_rfc3339;
 use crate::browser::store::{Store, StoreError, Stored};
-use fwit_export::Form;
-use fwit_messages::{ExportedFile, LINK, Opened, OpenedExperiment, RunKey};
+use fwit_messages::{Opened, OpenedExperiment, RunKey};
 use fwit_present::library::{Card, expired, first_to_go, nearest, sort, until_of};
 use fwit_report::run::intervals::{RunIntervals, same_setting, setting_key};
-use fwit_report::run::select::{Selected, Selection};
 use fwit_report::run::view::Measure;
 
 /// Maximum number of opened runs in memory. It is enough for a comparison of twelve runs, its
@@ -195,36 +193,9 @@ impl Library {
         Ok(cards)
     }
 
-    /// The numbers of a part of a run.
-    pub async fn select(
-        self,
-        run: (&Opened, RunKey),
-        selection: Selection,
-    ) -> Result<Selected, String> {
-        let analysis = self.inner.with_value(|inner| inner.analysis.clone());
-        analysis.select(run, selection).await
-    }
-
-    /// Makes a run from a part of a run.
-    pub async fn part(
-        self,
-        run: (&Opened, &RunKey),
-        selection: Selection,
-    ) -> Result<Arc<Opened>, String> {
-        let analysis = self.inner.with_value(|inner| inner.analysis.clone());
-        analysis.part(run, selection).await
-    }
-
-    /// Writes a run in another format.
-    pub async fn written_as(self, run: &Opened, form: Form) -> Result<ExportedFile, String> {
-        let analysis = self.inner.with_value(|inner| inner.analysis.clone());
-        analysis.export(run, form.name()).await
-    }
-
-    /// A run as a part of an address ([`fwit_report::run::link`]).
-    pub async fn link_of(self, run: &Opened) -> Result<String, String> {
-        let analysis = self.inner.with_value(|inner| inner.analysis.clone());
-        analysis.export(run, LINK).await.map(|file| file.text)
+    /// The worker that computes with runs.
+    pub fn analysis(self) -> Analysis {
+        self.inner.with_value(|inner| inner.analysis.clone())
     }
 
     /// Saves an item. If that fails, the item stays in memory until the page closes. An item with
@@ -302,8 +273,7 @@ impl Library {
 
     /// Reads a file in the worker.
     pub async fn read(self, bytes: Vec<u8>) -> Result<Item, String> {
-        let analysis = self.inner.with_value(|inner| inner.analysis.clone());
-        analysis.open(bytes).await
+        self.analysis().open(bytes).await
     }
 
     /// Computes the intervals of separate runs, or takes them from memory: see

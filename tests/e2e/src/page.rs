@@ -27,6 +27,11 @@ impl Page {
         given::path("FWIT_DIST")
     }
 
+    /// The folder of another build in `FWIT_BEFORE`. Measurements then compare the two builds.
+    pub fn before() -> Option<PathBuf> {
+        std::env::var_os("FWIT_BEFORE").map(PathBuf::from)
+    }
+
     /// Serves the page in another folder.
     ///
     /// # Errors

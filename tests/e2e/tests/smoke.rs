@@ -60,7 +60,7 @@ fn a_page_that_cannot_be_loaded_says_which_file_and_why() {
         assert!(said.as_str().unwrap().starts_with(&start), "{start}: {said}");
     };
     let cut = "it is cut, or of another build";
-    for name in ["page_bg.wasm", "page.js"] {
+    for name in ["page_bg.wasm", "split_rest.wasm", "page.js"] {
         broken(name, None, "the host answered 404");
         let whole =
             fs::read(built.join(fwit_builder::build_of(&built).unwrap()).join(name)).unwrap();

@@ -41,15 +41,21 @@ fn plan(seconds: f64) -> Plan {
 }
 
 fn file_of(plan: Plan) -> RunFile {
-    let way =
-        SimTransport::new(plan.cluster.sim.as_ref().unwrap(), plan.seed, VirtualClock::default());
-    let (clock, key) = (way.clock().clone(), Some(KEY.to_string()));
-    let run = LiveRun::new(plan, way.clone(), clock, "fixed".into(), key, Stop::default());
-    let ended = way.clock().run(run.carry_out(|_| ())).unwrap().unwrap();
     let about = About {
         started_at: "2026-11-21T10:00:00.250Z".into(),
         finished_at: "2026-11-21T10:00:24.250Z".into(),
         environment: vec![("fwit".into(), "0.1.0".into()), ("cluster".into(), "simulated".into())],
     };
-    RunReport::of(&run).file(ended, &about)
+    run(plan, "fixed", Some(KEY), &about)
+}
+
+/// Runs a plan on its simulated cluster. Each program that calls the engine itself compiles it
+/// again, which takes ten seconds.
+pub fn run(plan: Plan, id: &str, key: Option<&str>, about: &About) -> RunFile {
+    let way =
+        SimTransport::new(plan.cluster.sim.as_ref().unwrap(), plan.seed, VirtualClock::default());
+    let (clock, key) = (way.clock().clone(), key.map(Into::into));
+    let run = LiveRun::new(plan, way.clone(), clock, id.into(), key, Stop::default());
+    let ended = way.clock().run(run.carry_out(|_| ())).unwrap().unwrap();
+    RunReport::of(&run).file(ended, about)
 }

@@ -7,23 +7,23 @@
 
 mod table;
 
+use std::process::Command;
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, anyhow, bail};
+use anyhow::{Result, anyhow, bail, ensure};
 use fwit_builder::Profile;
 
 use crate::browser::{self, Browser};
-use crate::e2e::{PROGRAMS, TESTS, environment};
-use crate::tools::{self, cargo};
-use crate::{build, need, process, prove, workspace};
+use crate::tools::{self, WITH_LINTS, cargo, workspace_cargo};
+use crate::{build, e2e, need, process, prove, workspace};
 
 use table::{Line, Outcome};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Step {
     Fmt,
-    /// Lints of all native code.
+    /// Compiles all native code and its tests, with lints.
     Clippy,
     /// Lints of the page and its worker.
     ClippyWasm,
@@ -41,8 +41,8 @@ impl Step {
     pub const ALL: [Self; 7] = [
         Self::Fmt,
         Self::Clippy,
-        Self::ClippyWasm,
         Self::Native,
+        Self::ClippyWasm,
         Self::Page,
         Self::E2e,
         Self::Proofs,
@@ -81,10 +81,12 @@ pub fn run(steps: &[Step]) -> Result<()> {
             Step::Fmt => process::show_and_run(cargo().args(["fmt", "--all", "--check"])),
             Step::Clippy => clippy(),
             Step::ClippyWasm => clippy_wasm(),
-            Step::Native => {
-                let all = ["test", "--locked", "--workspace", "--no-fail-fast"];
-                process::show_and_run(cargo().args(all))
-            }
+            // More threads than cores, because the longest tests mostly wait for real servers.
+            Step::Native => process::show_and_run(workspace_cargo("test").args([
+                "--no-fail-fast",
+                "--",
+                "--test-threads=6",
+            ])),
             Step::Page => Page::size(&mut page),
             Step::E2e => Page::dist(&mut page).and_then(|_| e2e()),
             Step::Proofs => prove::subset_of_ci(),
@@ -159,20 +161,31 @@ impl Page {
 }
 
 fn clippy() -> Result<()> {
-    let lint = |targets: &[&str]| {
-        let mut command = cargo();
-        command.args(["clippy", "--locked", "--workspace"]).args(targets);
-        process::show_and_run(command.args(["--", "-D", "warnings"]))
-    };
-    lint(&["--all-targets"])?;
-    // Separate from `--all-targets`, because plain `cargo test` does not run these tests.
-    lint(&["--test", "e2e"])
+    // Plain `cargo test` does not compile the end-to-end tests.
+    [workspace_cargo("test").arg("--no-run"), &mut e2e::compile()].into_iter().try_for_each(lint)
 }
 
+/// In the folders and with the settings of the page's build, which has compiled the macros.
 fn clippy_wasm() -> Result<()> {
-    let page = ["clippy", "--locked", "--package", "fwit-page", "--package", "fwit-worker"];
-    let wasm = ["--target", "wasm32-unknown-unknown", "--", "-D", "warnings"];
-    process::show_and_run(cargo().args(page).args(wasm))
+    let [_, mut bindgen] = build::page_in_parts(Profile::Page)?;
+    lint(bindgen.args(WITH_LINTS))?;
+    lint(&mut build::lint_page()?)
+}
+
+/// Runs a build, and fails if it warns. `-D warnings` would stop the build that the tests need.
+fn lint(command: &mut Command) -> Result<()> {
+    eprintln!("$ {}", process::describe(command));
+    let mut warnings = 0;
+    let ended = process::run(command.arg("--color=never"), |line| {
+        warnings += line
+            .iter()
+            .filter(|line| line.starts_with("warning:") && line.contains(" generated "))
+            .count();
+        line.inspect(|line| eprintln!("{line}"));
+    })?;
+    ensure!(ended.ok, "{}", ended.reason());
+    ensure!(warnings == 0, "there are warnings: see above");
+    Ok(())
 }
 
 /// Tests of views run in parallel. Tests that measure run alone, after them.
@@ -180,11 +193,9 @@ fn e2e() -> Result<()> {
     let browser = Browser::ready()?;
     browser::python_ready()?;
     browser::systems_ready()?;
-    process::show_and_run(cargo().args(TESTS).args(PROGRAMS).arg("--no-run"))?;
+    process::show_and_run(&mut e2e::compile())?;
     let group = |words: &[&str]| {
-        let mut command = cargo();
-        command.args(TESTS).arg("--").args(words);
-        process::show_and_run(environment(&mut command, &browser)?)
+        process::show_and_run(e2e::environment(e2e::command().arg("--").args(words), &browser)?)
     };
     if tools::on_path("trunk").is_some() {
         prove::trunk()?;

@@ -4,6 +4,7 @@ use fwit_quantities::ratio::{self, ratio_words};
 use fwit_quantities::units::Micros;
 use fwit_report::run::compare::{Comparison, Metric, Mixture, PlanDifference};
 use fwit_report::run::intervals::RunIntervals;
+use fwit_report::run::pairs::unpaired;
 use fwit_report::run::view::{Kind, Measure, RunView};
 
 use super::table::row;
@@ -21,6 +22,9 @@ use crate::{answer, method, parts, sentence, shift};
 
 /// The most differences between plans that the first line names.
 const NAMED_MAX: usize = 3;
+
+const UNPAIRED: &str = "Operations are compared by name. Pair those with different names in the \
+                        page, or with `fwit compare --pair`.";
 
 /// The lists have one entry per run, the baseline first.
 #[derive(Clone, Copy, Debug)]
@@ -62,7 +66,13 @@ pub fn document(compared: Compared) -> Document {
     let series = vec![pictures(260.0, Link::Time, series.into())];
     let whole =
         vec![Block::Control(Control::Measure), numbers(c, "Whole runs", |m| m.op.is_none())];
-    let by_op = vec![numbers(c, "Operation by operation", |m| m.op.is_some())];
+    let has_unpaired =
+        !unpaired(&runs.iter().map(|run| run.op_names()).collect::<Vec<_>>()).is_empty();
+    let by_op = vec![
+        hint(if has_unpaired { UNPAIRED } else { "" }),
+        Block::Control(Control::PairOperations),
+        numbers(c, "Operation by operation", |m| m.op.is_some()),
+    ];
     let bars = vec![Block::Parts(parts::run_bars(named()))];
     let groups = named().flat_map(|(label, run)| groups::named(&label, run)).collect();
     let sections = vec![

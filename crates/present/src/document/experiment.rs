@@ -55,8 +55,7 @@ fn first_screen(view: &ExperimentView) -> Vec<Block> {
         blocks.push(text("It did not run yet: `fwit experiment FILE` runs it."));
     }
     for c in &view.comparisons {
-        let answer = shown::decision(view, c).unwrap_or(c.finding());
-        blocks.push(Block::Text(Style::Answer, answer.into()));
+        blocks.push(Block::Text(Style::Answer, shown::answer(view, c).into()));
         blocks.extend(shown::in_this_mix(view, c).map(|(_, mix)| Block::Text(Style::Lead, mix)));
         blocks.extend(notes(Tone::Warn, &c.warnings));
         blocks.extend(effects(c));

@@ -254,6 +254,8 @@ pub enum Control {
     Contradiction(usize),
     Multiples,
     MorePairs,
+    /// Pairs operations that have different names in the compared runs.
+    PairOperations,
     /// Changes the running load.
     Load,
 }

@@ -80,8 +80,18 @@ pub fn document(run: &RunView, filters: Filters) -> Document {
         section(Tab::Details, "environment", "Environment", vec![facts]),
         section(Tab::Details, "plan", "Plan", plan(run)).brief(true),
     ];
-    let lead = first_screen(run, filters.part, measure);
-    Document::new(&run.name, sentence::run_facts(run), &run.started_at, lead).with(sections)
+    without_sections(run, filters.part, measure).with(sections)
+}
+
+/// Only what comes before the tabs.
+pub fn without_sections(run: &RunView, part: Option<&Selected>, measure: Measure) -> Document {
+    let lead = first_screen(run, part, measure);
+    Document::new(&run.name, sentence::run_facts(run), &run.started_at, lead)
+}
+
+/// The first sentence of the document.
+pub fn headline(run: &RunView) -> String {
+    run.verification.as_ref().and_then(verification::answer).unwrap_or_else(|| answer(run).headline)
 }
 
 fn first_screen(run: &RunView, part: Option<&Selected>, measure: Measure) -> Vec<Block> {

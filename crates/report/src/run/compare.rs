@@ -35,6 +35,13 @@ pub enum Unit {
     Count,
 }
 
+impl Unit {
+    /// The words for a change of such a value.
+    pub fn words(self) -> Kind {
+        if self == Unit::Micros { Kind::LATENCY } else { Kind::HEIGHT }
+    }
+}
+
 /// Which direction is better.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
@@ -69,7 +76,7 @@ pub struct Change {
     pub ratio: Option<f64>,
     /// Whether it improved.
     pub tendency: Tendency,
-    /// `12.3 % faster`, `half as long`, `2.40 times as high`, `+2.10 points`.
+    /// `12.3 % faster`, `2.08 times as fast`, `2.40 times as high`, `+2.10 points`.
     pub words: String,
     /// 95 % confidence interval of the ratio, which covers only the noise within the two runs;
     /// `None` if it is not computed yet or can't be computed.
@@ -385,8 +392,7 @@ fn change(first: f64, value: f64, unit: Unit, better: Better, sure: bool) -> Cha
         _ if same => "the same".into(),
         (Unit::Share, _) => points_words(difference),
         (_, None) => "up from 0".into(),
-        (Unit::Micros, Some(ratio)) => ratio_words(ratio, Kind::LATENCY),
-        (Unit::PerSecond | Unit::Count, Some(ratio)) => ratio_words(ratio, Kind::HEIGHT),
+        (_, Some(ratio)) => ratio_words(ratio, unit.words()),
     };
     Change {
         difference,

@@ -1,4 +1,4 @@
-//! Bins of equal width on a logarithmic latency axis, for histograms and heat maps.
+//! Bins of equal width on a logarithmic latency axis, for histograms.
 
 use std::collections::BTreeMap;
 
@@ -9,9 +9,9 @@ use fwit_stats::buckets::Buckets;
 use fwit_stats::latency_groups::valley::modes;
 
 /// Bins per power of ten of latency.
-pub(super) const BINS_A_DECADE: f64 = 20.0;
+const BINS_A_DECADE: f64 = 20.0;
 
-pub(super) fn log_bin(us: f64) -> i64 {
+fn log_bin(us: f64) -> i64 {
     (us.max(1.0).log10() * BINS_A_DECADE).floor() as i64
 }
 

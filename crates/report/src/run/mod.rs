@@ -15,6 +15,7 @@ mod log_bins;
 pub mod merge;
 pub mod needs;
 pub(crate) mod over_time;
+pub mod pairs;
 pub mod recovery;
 #[cfg(any(test, feature = "sample"))]
 pub mod sample;

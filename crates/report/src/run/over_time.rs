@@ -2,13 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use super::log_bins::{BINS_A_DECADE, log_bin};
 use super::view::{HeatMap, NodeSeries};
 use fwit_run::wire::RunFile;
 use fwit_stats::sparse::{Sparse, bucket_range};
 
 /// Most columns of a heat map.
 const HEAT_COLUMNS: usize = 300;
+/// Rows per power of ten, the finest first. The finest row has two buckets of a second's histogram.
+const ROWS_PER_DECADE: [f64; 4] = [160.0, 80.0, 40.0, 20.0];
+/// Most rows for the measured time, so that a row has at least two pixels.
+const HEAT_ROWS: f64 = 100.0;
 
 /// The seconds of each node that was asked, in the order of the file's nodes.
 pub(super) fn by_node(file: &RunFile) -> Vec<NodeSeries> {
@@ -36,17 +39,26 @@ pub(super) fn heat(file: &RunFile, times: &[Sparse]) -> HeatMap {
     let column_s = length.div_ceil(HEAT_COLUMNS).max(1);
     // Other tools give a latency of 0 to requests that were never sent.
     let sent = |(bucket, _): &&(_, u32)| bucket_range(*bucket).0 > 1;
-    let ends =
-        times.iter().flat_map(|t| [t.cells().iter().find(sent), t.cells().last().filter(sent)]);
-    let ends = ends.flatten().map(|(bucket, _)| *bucket);
-    let (Some(lowest), Some(highest)) = (ends.clone().min(), ends.max()) else {
-        return HeatMap::default();
+    let range_from = |from_s: f64| {
+        let later = seconds().zip(times).filter(|(t_s, _)| *t_s as f64 >= from_s);
+        let ends =
+            later.flat_map(|(_, t)| [t.cells().iter().find(sent), t.cells().last().filter(sent)]);
+        let ends = ends.flatten().map(|(bucket, _)| *bucket);
+        ends.clone().min().zip(ends.max())
     };
-    // Logarithms are slow, so they are computed once per bucket, not once per cell.
-    let bin = |bucket| {
+    let Some((lowest, highest)) = range_from(0.0) else { return HeatMap::default() };
+    let decades = |bucket| {
         let (low, width) = bucket_range(bucket);
-        log_bin(low as f64 + width as f64 / 2.0)
+        (low as f64 + width as f64 / 2.0).log10()
     };
+    // The chart shows the range of the measured time. The warm-up may add rows outside it.
+    let (low, high) = range_from(file.window.warmup_s).unwrap_or((lowest, highest));
+    let span = (decades(high) - decades(low)).max((decades(highest) - decades(lowest)) / 4.0);
+    let [.., coarsest] = ROWS_PER_DECADE;
+    let per_decade =
+        ROWS_PER_DECADE.into_iter().find(|rows| rows * span <= HEAT_ROWS).unwrap_or(coarsest);
+    // Logarithms are slow, so they are computed once per bucket, not once per cell.
+    let bin = |bucket| (decades(bucket) * per_decade).floor() as i64;
     let (first, last) = (bin(lowest), bin(highest));
     let row_of: Vec<usize> =
         (lowest..=highest).map(|bucket| (bin(bucket) - first) as usize).collect();
@@ -60,6 +72,35 @@ pub(super) fn heat(file: &RunFile, times: &[Sparse]) -> HeatMap {
             }
         }
     }
-    let edges_us = (first..=last + 1).map(|b| 10_f64.powf(b as f64 / BINS_A_DECADE)).collect();
+    let edges_us = (first..=last + 1).map(|b| 10_f64.powf(b as f64 / per_decade)).collect();
     HeatMap { column_s: column_s as u32, edges_us, counts }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use fwit_run::wire::SecondFile;
+
+    /// The heat map of one second of warm-up and one measured second, with these latencies in µs.
+    fn heat_of(warm_up: &[u64], measured: &[u64]) -> HeatMap {
+        let mut file = fwit_run::sample::a_run();
+        file.series.seconds =
+            (0..2).map(|t_s| SecondFile { t_s, ..SecondFile::default() }).collect();
+        let times = [warm_up, measured].map(|list| {
+            let mut times = Sparse::default();
+            list.iter().for_each(|us| times.record(*us));
+            times
+        });
+        heat(&file, &times)
+    }
+
+    #[test]
+    fn a_narrow_range_gets_fine_rows_and_a_wide_one_few() {
+        let narrow = heat_of(&[40_000], &[402_000, 410_000, 420_000]);
+        let measured = &narrow.counts[narrow.counts.len() / 2..];
+        assert_eq!(measured.iter().filter(|count| **count == 1).count(), 3, "2 % are visible");
+        let wide = heat_of(&[], &[500, 5_000_000]);
+        assert!(wide.edges_us.len() <= 101, "{}", wide.edges_us.len());
+        assert_eq!(wide.counts.iter().sum::<u32>(), 2);
+    }
 }

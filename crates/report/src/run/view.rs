@@ -395,6 +395,10 @@ impl RunView {
         }
     }
 
+    pub fn op_names(&self) -> Vec<&str> {
+        self.ops.iter().map(|(name, _)| name.as_str()).collect()
+    }
+
     /// Whether leader stickiness was on.
     pub fn is_sticky(&self) -> bool {
         !self.plan.disable_leader_stickiness

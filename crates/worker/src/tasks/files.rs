@@ -5,6 +5,7 @@ use std::cell::RefCell;
 use fwit_export::{Choice, Exported, Form, export};
 use fwit_messages::run_cache::RunCache;
 use fwit_messages::{ExportedFile, LINK, Opened, RunKey};
+use fwit_report::run::pairs::{Pairs, rename};
 use fwit_report::run::select::{Selected, Selection, part, select};
 use fwit_report::run::{link, summary};
 use fwit_run::read;
@@ -39,6 +40,18 @@ impl Files {
         selection: &Selection,
     ) -> Result<Opened, String> {
         self.with(key, json, |file| Ok(super::opened(&part(file, selection))))
+    }
+
+    /// A run with the baseline's names for its operations.
+    pub fn paired(
+        &self,
+        key: &RunKey,
+        json: Option<String>,
+        pairs: &Pairs,
+    ) -> Result<Opened, String> {
+        let mut file = self.with(key, json, |file| Ok(file.clone()))?;
+        rename(&mut file, pairs);
+        Ok(super::opened(&file))
     }
 
     /// A run in another format.

@@ -29,7 +29,8 @@ use fwit_engine::controls::Control;
 use fwit_engine::live_run::Stop;
 use fwit_messages::{
     Ask, Calibrate, Check, Export, FindAddresses, FromWorker, Identify, ImportProtocol, K6Script,
-    Open, Opened, OpenedExperiment, OpenedItem, Part, Question, Recover, Select, ToWorker, Try,
+    Open, Opened, OpenedExperiment, OpenedItem, Paired, Part, Question, Recover, Select, ToWorker,
+    Try,
 };
 use fwit_model::plan::{Plan, Problem};
 use fwit_report::experiment::ExperimentError;
@@ -246,6 +247,9 @@ fn answer(
         }
         Question::Part(Part { run, json, selection }) => {
             port.answer::<Part>(number, files.part(&run, json, &selection).map(Box::new));
+        }
+        Question::Paired(Paired { run, json, pairs }) => {
+            port.answer::<Paired>(number, files.paired(&run, json, &pairs).map(Box::new));
         }
         Question::Export(Export { run, json, form }) => {
             port.answer::<Export>(number, files.export(&run, json, &form).map(Box::new));

@@ -19,7 +19,7 @@ fn differences_are_told_from_the_first_run() {
     assert_eq!((change.difference, change.ratio), (100.0, Some(2.0)));
     assert_eq!((change.tendency, change.words.as_str()), (Tendency::Better, "2.00 times as high"));
     let p99 = find(&c, Some("get"), "p99").changes[1].as_ref().unwrap();
-    assert_eq!((p99.tendency, p99.words.as_str()), (Tendency::Better, "half as long"));
+    assert_eq!((p99.tendency, p99.words.as_str()), (Tendency::Better, "2.00 times as fast"));
     assert_eq!(throughput.changes[0], None);
     let swapped = compare(&[&b, &a], &[], Measure::Cluster);
     assert_eq!(find(&swapped, None, "p50").changes[1].as_ref().unwrap().tendency, Tendency::Worse);

@@ -99,7 +99,7 @@ fn finding(c: &Comparison, run: usize) -> Option<String> {
             let change = m.changes.get(run)?.as_ref()?;
             let [low, high] = change.interval?;
             let held = if low <= 1.0 && high >= 1.0 { ", which also holds no change" } else { "" };
-            Some(format!("{} {} ({}{held})", m.name, change.words, ratio_range(low, high)))
+            Some(format!("{} {} ({}{held})", m.name, change.words, m.unit.words().range(low, high)))
         })
         .collect();
     (!parts.is_empty()).then(|| {

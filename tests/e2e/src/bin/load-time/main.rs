@@ -1,10 +1,10 @@
 //! Prints how long pages take from navigation until they can be used: fwit, and two pages of
 //! similar tools. Needs FWIT_DIST, CHROME and CHROMEDRIVER, and for the other pages pip and npm.
-//! Argument: ROUNDS (default 7).
+//! Argument: ROUNDS (default 7). With FWIT_BEFORE, that build replaces the other tools.
 //!
 //! Each load uses a new browser with an empty cache. Each round loads all pages, so that other load
-//! on the machine affects all of them. A page can be used when its first control is in the
-//! document.
+//! on the machine affects all of them. A page can be used when its first control is
+//! painted.
 
 mod host;
 mod pages;
@@ -75,8 +75,8 @@ fn main() -> Result<()> {
     Ok(())
 }
 
-/// Returns the milliseconds from navigation until the page can be used, and the number of bytes
-/// received.
+/// Returns the milliseconds from navigation until the page can be used, and the number of bytes in
+/// the files that were complete by then.
 fn load(page: &Page, link: &Link) -> Result<(f64, f64)> {
     let browser = Browser::start()?;
     if let Some((bits, latency)) = link.limits {
@@ -93,7 +93,10 @@ fn load(page: &Page, link: &Link) -> Result<(f64, f64)> {
             const observer = new MutationObserver(() => {{
                 if (!({})) return;
                 observer.disconnect();
-                window.readyAfter = performance.now();
+                // A message from a frame's callback arrives after that frame was painted.
+                const {{ port1, port2 }} = new MessageChannel();
+                port1.onmessage = () => (window.readyAfter = performance.now());
+                requestAnimationFrame(() => port2.postMessage(0));
             }});
             observer.observe(document, {{ childList: true, attributes: true, subtree: true }});
         }}",
@@ -103,7 +106,7 @@ fn load(page: &Page, link: &Link) -> Result<(f64, f64)> {
     browser.open(&page.url)?;
     let time = browser.wait("window.readyAfter", PATIENCE)?.as_f64().context("no time")?;
     let received = browser.eval(
-        "const entries = performance.getEntries().filter((entry) => entry.transferSize > 0);
+        "const entries = performance.getEntries().filter((entry) => entry.transferSize > 0 && entry.responseEnd <= readyAfter);
          return entries.reduce((sum, entry) => sum + entry.transferSize, 0);",
         &[],
     )?;

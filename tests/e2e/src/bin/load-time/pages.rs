@@ -21,7 +21,7 @@ const SPEEDSCOPE: &str = "speedscope@1.25.0";
 /// A page and its server.
 #[derive(Debug)]
 pub(crate) struct Page {
-    pub(crate) name: &'static str,
+    pub(crate) name: String,
     pub(crate) url: String,
     /// A JavaScript expression that is true when the page's first control exists.
     pub(crate) ready: &'static str,
@@ -31,24 +31,17 @@ pub(crate) struct Page {
 
 /// Installs missing tools into the cache, and serves all pages. The first one is fwit's.
 pub(crate) fn all() -> Result<Vec<Page>> {
-    let dist = std::env::var_os("FWIT_DIST").map(PathBuf::from).context("FWIT_DIST is not set")?;
+    let mut pages = Vec::from(of_build("fwit", &fwit_e2e::Page::built()?)?);
+    if let Some(before) = fwit_e2e::Page::before() {
+        pages.extend(of_build("the build before", &before)?);
+        return Ok(pages);
+    }
     let cache = tools::cache()?.join("load-time");
     fs::create_dir_all(&cache).with_context(|| format!("cannot make {}", cache.display()))?;
     let (server, url, assets) = locust(&cache)?;
     let index = reqwest::blocking::get(&url).context("Locust gave no page")?.bytes()?;
-    let page = |name, url, ready| Page { name, url, ready, _server: None };
     let form = "document.querySelector('#root form input')";
-    Ok(vec![
-        page(
-            "fwit",
-            host::serve(&dist, None)?,
-            "window.fwit && document.querySelector('#main button')",
-        ),
-        page(
-            "fwit, from a link with a result to its first chart",
-            format!("{}#/link?run={}", host::serve(&dist, None)?, LINK.trim()),
-            "document.querySelector('.chart-data-canvas[width]')",
-        ),
+    pages.extend([
         Page {
             _server: Some(server),
             ..page("Locust, as its own server sends it (not compressed)", url, form)
@@ -59,6 +52,27 @@ pub(crate) fn all() -> Result<Vec<Page>> {
             host::serve(&speedscope()?, None)?,
             "document.querySelector('input[type=file]')",
         ),
+    ]);
+    Ok(pages)
+}
+
+fn page(name: &str, url: String, ready: &'static str) -> Page {
+    Page { name: name.into(), url, ready, _server: None }
+}
+
+/// The form and a link's result in a build of fwit.
+fn of_build(name: &str, folder: &Path) -> Result<[Page; 3]> {
+    let url = host::serve(folder, None)?;
+    let link = format!("{url}#/link?run={}", LINK.trim());
+    let controls = "window.fwit && document.querySelector('#main button')";
+    Ok([
+        page(&format!("{name}: the form"), url, controls),
+        page(
+            &format!("{name}: a link's first chart"),
+            link.clone(),
+            "document.querySelector('.chart-data-canvas[width]')",
+        ),
+        page(&format!("{name}: a link's controls"), link, controls),
     ])
 }
 

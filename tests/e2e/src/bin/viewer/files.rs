@@ -40,6 +40,20 @@ pub(crate) struct Viewer {
     pub(crate) beside: usize,
 }
 
+/// A build of fwit with a run's file.
+pub(crate) fn of_build(name: &'static str, page: &Page, run: &str) -> Viewer {
+    Viewer {
+        name,
+        bytes: run.len(),
+        url: page.url("#/runs"),
+        given: Some(run.into()),
+        ready: "window.fwit && document.querySelector('main input[type=file]')",
+        there: "document.querySelector('.result .chart-data-canvas')?.width > 300",
+        dragged: Some("document.querySelector('.chart-plot')"),
+        beside: 0,
+    }
+}
+
 /// The result files, with servers for those that need one.
 #[derive(Debug)]
 pub(crate) struct Files {
@@ -89,16 +103,7 @@ impl Files {
         };
         let canvas = "!!document.querySelector('canvas')?.width";
         vec![
-            Viewer {
-                name: "fwit, its page open, given the run's file",
-                bytes: self.run.len(),
-                url: page.url("#/runs"),
-                given: Some(self.run.clone()),
-                ready: "window.fwit && document.querySelector('main input[type=file]')",
-                there: "document.querySelector('.result .chart-data-canvas')?.width > 300",
-                dragged: Some("document.querySelector('.chart-plot')"),
-                beside: 0,
-            },
+            of_build("fwit, its page open, given the run's file", page, &self.run),
             Viewer {
                 name: "speedscope, its page open, given a profile of that size",
                 bytes: self.profile.len(),

@@ -1,7 +1,8 @@
 //! Prints how long results take to open in fwit, Locust's report, k6's dashboard file and
 //! speedscope. Then prints how long a list of fifty runs takes to load, and how regular frames are
 //! while a range of a result is selected. Needs FWIT_DIST, FWIT_CLUSTER_BIN, CHROME and
-//! CHROMEDRIVER, and pip and npm. Argument: ROUNDS (default 7).
+//! CHROMEDRIVER, and pip and npm. Argument: ROUNDS (default 7). With FWIT_BEFORE, that build
+//! replaces the other tools.
 //!
 //! The first time, Locust and k6 load a test server for ten minutes. Their files stay in the tools'
 //! cache. The viewers take turns in one browser, with a warm cache for all.
@@ -53,8 +54,16 @@ fn main() -> Result<()> {
     let browser = Browser::start()?;
     browser.devtools("Page.addScriptToEvaluateOnNewDocument", &json!({ "source": WATCH }))?;
     let run = ten_minutes(&browser, &page)?;
-    let files = Files::ready(&run)?;
-    let viewers = files.viewers(&page);
+    let before = Page::before().map(|folder| Page::serve_folder(&folder)).transpose()?;
+    let files = before.is_none().then(|| Files::ready(&run)).transpose()?;
+    let viewers = match &files {
+        Some(files) => files.viewers(&page),
+        None => {
+            let builds =
+                ["fwit", "the build before"].into_iter().zip([&page].into_iter().chain(&before));
+            builds.map(|(name, page)| files::of_build(name, page, &run)).collect()
+        }
+    };
     let mut times = vec![Vec::new(); viewers.len()];
     for round in 0..=rounds {
         for (place, viewer) in viewers.iter().enumerate() {

@@ -1,4 +1,4 @@
-//! The worker's program as one file. Without a network, Chromium loads a worker's own file from the
+//! Joins scripts with their imports. Without a network, Chromium loads a worker's own file from the
 //! cache, but not the modules that it imports, unless a service worker handles all its requests.
 //!
 //! Invariant: an import or export in another form than wasm-bindgen's is an error.
@@ -19,6 +19,11 @@ pub fn one_file<'a>(
     module: impl Fn(&str) -> Option<&'a str>,
 ) -> Result<String> {
     ensure!(loader.matches(IMPORT).count() == 1, "the worker's loader has not one `{IMPORT}`");
+    Ok(with_imports(glue, module)? + &loader.replace(IMPORT, OWN))
+}
+
+/// The glue code with the modules that it imports, so that a browser needs only one request.
+pub fn with_imports<'a>(glue: &str, module: impl Fn(&str) -> Option<&'a str>) -> Result<String> {
     ensure!(glue.contains("__wbg_init as default"), "the glue code does not export its start");
     let (mut out, mut rest) = (String::new(), String::new());
     for line in glue.lines() {
@@ -34,7 +39,7 @@ pub fn one_file<'a>(
         ensure!(!names.contains(" as "), "an import with another name: {line}");
         writeln!(out, "const {names} = (() => {{\n{}}})();", in_a_function(address, text)?)?;
     }
-    Ok(out + &rest + &loader.replace(IMPORT, OWN))
+    Ok(out + &rest)
 }
 
 /// Turns a module's text into the body of a function that returns the module's exports.

@@ -1,0 +1,9 @@
+// The program calls this to get its second file. `rest` is in load.js, and `wasm` in the glue code.
+export async function __wasm_split_load_rest(callback, data) {
+  try {
+    await WebAssembly.instantiate(await rest, { __wasm_split: wasm });
+  } catch (error) {
+    return onFailure(error);
+  }
+  wasm.__indirect_function_table.get(callback)(data, true);
+}
