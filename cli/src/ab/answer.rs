@@ -1,6 +1,6 @@
 //! What a comparison of two builds found, in one line.
 
-use fwit_present::experiment::{value};
+use fwit_present::experiment::value;
 use fwit_quantities::ratio::{Kind, is_multiple, ratio_words};
 use fwit_quantities::units::three_digits;
 use fwit_report::experiment::view::{

@@ -19,6 +19,8 @@ fn main() -> Result<()> {
         .out_name(&name.to_string_lossy())
         .web(true)?
         .typescript(false)
+        // The second file of a split program imports the first one's table of functions.
+        .keep_lld_exports(true)
         .generate_output()
         .with_context(|| format!("wasm-bindgen cannot read {}", program.display()))?;
     // The linker's relocations are only for the split.

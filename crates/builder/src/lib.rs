@@ -48,7 +48,7 @@ const HOSTED: [(&str, &str); 2] = [
 const GLUE: &str = "page.js";
 const PROGRAM: &str = "page_bg.wasm";
 /// The second file of a split program, and the script that loads it. `files/rest.js` replaces the
-/// script, because it must check the file's digest, and accept any content type.
+/// script, because it must report its progress, and accept any content type.
 const REST: &str = "split_rest.wasm";
 const REST_LOADER: &str = "__wasm_split.js";
 const WORKER_GLUE: &str = "fwit-worker.js";
@@ -118,17 +118,10 @@ fn script(files: &Files, hooks: &str) -> Result<String> {
         name => text(files, name).ok(),
     };
     let glue = bundle::with_imports(text(files, GLUE)?, module)?;
-    let bytes: usize =
-        [PROGRAM, REST].iter().filter_map(|name| files.get(*name)).map(Vec::len).sum();
-    let load = LOAD
-        .replace("@BYTES@", &bytes.to_string())
-        .replace("@REST@", &files.get(REST).map(|rest| digest(rest)).unwrap_or_default());
+    let [first, rest] = [PROGRAM, REST].map(|name| files.get(name).map_or(0, Vec::len));
+    let load =
+        LOAD.replace("@BYTES@", &(first + rest).to_string()).replace("@REST@", &rest.to_string());
     Ok(glue + &hooks.replace("export default", "const hooks =") + &load)
-}
-
-/// The value of an attribute `integrity`.
-fn digest(bytes: &[u8]) -> String {
-    format!("sha384-{}", BASE64.encode(Sha384::digest(bytes)))
 }
 
 fn text<'a>(files: &'a Files, name: &str) -> Result<&'a str> {
@@ -150,9 +143,9 @@ fn head(build: &str, files: &Files) -> Result<String> {
         (GLUE, "<script type=\"module\" src="),
     ] {
         let bytes = files.get(name).with_context(|| format!("there is no {name}"))?;
-        let digest = digest(bytes);
+        let digest = BASE64.encode(Sha384::digest(bytes));
         let end = if link.starts_with("<script") { "></script>" } else { " />" };
-        writeln!(head, "    {link}\"./{build}/{name}\" integrity=\"{digest}\"{end}")?;
+        writeln!(head, "    {link}\"./{build}/{name}\" integrity=\"sha384-{digest}\"{end}")?;
     }
     Ok(head)
 }
