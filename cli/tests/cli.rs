@@ -137,6 +137,19 @@ fn a_baseline_fails_a_run_that_got_worse_and_no_other() {
     let json = done(here, &["compare", "before.fwit.json", "slower.fwit.json", "--json"]).1;
     let json: Value = serde_json::from_str(&json).unwrap();
     assert_eq!(json["runs"].as_array().unwrap().len(), 2);
+
+    // An operation with another name gives the same comparison once it is paired.
+    let slower = fs::read_to_string(here.join("slower.fwit.json")).unwrap();
+    fs::write(here.join("other.json"), slower.replace("\"get\"", "\"GET /\"")).unwrap();
+    let other = |more: &[&str]| {
+        done(here, &[&["compare", "before.fwit.json", "other.json"], more].concat())
+    };
+    assert!(other(&[]).1.contains("--pair"));
+    let paired: Value =
+        serde_json::from_str(&other(&["--json", "--pair", "GET /", "get"]).1).unwrap();
+    assert_eq!(paired["metrics"], json["metrics"]);
+    let (code, _, error) = other(&["--pair", "GET", "get"]);
+    assert!(code == Some(1) && error.contains("“GET /” with “get”"), "{error}");
 }
 
 #[test]

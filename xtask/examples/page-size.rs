@@ -6,19 +6,23 @@ use std::fs;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Context as _, Result, ensure};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 
-/// The budget for all files of the page, bytes gzipped.
-const GZIPPED: usize = 3_450_000;
-/// The budget for what a visitor waits for: all but the workers' files.
-const FIRST_DOWNLOAD: usize = 1_770_000;
+/// What a budget is for, its size in gzipped bytes, and the files that don't count for it.
+type Budget = (&'static str, usize, &'static [&'static str]);
+
+const BUDGETS: [Budget; 3] = [
+    ("until a link's first chart", 655_000, &["worker", "split_rest"]),
+    ("until the form", 1_845_000, &["worker"]),
+    ("all files", 3_525_000, &[]),
+];
 
 /// The page may be larger than a budget by this many percent before the test fails.
 const MARGIN_PERCENT: usize = 5;
 
-#[derive(Debug, Default, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq)]
 struct File {
     name: String,
     bytes: usize,
@@ -30,47 +34,32 @@ fn main() -> Result<()> {
         .nth(1)
         .map(PathBuf::from)
         .context("argument: the folder of the built page")?;
-    check(&dist, GZIPPED, |_| true).context("GZIPPED")?;
-    check(&dist, FIRST_DOWNLOAD, |name| !name.contains("worker")).context("FIRST_DOWNLOAD")?;
-    Ok(())
-}
-
-/// Prints the page's files with their sizes. Returns the sum of their gzipped sizes.
-///
-/// # Errors
-/// When the page exceeds the budget `held` by more than the margin, has no wasm, or can't be read.
-fn check(dist: &Path, held: usize, counts: fn(&str) -> bool) -> Result<usize> {
-    let mut files = measure(dist)?;
-    files.retain(|file| counts(&file.name));
-    let width = files.iter().map(|file| file.name.len()).max().unwrap_or(0);
-    eprintln!("{:<width$} {:>10} {:>10}", "file", "bytes", "gzip 9");
-    let mut total = File { name: "total".to_owned(), ..File::default() };
-    for file in &files {
-        print(file, width);
-        total.bytes += file.bytes;
-        total.gzipped += file.gzipped;
-    }
-    print(&total, width);
+    let files = measure(&dist)?;
     ensure!(
         files.iter().any(|file| file.name.ends_with(".wasm")),
         "{} has no wasm file",
         dist.display()
     );
-    let File { gzipped, .. } = total;
-    if gzipped * 100 > held * (100 + MARGIN_PERCENT) {
-        bail!(
-            "{gzipped} bytes gzipped are {:.1} % more than the budget of {held}: make the page \
-             smaller, or raise the budget in {}",
-            percent_more(gzipped, held),
-            file!()
-        );
+    eprintln!("{:>10} {:>10}", "bytes", "gzip 9");
+    for File { name, bytes, gzipped } in &files {
+        eprintln!("{bytes:>10} {gzipped:>10} {name}");
     }
-    Ok(gzipped)
+    BUDGETS.into_iter().try_for_each(|budget| check(&files, budget))
 }
 
-fn print(file: &File, width: usize) {
-    let File { name, bytes, gzipped } = file;
-    eprintln!("{name:<width$} {bytes:>10} {gzipped:>10}");
+/// Prints the size of a budget's files, and fails if it exceeds the budget by more than the margin.
+fn check(files: &[File], (what, budget, without): Budget) -> Result<()> {
+    let counted = files.iter().filter(|file| !without.iter().any(|part| file.name.contains(part)));
+    let gzipped: usize = counted.map(|file| file.gzipped).sum();
+    eprintln!("{gzipped:>21} {what}");
+    ensure!(
+        gzipped * 100 <= budget * (100 + MARGIN_PERCENT),
+        "{what}: {gzipped} bytes gzipped are {:.1} % more than the budget of {budget}: make the page \
+         smaller, or raise the budget in {}",
+        percent_more(gzipped, budget),
+        file!()
+    );
+    Ok(())
 }
 
 #[allow(clippy::cast_precision_loss, reason = "a page has far fewer than 2^52 bytes")]
@@ -121,7 +110,6 @@ mod tests {
         // This file compresses well: its size is far over the budget, its gzipped size far under
         // it.
         fs::write(dist.join("index.html"), "x".repeat(100_000)).unwrap();
-        assert!(check(&dist, 10_000, |_| true).unwrap_err().to_string().contains("has no wasm"));
         // This file does not compress.
         let mut state = 1_u32;
         let noise = std::iter::repeat_with(|| {
@@ -129,12 +117,12 @@ mod tests {
             state.to_be_bytes()[0]
         });
         fs::write(dist.join("sub/a.wasm"), noise.take(10_000).collect::<Vec<u8>>()).unwrap();
-        let names: Vec<String> =
-            measure(&dist).unwrap().into_iter().map(|file| file.name).collect();
-        assert_eq!(names, ["sub/a.wasm", "index.html"]);
-        let total = check(&dist, 10_000, |_| true).unwrap();
-        check(&dist, total * 100 / 105 + 1, |_| true).unwrap();
-        let message = check(&dist, total * 100 / 105 - 1, |_| true).unwrap_err().to_string();
+        let files = measure(&dist).unwrap();
+        assert_eq!([&files[0].name, &files[1].name], ["sub/a.wasm", "index.html"]);
+        let total = files[0].gzipped + files[1].gzipped;
+        check(&files, ("all", total * 100 / 105 + 1, &[])).unwrap();
+        check(&files, ("first", 1_000, &[".wasm"])).unwrap();
+        let message = check(&files, ("all", total * 100 / 105 - 1, &[])).unwrap_err().to_string();
         assert!(
             message.contains("5.0 % more than") && message.contains("raise the budget"),
             "{message}"

@@ -53,7 +53,7 @@ enum How {
 /// An example's package, its name and its arguments.
 type Example = (&'static str, &'static str, &'static [&'static str]);
 
-pub const ALL: [Proof; 27] = [
+pub const ALL: [Proof; 28] = [
     Proof {
         name: "packages",
         shows: "that each package of `cargo xtask package` serves the page in a new Debian 12 without a \
@@ -208,6 +208,13 @@ pub const ALL: [Proof; 27] = [
                 and dark; the end-to-end tests look at a part of them",
         takes: "10 min",
         how: How::EndToEnd("axe", ("FWIT_AXE", "all")),
+        ci: None,
+    },
+    Proof {
+        name: "firefox",
+        shows: "that every state of every view is reached in Firefox too",
+        takes: "3 min",
+        how: How::EndToEnd("every_state_is_reached_in_firefox", ("CI", "true")),
         ci: None,
     },
     Proof {

@@ -8,7 +8,7 @@ use fwit_report::run::view::{
 
 use super::figure::{clock, count, percent};
 
-/// A time without writes belongs to a fault if it begins at most this long after the fault's end, s.
+/// A time without writes belongs to a fault if it begins at most this long after its end, s.
 const TAKES_EFFECT_S: f64 = 2.0;
 
 /// The effect of the worst fault in the measured time. Elections count as faults if the run caused

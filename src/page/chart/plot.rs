@@ -57,7 +57,7 @@ struct Drawn {
 pub type PlotCell = StoredValue<Option<Plot>, LocalStorage>;
 
 impl Plot {
-    /// Sets up the canvases in `host`, and draws them. They are drawn again after each call of [`Plot::request`].
+    /// Sets up the canvases in `host`, and draws them. [`Plot::request`] draws them again.
     ///
     /// # Errors
     /// When the browser gives no 2D canvas or no observers.

@@ -35,7 +35,7 @@ const LOOK: Duration = Duration::from_millis(50);
 /// `--ignore-certificate-errors` is for the self-signed certificate of the tests' server. The
 /// others keep the browser from sending requests of its own, make screenshots reproducible, and let
 /// it run as root in a container.
-const ARGS: [&str; 14] = [
+const ARGS: [&str; 15] = [
     "--headless",
     "--hide-scrollbars",
     "--no-sandbox",
@@ -47,6 +47,8 @@ const ARGS: [&str; 14] = [
     "--disable-component-update",
     "--disable-sync",
     "--disable-default-apps",
+    // Processes that Chromium starts ahead of time for a user. They cost more than many a test.
+    "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,SpareRendererForSitePerProcess",
     "--remote-debugging-pipe",
     "--force-color-profile=srgb",
     "--ignore-certificate-errors",
@@ -233,7 +235,7 @@ impl Browser {
                     "`{expression}` was {} after {} s; errors of the console: {:#?}",
                     last[1],
                     patience.as_secs(),
-                    self.console_errors()?
+                    self.console_errors().unwrap_or_default()
                 );
             }
             self.runtime.block_on(async { tokio::time::sleep(LOOK).await });

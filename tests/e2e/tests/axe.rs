@@ -62,6 +62,20 @@ fn comparisons_are_for_everyone() {
     look_at(&["compare", "experiment"]);
 }
 
+/// `cargo xtask prove firefox`. Each state waits for what the action before it must show.
+#[test]
+#[ignore = "takes minutes"]
+fn every_state_is_reached_in_firefox() {
+    let Some(browser) = Browser::firefox().unwrap() else { return };
+    let mut look = |browser: &Browser, _: &State<'_>| {
+        let broken = browser
+            .eval("return document.querySelector('.panic, .chart-failure')?.textContent;", &[])?;
+        anyhow::ensure!(broken.is_null(), "{broken}");
+        Ok(())
+    };
+    println!("{} states", visit(browser, |_| true, &mut look).unwrap());
+}
+
 /// Checks the states of these groups.
 fn look_at(groups: &[&str]) {
     let Some(axe) = Axe::ready().unwrap() else { return };
@@ -77,7 +91,7 @@ fn look_at(groups: &[&str]) {
         }
         Ok(())
     };
-    visit(|group| groups.contains(&group), &mut look).unwrap();
+    visit(Browser::start().unwrap(), |group| groups.contains(&group), &mut look).unwrap();
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
     assert!(missing.is_empty(), "states that are no more: {missing:?}");
 }

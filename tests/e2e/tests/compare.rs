@@ -19,6 +19,37 @@ fn run(browser: &Browser, name: &str, clients: u32) -> String {
 }
 
 #[test]
+fn operations_with_different_names_are_paired() {
+    let page = Page::serve().unwrap();
+    let browser = crate::runs::open(&page);
+    let first = run(&browser, "first", 20);
+    // The same numbers under another name, so that a right pair shows no change.
+    let copy = "const text = JSON.stringify({ ...await fwit.run(args[0]), id: 'copy' });
+        await fwit.open(text.replaceAll('\"get\"', '\"GET /a,b\"'));
+        location.hash = `#/compare/${args[0]},copy`;";
+    browser.eval(copy, &[json!(first)]).unwrap();
+    let row = "[...document.querySelectorAll('#operations tr')].find((row) => row.innerText.startsWith('get p50'))";
+    browser.wait(&format!("{row}?.cells[2].innerText.trim() === '–'"), PATIENCE).unwrap();
+    write_into(&browser, "pair-0", "get");
+    let paired = format!(
+        "{row}?.cells[2].innerText.includes('the same') && {row}.querySelector('.interval')"
+    );
+    browser.wait(&paired, PATIENCE).unwrap();
+    browser.eval("window.old = true; location.reload();", &[]).unwrap();
+    let kept =
+        format!("!window.old && {paired} && document.getElementById('pair-0').value === 'get'");
+    browser.wait(&kept, PATIENCE).unwrap();
+    write_into(&browser, "pair-0", "");
+    browser.wait(&format!("!({paired})"), PATIENCE).unwrap();
+
+    // The list shows each run's answer.
+    browser.eval("location.hash = '#/runs';", &[]).unwrap();
+    browser
+        .wait("document.querySelector('.row-answer')?.innerText.startsWith('Reads')", PATIENCE)
+        .unwrap();
+}
+
+#[test]
 fn runs_are_named_coloured_compared_and_followed() {
     let page = Page::serve().unwrap();
     let browser = Browser::shared().unwrap();

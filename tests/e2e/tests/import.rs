@@ -148,6 +148,7 @@ fn an_archive_a_text_and_links_are_opened() {
         n.innerText.includes('none.json') && n.innerText.includes('404'))";
     browser.wait(told, PATIENCE).unwrap();
     // The result names the tool, and lists what the file does not contain.
+    crate::clicks::press(&browser, "All");
     let page_text = "document.querySelector('article.result').textContent";
     for words in ["oha", "What this file can't show", "Where the time goes"] {
         let said = format!("{page_text}.includes(\"{words}\")");

@@ -33,6 +33,7 @@ fn a_result_is_sent_as_a_link_and_seen_as_it_was_looked_at() {
 
     // The address changes without a new history entry, and a reload shows the same selection.
     let before = browser.eval("return history.length;", &[]).unwrap();
+    press(&browser, "All");
     let look = "document.querySelector('.selection .chip').click();
         const measure = document.querySelector('.result .switch input:not(:checked)');
         measure.click();
@@ -56,7 +57,10 @@ fn a_result_is_sent_as_a_link_and_seen_as_it_was_looked_at() {
     press(&browser, "Link to this result");
     let link = browser.wait("document.querySelector('.share-link')?.value", PATIENCE).unwrap();
     let link = link.as_str().unwrap().to_string();
-    assert!(link.len() < 16_000 && link.starts_with(&page.url("#/link?measure=")), "{link}");
+    assert!(
+        link.len() < 16_000 && link.starts_with(&page.url("#/link?show=all&measure=")),
+        "{link}"
+    );
     let said = browser.eval("return document.querySelector('.share').innerText;", &[]).unwrap();
     assert!(said.as_str().unwrap().contains("no API key"), "{said}");
     browser.eval("document.querySelector('.share').close();", &[]).unwrap();

@@ -73,7 +73,8 @@ fn a_part_is_looked_at_and_the_run_goes_out_in_all_forms() {
         .map(|line| std::iter::once(line.name).chain(line.cells).collect())
         .collect();
     assert_eq!(browser.eval(&format!("return {TABLE};"), &[]).unwrap(), json!(mine), "{about}");
-    // All charts over time show it, and all show all again.
+    // All charts over time show it, also those of a tab that is opened later.
+    crate::clicks::press(&browser, "Charts");
     let zoomed = "[...document.querySelectorAll('.chart-tools button')].filter((b) => b.textContent === 'Show all').length";
     assert!(browser.eval(&format!("return {zoomed};"), &[]).unwrap().as_u64().unwrap() >= 4);
     browser.eval("document.querySelector('.selection .row button').click();", &[]).unwrap();

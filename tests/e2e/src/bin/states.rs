@@ -28,7 +28,7 @@ fn main() -> Result<()> {
         write(&out.join(name), browser, state, "body")
     };
     let wanted = words.next().unwrap_or_default();
-    let count = visit(|group| group.contains(&wanted), &mut look)?;
+    let count = visit(Browser::start()?, |group| group.contains(&wanted), &mut look)?;
     println!("{count} states");
     Ok(())
 }

@@ -5,7 +5,7 @@
 //! cluster or server are marked as moving. Elements are found by their text, by label, or by an id
 //! of the page.
 //!
-//! Used by the program `states`, which writes each state's DOM, and by the accessibility tests.
+//! Used by the program `states`, which writes each state's DOM, and by tests/axe.rs.
 
 mod form;
 mod results;
@@ -76,8 +76,12 @@ struct Stage<'a> {
 ///
 /// # Errors
 /// When a state is not reached, the console has an error, or `look` fails.
-pub fn visit(wanted: impl Fn(&str) -> bool, look: &mut Look<'_>) -> Result<usize> {
-    let mut stage = Stage::new(look)?;
+pub fn visit(
+    browser: Browser,
+    wanted: impl Fn(&str) -> bool,
+    look: &mut Look<'_>,
+) -> Result<usize> {
+    let mut stage = Stage::new(browser, look)?;
     for (name, act) in GROUPS.into_iter().filter(|(name, _)| wanted(name)) {
         let started = Instant::now();
         (stage.group, stage.number) = (name, 0);
@@ -88,9 +92,8 @@ pub fn visit(wanted: impl Fn(&str) -> bool, look: &mut Look<'_>) -> Result<usize
 }
 
 impl<'a> Stage<'a> {
-    fn new(look: &'a mut Look<'a>) -> Result<Self> {
+    fn new(browser: Browser, look: &'a mut Look<'a>) -> Result<Self> {
         let page = Page::serve()?;
-        let browser = Browser::start()?;
         let replace = vec![(page.origin(), "http://page".to_owned())];
         Ok(Self { page, browser, look, group: "", number: 0, count: 0, replace, runs: Vec::new() })
     }
@@ -107,10 +110,13 @@ impl<'a> Stage<'a> {
 
     /// Opens the page at a route, with empty storage as on a first visit.
     fn first_visit(&self, route: &str) -> Result<()> {
-        self.browser.open("about:blank")?;
-        let origin = self.page.origin();
-        let clear = json!({ "origin": origin, "storageTypes": "local_storage,indexeddb" });
-        self.browser.devtools("Storage.clearDataForOrigin", &clear)?;
+        // A page of the same origin that does not open the database.
+        self.browser.open(&self.page.url("docs/index.html"))?;
+        let clear = "localStorage.clear();
+            for (const { name } of await indexedDB.databases()) {
+                await new Promise((onsuccess, onerror) => Object.assign(indexedDB.deleteDatabase(name), { onsuccess, onerror }));
+            }";
+        self.browser.eval(clear, &[])?;
         self.visit(route)
     }
 
@@ -168,7 +174,8 @@ impl<'a> Stage<'a> {
         let (group, number) = (self.group, self.number);
         let state = State { group, number, name, moves, replace: &self.replace };
         (self.look)(&self.browser, &state).with_context(|| format!("at `{group}/{name}`"))?;
-        let errors = self.browser.console_errors()?;
+        let errors =
+            if self.browser.has_console() { self.browser.console_errors()? } else { Vec::new() };
         let errors: Vec<_> = errors.iter().filter(|error| !is_expected(error)).collect();
         if !errors.is_empty() {
             bail!("`{group}/{name}`: the console has {errors:#?}");

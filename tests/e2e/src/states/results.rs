@@ -67,7 +67,8 @@ pub(super) fn result(stage: &mut Stage<'_>) -> Result<()> {
     stage.act("type('Name of the run', 'another name'); click('Rename');", &[])?;
     stage.keep("renamed", "document.querySelector('h1')?.textContent === 'another name'")?;
     stage.open(&[errors])?;
-    stage.act("click('All'); for (const d of all('details')) d.open = true;", &[])?;
+    stage.act("click('All');", &[])?;
+    stage.act("for (const d of all('details')) d.open = true;", &[])?;
     stage.keep_saying("errors-thresholds-read-back", "Correctness")?;
     let open_id = id_of(&open)?;
     stage.open(&[open])?;
@@ -80,7 +81,7 @@ pub(super) fn result(stage: &mut Stage<'_>) -> Result<()> {
     let import = "const ids = await fwit.import(new Blob([args[0]]), { name: 'points.json' });
         location.hash = `#/run/${ids[0]}`;";
     stage.act(import, &[json!(text)])?;
-    stage.wait("document.getElementById('missing')")?;
+    stage.wait("document.querySelector('h1')?.textContent === 'k6: points'")?;
     stage.act("click('Details');", &[])?;
     stage.keep_saying("another-tools", "What this file can't show")?;
     stage.go(&format!("#/run/{open_id}"))?;
@@ -152,7 +153,8 @@ pub(super) fn experiment(stage: &mut Stage<'_>) -> Result<()> {
     stage.first_visit("#/runs")?;
     stage.open(&[done])?;
     stage.keep_saying("result", "period by period")?;
-    stage.act("click('All'); for (const d of all('details:not(.chart-data)')) d.open = true; choose('Metric', 'read p99');
+    stage.act("click('All');", &[])?;
+    stage.act("for (const d of all('details:not(.chart-data)')) d.open = true; choose('Metric', 'read p99');
         const of = field('Operations'); of.selectedIndex = 1; of.dispatchEvent(new Event('change', { bubbles: true }));", &[])?;
     stage.keep("result-opened", "states.all('details').filter((d) => d.open).length > 2")?;
     stage.act("for (const summary of all('.chart-data summary')) summary.click();", &[])?;

@@ -27,11 +27,23 @@ fn without_timing_headers_the_slots_alone_keep_service_true() {
 }
 
 #[test]
-fn two_modes_stay_two_modes() {
+fn two_modes_stay_two_modes_and_the_queue_for_six_connections_is_in_neither() {
     let pace = Pace::Bimodal { fast: ms(20), slow: ms(60), slow_share: 0.3 };
     let browser = Browser::shared().unwrap();
     let beside = beside_the_loop(&browser, Options::paced(pace), 0, 6, json!({}));
-    beside.last.assert_adds_up();
+    let told = &beside.last;
+    told.assert_adds_up();
+    let concurrency = told.file.concurrency;
+    assert!((concurrency.effective / 6.0 - 1.0).abs() < 0.05, "{concurrency:?}");
+    assert_eq!(beside.server.peak(), 6);
+    // 44 of 50 requests are always waiting, and none is lost.
+    assert!((concurrency.waiting / 44.0 - 1.0).abs() < 0.05, "{concurrency:?}");
+    assert!(
+        concurrency.littles_law_ratio.is_some_and(|c| (c - 1.0).abs() < 0.02),
+        "{concurrency:?}"
+    );
+    assert_eq!(told.file.nodes[0].http_version, "HTTP/1.1");
+    assert!(told.view.time_sources.label().starts_with("wire"), "{:?}", told.view.time_sources);
     // Compare the share of slow requests, and the median of each mode, between the server and each
     // client.
     let share =

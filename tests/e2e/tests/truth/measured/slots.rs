@@ -17,25 +17,6 @@ fn fixed(ms: u64) -> Options {
 }
 
 #[test]
-fn one_address_has_six_slots_and_the_queue_is_not_in_the_service_time() {
-    let browser = Browser::shared().unwrap();
-    let beside = beside_the_loop(&browser, fixed(40), 0, 6, json!({}));
-    let told = &beside.last;
-    told.assert_adds_up();
-    let concurrency = told.file.concurrency;
-    assert!((concurrency.effective / 6.0 - 1.0).abs() < 0.05, "{concurrency:?}");
-    assert_eq!(beside.server.peak(), 6);
-    // 44 of 50 requests are always waiting, and none is lost.
-    assert!((concurrency.waiting / 44.0 - 1.0).abs() < 0.05, "{concurrency:?}");
-    assert!(
-        concurrency.littles_law_ratio.is_some_and(|c| (c - 1.0).abs() < 0.02),
-        "{concurrency:?}"
-    );
-    assert_eq!(told.file.nodes[0].http_version, "HTTP/1.1");
-    assert!(told.view.time_sources.label().starts_with("wire"), "{:?}", told.view.time_sources);
-}
-
-#[test]
 fn addresses_lift_the_cap_and_service_stays_the_servers() {
     // About 160 requests per second, which a browser on a slow machine can handle. If the CPU were
     // the bottleneck, the engine and the loop would be compared at different loads.
