@@ -165,6 +165,13 @@ fn Running(engine: Engine) -> impl IntoView {
 fn Progress(engine: Engine, can_change: bool) -> impl IntoView {
     let stopping = Memo::new(move |_| engine.status.get() == Status::Stopping);
     let phase = Memo::new(move |_| engine.live.with(|l| l.phase));
+    let doing = move || match phase.get() {
+        _ if stopping.get() => "stopping",
+        Phase::Draining if engine.live.with_untracked(|l| l.plan.verify) => {
+            "reading every key back, to check correctness"
+        }
+        other => sentence::phase(other),
+    };
     let takes = engine.plan.with_untracked(|p| p.as_ref().and_then(simulated::run_takes));
     // In a simulated experiment, the remaining time of a single period is not shown: it says little
     // about the whole.
@@ -179,6 +186,7 @@ fn Progress(engine: Engine, can_change: bool) -> impl IntoView {
             })
             .unwrap_or_else(|| takes.clone()),
             (None, Phase::Starting) => String::new(),
+            (None, Phase::Draining) if l.plan.verify => "up to two minutes left".to_string(),
             (None, Phase::Draining) => "a few seconds left".to_string(),
             _ => format!("{} left", figure::clock(l.total_us.saturating_sub(l.elapsed_us))),
         })
@@ -201,7 +209,7 @@ fn Progress(engine: Engine, can_change: bool) -> impl IntoView {
                 class="progress-phase"
                 data-phase=move || format!("{:?}", phase.get()).to_ascii_lowercase()
             >
-                {move || if stopping.get() { "stopping" } else { sentence::phase(phase.get()) }}
+                {doing}
             </span>
             <span class="progress-left">{left}</span>
             {can_change.then(|| view! { <UsualFault engine /> })}

@@ -3,11 +3,15 @@
 //! Invariant: it uses no context, worker or store. Whatever it calls is part of the first download.
 //! Its layout is that of `result`, so that nothing moves when the whole page replaces it.
 
+use std::sync::Arc;
+
 use leptos::prelude::*;
 
-use super::blocks::{computed, plain};
+use super::blocks::{Interaction, blocks, computed};
 use super::sections::byline;
 use crate::browser::document;
+use fwit_present::answer::NEAR_READS;
+use fwit_present::document::Control;
 use fwit_present::document::run::without_sections;
 use fwit_present::linked::left_out;
 use fwit_present::route::Route;
@@ -27,6 +31,13 @@ pub fn show() -> Option<impl Sized> {
     Some(leptos::mount::mount_to(main, move || {
         let lacks = left_out(&run.left_out);
         let document = computed(move || without_sections(&run, None, state.measure));
+        // The only control above the chart.
+        let near_reads = |control| {
+            let button = || view! { <button type="button" class="button-link" disabled>{NEAR_READS}</button> };
+            (control == Control::NearReads).then(button).into_any()
+        };
+        let with =
+            Interaction { control: Some(Callback::new(near_reads)), ..Interaction::default() };
         view! {
             <article class="result">
                 <div class="note from-link">
@@ -42,7 +53,7 @@ pub fn show() -> Option<impl Sized> {
                     </div>
                     <div class="row byline">{byline(document)}</div>
                 </header>
-                <div class="first-screen">{plain(move || document.read().lead.clone())}</div>
+                <div class="first-screen">{blocks(Arc::new(move || document.read().lead.clone()), with)}</div>
             </article>
         }
     }))

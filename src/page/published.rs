@@ -81,9 +81,9 @@ pub fn Published() -> impl IntoView {
         let label = format!("Open {}", run.name);
         view! {
             <tr>
-                <th scope="row" class="name" title=run.name.clone()>{run.name.clone()}</th>
-                <td class="when">{when}</td>
-                <td class="name" title=run.about.clone()>{run.about.clone()}</td>
+                <th scope="row" class="wrap">{run.name.clone()}</th>
+                <td class="spare">{when}</td>
+                <td class="wrap spare">{run.about.clone()}</td>
                 <td class="number">{figure::bytes(run.bytes)}</td>
                 <td>
                     <a class="button" href=href aria-label=label>"Open"</a>
@@ -103,12 +103,12 @@ pub fn Published() -> impl IntoView {
                     role="region"
                     aria-label="Runs published with this page"
                 >
-                    <table class="table table-runs">
+                    <table class="table">
                         <thead>
                             <tr>
                                 <th scope="col">"name"</th>
-                                <th scope="col">"when"</th>
-                                <th scope="col">"about"</th>
+                                <th scope="col" class="spare">"when"</th>
+                                <th scope="col" class="spare">"about"</th>
                                 <th scope="col" class="number">"size"</th>
                                 <th scope="col">
                                     <span class="visually-hidden">"open"</span>

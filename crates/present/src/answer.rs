@@ -26,6 +26,9 @@ const MOSTLY_FAILED: f64 = 0.5;
 /// From this ratio on, the medians before and after an event are reported separately.
 const SHIFTED: f64 = 2.0;
 
+/// The label of the button for [`Answer::near_reads`].
+pub const NEAR_READS: &str = "Test whether reads are faster there";
+
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Answer {
     /// The effect of a fault; otherwise nodes that failed, and the medians. Empty if there were no
@@ -63,7 +66,14 @@ pub fn answer(run: &RunView) -> Answer {
     let speed = shifted.or_else(|| speed(run)).unwrap_or_else(|| crate::sentence::outcome(run));
     let headline = failing(run).into_iter().chain([speed]).collect::<Vec<_>>().join(" ");
     if let Some(fault) = crate::happened::fault(run) {
-        return Answer { headline: fault, cause: Some(headline), near_reads: false };
+        // A new leader explains why the medians before and after differ.
+        let elections = run.leadership.iter().flat_map(|leadership| leadership.elections());
+        let last = elections.last().map(|last| format!(" {}.", crate::happened::outcome(&last)));
+        return Answer {
+            headline: fault,
+            cause: Some(headline + &last.unwrap_or_default()),
+            near_reads: false,
+        };
     }
     Answer { headline, cause, near_reads: near_reads.unwrap_or_default() }
 }
@@ -120,9 +130,10 @@ pub fn compared(runs: &[&RunView], labels: &[String]) -> Option<String> {
         let fail = format!("{} of the requests fail instead of {}", percent(b), percent(a));
         let fail = ((b - a).abs() > FAILURES).then_some(fail);
         let kinds = [(Kind::Read, "reads"), (Kind::Write, "writes")];
-        let parts: Vec<String> =
-            fail.into_iter().chain(kinds.into_iter().filter_map(part)).collect();
-        (!parts.is_empty()).then(|| format!("With “{label}”, {} (medians).", parts.join(", ")))
+        let medians: Vec<String> = kinds.into_iter().filter_map(part).collect();
+        let medians = (!medians.is_empty()).then(|| format!("{} (medians)", medians.join(", ")));
+        let parts: Vec<String> = fail.into_iter().chain(medians).collect();
+        (!parts.is_empty()).then(|| format!("With “{label}”, {}.", parts.join(", ")))
     };
     sentence((second, label)).or_else(|| extremes(runs, labels))
 }

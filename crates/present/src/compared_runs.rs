@@ -19,7 +19,7 @@ use fwit_report::run::pairs::Pairs;
 pub const COMPARED_MAX: usize = SERIES;
 
 /// Longest name of a run in a comparison, characters.
-pub const NAME_MAX: usize = 24;
+pub const NAME_MAX: usize = 32;
 
 /// The names of the colours, for users who can't see them.
 pub const COLORS: [&str; SERIES] = [

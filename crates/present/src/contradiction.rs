@@ -25,11 +25,18 @@ pub fn sentence(contradiction: &Contradiction) -> String {
     let (Some((_, first)), Some((_, between))) = (answered(true), answered(false)) else {
         return String::new();
     };
+    let unanswered = contradiction
+        .operations
+        .iter()
+        .find(|op| op.writes && op.ended_us.is_none() && op.value == between.value);
+    let sent = unanswered
+        .map(|op| format!(" Client {} had sent {} and got no answer.", op.client, op.value));
     format!(
-        "{} and then {}, but later {} again. No order of these operations explains that.",
+        "{} and then {}, but later {} again.{} No order of these operations explains that.",
         did(first, true),
         did(between, false),
-        did(last, false)
+        did(last, false),
+        sent.unwrap_or_default()
     )
 }
 
@@ -58,7 +65,13 @@ pub fn chart(contradiction: &Contradiction) -> Result<Drawn, ChartError> {
         row: clients.iter().position(|client| *client == op.client).unwrap_or_default(),
         from: op.began_us as f64 / 1e6,
         to: op.ended_us.map(|us| us as f64 / 1e6),
-        text: format!("{} {} ({})", if op.writes { "writes" } else { "reads" }, op.value, op.node),
+        text: format!(
+            "{} {} ({}{})",
+            if op.writes { "writes" } else { "reads" },
+            op.value,
+            op.node,
+            if op.ended_us.is_none() { ", no answer" } else { "" }
+        ),
         colour: colour(&op.value),
     };
     let rows = clients.iter().map(|client| format!("client {client}")).collect();
@@ -102,7 +115,7 @@ mod tests {
         assert_eq!(
             sentence(&lost),
             "Client 3 wrote A at 1.10 s and then client 12 read B at 3.20 s, but later client 4 read \
-             A at 3.41 s again. No order of these operations explains that."
+             A at 3.41 s again. Client 8 had sent B and got no answer. No order of these operations explains that."
         );
         let chart = chart(&lost).unwrap().unwrap();
         assert_eq!((chart.table().rows(0, 9).count(), chart.legend().len()), (4, 2));

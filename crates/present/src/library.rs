@@ -152,8 +152,13 @@ impl Card {
     /// variant.
     pub fn of_experiment(view: &ExperimentView, bytes: u64) -> Card {
         let variants: Vec<&str> = view.variants.iter().map(|a| a.name.as_str()).collect();
-        let about =
-            format!("{}: {} of {} pairs count", variants.join(" / "), view.pairs_used, view.pairs);
+        let about = format!(
+            "{}: {} of {} pairs count. Numbers: {}",
+            variants.join(" / "),
+            view.pairs_used,
+            view.pairs,
+            variants.first().unwrap_or(&"none")
+        );
         let first =
             view.variants.first().and_then(|a| a.run.as_ref()).map(|run| Card::of(run, bytes));
         let card = Card {

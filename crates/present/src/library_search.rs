@@ -44,7 +44,7 @@ impl Search {
     /// Whether a run matches.
     pub fn finds(&self, card: &Card) -> bool {
         let tags = || card.labels.tags.iter().map(|tag| fold(&tag.replace('"', "")));
-        let tool = fold(&card.tool);
+        let tool = fold(if card.tool.is_empty() { "fwit" } else { &card.tool });
         self.tags.iter().all(|wanted| tags().any(|tag| tag == *wanted))
             && self.tools.iter().all(|wanted| tool.contains(wanted))
             && self.kinds.iter().all(|kind| is(card, kind))
@@ -89,6 +89,12 @@ fn text_of(card: &Card) -> String {
         &card.words,
         &library_words::plan(card),
         &card.id,
+        &card.answer,
+        &card.started_at,
+        // The badges.
+        if card.kind == CardKind::Experiment { "experiment" } else { "" },
+        if card.simulated { "simulated" } else { "" },
+        if card.doubts > 0 { "warnings" } else { "" },
     ];
     fold(&parts.join("\n"))
 }

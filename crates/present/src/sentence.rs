@@ -80,8 +80,9 @@ pub fn plan(plan: &Plan) -> String {
         let what = preset.map_or("with parameters of its own", |p| p.name);
         format!("Simulated cluster ({what}), nothing is really sent: ")
     });
+    let verify = if plan.verify { "; checks correctness" } else { "" };
     format!(
-        "{simulated}{who} on {}{protocol} for {}{warmup}; {}{sticky}{subscribers}.",
+        "{simulated}{who} on {}{protocol} for {}{warmup}; {}{sticky}{subscribers}{verify}.",
         plural(nodes as u32, "node", "nodes"),
         span(load.duration),
         mix(&plan.mix)

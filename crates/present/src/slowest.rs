@@ -17,7 +17,7 @@ pub const COLUMNS: [(&str, bool); 7] = [
     ("operation", false),
     ("node", false),
     ("client", true),
-    ("most of it", false),
+    ("largest part, or outcome", false),
     ("key and id", false),
 ];
 

@@ -27,8 +27,13 @@ impl Slow {
     }
 }
 
+/// An answer's latency by the page's clock. The search for the leader may begin before `issued`.
 fn took(sample: &Sample) -> Micros {
-    sample.done.since(sample.issued)
+    if sample.outcome.is_answer() {
+        sample.redirect + sample.done.since(sample.sent)
+    } else {
+        sample.done.since(sample.issued)
+    }
 }
 
 /// The slowest requests so far.
@@ -129,6 +134,16 @@ mod tests {
         let took: Vec<u64> = all.iter().map(|slow| slow.took().0).collect();
         assert_eq!(took, (480..500).rev().collect::<Vec<_>>());
         assert!(all[0].key.len() <= TEXT_MAX);
+    }
+
+    #[test]
+    fn a_request_that_searched_for_the_leader_is_slow() {
+        let mut slowest = Slowest::default();
+        (0..KEPT as u64).for_each(|n| slowest.add(sample(n, 100), "", None));
+        let searched = Sample { due: Micros(700), redirect: Micros(300), ..sample(1_000, 10) };
+        assert!(slowest.wants(&searched));
+        slowest.add(searched, "", None);
+        assert_eq!(slowest.sorted()[0].took(), searched.parts(None).cluster());
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! Actions on several runs of the library: delete and export.
+//! Actions on several runs of the library: delete, tag and export.
 
 use leptos::prelude::*;
 
@@ -10,7 +10,9 @@ use crate::page::state::UNDO;
 use fwit_import::FILES_MAX;
 use fwit_import::pack::{PackError, Packer};
 use fwit_present::library::{Card, file_name};
+use fwit_present::library_edit::Edit;
 use fwit_present::library_words;
+use fwit_run::labels::Labels;
 
 impl Actions {
     /// Deletes runs and experiments, all or none, and offers to restore them.
@@ -32,6 +34,18 @@ impl Actions {
             });
             notices.done_with(library_words::deleted(&cards), (UNDO.into(), undo));
         });
+    }
+
+    /// Adds typed tags to runs and experiments. Ends at the first one that can't take them.
+    pub async fn tag_all(self, cards: Vec<Card>, tags: &str) -> Result<(), String> {
+        for Card { id, name, labels, .. } in cards {
+            let named = |error: String| format!("“{name}” was not tagged. {error}");
+            let tagged = Labels::typed(&format!("{},{tags}", labels.tag_text()), &labels.note)
+                .map_err(named)?;
+            let edit = Edit { name: None, labels: Some(tagged), was: Some(labels) };
+            self.library.edit(&id, edit).await.map_err(|error| named(error.to_string()))?;
+        }
+        Ok(())
     }
 
     /// Saves runs and experiments as one zip file. `progress` shows how many are packed; setting it

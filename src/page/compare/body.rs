@@ -8,6 +8,7 @@ use crate::page::intervals::State;
 use crate::page::intervals::{Intervals, Runs};
 use crate::page::parts::MeasureSwitch;
 use crate::page::sections::{DocumentView, SaveButtons};
+use crate::page::state::CurrentRoute;
 use fwit_present::compared_runs::Look;
 use fwit_present::document::Control;
 use fwit_present::document::comparison::{Compared, document};
@@ -61,7 +62,7 @@ pub(super) fn Body(
     let measures = measures(&runs.iter().map(|run| &run.view.total).collect::<Vec<_>>());
     let ids = runs.iter().map(|run| run.view.id.clone()).collect();
     let trend = Route::Trend(TrendOf { ids, ..TrendOf::default() }).to_string();
-    let own_names = runs.clone();
+    let (own_names, route) = (runs.clone(), expect_context::<CurrentRoute>());
     let document = computed(move || {
         let mut document = document(Compared {
             comparison: &comparison.read(),
@@ -71,6 +72,8 @@ pub(super) fn Body(
             intervals: intervals.known.read().as_deref(),
         });
         document.facts.extend(compared.seconds.get().map(of_part));
+        let pairs = untrack(|| route.compared_runs()).pairs.into_iter();
+        document.facts.extend(pairs.map(|(other, first)| format!("“{other}” counts as “{first}”")));
         document
     });
     let control = move |control| match control {

@@ -5,34 +5,59 @@ use leptos::prelude::*;
 use crate::page::intervals::Runs;
 use crate::page::state::CurrentRoute;
 use fwit_present::route::Route;
-use fwit_report::run::pairs::unpaired;
+use fwit_report::run::pairs::{Pairs, similar, unpaired};
 
 /// One menu per operation that the baseline lacks. `runs` have their own names.
 pub(super) fn menus(runs: &Runs) -> AnyView {
     let route = expect_context::<CurrentRoute>();
     let ops: Vec<_> = runs.iter().map(|run| run.view.op_names()).collect();
-    let pairs = untrack(|| route.compared_runs()).pairs;
+    let unpaired = unpaired(&ops);
+    if unpaired.is_empty() {
+        return ().into_any();
+    }
+    let change = move |change: &dyn Fn(&mut Pairs)| {
+        let mut compared = untrack(|| route.compared_runs());
+        change(&mut compared.pairs);
+        route.replace(Route::Compare(compared));
+    };
+    let suggested = similar(&unpaired);
+    let suggestion = (!suggested.is_empty()).then(|| {
+        let pair_all = move |_| change(&|pairs| pairs.extend(suggested.clone()));
+        view! { <button type="button" class="button" on:click=pair_all>"Pair similar names"</button> }
+    });
     let menu = |(place, (op, partners)): (usize, (&str, Vec<&str>))| {
-        let (id, name) = (format!("pair-{place}"), op.to_string());
+        let run = runs.iter().find(|run| run.view.op_names().contains(&op));
+        let label = format!("“{op}” of {}", run.map_or("", |run| &run.view.name));
+        let (id, op) = (format!("pair-{place}"), StoredValue::new(op.to_string()));
+        let chosen =
+            move || route.compared_runs().pairs.remove(&op.get_value()).unwrap_or_default();
         let option = |partner: &str| {
-            let is_chosen = pairs.get(op).is_some_and(|chosen| chosen == partner);
-            let partner = partner.to_string();
-            view! { <option value=partner selected=is_chosen>{partner.clone()}</option> }
+            let (value, name) = (partner.to_string(), partner.to_string());
+            let is_chosen = move || chosen() == name;
+            let text = if partner.is_empty() { "not paired" } else { partner }.to_string();
+            view! { <option value=value prop:selected=is_chosen>{text}</option> }
+        };
+        let pair = move |partner: String| {
+            change(&|pairs| {
+                pairs.insert(op.get_value(), partner.clone());
+                pairs.retain(|_, partner| !partner.is_empty());
+            });
         };
         let menu_id = id.clone();
-        let pair = move |partner: String| {
-            let mut compared = untrack(|| route.compared_runs());
-            compared.pairs.remove(&name);
-            compared.pairs.extend((!partner.is_empty()).then(|| (name.clone(), partner)));
-            route.replace(Route::Compare(compared));
-        };
         view! {
-            <label for=id>{format!("Compare “{op}” with")}</label>
+            <label for=id>{label}</label>
             <select class="button" id=menu_id on:change:target=move |event| pair(event.target().value())>
-                <option value="">"no operation"</option>
-                {partners.into_iter().map(option).collect_view()}
+                {[""].into_iter().chain(partners).map(option).collect_view()}
             </select>
         }
     };
-    view! { <div class="pairs">{unpaired(&ops).into_iter().enumerate().map(menu).collect_view()}</div> }.into_any()
+    let is_short = unpaired.len() <= 4;
+    view! {
+        {suggestion}
+        <details open=is_short>
+            <summary>"Pair operations with those of the baseline"</summary>
+            <div class="pairs">{unpaired.into_iter().enumerate().map(menu).collect_view()}</div>
+        </details>
+    }
+    .into_any()
 }

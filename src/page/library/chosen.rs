@@ -57,6 +57,7 @@ pub(super) fn CompareButton() -> impl IntoView {
             {move || match counts.get() {
                 (n, 0) if n >= 2 => format!("Compare {n} runs"),
                 (n, e) if n >= 2 && e == n => format!("Combine {n} experiments"),
+                (n, e) if e > 0 && e < n => "Choose only runs, or only experiments".to_string(),
                 (_, e) if e > 0 => "Combine".to_string(),
                 _ => "Compare".to_string(),
             }}
@@ -91,7 +92,7 @@ pub(super) fn TrendButton(search: Memo<String>) -> impl IntoView {
     }
 }
 
-/// The number of selected items, with buttons to export and delete them.
+/// The number of selected items, with buttons to tag, export and delete them.
 #[component]
 pub(super) fn Chosen(shown: Memo<Vec<String>>) -> impl IntoView {
     let (library, list) = (expect_context::<Library>(), expect_context::<LibraryList>());
@@ -118,6 +119,16 @@ pub(super) fn Chosen(shown: Memo<Vec<String>>) -> impl IntoView {
             _ => untrack(|| chosen(library, list)),
         };
         actions.export(cards, list.export);
+    };
+    let (typed, notices) = (RwSignal::new(String::new()), expect_context::<Notices>());
+    let tag = move |event: leptos::ev::SubmitEvent| {
+        event.prevent_default();
+        let (cards, tags) = (untrack(|| chosen(library, list)), typed.get_untracked());
+        leptos::task::spawn_local(async move {
+            if notices.check(actions.tag_all(cards, &tags).await).is_some() {
+                typed.try_set(String::new());
+            }
+        });
     };
     let exporting = move || {
         list.export.get().map(|[done, all]| {
@@ -148,6 +159,12 @@ pub(super) fn Chosen(shown: Memo<Vec<String>>) -> impl IntoView {
                 </button>
             </Show>
             <span class="spacer"></span>
+            <Show when=move || { count.get() > 0 }>
+                <form class="row tag-all" on:submit=tag>
+                    <input type="text" id="tag-all" aria-label="Tag for the chosen runs" placeholder="Tag" required prop:value=typed on:input:target=move |event| typed.set(event.target().value()) />
+                    <button class="button"><Icon name="tag" />"Add tag"</button>
+                </form>
+            </Show>
             {exporting}
             <Show when=move || list.export.with(Option::is_none)>
                 <button

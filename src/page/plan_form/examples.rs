@@ -54,6 +54,7 @@ pub fn Examples() -> impl IntoView {
             <h2 id="examples-title">"No cluster yet?"</h2>
             <p class="hint">"A simulated cluster answers these in seconds. Nothing is sent."</p>
             {EXAMPLES.map(button)}
+            <p class="hint">"Results of fwit, k6, JMeter and others: drop them here, or "<a href="#/runs">"open files"</a>"."</p>
         </aside>
     }
 }

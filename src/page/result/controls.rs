@@ -100,7 +100,7 @@ fn save_contradiction(run: &RunView, i: usize) -> Option<AnyView> {
 fn NearReads(plan: fwit_model::plan::Plan) -> impl IntoView {
     view! {
         <button type="button" class="button-link" on:click=sticky_or_not(plan)>
-            "Test whether reads are faster there"
+            {fwit_present::answer::NEAR_READS}
         </button>
     }
 }

@@ -25,12 +25,12 @@ fn operations_with_different_names_are_paired() {
     let first = run(&browser, "first", 20);
     // The same numbers under another name, so that a right pair shows no change.
     let copy = "const text = JSON.stringify({ ...await fwit.run(args[0]), id: 'copy' });
-        await fwit.open(text.replaceAll('\"get\"', '\"GET /a,b\"'));
+        await fwit.open(text.replaceAll('\"get\"', '\"GET /a,b/get\"'));
         location.hash = `#/compare/${args[0]},copy`;";
     browser.eval(copy, &[json!(first)]).unwrap();
     let row = "[...document.querySelectorAll('#operations tr')].find((row) => row.innerText.startsWith('get p50'))";
-    browser.wait(&format!("{row}?.cells[2].innerText.trim() === '–'"), PATIENCE).unwrap();
-    write_into(&browser, "pair-0", "get");
+    browser.wait(&format!("document.getElementById('pair-0') && !{row}"), PATIENCE).unwrap();
+    press(&browser, "Pair similar names");
     let paired = format!(
         "{row}?.cells[2].innerText.includes('the same') && {row}.querySelector('.interval')"
     );
@@ -47,6 +47,13 @@ fn operations_with_different_names_are_paired() {
     browser
         .wait("document.querySelector('.row-answer')?.innerText.startsWith('Reads')", PATIENCE)
         .unwrap();
+
+    // Both get a tag at once.
+    browser.eval("document.querySelector('.table-runs thead input').click();", &[]).unwrap();
+    browser.wait("document.getElementById('tag-all')", PATIENCE).unwrap();
+    write_into(&browser, "tag-all", "nightly");
+    press(&browser, "Add tag");
+    browser.wait("document.querySelectorAll('.table-runs .tag').length === 2", PATIENCE).unwrap();
 }
 
 #[test]

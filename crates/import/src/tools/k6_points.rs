@@ -144,8 +144,8 @@ fn add(draft: &mut Draft, point: &Point<'_>) -> bool {
     }
     if redirected {
         draft.warn(
-            "k6 counts each hop of a redirect as a request of its own: so many answers were \
-             redirects.",
+            "k6 counts each hop of a redirect as a request of its own. Such a hop is counted \
+             as an answer here.",
         );
     }
     true

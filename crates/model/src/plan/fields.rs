@@ -222,7 +222,7 @@ static FIELDS: [PlanField; 22] = [
         [0.0, u64::MAX as f64],
     ),
     field(
-        ("verify", KEYS, ""),
+        ("verify", LOAD, ""),
         (
             "Check correctness",
             "",

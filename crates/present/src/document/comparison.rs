@@ -18,11 +18,12 @@ use crate::compared_runs::Look;
 use crate::form::{label, value_words};
 use crate::table::{Column, folded, metric_value};
 use crate::view_state::Tab;
-use crate::{answer, method, parts, sentence, shift};
+use crate::{answer, method, parts, sentence, shift, source, verification};
 
 /// The most differences between plans that the first line names.
 const NAMED_MAX: usize = 3;
 
+const ALONE: &str = "Operations that only one run has";
 const UNPAIRED: &str = "Operations are compared by name. Pair those with different names in the \
                         page, or with `fwit compare --pair`.";
 
@@ -46,10 +47,23 @@ pub fn document(compared: Compared) -> Document {
         Block::Text(Style::Answer, answer::compared(runs, &labels).unwrap_or_default()),
         Block::Text(Style::Lead, what_differs(c)),
     ];
+    lead.extend(named().filter_map(|(label, run)| {
+        let wrong = verification::answer(run.verification.as_ref()?)?;
+        Some(note(Tone::Bad, format!("“{label}”: {wrong}"), Vec::new()))
+    }));
     lead.extend(answer::disturbed(runs, &labels).map(|line| note(Tone::Warn, line, Vec::new())));
     let tool = |run: &RunView| run.source.as_ref().map(|source| source.tool.clone());
     if runs.windows(2).any(|pair| tool(pair[0]) != tool(pair[1])) {
         let line = "Different tools made these runs. Their loads and their definitions of latency may differ.";
+        lead.push(note(Tone::Warn, line, Vec::new()));
+    }
+    let with_failures = named().filter(|(_, run)| run.has_failed_latencies());
+    let with_failures: Vec<String> = with_failures.map(|(label, _)| format!("“{label}”")).collect();
+    if !with_failures.is_empty() {
+        let line = format!(
+            "Latencies include failed requests, which are often fast, in {}.",
+            with_failures.join(", ")
+        );
         lead.push(note(Tone::Warn, line, Vec::new()));
     }
     lead.extend([
@@ -68,10 +82,16 @@ pub fn document(compared: Compared) -> Document {
         vec![Block::Control(Control::Measure), numbers(c, "Whole runs", |m| m.op.is_none())];
     let has_unpaired =
         !unpaired(&runs.iter().map(|run| run.op_names()).collect::<Vec<_>>()).is_empty();
+    let runs_with = |m: &Metric| {
+        runs.iter()
+            .filter(|run| run.by_op.iter().any(|row| m.op.is_some() && row.op == m.op))
+            .count()
+    };
     let by_op = vec![
         hint(if has_unpaired { UNPAIRED } else { "" }),
         Block::Control(Control::PairOperations),
-        numbers(c, "Operation by operation", |m| m.op.is_some()),
+        numbers(c, "Operation by operation", |m| runs_with(m) > 1),
+        Block::Fold(ALONE.into(), vec![numbers(c, ALONE, |m| runs_with(m) == 1)]),
     ];
     let bars = vec![Block::Parts(parts::run_bars(named()))];
     let groups = named().flat_map(|(label, run)| groups::named(&label, run)).collect();
@@ -93,7 +113,9 @@ pub fn document(compared: Compared) -> Document {
 }
 
 fn what_differs(c: &Comparison) -> String {
-    let (_, differences) = folded(c);
+    let (_, mut differences) = folded(c);
+    // Two clusters differ in many details, which would hide a different load.
+    differences.sort_by_key(|d| d.field.starts_with("cluster."));
     let named = differences.iter().take(NAMED_MAX).map(|d| {
         let values = d.values.iter().map(|v| value_words(&d.field, v)).collect::<Vec<_>>();
         let is_short = values.iter().all(|value| value.len() <= 16);
@@ -133,12 +155,15 @@ fn overview(Compared { comparison: c, runs, looks, .. }: Compared) -> Block {
         }
     };
     // Runs have reads and writes apart only for this latency.
-    if c.measure == Measure::Cluster {
+    let has_kinds = |run: &&RunView| {
+        [Kind::Read, Kind::Write].iter().any(|kind| answer::median_of(run, *kind).is_some())
+    };
+    let by_kind = c.measure == Measure::Cluster && runs.iter().all(has_kinds);
+    if by_kind {
         add(number("reads, p50"), medians(runs, Kind::Read));
         add(number("writes, p50"), medians(runs, Kind::Write));
     }
-    let spare =
-        u8::from(c.measure == Measure::Cluster && runs.iter().all(|run| run.source.is_none()));
+    let spare = u8::from(by_kind);
     let columns =
         [Column::Mean, Column::Percentile(0), Column::Percentile(3), Column::Rate, Column::Errors];
     for (column, spare) in columns.into_iter().zip([2, 2 * spare, spare, 0, 0]) {
@@ -172,7 +197,7 @@ fn cells(metric: &Metric) -> impl Iterator<Item = Cell> {
     })
 }
 
-fn numbers(c: &Comparison, label: &str, wanted: fn(&Metric) -> bool) -> Block {
+fn numbers(c: &Comparison, label: &str, wanted: impl Fn(&Metric) -> bool) -> Block {
     let heads = [words("metric")].into_iter().chain(c.runs.iter().map(|run| number(&run.label)));
     let rows = c.metrics.iter().filter(|metric| wanted(metric)).map(|metric| {
         let op = metric.op.as_ref().map(|op| format!("{op} ")).unwrap_or_default();
@@ -215,7 +240,8 @@ fn findings(c: &Comparison) -> Vec<Block> {
 fn origins(c: &Comparison) -> Block {
     let rows = c.runs.iter().map(|run| {
         let length = sentence::span(Micros::from_secs(run.measured_s));
-        row![&run.label, &run.name, &run.id, length, &run.time_source, &run.started_at]
+        let began = if source::has_time(&run.started_at) { &run.started_at } else { "–" };
+        row![&run.label, &run.name, &run.id, length, &run.time_source, began]
     });
     let mut heads = vec![words("run"), words("name"), words("id").spare(1)];
     heads.extend(["measured", "timed by", "began"].map(|name| words(name).spare(2)));

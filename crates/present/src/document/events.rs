@@ -66,6 +66,9 @@ pub(super) fn correctness(run: &RunView) -> Vec<Block> {
     if checked.reads.iter().any(|r| r.stale + r.foreign + r.refused + r.unjudged > 0) {
         blocks.push(reads(&checked.reads));
     }
+    if sign == Sign::Good && run.episodes.is_empty() {
+        blocks.push(hint("No node failed in this run. Clusters lose data mostly during faults, so check with one too."));
+    }
     let samples = vec![findings(&checked.findings)];
     blocks.push(Block::Fold("Samples: the first of each kind".into(), samples));
     blocks

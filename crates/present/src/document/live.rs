@@ -13,6 +13,8 @@ use crate::{capacity, errors, happened};
 
 /// The most events that are listed, the latest first.
 const EVENTS_MAX: usize = 20;
+/// From this throughput on, a second without answers is an outage.
+const EXPECTED_PER_S: f64 = 10.0;
 
 /// `seconds` are all seconds so far, `total_s` is the planned length with the warm-up. Only the
 /// charts of the open tab are made, because drawing takes CPU time from the load.
@@ -22,7 +24,7 @@ pub fn document(live: &Live, seconds: &[Second], total_s: f64, open: Tab) -> Doc
     // The chart comes before blocks that may appear later, so that it never moves.
     let mut blocks = vec![
         Block::Text(Style::Answer, search.unwrap_or_default()),
-        lead::tiles(live),
+        tiles(live, seconds.last()),
         pictures(320.0, Link::Time, vec![charts::live(seconds, marks, total_s)]),
         Block::Control(Control::Load),
     ];
@@ -56,10 +58,45 @@ pub fn document(live: &Live, seconds: &[Second], total_s: f64, open: Tab) -> Doc
     ])
 }
 
+/// The main numbers are of the whole time so far. Only the last second shows an outage at once.
+fn tiles(live: &Live, last: Option<&Second>) -> Block {
+    let mut block = lead::tiles(live);
+    if let (Block::Tiles(tiles), Some(last)) =
+        (&mut block, last.filter(|_| live.phase != Phase::Draining))
+        && let Some(throughput) = tiles.first_mut()
+    {
+        let open = u64::from(live.in_flight + live.waiting);
+        if last.answers == 0 && open > 0 && live.total.rate_per_s >= EXPECTED_PER_S {
+            throughput.note = format!("now none: {} open", counted(open, "request"));
+            throughput.tone = Tone::Bad;
+        } else {
+            throughput.note += &format!(", now {}/s", last.answers);
+        }
+    }
+    block
+}
+
 fn events(live: &Live) -> Vec<Block> {
     let leaders = live.leadership.iter().flat_map(happened::leadership).map(text);
     let latest = live.timeline.iter().rev().take(EVENTS_MAX);
     let latest = latest.map(|event| (happened::at(event.at_s), event.words.clone()));
     let received = format!("Subscribers received {}.", counted(live.events_received, "event"));
     leaders.chain([Block::Facts(latest.collect()), hint(received)]).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_outage_shows_in_its_first_second() {
+        let view = fwit_report::run::sample::sample("a", 1.0);
+        let live =
+            Live { view, phase: Phase::Measuring, in_flight: 6, waiting: 44, ..Live::default() };
+        let throughput = |answers| {
+            tiles(&live, Some(&Second { answers, ..Second::default() })).as_list()[0].1.clone()
+        };
+        assert!(throughput(90).ends_with("now 90/s)"), "{}", throughput(90));
+        assert!(throughput(0).ends_with("(now none: 50 requests open)"), "{}", throughput(0));
+    }
 }

@@ -15,7 +15,8 @@ use crate::charts::{self, By, Marks};
 use crate::table::node_words;
 use crate::view_state::Tab;
 use crate::{
-    capacity, method, multiples, parts, sentence, simulated, source, verification, vitals,
+    capacity, contradiction, method, multiples, parts, sentence, simulated, source, verification,
+    vitals,
 };
 
 /// From this number on, a node's connections count as unlimited.
@@ -35,17 +36,15 @@ pub struct Filters<'a> {
 pub fn document(run: &RunView, filters: Filters) -> Document {
     let measure = filters.measure.unwrap_or(Measure::Cluster);
     let part = filters.part.map_or(run, |part| &part.run);
-    let is_wrong = run.verification.as_ref().is_some_and(|v| v.headlines().next().is_some());
     let has_multiples = [By::Operation, By::Node].into_iter().any(|by| multiples::has(run, by));
     let multiples = has_multiples.then_some(Block::Control(Control::Multiples));
     let facts = simulated::facts(run).into_iter().chain(run.environment.clone());
     let facts = Block::Facts([("id".into(), run.id.clone())].into_iter().chain(facts).collect());
     let missing = source::missing(run).into_iter().map(|(view, why)| (view.into(), why));
     let missing = Block::Facts(missing.collect());
-    // Lost data is on the first tab.
-    let checks = if is_wrong { Tab::Operations } else { Tab::Events };
     let sections = vec![
-        section(checks, "correctness", "Correctness", events::correctness(run)).brief(true),
+        section(Tab::Operations, "correctness", "Correctness", events::correctness(run))
+            .brief(true),
         section(
             Tab::Operations,
             "operations",
@@ -99,7 +98,11 @@ fn first_screen(run: &RunView, part: Option<&Selected>, measure: Measure) -> Vec
     let checked = run.verification.as_ref();
     // Wrong data matters more than speed.
     let (first, second) = match checked.and_then(verification::answer) {
-        Some(wrong) => (wrong, Some(answer.headline)),
+        Some(wrong) => {
+            let first =
+                checked.and_then(|checked| checked.linearizable.as_ref()?.contradictions.first());
+            (wrong, Some(first.map_or(answer.headline, contradiction::sentence)))
+        }
         None => (answer.headline, answer.cause),
     };
     let mut blocks = vec![Block::Text(Style::Answer, first)];

@@ -192,7 +192,7 @@ fn gap(total: &Row, seconds: &[SecondFacts]) -> Option<String> {
         return Some(format!("No answer came in the last {length} s of the measured time."));
     }
     let at = seconds.get(longest.start)?.t_s;
-    Some(format!("No answer came for {length} s, from {}:{:02} on.", at / 60, at % 60))
+    Some(format!("No answer came for at least {length} s, from {}:{:02} on.", at / 60, at % 60))
 }
 
 #[cfg(test)]
@@ -283,7 +283,7 @@ mod tests {
         assert_eq!(text, "No answer came in the last 8 s of the measured time.");
         answers[20] = 1;
         let text = gap(&total(1_601, 0), &seconds(&answers)).unwrap();
-        assert_eq!(text, "No answer came for 4 s, from 0:16 on.");
+        assert_eq!(text, "No answer came for at least 4 s, from 0:16 on.");
         // At about one answer per second, three seconds without an answer are not unusual.
         let slow = [1, 1, 0, 0, 0, 1, 1, 2, 1];
         assert_eq!(gap(&total(7, 0), &seconds(&slow)), None);

@@ -60,6 +60,18 @@ pub fn unpaired<'a>(runs: &[Vec<&'a str>]) -> BTreeMap<&'a str, Vec<&'a str>> {
     found
 }
 
+/// Pairs of names that end with the same word, such as `GET /v1/set` and `Set`.
+pub fn similar(unpaired: &BTreeMap<&str, Vec<&str>>) -> Pairs {
+    let last_word =
+        |name: &str| name.rsplit([' ', '/']).find(|word| !word.is_empty()).map(str::to_lowercase);
+    let pair = |(op, partners): (&&str, &Vec<&str>)| {
+        let mut alike = partners.iter().filter(|partner| last_word(partner) == last_word(op));
+        let only = alike.next().filter(|_| alike.next().is_none())?;
+        Some((op.to_string(), only.to_string()))
+    };
+    unpaired.iter().filter_map(pair).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -86,6 +98,12 @@ mod tests {
         let ops = ["get", "set"];
         assert_eq!(applying(&pairs(&[("get", "set"), ("other", "x")]), &ops), []);
         assert_eq!(applying(&pairs(&[("get", "x"), ("set", "x")]), &ops), [("get", "x")]);
+    }
+
+    #[test]
+    fn a_similar_name_is_suggested_if_there_is_only_one() {
+        let runs = [vec!["Set", "GET /kv", "PUT /kv"], vec!["POST /v1/set/", "kv", "scan"]];
+        assert_eq!(similar(&unpaired(&runs)), pairs(&[("POST /v1/set/", "Set")]));
     }
 
     #[test]

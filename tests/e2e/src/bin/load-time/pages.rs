@@ -10,11 +10,12 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result, bail};
 use fwit_e2e::npm;
 use fwit_e2e::pypi;
+use fwit_report::run::link::to_link;
+use fwit_test_support::simulated;
 use xtask::{process, tools};
 
 use crate::host;
 
-const LINK: &str = include_str!("../../../../fixtures/formats/link-1.txt");
 const LOCUST: &str = "locust==2.47.0";
 const SPEEDSCOPE: &str = "speedscope@1.25.0";
 
@@ -31,9 +32,10 @@ pub(crate) struct Page {
 
 /// Installs missing tools into the cache, and serves all pages. The first one is fwit's.
 pub(crate) fn all() -> Result<Vec<Page>> {
-    let mut pages = Vec::from(of_build("fwit", &fwit_e2e::Page::built()?)?);
+    let run = to_link(&simulated::file(600.0))?;
+    let mut pages = Vec::from(of_build("fwit", &fwit_e2e::Page::built()?, &run)?);
     if let Some(before) = fwit_e2e::Page::before() {
-        pages.extend(of_build("the build before", &before)?);
+        pages.extend(of_build("the build before", &before, &run)?);
         return Ok(pages);
     }
     let cache = tools::cache()?.join("load-time");
@@ -60,10 +62,10 @@ fn page(name: &str, url: String, ready: &'static str) -> Page {
     Page { name: name.into(), url, ready, _server: None }
 }
 
-/// The form and a link's result in a build of fwit.
-fn of_build(name: &str, folder: &Path) -> Result<[Page; 3]> {
+/// The form, and the link of a run, in a build of fwit.
+fn of_build(name: &str, folder: &Path, run: &str) -> Result<[Page; 3]> {
     let url = host::serve(folder, None)?;
-    let link = format!("{url}#/link?run={}", LINK.trim());
+    let link = format!("{url}#/link?run={run}");
     let controls = "window.fwit && document.querySelector('#main button')";
     Ok([
         page(&format!("{name}: the form"), url, controls),
