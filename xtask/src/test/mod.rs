@@ -80,7 +80,13 @@ pub fn run(steps: &[Step]) -> Result<()> {
         let done = match step {
             Step::Fmt => process::show_and_run(cargo().args(["fmt", "--all", "--check"])),
             Step::Clippy => clippy(),
-            Step::ClippyWasm => clippy_wasm(),
+            Step::ClippyWasm => {
+                // The page's build uses the same folders. If it fails, the step `page` does.
+                if page.is_some() {
+                    Page::dist(&mut page).inspect_err(|error| eprintln!("{error:#}")).ok();
+                }
+                clippy_wasm()
+            }
             // More threads than cores, because the longest tests mostly wait for real servers.
             Step::Native => process::show_and_run(workspace_cargo("test").args([
                 "--no-fail-fast",

@@ -1,7 +1,5 @@
 //! The plan form, the connection check, and the frame around all views.
 
-use std::net::TcpListener;
-
 use crate::Cluster;
 use anyhow::Result;
 use serde_json::json;
@@ -97,9 +95,10 @@ pub(super) fn fields(stage: &mut Stage<'_>) -> Result<()> {
 
 /// Results of the connection check.
 pub(super) fn check(stage: &mut Stage<'_>) -> Result<()> {
-    let free = TcpListener::bind("127.0.0.1:0")?;
-    let dead = format!("http://{}", free.local_addr()?);
-    drop(free);
+    // Bound without listening: it refuses connections, and no other test can take its port.
+    let closed = tokio::net::TcpSocket::new_v4()?;
+    closed.bind(([127, 0, 0, 1], 0).into())?;
+    let dead = format!("http://{}", closed.local_addr()?);
     stage.replace(&dead, "http://dead");
     stage.first_visit(&format!("#/?nodes=n1={dead}"))?;
     // Results for the previous nodes disappear when the form has the nodes of the link.

@@ -145,7 +145,8 @@ impl<'a> Stage<'a> {
     /// Waits until a JavaScript expression is truthy.
     fn wait(&self, expression: &str) -> Result<()> {
         self.browser.wait(expression, PATIENCE).map(drop).with_context(|| {
-            let said = "return states.all('h1, .notices [role]').map((part) => part.textContent);";
+            let said =
+                "return states.all('h1, .notices [role], #check').map((part) => part.textContent);";
             format!("the page says {:?}", self.browser.eval(said, &[]))
         })
     }
