@@ -113,6 +113,7 @@ impl<'a> Stage<'a> {
         // A page of the same origin that does not open the database.
         self.browser.open(&self.page.url("docs/index.html"))?;
         let clear = "localStorage.clear();
+            sessionStorage.clear();
             for (const { name } of await indexedDB.databases()) {
                 await new Promise((onsuccess, onerror) => Object.assign(indexedDB.deleteDatabase(name), { onsuccess, onerror }));
             }";
