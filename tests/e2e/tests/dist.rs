@@ -165,13 +165,14 @@ fn the_hosted_page_works_below_a_strict_policy_and_without_a_network() {
     let waiting = "!!(await navigator.serviceWorker.getRegistration()).waiting
         || (await caches.keys()).every((name) => name.endsWith(args[0]))";
     browser.wait(&waiting.replace("args[0]", &format!("'{second_build}'")), PATIENCE).unwrap();
-    browser.open("about:blank").unwrap();
-    browser.open(&url).unwrap();
+    // The new build takes over when no tab has the page. This address is outside of it.
+    browser.open(&host.url("/api/get/key")).unwrap();
     let keys = format!(
         "(await caches.keys()).join() === 'fwit {} {second_build}'",
         host.url("/tools/fwit/")
     );
     browser.wait(&keys, PATIENCE).unwrap();
+    browser.open(&url).unwrap();
     let scopes = format!(
         "(await navigator.serviceWorker.getRegistrations()).map(({{ scope }}) => scope).sort()
             .join() === '{0},{0}{second_build}/'",
