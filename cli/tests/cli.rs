@@ -144,7 +144,8 @@ fn a_baseline_fails_a_run_that_got_worse_and_no_other() {
     let other = |more: &[&str]| {
         done(here, &[&["compare", "before.fwit.json", "other.json"], more].concat())
     };
-    assert!(other(&[]).1.contains("--pair"));
+    let unpaired = other(&[]).1;
+    assert!(unpaired.contains("--pair") && unpaired.contains("GET / p50"), "{unpaired}");
     let paired: Value =
         serde_json::from_str(&other(&["--json", "--pair", "GET /", "get"]).1).unwrap();
     assert_eq!(paired["metrics"], json["metrics"]);

@@ -29,7 +29,14 @@ fn operations_with_different_names_are_paired() {
         location.hash = `#/compare/${args[0]},copy`;";
     browser.eval(copy, &[json!(first)]).unwrap();
     let row = "[...document.querySelectorAll('#operations tr')].find((row) => row.innerText.startsWith('get p50'))";
-    browser.wait(&format!("document.getElementById('pair-0') && !{row}"), PATIENCE).unwrap();
+    browser
+        .wait(
+            &format!(
+                "document.getElementById('pair-0') && {row}?.cells[2].innerText.trim() === '–'"
+            ),
+            PATIENCE,
+        )
+        .unwrap();
     press(&browser, "Pair similar names");
     let paired = format!(
         "{row}?.cells[2].innerText.includes('the same') && {row}.querySelector('.interval')"

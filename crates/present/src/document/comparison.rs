@@ -87,11 +87,14 @@ pub fn document(compared: Compared) -> Document {
             .filter(|run| run.by_op.iter().any(|row| m.op.is_some() && row.op == m.op))
             .count()
     };
+    let alone = numbers(c, ALONE, |m| runs_with(m) == 1);
     let by_op = vec![
         hint(if has_unpaired { UNPAIRED } else { "" }),
         Block::Control(Control::PairOperations),
         numbers(c, "Operation by operation", |m| runs_with(m) > 1),
-        Block::Fold(ALONE.into(), vec![numbers(c, ALONE, |m| runs_with(m) == 1)]),
+        // Not a fold, because Markdown and the terminal omit folds.
+        Block::Text(Style::Heading, if alone.is_empty() { "" } else { ALONE }.into()),
+        alone,
     ];
     let bars = vec![Block::Parts(parts::run_bars(named()))];
     let groups = named().flat_map(|(label, run)| groups::named(&label, run)).collect();
