@@ -167,6 +167,7 @@ impl From<&Seen> for Now {
         let [.., p50, p99, _] = watch::cells(&seen.sum);
         Now {
             phase: seen.phase,
+            verify: false,
             elapsed: seen.elapsed,
             total: seen.total,
             rate_per_s: seen.sum.rate_per_s,

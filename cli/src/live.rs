@@ -8,6 +8,8 @@ use fwit_report::run::view::{Live, Phase};
 #[derive(Clone, Debug, Default)]
 pub struct Now {
     pub phase: Phase,
+    /// Whether the run is known to check correctness.
+    pub verify: bool,
     /// Time since the load began.
     pub elapsed: Micros,
     /// Length of the warm-up and the measured time.
@@ -42,7 +44,7 @@ impl Now {
         let [p50, p99] = &self.ms;
         let phase = match self.phase {
             Phase::Measuring => String::new(),
-            other => format!("{} ", sentence::phase(other)),
+            other => format!("{} ", sentence::phase(other, self.verify)),
         };
         format!(
             "{phase}{elapsed} of {all} · {}/s · p50 {p50} ms · p99 {p99} ms · {errors}",
@@ -56,6 +58,7 @@ impl From<&Live> for Now {
         let percentile = |i| figure::percentile_cell(&live.total.cluster, i).text;
         Now {
             phase: live.phase,
+            verify: live.plan.verify,
             elapsed: Micros(live.elapsed_us),
             total: Micros(live.total_us),
             rate_per_s: live.total.rate_per_s,
@@ -74,6 +77,7 @@ mod tests {
     fn a_run_under_way_is_one_line() {
         let now = Now {
             phase: Phase::Measuring,
+            verify: true,
             elapsed: Micros::from_secs(12.0),
             total: Micros::from_secs(30.0),
             rate_per_s: 1_234.0,
@@ -83,5 +87,8 @@ mod tests {
         };
         let text = "0:12 of 0:30 · 1234/s · p50 4.20 ms · p99 – ms · 1 error";
         assert_eq!((now.words().as_str(), now.share()), (text, 0.4));
+        assert!(
+            Now { phase: Phase::Draining, ..now }.words().starts_with("reading every key back")
+        );
     }
 }

@@ -167,10 +167,7 @@ fn Progress(engine: Engine, can_change: bool) -> impl IntoView {
     let phase = Memo::new(move |_| engine.live.with(|l| l.phase));
     let doing = move || match phase.get() {
         _ if stopping.get() => "stopping",
-        Phase::Draining if engine.live.with_untracked(|l| l.plan.verify) => {
-            "reading every key back, to check correctness"
-        }
-        other => sentence::phase(other),
+        phase => sentence::phase(phase, engine.live.with_untracked(|l| l.plan.verify)),
     };
     let takes = engine.plan.with_untracked(|p| p.as_ref().and_then(simulated::run_takes));
     // In a simulated experiment, the remaining time of a single period is not shown: it says little

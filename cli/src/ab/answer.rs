@@ -1,7 +1,7 @@
 //! What a comparison of two builds found, in one line.
 
 use fwit_present::experiment::value;
-use fwit_quantities::ratio::{Kind, is_multiple, ratio_words};
+use fwit_quantities::ratio::{is_multiple, ratio_words};
 use fwit_quantities::units::three_digits;
 use fwit_report::experiment::view::{
     ComparisonFile, ExperimentView, MetricFile, MetricUnit, VerdictName,
@@ -52,7 +52,7 @@ fn largest(list: Vec<&MetricFile>) -> Option<&MetricFile> {
 
 /// `B is 8.2 % slower (+5.1 % to +11 %): read p50 is 41.0 ms instead of 38.0 ms.`
 fn difference(b: &str, m: &MetricFile) -> String {
-    let kind = kind(m.unit);
+    let kind = m.unit.words();
     let words = ratio_words(m.ratio, kind);
     let what = match (m.unit == MetricUnit::Micros, is_multiple(m.ratio)) {
         (true, true) => format!("{b} takes"),
@@ -66,16 +66,12 @@ fn difference(b: &str, m: &MetricFile) -> String {
 
 /// `read p50 is 12 % faster`.
 fn short(m: &MetricFile) -> String {
-    let kind = kind(m.unit);
+    let kind = m.unit.words();
     format!("{} is {} ({})", m.name, ratio_words(m.ratio, kind), range(m))
 }
 
 fn range(m: &MetricFile) -> String {
-    m.ci95.map_or_else(|| "–".into(), |[low, high]| kind(m.unit).range(low, high))
-}
-
-pub fn kind(unit: MetricUnit) -> Kind {
-    if unit == MetricUnit::Micros { Kind::LATENCY } else { Kind::HEIGHT }
+    m.ci95.map_or_else(|| "–".into(), |[low, high]| m.unit.words().range(low, high))
 }
 
 /// The result for programs. docs/ab.md describes it.

@@ -379,14 +379,19 @@ mod tests {
 
     #[test]
     fn the_worst_fault_is_the_answer() {
-        use fwit_report::run::view::{
-            Episode, EventKind, Gap, Leadership, Recovery, TimelineEvent,
-        };
+        use fwit_report::run::view::{Episode, EventKind, Gap, Leadership, Recovery};
         let mut run = run();
         let mut add = |words: &str, at_s, kind, recovery| {
             let (words, until_s) = (words.to_string(), at_s);
-            run.timeline.push(TimelineEvent { at_s, until_s, kind, words: words.clone() });
-            run.episodes.push(Episode { words, at_s, until_s, recovery, ..Episode::default() });
+            let kind = Some(kind);
+            run.episodes.push(Episode {
+                words,
+                kind,
+                at_s,
+                until_s,
+                recovery,
+                ..Episode::default()
+            });
             answer(&run)
         };
         let plain = add("deployed", 3.0, EventKind::Note, Recovery::Unknown).headline;

@@ -14,12 +14,9 @@ const TAKES_EFFECT_S: f64 = 2.0;
 /// The effect of the worst fault in the measured time. Elections count as faults if the run caused
 /// none itself.
 pub(crate) fn fault(run: &RunView) -> Option<String> {
-    let kind = |e: &Episode| {
-        run.timeline.iter().find(|event| event.at_s == e.at_s).map(|event| event.kind)
-    };
     let of_kind = |wanted| {
         let measured = run.episodes.iter().filter(|e| e.until_s >= run.window.warmup_s);
-        measured.filter(|e| kind(e) == wanted).collect::<Vec<_>>()
+        measured.filter(|e| e.kind == wanted).collect::<Vec<_>>()
     };
     let faults =
         [Some(EventKind::Fault), None].into_iter().map(of_kind).find(|list| !list.is_empty())?;

@@ -163,12 +163,13 @@ pub fn other_tab_runs(name: &str) -> String {
     )
 }
 
-/// What a run is currently doing.
-pub fn phase(phase: Phase) -> &'static str {
+/// What a run is currently doing. `verify`: whether it checks correctness.
+pub fn phase(phase: Phase, verify: bool) -> &'static str {
     match phase {
         Phase::Starting => "starting",
         Phase::Warmup => "warming up",
         Phase::Measuring => "measuring",
+        Phase::Draining if verify => "reading every key back, to check correctness",
         Phase::Draining => "waiting for the last answers and events",
     }
 }
@@ -307,7 +308,8 @@ pub fn progress(live: &Live) -> String {
         0 => "no errors".to_string(),
         n => format!("{n} errors"),
     };
-    format!("{}, {done} percent done, {errors}.", super::form::capital(phase(live.phase)))
+    let phase = super::form::capital(phase(live.phase, live.plan.verify));
+    format!("{phase}, {done} percent done, {errors}.")
 }
 
 /// A run's result in one sentence, for its heading and for screen readers.

@@ -69,7 +69,7 @@ pub fn period(now: &Progress) -> String {
 /// The progress: `measuring, 0:12 of 0:30`. For an experiment, the pair and the variant come first.
 pub fn place(now: &Progress) -> String {
     let period = period(now);
-    let phase = sentence::phase(now.phase);
+    let phase = sentence::phase(now.phase, false);
     if now.phase == Phase::Starting {
         return format!("{period}{phase}");
     }

@@ -2,7 +2,7 @@
 
 use super::model::PAIRS_MIN;
 use super::view::{MetricFile, MetricUnit, VerdictName};
-use fwit_quantities::ratio::{Kind, is_multiple, ratio_words};
+use fwit_quantities::ratio::{is_multiple, ratio_words};
 use fwit_quantities::units::capital;
 use fwit_stats::verdict::{Variants, more};
 
@@ -98,7 +98,7 @@ fn seen(primaries: &[MetricFile]) -> String {
         .and_then(|m| m.more_pairs)
         .map_or_else(String::new, |pairs| format!(" About {} would decide that.", more(pairs)));
     let with_interval = |m: &MetricFile| match m.ci95 {
-        Some([low, high]) => format!("{} ({})", short(m), kind(m).range(low, high)),
+        Some([low, high]) => format!("{} ({})", short(m), m.unit.words().range(low, high)),
         None => short(m),
     };
     let list: Vec<String> = large.into_iter().take(2).map(with_interval).collect();
@@ -106,10 +106,6 @@ fn seen(primaries: &[MetricFile]) -> String {
         return String::new();
     }
     format!(" Seen, not proven: {}.{needed}", list.join(", "))
-}
-
-fn kind(m: &MetricFile) -> Kind {
-    if m.unit == MetricUnit::Micros { Kind::LATENCY } else { Kind::HEIGHT }
 }
 
 /// "reads are 16 % faster", "writes take 2.00 times as long", "throughput is 7.1 % higher".
@@ -124,7 +120,7 @@ fn short(m: &MetricFile) -> String {
     let is_time = m.unit == MetricUnit::Micros;
     let small =
         if m.verdict == VerdictName::SmallerThanMargin { " (less than your margin)" } else { "" };
-    let words = ratio_words(m.ratio, kind(m));
+    let words = ratio_words(m.ratio, m.unit.words());
     let verb = match (is_time, is_multiple(m.ratio)) {
         (true, true) if what == m.name => "takes",
         (true, false) if what == m.name => "is",

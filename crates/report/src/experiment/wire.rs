@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use fwit_model::plan::wire::PlanFile;
+use fwit_quantities::ratio::Kind;
 use fwit_run::labels::Labels;
 use fwit_run::wire::Ended;
 use fwit_run::wire::RunFile;
@@ -166,6 +167,13 @@ pub enum MetricUnit {
     Micros,
     /// Any other number of a benchmark.
     Plain,
+}
+
+impl MetricUnit {
+    /// The words for a change of such a value.
+    pub fn words(self) -> Kind {
+        if self == Self::Micros { Kind::LATENCY } else { Kind::HEIGHT }
+    }
 }
 
 /// One of the five fixed verdicts.

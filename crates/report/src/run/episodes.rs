@@ -27,6 +27,8 @@ const EPISODES_MAX: usize = 100;
 pub struct Episode {
     /// What happened.
     pub words: String,
+    /// `None` for an election.
+    pub kind: Option<EventKind>,
     /// Since the start, s.
     pub at_s: f64,
     /// Since the start, s; for a single moment, the same as `at_s`.
@@ -71,17 +73,17 @@ pub enum Recovery {
 /// The events of a run, in order.
 pub(super) fn of_file(file: &RunFile) -> Vec<Episode> {
     let elections = file.leadership.iter().flat_map(Leadership::elections);
-    let mut all: Vec<(f64, f64, EventKind, String)> = elections
+    let mut all: Vec<(f64, f64, Option<EventKind>, String)> = elections
         .map(|e| {
             let words = match e.to {
                 Some(to) if to == e.from => format!("{to} leads again"),
                 Some(to) => format!("leader changes from {} to {to}", e.from),
                 None => format!("{} leads no more", e.from),
             };
-            (e.at_s, e.at_s + e.no_leader_s, EventKind::Fault, words)
+            (e.at_s, e.at_s + e.no_leader_s, None, words)
         })
         .chain(file.timeline.iter().map(|event: &TimelineEvent| {
-            (event.at_s, event.until_s, event.kind, event.words.clone())
+            (event.at_s, event.until_s, Some(event.kind), event.words.clone())
         }))
         .filter(|(at, until, ..)| at.is_finite() && until.is_finite() && *at >= 0.0)
         .collect();
@@ -112,6 +114,7 @@ pub(super) fn of_file(file: &RunFile) -> Vec<Episode> {
             let before = stretch(&seconds, before_from, edge);
             Episode {
                 words: words.clone(),
+                kind: *kind,
                 at_s: *at_s,
                 until_s: *until_s,
                 before,
@@ -121,7 +124,8 @@ pub(super) fn of_file(file: &RunFile) -> Vec<Episode> {
                 after: stretch(&seconds, until, after_to),
                 recovery: match before {
                     Some(before)
-                        if *kind == EventKind::Fault && !changed(f64::from(before_from)) =>
+                        if matches!(kind, None | Some(EventKind::Fault))
+                            && !changed(f64::from(before_from)) =>
                     {
                         recovery(&seconds, before, *at_s, from, until)
                     }
