@@ -2,7 +2,7 @@
 //!
 //! Owns: the command line, terminal output, the embedded page, exit codes.
 //! Does not contain: figures, texts and comparisons, which are in the crates.
-//! Tests: beside the code; tests/cli.rs runs the program.
+//! Tests: beside the code; tests/cli/ runs the program.
 
 #[cfg(unix)]
 mod ab;

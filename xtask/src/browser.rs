@@ -165,12 +165,17 @@ fn named(variable: &str) -> Result<Option<PathBuf>> {
     Ok(Some(path))
 }
 
+/// Whether this program runs as root.
+pub fn is_root() -> bool {
+    process::output_of(Command::new("id").arg("-u")).as_deref() == Some("0")
+}
+
 fn install(packages: &[&str], by_hand: &str) -> Result<()> {
     let wanted = packages.join(" and ");
     if fs::metadata("/etc/debian_version").is_err() || on_path("apt-get").is_none() {
         bail!("{wanted}: not found, and this is no Debian to install from; {by_hand}");
     }
-    let root = process::output_of(Command::new("id").arg("-u")).as_deref() == Some("0");
+    let root = is_root();
     let sudo = !root && process::output_of(Command::new("sudo").args(["-n", "true"])).is_some();
     if !root && !sudo {
         bail!(

@@ -26,8 +26,8 @@ Usage: cargo xtask TASK
         fmt          formatting
         clippy       lints, native, whole workspace
         clippy-wasm  lints of the page and its worker
-        native       native tests, whole workspace
         page         the page's release build and its size
+        native       native tests, whole workspace
         e2e          page, browser and cluster together
         proofs       short forms of the proofs: in CI (CI=true), elsewhere only when it is named
       CHROME and CHROMEDRIVER name the browser and its driver; else they are looked for on PATH, and

@@ -11,11 +11,16 @@ use crate::cluster::{Cluster, Node};
 use crate::page::Page;
 use crate::ports::check_free;
 use crate::progress::{self, Part};
+use crate::tools::yielding;
 use crate::{build, process, workspace};
 
 const PAGE: Part = Part { name: "page", crates: 210 };
 const BINDGEN: Part = Part { name: "wasm-bindgen", crates: 43 };
 const CLUSTER: Part = Part { name: "cluster", crates: 185 };
+
+/// An incremental build takes a quarter longer the first time. That pays only for the views, which
+/// are the largest crate and change most often.
+const NOT_INCREMENTAL: [&str; 2] = ["--config", "profile.dev.incremental = false"];
 
 /// Round-trip time to the first node, which leads, in ms, unless the user sets the cluster's
 /// latency. It is like a leader on the other side of the world. So the browser can send the load of
@@ -40,12 +45,16 @@ pub fn run(options: &DemoOptions) -> Result<()> {
         check_free(port).context("a node's port: choose others with --cluster-port")?;
     }
     step("build", || {
-        let [page, bindgen] = build::page_in_parts(Profile::Dev)?;
+        let [mut page, bindgen] = build::page_in_parts(Profile::Dev)?;
+        let mut cluster = build::cluster();
+        page.args(NOT_INCREMENTAL)
+            .args(["--config", "profile.dev.package.fwit-page.incremental = true"]);
+        cluster.args(NOT_INCREMENTAL);
         let finish = Box::new(|| build::finish_page(Profile::Dev).map(drop));
         progress::build(vec![
             (PAGE, page, Some(finish)),
-            (BINDGEN, bindgen, None),
-            (CLUSTER, build::cluster(), None),
+            (BINDGEN, yielding(bindgen), None),
+            (CLUSTER, yielding(cluster), None),
         ])
     })?;
     let page = workspace::dist()?;

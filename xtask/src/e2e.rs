@@ -38,7 +38,16 @@ pub fn program(name: &str, runs: &[Vec<String>]) -> Result<()> {
     let browser = Browser::ready()?;
     runs.iter().try_for_each(|arguments| {
         let mut command = cargo();
-        command.args(["run", "--quiet", "--locked", "--package", "fwit-e2e", "--bin", name, "--"]);
+        command.args([
+            "run",
+            "--quiet",
+            "--locked",
+            "--package",
+            "fwit-e2e",
+            "--example",
+            name,
+            "--",
+        ]);
         process::must_run(environment(command.args(arguments), &browser)?).map(drop)
     })
 }

@@ -22,7 +22,16 @@ pub fn run(options: &ScreenshotOptions) -> Result<()> {
     let browser = Browser::ready()?;
     let mut command = cargo();
     command
-        .args(["run", "--quiet", "--locked", "--package", "fwit-e2e", "--bin", "screenshots", "--"])
+        .args([
+            "run",
+            "--quiet",
+            "--locked",
+            "--package",
+            "fwit-e2e",
+            "--example",
+            "screenshots",
+            "--",
+        ])
         // Relative to the user's current folder, not to the repository's root.
         .arg(std::path::absolute(&options.folder)?)
         .args(&options.routes);

@@ -93,7 +93,7 @@ impl Ended {
 /// second without a line.
 ///
 /// # Errors
-/// When it can't be started, takes longer than 45 minutes, or a signal stopped this program. A
+/// When it can't be started, takes longer than 30 minutes, or a signal stopped this program. A
 /// command that fails is not an error, but an [`Ended`] that is not `ok`.
 pub fn run(command: &mut Command, watch: impl FnMut(Option<&str>)) -> Result<Ended> {
     run_within(LIMIT, command, watch)

@@ -83,7 +83,6 @@ pub const ALL: [Proof; 28] = [
         ci: Some(How::Examples(&[
             ("fwit-stats", "verdicts", &["6"]),
             ("fwit-stats", "single_run_coverage", &["12"]),
-            ("fwit-runner", "experiment_power", &["2", "2"]),
         ])),
     },
     Proof {

@@ -33,6 +33,24 @@ pub fn workspace_cargo(subcommand: &str) -> Command {
     command
 }
 
+/// The same command with a lower priority, where the system has `nice`. The page's build ends with
+/// a minute on one core. Other builds yield to it before, and use the other core then.
+pub fn yielding(command: Command) -> Command {
+    let Some(nice) = on_path("nice") else { return command };
+    let mut yielding = Command::new(nice);
+    yielding.args(["-n", "4"]).arg(command.get_program()).args(command.get_args());
+    for (name, value) in command.get_envs() {
+        match value {
+            Some(value) => yielding.env(name, value),
+            None => yielding.env_remove(name),
+        };
+    }
+    if let Some(folder) = command.get_current_dir() {
+        yielding.current_dir(folder);
+    }
+    yielding
+}
+
 /// The first program of this name on PATH.
 pub fn on_path(program: &str) -> Option<PathBuf> {
     let file = format!("{program}{}", env::consts::EXE_SUFFIX);
@@ -56,17 +74,29 @@ pub fn cache() -> Result<PathBuf> {
 }
 
 /// Firefox's driver: on PATH if it has the right version, otherwise in the cache. If it is missing
-/// and `install` is set, it is built into the cache.
+/// and `install` is set, it is installed into the cache: from conda-forge where micromamba is, which
+/// saves a minute, otherwise from its source.
 pub fn geckodriver(install: bool) -> Result<Option<PathBuf>> {
     let cache = cache()?;
-    let built = cache.join("bin").join(format!("geckodriver{}", env::consts::EXE_SUFFIX));
+    let program = format!("bin/geckodriver{}", env::consts::EXE_SUFFIX);
+    let (built, packaged) = (cache.join(&program), cache.join("conda").join(&program));
+    let minor = GECKODRIVER.trim_end_matches(char::is_numeric);
     let fits = |path: &PathBuf| {
         let version = process::output_of(Command::new(path).arg("--version"));
-        version.is_some_and(|text| text.contains(GECKODRIVER.trim_end_matches(char::is_numeric)))
+        version.is_some_and(|text| text.contains(minor))
     };
-    let found = [on_path("geckodriver"), Some(built.clone())].into_iter().flatten().find(fits);
+    let places = [on_path("geckodriver"), Some(built.clone()), Some(packaged.clone())];
+    let found = places.into_iter().flatten().find(fits);
     if found.is_some() || !install {
         return Ok(found);
+    }
+    if let Some(micromamba) = on_path("micromamba") {
+        let mut create = Command::new(micromamba);
+        create.args(["create", "--yes", "--quiet", "--channel", "conda-forge", "--prefix"]);
+        create.arg(cache.join("conda")).arg(format!("geckodriver={minor}*"));
+        if process::show_and_run(&mut create).is_ok() && fits(&packaged) {
+            return Ok(Some(packaged));
+        }
     }
     install_crate(&["geckodriver", "--no-default-features", "--version", GECKODRIVER])?;
     if !fits(&built) {
@@ -94,4 +124,21 @@ pub fn install_crate(words: &[&str]) -> Result<()> {
     // Hundreds of megabytes that are not needed again. If removing them fails, nothing breaks.
     let _ = fs::remove_dir_all(&build);
     Ok(())
+}
+
+#[cfg(unix)]
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_yielding_command_keeps_its_folder_and_variables() {
+        let mut command = Command::new("sh");
+        command.args(["-c", "echo $PWD $SET ${HOME-none}; nice"]);
+        command.current_dir("/").env("SET", "yes").env_remove("HOME");
+        let plain = process::output_of(&mut command).unwrap();
+        let lower = process::output_of(&mut yielding(command)).unwrap();
+        let niceness: i32 = plain.strip_prefix("/ yes none\n").unwrap().parse().unwrap();
+        assert_eq!(lower, format!("/ yes none\n{}", (niceness + 4).min(19)));
+    }
 }

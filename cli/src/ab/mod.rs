@@ -5,7 +5,7 @@
 //! 127.0.0.1, at ports that were free. Faults affect only processes of the builds. `fwit ab` leaves
 //! no process, folder or working tree behind. If it is killed, a [`guard`] ends the processes, and
 //! the next `fwit ab` removes the working trees. `fwit bisect` keeps its builds.
-//! Tests: beside the code; tests/ab.rs runs the program.
+//! Tests: beside the code; tests/cli/ab.rs runs the program.
 
 mod answer;
 mod benchmark;

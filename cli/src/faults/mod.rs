@@ -3,7 +3,7 @@
 //! Invariants: commands come only from the command line, and are never saved. Of a plan, which may
 //! be a stranger's, only names of nodes get into a command, and only names that no shell can
 //! misread. At the end of a run, each fault that has an undo command is undone.
-//! Tests: beside the code; tests/faults.rs runs the program.
+//! Tests: beside the code; tests/cli/faults.rs runs the program.
 
 mod command;
 

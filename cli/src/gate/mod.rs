@@ -4,7 +4,7 @@
 //! Invariants: noise never fails a check. A check that can't be judged gives the reason, and is not
 //! a success. A run with lost writes, wrong values or stale reads, or with too few answers, is not
 //! a success either. Comparisons fail only for a proven regression.
-//! Tests: beside the code; tests/cli.rs runs the program.
+//! Tests: beside the code; tests/cli/ runs the program.
 
 mod check;
 mod junit;

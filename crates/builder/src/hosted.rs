@@ -25,7 +25,7 @@ pub(crate) const SERVICE_WORKER: &str = include_str!("../files/sw.js");
 const RUNS: &str = "runs/index.json";
 
 /// Runs of the local cluster that each new page has, and their list, which
-/// `crates/present/src/published.rs` reads. `tests/e2e/src/bin/samples.rs` made them.
+/// `crates/present/src/published.rs` reads. `tests/e2e/examples/samples.rs` made them.
 const SAMPLES: [(&str, &[u8]); 4] = [
     (RUNS, include_bytes!("../runs/index.json")),
     ("runs/sticky.json.gz", include_bytes!("../runs/sticky.json.gz")),

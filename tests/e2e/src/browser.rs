@@ -34,11 +34,10 @@ const LOOK: Duration = Duration::from_millis(50);
 /// `--remote-debugging-pipe` makes the browser end whenever its driver ends.
 /// `--ignore-certificate-errors` is for the self-signed certificate of the tests' server. The
 /// others keep the browser from sending requests of its own, make screenshots reproducible, and let
-/// it run as root in a container.
-const ARGS: [&str; 15] = [
+/// it run in a container.
+const ARGS: [&str; 14] = [
     "--headless",
     "--hide-scrollbars",
-    "--no-sandbox",
     "--disable-gpu",
     "--disable-quic",
     "--disable-dev-shm-usage",
@@ -126,7 +125,9 @@ impl Browser {
     pub fn start_with_args(more: &[String]) -> Result<Self> {
         let chrome = given::path("CHROME")?;
         let mut capabilities = Capabilities::new();
-        let args: Vec<&str> = ARGS.iter().copied().chain(more.iter().map(String::as_str)).collect();
+        let mut args: Vec<&str> = ARGS.into_iter().chain(more.iter().map(String::as_str)).collect();
+        // Chromium's sandbox does not start for root.
+        args.extend(xtask::browser::is_root().then_some("--no-sandbox"));
         capabilities
             .insert("goog:chromeOptions".to_owned(), json!({ "binary": chrome, "args": args }));
         capabilities.insert("goog:loggingPrefs".to_owned(), json!({ "browser": "ALL" }));

@@ -28,7 +28,7 @@ fn a_cluster_is_paused_crashes_and_comes_back_by_the_plan() {
         &json!({
             "format": "fwit-plan", "name": "chaos",
             "cluster": { "dialect": "insi", "nodes": cluster.plan_nodes() },
-            "load": { "entities": 12, "think_ms": 50, "warmup_s": 1, "duration_s": 24, "timeout_ms": 5_000 },
+            "load": { "entities": 12, "think_ms": 150, "warmup_s": 1, "duration_s": 24, "timeout_ms": 5_000 },
             "mix": { "set": 2, "get": 2, "bump": 1 }, "verify": true,
             "chaos": ["at 5s: pause leader for 3s", "at 14s: crash leader", "at 20s: remove a client"],
         }),
@@ -91,7 +91,7 @@ fn etcds_leader_is_moved_by_the_plan() {
         &json!({
             "format": "fwit-plan", "name": "move-leader",
             "cluster": { "dialect": "etcd", "nodes": etcd.nodes() },
-            "load": { "entities": 10, "think_ms": 50, "warmup_s": 1, "duration_s": 14, "timeout_ms": 10_000 },
+            "load": { "entities": 10, "think_ms": 150, "warmup_s": 1, "duration_s": 14, "timeout_ms": 10_000 },
             "mix": { "put": 2, "get": 1, "publish": 1 }, "subscribers": 2, "verify": true,
             "chaos": ["at 6s: move-leader"],
         }),

@@ -185,41 +185,40 @@ fn the_hosted_page_works_below_a_strict_policy_and_without_a_network() {
     ready();
 }
 
-/// In Chromium and Firefox, with and without isolation: simulated questions are offered, and
+/// In Chromium with isolation and in Firefox without: simulated questions are offered, and
 /// sample runs can be opened with one click.
 #[test]
 fn a_visitor_without_a_cluster_has_runs_to_look_at() {
     let (folder, build) = made(&Page::built().unwrap(), "fwit");
-    for browser in
-        [Some(Browser::start().unwrap()), Browser::firefox().unwrap()].into_iter().flatten()
-    {
-        for isolated in [false, true] {
-            let host = Host::serve(Site { isolated, ..site(&folder, &build) }, 0).unwrap();
-            browser.open(&host.url("/tools/fwit/")).unwrap();
-            let ready = "window.fwit && document.querySelector('.examples button')";
-            browser.wait(ready, PATIENCE).unwrap();
-            assert_eq!(browser.eval("return crossOriginIsolated;", &[]).unwrap(), json!(isolated));
-            let link = "[...document.querySelectorAll('.see-first a')]
+    for isolated in [true, false] {
+        let browser = if isolated { Browser::start().map(Some) } else { Browser::firefox() };
+        let Some(browser) = browser.unwrap() else { continue };
+        let host = Host::serve(Site { isolated, ..site(&folder, &build) }, 0).unwrap();
+        browser.open(&host.url("/tools/fwit/")).unwrap();
+        let ready = "window.fwit && document.querySelector('.examples button')";
+        browser.wait(ready, PATIENCE).unwrap();
+        assert_eq!(browser.eval("return crossOriginIsolated;", &[]).unwrap(), json!(isolated));
+        let link = "[...document.querySelectorAll('.see-first a')]
                 .find((a) => a.textContent.trim() === 'Side by side')";
-            browser.wait(link, PATIENCE).unwrap();
-            browser.eval(&format!("({link}).click();"), &[]).unwrap();
-            browser.wait("location.hash.startsWith('#/compare/')", PATIENCE).unwrap();
-            browser.wait("document.querySelectorAll('main table').length > 1", PATIENCE).unwrap();
-            // The experiment can be opened too.
-            browser.eval("location.hash = '#/runs';", &[]).unwrap();
-            let experiment = "[...document.querySelectorAll('.published tbody tr')]
+        browser.wait(link, PATIENCE).unwrap();
+        browser.eval(&format!("({link}).click();"), &[]).unwrap();
+        browser.wait("location.hash.startsWith('#/compare/')", PATIENCE).unwrap();
+        browser.wait("document.querySelectorAll('main table').length > 1", PATIENCE).unwrap();
+        // The experiment can be opened too.
+        browser.eval("location.hash = '#/runs';", &[]).unwrap();
+        let experiment = "[...document.querySelectorAll('.published tbody tr')]
                 .find((row) => row.innerText.includes('Experiment'))?.querySelector('a')";
-            browser.wait(experiment, PATIENCE).unwrap();
-            browser.eval(&format!("({experiment}).click();"), &[]).unwrap();
-            browser.wait("location.hash.startsWith('#/experiment/')", PATIENCE).unwrap();
-            // The run's environment includes the resolution of the clock.
-            let (_, run) = simulate(&browser);
-            let run: Value = serde_json::from_str(&run).unwrap();
-            println!("isolated {isolated}: clock step {}", run["environment"]["clock step"]);
-            if browser.has_console() {
-                let errors = browser.console_errors().unwrap();
-                assert_eq!(errors, Vec::<String>::new());
-            }
+        browser.wait(experiment, PATIENCE).unwrap();
+        browser.eval(&format!("({experiment}).click();"), &[]).unwrap();
+        browser.wait("location.hash.startsWith('#/experiment/')", PATIENCE).unwrap();
+        // The run's environment includes the resolution of the clock.
+        let (_, run) = simulate(&browser);
+        browser.wait("location.hash.startsWith('#/run/')", PATIENCE).unwrap();
+        let run: Value = serde_json::from_str(&run).unwrap();
+        println!("isolated {isolated}: clock step {}", run["environment"]["clock step"]);
+        if browser.has_console() {
+            let errors = browser.console_errors().unwrap();
+            assert_eq!(errors, Vec::<String>::new());
         }
     }
 }

@@ -20,7 +20,7 @@ fn an_experiment_survives_a_reload_goes_on_and_takes_more_pairs() {
         "format": "fwit-experiment", "version": 3, "name": "cut off",
         "base": {
             "cluster": { "dialect": "insi", "nodes": nodes },
-            "load": { "entities": 4, "think_ms": 10 },
+            "load": { "entities": 4, "think_ms": 40 },
             "mix": { "set": 1, "get": 1 },
         },
         "arms": [

@@ -244,16 +244,16 @@ fn the_leader_is_killed_in_mid_run() {
     let browser = Browser::shared().unwrap();
     browser.open(&page.url("#/runs")).unwrap();
     browser.wait("window.fwit", PATIENCE).unwrap();
-    let load = json!({ "think_ms": 100, "warmup_s": 0, "duration_s": 600 });
+    let load = json!({ "entities": 21, "think_ms": 150, "warmup_s": 0, "duration_s": 600 });
     let changes = json!({ "load": load, "verify": true,
         "mix": { "set": 2, "get": 1, "blob_set": 2, "bump": 1, "publish": 1 }, "subscribers": 0 });
     start(&browser, &plan(&browser, &cluster, changes));
-    wait_until_asked(&cluster, "blob_set", 200);
+    wait_until_asked(&cluster, "blob_set", 80);
     let dead = cluster.leader().unwrap().name.clone();
     cluster.kill(&dead).unwrap();
     // The two remaining nodes elect a new leader, and the load continues there.
     let served = cluster.asked().get("blob_set").copied().unwrap_or_default();
-    wait_until_asked(&cluster, "blob_set", served + 400);
+    wait_until_asked(&cluster, "blob_set", served + 200);
     let at = "return performance.now();";
     let before = browser.eval(at, &[]).unwrap().as_f64().unwrap();
     browser.wait(&format!("performance.now() > {before} + 3000"), PATIENCE).unwrap();

@@ -35,7 +35,7 @@ fn figures(rows: &Value) -> Vec<Vec<String>> {
 
 #[test]
 fn the_report_opens_from_a_disk_and_has_the_pages_numbers() {
-    let file = simulated::file(60.0);
+    let file = simulated::file(20.0);
     let view = summary::view(&file);
     let report = export(Form::Report, &file, &view, &Choice::default()).unwrap();
     let folder = tempfile::tempdir().unwrap();

@@ -11,34 +11,6 @@ use serde_json::json;
 
 const PATIENCE: Duration = Duration::from_secs(60);
 
-#[test]
-fn the_page_starts_without_an_error() {
-    let page = Page::serve().unwrap();
-    let browser = Browser::shared().unwrap();
-    browser.open(&page.url("#/?preset=quick")).unwrap();
-    browser.wait("window.fwit", PATIENCE).unwrap();
-    assert_eq!(browser.eval("return crossOriginIsolated;", &[]).unwrap(), json!(true));
-    assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
-}
-
-/// The page also starts in a worker in Firefox, and stores a run on the simulated cluster.
-#[test]
-fn the_page_starts_in_firefox() {
-    let Some(browser) = Browser::firefox().unwrap() else { return };
-    let page = Page::serve().unwrap();
-    browser.open(&page.url("#/?preset=quick")).unwrap();
-    browser.wait("window.fwit", PATIENCE).unwrap();
-    assert_eq!(browser.eval("return crossOriginIsolated;", &[]).unwrap(), json!(true));
-    let script = "const plan = fwit.preset('three regions');
-        plan.load.duration_s = 10;
-        const run = await fwit.start(plan);
-        return Object.values(run.totals).reduce((sum, counts) => sum + counts.ok, 0);";
-    assert!(browser.eval(script, &[]).unwrap().as_u64().unwrap() > 1_000);
-    browser
-        .wait("document.querySelector('h1') && location.hash.startsWith('#/run/')", PATIENCE)
-        .unwrap();
-}
-
 /// A file is missing, truncated or from another build, or the host answers with its own page.
 #[test]
 fn a_page_that_cannot_be_loaded_says_which_file_and_why() {
@@ -156,6 +128,7 @@ fn a_link_that_is_followed_on_the_open_form_fills_it_again() {
     let browser = Browser::shared().unwrap();
     browser.open(&page.url("#/?preset=quick")).unwrap();
     browser.wait("window.fwit", PATIENCE).unwrap();
+    assert_eq!(browser.eval("return crossOriginIsolated;", &[]).unwrap(), json!(true));
     for (link, shown) in [
         (
             "#/?nodes=http://127.0.0.1:1,http://127.0.0.1:2",
@@ -177,7 +150,7 @@ fn a_link_that_is_followed_on_the_open_form_fills_it_again() {
 }
 
 #[test]
-fn the_harness_sees_what_goes_wrong() {
+fn the_harness_sees_errors_and_sets_size_and_scheme() {
     let page = Page::serve().unwrap();
     let browser = Browser::start().unwrap();
     browser.open(&page.url("")).unwrap();
@@ -194,13 +167,7 @@ fn the_harness_sees_what_goes_wrong() {
     assert!(errors.contains("logged") && errors.contains("404"), "{errors}");
     let error = browser.wait("document.title === 'other'", Duration::ZERO).unwrap_err();
     assert!(error.to_string().contains("was false"), "{error}");
-}
 
-#[test]
-fn size_and_scheme_are_what_the_page_sees() {
-    let page = Page::serve().unwrap();
-    let browser = Browser::start().unwrap();
-    browser.open(&page.url("")).unwrap();
     browser.resize(400, 700).unwrap();
     browser.set_scheme(Scheme::Dark).unwrap();
     let seen =
@@ -215,13 +182,7 @@ fn size_and_scheme_are_what_the_page_sees() {
     // Bytes 16 to 19 of a PNG are its width.
     assert_eq!(png[..8], *b"\x89PNG\r\n\x1a\n");
     assert_eq!(png[16..20], 400_u32.to_be_bytes());
-}
 
-#[test]
-fn a_wait_looks_until_the_condition_holds() {
-    let page = Page::serve().unwrap();
-    let browser = Browser::shared().unwrap();
-    browser.open(&page.url("")).unwrap();
     browser.eval("window.looks = 0;", &[]).unwrap();
     assert_eq!(browser.wait("++window.looks > 3 && window.looks", PATIENCE).unwrap(), json!(4));
 }

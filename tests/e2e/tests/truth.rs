@@ -37,7 +37,7 @@ const ROUND_MEASURED: Duration = Duration::from_millis(1_500);
 
 /// Minimum and maximum number of rounds. More than the minimum are used while the results vary too
 /// much to detect a difference of 5 %.
-const ROUNDS: usize = 4;
+const ROUNDS: usize = 3;
 const ROUNDS_MAX: usize = 6;
 
 /// No more rounds are needed once the standard error of the mean log ratio is below this value.

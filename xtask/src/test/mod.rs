@@ -11,11 +11,11 @@ use std::process::Command;
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, anyhow, bail, ensure};
+use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use fwit_builder::Profile;
 
-use crate::browser::{self, Browser};
-use crate::tools::{self, WITH_LINTS, cargo, workspace_cargo};
+use crate::browser::{self, Browser, Firefox};
+use crate::tools::{self, WITH_LINTS, cargo, workspace_cargo, yielding};
 use crate::{build, e2e, need, process, prove, workspace};
 
 use table::{Line, Outcome};
@@ -27,9 +27,9 @@ pub enum Step {
     Clippy,
     /// Lints of the page and its worker.
     ClippyWasm,
-    Native,
     /// The page's build and size.
     Page,
+    Native,
     /// Page, browser and cluster together.
     E2e,
     /// The short forms of the proofs.
@@ -37,13 +37,13 @@ pub enum Step {
 }
 
 impl Step {
-    /// All steps in their order: those that fail fastest come first.
+    /// All steps in their order. The builds come first, so that no test shares the cores with one.
     pub const ALL: [Self; 7] = [
         Self::Fmt,
         Self::Clippy,
-        Self::Native,
         Self::ClippyWasm,
         Self::Page,
+        Self::Native,
         Self::E2e,
         Self::Proofs,
     ];
@@ -61,6 +61,11 @@ impl Step {
         }
     }
 
+    /// Whether the step is a build, which takes only seconds when nothing has changed.
+    fn builds(self) -> bool {
+        matches!(self, Self::Clippy | Self::ClippyWasm | Self::Page)
+    }
+
     /// All names, for a message.
     pub fn names() -> String {
         Self::ALL.map(Self::name).join(", ")
@@ -71,8 +76,9 @@ impl Step {
 pub fn run(steps: &[Step]) -> Result<()> {
     process::stop_on_signals()?;
     let started = Instant::now();
-    let mut page =
-        steps.iter().any(|step| matches!(step, Step::Page | Step::E2e)).then(Page::build);
+    let needs_page = steps.iter().any(|step| matches!(step, Step::Page | Step::E2e));
+    let mut page = needs_page.then(|| Page::build(steps.contains(&Step::ClippyWasm)));
+    let mut programs = steps.contains(&Step::E2e).then(|| thread::spawn(install_programs));
     let mut lines: Vec<Line> = Vec::new();
     for step in steps {
         eprintln!("\n== {} ==", step.name());
@@ -94,7 +100,7 @@ pub fn run(steps: &[Step]) -> Result<()> {
                 "--test-threads=6",
             ])),
             Step::Page => Page::size(&mut page),
-            Step::E2e => Page::dist(&mut page).and_then(|_| e2e()),
+            Step::E2e => Page::dist(&mut page).and_then(|()| e2e(programs.take())),
             Step::Proofs => prove::subset_of_ci(),
         };
         let outcome = match done {
@@ -102,7 +108,8 @@ pub fn run(steps: &[Step]) -> Result<()> {
             Err(_) if process::stopped() => Outcome::Stopped,
             Err(wrong) => Outcome::Failed(format!("{wrong:#}")),
         };
-        lines.push(Line { name: step.name(), outcome, took: began.elapsed() });
+        let took = began.elapsed();
+        lines.push(Line { name: step.name(), outcome, took, builds: step.builds() });
         if process::stopped() {
             break;
         }
@@ -125,20 +132,24 @@ enum Page {
 }
 
 impl Page {
-    fn build() -> Self {
-        Self::UnderWay(thread::spawn(|| {
+    /// With `lints`, they are compiled too, so that their step only prints them.
+    fn build(lints: bool) -> Self {
+        Self::UnderWay(thread::spawn(move || {
             let began = Instant::now();
-            let mut command = build::compile_page(Profile::Page)?;
-            let ended = process::run(&mut command, |_| ())?;
+            let [mut page, bindgen] = build::page_in_parts(Profile::Page)?;
+            let ended = thread::scope(|scope| {
+                // `finish_page` reports its error.
+                scope.spawn(|| process::run(&mut yielding(bindgen), |_| ()));
+                process::run(&mut page, |_| ())
+            })?;
             if !ended.ok {
                 let tail = Vec::from(ended.tail.clone()).join("\n");
                 bail!("the page does not build: {}\n{tail}", ended.reason());
             }
             build::finish_page(Profile::Page)?;
             let took = began.elapsed();
-            if need::in_ci() {
-                // The end-to-end tests need it, and its build takes minutes.
-                tools::geckodriver(true)?;
+            if lints {
+                process::run(&mut build::lint_page()?, |_| ())?;
             }
             Ok(took)
         }))
@@ -168,7 +179,9 @@ impl Page {
 
 fn clippy() -> Result<()> {
     // Plain `cargo test` does not compile the end-to-end tests.
-    [workspace_cargo("test").arg("--no-run"), &mut e2e::compile()].into_iter().try_for_each(lint)
+    let mut native = workspace_cargo("test");
+    native.arg("--no-run");
+    [native, e2e::compile()].into_iter().try_for_each(|build| lint(&mut yielding(build)))
 }
 
 /// In the folders and with the settings of the page's build, which has compiled the macros.
@@ -194,11 +207,21 @@ fn lint(command: &mut Command) -> Result<()> {
     Ok(())
 }
 
-/// Tests of views run in parallel. Tests that measure run alone, after them.
-fn e2e() -> Result<()> {
+/// Installs what the end-to-end tests need. It runs beside the builds, because it mostly waits.
+fn install_programs() -> Result<Browser> {
     let browser = Browser::ready()?;
+    if need::in_ci() {
+        Firefox::found()?;
+    }
     browser::python_ready()?;
     browser::systems_ready()?;
+    Ok(browser)
+}
+
+/// Tests of views run in parallel. Tests that measure run alone, after them.
+fn e2e(programs: Option<JoinHandle<Result<Browser>>>) -> Result<()> {
+    let installed = programs.and_then(|installation| installation.join().ok());
+    let browser = installed.context("the installation of the programs panicked")??;
     process::show_and_run(&mut e2e::compile())?;
     let group = |words: &[&str]| {
         process::show_and_run(e2e::environment(e2e::command().arg("--").args(words), &browser)?)

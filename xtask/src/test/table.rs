@@ -9,6 +9,8 @@ pub(super) struct Line {
     pub(super) name: &'static str,
     pub(super) outcome: Outcome,
     pub(super) took: Duration,
+    /// Whether its time is that of a build.
+    pub(super) builds: bool,
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -20,10 +22,11 @@ pub(super) enum Outcome {
     Stopped,
 }
 
-/// One line per step, with the reason below a failed step, and the total.
+/// One line per step, with the reason below a failed step, and the totals. The one without
+/// builds is about the time of a run with everything built.
 pub(super) fn render(lines: &[Line], total: Duration) -> String {
     let mut text = format!("{:<12} {:<7} {:>9}\n", "step", "result", "time");
-    for Line { name, outcome, took } in lines {
+    for Line { name, outcome, took, .. } in lines {
         let (word, reason) = match outcome {
             Outcome::Passed => ("ok", None),
             Outcome::Failed(reason) => ("FAILED", Some(reason)),
@@ -35,7 +38,9 @@ pub(super) fn render(lines: &[Line], total: Duration) -> String {
             let _ = writeln!(text, "             {line}");
         }
     }
-    let _ = write!(text, "{:<12} {:<7} {:>9}", "total", "", seconds(total));
+    let tests = lines.iter().filter(|line| !line.builds).map(|line| line.took).sum();
+    let _ = writeln!(text, "{:<20} {:>9}", "total without builds", seconds(tests));
+    let _ = write!(text, "{:<20} {:>9}", "total", seconds(total));
     text
 }
 
@@ -49,17 +54,19 @@ mod tests {
 
     #[test]
     fn failures_carry_their_reason() {
-        let line = |name, outcome| Line { name, outcome, took: Duration::from_millis(1240) };
+        let took = Duration::from_millis(1240);
+        let line = |name, outcome| Line { name, outcome, took, builds: name == "page" };
         let lines = [
-            line("fmt", Outcome::Passed),
+            line("page", Outcome::Passed),
             line("e2e", Outcome::Failed("error: two\nlines".to_owned())),
         ];
         let expected = "\
 step         result       time
-fmt          ok          1.2 s
+page         ok          1.2 s
 e2e          FAILED      1.2 s
              error: two
              lines
+total without builds     1.2 s
 total                    3.0 s";
         assert_eq!(render(&lines, Duration::from_secs(3)), expected);
     }

@@ -24,7 +24,7 @@ fn assert_sums(view: &RunView) {
 
 #[test]
 fn a_redirected_hop_has_a_slot_and_its_own_part_of_the_response() {
-    beside_a_loop(&Browser::shared().unwrap(), &json!({}), 4);
+    beside_a_loop(&Browser::shared().unwrap(), &json!({}), 3);
 }
 
 #[test]

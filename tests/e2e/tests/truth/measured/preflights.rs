@@ -37,7 +37,7 @@ fn run(max_age: Option<u32>, seconds: u32, changes: Value) -> Seen {
         "name": "preflights",
         "cluster": { "dialect": "insi",
             "nodes": [{ "name": "n1", "url": server.url("127.0.0.1") }] },
-        "load": { "entities": 12, "think_ms": 20, "think_jitter_ms": 20, "warmup_s": WARMUP_S,
+        "load": { "entities": 12, "think_ms": 60, "think_jitter_ms": 20, "warmup_s": WARMUP_S,
             "duration_s": seconds },
     });
     merge(&mut plan, changes);
@@ -45,9 +45,9 @@ fn run(max_age: Option<u32>, seconds: u32, changes: Value) -> Seen {
     let (_, _, view) = finish(&browser);
     assert_eq!(view.total.errors(), 0, "{:?}", view.errors);
     // The forecast depends on the number of requests. Use the response time that gives the same
-    // number as this run, with 12 clients, a think time of 30 ms and six connections.
+    // number as this run, with 12 clients, a think time of 70 ms and six connections.
     let gap_s = f64::from(seconds) / view.total.issued as f64;
-    let answer = Micros::from_secs((12.0 * gap_s - 0.03).min(6.0 * gap_s).max(0.001));
+    let answer = Micros::from_secs((12.0 * gap_s - 0.07).min(6.0 * gap_s).max(0.001));
     println!("answers took {answer}, at the server {ANSWER:?}");
     let known = max_age.map_or(MAX_AGE_DEFAULT, |s| Micros::from_secs(f64::from(s)));
     let assumed = Assumed { max_age: known, answer, ..Assumed::default() };
@@ -92,6 +92,14 @@ fn run(max_age: Option<u32>, seconds: u32, changes: Value) -> Seen {
     seen
 }
 
+/// Two runs at the same time. They only count, and each forecast uses the rate that its run reached.
+fn both(runs: [(Option<u32>, u32, Value); 2]) -> [Seen; 2] {
+    runs.map(|(max_age, seconds, changes)| {
+        std::thread::spawn(move || run(max_age, seconds, changes))
+    })
+    .map(|running| running.join().unwrap())
+}
+
 impl Seen {
     /// Checks that the file agrees with the server within two percentage points. For the forecast,
     /// a quarter of the server's share is allowed in addition.
@@ -105,11 +113,13 @@ impl Seen {
 
 #[test]
 fn posts_ask_once_a_slot_and_gets_once_a_value_and_slot() {
-    let posts = run(Some(7_200), 3, json!({ "mix": { "set": 1 } }));
+    let [posts, gets] = both([
+        (Some(7_200), 3, json!({ "mix": { "set": 1 } })),
+        (Some(7_200), 8, json!({ "mix": { "get": 1 }, "keys": { "space": 100 } })),
+    ]);
     posts.assert_foretold();
     assert_eq!(posts.by_url.len(), 1);
     assert!(posts.by_url.values().all(|n| *n <= 6), "{:?}", posts.by_url);
-    let gets = run(Some(7_200), 8, json!({ "mix": { "get": 1 }, "keys": { "space": 100 } }));
     gets.assert_foretold();
     // One preflight per distinct URL. Each connection adds its own parameter to the URL.
     assert!(gets.by_url.values().all(|n| *n == 1), "{:?}", gets.by_url);
@@ -119,10 +129,12 @@ fn posts_ask_once_a_slot_and_gets_once_a_value_and_slot() {
 #[test]
 fn leave_that_ends_is_asked_for_again_as_foretold() {
     // Without `Access-Control-Max-Age`, browsers cache the permission for 5 s.
-    let default = run(None, 12, json!({ "mix": { "set": 1 } }));
+    let [default, short] = both([
+        (None, 12, json!({ "mix": { "set": 1 } })),
+        (Some(3), 9, json!({ "mix": { "set": 1, "get": 1 }, "keys": { "space": 30 } })),
+    ]);
     default.assert_foretold();
     assert!(default.by_url.values().all(|n| *n > 6), "{:?}", default.by_url);
-    let short = run(Some(3), 9, json!({ "mix": { "set": 1, "get": 1 }, "keys": { "space": 30 } }));
     short.assert_foretold();
     assert!(short.shares[0] > 0.03, "{:?}", short.shares);
 }

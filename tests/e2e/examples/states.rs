@@ -1,7 +1,7 @@
 //! Writes the DOM of the built page in each of its states, as text that does not depend on the
 //! clock, ports or ids. `diff -r before after` then shows how a code change affects the page.
 //!
-//! Usage: `cargo run -p fwit-e2e --bin states -- OUT_DIR [WORD]`, with the same `FWIT_DIST`,
+//! Usage: `cargo run -p fwit-e2e --example states -- OUT_DIR [WORD]`, with the same `FWIT_DIST`,
 //! `FWIT_CLUSTER_BIN`, `CHROME` and `CHROMEDRIVER` in the environment as for the tests. WORD
 //! selects the groups whose name contains it. On pages that keep changing, numbers are masked.
 

@@ -1,11 +1,5 @@
 //! `fwit run --native` at servers with a fault, and at the limits of its machine.
 #![cfg(unix)]
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    reason = "a test fails by panicking"
-)]
 
 use fwit_test_support::faulty;
 

@@ -1,11 +1,5 @@
 //! Faults by command: real nodes on loopback are stopped and continued with signals.
 #![cfg(unix)]
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    reason = "a test fails by panicking"
-)]
 
 use std::fs;
 use std::io::{BufRead as _, BufReader};

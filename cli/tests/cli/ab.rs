@@ -1,11 +1,5 @@
 //! `fwit ab` with builds that are nodes of the local cluster. One of them is slower.
 #![cfg(unix)]
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    reason = "a test fails by panicking"
-)]
 
 use std::fs;
 use std::io::{BufRead as _, BufReader, Read as _};

@@ -1,6 +1,5 @@
 //! `fwit ab --load` with commands that print known numbers; `--json`; `--metrics`.
 #![cfg(unix)]
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use std::fs;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
