@@ -47,7 +47,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     ),
     ("export", &["quantities", "model", "stats", "run", "report", "chart", "present"]),
     ("drive", &["quantities", "model", "stats", "run", "report"]),
-    ("native", &["quantities", "model", "engine"]),
+    ("native", &["quantities", "model", "engine", "report", "runner"]),
 ];
 
 /// Maximum number of lines in a file. Longer files should be split.

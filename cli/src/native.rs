@@ -17,6 +17,7 @@ use fwit_model::plan::{BaseUrl, Cluster, Node, Plan};
 use fwit_native::clock::NativeClock;
 use fwit_native::files::allow_connections;
 use fwit_native::machine::Machine;
+use fwit_native::runs;
 use fwit_native::transport::{NativeTransport, Network};
 use fwit_quantities::units::Micros;
 use fwit_report::experiment::view::ExperimentView;
@@ -164,34 +165,33 @@ pub fn run(
         run.capacity.replace(search.map(Rc::new));
         let (looks, watch) = (RefCell::new(Looks::default()), Watch::default());
         let last = Cell::new(Micros::ZERO);
-        let ended = run
-            .carry_out(|run| {
-                watch.tell(&mut run.shared.instrument.borrow_mut(), clock.now());
-                if interrupt.is_asked() {
-                    stop.stop();
-                }
-                // With thousands of clients, a snapshot takes many milliseconds.
-                if clock.now().since(last.get()) < SECOND {
-                    return;
-                }
-                last.set(clock.now());
-                let report = RunReport::of(run);
-                let snapshot = report.live(usize::MAX);
-                report.enforce(&snapshot, &mut looks.borrow_mut());
-                progress.metrics.run(|| {
-                    Some(report.so_far(
-                        &About {
-                            started_at: started_at.clone(),
-                            environment: environment(),
-                            ..About::default()
-                        },
-                        usize::MAX,
-                    ))
-                });
-                let now = Now::from(&snapshot);
-                progress.tell(now.share(), &now.words());
-            })
-            .await;
+        let ended = runs::plan(&run, &|run| {
+            watch.tell(&mut run.shared.instrument.borrow_mut(), clock.now());
+            if interrupt.is_asked() {
+                stop.stop();
+            }
+            // With thousands of clients, a snapshot takes many milliseconds.
+            if clock.now().since(last.get()) < SECOND {
+                return;
+            }
+            last.set(clock.now());
+            let report = RunReport::of(run);
+            let snapshot = report.live(usize::MAX);
+            report.enforce(&snapshot, &mut looks.borrow_mut());
+            progress.metrics.run(|| {
+                Some(report.so_far(
+                    &About {
+                        started_at: started_at.clone(),
+                        environment: environment(),
+                        ..About::default()
+                    },
+                    usize::MAX,
+                ))
+            });
+            let now = Now::from(&snapshot);
+            progress.tell(now.share(), &now.words());
+        })
+        .await;
         let ended = match ended {
             Err(CannotStart::NobodyAnswers) => {
                 let why = why_silent(&network, &cluster, clock).await;
@@ -261,7 +261,10 @@ pub fn experiment(
         before,
         environment: environment(),
     };
-    let work = periods::carry_out(file, &experiment, way, interrupt, progress);
+    let work =
+        periods::carry_out(file, &experiment, way, interrupt, progress, async |what, world, on| {
+            runs::experiment(what, world, on).await
+        });
     let (carried, about) = here(work)??;
     Ok(experiment::finish(&experiment, carried, about)?)
 }

@@ -5,7 +5,7 @@ use std::cell::RefCell;
 use anyhow::{Context as _, Result};
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::instrument::Instrument;
-use fwit_engine::live_run::Stop;
+use fwit_engine::live_run::{CannotStart, Stop};
 use fwit_present::experiment::progress as period_words;
 use fwit_quantities::units::Micros;
 use fwit_report::experiment::wire::ExperimentFile;
@@ -31,7 +31,7 @@ pub struct Way<'a, T, C> {
     pub environment: Vec<(String, String)>,
 }
 
-/// Runs the periods that a file does not have yet.
+/// Runs the periods that a file does not have yet. `run` is the runner for this kind of transport.
 ///
 /// # Errors
 /// When no node answers, the nodes refuse the API key, or the leader's address is not trusted.
@@ -41,6 +41,11 @@ pub async fn carry_out<T: Transport + Clone, C: Clock + Clone>(
     way: Way<'_, T, C>,
     interrupt: &Interrupt,
     progress: &Progress,
+    run: impl AsyncFnOnce(
+        &Experiment,
+        ExperimentEnvironment<'_, T, C>,
+        &dyn Fn(Event<'_>),
+    ) -> Result<Carried, CannotStart>,
 ) -> Result<(Carried, About)> {
     let Way { clusters, clock, api_key, watch, before, environment } = way;
     let any = clusters.first().context("the experiment has no cluster")?;
@@ -77,7 +82,7 @@ pub async fn carry_out<T: Transport + Clone, C: Clock + Clone>(
             }
         }
     };
-    let carried = fwit_runner::experiment::carry_out(experiment, world, &on).await;
+    let carried = run(experiment, world, &on).await;
     let mut carried = carried.map_err(native::cannot_start)?;
     if let Some(error) = trouble.take() {
         if carried.periods.is_empty() {

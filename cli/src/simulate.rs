@@ -118,7 +118,14 @@ pub fn experiment(
         before: &|_| Ok(()),
         environment: environment(),
     };
-    let work = periods::carry_out(file, &experiment, way, interrupt, progress);
+    let work = periods::carry_out(
+        file,
+        &experiment,
+        way,
+        interrupt,
+        progress,
+        fwit_runner::experiment::carry_out,
+    );
     let (carried, mut about) = time.run(work)??;
     about.environment.push(("simulated time".into(), took(&time, began)));
     Ok(experiment::finish(&experiment, carried, about)?)

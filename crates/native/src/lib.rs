@@ -19,6 +19,7 @@ mod headers;
 mod lack;
 pub mod machine;
 mod origin;
+pub mod runs;
 mod threads;
 mod trace;
 pub mod transport;
