@@ -248,8 +248,8 @@ impl Redraws {
         if !rejects(low - far, 0) || !rejects(high + far, 1) {
             return None;
         }
-        let low = search(low - far, estimate, |shift| rejects(shift, 0));
-        let high = search(estimate, high + far, |shift| !rejects(shift, 1));
+        let low = search_beside_zero(low - far, estimate, |shift| rejects(shift, 0));
+        let high = search_beside_zero(estimate, high + far, |shift| !rejects(shift, 1));
         let all = self.rows.len() as f64;
         let coverage = 1.0 - 2.0 * (least * all).floor() / all;
         Some(Interval { low, high, coverage })
@@ -369,6 +369,17 @@ fn search(mut low: f64, mut high: f64, holds: impl Fn(f64) -> bool) -> f64 {
         if holds(middle) { low = middle } else { high = middle }
     }
     f64::midpoint(low, high)
+}
+
+/// Like [`search`], with a result on the side of 0 that the condition at 0 demands. Because of the
+/// limit for outliers, a test may reject 0 and accept a difference just beyond it.
+fn search_beside_zero(low: f64, high: f64, holds: impl Fn(f64) -> bool) -> f64 {
+    let found = search(low, high, &holds);
+    match (low < 0.0 && 0.0 < high).then(|| holds(0.0)) {
+        Some(true) if found < 0.0 => search(0.0, high, holds),
+        Some(false) if found > 0.0 => search(low, 0.0, holds),
+        _ => found,
+    }
 }
 
 /// The weighted sum of a metric's values.

@@ -125,6 +125,29 @@ fn after_a_look_only_e_values_count() {
     assert!((libm::exp(log_e_claim(5, 1)) - 100.0).abs() < 1e-9);
 }
 
+#[test]
+fn a_claim_at_the_edge_of_its_level_has_an_interval_without_zero() {
+    let d = [
+        0.173_731_897_8,
+        -0.087_128_724_3,
+        0.0,
+        -0.145_900_121_4,
+        0.0,
+        0.268_604_335_7,
+        -0.288_535_558_9,
+        -0.165_608_553_5,
+        0.178_100_646_5,
+        -0.101_169_734,
+        0.214_517_368_8,
+        -0.130_020_643_9,
+        0.221_767_659_3,
+    ];
+    for sign in [1.0, -1.0] {
+        let c = redraws(d.len()).compare(d.map(|v| sign * (v - 0.076_441_763)).into()).unwrap();
+        assert!(c.p <= ALPHA && c.ci95.unwrap().excludes_zero(), "{c:?}");
+    }
+}
+
 proptest! {
     #[test]
     fn a_claim_never_contradicts_its_interval(
