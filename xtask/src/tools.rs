@@ -74,7 +74,7 @@ pub fn cache() -> Result<PathBuf> {
 }
 
 /// Firefox's driver: on PATH if it has the right version, otherwise in the cache. If it is missing
-/// and `install` is set, it is installed into the cache: from conda-forge where micromamba is, which
+/// and `install` is set, it is installed into the cache: with micromamba if that is there, which
 /// saves a minute, otherwise from its source.
 pub fn geckodriver(install: bool) -> Result<Option<PathBuf>> {
     let cache = cache()?;

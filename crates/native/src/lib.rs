@@ -1,7 +1,7 @@
 //! Load without a browser: the engine's clock and transport over this machine's own network.
 //!
 //! Owns: connections to nodes, one request at a time on each; the threads that use them; event
-//! streams; the machine's CPU usage.
+//! streams; the machine's CPU usage; the compiled engine for them.
 //!
 //! May not enter: what a request means, and which client sends it when.
 //!

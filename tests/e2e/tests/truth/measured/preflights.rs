@@ -92,7 +92,7 @@ fn run(max_age: Option<u32>, seconds: u32, changes: Value) -> Seen {
     seen
 }
 
-/// Two runs at the same time. They only count, and each forecast uses the rate that its run reached.
+/// Two runs at the same time. They only count, and each forecast uses the rate of its run.
 fn both(runs: [(Option<u32>, u32, Value); 2]) -> [Seen; 2] {
     runs.map(|(max_age, seconds, changes)| {
         std::thread::spawn(move || run(max_age, seconds, changes))
