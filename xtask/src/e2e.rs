@@ -37,19 +37,15 @@ pub fn program(name: &str, runs: &[Vec<String>]) -> Result<()> {
     process::must_run(&mut build::cluster())?;
     let browser = Browser::ready()?;
     runs.iter().try_for_each(|arguments| {
-        let mut command = cargo();
-        command.args([
-            "run",
-            "--quiet",
-            "--locked",
-            "--package",
-            "fwit-e2e",
-            "--example",
-            name,
-            "--",
-        ]);
-        process::must_run(environment(command.args(arguments), &browser)?).map(drop)
+        process::must_run(environment(example(name).args(arguments), &browser)?).map(drop)
     })
+}
+
+/// The command that runs a program in `tests/e2e/examples`. Further arguments go to the program.
+pub fn example(name: &str) -> Command {
+    let mut command = cargo();
+    command.args(["run", "--quiet", "--locked", "--package", "fwit-e2e", "--example", name, "--"]);
+    command
 }
 
 /// Builds the hosted version of the page, and runs the end-to-end tests whose name contains `name`,

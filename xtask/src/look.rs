@@ -5,8 +5,7 @@ use fwit_builder::Profile;
 
 use crate::browser::Browser;
 use crate::cli::ScreenshotOptions;
-use crate::e2e::environment;
-use crate::tools::cargo;
+use crate::e2e::{environment, example};
 use crate::{build, process, workspace};
 
 /// Saves the pictures. Builds the page first if it is missing.
@@ -20,21 +19,9 @@ pub fn run(options: &ScreenshotOptions) -> Result<()> {
     }
     process::must_run(&mut build::cluster())?;
     let browser = Browser::ready()?;
-    let mut command = cargo();
-    command
-        .args([
-            "run",
-            "--quiet",
-            "--locked",
-            "--package",
-            "fwit-e2e",
-            "--example",
-            "screenshots",
-            "--",
-        ])
-        // Relative to the user's current folder, not to the repository's root.
-        .arg(std::path::absolute(&options.folder)?)
-        .args(&options.routes);
+    let mut command = example("screenshots");
+    // Relative to the user's current folder, not to the repository's root.
+    command.arg(std::path::absolute(&options.folder)?).args(&options.routes);
     process::must_run(environment(&mut command, &browser)?)?;
     Ok(())
 }

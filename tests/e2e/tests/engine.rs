@@ -1,6 +1,7 @@
 //! Engine tests that need a browser: fetch, timing entries, aborted requests, and the same results
 //! as natively. They run in Chromium and in Firefox.
 
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use fwit_e2e::server::{Options, Pace, Server};
@@ -73,9 +74,15 @@ fn without_bytes(value: &mut Value) {
     }
 }
 
-fn a_simulated_run_is_the_same_as_natively(browser: &Browser) {
+/// The run that each browser's is compared with.
+static NATIVE: LazyLock<Value> = LazyLock::new(|| {
     let mut native = serde_json::to_value(hashed_run::file()).unwrap();
     without_bytes(&mut native);
+    native
+});
+
+fn a_simulated_run_is_the_same_as_natively(browser: &Browser) {
+    let native = &*NATIVE;
     let plan: Value = serde_json::from_str(&wire::to_json(&hashed_run::plan())).unwrap();
     start(browser, &plan);
     let (_, file, _) = finish(browser);
