@@ -24,11 +24,9 @@ fn ab(folder: &Path, words: &[&str]) -> Command {
         "subscribers": 0,
     });
     fs::write(folder.join("plan.json"), plan.to_string()).unwrap();
-    let program = env!("CARGO_BIN_EXE_fwit");
-    let mut command = Command::new(program);
-    command.args(["ab", "plan.json", "-o", "ab.fwit.json"]).args(words).current_dir(folder);
-    command.env("FWIT", program).env("SEEN", folder.join("seen")).env("TMPDIR", folder);
-    command.env_remove("GITHUB_STEP_SUMMARY").stdin(Stdio::null());
+    let mut command = crate::fwit(folder, &["ab", "plan.json", "-o", "ab.fwit.json"]);
+    command.args(words).env("FWIT", env!("CARGO_BIN_EXE_fwit"));
+    command.env("SEEN", folder.join("seen")).env("TMPDIR", folder);
     command
 }
 

@@ -4,16 +4,12 @@
 use std::fs;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
 use serde_json::Value;
 use tempfile::TempDir;
 
-fn fwit(folder: &TempDir, words: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_fwit"));
-    command.args(words).current_dir(folder).env_remove("GITHUB_STEP_SUMMARY");
-    command
-}
+use crate::fwit;
 
 /// Compares two running clusters. In `load`, `$n` is the number of the period, from 1. Returns the
 /// exit code, the JSON and standard error.

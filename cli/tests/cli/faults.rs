@@ -68,9 +68,8 @@ impl Node {
     }
 
     fn fwit(&self, words: &[&str]) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_fwit"));
-        command.args(words).current_dir(self.path()).env_remove("GITHUB_STEP_SUMMARY");
-        command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped());
+        let mut command = crate::fwit(self.path(), words);
+        command.stdout(Stdio::null()).stderr(Stdio::piped());
         command
     }
 

@@ -218,10 +218,7 @@ fn a_full_disk_costs_neither_the_table_nor_more_room() {
 #[test]
 fn several_programs_may_write_one_file() {
     let folder = TempDir::new().unwrap();
-    let fwit = |words: &[&str]| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_fwit"));
-        command.args(words).current_dir(folder.path()).stdout(Stdio::null()).spawn().unwrap()
-    };
+    let fwit = |words: &[&str]| crate::fwit(&folder, words).stdout(Stdio::null()).spawn().unwrap();
     let (node, _) = serve(Fault::None);
     end(start(folder.path(), "", &plan(&node, &json!({}))));
     // More than once, because they only disturb each other if they write at the same moment.

@@ -4,17 +4,12 @@ use std::fs;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpStream;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Output, Stdio};
+use std::process::{Child, Output, Stdio};
 
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-fn fwit(folder: &Path, words: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_fwit"));
-    // Tests that run on GitHub must not write a summary there.
-    command.args(words).current_dir(folder).env_remove("GITHUB_STEP_SUMMARY").stdin(Stdio::null());
-    command
-}
+use crate::fwit;
 
 fn result_of(output: &Output) -> (Option<i32>, String, String) {
     let text = |bytes: &[u8]| String::from_utf8(bytes.to_vec()).unwrap();

@@ -100,7 +100,7 @@ pub fn run(steps: &[Step]) -> Result<()> {
                 "--test-threads=6",
             ])),
             Step::Page => Page::size(&mut page),
-            Step::E2e => Page::dist(&mut page).and_then(|()| e2e(programs.take())),
+            Step::E2e => e2e(programs.take(), &mut page),
             Step::Proofs => prove::subset_of_ci(),
         };
         let outcome = match done {
@@ -219,8 +219,10 @@ fn install_programs() -> Result<Browser> {
 }
 
 /// Tests of views run in parallel. Tests that measure run alone, after them.
-fn e2e(programs: Option<JoinHandle<Result<Browser>>>) -> Result<()> {
+fn e2e(programs: Option<JoinHandle<Result<Browser>>>, page: &mut Option<Page>) -> Result<()> {
+    // First, so that a page that does not build leaves no installation half done.
     let installed = programs.and_then(|installation| installation.join().ok());
+    Page::dist(page)?;
     let browser = installed.context("the installation of the programs panicked")??;
     process::show_and_run(&mut e2e::compile())?;
     let group = |words: &[&str]| {
