@@ -13,7 +13,7 @@ use super::figure::percent;
 use super::sentence::span;
 
 /// The seconds of one client, or for an open load the requests, that a browser simulates per
-/// second: ten minutes of 50 clients take about a second (docs/performance.md).
+/// second: ten minutes of 50 clients take a second on a fast machine.
 const CLIENT_SECONDS: f64 = 30_000.0;
 const REQUESTS: f64 = 300_000.0;
 

@@ -53,7 +53,7 @@ pub fn Nodes(form: PlanForm) -> impl IntoView {
             <legend>"Cluster"</legend>
             <div class="radios">
                 {choice(false, "My cluster", "")}
-                {choice(true, "Simulated cluster", "nothing is sent; ten minutes pass in a second")}
+                {choice(true, "Simulated cluster", "nothing is sent; ten minutes pass in seconds")}
             </div>
             {move || {
                 if simulated.get() {
