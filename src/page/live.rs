@@ -5,7 +5,7 @@ use leptos::prelude::*;
 use super::blocks::{Interaction, computed};
 use super::live_controls::LiveControls;
 use super::live_controls::UsualFault;
-use super::parts::Icon;
+use super::parts::{Icon, failures};
 use super::sections::DocumentView;
 use super::state::{Engine, PlanForm, Status};
 use fwit_model::plan::PlanDraft;
@@ -98,9 +98,7 @@ fn Failed(messages: Vec<String>) -> impl IntoView {
     view! {
         <section class="empty">
             <h1>"The run did not start, or broke off"</h1>
-            <ul class="wrong-list" role="alert">
-                {messages.into_iter().map(|m| view! { <li>{m}</li> }).collect_view()}
-            </ul>
+            {failures(messages)}
             <p>
                 <a class="button button-main" href="#/" on:click=check>"Check connections"</a>
                 " "

@@ -8,7 +8,7 @@ use super::variants::Variants;
 use crate::browser::document;
 use crate::browser::files;
 use crate::page::actions::Actions;
-use crate::page::parts::{FilePicker, Icon};
+use crate::page::parts::{FilePicker, Icon, failures};
 use crate::page::plan_form::{AddressButtons, AddressNotes, Field, Summary, find_before_start};
 use crate::page::state::{Engine, ExperimentForm, Notices, PlanForm, Status};
 use fwit_form::address_words::connections;
@@ -116,11 +116,7 @@ pub fn SetUp() -> impl IntoView {
     });
     let failed = move || match engine.status.get() {
         Status::Failed(messages) if engine.experiment.with_untracked(Option::is_some) => {
-            Some(view! {
-                <ul class="wrong-list" role="alert">
-                    {messages.into_iter().map(|m| view! { <li>{m}</li> }).collect_view()}
-                </ul>
-            })
+            Some(failures(messages))
         }
         _ => None,
     };

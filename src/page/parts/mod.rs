@@ -1,6 +1,7 @@
 //! Small components that several views share.
 
 mod badge;
+mod failures;
 mod file_picker;
 mod icon;
 mod measure_switch;
@@ -9,6 +10,7 @@ mod method;
 mod rename;
 
 pub use badge::{Badge, Simulated, Tone};
+pub use failures::failures;
 pub use file_picker::FilePicker;
 pub use icon::Icon;
 pub use measure_switch::MeasureSwitch;

@@ -9,7 +9,7 @@ use fwit_e2e::states::{State, visit};
 
 /// The states that are checked by default: each view when empty, when full, with everything
 /// expanded, and with errors.
-const VIEWS: [&str; 30] = [
+const VIEWS: [&str; 31] = [
     "form/first-visit",
     "form/sim-problem",
     "fields/problems",
@@ -17,6 +17,7 @@ const VIEWS: [&str; 30] = [
     "fields/verify-not-sticky",
     "check/nothing-there",
     "check/all-there",
+    "check/cannot-start",
     "frame/unknown-route",
     "frame/keys",
     "frame/broken-files",
