@@ -162,17 +162,9 @@ fn the_slow_commit_is_found_and_a_stopped_search_goes_on() {
             .env("SEEN", &seen)
             .env("XDG_CACHE_HOME", folder.path())
             .env("TMPDIR", folder.path());
-        let mut program = Command::new(command.get_program());
+        let mut program = crate::fwit(&inside, &["bisect", "plan.json", "--good", "HEAD~6"]);
         program.envs(command.get_envs().filter_map(|(name, value)| Some((name, value?))));
-        program.args([
-            "bisect",
-            "plan.json",
-            "--good",
-            "HEAD~6",
-            "--build",
-            "! grep broken version",
-        ]);
-        program.args(["--run", &run, "--period", "2"]).current_dir(&inside).stdin(Stdio::null());
+        program.args(["--build", "! grep broken version", "--run", &run, "--period", "2"]);
         program
     };
     let output = bisect().output().unwrap();
