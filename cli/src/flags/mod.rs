@@ -160,8 +160,8 @@ pub struct ProtocolFlags {
 /// Whether the cluster is simulated, and where the result is saved.
 #[derive(Debug, Args)]
 pub struct WayFlags {
-    /// Simulate the cluster: no requests are sent, and ten minutes take seconds. If the plan is
-    /// for real nodes, use the simulated cluster of this name [default: three regions]
+    /// Simulate the cluster: no requests are sent, and a run of ten minutes takes a few seconds. If
+    /// the plan is for real nodes, use the simulated cluster of this name [default: three regions]
     #[arg(long, value_name = "CLUSTER", num_args = 0..=1, require_equals = true, default_missing_value = "three regions")]
     pub sim: Option<String>,
     #[command(flatten)]
