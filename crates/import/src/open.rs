@@ -12,7 +12,7 @@ use crate::decoded::Decoded;
 use crate::documents::{self, Documents};
 use crate::draft::Draft;
 use crate::error::ImportError;
-use crate::input::{Input, Pieces, TEXT_MAX, cancelled};
+use crate::input::{HEAD, Input, Pieces, TEXT_MAX, cancelled};
 use crate::joined_files::{Joined, Waiting};
 use crate::logged::Log;
 use crate::reading::{Reading, Readings};
@@ -179,6 +179,8 @@ fn read_text(
     let is_list = importer.is_none() && input.head().trim_ascii_start().starts_with(b"[");
     if is_document && (is_list || documents::is_mixed(input.head())) {
         let unknown = tools::unknown(input.head());
+        let is_complete = input.head().len() < HEAD;
+        let unknown = if is_complete { with_syntax_error(unknown, input.head()) } else { unknown };
         return in_text(readings, name, input, unknown);
     }
     let Some(importer) = importer else {
@@ -187,7 +189,8 @@ fn read_text(
             return Err(unknown);
         }
         let bytes = input.bytes()?;
-        let kind = OwnFormat::of_format(&bytes).ok_or(unknown)?;
+        let kind =
+            OwnFormat::of_format(&bytes).ok_or_else(|| with_syntax_error(unknown, &bytes))?;
         return Ok(Inside::Items(vec![kind.item(bytes)]));
     };
     let mut drafts = drafts(importer, &mut input)?;
@@ -197,6 +200,24 @@ fn read_text(
         draft.readings.extend(sign.into_iter().flat_map(Reading::others));
     }
     Ok(inside(importer, name, drafts))
+}
+
+/// If an unrecognized text is meant to be JSON, its syntax error is the likely reason.
+fn with_syntax_error(unknown: ImportError, text: &[u8]) -> ImportError {
+    let is_json = is_object(text) || text.trim_ascii_start().starts_with(b"[{");
+    let mut lines = text.trim_ascii_start().split(|byte| *byte == b'\n');
+    let has_json_comment =
+        lines.next().is_some_and(|l| l.starts_with(b"//") || l.starts_with(b"/*"))
+            && lines.any(is_object);
+    match fwit_model::json::read::<serde::de::IgnoredAny>(text) {
+        Err(error)
+            if matches!(unknown, ImportError::Unknown(_)) && (is_json || has_json_comment) =>
+        {
+            let what = format!("{}. JSON allows no comments and no trailing commas", error.what);
+            ImportError::broken("JSON", error.place, what)
+        }
+        _ => unknown,
+    }
 }
 
 /// The runs that an importer reads.
@@ -450,5 +471,21 @@ mod tests {
         assert!(matches!(sorted("other"), Err(ImportError::Unknown(_))));
         let long = format!("{{\"format\": \"fwit-run\", \"x\": \"{}\"}}", "y".repeat(3_000_000));
         assert!(matches!(opened(&long, false), Err(ImportError::Cancelled)));
+    }
+
+    #[test]
+    fn a_json_syntax_error_names_its_line() {
+        for (text, line) in [
+            ("{\n\"cluster\": {},\n}", "line 3"),
+            ("{\n// nightly\n\"cluster\": {}\n}", "line 2"),
+            ("// nightly\n{\n\"cluster\": {}\n}", "line 1"),
+            ("{\n'cluster': {}\n}", "line 2"),
+            ("{\"cluster\": {}\n\"load\": {}}", "line 2"),
+            ("{\"cluster\": {\n", "line 2"),
+        ] {
+            let mut errors = Vec::new();
+            open("x", Cursor::new(text), &mut |_| true, &mut |f| errors.extend(f.item.err()));
+            assert!(errors[0].to_string().contains(line), "{text}: {errors:?}");
+        }
     }
 }

@@ -73,14 +73,21 @@ pub fn too_long(error: &std::io::Error) -> bool {
     error.to_string() == TOO_LONG
 }
 
+/// The error for a piece above [`PIECE_MAX`]. Reading cannot continue after it, and a result from
+/// the part before it would be misleading.
+pub fn piece_too_long(piece: &str) -> ImportError {
+    let limit = PIECE_MAX / 1024 / 1024;
+    ImportError::TooLarge(format!(
+        "{piece} has more than {limit} MB. Shorten or remove it, or close its quotation marks"
+    ))
+}
+
 /// Reads a CSV file row by row, with one row in memory.
 #[derive(Debug)]
 pub struct Rows<R: BufRead> {
     csv: csv::Reader<Bounded<R>>,
     allowance: Allowance,
     row: csv::ByteRecord,
-    /// Whether reading stopped at a row that is too long.
-    pub too_long: bool,
 }
 
 impl<R: BufRead> Rows<R> {
@@ -92,18 +99,18 @@ impl<R: BufRead> Rows<R> {
             .has_headers(false)
             .delimiter(delimiter)
             .from_reader(reader);
-        Rows { csv, allowance, row: csv::ByteRecord::new(), too_long: false }
+        Rows { csv, allowance, row: csv::ByteRecord::new() }
     }
 
     /// Goes to the next row. Returns `false` at the end.
     pub fn advance(&mut self) -> Result<bool, ImportError> {
         self.allowance.renew();
+        let line = self.csv.position().line();
         match self.csv.read_byte_record(&mut self.row) {
             Ok(more) => Ok(more),
             Err(error) => match error.into_kind() {
                 csv::ErrorKind::Io(io) if too_long(&io) => {
-                    self.too_long = true;
-                    Ok(false)
+                    Err(piece_too_long(&format!("the row in line {line}")))
                 }
                 csv::ErrorKind::Io(io) => Err(crate::input::failed(&io)),
                 other => Err(ImportError::Read(crate::error::clip(&format!("{other:?}")))),
@@ -182,13 +189,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_row_without_end_ends_the_file() {
+    fn an_overlong_row_is_an_error_that_names_its_line() {
         let endless = std::io::BufReader::new((&b"a,b\n1,\""[..]).chain(std::io::repeat(b'x')));
         let mut rows = Rows::new(endless, b',');
         assert!(rows.advance().unwrap());
         assert_eq!(rows.names(), ["a", "b"]);
-        assert!(!rows.advance().unwrap());
-        assert!(rows.too_long);
+        let error = rows.advance().unwrap_err().to_string();
+        assert!(error.contains("the row in line 2 has more than 16 MB"), "{error}");
     }
 
     #[test]

@@ -412,7 +412,7 @@ fn read_csv(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
         }
     }
     if let Some(run) = runs.last_mut() {
-        if narrow.cut_off(last) || rows.too_long {
+        if narrow.cut_off(last) {
             run.requests.warn("The file is cut off in its last row: the run may be longer.");
         }
         narrow.tell(&mut run.requests, "Rows with too few columns", "line");

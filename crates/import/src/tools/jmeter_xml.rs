@@ -21,7 +21,7 @@ use super::{Importer, Layout};
 use crate::draft::Draft;
 use crate::error::{ImportError, clip};
 use crate::input::{Input, failed};
-use crate::rows::{Bounded, short, too_long};
+use crate::rows::{Bounded, piece_too_long, short, too_long};
 
 /// The importer.
 pub const XML: Importer = Importer {
@@ -134,7 +134,11 @@ fn read_xml(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
                 _ => " ",
             }),
             Ok(_) => {}
-            Err(quick_xml::Error::Io(io)) if !too_long(&io) => return Err(failed(&io)),
+            Err(quick_xml::Error::Io(io)) if too_long(&io) => {
+                let byte = xml.buffer_position();
+                return Err(piece_too_long(&format!("the element near byte {byte}")));
+            }
+            Err(quick_xml::Error::Io(io)) => return Err(failed(&io)),
             Err(error) => break Some(clip(&error.to_string())),
         }
     };

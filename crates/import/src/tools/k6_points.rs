@@ -508,7 +508,7 @@ fn read_csv(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
             );
         }
     }
-    if narrow.cut_off(last) || rows.too_long {
+    if narrow.cut_off(last) {
         runs.now.warn("The file is cut off in its last row: the run may be longer.");
     }
     narrow.tell(&mut runs.now, "Rows with too few columns", "line");
