@@ -24,6 +24,9 @@ use super::words::{Kind, Method, Pool};
 
 /// Most operations that are imported: a protocol can't have more.
 const OPERATIONS_MAX: usize = 64;
+/// Limits of a JSON document. A parsed object needs about 650 bytes, another value up to 100.
+const MAX_JSON_OBJECTS: usize = 1_000_000;
+const MAX_JSON_VALUES: usize = 4_000_000;
 
 /// Last parts of paths that read with POST, because the request has a body. Those that begin with
 /// `_` take GET as well, and are Elasticsearch's.
@@ -73,6 +76,7 @@ pub fn import(text: &str) -> Result<Imported, String> {
         return Err("There is nothing: paste curl commands, or open a HAR or OpenAPI file.".into());
     }
     if text.starts_with('{') {
+        check_json_size(text)?;
         let json: Value = match crate::json::read(text.as_bytes()) {
             Ok(json) => json,
             // YAML may begin with a brace too.
@@ -104,6 +108,28 @@ pub fn import(text: &str) -> Result<Imported, String> {
         return described(&document);
     }
     finish("From curl", curl::read(text)?)
+}
+
+/// Refuses a document before it is parsed if its values would need more than about 1 GB.
+fn check_json_size(text: &str) -> Result<(), String> {
+    let (mut objects, mut values, mut in_string) = (0, 0, false);
+    let mut bytes = text.bytes();
+    while let Some(byte) = bytes.next() {
+        match byte {
+            b'\\' => drop(bytes.next()),
+            b'"' => in_string = !in_string,
+            b'{' if !in_string => objects += 1,
+            b'[' | b',' if !in_string => values += 1,
+            _ => {}
+        }
+        if objects > MAX_JSON_OBJECTS || values > MAX_JSON_VALUES {
+            return Err(format!(
+                "This JSON document is too large: it has more than {MAX_JSON_OBJECTS} objects or \
+                 {MAX_JSON_VALUES} values. Remove the paths or entries that the test does not need."
+            ));
+        }
+    }
+    Ok(())
 }
 
 fn is_description(document: &Value) -> bool {
@@ -379,5 +405,15 @@ mod tests {
                 prop_assert!(!problems.is_empty());
             }
         }
+    }
+
+    #[test]
+    fn a_document_with_too_many_values_is_refused_before_it_is_parsed() {
+        let document = |item: &str, count| format!("{{\"openapi\":[{}", item.repeat(count));
+        for text in [document("{},", MAX_JSON_OBJECTS), document("0,", MAX_JSON_VALUES)] {
+            assert!(import(&text).unwrap_err().contains("too large"));
+        }
+        let in_string = format!("{{\"a\":\"\\\"{}\"}}", "{".repeat(MAX_JSON_OBJECTS + 1));
+        assert_eq!(check_json_size(&in_string), Ok(()));
     }
 }

@@ -70,10 +70,12 @@ fn written(
     match order(kind) {
         0..=2 => {
             let kind = if is_json(kind) { kind } else { JSON };
-            // An example may be the JSON's text.
-            let is_text = value
-                .as_str()
-                .is_some_and(|text| is_named && text.trim_start().starts_with(['{', '[', '"']));
+            // An example may be the JSON's text. A schema for strings may contain any text.
+            let is_string = whole.get("type").is_some_and(|kind| kind == "string");
+            let is_text = (is_named || !is_string)
+                && value
+                    .as_str()
+                    .is_some_and(|text| text.trim_start().starts_with(['{', '[', '"']));
             let body = if is_text { text(&value) } else { crate::json::write(&value) };
             (body, kind.to_string())
         }

@@ -353,3 +353,13 @@ fn the_address_comes_from_the_first_server() {
                 servers: [{url: 'http://a:1'}]\npaths:\n  /x: {get: {}}\n";
     assert_eq!(import(text).unwrap().file.title, "X");
 }
+
+#[test]
+fn an_example_in_a_schema_may_be_json_text() {
+    let schema = json!({ "type": "object", "example": "{\"most\": 7}" });
+    let body = json!({ "content": { "application/json": { "schema": schema } } });
+    let document =
+        json!({ "openapi": "3.0.3", "paths": { "/a": { "post": { "requestBody": body } } } });
+    let imported = import(&document.to_string()).unwrap();
+    assert_eq!(json!(imported.file.operations[0].request.body), json!({ "most": 7 }));
+}
