@@ -28,7 +28,10 @@ pub enum LinkError {
     #[error("The browser could not start fwit's worker: {0}. Reload the page.")]
     Spawn(String),
     /// The worker's program could not be loaded, or it stopped with an error.
-    #[error("fwit's worker stopped: {0}.")]
+    #[error(
+        "fwit's worker stopped: {0}. Reload the page. If that does not help, some of its files may \
+         be of another build: publish all files of one build again."
+    )]
     Died(String),
     /// A message could not be read or written.
     #[error(transparent)]

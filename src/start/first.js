@@ -23,7 +23,9 @@ const cannotLoad = async (reason) => {
   notice.setAttribute("role", "alert");
   const why = files.filter(Boolean).join("; ") || String(reason);
   notice.textContent = `fwit could not be loaded. ${why}. Reload the page; if that does not help, perhaps not all its files are of one build.`;
-  main.replaceChildren(notice);
+  // A link's result may already be shown, and stays readable.
+  if (main.querySelector(".result")) main.prepend(notice);
+  else main.replaceChildren(notice);
 };
 // A file's failure is told to its element alone: heard on the way down to it.
 addEventListener("error", ({ target, message }) => cannotLoad(message ?? `${target.localName} failed`), true);

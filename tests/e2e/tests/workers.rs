@@ -48,6 +48,22 @@ fn a_link_shows_its_result_before_the_second_file_and_it_stays_in_place() {
 }
 
 #[test]
+fn a_links_result_stays_if_the_second_file_fails() {
+    let (page, browser) = (Page::serve().unwrap(), Browser::start().unwrap());
+    let fail = "const real = fetch, failed = new Promise((go) => (window.fail = go));
+        window.fetch = (url, ...more) => /split_rest/.test(url) ? failed.then(() => new Response('', { status: 404 })) : real(url, ...more);";
+    browser.devtools("Page.addScriptToEvaluateOnNewDocument", &json!({ "source": fail })).unwrap();
+    browser.open(&page.url(&format!("#/link?run={}", LINK.trim()))).unwrap();
+    browser.wait("document.querySelector('.result .tiles')", PATIENCE).unwrap();
+    browser.eval("fail(); return 0;", &[]).unwrap();
+    browser.wait("document.querySelector('.panic')", PATIENCE).unwrap();
+    assert_eq!(
+        browser.eval("return !!document.querySelector('.result .tiles');", &[]).unwrap(),
+        true
+    );
+}
+
+#[test]
 fn a_link_opens_without_workers_and_workers_of_another_build_are_refused() {
     let folder = tempfile::tempdir().unwrap();
     let copy = folder.path().join("page");
