@@ -38,5 +38,17 @@ pub fn export(
     // The name is made from the run's name and ID, which may contain anything in a hostile file.
     let safe = |c: char| if c.is_alphanumeric() || "-_.".contains(c) { c } else { '-' };
     let name: String = name.chars().map(safe).take(120).collect();
-    Ok(Exported { name: name + form.ending(), mime: form.mime(), text })
+    Ok(Exported { name: name + form.ending(), mime: form.mime(), text: visible(&text) })
+}
+
+/// Replaces control characters, which a terminal would execute, with their symbols: `␛` for ESC.
+fn visible(text: &str) -> String {
+    const CONTROL_PICTURES: u32 = 0x2400;
+    let symbol = |c: char| match c {
+        '\t' | '\n' | '\r' => c,
+        '\0'..='\u{1f}' => char::from_u32(CONTROL_PICTURES + u32::from(c)).unwrap_or(c),
+        _ if c.is_control() => char::REPLACEMENT_CHARACTER,
+        _ => c,
+    };
+    text.chars().map(symbol).collect()
 }
