@@ -29,7 +29,8 @@ pub fn pack(text: &str) -> String {
 
 /// Decompresses a text from [`pack`]. `max`: the largest accepted size, bytes.
 pub fn unpack(packed: &str, max: usize) -> Result<String, Unpackable> {
-    let packed = URL_SAFE_NO_PAD.decode(packed.trim()).map_err(|_| Unpackable::Broken)?;
+    let packed =
+        URL_SAFE_NO_PAD.decode(without_surroundings(packed)).map_err(|_| Unpackable::Broken)?;
     let mut text = String::new();
     let mut inflate = DeflateDecoder::new(packed.as_slice()).take(max as u64 + 1);
     // Text that is cut off at the limit may also be invalid UTF-8, so the limit is checked first.
@@ -38,6 +39,12 @@ pub fn unpack(packed: &str, max: usize) -> Result<String, Unpackable> {
         return Err(Unpackable::TooLarge);
     }
     read.map(|_| text).map_err(|_| Unpackable::Broken)
+}
+
+/// A link's data without the line breaks and the final punctuation that a message may add.
+pub fn without_surroundings(data: &str) -> String {
+    let data: String = data.split_whitespace().collect();
+    data.trim_end_matches(['.', ',', ';', ':', '!', '?', ')', ']', '>', '"', '\'']).to_string()
 }
 
 #[cfg(test)]

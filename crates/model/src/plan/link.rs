@@ -36,6 +36,7 @@ mod tests {
             link.len() < 1_000
                 && link.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-' || b == b'_')
         );
+        assert_eq!(from_link(&format!("{}\r\n{}).", &link[..70], &link[70..])), Ok(plan.clone()));
         assert_eq!(from_link(&link), Ok(plan));
     }
 

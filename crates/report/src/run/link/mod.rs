@@ -154,7 +154,8 @@ fn check(data: &str) -> String {
 
 /// Decodes the run in a link. The file lists its missing data.
 pub fn from_link(link: &str) -> Result<RunFile, LinkError> {
-    let mut parts = link.trim().splitn(3, '.');
+    let link = fwit_model::packed::without_surroundings(link);
+    let mut parts = link.splitn(3, '.');
     let version = parts.next().unwrap_or_default();
     if version.is_empty() || !version.bytes().all(|b| b.is_ascii_digit()) {
         return Err(LinkError::NoRun);
