@@ -6,6 +6,9 @@
 use std::fs::{self, File};
 use std::io::{self, Cursor, Read as _, Seek, Write as _};
 use std::path::{Path, PathBuf};
+use std::sync::mpsc;
+use std::thread;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail, ensure};
 use fwit_import::{Item, Reading, Readings};
@@ -41,6 +44,8 @@ pub struct Run {
 
 /// Longest text that is read whole, bytes.
 const TEXT_MAX: u64 = 256 * 1024 * 1024;
+/// Time between two notices that a file is still being read.
+const NOTICE_INTERVAL: Duration = Duration::from_secs(10);
 
 impl Run {
     /// Computes the view of a run.
@@ -102,6 +107,7 @@ pub fn readings(flags: &ReadFlags) -> Readings {
 /// Opens a file's content.
 pub fn read(name: &str, file: impl io::Read + Seek, readings: &Readings) -> Result<Vec<Opened>> {
     let (mut opened, mut wrong) = (Vec::new(), Vec::new());
+    let _notices = notices_while_reading(name);
     fwit_import::open_as(readings, name, file, &mut |_| true, &mut |found| match found
         .item
         .map_err(anyhow::Error::from)
@@ -119,6 +125,20 @@ pub fn read(name: &str, file: impl io::Read + Seek, readings: &Readings) -> Resu
         }
         (false, None) => Ok(opened),
     }
+}
+
+/// Says every few seconds that a file is still being read, until the result is dropped. A small
+/// archive can contain gigabytes.
+fn notices_while_reading(name: &str) -> mpsc::Sender<()> {
+    let (done, until_done) = mpsc::channel();
+    let (name, start) = (crate::terminal::clean(name), Instant::now());
+    thread::spawn(move || {
+        while until_done.recv_timeout(NOTICE_INTERVAL) == Err(mpsc::RecvTimeoutError::Timeout) {
+            let seconds = start.elapsed().as_secs();
+            crate::terminal::tell(&format!("Still reading {name} after {seconds} s."));
+        }
+    });
+    done
 }
 
 fn of_item(name: &str, item: Item) -> Result<Opened> {

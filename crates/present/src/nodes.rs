@@ -42,8 +42,11 @@ pub fn times_longer(us: u64, all: impl Iterator<Item = u64>) -> Option<u64> {
 
 /// A sentence if a node that got requests is much further away or slower than another.
 pub fn slowness(run: &RunView, node: &NodeFile) -> Option<String> {
-    let rows = || run.by_node.iter().filter(|row| row.answers() >= ANSWERS_LEAST);
-    let row = row_of(run, node).filter(|row| row.answers() >= ANSWERS_LEAST)?;
+    // Other tools also log samples without an address, such as scripts. These are not a node.
+    let is_node = |node: &&NodeFile| run.source.is_none() || !node.url.is_empty();
+    let comparable = |node| row_of(run, node).filter(|row| row.answers() >= ANSWERS_LEAST);
+    let rows = || run.nodes.iter().filter(is_node).filter_map(comparable);
+    let row = Some(node).filter(is_node).and_then(comparable)?;
     let distances = run.nodes.iter().filter_map(|node| node.away_us);
     let what = match node.away_us.and_then(|us| times_longer(us, distances)) {
         Some(times) => format!("is {times} times further away than the nearest node"),
