@@ -189,6 +189,13 @@ fn read_text(
             return Err(unknown);
         }
         let bytes = input.bytes()?;
+        if format_of(&bytes).is_some_and(|format| format == "fwit-dialect") {
+            return Err(ImportError::Refused(
+                "This is a protocol of fwit, not a result. Put it into a plan as cluster.custom, \
+                 or make a plan with `fwit protocol --plan`."
+                    .into(),
+            ));
+        }
         let kind =
             OwnFormat::of_format(&bytes).ok_or_else(|| with_syntax_error(unknown, &bytes))?;
         return Ok(Inside::Items(vec![kind.item(bytes)]));
@@ -357,12 +364,8 @@ impl OwnFormat {
 
     /// The format that the whole file has.
     fn of_format(file: &[u8]) -> Option<OwnFormat> {
-        #[derive(serde::Deserialize)]
-        struct Format {
-            format: String,
-        }
-        let read = fwit_model::json::read::<Format>(file).ok()?;
-        OwnFormat::FORMATS.into_iter().find(|(name, _)| *name == read.format).map(|(_, kind)| kind)
+        let format = format_of(file)?;
+        OwnFormat::FORMATS.into_iter().find(|(name, _)| *name == format).map(|(_, kind)| kind)
     }
 
     fn item(self, bytes: Vec<u8>) -> Result<Item, ImportError> {
@@ -378,6 +381,15 @@ impl OwnFormat {
             OwnFormat::Plan => Ok(Item::Plan(String::from_utf8_lossy(&bytes).into_owned())),
         }
     }
+}
+
+/// The field `format` of a JSON file.
+fn format_of(file: &[u8]) -> Option<String> {
+    #[derive(serde::Deserialize)]
+    struct Format {
+        format: String,
+    }
+    Some(fwit_model::json::read::<Format>(file).ok()?.format)
 }
 
 fn is_object(head: &[u8]) -> bool {
@@ -479,6 +491,7 @@ mod tests {
             ("{\n\"cluster\": {},\n}", "line 3"),
             ("{\n// nightly\n\"cluster\": {}\n}", "line 2"),
             ("// nightly\n{\n\"cluster\": {}\n}", "line 1"),
+            ("{\"cluster\": {\"custom\": {\"format\": \"fwit-dialect\"}},\n}", "line 2"),
             ("{\n'cluster': {}\n}", "line 2"),
             ("{\"cluster\": {}\n\"load\": {}}", "line 2"),
             ("{\"cluster\": {\n", "line 2"),

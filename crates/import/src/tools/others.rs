@@ -130,11 +130,6 @@ const KNOWN: &[(&[&str], &str)] = &[
         &["Bucket", "#", "%", "Histogram"],
         "This is what vegeta prints. Save it as JSON: vegeta report -type=json.",
     ),
-    (
-        &["\"fwit-dialect\""],
-        "This is a protocol of fwit, not a result. Put it into a plan as cluster.custom, or make \
-         a plan with `fwit protocol --plan`.",
-    ),
     (&["# TYPE fwit_"], EXPORTED),
     (&["run_id,started_at,scope,operation"], EXPORTED),
     (&["second,time_utc,phase,scope,operation"], EXPORTED),
