@@ -178,11 +178,6 @@ impl From<&Seen> for Now {
     }
 }
 
-/// Whether all browsers ran their parts to the end.
-pub fn are_whole(browsers: &[BrowserEnd]) -> bool {
-    browsers.iter().all(|browser| browser.end == End::Whole)
-}
-
 /// Reports how the browsers ended, if there were several or one did not run to the end.
 pub fn say(sheet: &mut Sheet, browsers: &[BrowserEnd]) {
     if browsers.len() > 1 {

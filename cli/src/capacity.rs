@@ -6,7 +6,6 @@ use fwit_model::json;
 use fwit_present::capacity;
 use fwit_present::library::file_name;
 use fwit_quantities::units::Micros;
-use fwit_run::capacity::Found;
 
 use crate::exit::Exit;
 use crate::files::Run;
@@ -15,7 +14,7 @@ use crate::interrupt::Interrupt;
 use crate::native::{self, Means};
 use crate::progress::Progress;
 use crate::terminal::{self, Sheet, Tone};
-use crate::{run, show, simulate};
+use crate::{gate, run, show, simulate};
 
 /// Searches for the capacity, shows the result and saves it.
 ///
@@ -42,7 +41,9 @@ pub fn carry_out(flags: CapacityFlags) -> Result<Exit> {
         native::run(plan, Some(search), &Means::new(&native, &browsers)?, &interrupt, &progress)?
     };
     progress.end();
-    let run = Run::of("the run", file)?;
+    let mut run = Run::of("the run", file)?;
+    flags.policy.waive(&mut run.view.checks);
+    let exit = flags.policy.exit(&run.view.checks).unless_interrupted(interrupt.is_asked());
     let mut sheet = Sheet::new(terminal::width());
     show::run(&mut sheet, &run.view);
     let name = file_name(&run.view.name, &run.view.id);
@@ -52,17 +53,11 @@ pub fn carry_out(flags: CapacityFlags) -> Result<Exit> {
         sheet.gap();
         sheet.say(Tone::Strong, &capacity::sentences(found));
     }
+    let saved = run::print(&flags.way.save, flags.json, sheet, saved)?;
     if flags.json {
-        terminal::tell(sheet.text().trim_end());
-        let result = serde_json::json!({ "answer": found.map(capacity::sentences), "capacity": found, "file": saved?.map(|path| path.display().to_string()) });
-        terminal::print(&format!("{result}\n"))?;
-    } else {
-        run::print(&flags.way.save, sheet, saved)?;
+        let mut fields = gate::run_json(&run.view, saved.as_deref());
+        fields["capacity"] = serde_json::json!(found);
+        gate::print_json(fields, &run.view.checks, exit)?;
     }
-    let exit = match found.map(|found| found.found) {
-        Some(Found::Between | Found::AtLeast) => Exit::Done,
-        Some(Found::Missed) => Exit::Failed,
-        Some(Found::Nothing) | None => Exit::NotJudged,
-    };
-    Ok(exit.of_load(interrupt.is_asked(), true))
+    Ok(exit)
 }

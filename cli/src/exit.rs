@@ -1,4 +1,4 @@
-//! How the program ends: the codes of docs/cli.md.
+//! How the program ends: the codes of docs/ci.md.
 
 use std::process::ExitCode;
 
@@ -7,35 +7,34 @@ use std::process::ExitCode;
 pub enum Exit {
     /// Done, and all checks passed.
     Done,
-    /// A check could not be judged, or part of the load is missing.
-    NotJudged,
-    /// A threshold or a rule failed.
+    /// No check failed, but one was not checked.
+    NotChecked,
+    /// A check failed.
     Failed,
     /// Ctrl-C ended the run. The data measured until then is saved.
     Stopped,
 }
 
 impl Exit {
-    /// The same for a load that was stopped by hand or is not whole: checks that pass on a part of
-    /// the load prove nothing.
-    pub fn of_load(self, by_hand: bool, whole: bool) -> Exit {
+    /// The exit code after Ctrl-C, because checks on a part of the load prove nothing.
+    pub fn unless_interrupted(self, is_interrupted: bool) -> Exit {
+        if is_interrupted { Exit::Stopped } else { self }
+    }
+
+    pub fn code(self) -> u8 {
         match self {
-            _ if by_hand => Exit::Stopped,
-            Exit::Done if !whole => Exit::NotJudged,
-            exit => exit,
+            Exit::Done => 0,
+            Exit::NotChecked => 4,
+            // The same as in k6.
+            Exit::Failed => 99,
+            // 128 plus the number of SIGINT, as in shells.
+            Exit::Stopped => 130,
         }
     }
 }
 
 impl From<Exit> for ExitCode {
     fn from(exit: Exit) -> ExitCode {
-        ExitCode::from(match exit {
-            Exit::Done => 0,
-            Exit::NotJudged => 4,
-            // The same as in k6.
-            Exit::Failed => 99,
-            // 128 plus the number of SIGINT, as in shells.
-            Exit::Stopped => 130,
-        })
+        ExitCode::from(exit.code())
     }
 }

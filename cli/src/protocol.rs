@@ -19,7 +19,9 @@ pub fn carry_out(flags: &ProtocolFlags) -> Result<()> {
     let json = if flags.plan {
         let mut draft = PlanDraft::from_plan(&preset("quick").context("quick")?);
         import_into(&mut draft, &text).map_err(|why| anyhow!(why))?;
-        let plan = draft.plan().map_err(|all| files::mistakes("the plan", &all))?;
+        let mut plan = draft.plan().map_err(|all| files::mistakes("the plan", &all))?;
+        // Each run then gets a name that describes the load as it is by then.
+        plan.name.clear();
         wire::to_json(&plan)
     } else {
         fwit_model::json::pretty(&imported.file)
@@ -27,6 +29,11 @@ pub fn carry_out(flags: &ProtocolFlags) -> Result<()> {
     files::write(&flags.output.clone().unwrap_or_else(|| PathBuf::from("-")), &(json + "\n"))?;
     let mut sheet = Sheet::new(terminal::width());
     for note in &imported.notes {
+        sheet.item("-", Tone::Plain, note);
+    }
+    if flags.plan && imported.file.operations.len() > 1 {
+        let note = "All operations have the same weight. Edit “mix” before you run the plan, and \
+                    remove operations that change the cluster's configuration or delete real data.";
         sheet.item("-", Tone::Plain, note);
     }
     terminal::tell(sheet.text().trim_end());

@@ -15,7 +15,7 @@ use crate::exit::Exit;
 use crate::faults::Commands;
 use crate::files::{self, Opened, Run};
 use crate::flags::{CheckFlags, ExperimentFlags, PlanFlags, RunFlags, SaveFlags};
-use crate::gate::{self, Gate};
+use crate::gate::{self, Baselines};
 use crate::interrupt::Interrupt;
 use crate::native::{self, Means};
 use crate::progress::Progress;
@@ -46,12 +46,13 @@ pub fn run(flags: &RunFlags) -> Result<Exit> {
     }
     let protocol = plan.cluster.protocol.clone();
     let ops: Vec<&str> = protocol.operations().iter().map(|op| op.name.as_str()).collect();
-    let gate = Gate::read(&flags.gate, &ops)?;
+    let baselines = Baselines::read(&flags.gate, &ops)?;
+    check_json(flags.gate.json, &flags.way.save)?;
     let faults = Commands::read(&flags.native.fault, &flags.native.undo)?;
     faults.check([&plan])?;
     check_writable(&flags.way.save, [&flags.gate.junit, &flags.gate.markdown])?;
     let (progress, stop) = (Progress::with_metrics(&flags.metrics)?, Stop::default());
-    if let Some(warning) = gate.warning(plan.load.duration) {
+    if let Some(warning) = baselines.duration_warning(plan.load.duration) {
         progress.voice()(&warning);
     }
     let (ask, open) = (stop.clone(), faults.clone());
@@ -67,26 +68,29 @@ pub fn run(flags: &RunFlags) -> Result<Exit> {
         (outcome.file, outcome.browsers)
     };
     progress.end();
-    let run = Run::of("the run", file)?;
+    let mut run = Run::of("the run", file)?;
+    let name = file_name(&run.view.name, &run.view.id);
+    let saved = save(&flags.way.save, &name, &json::write(&run.file));
+    let is_interrupted = interrupt.is_asked() && run.view.ended == Ended::Stopped;
+    let exit = flags.gate.apply(&baselines, &mut run).unless_interrupted(is_interrupted);
     let mut sheet = Sheet::new(terminal::width());
     show::run(&mut sheet, &run.view);
     browsers::say(&mut sheet, &ends);
-    // The run is saved before it is judged, so that an error there does not lose it.
-    let name = file_name(&run.view.name, &run.view.id);
-    let saved = save(&flags.way.save, &name, &json::write(&run.file));
-    let judged = gate.judge(&run, &mut sheet);
+    baselines.warn_of_other_plans(&run, &mut sheet);
     if matches!(saved, Ok(Some(_)))
-        && let Some(why) = gate::no_baseline(&run)
+        && let Some(why) = gate::why_no_baseline(&run)
     {
         sheet.gap();
         sheet.say(Tone::Faint, &format!("Not usable as --baseline: {why}"));
     }
-    print(&flags.way.save, sheet, saved)?;
+    let written = flags.gate.write_reports(&run);
+    let saved = print(&flags.way.save, flags.gate.json, sheet, saved)?;
+    if flags.gate.json {
+        gate::print_json(gate::run_json(&run.view, saved.as_deref()), &run.view.checks, exit)?;
+    }
     progress.metrics.run(|| Some(run.file.clone()));
     progress.metrics.wait();
-    let exit = judged?;
-    let by_hand = interrupt.is_asked() && run.view.ended == Ended::Stopped;
-    Ok(exit.of_load(by_hand, browsers::are_whole(&ends)))
+    written.map(|()| exit)
 }
 
 /// Reads the plan of a file, or returns a plan to start from by its name.
@@ -99,7 +103,7 @@ pub fn named_or_opened(path: &Path) -> Result<Plan> {
     }
     let Some(opened) = files::open(path)?.pop() else { bail!("{name} is empty") };
     match opened {
-        Opened::Plan(plan) => Ok(*plan),
+        Opened::Plan(plan) => Ok(plan.named()),
         // A run can be repeated: its file has the plan.
         Opened::Run(run) if run.view.source.is_none() => {
             let plan = validate(&run.view.plan);
@@ -115,6 +119,7 @@ pub fn named_or_opened(path: &Path) -> Result<Plan> {
 /// Runs an experiment.
 pub fn experiment(flags: &ExperimentFlags) -> Result<Exit> {
     let file = set_up(&flags.file, flags.way.sim.as_deref())?;
+    check_json(flags.json, &flags.way.save)?;
     let faults = Commands::read(&flags.native.fault, &flags.native.undo)?;
     let variants =
         Experiment::from_file(&file).map_err(|all| files::mistakes("the experiment", &all))?;
@@ -124,7 +129,7 @@ pub fn experiment(flags: &ExperimentFlags) -> Result<Exit> {
     let (ask, open) = (stop.clone(), faults.clone());
     let leave = move || open.undo_at_once();
     let interrupt = Interrupt::listen(progress.voice(), move || ask.stop(), leave)?;
-    let (file, view, ends) = if file.base.cluster.sim.is_some() {
+    let (file, mut view, ends) = if file.base.cluster.sim.is_some() {
         let (file, view) = simulate::experiment(&file, &interrupt, &progress)?;
         (file, view, Vec::new())
     } else if flags.native.native {
@@ -137,16 +142,25 @@ pub fn experiment(flags: &ExperimentFlags) -> Result<Exit> {
         (outcome.file, view, outcome.browsers)
     };
     progress.end();
+    let saved = save(&flags.way.save, &file_name(&view.name, &view.id), &json::write(&file));
+    let exit = flags.verdict.apply(&mut view).unless_interrupted(interrupt.is_asked());
     let mut sheet = Sheet::new(terminal::width());
     show::experiment(&mut sheet, &view);
     browsers::say(&mut sheet, &ends);
-    let saved = save(&flags.way.save, &file_name(&view.name, &view.id), &json::write(&file));
-    print(&flags.way.save, sheet, saved)?;
-    let exit = gate::experiment(&view, &flags.verdict)?;
+    let saved = print(&flags.way.save, flags.json, sheet, saved)?;
+    flags.verdict.write_reports(&view)?;
+    if flags.json {
+        let file = saved.map(|path| path.display().to_string());
+        let fields = serde_json::json!({
+            "answer": crate::ab::answer::last_line(&view),
+            "comparisons": view.comparisons,
+            "file": file,
+        });
+        gate::print_json(fields, &view.checks, exit)?;
+    }
     progress.metrics.periods(&file.variants, &file.periods);
     progress.metrics.wait();
-    let whole = browsers::are_whole(&ends) && view.trouble.is_none();
-    Ok(exit.of_load(interrupt.is_asked(), whole))
+    Ok(exit)
 }
 
 /// The experiment in a file. For a plan, it is “Sticky or not?”.
@@ -193,42 +207,50 @@ pub fn save(to: &SaveFlags, name: &str, text: &str) -> Result<Option<PathBuf>> {
     Ok(Some(path).filter(|path| path.as_os_str() != "-"))
 }
 
-/// Prints the result and where it is saved. It goes to standard error if the file goes to standard
-/// output.
+/// Prints the result and where it is saved, and returns that path. The text goes to standard error
+/// if the file or the JSON of `--json` goes to standard output.
 ///
 /// # Errors
 /// When the result is not `saved`. It is printed all the same.
-pub fn print(to: &SaveFlags, mut sheet: Sheet, saved: Result<Option<PathBuf>>) -> Result<()> {
+pub fn print(
+    to: &SaveFlags,
+    json: bool,
+    mut sheet: Sheet,
+    saved: Result<Option<PathBuf>>,
+) -> Result<Option<PathBuf>> {
     if let Ok(Some(path)) = &saved {
         sheet.gap();
         let text = format!("Saved as {0}. In the page: fwit open {0}", path.display());
         sheet.say(Tone::Faint, &text);
     }
-    if to.output.as_deref() == Some(Path::new("-")) {
+    if json || to.output.as_deref() == Some(Path::new("-")) {
         terminal::tell(sheet.text().trim_end());
     } else {
         terminal::print(&sheet.text())?;
     }
-    saved.map(drop)
+    saved
 }
 
-/// Judges a saved run.
+/// Evaluates the checks of a saved run.
 pub fn check(flags: &CheckFlags) -> Result<Exit> {
-    let run = files::run(&flags.run)?;
+    let mut run = files::run(&flags.run)?;
     let ops: Vec<&str> = run.view.by_op.iter().filter_map(|row| row.op.as_deref()).collect();
-    let gate = Gate::read(&flags.gate, &ops)?;
+    let baselines = Baselines::read(&flags.gate, &ops)?;
+    let exit = flags.gate.apply(&baselines, &mut run);
+    flags.gate.write_reports(&run)?;
+    let list = fwit_present::document::lead::check_list(&run.view.checks).context(
+        "there is nothing to check: the run's plan has no thresholds, faults or check of \
+         correctness, and no --fail-on is given",
+    )?;
     let mut sheet = Sheet::new(terminal::width());
-    let thresholds = fwit_present::document::lead::thresholds(&run.view.thresholds);
-    show::document::blocks(&mut sheet, thresholds.as_slice());
-    let exit = gate.judge(&run, &mut sheet)?;
-    let judges = !run.view.thresholds.is_empty() || !flags.gate.fail_on.is_empty();
-    if !judges && run.view.verification.is_none() {
-        bail!(
-            "there is nothing to check: the run's plan has no thresholds and no check of \
-             correctness, and no --fail-on is given"
-        );
+    show::document::blocks(&mut sheet, &[list]);
+    baselines.warn_of_other_plans(&run, &mut sheet);
+    if flags.gate.json {
+        terminal::tell(sheet.text().trim_end());
+        gate::print_json(gate::run_json(&run.view, Some(&flags.run)), &run.view.checks, exit)?;
+    } else {
+        terminal::print(&sheet.text())?;
     }
-    terminal::print(&sheet.text())?;
     Ok(exit)
 }
 

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use leptos::prelude::*;
 
 use super::chart::Slot;
-use fwit_present::document::{Block, Control, Head, Link, Note, Picture, Table, Tone, html};
+use fwit_present::document::{Block, Control, Head, Link, Note, Picture, Table, html};
 
 /// What a view adds to its document.
 #[derive(Clone, Copy, Default)]
@@ -95,7 +95,7 @@ fn note(note: Memo<Note>, with: Interaction) -> AnyView {
         <details
             class=move || note.with(html::note_class)
             data-verdict=move || note.read().health
-            open=move || note.read().tone == Tone::Bad
+            open=move || note.read().shows_reasons()
         >
             <summary inner_html=move || note.with(html::note_line)></summary>
             {blocks(Arc::new(move || note.get().reasons), with)}

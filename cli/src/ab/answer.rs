@@ -1,15 +1,49 @@
 //! What a comparison of two builds found, in one line.
 
+use fwit_present::checks::worst_problem;
 use fwit_present::experiment::value;
 use fwit_quantities::ratio::{is_multiple, ratio_words};
 use fwit_quantities::units::three_digits;
+use fwit_report::checks::{Check, CheckKind, CheckStatus};
 use fwit_report::experiment::view::{
     ComparisonFile, ExperimentView, MetricFile, MetricUnit, VerdictName,
 };
 
+/// The whole verdict: why the comparison ended early, the most serious problem that another check
+/// found, and the difference.
+pub fn last_line(view: &ExperimentView) -> String {
+    let mut parts = Vec::from_iter(view.trouble.as_deref().map(reason));
+    parts.extend(worst_problem(view.checks.iter().filter(|check| {
+        !matches!(
+            check.kind,
+            CheckKind::Comparison | CheckKind::BenchmarkNumbers | CheckKind::LoadCompleted
+        )
+    })));
+    parts.push(match view.comparisons.first() {
+        None => "No pair of periods counts, so there is no answer.".into(),
+        Some(c) if view.is_benchmark && benchmark_has_problem(view, c) => c.finding().into(),
+        Some(c) => answer(c, view.is_benchmark),
+    });
+    parts.join(" ")
+}
+
+/// Whether the numbers of a benchmark are constant, or B fails in a way that no metric shows.
+fn benchmark_has_problem(view: &ExperimentView, comparison: &ComparisonFile) -> bool {
+    let has_worse_metric = comparison.primaries.iter().any(|m| is_relevant(m) && !m.improves);
+    view.checks.iter().any(|check| match check.kind {
+        CheckKind::BenchmarkNumbers => check.is_problem(),
+        CheckKind::Comparison => check.status == CheckStatus::Failed && !has_worse_metric,
+        _ => false,
+    })
+}
+
+fn is_relevant(m: &MetricFile) -> bool {
+    matches!(m.verdict, VerdictName::Different | VerdictName::DifferentMarginOpen)
+}
+
 /// The difference with its interval, the largest difference that is ruled out, or how many pairs
-/// are missing.
-pub fn answer(c: &ComparisonFile) -> String {
+/// are missing. With `names_metrics`, a result without a difference lists what was compared.
+fn answer(c: &ComparisonFile, names_metrics: bool) -> String {
     let found = c.primaries.iter().filter(|m| m.verdict.is_difference());
     let (better, worse): (Vec<&MetricFile>, Vec<_>) = found.partition(|m| m.improves);
     match (largest(worse), largest(better)) {
@@ -29,12 +63,14 @@ pub fn answer(c: &ComparisonFile) -> String {
     if largest == 0.0 || c.primaries.iter().any(|m| m.verdict == VerdictName::Inconclusive) {
         return c.headline.clone();
     }
-    format!("No difference larger than {} %.", three_digits(100.0 * largest))
+    let names: Vec<&str> = c.primaries.iter().map(|m| m.name.as_str()).collect();
+    let names = if names_metrics { format!(" in {}", names.join(", ")) } else { String::new() };
+    format!("No difference larger than {} %{names}.", three_digits(100.0 * largest))
 }
 
 /// Why a build ended, in one line: `B has ended (exit status: 3): no such disk.` The error's
 /// further lines are the end of the build's output.
-pub fn reason(trouble: &str) -> String {
+fn reason(trouble: &str) -> String {
     let mut lines = trouble.trim().lines();
     let first = lines.next().unwrap_or_default();
     match lines.next_back() {
@@ -52,6 +88,9 @@ fn largest(list: Vec<&MetricFile>) -> Option<&MetricFile> {
 
 /// `B is 8.2 % slower (+5.1 % to +11 %): read p50 is 41.0 ms instead of 38.0 ms.`
 fn difference(b: &str, m: &MetricFile) -> String {
+    if m.difference.is_some() {
+        return format!("{b} is {}: {}.", if m.improves { "better" } else { "worse" }, short(m));
+    }
     let kind = m.unit.words();
     let words = ratio_words(m.ratio, kind);
     let what = match (m.unit == MetricUnit::Micros, is_multiple(m.ratio)) {
@@ -66,6 +105,11 @@ fn difference(b: &str, m: &MetricFile) -> String {
 
 /// `read p50 is 12 % faster`.
 fn short(m: &MetricFile) -> String {
+    if let Some(difference) = m.difference {
+        let [now, before] = [m.b, m.a].map(|v| value(m.unit, v));
+        let interval = difference.format_interval(m.unit);
+        return format!("{} is {now} instead of {before} ({interval})", m.name);
+    }
     let kind = m.unit.words();
     format!("{} is {} ({})", m.name, ratio_words(m.ratio, kind), range(m))
 }
@@ -81,15 +125,22 @@ pub fn json(
     file: Option<&std::path::Path>,
 ) -> serde_json::Value {
     let metrics: Vec<&MetricFile> = view.comparisons.iter().flat_map(|c| &c.primaries).collect();
-    let relevant = |m: &MetricFile| {
-        matches!(m.verdict, VerdictName::Different | VerdictName::DifferentMarginOpen)
+    let fails_in_both = |check: &Check| {
+        let is_same = |other: &&Check| (other.kind, &other.name) == (check.kind, &check.name);
+        view.checks.iter().filter(is_same).filter(|c| c.status == CheckStatus::Failed).count() > 1
     };
-    let verdict = match [true, false]
-        .map(|improves| metrics.iter().any(|m| relevant(m) && m.improves == improves))
-    {
-        [true, true] => "mixed",
-        [true, false] => "better",
-        [false, true] => "worse",
+    let counted = || view.checks.iter().filter(|check| check.waiver.is_none());
+    let is_worse = metrics.iter().any(|m| is_relevant(m) && !m.improves)
+        || counted().any(|check| check.status == CheckStatus::Failed && !fails_in_both(check));
+    let is_better = metrics.iter().any(|m| is_relevant(m) && m.improves);
+    let is_invalid = |check: &Check| {
+        matches!(check.kind, CheckKind::Fault | CheckKind::BenchmarkNumbers) && check.is_problem()
+    };
+    let verdict = match (is_better, is_worse) {
+        (true, true) => "mixed",
+        (false, true) => "worse",
+        _ if counted().any(is_invalid) => "not_checked",
+        (true, false) => "better",
         _ if metrics.is_empty()
             || metrics.iter().any(|m| m.verdict == VerdictName::Inconclusive) =>
         {
@@ -124,19 +175,22 @@ mod tests {
     }
 
     fn says(primaries: Vec<MetricFile>) -> String {
-        answer(&ComparisonFile {
-            a: "A".into(),
-            b: "B".into(),
-            variant: 1,
-            warnings: Vec::new(),
-            headline: "headline".into(),
-            orders: [10, 10],
-            excluded: [[0, 20]; 2],
-            primaries,
-            exploratory: Vec::new(),
-            control: Vec::new(),
-            shift: Vec::new(),
-        })
+        answer(
+            &ComparisonFile {
+                a: "A".into(),
+                b: "B".into(),
+                variant: 1,
+                warnings: Vec::new(),
+                headline: "headline".into(),
+                orders: [10, 10],
+                excluded: [[0, 20]; 2],
+                primaries,
+                exploratory: Vec::new(),
+                control: Vec::new(),
+                shift: Vec::new(),
+            },
+            false,
+        )
     }
 
     #[test]

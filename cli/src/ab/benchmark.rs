@@ -1,32 +1,55 @@
 //! The periods of `--load`.
 
+use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
-use fwit_report::experiment::benchmark::{Measurement, NUMBERS_MAX, Number};
+use fwit_report::experiment::benchmark::{Benchmark, MAX_FAILED_PERIODS, Measurement, NUMBERS_MAX};
 use fwit_report::experiment::view::ExperimentView;
 use fwit_report::experiment::wire::ExperimentFile;
 use fwit_report::experiment::{Experiment, analyze};
 use fwit_run::wire::Ended;
 
+use super::output::{CommaUse, PeriodOutput};
 use crate::interrupt::Interrupt;
 use crate::progress::Progress;
 use crate::{about, files};
 
-/// This many failed periods end the experiment.
-const FAILURES_MAX: usize = 3;
-
 /// Lets a build finish its work before the other one is measured.
 const PAUSE: Duration = Duration::from_millis(100);
 
+/// Decides whether `1,900` is 1900 or 1.9. It is 1900, until any period has the same number with a
+/// comma that can only be a decimal separator.
+#[derive(Debug, Default)]
+pub struct DecimalCommas {
+    /// Indexes of the numbers that have a decimal comma.
+    numbers: BTreeSet<usize>,
+    /// Period and number of the values in which a comma was read as a thousands separator.
+    ambiguous: Vec<(usize, usize)>,
+}
+
+impl DecimalCommas {
+    fn correct(&mut self, benchmark: &mut Benchmark) {
+        let numbers = &self.numbers;
+        for (period, number) in self.ambiguous.extract_if(.., |(_, n)| numbers.contains(n)) {
+            let value = benchmark.periods.get_mut(period).and_then(|p| p.values.get_mut(number));
+            if let Some(Some(value)) = value {
+                *value /= 1_000.0;
+            }
+        }
+    }
+}
+
 /// Runs the periods that the file does not have yet. `start` and `measure` get the variant.
+/// Decisions are made only after a whole pair, so that it does not matter which build ran first.
 ///
 /// # Errors
-/// When the first period fails, which is usually a mistake in the command.
+/// When both periods of the first pair fail, which is usually a mistake in the command.
 pub fn carry_out(
     mut file: ExperimentFile,
     start: &dyn Fn(usize) -> Result<()>,
-    measure: &dyn Fn(usize) -> Result<Vec<(Number, f64)>>,
+    measure: &dyn Fn(usize) -> Result<PeriodOutput>,
+    commas: &mut DecimalCommas,
     interrupt: &Interrupt,
     progress: &Progress,
 ) -> Result<(ExperimentFile, ExperimentView)> {
@@ -41,6 +64,7 @@ pub fn carry_out(
     let order = (0..pairs).flat_map(|pair| {
         experiment.order_of(pair as usize, 1).into_iter().map(move |variant| (pair, variant))
     });
+    let mut first_output = None;
     for (pair, variant) in order.skip(benchmark.periods.len()) {
         let period = format!("pair {} of {pairs}, {}", pair + 1, names[variant]);
         progress.tell(f64::from(pair) / f64::from(pairs), &period);
@@ -50,11 +74,15 @@ pub fn carry_out(
         }
         std::thread::sleep(PAUSE);
         let started_s = before_s + began.elapsed().as_secs_f64();
-        let (numbers, failure) = match measure(variant) {
+        let (values, failure) = match measure(variant) {
             _ if interrupt.is_asked() => break,
-            Ok(numbers) => (numbers, None),
-            Err(error) if benchmark.periods.is_empty() => {
-                return Err(error.context(super::bisect::LoadFailed(names[variant].clone())));
+            Ok(output) => {
+                let values = register_numbers(&mut benchmark, &output, commas)?;
+                first_output.get_or_insert(output);
+                (values, None)
+            }
+            Err(error) if matches!(&benchmark.periods[..], [first] if first.failure.is_some()) => {
+                return Err(error.context("--load failed for both builds"));
             }
             Err(error) => {
                 progress.voice()(&format!("--load failed in {period}: {error:#}"));
@@ -62,36 +90,60 @@ pub fn carry_out(
                 (Vec::new(), error.to_string().lines().next().map(String::from))
             }
         };
-        if benchmark.periods.is_empty() {
-            ensure!(
-                numbers.len() <= NUMBERS_MAX,
-                "--load prints {} numbers, and {NUMBERS_MAX} can be compared: choose some with --number",
-                numbers.len()
-            );
-            benchmark.numbers = numbers.iter().map(|(number, _)| number.clone()).collect();
-        }
-        let value = |wanted| Some(numbers.iter().find(|(number, _)| number == wanted)?.1);
-        let values = benchmark.numbers.iter().map(value).collect();
-        benchmark.periods.push(Measurement {
-            pair,
-            variant: variant as u32,
-            started_s,
-            values,
-            failure,
-        });
+        let variant = variant as u32;
+        benchmark.periods.push(Measurement { pair, variant, started_s, values, failure });
+        commas.correct(&mut benchmark);
         progress.metrics.publish(|| fwit_export::metrics::of_benchmark(&names, &benchmark));
-        if benchmark.periods.iter().filter(|period| period.failure.is_some()).count()
-            >= FAILURES_MAX
-        {
-            file.trouble = Some(format!("--load failed {FAILURES_MAX} times"));
+        if let (2, Some(output)) = (benchmark.periods.len(), &first_output) {
+            progress.voice()(&output.explanation(&benchmark.numbers));
+        }
+        let failures = benchmark.periods.iter().filter(|period| period.failure.is_some()).count();
+        if benchmark.periods.len().is_multiple_of(2) && failures >= MAX_FAILED_PERIODS as usize {
+            file.trouble = Some(format!("--load failed {failures} times"));
             break;
         }
     }
+    let count = benchmark.numbers.len();
+    benchmark.periods.iter_mut().for_each(|period| period.values.resize(count, None));
     let is_whole = benchmark.periods.len() == 2 * pairs as usize;
     file.ended = Some(if is_whole { Ended::Completed } else { Ended::Stopped });
     (file.benchmark, file.finished_at) = (Some(benchmark), about::now());
     file.environment = about::environment().into_iter().collect();
+    file.set_required_version();
     let view = analyze(&file)?;
     file.comparisons.clone_from(&view.comparisons);
     Ok((file, view))
+}
+
+/// Adds the numbers that no earlier period had. Returns the values in the order of all numbers.
+fn register_numbers(
+    benchmark: &mut Benchmark,
+    output: &PeriodOutput,
+    commas: &mut DecimalCommas,
+) -> Result<Vec<Option<f64>>> {
+    ensure!(
+        output.values.len() <= NUMBERS_MAX,
+        "--load prints {} numbers, and {NUMBERS_MAX} can be compared: choose some with --number",
+        output.values.len()
+    );
+    let mut values = vec![None; benchmark.numbers.len()];
+    for found in &output.values {
+        let index = match benchmark.numbers.iter().position(|known| *known == found.number) {
+            Some(index) => index,
+            // Names that change from period to period, as in a log, must not end the comparison.
+            None if values.len() >= NUMBERS_MAX => continue,
+            None => {
+                benchmark.numbers.push(found.number.clone());
+                values.push(None);
+                values.len() - 1
+            }
+        };
+        values[index] = Some(found.value);
+        match found.comma {
+            CommaUse::Decimal => drop(commas.numbers.insert(index)),
+            CommaUse::Ambiguous => commas.ambiguous.push((benchmark.periods.len(), index)),
+            CommaUse::None => {}
+        }
+    }
+    Ok(values)
 }

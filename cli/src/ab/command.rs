@@ -10,6 +10,7 @@ use anyhow::{Context as _, Result, anyhow, ensure};
 use tempfile::TempDir;
 
 use super::guard;
+use super::output::{OutputReader, PeriodOutput};
 use crate::interrupt::Interrupt;
 use crate::terminal;
 
@@ -65,15 +66,11 @@ pub fn run(
 impl Output {
     /// Reads the result file if the command wrote one. Otherwise it reads standard output, and then
     /// standard error.
-    pub fn read<T>(&self, read: impl Fn(&[u8]) -> Result<T>) -> Result<T> {
+    pub fn read(&self, reader: &OutputReader) -> Result<PeriodOutput> {
         let [result, out, err] =
             OUTPUTS.map(|name| fs::read(self.0.path().join(name)).unwrap_or_default());
-        let numbers = if result.is_empty() {
-            read(&out).or_else(|error| read(&err).or(Err(error)))
-        } else {
-            read(&result)
-        };
-        numbers.map_err(|error| self.explain(&error))
+        let outputs: &[&[u8]] = if result.is_empty() { &[&out, &err] } else { &[&result] };
+        reader.read(outputs).map_err(|error| self.explain(&error))
     }
 
     /// The reason in the first line, and the end of the output below it.

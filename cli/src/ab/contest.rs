@@ -11,15 +11,16 @@ use fwit_model::plan::preset;
 use fwit_model::plan::{Cluster, Plan};
 use fwit_report::experiment::view::ExperimentView;
 use fwit_report::experiment::wire::{DesignFile, ExperimentFile, VariantFile};
-use fwit_report::experiment::{Experiment, Variant, defaults};
+use fwit_report::experiment::{Experiment, defaults};
 use serde_json::json;
 
+use super::benchmark::{self, DecimalCommas};
 use super::bisect::NotStarted;
-use super::numbers::Reader;
+use super::command;
+use super::output::OutputReader;
 use super::processes::{self, Processes};
 use super::ready;
 use super::side::{PORTS, Side};
-use super::{benchmark, command};
 use crate::flags::LoadFlags;
 use crate::interrupt::Interrupt;
 use crate::native::{self, Means};
@@ -53,6 +54,7 @@ pub struct Contest<'a> {
     faults: bool,
     one_at_a_time: bool,
     load: &'a LoadFlags,
+    decimal_commas: RefCell<DecimalCommas>,
     means: &'a Means,
     interrupt: &'a Interrupt,
     progress: &'a Progress,
@@ -64,7 +66,7 @@ pub struct Contest<'a> {
 /// When it can't be read, is simulated, or has more nodes than a build has ports.
 pub fn plan(path: Option<&Path>, load: &LoadFlags) -> Result<Option<Plan>> {
     // Wrong flags are reported before anything is built.
-    Reader::new(&load.number, &load.better)?;
+    OutputReader::new(&load.number, &load.better)?;
     let Some(path) = path else { return Ok(None) };
     let plan = run::named_or_opened(path)?;
     ensure!(plan.cluster.sim.is_none(), "a simulated cluster has no builds to compare");
@@ -72,7 +74,16 @@ pub fn plan(path: Option<&Path>, load: &LoadFlags) -> Result<Option<Plan>> {
         plan.cluster.nodes.len() <= usize::from(PORTS),
         "a build has {PORTS} ports for its nodes"
     );
+    // A fault that nothing causes has the message of the engine, which names a flag of another
+    // command.
+    let problems = plan.impossible_faults(|name| Processes.has_undo(name));
+    ensure!(problems.is_empty(), "{}\n{KNOWN}", files::mistakes("the plan", &problems));
     Ok(Some(plan))
+}
+
+/// Whether the plan pauses or kills nodes with signals.
+pub fn signals_processes(plan: &Plan) -> bool {
+    !plan.impossible_faults(|_| None).is_empty()
 }
 
 /// The experiment that runs the plan's load on the nodes of each build. Without a plan, it has a
@@ -126,14 +137,7 @@ impl<'a> Contest<'a> {
     ) -> Result<Contest<'a>> {
         let experiment = Experiment::from_file(file);
         let variants = experiment.map_err(|all| files::mistakes("the plan", &all))?.variants;
-        let mut faults = false;
-        for Variant { plan, .. } in &variants {
-            // A fault that nothing causes has the message of the engine, which names a flag of
-            // another command.
-            let problems = plan.impossible_faults(|name| Processes.has_undo(name));
-            ensure!(problems.is_empty(), "{}\n{KNOWN}", files::mistakes("the plan", &problems));
-            faults |= !plan.impossible_faults(|_| None).is_empty();
-        }
+        let faults = variants.iter().any(|variant| signals_processes(&variant.plan));
         ensure!(
             !faults || builds.iter().all(Side::is_build),
             "`fwit ab` pauses and kills only the builds that it starts: use `fwit experiment --fault` for running clusters"
@@ -144,12 +148,17 @@ impl<'a> Contest<'a> {
             side.addresses = cluster.nodes.iter().map(|node| node.url.to_string()).collect();
         }
         let builds = RefCell::new(builds);
-        Ok(Contest { builds, clusters, faults, one_at_a_time, load, means, interrupt, progress })
-    }
-
-    /// Whether the plan pauses or kills nodes.
-    pub fn has_faults(&self) -> bool {
-        self.faults
+        Ok(Contest {
+            builds,
+            clusters,
+            faults,
+            one_at_a_time,
+            load,
+            decimal_commas: RefCell::default(),
+            means,
+            interrupt,
+            progress,
+        })
     }
 
     /// Makes sure that the builds run, or with `one_at_a_time` only the `wanted` one. Called before
@@ -214,14 +223,14 @@ impl<'a> Contest<'a> {
         let Some(load) = &self.load.load else {
             return native::experiment(file, self.means, &start, self.interrupt, self.progress);
         };
-        let reader = Reader::new(&self.load.number, &self.load.better)?;
+        let reader = OutputReader::new(&self.load.number, &self.load.better)?;
         let measure = |variant: usize| {
             let mut variables = self.builds.borrow()[variant].variables();
             variables.push(("FWIT_PERIOD", file.design.period_s.to_string()));
-            command::run(load, &variables, self.timeout(), self.interrupt)?
-                .read(|output| reader.read(output))
+            command::run(load, &variables, self.timeout(), self.interrupt)?.read(&reader)
         };
-        benchmark::carry_out(file.clone(), &start, &measure, self.interrupt, self.progress)
+        let commas = &mut self.decimal_commas.borrow_mut();
+        benchmark::carry_out(file.clone(), &start, &measure, commas, self.interrupt, self.progress)
     }
 
     /// Ends both builds. Their output is deleted if all went `well`.

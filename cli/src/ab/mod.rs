@@ -7,13 +7,13 @@
 //! the next `fwit ab` removes the working trees. `fwit bisect` keeps its builds.
 //! Tests: beside the code; tests/cli/ab.rs runs the program.
 
-mod answer;
+pub mod answer;
 mod benchmark;
 mod bisect;
 mod command;
 mod contest;
 mod guard;
-mod numbers;
+mod output;
 mod processes;
 mod ready;
 mod side;
@@ -56,6 +56,14 @@ struct Builds {
 /// When one does not build or start, or the result can't be saved.
 pub fn carry_out(flags: &AbFlags) -> Result<Exit> {
     let plan = contest::plan(flags.plan.as_deref(), &flags.load)?;
+    // Whatever can be refused is refused before the builds, which may take an hour.
+    let in_browsers = flags.browsers.browsers.is_some() || flags.browsers.webdriver.is_some();
+    ensure!(!in_browsers || plan.is_some(), "--load sends the load itself: leave --browsers out");
+    ensure!(
+        !(in_browsers && plan.as_ref().is_some_and(contest::signals_processes)),
+        "a page can't pause or kill a build: leave --browsers out"
+    );
+    let means = Means::new(&NativeFlags::default(), &flags.browsers)?.with_faults(Processes);
     run::check_json(flags.json, &flags.save)?;
     run::check_writable(&flags.save, [&flags.verdict.junit, &flags.verdict.markdown])?;
     let (progress, stop) = (Progress::with_metrics(&flags.metrics)?, Stop::default());
@@ -64,7 +72,6 @@ pub fn carry_out(flags: &AbFlags) -> Result<Exit> {
     let Builds { builds, _trees } = builds(&flags.builds, &progress)?;
     let design = Design { pairs: flags.pairs, period: flags.period, random_order: false };
     let file = contest::experiment(plan.as_ref(), &builds, design)?;
-    let means = Means::new(&NativeFlags::default(), &flags.browsers)?.with_faults(Processes);
     let contest = Contest::new(
         builds,
         &file,
@@ -74,14 +81,8 @@ pub fn carry_out(flags: &AbFlags) -> Result<Exit> {
         &interrupt,
         &progress,
     )?;
-    let in_browsers = flags.browsers.browsers.is_some() || flags.browsers.webdriver.is_some();
-    ensure!(
-        !(in_browsers && contest.has_faults()),
-        "a page can't pause or kill a build: leave --browsers out"
-    );
-    ensure!(!in_browsers || plan.is_some(), "--load sends the load itself: leave --browsers out");
     contest.start(0)?;
-    let (file, view) = if in_browsers {
+    let (file, mut view) = if in_browsers {
         let outcome = browsers::experiment(&file, &flags.browsers, &stop, &progress)?;
         let view = analyze(&outcome.file)?;
         (outcome.file, view)
@@ -90,37 +91,23 @@ pub fn carry_out(flags: &AbFlags) -> Result<Exit> {
     };
     contest.end(view.trouble.is_none());
     progress.end();
+    let saved = run::save(&flags.save, &file_name(&view.name, &view.id), &json::write(&file));
+    let exit = flags.verdict.apply(&mut view).unless_interrupted(interrupt.is_asked());
     let mut sheet = Sheet::new(terminal::width());
     show::experiment(&mut sheet, &view);
-    let saved = run::save(&flags.save, &file_name(&view.name, &view.id), &json::write(&file));
-    let exit = gate::experiment(&view, &flags.verdict)?;
-    if let Ok(Some(path)) = &saved {
-        let text = format!("Saved as {0}. In the page: fwit open {0}", path.display());
-        sheet.say(Tone::Faint, &text);
-        sheet.gap();
-    }
-    let is_aside = flags.json || flags.save.output.as_deref() == Some(Path::new("-"));
-    if is_aside {
-        terminal::tell(sheet.text().trim_end());
-    } else {
-        terminal::print(&sheet.text())?;
-    }
-    let answer = view.comparisons.first().map(answer::answer);
-    let none = || "No pair of periods counts, so there is no answer.".into();
-    let mut last = answer.unwrap_or_else(none);
-    if let Some(trouble) = &view.trouble {
-        last = format!("{} {last}", answer::reason(trouble));
-    }
-    say_last(&last, is_aside)?;
+    let saved = run::print(&flags.save, flags.json, sheet, saved);
+    let last = answer::last_line(&view);
+    say_last(&last, flags.json || flags.save.output.as_deref() == Some(Path::new("-")))?;
+    flags.verdict.write_reports(&view)?;
     let saved = saved?;
     if flags.json {
-        terminal::print(&format!("{}\n", answer::json(&view, &last, saved.as_deref())))?;
+        gate::print_json(answer::json(&view, &last, saved.as_deref()), &view.checks, exit)?;
     }
     if !view.is_benchmark {
         progress.metrics.periods(&file.variants, &file.periods);
     }
     progress.metrics.wait();
-    Ok(exit.of_load(interrupt.is_asked(), view.trouble.is_none() && view.pairs_used == view.pairs))
+    Ok(exit)
 }
 
 /// Prints the text as one line, however long: scripts read the last line.

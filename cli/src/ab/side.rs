@@ -47,10 +47,10 @@ impl Side {
         other: Option<&Side>,
     ) -> Result<Side> {
         let port = free_ports(other.map(|side| side.port))?;
-        let path = |what: &str| {
-            std::env::temp_dir().join(format!("fwit-ab-{}-{letter}{what}", std::process::id()))
-        };
-        let (log, data) = (path(".log"), path("-data"));
+        // The folder stays after a failure, because messages refer to the log.
+        let private = tempfile::TempDir::with_prefix(format!("fwit-ab-{letter}-"));
+        let private = private.context("cannot make a temporary folder")?.keep();
+        let (log, data) = (private.join("output.log"), private.join("data"));
         File::create(&log).with_context(|| format!("cannot write {}", log.display()))?;
         let (host, addresses) = ("127.0.0.1".into(), vec![format!("http://127.0.0.1:{port}")]);
         Ok(Side {
@@ -190,7 +190,9 @@ impl Side {
 
     /// Deletes the output: nobody needs it after a success.
     pub fn forget_output(&self) {
-        let _ = fs::remove_file(&self.log);
+        if let Some(private) = self.log.parent().filter(|_| self.is_build()) {
+            let _ = fs::remove_dir_all(private);
+        }
     }
 }
 

@@ -91,12 +91,13 @@ pub fn between(good: &str, bad: &str) -> Result<Vec<(String, String)>> {
 }
 
 impl Tree {
-    /// Checks out a commit in a folder that is kept. A folder that exists is used as it is.
+    /// Checks out a commit in a folder that is kept. A folder that exists is used again.
     pub fn kept(commit: &str, folder: PathBuf) -> Result<Tree> {
         if !folder.join(".git").exists() {
             check_out(commit, &folder)?;
-            fill_submodules(&folder)?;
         }
+        // An earlier attempt may have failed to fetch them.
+        fill_submodules(&folder)?;
         Ok(Tree { folder, commit: None })
     }
 
@@ -106,10 +107,11 @@ impl Tree {
     /// When there is no such revision, or git can't create the folder.
     pub fn of(revision: &str, letter: char) -> Result<Tree> {
         let commit = commit(revision)?;
-        let name = format!("{PREFIX}{}-{letter}", std::process::id());
-        let folder = std::env::temp_dir().join(name);
-        check_out(&commit, &folder)?;
-        let tree = Tree { folder, commit: Some(commit.chars().take(10).collect()) };
+        let prefix = format!("{PREFIX}{}-{letter}-", std::process::id());
+        let folder =
+            tempfile::TempDir::with_prefix(prefix).context("cannot make a temporary folder")?;
+        check_out(&commit, folder.path())?;
+        let tree = Tree { folder: folder.keep(), commit: Some(commit.chars().take(10).collect()) };
         fill_submodules(&tree.folder)?;
         Ok(tree)
     }

@@ -6,6 +6,7 @@ use std::process::{Command, ExitStatus, Stdio};
 use std::time::Duration;
 
 use fwit_engine::environment::FAULT_MAX;
+use tokio::process::Child;
 use tokio::time::timeout;
 
 use crate::terminal;
@@ -22,12 +23,16 @@ struct Group(Option<u32>);
 
 impl Drop for Group {
     fn drop(&mut self) {
-        #[cfg(unix)]
-        if let Some(id) = self.0.and_then(|id| i32::try_from(id).ok()) {
-            use rustix::process::{Pid, Signal, kill_process_group};
-            // If it has ended in the meantime, there is nothing to kill.
-            let _ = Pid::from_raw(id).map(|group| kill_process_group(group, Signal::KILL));
-        }
+        self.0.into_iter().for_each(kill_group);
+    }
+}
+
+/// Kills the processes of the command with this id.
+pub fn kill_group(id: u32) {
+    #[cfg(unix)]
+    if let Some(group) = i32::try_from(id).ok().and_then(rustix::process::Pid::from_raw) {
+        // If it has ended in the meantime, there is nothing to kill.
+        let _ = rustix::process::kill_process_group(group, rustix::process::Signal::KILL);
     }
 }
 
@@ -40,28 +45,50 @@ fn shell(text: &str) -> Command {
     command
 }
 
-/// Runs a command. What it leaves in the background goes on, such as a node that it has started.
-///
-/// # Errors
-/// When it fails or takes too long, with the last line of its output.
-pub async fn run(text: &str) -> Result<(), String> {
-    let broken = |error: std::io::Error| format!("the command can't be started: {error}");
-    // A file, because a pipe would end with this program, and with it what writes to the pipe.
-    let mut output = tempfile::tempfile().map_err(broken)?;
-    let mut command = shell(text);
-    command.stdout(output.try_clone().map_err(broken)?).stderr(output.try_clone().map_err(broken)?);
-    let mut child = tokio::process::Command::from(command).spawn().map_err(broken)?;
-    let mut group = Group(child.id());
-    let Ok(ended) = timeout(PATIENCE, child.wait()).await else {
-        drop(group);
-        let _ = child.wait().await;
-        return Err(format!("the command did not end within {} s", PATIENCE.as_secs()));
-    };
-    group.0 = None;
-    match ended {
-        Ok(status) if status.success() => Ok(()),
-        Ok(status) => Err(failed(status, &last_line(&mut output))),
-        Err(error) => Err(broken(error)),
+/// A command that was started. What it leaves in the background goes on after its end, such as a
+/// node that it has started.
+pub struct RunningCommand {
+    child: Child,
+    group: Group,
+    output: File,
+}
+
+fn not_started(error: &std::io::Error) -> String {
+    format!("the command can't be started: {error}")
+}
+
+impl RunningCommand {
+    pub fn spawn(text: &str) -> Result<RunningCommand, String> {
+        let spawn = || {
+            // A file, because a pipe would end with this program, and with it what writes to it.
+            let output = tempfile::tempfile()?;
+            let mut command = shell(text);
+            command.stdout(output.try_clone()?).stderr(output.try_clone()?);
+            let child = tokio::process::Command::from(command).spawn()?;
+            Ok(RunningCommand { group: Group(child.id()), child, output })
+        };
+        spawn().map_err(|error| not_started(&error))
+    }
+
+    /// The id of its process group.
+    pub fn id(&self) -> Option<u32> {
+        self.group.0
+    }
+
+    /// # Errors
+    /// When it fails or takes too long, with the last line of its output.
+    pub async fn wait(mut self) -> Result<(), String> {
+        let Ok(ended) = timeout(PATIENCE, self.child.wait()).await else {
+            drop(self.group);
+            let _ = self.child.wait().await;
+            return Err(format!("the command did not end within {} s", PATIENCE.as_secs()));
+        };
+        self.group.0 = None;
+        match ended {
+            Ok(status) if status.success() => Ok(()),
+            Ok(status) => Err(failed(status, &last_line(&mut self.output))),
+            Err(error) => Err(not_started(&error)),
+        }
     }
 }
 
@@ -104,6 +131,10 @@ mod tests {
 
     use super::*;
     use crate::native::here;
+
+    async fn run(text: &str) -> Result<(), String> {
+        RunningCommand::spawn(text)?.wait().await
+    }
 
     #[test]
     fn a_failure_has_the_code_and_the_last_line() {

@@ -17,6 +17,7 @@ use fwit_model::plan::chaos::{Action, FaultId};
 use fwit_model::plan::{Node, Plan};
 use fwit_model::protocol::check_fault_name;
 
+use self::command::RunningCommand;
 use crate::files;
 
 /// The place of the node's name in a command.
@@ -43,6 +44,10 @@ struct State {
     open: BTreeMap<(String, String), bool>,
     /// One command at a time runs for a node, so that a fault is undone after it was caused.
     turns: BTreeMap<String, Arc<tokio::sync::Mutex<()>>>,
+    /// The process groups of the commands that are injecting a fault, by node.
+    injecting: BTreeMap<String, u32>,
+    /// After the second Ctrl-C, no further command may start.
+    is_exiting: bool,
 }
 
 impl Commands {
@@ -107,10 +112,13 @@ impl Commands {
         Ok(())
     }
 
-    /// Starts to undo all faults, and does not wait for the end of these commands: the program
-    /// ends now.
+    /// Kills the commands that are still injecting a fault, so that none finishes after its undo.
+    /// Then starts to undo all faults, and does not wait for that: the program ends now.
     pub fn undo_at_once(&self) {
-        for ((name, node), running) in std::mem::take(&mut self.state().open) {
+        let mut state = self.state();
+        state.is_exiting = true;
+        state.injecting.values().copied().for_each(command::kill_group);
+        for ((name, node), running) in std::mem::take(&mut state.open) {
             let undo = self.known.get(&name).and_then(|known| known.undo.as_ref());
             if let Some(undo) = undo.filter(|_| !running) {
                 command::start(&undo.replace(NODE, &node));
@@ -126,31 +134,43 @@ impl Commands {
     async fn run(self, name: String, node: String, undo: bool) -> Result<(), String> {
         let turn = self.state().turns.entry(node.clone()).or_default().clone();
         let _turn = turn.lock().await;
-        let Some(known) = self.known.get(&name) else { return Ok(()) };
         let fault = (name, node);
-        let text = match (undo, &known.undo) {
-            (false, has_undo) => {
-                if has_undo.is_some() {
-                    self.state().open.insert(fault.clone(), false);
-                }
-                &known.cause
-            }
-            (true, Some(text)) => match self.state().open.get_mut(&fault) {
-                Some(running) => {
-                    *running = true;
-                    text
-                }
-                None => return Ok(()),
-            },
-            (true, None) => return Ok(()),
-        };
-        let done = command::run(&text.replace(NODE, &fault.1)).await;
+        let Some(command) = self.spawn(&fault, undo)? else { return Ok(()) };
+        let done = command.wait().await;
+        let mut state = self.state();
         match (undo, &done) {
-            (true, Ok(())) => drop(self.state().open.remove(&fault)),
-            (true, Err(_)) => drop(self.state().open.insert(fault, false)),
-            _ => {}
+            (true, Ok(())) => drop(state.open.remove(&fault)),
+            (true, Err(_)) => drop(state.open.insert(fault, false)),
+            (false, _) => drop(state.injecting.remove(&fault.1)),
         }
         done
+    }
+
+    /// Starts a command; `None` if there is nothing to do. The state stays locked meanwhile, so
+    /// that [`Commands::undo_at_once`] knows every command that runs.
+    fn spawn(
+        &self,
+        fault: &(String, String),
+        undo: bool,
+    ) -> Result<Option<RunningCommand>, String> {
+        let (name, node) = fault;
+        let mut state = self.state();
+        if state.is_exiting {
+            return Err("fwit is exiting".into());
+        }
+        let Some(known) = self.known.get(name) else { return Ok(None) };
+        if undo {
+            let (Some(text), Some(running)) = (&known.undo, state.open.get_mut(fault)) else {
+                return Ok(None);
+            };
+            let command = RunningCommand::spawn(&text.replace(NODE, node))?;
+            *running = true;
+            return Ok(Some(command));
+        }
+        let command = RunningCommand::spawn(&known.cause.replace(NODE, node))?;
+        state.injecting.extend(command.id().map(|id| (node.clone(), id)));
+        state.open.extend(known.undo.as_ref().map(|_| (fault.clone(), false)));
+        Ok(Some(command))
     }
 }
 

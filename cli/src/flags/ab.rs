@@ -96,6 +96,9 @@ pub struct BisectFlags {
     /// Start and end the builds for each period
     #[arg(long)]
     pub one_at_a_time: bool,
+    /// Exit with code 4 if the commit is not confirmed
+    #[arg(long)]
+    pub strict: bool,
     #[command(flatten)]
     pub load: LoadFlags,
 }
@@ -121,7 +124,8 @@ pub struct LoadFlags {
     /// repeated
     #[arg(long, value_name = "NAME=REGEX", requires = "load")]
     pub number: Vec<String>,
-    /// Which way is better for a number that is neither a time nor a rate. May be repeated
+    /// Which way is better for a number that is not a time, a rate or a count of errors. May be
+    /// repeated
     #[arg(long, value_name = "NAME=lower|higher", requires = "load")]
     pub better: Vec<String>,
     /// A build is ready when this command succeeds [default: when its nodes answer; with --load,

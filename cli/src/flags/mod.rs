@@ -14,9 +14,9 @@ use fwit_quantities::sample::Measure;
 /// Printed below the list of commands.
 const EXIT_CODES: &str = "\
 Exit codes:
-  0    done, and all that was checked holds
-  99   a threshold or --fail-on failed, the cluster broke a guarantee, or most requests failed
-  4    something could not be judged, nothing was measured, or a browser was lost
+  0    done; no check failed, and none is missing
+  99   a check failed
+  4    something was not checked, or with --strict is inconclusive
   130  stopped by Ctrl-C
   1    it could not be done
   2    a wrong command line";
@@ -252,6 +252,17 @@ pub struct NativeFlags {
     pub undo: Vec<String>,
 }
 
+/// How the results of checks count for the exit code.
+#[derive(Clone, Copy, Debug, Default, Args)]
+pub struct PolicyFlags {
+    /// Succeed even if `verify` found lost writes, wrong values, stale reads or lost events
+    #[arg(long)]
+    pub allow_findings: bool,
+    /// Exit with code 4 if a check is inconclusive
+    #[arg(long)]
+    pub strict: bool,
+}
+
 /// Checks of a run, and the files to write them to.
 #[derive(Clone, Debug, Default, Args)]
 #[command(next_help_heading = "For CI")]
@@ -263,9 +274,11 @@ pub struct GateFlags {
     /// An earlier run of the same plan. May be repeated: the run fails only if it is worse than all
     #[arg(long, value_name = "FILE", requires = "fail_on")]
     pub baseline: Vec<PathBuf>,
-    /// Succeed even if the correctness check found lost writes, wrong values or stale reads
+    #[command(flatten)]
+    pub policy: PolicyFlags,
+    /// Print the checks as JSON, and everything else on standard error
     #[arg(long)]
-    pub allow_findings: bool,
+    pub json: bool,
     /// Write the checks as JUnit XML
     #[arg(long, value_name = "FILE")]
     pub junit: Option<PathBuf>,
@@ -309,6 +322,8 @@ pub struct CapacityFlags {
     pub json: bool,
 
     #[command(flatten)]
+    pub policy: PolicyFlags,
+    #[command(flatten)]
     pub way: WayFlags,
     #[command(flatten)]
     pub sent: SentFlags,
@@ -345,6 +360,9 @@ pub struct ExperimentFlags {
     /// An experiment's file. For a plan's file, compare clients that stick to the leader with
     /// clients that don't
     pub file: PathBuf,
+    /// Print the checks as JSON, and everything else on standard error
+    #[arg(long)]
+    pub json: bool,
     #[command(flatten)]
     pub metrics: MetricsFlags,
     #[command(flatten)]
@@ -361,9 +379,11 @@ pub struct ExperimentFlags {
 #[derive(Clone, Debug, Default, Args)]
 #[command(next_help_heading = "For CI")]
 pub struct VerdictFlags {
-    /// Fail if a variant is worse than the first one in a metric
+    /// Fail if a variant is worse than the first one in a metric, or fails a check of the plan
     #[arg(long)]
     pub fail_if_worse: bool,
+    #[command(flatten)]
+    pub policy: PolicyFlags,
     /// Write the checks as JUnit XML
     #[arg(long, value_name = "FILE")]
     pub junit: Option<PathBuf>,

@@ -1,202 +1,148 @@
-//! Checks for CI: whether a run's thresholds hold, and whether it got worse than a baseline. The
-//! result is an exit code, JUnit XML and Markdown.
+//! Turns the list of checks into an exit code, JSON, JUnit XML and Markdown.
 //!
-//! Invariants: noise never fails a check. A check that can't be judged gives the reason, and is not
-//! a success. A run with lost writes, wrong values or stale reads, or with too few answers, is not
-//! a success either. Comparisons fail only for a proven regression.
-//! Tests: beside the code; tests/cli/ runs the program.
+//! Invariants: the checks come from `fwit_report::checks`, as in the page. Flags only add rules
+//! against a baseline, and say which results count. Noise never fails a check.
+//! Tests: beside the code; tests/cli/checks.rs runs the program.
 
-mod check;
+mod baseline;
 mod junit;
 mod markdown;
 
-use std::path::PathBuf;
+use std::path::Path;
 
-use anyhow::{Context as _, Result, anyhow};
-use fwit_present::sentence;
-use fwit_quantities::units::Micros;
-use fwit_report::experiment::view::{ComparisonFile, ExperimentView};
-use fwit_report::run::intervals::regression::{self, Judged, Rule, Side};
-use fwit_report::run::intervals::{FEWEST_SECONDS, same_setting};
-use fwit_run::verification::Verification;
+use anyhow::Result;
+use fwit_export::{Choice, Form, export};
+use fwit_report::checks::{Check, CheckKind, CheckStatus, Waiver, verdict};
+use fwit_report::experiment::view::ExperimentView;
+use fwit_report::run::view::RunView;
+use serde_json::{Value, json};
 
-use self::check::{Check, Outcome};
+pub use self::baseline::{Baselines, why_no_baseline};
 use crate::exit::Exit;
 use crate::files::{self, Run};
-use crate::flags::{GateFlags, VerdictFlags};
-use crate::terminal::{Sheet, Tone};
+use crate::flags::{GateFlags, PolicyFlags, VerdictFlags};
+use crate::terminal;
 
-/// The rules and baselines for a run, read before it begins.
-#[derive(Debug, Default)]
-pub struct Gate {
-    rules: Vec<Rule>,
-    baselines: Vec<Run>,
-    /// Baselines that do not exist yet.
-    missing: Vec<PathBuf>,
-    junit: Option<PathBuf>,
-    markdown: Option<PathBuf>,
-    allow_findings: bool,
+impl PolicyFlags {
+    /// Marks the checks that do not count.
+    pub fn waive(self, checks: &mut [Check]) {
+        for check in checks.iter_mut().filter(|c| self.allow_findings && c.kind.is_correctness()) {
+            check.waiver.get_or_insert(Waiver::AllowFindings);
+        }
+    }
+
+    pub fn exit<'a>(self, checks: impl IntoIterator<Item = &'a Check>) -> Exit {
+        match verdict(checks) {
+            CheckStatus::Failed => Exit::Failed,
+            CheckStatus::NotChecked => Exit::NotChecked,
+            CheckStatus::Inconclusive if self.strict => Exit::NotChecked,
+            CheckStatus::Inconclusive | CheckStatus::Passed => Exit::Done,
+        }
+    }
 }
 
-impl Gate {
-    /// Reads the rules and the baselines.
-    pub fn read(flags: &GateFlags, ops: &[&str]) -> Result<Gate> {
-        let rule =
-            |text: &String| regression::parse(text, ops).map_err(|why| anyhow!("--fail-on {why}"));
-        let baseline = |path: &&PathBuf| files::run(path).context("--baseline");
-        let (there, missing): (Vec<_>, Vec<_>) = flags.baseline.iter().partition(|p| p.exists());
-        Ok(Gate {
-            rules: flags.fail_on.iter().map(rule).collect::<Result<_>>()?,
-            baselines: there.iter().map(baseline).collect::<Result<_>>()?,
-            missing: missing.into_iter().cloned().collect(),
-            junit: flags.junit.clone(),
-            markdown: flags.markdown.clone(),
-            allow_findings: flags.allow_findings,
-        })
+impl GateFlags {
+    /// Completes the run's checks with the rules and waivers of the command line.
+    pub fn apply(&self, baselines: &Baselines, run: &mut Run) -> Exit {
+        let rules = baselines.evaluate(run);
+        run.view.checks.extend(rules);
+        self.policy.waive(&mut run.view.checks);
+        self.policy.exit(&run.view.checks)
     }
 
-    /// A warning before the run, if its measured time is too short for the rules.
-    pub fn warning(&self, measured: Micros) -> Option<String> {
-        let needed = Micros::from_secs(FEWEST_SECONDS as f64);
-        (!self.rules.is_empty() && measured < needed).then(|| {
-            format!(
-                "--fail-on can't judge this run: it takes {} of measured time, and the plan has {}. Set \
-                 load.duration_s to {FEWEST_SECONDS} or more.",
-                sentence::span(needed),
-                sentence::span(measured)
-            )
-        })
-    }
-
-    /// Judges a run, shows the checks, and writes the files that the flags name.
-    pub fn judge(&self, run: &Run, sheet: &mut Sheet) -> Result<Exit> {
-        let promises = run.view.verification.iter().flat_map(Verification::promises);
-        let kept: Vec<Check> = Check::of_answers(&run.view)
-            .into_iter()
-            .chain(promises.map(|promise| Check::of_promise(promise, self.allow_findings)))
-            .collect();
-        if kept.len() > 1 || kept.iter().any(|check| check.outcome != Outcome::Holds) {
-            sheet.gap();
-            sheet.say(Tone::Strong, "Did the cluster keep its guarantees?");
-            say(sheet, &kept);
-        }
-        let against = self.against_baselines(run);
-        if !against.is_empty() {
-            sheet.gap();
-            sheet.say(Tone::Strong, "Against the baseline:");
-            say(sheet, &against);
-            for baseline in &self.baselines {
-                if !same_setting(&baseline.view.plan, &run.view.plan) {
-                    let text = format!(
-                        "{} is of another plan: the difference may be the plan's.",
-                        baseline.from
-                    );
-                    sheet.item("!", Tone::Warn, &text);
-                }
-            }
-        }
-        let judged = [kept, against].concat();
-        let thresholds = run.view.thresholds.iter().map(Check::of_threshold);
-        let checks: Vec<Check> = judged.iter().cloned().chain(thresholds).collect();
+    /// Writes the files that the flags name.
+    pub fn write_reports(&self, run: &Run) -> Result<()> {
+        let view = &run.view;
         if let Some(path) = &self.junit {
-            files::write(path, &junit::xml(&run.view.name, run.view.window.measured_s, &checks))?;
+            let suite = junit::xml(&view.name, view.window.measured_s, &view.checks, self.policy);
+            files::write(path, &suite)?;
         }
-        let text = markdown::text(run, &judged)?;
-        if let Some(path) = &self.markdown {
-            files::write(path, &text)?;
-        }
-        markdown::to_github(&text)?;
-        Ok(exit(&checks))
-    }
-
-    /// Compares the run with all baselines. A rule fails only if the run is worse than each of
-    /// them.
-    fn against_baselines(&self, run: &Run) -> Vec<Check> {
-        let judged: Vec<Vec<Judged>> = self
-            .baselines
-            .iter()
-            .map(|baseline| regression::judge(&self.rules, side(baseline), side(run)))
-            .collect();
-        let best = |i: usize| {
-            let matching = judged.iter().filter_map(|list| list.get(i).cloned());
-            let first = || self.missing.first().zip(self.rules.get(i)).map(first_run);
-            matching.map(Check::of_rule).min_by_key(|check| check.outcome).or_else(first)
-        };
-        (0..self.rules.len()).filter_map(best).collect()
+        let text = export(Form::Markdown, &run.file, view, &Choice::default())?.text;
+        markdown::write(self.markdown.as_deref(), &text)
     }
 }
 
-/// Compares each primary metric of each variant with the first variant. Writes the files that the
-/// flags name.
-pub fn experiment(view: &ExperimentView, flags: &VerdictFlags) -> Result<Exit> {
-    let checks_of = |c: &ComparisonFile| -> Vec<Check> {
-        let check = |m| Check::of_metric(&c.a, &c.b, m, m.pairs < view.claim_from);
-        c.primaries.iter().map(check).collect()
+impl VerdictFlags {
+    /// Adds the waivers of the command line to the experiment's checks. Without `--fail-if-worse`,
+    /// only the checks that the comparison itself is valid count.
+    pub fn apply(&self, view: &mut ExperimentView) -> Exit {
+        self.policy.waive(&mut view.checks);
+        let is_about_validity = |kind| {
+            matches!(
+                kind,
+                CheckKind::Fault | CheckKind::LoadCompleted | CheckKind::BenchmarkNumbers
+            )
+        };
+        let checks = view.checks.iter();
+        self.policy.exit(checks.filter(|c| self.fail_if_worse || is_about_validity(c.kind)))
+    }
+
+    /// Writes the files that the flags name.
+    pub fn write_reports(&self, view: &ExperimentView) -> Result<()> {
+        if let Some(path) = &self.junit {
+            files::write(path, &junit::xml(&view.name, 0.0, &view.checks, self.policy))?;
+        }
+        let text = fwit_export::markdown(&fwit_present::document::experiment::document(view));
+        markdown::write(self.markdown.as_deref(), &text)
+    }
+}
+
+/// Prints the result of `--json`: a command's own fields, and those that all commands have.
+pub fn print_json(mut fields: Value, checks: &[Check], exit: Exit) -> Result<()> {
+    fields["status"] = json!(verdict(checks));
+    fields["exit_code"] = json!(exit.code());
+    fields["checks"] = json!(checks);
+    Ok(terminal::print(&format!("{fields}\n"))?)
+}
+
+/// The fields of `--json` for a run. `file` is where it was saved.
+pub fn run_json(run: &RunView, file: Option<&Path>) -> Value {
+    let result = match &run.capacity {
+        Some(capacity) => fwit_present::capacity::sentences(capacity),
+        None => fwit_present::answer::answer(run).headline,
     };
-    let mut checks: Vec<Check> = view.comparisons.iter().flat_map(checks_of).collect();
-    if checks.is_empty() {
-        let words = view.trouble.clone().unwrap_or_else(|| "no pair of periods counts".into());
-        checks.push(Check { name: "periods count".into(), outcome: Outcome::Unknown, words });
-    }
-    if let Some(path) = &flags.junit {
-        files::write(path, &junit::xml(&view.name, 0.0, &checks))?;
-    }
-    let text = fwit_export::markdown(&fwit_present::document::experiment::document(view));
-    if let Some(path) = &flags.markdown {
-        files::write(path, &text)?;
-    }
-    markdown::to_github(&text)?;
-    Ok(if flags.fail_if_worse { exit(&checks) } else { Exit::Done })
-}
-
-/// The check of a rule without any baseline, as in the first run of a new job.
-fn first_run((path, rule): (&PathBuf, &Rule)) -> Check {
-    let words =
-        format!("{} does not exist yet. Save this run there as the first baseline", path.display());
-    Check { name: rule.text.clone(), outcome: Outcome::Unknown, words }
-}
-
-/// Why this run can't be a baseline for rules; `None` if it can.
-pub fn no_baseline(run: &Run) -> Option<String> {
-    regression::unfit(side(run))
-}
-
-fn side(run: &Run) -> Side<'_> {
-    Side { file: &run.file, view: &run.view }
-}
-
-/// Adds one line per check.
-fn say(sheet: &mut Sheet, checks: &[Check]) {
-    for check in checks {
-        let (mark, tone) = match check.outcome {
-            Outcome::Holds => ("✓", Tone::Good),
-            Outcome::Open | Outcome::Unknown => ("?", Tone::Warn),
-            Outcome::Failed => ("✗", Tone::Bad),
-        };
-        sheet.item(mark, tone, &format!("{}: {}", check.name, check.words));
-    }
-}
-
-/// The exit code for the worst check.
-fn exit(checks: &[Check]) -> Exit {
-    match checks.iter().map(|check| check.outcome).max() {
-        Some(Outcome::Failed) => Exit::Failed,
-        Some(Outcome::Unknown) => Exit::NotJudged,
-        _ => Exit::Done,
-    }
+    let problem = fwit_present::checks::worst_problem(run.checks.iter());
+    use fwit_quantities::sample::Outcome::{Conflict, NotFound};
+    let (total, events) = (&run.total, &run.subscribers);
+    let events = (!events.list.is_empty())
+        .then(|| json!({ "delivered": events.delivered(), "lost": events.lost() }));
+    json!({
+        "answer": problem.into_iter().chain([result]).collect::<Vec<_>>().join(" "),
+        "requests": {
+            "issued": total.issued,
+            "errors": total.errors(),
+            "not_found": total.count(NotFound),
+            "conflict": total.count(Conflict),
+        },
+        "events": events,
+        "file": file.map(|path| path.display().to_string()),
+    })
 }
 
 #[cfg(test)]
 mod tests {
+    use CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
+
     use super::*;
 
     #[test]
-    fn the_worst_check_counts() {
-        let check = |outcome| Check { name: "x".into(), outcome, words: String::new() };
-        let exit_of = |list: &[Outcome]| exit(&list.iter().copied().map(check).collect::<Vec<_>>());
-        assert_eq!(exit_of(&[]), Exit::Done);
-        assert_eq!(exit_of(&[Outcome::Open, Outcome::Holds]), Exit::Done);
-        assert_eq!(exit_of(&[Outcome::Unknown, Outcome::Open]), Exit::NotJudged);
-        assert_eq!(exit_of(&[Outcome::Failed, Outcome::Unknown]), Exit::Failed);
+    fn the_exit_code_follows_from_the_checks_and_the_policy() {
+        let exit = |policy: PolicyFlags, kind, status| {
+            let mut checks = [Check::new(kind, "x").with_result(status, "")];
+            policy.waive(&mut checks);
+            policy.exit(&checks).code()
+        };
+        let plain = PolicyFlags::default();
+        let codes = |policy, kind| {
+            [Passed, Inconclusive, NotChecked, Failed].map(|s| exit(policy, kind, s))
+        };
+        assert_eq!(codes(plain, CheckKind::WritesKept), [0, 0, 4, 99]);
+        assert_eq!(
+            codes(PolicyFlags { strict: true, ..plain }, CheckKind::WritesKept),
+            [0, 4, 4, 99]
+        );
+        let allowing = PolicyFlags { allow_findings: true, ..plain };
+        assert_eq!(codes(allowing, CheckKind::EventsDelivered), [0; 4]);
+        assert_eq!(codes(allowing, CheckKind::Threshold), [0, 0, 4, 99]);
     }
 }

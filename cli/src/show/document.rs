@@ -1,6 +1,6 @@
 //! Writes a document for a terminal: its first screen, and its brief sections.
 
-use fwit_present::document::{self, Block, Document, Style};
+use fwit_present::document::{self, Block, CheckStatus, Document, Style};
 
 use crate::terminal::{Cell, Column, Sheet, Table, Tone};
 
@@ -39,9 +39,11 @@ pub fn blocks(sheet: &mut Sheet, list: &[Block]) {
             Block::Text(Style::Lead | Style::Plain, text) => sheet.say(Tone::Plain, text),
             Block::Text(Style::Hint, text) => sheet.say(Tone::Faint, text),
             Block::Text(Style::Wrong, text) => sheet.say(Tone::Bad, text),
-            Block::Check(Some(true), text) => sheet.item("✓", Tone::Good, text),
-            Block::Check(Some(false), text) => sheet.item("✗", Tone::Bad, text),
-            Block::Check(None, text) => sheet.item("?", Tone::Warn, text),
+            Block::Check(CheckStatus::Passed, text) => sheet.item("✓", Tone::Good, text),
+            Block::Check(CheckStatus::Failed, text) => sheet.item("✗", Tone::Bad, text),
+            Block::Check(status, text) => {
+                sheet.item("?", Tone::Warn, &format!("{text} [{}]", status.label()));
+            }
             Block::Note(note) => {
                 let tone = colour(note.tone);
                 let mark = if matches!(tone, Tone::Warn | Tone::Bad) { "!" } else { "-" };

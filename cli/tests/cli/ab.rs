@@ -170,7 +170,10 @@ fn the_slow_commit_is_found_and_a_stopped_search_goes_on() {
     let output = bisect().output().unwrap();
     let text = String::from_utf8_lossy(&output.stdout);
     let wrong = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success() && text.contains("“20 guilty” (90 % sure)"), "{text}\n{wrong}");
+    assert!(
+        output.status.success() && text.contains("“20 guilty”. Against the commit before: +"),
+        "{text}\n{wrong}"
+    );
     assert_gone(&seen(folder.path()));
     // All commits are judged, so nothing starts.
     let before = seen(folder.path()).len();
@@ -271,6 +274,23 @@ fn a_jobs_default_checkout_knows_the_main_branch_and_its_submodules() {
 
     let text = printed(&at("job"), "origin/main", &[]);
     assert!(text.contains("the main branch") && text.contains("the library"), "{text}");
+    // A search that is resumed fetches the submodules that it could not fetch before.
+    let bisect = |protocols: &str| {
+        let words = [
+            "bisect",
+            "--good",
+            "HEAD~1",
+            "--run",
+            "cat library/version; exit 3",
+            "--load",
+            "true",
+        ];
+        let mut command = crate::fwit(at("origin"), &words);
+        command.env("XDG_CACHE_HOME", at("cache")).env("GIT_ALLOW_PROTOCOL", protocols);
+        String::from_utf8(command.output().unwrap().stderr).unwrap()
+    };
+    assert!(!bisect("https").contains("the library"));
+    assert!(bisect("file").contains("the library"), "{}", bisect("file"));
     let text = printed(&at("job"), "origin/nothing", &[]);
     assert!(text.contains("find remote ref") && text.contains("fetch-depth: 0"), "{text}");
     let text = printed(&at("job"), "v1", &[]);
@@ -309,4 +329,30 @@ fn the_last_line_says_why_a_build_died() {
     assert_eq!(child.wait().unwrap().code(), Some(4), "{text}");
     let last = text.trim_end().lines().last().unwrap();
     assert!(last.starts_with("B has ended (exit status: 3): no such disk. "), "{text}");
+}
+
+#[test]
+fn flags_that_conflict_are_refused_before_the_builds() {
+    let folder = TempDir::new().unwrap();
+    let inside = folder.path().join("repository");
+    repository(&inside, &["one", "two"]);
+    let built = folder.path().join("built");
+    let build = format!("touch {}", built.display());
+    let words = ["ab", "--git", "HEAD~1", "--build", &build, "--run", "true", "--load", "true"];
+    let output = crate::fwit(&inside, &words).args(["--browsers", "2"]).output().unwrap();
+    assert!(String::from_utf8_lossy(&output.stderr).contains("--browsers"), "{output:?}");
+    assert!(!built.exists());
+}
+
+#[test]
+fn a_link_at_a_predictable_temporary_path_is_not_followed() {
+    let folder = TempDir::new().unwrap();
+    fs::write(folder.path().join("victim"), "kept").unwrap();
+    // `exec` keeps the shell's process id.
+    let script =
+        "ln -s victim fwit-ab-$$-a.log; exec \"$0\" ab --a 'exit 3' --b 'exit 3' --load true";
+    let mut command = Command::new("sh");
+    command.args(["-c", script, env!("CARGO_BIN_EXE_fwit")]).current_dir(&folder);
+    assert_eq!(command.env("TMPDIR", folder.path()).output().unwrap().status.code(), Some(1));
+    assert_eq!(fs::read_to_string(folder.path().join("victim")).unwrap(), "kept");
 }

@@ -62,6 +62,66 @@ fn a_period_without_a_number_is_not_a_zero() {
     assert!(["a", "b"].iter().all(|build| json["metrics"][0][build].as_f64().unwrap() > 1e6));
 }
 
+/// A load that prints one text for A and one for B. `$v` is 1000 to 1006, by pair.
+fn printing(a: &str, b: &str) -> String {
+    format!("v=$((1000 + (n - 1) / 2 % 7)); if [ $FWIT_SIDE = a ]; then {a}; else {b}; fi")
+}
+
+#[test]
+fn the_gate_follows_the_numbers_that_matter() {
+    let fixture =
+        |name| format!("cat {}/tests/fixtures/benchmarks/{name}.txt", env!("CARGO_MANIFEST_DIR"));
+    let pgbench =
+        |tps| format!("{} | sed \"s/^tps = [0-9.]*/tps = {tps}/\"", fixture("pgbench-ok"));
+    let both = "echo put: $v ops/s; echo get: $v ops/s";
+    let idle = "echo put: 0 ops/s; echo elapsed: $v ms";
+    let cases: &[(&str, &str, i32, &str)] = &[
+        (both, both, 0, "put"),
+        (&pgbench("3$v"), &pgbench("1$v"), 99, "tps"),
+        (&fixture("hey-ok"), &fixture("hey-half-500"), 99, "B is worse"),
+        (both, "exit 3", 99, "B is worse"),
+        ("exit 3", both, 4, "A"),
+        (both, "echo put: 0 ops/s; echo get: $v ops/s", 99, "put"),
+        (both, "echo get: $v ops/s", 99, "put"),
+        ("echo errors: $v/s", "echo errors: 5$v/s", 99, "errors"),
+        ("echo errors: 5$v/s", "echo errors: $v/s", 0, "errors"),
+        (both, &format!("{both}; echo timeouts: $v"), 99, "timeouts"),
+        (&format!("{both}; echo timeouts: $v"), both, 0, "timeouts"),
+        (idle, idle, 4, "zero"),
+        ("echo duration: 10 s", "echo duration: 10 s", 4, "--number"),
+    ];
+    for (a, b, code, named) in cases {
+        // The order of the builds is random, so repetitions cover both first periods.
+        for _ in 0..4 {
+            let (found, json, text) =
+                ab(&TempDir::new().unwrap(), &printing(a, b), &["--fail-if-worse"]);
+            assert_eq!(found, *code, "{a} | {b}: {text}");
+            assert!(json["answer"].as_str().unwrap().contains(named), "{a} | {b}: {json}");
+        }
+    }
+}
+
+#[test]
+fn the_compared_and_the_ignored_lines_are_printed_once() {
+    let load = "echo put: $((100 + n)) ms; echo keys: 9";
+    let (_, _, text) = ab(&TempDir::new().unwrap(), load, &[]);
+    assert_eq!(text.matches("put (lower is better)").count(), 1, "{text}");
+    assert!(text.contains("Ignoring these lines") && text.contains("keys: 9"), "{text}");
+}
+
+#[test]
+fn strict_turns_an_inconclusive_comparison_into_exit_code_4() {
+    // Each pair has a ratio of 2 or 1/2, in turns.
+    let load = printing(
+        "echo put: $((100 + (n - 1) / 2 % 2 * 100)) ms",
+        "echo put: $((200 - (n - 1) / 2 % 2 * 100)) ms",
+    );
+    for (flags, code) in [(&["--fail-if-worse"][..], 0), (&["--fail-if-worse", "--strict"], 4)] {
+        let (found, json, text) = ab(&TempDir::new().unwrap(), &load, flags);
+        assert_eq!((found, json["status"].as_str()), (code, Some("inconclusive")), "{text}");
+    }
+}
+
 #[test]
 fn a_command_that_fails_or_hangs_at_once_is_an_error() {
     for (load, timeout, wanted) in [

@@ -100,8 +100,10 @@ fn a_command_causes_an_outage_that_the_run_sees_and_it_is_undone() {
     let mended = "broken=echo mended ${node} >> log";
     let more = ["--fault", FAULT, "--undo", UNDO, "--fault", broken, "--undo", mended];
     let output = node.run(&more).stdout(Stdio::piped()).output().unwrap();
-    assert_eq!(output.status.code(), Some(0), "{output:?}");
-    assert!(String::from_utf8_lossy(&output.stdout).contains("halt n1 for 2.00 s"), "{output:?}");
+    assert_eq!(output.status.code(), Some(4), "{output:?}");
+    let printed = String::from_utf8_lossy(&output.stdout);
+    let position = |text| printed.find(text).unwrap_or_else(|| panic!("{printed}"));
+    assert!(position("could not be injected") < position("halt n1 for 2.00 s"), "{printed}");
     // A command that failed may have done a part of its work, so it is undone too.
     let log = node.log();
     let mut last: Vec<&str> = log.lines().skip(2).collect();
@@ -147,6 +149,23 @@ fn ctrl_c_undoes_faults_once_or_twice() {
         assert_eq!(node.log(), "halted n1\ncontinued n1\n");
         assert_eq!(node.path().join("run.json").exists(), !twice);
     }
+}
+
+#[test]
+fn a_second_ctrl_c_kills_a_running_fault_command_before_the_undo() {
+    let node = Node::start("n1", 600, &["at 0s: halt n1"]);
+    // The subshell stands for a process that the command started. The undo notes if it still runs.
+    let fault = "halt=(sleep 600; echo ${node}) & echo $! > child.pid; echo started >> log; wait";
+    let undo = "halt=echo undo ${node} $(grep -s sleeping /proc/$(cat child.pid)/status) >> log";
+    let mut child = node.run(&["--fault", fault, "--undo", undo]).spawn().unwrap();
+    until("the fault", || node.log() == "started\n");
+    interrupt(&child);
+    let mut lines = BufReader::new(child.stderr.take().unwrap()).lines().map(Result::unwrap);
+    assert!(lines.any(|line| line.starts_with("Stopping")));
+    interrupt(&child);
+    assert_eq!(child.wait().unwrap().code(), Some(130));
+    until("undoing", || node.log().contains("undo"));
+    assert_eq!(node.log(), "started\nundo n1\n");
 }
 
 #[test]

@@ -302,3 +302,31 @@ fn the_page_is_served_with_the_headers_that_it_needs_and_files_beside_it() {
     interrupt(&child);
     assert_eq!(child.wait().unwrap().code(), Some(0));
 }
+
+#[test]
+fn samples_without_an_address_are_not_compared_as_a_node() {
+    let folder = tempfile::TempDir::new().unwrap();
+    let rows = (0..100_u64).map(|i| {
+        let at = 1_700_000_000_000 + 300 * i;
+        format!("{at},200,home,200,true,http://shop.test/\n{at},1,script,200,true,null\n")
+    });
+    let header = "timeStamp,elapsed,label,responseCode,success,URL\n";
+    std::fs::write(folder.path().join("a.jtl"), header.to_owned() + &rows.collect::<String>())
+        .unwrap();
+    let output = crate::fwit(&folder, &["show", "a.jtl"]).output().unwrap();
+    let text = String::from_utf8(output.stdout).unwrap();
+    assert!(
+        text.contains("shop.test") && !text.contains("fastest") && !text.contains("slow:"),
+        "{text}"
+    );
+}
+
+#[test]
+fn a_protocol_is_recognized_as_such() {
+    let protocol = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/fixtures/formats/dialect-1.json");
+    let output = crate::fwit(".", &["show", protocol]).output().unwrap();
+    assert!(
+        String::from_utf8_lossy(&output.stderr).contains("is a protocol of fwit"),
+        "{output:?}"
+    );
+}

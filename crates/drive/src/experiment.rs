@@ -77,8 +77,14 @@ pub(crate) async fn alone(
         browser: browser.name.clone(),
         why: error.to_string(),
     });
-    let end = if given.kept.done { End::Whole } else { End::Lost(why) };
-    Ok(ExperimentOutcome { file: read?.0, browsers: vec![ended(browser, end, None)] })
+    let mut file = read?.0;
+    let end = if given.kept.done {
+        End::Whole
+    } else {
+        file.trouble.get_or_insert_with(|| format!("The browser was lost: {why}"));
+        End::Lost(why)
+    };
+    Ok(ExperimentOutcome { file, browsers: vec![ended(browser, end, None)] })
 }
 
 /// Runs it in several browsers. Each period is one run, which all browsers begin together, and

@@ -66,7 +66,9 @@ pub(crate) async fn carry_out(
         [browser] => alone(plan, browser, given)?,
         browsers => together(plan, browsers, given)?,
     };
-    outcome.file.health.hints.extend(split.notes.iter().cloned());
+    for note in &split.notes {
+        outcome.file.health.hint(fwit_run::warning::WarningKind::SplitPlan, note);
+    }
     Ok(outcome)
 }
 

@@ -5,6 +5,7 @@ mod steps;
 
 use std::cell::RefCell;
 
+use fwit_model::plan::chaos::Action;
 use fwit_model::plan::threshold::{self, Metric, Sign, Stat};
 use fwit_model::plan::{Arrivals, Model, Plan, Threshold};
 use fwit_quantities::sample::Measure;
@@ -51,6 +52,8 @@ pub struct CapacitySearch {
     limit: Threshold,
     measure: Measure,
     at_most: f64,
+    /// The plan's thresholds and faults.
+    skipped_checks: Vec<String>,
     state: RefCell<(Search, Vec<Judged>)>,
     /// Updated after each step. The fit takes milliseconds, which is too long for a snapshot.
     found: RefCell<Capacity>,
@@ -84,12 +87,13 @@ impl Question {
         plan.load.model = Model::Open { rate_per_s: first, arrivals };
         plan.load.duration = self.length;
         plan.load.stages.clear();
-        plan.thresholds.clear();
-        plan.chaos.clear();
+        let faults = plan.chaos.drain(..).filter(|c| matches!(c.action, Action::Fault { .. }));
+        let thresholds = plan.thresholds.drain(..).filter(|t| t.text != limit.text);
+        let skipped_checks = thresholds.map(|t| t.text).chain(faults.map(|c| c.text)).collect();
         plan.name = format!("Capacity with {}", limit.text);
         let state = RefCell::new((Search::new(first, [first / TIMES, at_most], allowed), vec![]));
         let found = RefCell::default();
-        let search = CapacitySearch { limit, measure, at_most, state, found };
+        let search = CapacitySearch { limit, measure, at_most, skipped_checks, state, found };
         let nothing = search.capacity(|_| Default::default(), &[]);
         search.found.replace(nothing);
         Ok((plan, search))
@@ -139,6 +143,7 @@ impl CapacitySearch {
         let mut capacity = Capacity {
             limit: self.limit.text.clone(),
             at_most_per_s: self.at_most,
+            skipped_checks: self.skipped_checks.clone(),
             steps: judged.iter().map(|j| j.step).collect(),
             ..Capacity::default()
         };

@@ -7,9 +7,8 @@ use std::rc::Rc;
 use futures_util::future::{Either, select};
 
 use super::choice::{Chooser, Chosen};
-use super::environment::{
-    Call, Clock, NoAnswer, Reply, Transport, Wire, failure_words, wrong_answer,
-};
+use super::environment::{Call, Clock, NoAnswer, Reply, Transport, Wire};
+use super::error_message::{failure_message, without_key, wrong_response_message};
 use super::failover::{Cause, Left, Pauses, node_in_use, pause_after};
 use super::guards::{ActiveGuard, WaitGuard};
 use super::order::Event;
@@ -476,7 +475,9 @@ impl<T: Transport, C: Clock> Client<T, C> {
             Err(_) => Outcome::Network,
         };
         let why = match reply {
-            Ok(Some(reply)) if outcome == Outcome::WrongAnswer => Some(wrong_answer(reply)),
+            Ok(Some(reply)) if outcome == Outcome::WrongAnswer => {
+                Some(wrong_response_message(reply))
+            }
             _ => None,
         };
         Ended { outcome, at, why }
@@ -501,6 +502,7 @@ impl<T: Transport, C: Clock> Client<T, C> {
             shared.topology.borrow_mut().answered(ended.at);
         } else if matches!(outcome, Outcome::Network | Outcome::Timeout) {
             shared.topology.borrow_mut().unanswered(ended.at);
+            shared.node_was_down(ended.at, flight.sample.sent);
         }
         flight.end(outcome, answer.map_or(Wire::Absent, |reply| reply.wire));
         if flight.sample.issued >= shared.windows.get().1 {
@@ -512,16 +514,17 @@ impl<T: Transport, C: Clock> Client<T, C> {
         }
         if outcome.is_error() {
             let status = answer.map_or(0, |reply| reply.status);
+            let message = ended.why.clone().unwrap_or_else(|| failure_message(reply));
             let key = ErrorKey {
                 outcome,
                 op: chosen.op as u8,
                 node: flight.sample.asked,
-                text: ended.why.clone().unwrap_or_else(|| failure_words(reply)),
+                text: without_key(message, &chosen.key),
             };
             shared.note_error(key, self.number, status, flight.sample.issued);
         }
         if outcome == Outcome::Aborted {
-            shared.note_lack(failure_words(reply), flight.sample.issued);
+            shared.note_lack(failure_message(reply), flight.sample.issued);
         }
         if outcome == Outcome::Ok {
             let operations = shared.protocol.operations();

@@ -63,7 +63,7 @@ impl<T: Transport, C: Clock> Shared<T, C> {
                         self.plan.cluster.nodes.iter().map(|n| n.name.clone()).collect();
                     match chaos::parse_action(&text, &self.protocol, &names) {
                         Ok(action) => acts.push(async move {
-                            self.carry_out(&action, &mut self.by_hand()).await;
+                            self.carry_out(&text, &action, &mut self.by_hand()).await;
                         }),
                         Err(error) => self.note(EventKind::Fault, &format!("{text}: {error}")),
                     }

@@ -48,9 +48,6 @@ impl Call<'_> {
     }
 }
 
-/// Most characters of a wrong response that are shown.
-const EXAMPLE_MAX: usize = 100;
-
 /// Largest body that is read, in bytes: 16 times the largest value that a plan may write.
 pub const BODY_MAX: u64 = 16 * 1024 * 1024;
 
@@ -244,34 +241,5 @@ pub async fn within<C: Clock, F: Future>(
     match select(pin!(future), pin!(clock.sleep_until(clock.now() + patience))).await {
         Either::Left((out, _)) => Some(out),
         Either::Right(_) => None,
-    }
-}
-
-/// The error message for a response that does not fit the protocol, with its beginning.
-pub fn wrong_answer(reply: &Reply) -> String {
-    let text = reply.text.as_deref().unwrap_or_default();
-    let start: Vec<&str> = text.split_whitespace().collect();
-    let start: String = start.join(" ").chars().take(EXAMPLE_MAX).collect();
-    format!("HTTP {}, but no answer of this protocol: {start}", reply.status)
-}
-
-/// The error message for a failed request.
-pub fn failure_words(reply: &Result<Option<Reply>, NoAnswer>) -> String {
-    match reply {
-        Err(NoAnswer(words)) => words.clone(),
-        Ok(Some(reply)) if reply.redirect => "a redirect".into(),
-        Ok(Some(reply)) if reply.too_long => {
-            format!("HTTP {}: a body longer than {} MiB", reply.status, BODY_MAX / 1024 / 1024)
-        }
-        Ok(None) => "no answer within the timeout".into(),
-        Ok(Some(reply)) => {
-            let text = reply.text.as_deref().unwrap_or_default().trim();
-            let line = text.lines().next().unwrap_or_default();
-            if line.is_empty() {
-                format!("HTTP {}", reply.status)
-            } else {
-                format!("HTTP {}: {line}", reply.status)
-            }
-        }
     }
 }

@@ -5,11 +5,14 @@ use std::collections::VecDeque;
 
 use hdrhistogram::Histogram;
 
+use crate::excused_times::ExcusedTimes;
 use fwit_quantities::units::Micros;
 use fwit_stats::histogram::{LATENCY_MAX, new_histogram};
 
 /// Most interruptions of a stream that are kept.
 const DOWN_MAX: usize = 10_000;
+/// A node may confirm a stream this long before it has registered the subscription.
+const SUBSCRIBE_GRACE: Micros = Micros(1_000_000);
 
 /// All events of a run.
 #[derive(Debug)]
@@ -17,6 +20,8 @@ pub struct Ledger {
     publishers: Vec<Publisher>,
     subscribers: Vec<Subscriber>,
     delivery: Histogram<u64>,
+    /// How long an event may take to arrive.
+    timeout: Micros,
 }
 
 /// The events of one publisher. Those that all subscribers have received are only counted, which
@@ -58,6 +63,12 @@ struct Subscriber {
     /// The start of the current interruption, and all earlier interruptions.
     closed: Option<Micros>,
     down: Vec<(Micros, Micros)>,
+    /// Events that were sent at these times may be lost without a fault of the cluster.
+    excused: ExcusedTimes,
+    /// The start of the interruptions for which it has not shown yet that resuming has worked.
+    unconfirmed_since: Option<Micros>,
+    /// When it last subscribed without a position, until the first event arrives after that.
+    subscribed_at: Option<Micros>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -80,11 +91,14 @@ pub struct Counts {
     pub lost: u64,
     /// Lost events that were sent while its stream was interrupted.
     pub missed: u64,
+    /// Lost events that it should have received by now: see [`Ledger::of_publisher`].
+    pub overdue: u64,
 }
 
 impl Ledger {
-    /// An empty ledger for these numbers of publishers and subscribers.
-    pub fn new(publishers: u32, subscribers: u32) -> Ledger {
+    /// An empty ledger for these numbers of publishers and subscribers. An event may take `timeout`
+    /// to arrive.
+    pub fn new(publishers: u32, subscribers: u32, timeout: Micros) -> Ledger {
         let subscriber = Subscriber {
             since: None,
             seen: vec![Seen::default(); publishers as usize],
@@ -92,11 +106,15 @@ impl Ledger {
             trouble: None,
             closed: None,
             down: Vec::new(),
+            excused: ExcusedTimes::default(),
+            unconfirmed_since: None,
+            subscribed_at: None,
         };
         Ledger {
             publishers: vec![Publisher::default(); publishers as usize],
             subscribers: vec![subscriber; subscribers as usize],
             delivery: new_histogram(),
+            timeout,
         }
     }
 
@@ -138,9 +156,15 @@ impl Ledger {
     }
 
     /// Records that a subscriber's stream is open. If it was interrupted, the interruption ended at
-    /// `up`.
-    pub fn opened(&mut self, subscriber: usize, up: Micros, now: Micros) {
+    /// `up`. `resumes`: the stream continues at the position of the last event that was received.
+    pub fn opened(&mut self, subscriber: usize, up: Micros, now: Micros, resumes: bool) {
         if let Some(s) = self.subscribers.get_mut(subscriber) {
+            if !resumes {
+                s.subscribed_at = Some(now);
+                if let Some(from) = s.unconfirmed_since.take() {
+                    s.excused.add(from - self.timeout, now);
+                }
+            }
             s.since.get_or_insert(now);
             // All interruptions are counted, but only a limited number is stored.
             if let Some(from) = s.closed.take()
@@ -158,8 +182,18 @@ impl Ledger {
             if s.since.is_some() && s.closed.is_none() {
                 s.disconnects += 1;
                 s.closed = Some(now);
+                s.unconfirmed_since.get_or_insert(now);
+                s.end_subscribe_grace(now);
             }
             s.trouble = Some(why);
+        }
+    }
+
+    /// Records that a subscriber could not receive events from `from` until `until`. Events that
+    /// were still on their way then are excused too.
+    pub fn excuse(&mut self, subscriber: usize, from: Micros, until: Micros) {
+        if let Some(s) = self.subscribers.get_mut(subscriber) {
+            s.excused.add(from - self.timeout, until);
         }
     }
 
@@ -190,13 +224,19 @@ impl Ledger {
         seen.counts.received += 1;
         seen.counts.reordered += u64::from(seq < seen.highest);
         seen.highest = seen.highest.max(seq);
+        if let Some(s) = self.subscribers.get_mut(subscriber) {
+            s.end_subscribe_grace(now);
+            // A stream that has resumed has caught up when an event from after the gap arrives.
+            s.unconfirmed_since.take_if(|_| s.down.last().is_some_and(|(_, up)| sent >= *up));
+        }
         self.delivery.record(now.since(sent).0.min(LATENCY_MAX)).ok();
         self.settle(publisher as usize, seq);
         true
     }
 
-    /// A subscriber's counts for one publisher.
-    pub fn of_publisher(&self, subscriber: usize, publisher: usize) -> Counts {
+    /// A subscriber's counts for one publisher. A lost event is overdue if the subscriber stayed
+    /// connected or resumed, its node was up, and the timeout has passed at `now`.
+    pub fn of_publisher(&self, subscriber: usize, publisher: usize, now: Micros) -> Counts {
         let Some(s) = self.subscribers.get(subscriber) else { return Counts::default() };
         let (Some(seen), Some(state)) = (s.seen.get(publisher), self.publishers.get(publisher))
         else {
@@ -204,19 +244,20 @@ impl Ledger {
         };
         let due = |p: &Publishing| matches!(p, Publishing::Acknowledged(at) if s.since.is_some_and(|from| *at >= from));
         let lost = |(seq, p): &(u64, &Publishing)| due(p) && !seen.has(*seq);
-        let (mut all, mut missed) = (0, 0);
+        let (mut all, mut missed, mut overdue) = (0, 0, 0);
         for (_, publishing) in (state.settled + 1..).zip(&state.open).filter(lost) {
             all += 1;
             if let Publishing::Acknowledged(at) = publishing {
                 missed += u64::from(s.was_down(*at));
+                overdue += u64::from(s.is_overdue(*at, now, self.timeout));
             }
         }
-        Counts { lost: all, missed, ..seen.counts }
+        Counts { lost: all, missed, overdue, ..seen.counts }
     }
 
     /// A subscriber's counts for all publishers.
-    pub fn of_all(&self, subscriber: usize) -> Counts {
-        (0..self.publishers.len()).map(|p| self.of_publisher(subscriber, p)).fold(
+    pub fn of_all(&self, subscriber: usize, now: Micros) -> Counts {
+        (0..self.publishers.len()).map(|p| self.of_publisher(subscriber, p, now)).fold(
             Counts::default(),
             |a, b| Counts {
                 received: a.received + b.received,
@@ -224,6 +265,7 @@ impl Ledger {
                 reordered: a.reordered + b.reordered,
                 lost: a.lost + b.lost,
                 missed: a.missed + b.missed,
+                overdue: a.overdue + b.overdue,
             },
         )
     }
@@ -244,7 +286,12 @@ impl Ledger {
 
     /// Whether no subscriber misses an acknowledged event.
     pub fn complete(&self) -> bool {
-        (0..self.subscribers.len()).all(|s| self.of_all(s).lost == 0)
+        (0..self.subscribers.len()).all(|s| self.of_all(s, Micros::ZERO).lost == 0)
+    }
+
+    /// Whether an event will be overdue unless it still arrives.
+    pub fn awaits_events(&self) -> bool {
+        (0..self.subscribers.len()).any(|s| self.of_all(s, Micros::MAX).overdue > 0)
     }
 
     /// Time from publishing to receipt, for all subscribers, µs.
@@ -268,6 +315,25 @@ impl Ledger {
 }
 
 impl Subscriber {
+    /// Events are expected from the first one that arrives after subscribing, or after
+    /// [`SUBSCRIBE_GRACE`] at the latest.
+    fn end_subscribe_grace(&mut self, now: Micros) {
+        if let Some(at) = self.subscribed_at.take() {
+            self.excused.add(at, now.min(at + SUBSCRIBE_GRACE));
+        }
+    }
+
+    fn is_overdue(&self, sent: Micros, now: Micros, timeout: Micros) -> bool {
+        let is_subscribing =
+            self.subscribed_at.is_some_and(|at| (at..at + SUBSCRIBE_GRACE).contains(&sent));
+        let is_in_open_gap = self.unconfirmed_since.is_some_and(|from| sent >= from - timeout);
+        // After resuming, the timeout starts again.
+        let resumed = self.down.last().filter(|_| is_in_open_gap).map(|(_, up)| *up);
+        let is_disconnected = is_in_open_gap && self.closed.is_some();
+        now.since(resumed.unwrap_or(sent).max(sent)) >= timeout
+            && !(is_subscribing || is_disconnected || self.excused.contains(sent))
+    }
+
     fn was_down(&self, at: Micros) -> bool {
         self.closed.is_some_and(|from| at >= from)
             || self.down.iter().any(|(from, until)| (*from..*until).contains(&at))
@@ -284,10 +350,12 @@ impl Seen {
 mod tests {
     use super::*;
 
+    const TIMEOUT: Micros = Micros(5_000_000);
+
     #[test]
     fn events_that_came_everywhere_take_no_memory() {
-        let mut l = Ledger::new(1, 2);
-        (0..2).for_each(|s| l.opened(s, Micros(0), Micros(0)));
+        let mut l = Ledger::new(1, 2, TIMEOUT);
+        (0..2).for_each(|s| l.opened(s, Micros(0), Micros(0), false));
         for seq in 1..=1_000 {
             l.published(0, seq);
             // The second subscriber gets each event late, and never gets the last one.
@@ -297,13 +365,15 @@ mod tests {
         }
         assert_eq!((l.publishers[0].settled, l.publishers[0].open.len()), (999, 1));
         assert_eq!(l.acknowledged_by_all(), 1_000);
-        assert_eq!([l.of_all(0).lost, l.of_all(1).lost], [0, 1]);
-        assert!(!l.received(0, 0, 5, Micros(0), Micros(0)) && l.of_all(0).duplicates == 1);
+        assert_eq!([l.of_all(0, Micros::ZERO).lost, l.of_all(1, Micros::ZERO).lost], [0, 1]);
+        assert!(
+            !l.received(0, 0, 5, Micros(0), Micros(0)) && l.of_all(0, Micros::ZERO).duplicates == 1
+        );
     }
 
     fn ledger() -> Ledger {
-        let mut l = Ledger::new(2, 1);
-        l.opened(0, Micros(100), Micros(100));
+        let mut l = Ledger::new(2, 1, TIMEOUT);
+        l.opened(0, Micros(100), Micros(100), false);
         for seq in 1..=4 {
             l.published(0, seq);
         }
@@ -317,12 +387,13 @@ mod tests {
         l.acknowledged(0, 2, Micros(150));
         l.acknowledged(0, 3, Micros(250));
         // Event 4 was never acknowledged, so it is not lost. But it still counts when it arrives.
-        assert_eq!(l.of_all(0), Counts { lost: 2, ..Counts::default() });
+        assert_eq!(l.of_all(0, Micros::ZERO), Counts { lost: 2, ..Counts::default() });
         assert!(l.received(0, 0, 4, Micros(300), Micros(310)));
         assert!(l.received(0, 0, 2, Micros(150), Micros(320)));
         assert!(!l.received(0, 0, 2, Micros(150), Micros(330)));
-        let counts = Counts { received: 2, duplicates: 1, reordered: 1, lost: 1, missed: 0 };
-        assert_eq!(l.of_all(0), counts);
+        let counts =
+            Counts { received: 2, duplicates: 1, reordered: 1, lost: 1, ..Counts::default() };
+        assert_eq!(l.of_all(0, Micros::ZERO), counts);
         assert!(!l.complete());
         l.received(0, 0, 3, Micros(250), Micros(340));
         assert!(l.complete());
@@ -334,14 +405,14 @@ mod tests {
         let mut l = ledger();
         l.broke(0, "gone".into(), Micros(160));
         l.broke(0, "still gone".into(), Micros(170));
-        l.opened(0, Micros(200), Micros(200));
+        l.opened(0, Micros(200), Micros(200), false);
         for (seq, at) in [(1, 150), (2, 165), (3, 190), (4, 210)] {
             l.acknowledged(0, seq, Micros(at));
         }
-        assert_eq!(l.of_all(0), Counts { lost: 4, missed: 2, ..Counts::default() });
+        assert_eq!(l.of_all(0, Micros::ZERO), Counts { lost: 4, missed: 2, ..Counts::default() });
         assert_eq!(l.down(0, Micros(900)), Micros(40));
         l.broke(0, "gone again".into(), Micros(205));
-        assert_eq!((l.of_all(0).missed, l.down(0, Micros(905))), (3, Micros(740)));
+        assert_eq!((l.of_all(0, Micros::ZERO).missed, l.down(0, Micros(905))), (3, Micros(740)));
     }
 
     #[test]
@@ -354,6 +425,60 @@ mod tests {
         l.received(0, 0, 5, Micros(0), Micros(0));
         l.acknowledged(7, 1, Micros(0));
         l.acknowledged(0, 99, Micros(0));
-        assert_eq!(l.of_all(0), Counts::default());
+        assert_eq!(l.of_all(0, Micros::ZERO), Counts::default());
+    }
+
+    /// One event per second is published for 30 s. The subscriber receives those from before
+    /// `lost` and after it. `script` runs at the start of each second. Returns the overdue events.
+    fn overdue(lost: std::ops::Range<u64>, script: impl Fn(&mut Ledger, u64, Micros)) -> u64 {
+        let mut l = Ledger::new(1, 1, TIMEOUT);
+        l.opened(0, Micros::ZERO, Micros::ZERO, false);
+        for second in 1..=30 {
+            let at = Micros(second * 1_000_000);
+            script(&mut l, second, at);
+            l.published(0, second);
+            l.acknowledged(0, second, at);
+            if !lost.contains(&second) {
+                l.received(0, 0, second, at, at);
+            }
+        }
+        assert_eq!(l.of_all(0, Micros::MAX).lost, lost.end - lost.start);
+        l.of_all(0, Micros(35_000_000)).overdue
+    }
+
+    #[test]
+    fn only_events_that_a_listening_subscriber_lacks_are_overdue() {
+        let gap = |resumes: bool| {
+            move |l: &mut Ledger, second: u64, at: Micros| match second {
+                12 => l.broke(0, "gone".into(), at),
+                15 => l.opened(0, at, at, resumes),
+                _ => {}
+            }
+        };
+        assert_eq!(overdue(1..31, |_, _, _| ()), 30, "it stays connected, and gets nothing");
+        assert_eq!(overdue(10..15, gap(false)), 0, "around a disconnect");
+        assert_eq!(overdue(5..15, gap(false)), 2, "long before the disconnect");
+        assert_eq!(overdue(10..15, gap(true)), 5, "it has resumed");
+        let gone = |l: &mut Ledger, second, at| {
+            gap(true)(l, second, at);
+            if second == 16 {
+                l.broke(0, "the position is too old".into(), at);
+            }
+        };
+        assert_eq!(overdue(10..31, gone), 0, "resuming has failed");
+        let paused = |l: &mut Ledger, second, at| {
+            if second == 20 {
+                l.excuse(0, Micros(12_000_000), at);
+            }
+        };
+        assert_eq!(overdue(10..20, paused), 0, "its node was paused");
+    }
+
+    #[test]
+    fn an_event_is_not_overdue_before_the_timeout() {
+        let mut l = ledger();
+        l.acknowledged(0, 1, Micros(2_000_000));
+        assert!(l.awaits_events());
+        assert_eq!([6_999_999, 7_000_000].map(|now| l.of_all(0, Micros(now)).overdue), [0, 1]);
     }
 }

@@ -6,9 +6,11 @@ use futures_util::stream::FuturesUnordered;
 use super::environment::{Call, Clock, FAULT_MAX, Transport, within};
 use super::shared::Shared;
 use super::slots::Permit;
+use fwit_model::plan::Plan;
 use fwit_model::plan::chaos::{self, Action, Chaos, FaultId, Place, When};
 use fwit_model::protocol::{Fault, Request};
 use fwit_quantities::units::Micros;
+use fwit_run::faults::FaultResult;
 use fwit_run::timeline::EventKind;
 use fwit_stats::random::Stream;
 
@@ -30,6 +32,21 @@ const ASKED_MAX: usize = 20;
 /// Most characters of a refusal that are shown.
 const WORDS_MAX: usize = 80;
 
+/// Most faults whose results are kept apart.
+const MAX_RESULTS: usize = 200;
+
+/// The results of the plan's faults before any of them is due.
+pub(crate) fn planned_faults(plan: &Plan) -> Vec<FaultResult> {
+    let mut results: Vec<FaultResult> = Vec::new();
+    for line in plan.chaos.iter().filter(|line| matches!(line.action, Action::Fault { .. })) {
+        if results.iter().all(|result| result.text != line.text) {
+            let is_random = matches!(line.when, When::Every(_, probability) if probability < 1.0);
+            results.push(FaultResult { text: line.text.clone(), is_random, ..Default::default() });
+        }
+    }
+    results
+}
+
 /// A fault that lasts, and must be undone before the end of the run.
 #[derive(Debug)]
 pub struct OpenFault {
@@ -40,6 +57,9 @@ pub struct OpenFault {
     /// Which fault.
     pub fault: FaultId,
     pub node: u16,
+    /// The line that it comes from, and when it began.
+    pub line: String,
+    pub began: Micros,
     /// The node has confirmed the fault, or probably has it.
     pub done: bool,
     /// A connection that is reserved for undoing the fault, because a paused node blocks all
@@ -80,14 +100,14 @@ impl<T: Transport, C: Clock> Shared<T, C> {
         match line.when {
             When::At(at) => {
                 self.clock.sleep_until(start + at).await;
-                self.carry_out(&line.action, &mut random).await;
+                self.carry_out(&line.text, &line.action, &mut random).await;
             }
             When::Every(every, probability) => {
                 for turn in 1.. {
                     let due = start + Micros(every.0.saturating_mul(turn));
                     self.clock.sleep_until(due).await;
                     if random.unit() < probability {
-                        self.carry_out(&line.action, &mut random).await;
+                        self.carry_out(&line.text, &line.action, &mut random).await;
                     }
                 }
             }
@@ -99,8 +119,8 @@ impl<T: Transport, C: Clock> Shared<T, C> {
         Stream::new(self.plan.seed, "by hand", self.clock.now().0)
     }
 
-    /// Executes an action, and undoes it when its time is over.
-    pub(crate) async fn carry_out(&self, action: &Action, random: &mut Stream) {
+    /// Executes an action, and undoes it when its time is over. `line` is its text.
+    pub(crate) async fn carry_out(&self, line: &str, action: &Action, random: &mut Stream) {
         // After the load, no more faults are caused.
         if self.slots.is_closed() {
             return;
@@ -121,11 +141,37 @@ impl<T: Transport, C: Clock> Shared<T, C> {
                 self.want_clients();
                 self.timeline.borrow_mut().end(place, self.clock.now(), None);
             }
-            Action::Fault { fault, at, lasts } => self.fault(fault, *at, *lasts, random).await,
+            Action::Fault { fault, at, lasts } => {
+                self.fault(line, fault, *at, *lasts, random).await;
+            }
         }
     }
 
-    async fn fault(&self, fault: &FaultId, at: Place, lasts: Option<Micros>, random: &mut Stream) {
+    /// Adds to the result of a fault's line.
+    fn record_fault(&self, line: &str, more: &FaultResult) {
+        let mut results = self.fault_results.borrow_mut();
+        if results.len() < MAX_RESULTS && results.iter().all(|result| result.text != line) {
+            results.push(FaultResult { text: line.into(), ..FaultResult::default() });
+        }
+        // Beyond the limit, the last entry takes all results.
+        let index =
+            results.iter().position(|result| result.text == line).unwrap_or(MAX_RESULTS - 1);
+        results.get_mut(index).into_iter().for_each(|result| result.merge(more));
+    }
+
+    pub(crate) fn record_failed_fault(&self, line: &str, error: &str) {
+        let failed = FaultResult { failed: 1, error: Some(error.into()), ..Default::default() };
+        self.record_fault(line, &failed);
+    }
+
+    async fn fault(
+        &self,
+        line: &str,
+        fault: &FaultId,
+        at: Place,
+        lasts: Option<Micros>,
+        random: &mut Stream,
+    ) {
         let of_protocol = match fault {
             FaultId::Protocol(place) => self.protocol.faults().get(*place),
             FaultId::Outside(_) => None,
@@ -138,12 +184,18 @@ impl<T: Transport, C: Clock> Shared<T, C> {
             (_, None) => return,
         };
         let Some(node) = self.node_after_election(at, random).await else {
+            // If the load has ended in the meantime, the fault was not due any more.
+            if !self.slots.is_closed() {
+                self.record_failed_fault(line, "no leader is known");
+            }
             return self.note(EventKind::Fault, &format!("{name}: no leader is known"));
         };
         let words = format!("{name} {}{}", self.name_of(node), for_words(lasts));
-        let place = self.timeline.borrow_mut().begin(EventKind::Fault, &words, self.clock.now());
-        let end = |more: Option<&str>| {
-            self.timeline.borrow_mut().end(place, self.clock.now(), more);
+        let began = self.clock.now();
+        let place = self.timeline.borrow_mut().begin(EventKind::Fault, &words, began);
+        let end = |error: Option<&str>| {
+            error.into_iter().for_each(|error| self.record_failed_fault(line, error));
+            self.timeline.borrow_mut().end(place, self.clock.now(), error);
         };
         let Some(undone) = has_undo else {
             return end(Some(&chaos::unknown(name, &self.protocol)));
@@ -168,16 +220,30 @@ impl<T: Transport, C: Clock> Shared<T, C> {
         let number = self.next_fault.get();
         self.next_fault.set(number + 1);
         if undone {
-            let fault = fault.clone();
-            let open = OpenFault { number, place, fault, node, done: false, kept, stays: None };
+            let (fault, line) = (fault.clone(), line.to_owned());
+            let open = OpenFault {
+                number,
+                place,
+                fault,
+                node,
+                line,
+                began,
+                done: false,
+                kept,
+                stays: None,
+            };
             self.open_faults.borrow_mut().push(open);
         }
+        let injected = FaultResult { injected: 1, ..FaultResult::default() };
         match self.cause_or_undo(fault, node, Some(&target)).await {
-            Ok(()) => {}
-            Err(Failed::Silent(_)) if of_protocol.is_some_and(|f| f.unanswered) => {}
+            Ok(()) => self.record_fault(line, &injected),
+            Err(Failed::Silent(_)) if of_protocol.is_some_and(|f| f.unanswered) => {
+                self.record_fault(line, &injected);
+            }
             // Without a response, or if only a part of it failed, the fault may still have
             // happened. So it is undone too.
             Err(why @ (Failed::Silent(_) | Failed::Outside(_))) if undone => {
+                self.record_failed_fault(line, &why.to_string());
                 self.timeline.borrow_mut().remark(place, &why.to_string());
             }
             Err(why) => {
@@ -190,6 +256,7 @@ impl<T: Transport, C: Clock> Shared<T, C> {
         let Some(lasts) = lasts else {
             // A fault that can be undone lasts until the load ends.
             if !undone {
+                self.node_was_down(node, began);
                 end(None);
             }
             return;
@@ -206,9 +273,10 @@ impl<T: Transport, C: Clock> Shared<T, C> {
     /// Undoes a fault, and returns whether that succeeded. Until then, the fault stays open.
     async fn undo(&self, number: u64) -> bool {
         let found = |open: &&OpenFault| open.number == number;
-        let details = |open: &OpenFault| (open.place, open.fault.clone(), open.node);
+        let details = |open: &OpenFault| (open.place, open.fault.clone(), open.node, open.began);
         let open = self.open_faults.borrow().iter().find(found).map(details);
-        let Some((place, fault, node)) = open else { return true };
+        let Some((place, fault, node, began)) = open else { return true };
+        self.node_was_down(node, began);
         // The node has the same fault from another action that still lasts. Undoing that one undoes
         // both.
         let same =
@@ -241,6 +309,12 @@ impl<T: Transport, C: Clock> Shared<T, C> {
         within(&self.clock, patience, all).await;
         if last {
             for open in self.open_faults.take() {
+                self.excuse_subscribers(open.node, open.began, Micros::MAX);
+                let error = open.stays.clone();
+                self.record_fault(
+                    &open.line,
+                    &FaultResult { not_undone: 1, error, ..Default::default() },
+                );
                 let why = open.stays.map(|why| format!(": {why}")).unwrap_or_default();
                 let more = format!("could not be undone{why}");
                 self.timeline.borrow_mut().end(open.place, self.clock.now(), Some(&more));

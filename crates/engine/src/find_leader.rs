@@ -79,6 +79,7 @@ impl<T: Transport, C: Clock> Shared<T, C> {
             // The request may only have waited for a slot, because the node is busy.
             let lately = self.roles.borrow().heard_lately(node, self.clock.now());
             if answered.is_none() && !lately {
+                self.node_was_down(node, sent);
                 self.silent(node);
             }
             (node, answered.flatten().map(|_| self.clock.now().since(sent)))
@@ -238,6 +239,7 @@ impl<T: Transport, C: Clock> Shared<T, C> {
             Call { address, base: &base, request: &request, wants_text: &|_| true, follow: false };
         let sent = self.clock.now();
         let Ok(reply) = self.transport.send(&call).await else {
+            self.node_was_down(node, sent);
             self.silent(node);
             return None;
         };

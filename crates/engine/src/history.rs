@@ -7,13 +7,14 @@ use std::collections::BTreeMap;
 use std::collections::hash_map::DefaultHasher;
 use std::hash::{Hash, Hasher};
 
+use fwit_model::plan::MIN_UNIQUE_VALUE_BYTES;
 use fwit_model::protocol::{KeyUse, Kind, Operation, Pool};
 use fwit_quantities::sample::Outcome;
 use fwit_quantities::units::Micros;
 
 use super::choice::pool_of;
 use super::order::{Event, Orders, Promise};
-use super::register::{Found, Judgement, Register};
+use super::register::{Acknowledgement, Found, Judgement, Register};
 use super::value_places::ValuePlaces;
 use super::verify::{Finding, Findings, Reads};
 use fwit_run::verification::Violation;
@@ -22,10 +23,11 @@ use fwit_run::verification::Violation;
 const KEYS_MAX: usize = 100_000;
 /// Most writes that are remembered, for all keys together: about 32 MB.
 const WRITES_MAX: usize = 1_000_000;
-/// Most keys without an acknowledged write that are read back.
-const REFUSED_MAX: usize = 1_000;
-/// Shorter values, in bytes, are not unique.
-pub const UNIQUE_FROM: u32 = 8;
+/// Most keys that are read back although no value was stored in them.
+const MAX_UNSTORED_KEYS: usize = 1_000;
+
+/// Inherited writes have the start time zero, and all others a later one.
+const AFTER_INHERITED: Micros = Micros(1);
 
 /// The hash of a value.
 pub fn hash(value: &str) -> u64 {
@@ -54,7 +56,9 @@ pub struct History {
     counters: BTreeMap<String, Counter>,
     /// The number of remembered writes, and the number of the next write.
     remembered: usize,
-    next: u64,
+    next: u32,
+    /// Reads under load whose value was compared with the writes.
+    pub values_compared: u64,
     /// Acknowledged writes to keys beyond [`KEYS_MAX`].
     pub(crate) beyond: u64,
     reads: BTreeMap<(u8, u16), Reads>,
@@ -78,12 +82,22 @@ pub struct Counter {
     pub acknowledged: u64,
     /// Increments whose outcome is unknown.
     pub open: u64,
+    /// The same, of the previous period of an experiment.
+    pub inherited: u64,
+}
+
+/// Writes without a clear result. The cluster may apply them at any later time.
+#[derive(Clone, Debug, Default)]
+pub struct PendingWrites {
+    /// The key, and the hash of the value; `None` for a delete.
+    writes: Vec<(Pool, String, Option<u64>)>,
+    increments: Vec<(String, u64)>,
 }
 
 /// A write in progress.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Begun {
-    number: u64,
+    number: u32,
     /// The hash of its value. `None` for deletes and counters.
     value: Option<u64>,
 }
@@ -95,8 +109,10 @@ pub struct Read<'a> {
     pub op: u8,
     /// The node that answered.
     pub node: u16,
-    /// Whether that node led, according to the last statuses.
+    /// Whether that node was the leader, and had been long enough to have all earlier writes.
     pub leads: bool,
+    /// Whether the leader may still be applying the writes of the previous one.
+    pub is_new_leader: bool,
     pub client: u32,
     pub key: &'a str,
     /// When it began.
@@ -114,7 +130,7 @@ impl History {
         History {
             on,
             orders: Orders::new(resends),
-            refusals_hold: !resends && value_bytes >= UNIQUE_FROM,
+            refusals_hold: !resends && value_bytes >= MIN_UNIQUE_VALUE_BYTES,
             ..History::default()
         }
     }
@@ -151,7 +167,7 @@ impl History {
         let pool = pool_of(operation.key)?;
         let deletes = matches!(operation.key, KeyUse::Forget(_));
         let value = (!deletes).then(|| hash(value));
-        self.next += 1;
+        self.next = self.next.wrapping_add(1);
         if let (Pool::Values, Some(value)) = (pool, value) {
             self.orders.write(key, value, write);
         }
@@ -164,7 +180,7 @@ impl History {
             None => return None,
         };
         let forgotten = if full { register.forget(at, usize::MAX) } else { 0 };
-        let more = register.begin(number, value, at);
+        let more = register.begin(number, write.op, value, at);
         self.remembered = (self.remembered - forgotten).saturating_add_signed(more);
         Some(Begun { number, value })
     }
@@ -176,6 +192,7 @@ impl History {
         key: &str,
         begun: Option<Begun>,
         outcome: Outcome,
+        node: u16,
         at: Micros,
     ) {
         if !self.on || operation.kind != Kind::Write {
@@ -212,7 +229,7 @@ impl History {
             return;
         };
         if done {
-            register.acknowledged(number, at);
+            register.acknowledged(number, node, at);
         } else if !open {
             self.remembered -= register.refused(number);
         }
@@ -224,8 +241,11 @@ impl History {
         if !self.on || operation.kind != Kind::Read {
             return;
         }
+        let register = self.pool(pool).and_then(|registers| registers.get(read.key));
+        let judgement = register.map(|register| register.judge(found, read.began));
+        let is_allowed_stale = read.is_new_leader && matches!(judgement, Some(Judgement::Stale(_)));
         if let (Pool::Values, Found::Value(value)) = (pool, found) {
-            let promise = match (operation.linearizable, read.leads) {
+            let promise = match (operation.linearizable, read.leads && !is_allowed_stale) {
                 (true, _) => Promise::Newest,
                 (false, true) => Promise::IfItLeads,
                 (false, false) => Promise::None,
@@ -236,20 +256,32 @@ impl History {
         let refusals_hold = self.refusals_hold;
         let register = self.pool(pool).and_then(|registers| registers.get(read.key));
         // Nothing is known about a key that this run has not written.
-        let Some(register) = register else { return };
-        let promised = operation.linearizable || read.leads;
-        let judgement = match register.judge(found, read.began) {
+        let (Some(register), Some(judgement)) = (register, judgement) else { return };
+        let promised = operation.linearizable || read.leads && !read.is_new_leader;
+        let is_foreign = matches!(judgement, Judgement::Foreign(_));
+        let judgement = match judgement {
             Judgement::Refused if !refusals_hold => Judgement::Fine,
             // Such a read may return what was there before the run.
             Judgement::Foreign(by) if !promised => Judgement::Stale(by),
             judgement => judgement,
         };
-        let checks_value = found != Found::Present || judgement != Judgement::Fine;
-        if !checks_value || !register.is_known() && judgement != Judgement::Refused {
+        let is_comparison = match judgement {
+            Judgement::Fine => found != Found::Present && register.was_stored(),
+            Judgement::Refused => true,
+            _ => register.is_known(),
+        };
+        if !is_comparison {
             return;
         }
+        let acknowledged = match judgement {
+            Judgement::Stale(_) | Judgement::Foreign(_) => register.last_acknowledged(read.began),
+            _ => None,
+        };
         let tally = self.reads.entry((read.op, read.node)).or_default();
-        tally.checked += u64::from(judgement != Judgement::Forgotten);
+        if judgement != Judgement::Forgotten {
+            tally.checked += 1;
+            self.values_compared += u64::from(matches!(found, Found::Value(_)));
+        }
         let (violation, stale_us, words) = match judgement {
             Judgement::Fine => return,
             Judgement::Forgotten => {
@@ -259,6 +291,7 @@ impl History {
             Judgement::Stale(by) => {
                 tally.stale += 1;
                 tally.broken += u64::from(promised);
+                tally.stale_foreign += u64::from(is_foreign);
                 tally.stale_sum_us += by.0;
                 tally.stale_max_us = tally.stale_max_us.max(by.0);
                 let found = if found == Found::Absent { "nothing" } else { "an older value" };
@@ -283,6 +316,8 @@ impl History {
             at_us: read.at_us,
             stale_us,
             words,
+            acknowledged,
+            is_allowed: violation == Violation::StaleRead && !promised,
         });
     }
 
@@ -293,7 +328,7 @@ impl History {
 
     /// How many keys and counters will be read back.
     pub fn to_read_back(&self) -> (u64, u64) {
-        let known = self.registers().filter(|(.., register)| register.is_known());
+        let known = self.registers().filter(|(.., register)| register.was_stored());
         (known.count() as u64, self.incremented().count() as u64)
     }
 
@@ -302,17 +337,52 @@ impl History {
         values.chain(self.blobs.iter().map(|(key, register)| (Pool::Blobs, key, register)))
     }
 
-    /// The keys to read back: those with an acknowledged write or delete.
+    /// The keys in which a value was stored. It may have been deleted later.
     pub(crate) fn keys(&self) -> Vec<(Pool, String)> {
-        let known = self.registers().filter(|(.., register)| register.is_known());
-        known.map(|(pool, key, _)| (pool, key.clone())).collect()
+        let stored = self.registers().filter(|(.., register)| register.was_stored());
+        stored.map(|(pool, key, _)| (pool, key.clone())).collect()
     }
 
-    /// Some keys of which all writes were refused, so that their values must not be there.
-    pub(crate) fn refused_keys(&self) -> Vec<(Pool, String)> {
-        let refused = self.registers().filter(|(.., r)| !r.is_known() && r.has_refused());
-        let most = if self.refusals_hold { REFUSED_MAX } else { 0 };
-        refused.take(most).map(|(pool, key, _)| (pool, key.clone())).collect()
+    /// Some keys that were only deleted, or whose writes were all refused. They can show a
+    /// violation, but are no evidence that writes are kept.
+    pub(crate) fn unstored_keys(&self) -> Vec<(Pool, String)> {
+        let can_be_wrong = |r: &Register| r.is_known() || self.refusals_hold && r.has_refused();
+        let unstored = self.registers().filter(|(.., r)| !r.was_stored() && can_be_wrong(r));
+        unstored.take(MAX_UNSTORED_KEYS).map(|(pool, key, _)| (pool, key.clone())).collect()
+    }
+
+    /// The last acknowledged write or delete of a key.
+    pub(crate) fn last_acknowledged(&self, pool: Pool, key: &str) -> Option<Acknowledgement> {
+        let registers = if pool == Pool::Blobs { &self.blobs } else { &self.values };
+        registers.get(key)?.last_acknowledged(Micros::MAX)
+    }
+
+    /// The writes of this run whose outcome is unknown, without those that it inherited.
+    pub fn pending_writes(&self) -> PendingWrites {
+        let of_key = |(pool, key, register): (Pool, &String, &Register)| {
+            let values = register.unacknowledged(AFTER_INHERITED);
+            values.map(|value| (pool, key.clone(), value)).collect::<Vec<_>>()
+        };
+        let open = self.counters.iter().filter(|(_, counter)| counter.open > 0);
+        PendingWrites {
+            writes: self.registers().flat_map(of_key).collect(),
+            increments: open.map(|(key, counter)| (key.clone(), counter.open)).collect(),
+        }
+    }
+
+    /// Takes over writes of an earlier period, which may still take effect in this one.
+    pub fn inherit(&mut self, pending: PendingWrites) {
+        for (pool, key, value) in pending.writes {
+            let number = self.next;
+            self.next = self.next.wrapping_add(1);
+            if let Some(registers) = self.pool(pool) {
+                let more = registers.entry(key).or_default().begin(number, 0, value, Micros::ZERO);
+                self.remembered = self.remembered.saturating_add_signed(more);
+            }
+        }
+        for (key, count) in pending.increments {
+            self.counters.entry(key).or_default().inherited = count;
+        }
     }
 
     /// Whether a value that was found after the load is allowed.
@@ -363,7 +433,7 @@ mod tests {
             let op = self.op(name);
             let write = Event::new(true, 0, 0, 3, Micros(self.at));
             let begun = self.history.begin(&op, key, value, write);
-            self.history.ended(&op, key, begun, outcome, Micros(self.at + 5));
+            self.history.ended(&op, key, begun, outcome, 0, Micros(self.at + 5));
             self.at += 10;
         }
 
@@ -375,7 +445,17 @@ mod tests {
             let op = self.op("get");
             let (began, at_us) = (Micros(self.at), self.at);
             let ended = Micros(self.at + 1);
-            let read = Read { op: 1, node: 2, leads, client: 3, key, began, ended, at_us };
+            let read = Read {
+                op: 1,
+                node: 2,
+                leads,
+                is_new_leader: false,
+                client: 3,
+                key,
+                began,
+                ended,
+                at_us,
+            };
             self.history.read(&op, read, found);
             self.at += 10;
         }
@@ -399,6 +479,7 @@ mod tests {
             checked: 3,
             stale: 1,
             broken: 1,
+            stale_foreign: 0,
             foreign: 1,
             refused: 0,
             stale_sum_us: 15,
@@ -432,7 +513,7 @@ mod tests {
             s.write("set", "k", "one", Outcome::Rejected);
             s.read_at(false, "k", Found::Value(hash("one")));
             let refused = s.history.reads().map(|(_, reads)| reads.refused).sum::<u64>();
-            (refused, s.judged("k", Found::Value(hash("one"))), s.history.refused_keys().len())
+            (refused, s.judged("k", Found::Value(hash("one"))), s.history.unstored_keys().len())
         };
         assert_eq!(story(false, 18), (1, Judgement::Refused, 1));
         assert_eq!(story(true, 18), (0, Judgement::Fine, 0), "a browser may have sent it twice");
@@ -471,7 +552,7 @@ mod tests {
         for outcome in [Outcome::Ok, Outcome::Ok, Outcome::Network, Outcome::Rejected] {
             s.write("bump", "c", "", outcome);
         }
-        let counter = Counter { before: Some(7), acknowledged: 2, open: 1 };
+        let counter = Counter { before: Some(7), acknowledged: 2, open: 1, inherited: 0 };
         assert_eq!(s.history.counters(), [("c".to_string(), counter)]);
     }
 
@@ -484,5 +565,27 @@ mod tests {
         let mut s = Story::new();
         s.write("cache_set", "k", "one", Outcome::Ok);
         assert!(s.history.keys().is_empty() && s.history.beyond == 0);
+    }
+
+    #[test]
+    fn finding_nothing_where_nothing_was_stored_is_no_comparison() {
+        let mut s = Story::new();
+        s.write("delete", "k", "", Outcome::NotFound);
+        s.read("k", Found::Absent);
+        assert!(s.history.reads().next().is_none() && s.history.keys().is_empty());
+        assert_eq!((s.history.values_compared, s.history.unstored_keys().len()), (0, 1));
+    }
+
+    #[test]
+    fn a_write_of_the_previous_period_may_take_effect_in_this_one() {
+        let mut first = Story { at: 10, ..Story::new() };
+        first.write("set", "k", "late", Outcome::Timeout);
+        let mut second = Story { at: 100, ..Story::new() };
+        second.write("set", "k", "new", Outcome::Ok);
+        let late = Found::Value(hash("late"));
+        assert!(matches!(second.judged("k", late), Judgement::Foreign(_)));
+        second.history.inherit(first.history.pending_writes());
+        assert_eq!(second.judged("k", late), Judgement::Fine);
+        assert!(second.history.pending_writes().writes.is_empty());
     }
 }

@@ -347,6 +347,9 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             shared.recorder.borrow().pending() == 0 && shared.ledger.borrow().complete()
         })
         .await;
+        if shared.plan.verify {
+            self.await_overdue_events().await;
+        }
         shared.tick();
         shared.recorder.borrow_mut().settle(Micros::MAX);
         within(&shared.clock, Micros(1_500_000), shared.ask_all(false)).await;
@@ -359,6 +362,19 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         let read_back = shared.verify(cut).await;
         self.read_back.replace(read_back);
         Ok(ended)
+    }
+
+    /// Waits for missing events until the request timeout, so that a late event is not taken for a
+    /// lost one.
+    async fn await_overdue_events(&self) {
+        let shared = &self.shared;
+        let end = shared.clock.now() + shared.plan.load.timeout;
+        while shared.ledger.borrow().awaits_events() {
+            if shared.clock.now() >= end || self.stop.is_asked() {
+                return shared.excuse_silent_nodes().await;
+            }
+            shared.clock.sleep_until(shared.clock.now() + TICK).await;
+        }
     }
 
     /// The load, the plan's faults and the user's actions. Never returns.

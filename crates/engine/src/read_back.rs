@@ -10,67 +10,91 @@ use futures_util::stream::{self, StreamExt};
 
 use super::choice::{COUNTERS, counter_name};
 use super::environment::{Call, Clock, Transport, within};
+use super::error_message::failure_message;
 use super::history::{Counter, found};
 use super::register::{Found, Judgement};
 use super::shared::Shared;
-use super::verify::{Finding, ReadBack, unchecked};
-use fwit_model::protocol::{Choice, KeyUse, Kind, Operation, Pool};
+use super::verify::{Finding, ReadBack};
+use fwit_model::protocol::{Choice, KeyUse, Kind, Pool};
 use fwit_quantities::sample::Outcome;
 use fwit_quantities::units::Micros;
-use fwit_run::verification::{Unchecked, Violation};
+use fwit_run::verification::{Unchecked, UncheckedReason, Violation};
 
-/// Most reads in flight. The slots limit them too.
-const AT_A_TIME: usize = 64;
+/// Bounds for the reads in flight. Between them, the read-back has as many as the load had.
+const MIN_CONCURRENCY: usize = 2;
+const MAX_CONCURRENCY: usize = 64;
+/// After failed reads, the concurrency is divided by this.
+const BACKOFF_FACTOR: usize = 4;
+/// An item is unreadable after this many failed reads, and all are after as many rounds without a
+/// response.
+const MAX_ATTEMPTS: u32 = 4;
+/// A wrong item is read again at least this often before it is a finding.
+const REREADS: u32 = 2;
 /// How many times the leader is searched for, and the pause between the searches.
 const LEADER_TRIES: u32 = 20;
 const LEADER_PAUSE: Micros = Micros(250_000);
-/// How long wrong results are read again, and the pause before each time. A leader may get the last
-/// writes a moment late, and replicas without a leader much later.
+/// How long after the load a wrong result may still become right. A leader may get the last writes
+/// a moment late, and replicas without a leader much later.
 const SETTLES: Micros = Micros(2_000_000);
 const SETTLES_WITHOUT_LEADER: Micros = Micros(30_000_000);
+/// The pause between two rounds.
 const PAUSE: Micros = Micros(1_000_000);
 /// Time limit for the whole check.
-const PATIENCE: Micros = Micros(120_000_000);
+const TIME_LIMIT: Micros = Micros(120_000_000);
 /// How many responses are read to find out where they have the value.
 const EXAMPLES: usize = 8;
-
-const NO_ANSWER: &str = "no answer from the leader, or none of this protocol";
-const NO_NODE: &str = "no node answered, or none with this protocol";
-const NO_LEADER: &str = "no leader was found";
-const CUT_SHORT: &str = "the check was cut short";
-const TOO_MANY: &str = "writes to more keys than are remembered (100,000)";
-const FORGOTTEN: &str = "the value is not remembered any more";
-const NO_READ: &str = "the protocol has no operation that reads them";
-const NOT_BEFORE: &str = "not read before the load";
-const NO_NUMBER: &str = "its value is no whole number";
 
 /// An item to read back.
 enum Item {
     Key(Pool, String),
-    /// A key of which all writes were refused. Only a refused value is reported.
-    Refused(Pool, String),
+    /// A key in which no value was stored. Only a violation is reported.
+    Unstored(Pool, String),
     Counter(String, Counter),
 }
 
 impl Item {
     fn key(&self) -> (Pool, &str) {
         match self {
-            Item::Key(pool, key) | Item::Refused(pool, key) => (*pool, key),
+            Item::Key(pool, key) | Item::Unstored(pool, key) => (*pool, key),
             Item::Counter(key, _) => (Pool::Values, key),
         }
     }
 }
 
-/// What a node returned, and the value's text if the response has it. `None` without a valid
-/// response.
-type Answer = Option<(Found, Option<String>)>;
+/// How far the check of an item has come.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ItemState {
+    Unread,
+    /// This many reads have failed.
+    Failed(u32),
+    /// This many reads were wrong, but it may still become right.
+    Unsettled(u32),
+    Done,
+}
+
+impl ItemState {
+    fn needs_read(self) -> bool {
+        !matches!(self, ItemState::Done | ItemState::Failed(MAX_ATTEMPTS..))
+    }
+}
+
+/// The read-back in progress. It stays valid if the check is cancelled.
+#[derive(Default)]
+struct ReadBackProgress {
+    result: ReadBack,
+    /// One per item.
+    states: Vec<ItemState>,
+    last_error: Option<String>,
+}
+
+/// What a node returned, and the value's text if the response has it.
+type ReadResult = (Found, Option<String>);
 
 /// The result for an item.
 enum Checked {
-    /// It is as the acknowledged writes leave it. `compared`: also its value.
-    Right { compared: bool },
-    /// It can't be checked, and why.
-    Unknown(&'static str),
+    /// It is as the acknowledged writes leave it.
+    Right(Found),
+    Unknown(UncheckedReason),
     /// This node has something else.
     Wrong(u16, Violation, String),
     /// A counter is wrong by this many increments: missing if negative.
@@ -80,12 +104,9 @@ enum Checked {
 impl<T: Transport, C: Clock> Shared<T, C> {
     /// Reads the counters before the load, if they will be checked.
     pub async fn read_counters(&self) {
-        let counts = |(op, (_, weight)): (&Operation, &(String, u32))| {
-            *weight > 0 && op.kind == Kind::Write && op.key == KeyUse::Counter
-        };
-        let wanted = self.history.borrow().is_on()
-            && self.protocol.operations().iter().zip(&self.plan.mix).any(counts);
-        if !wanted {
+        let mut mix = self.plan.operations_in_mix();
+        let increments = mix.any(|op| op.kind == Kind::Write && op.key == KeyUse::Counter);
+        if !increments || !self.history.borrow().is_on() {
             return;
         }
         let node = if self.protocol.finds_leader() {
@@ -94,110 +115,160 @@ impl<T: Transport, C: Clock> Shared<T, C> {
             self.answering().await.first().copied()
         };
         let Some(node) = node else { return };
-        let number = self.plan.keys.space.min(COUNTERS);
-        let reads = stream::iter(0..number).map(|number| async move {
-            let key = counter_name(self.plan.keys.first + number);
-            (self.look(node, Pool::Values, &key).await, key)
-        });
-        let mut reads = pin!(reads.buffer_unordered(AT_A_TIME));
-        while let Some((found, key)) = reads.next().await {
-            if let Some(value) = found.and_then(|(found, text)| count_in(found, text.as_deref())) {
-                self.history.borrow_mut().counter_before(&key, value);
+        let numbers = 0..self.plan.keys.space.min(COUNTERS);
+        let mut keys: Vec<_> = numbers.map(|n| counter_name(self.plan.keys.first + n)).collect();
+        let mut concurrency = (self.plan.load.clients as usize).clamp(1, MAX_CONCURRENCY);
+        for _ in 0..MAX_ATTEMPTS {
+            let count = keys.len();
+            let reads = stream::iter(std::mem::take(&mut keys))
+                .map(|key| async move { (self.read_key(node, Pool::Values, &key).await, key) });
+            let mut reads = pin!(reads.buffer_unordered(concurrency));
+            while let Some((read, key)) = reads.next().await {
+                match read.map(|(found, text)| count_in(found, text.as_deref())) {
+                    Ok(Some(value)) => self.history.borrow_mut().counter_before(&key, value),
+                    Ok(None) => {}
+                    Err(_) => keys.push(key),
+                }
             }
+            if keys.len() == count {
+                return;
+            }
+            concurrency = concurrency.div_ceil(BACKOFF_FACTOR);
         }
     }
 
-    /// Reads back what the run wrote, at most until `cut` resolves. `None` if the plan does not
+    /// Reads back what the run wrote, at most until `stop` resolves. `None` if the plan does not
     /// request the check.
-    pub async fn verify(&self, cut: impl Future<Output = ()>) -> Option<ReadBack> {
+    pub async fn verify(&self, stop: impl Future<Output = ()>) -> Option<ReadBack> {
         if !self.history.borrow().is_on() {
             return None;
         }
-        let mut result = ReadBack::default();
-        let mut open = self.to_check(&mut result);
-        let (patience, cut) =
-            (pin!(self.clock.sleep_until(self.clock.now() + PATIENCE)), pin!(cut));
-        let mut end = select(patience, cut);
-        let nodes = match select(pin!(self.nodes_to_ask()), &mut end).await {
-            Either::Left((nodes, _)) => nodes,
-            Either::Right(_) => Vec::new(),
-        };
-        self.history.borrow_mut().orders.finish(self.roles.borrow().leads_since());
-        if nodes.is_empty() {
-            let why = if self.protocol.finds_leader() { NO_LEADER } else { NO_NODE };
-            open.iter().for_each(|item| result.unknown(item, why));
-            return Some(result);
-        }
-        let settles = if nodes.len() > 1 { SETTLES_WITHOUT_LEADER } else { SETTLES };
-        // Keys and counters without a result.
-        let mut left = open.iter().fold((0, 0), |(keys, counters), item| match item {
-            Item::Key(..) => (keys + 1, counters),
-            Item::Refused(..) => (keys, counters),
-            Item::Counter(..) => (keys, counters + 1),
-        });
-        let checks = async {
-            self.find_value(&nodes).await;
-            // When all items had been read once.
-            let mut first = None;
-            for round in 0.. {
-                let last = first.is_some_and(|first| self.clock.now().since(first) >= settles);
-                let reads = stream::iter(std::mem::take(&mut open))
-                    .map(|item| async { (self.check(&nodes, &item).await, item) });
-                let mut reads = pin!(reads.buffer_unordered(AT_A_TIME));
-                while let Some((found, item)) = reads.next().await {
-                    if found.is_wrong() && !last {
-                        open.push(item);
-                        continue;
-                    }
-                    match item {
-                        Item::Key(..) => left.0 -= 1,
-                        Item::Counter(..) => left.1 -= 1,
-                        Item::Refused(..) if !found.is_wrong() => continue,
-                        Item::Refused(..) => {}
-                    }
-                    let is_present =
-                        matches!((&item, &found), (Item::Key(..), Checked::Right { .. }));
-                    result.late += u64::from(round > 0 && is_present);
-                    self.add(&mut result, &item, found);
-                }
-                if open.is_empty() {
-                    return;
-                }
-                first.get_or_insert(self.clock.now());
-                self.clock.sleep_until(self.clock.now() + PAUSE).await;
+        let mut progress = ReadBackProgress::default();
+        let items = self.to_check(&mut progress.result);
+        progress.states = vec![ItemState::Unread; items.len()];
+        let limit = async {
+            let time_limit = self.clock.sleep_until(self.clock.now() + TIME_LIMIT);
+            match select(pin!(time_limit), pin!(stop)).await {
+                Either::Left(_) => UncheckedReason::TimeLimit,
+                Either::Right(_) => UncheckedReason::Stopped,
             }
         };
-        select(pin!(checks), end).await;
-        unchecked(&mut result.unchecked, CUT_SHORT, left.0);
-        unchecked(&mut result.counters_unchecked, CUT_SHORT, left.1);
-        Some(result)
+        let mut limit = pin!(limit);
+        let nodes = match select(pin!(self.nodes_to_ask()), limit.as_mut()).await {
+            Either::Left((nodes, _)) => Ok(nodes),
+            Either::Right((reason, _)) => Err(reason),
+        };
+        self.history.borrow_mut().orders.finish(self.roles.borrow().leads_since());
+        let end = match nodes {
+            Ok(nodes) => {
+                let rounds = pin!(self.read_in_rounds(nodes, &items, &mut progress));
+                select(rounds, limit).await.factor_first().0
+            }
+            Err(reason) => reason,
+        };
+        Some(progress.finish(&items, end))
+    }
+
+    /// Reads all items, and then again those that were wrong or unreadable. Returns why any items
+    /// were never read.
+    async fn read_in_rounds(
+        &self,
+        mut nodes: Vec<u16>,
+        items: &[Item],
+        progress: &mut ReadBackProgress,
+    ) -> UncheckedReason {
+        let settles = if nodes.len() > 1 { SETTLES_WITHOUT_LEADER } else { SETTLES };
+        let settled_at = self.clock.now() + settles;
+        let (_, _, load_end) = self.recorder.borrow().windows();
+        let (in_flight, _) = self.recorder.borrow().concurrency(load_end);
+        let mut concurrency = (in_flight.ceil() as usize).clamp(MIN_CONCURRENCY, MAX_CONCURRENCY);
+        let mut silent_rounds = 0;
+        if let Some(node) = nodes.first() {
+            self.find_value(*node).await;
+        }
+        while !nodes.is_empty() {
+            let round = self.read_round(&nodes, items, progress, concurrency, settled_at).await;
+            silent_rounds = if round.responses == 0 { silent_rounds + 1 } else { 0 };
+            if silent_rounds >= MAX_ATTEMPTS || !progress.states.iter().any(|s| s.needs_read()) {
+                return UncheckedReason::Unreadable;
+            }
+            self.clock.sleep_until(self.clock.now() + PAUSE).await;
+            if round.failures > 0 {
+                // The nodes may be overloaded, or the leader may have changed.
+                concurrency = concurrency.div_ceil(BACKOFF_FACTOR);
+                nodes = self.nodes_to_ask().await;
+            }
+        }
+        match self.protocol.finds_leader() {
+            true => UncheckedReason::NoLeader,
+            false => UncheckedReason::Unreadable,
+        }
+    }
+
+    /// Reads each item that has no result yet. Ends early if the nodes stop responding.
+    async fn read_round(
+        &self,
+        nodes: &[u16],
+        items: &[Item],
+        progress: &mut ReadBackProgress,
+        concurrency: usize,
+        settled_at: Micros,
+    ) -> RoundCounts {
+        let open = (0..items.len()).filter(|i| progress.states[*i].needs_read());
+        let reads = stream::iter(open.collect::<Vec<_>>())
+            .map(|i| async move { (i, self.clock.now(), self.check(nodes, &items[i]).await) });
+        let mut reads = pin!(reads.buffer_unordered(concurrency));
+        let (mut round, mut last_response) = (RoundCounts::default(), self.clock.now());
+        while let Some((i, began, read)) = reads.next().await {
+            let state = &mut progress.states[i];
+            let (checked, node_count) = match read {
+                Ok(read) => read,
+                Err(error) => {
+                    let before = if let ItemState::Failed(count) = *state { count } else { 0 };
+                    *state = ItemState::Failed(before + 1);
+                    (round.failures, progress.last_error) = (round.failures + 1, Some(error));
+                    if self.clock.now().since(last_response) >= self.plan.load.timeout {
+                        break;
+                    }
+                    continue;
+                }
+            };
+            (round.responses, last_response) = (round.responses + 1, self.clock.now());
+            let wrong_reads = if let ItemState::Unsettled(count) = *state { count } else { 0 };
+            if checked.is_wrong() && (began < settled_at || wrong_reads < REREADS) {
+                *state = ItemState::Unsettled(wrong_reads + 1);
+                continue;
+            }
+            *state = ItemState::Done;
+            let result = &mut progress.result;
+            if let (Item::Key(..), Checked::Right(_)) = (&items[i], &checked) {
+                result.late += u64::from(wrong_reads > 0);
+                result.compared_across_nodes += u64::from(node_count > 1);
+            }
+            self.add(result, &items[i], checked);
+        }
+        round
     }
 
     /// The items to read back. Adds those that can't be checked to the result.
     fn to_check(&self, result: &mut ReadBack) -> Vec<Item> {
-        let mut items = Vec::new();
         let history = self.history.borrow();
-        unchecked(&mut result.unchecked, TOO_MANY, history.beyond);
-        for (pool, key) in history.keys() {
-            let item = Item::Key(pool, key);
-            match self.reader(pool) {
-                Some(_) => items.push(item),
-                None => result.unknown(&item, NO_READ),
-            }
-        }
-        for (key, counter) in history.counters() {
-            let item = Item::Counter(key, counter);
-            if self.reader(Pool::Values).is_none() {
-                result.unknown(&item, NO_READ);
-            } else if counter.before.is_none() {
-                result.unknown(&item, NOT_BEFORE);
-            } else {
-                items.push(item);
-            }
-        }
-        let refused = history.refused_keys().into_iter();
-        let refused = refused.filter(|(pool, _)| self.reader(*pool).is_some());
-        items.extend(refused.map(|(pool, key)| Item::Refused(pool, key)));
+        Unchecked::new(UncheckedReason::KeyLimit, history.beyond).add_to(&mut result.unchecked);
+        let keys = history.keys().into_iter().map(|(pool, key)| Item::Key(pool, key));
+        let counters = history.counters().into_iter().map(|(key, c)| Item::Counter(key, c));
+        let unstored = history.unstored_keys().into_iter().map(|(p, key)| Item::Unstored(p, key));
+        let mut items: Vec<Item> = keys.chain(counters).chain(unstored).collect();
+        items.retain(|item| {
+            let reason = match item {
+                _ if self.protocol.read_back_op(item.key().0).is_none() => {
+                    UncheckedReason::NoReadOperation
+                }
+                Item::Counter(_, Counter { before: None, .. }) => UncheckedReason::NotReadBefore,
+                _ => return true,
+            };
+            result.add_unchecked(item, Unchecked::new(reason, 1));
+            false
+        });
         items
     }
 
@@ -216,76 +287,77 @@ impl<T: Transport, C: Clock> Shared<T, C> {
     }
 
     /// The nodes that answer any request.
-    async fn answering(&self) -> Vec<u16> {
+    pub(crate) async fn answering(&self) -> Vec<u16> {
         let nodes = 0..self.topology.borrow().nodes.len() as u16;
         let answers = join_all(nodes.map(|node| async move { (node, self.reaches(node).await) }));
         answers.await.into_iter().filter(|(_, answers)| *answers).map(|(node, _)| node).collect()
     }
 
     /// Reads some keys one by one, if it is not known yet where responses have the value.
-    async fn find_value(&self, nodes: &[u16]) {
-        let Some(op) = self.reader(Pool::Values).filter(|op| self.learns(*op)) else { return };
+    async fn find_value(&self, node: u16) {
+        let op = self.protocol.read_back_op(Pool::Values);
+        let Some(op) = op.filter(|op| self.learns(*op)) else { return };
         let keys: Vec<String> =
             self.history.borrow().places.keys().take(EXAMPLES).cloned().collect();
         for key in keys {
-            if self.history.borrow().places.knows(op) {
+            let is_known = self.history.borrow().places.knows(op);
+            if is_known || self.read_key(node, Pool::Values, &key).await.is_err() {
                 return;
             }
-            self.look(nodes[0], Pool::Values, &key).await;
         }
     }
 
-    /// Compares an item with the acknowledged writes, at all these nodes.
-    async fn check(&self, nodes: &[u16], item: &Item) -> Checked {
+    /// Compares an item with the acknowledged writes, at all these nodes. Also returns how many of
+    /// them responded.
+    ///
+    /// # Errors
+    /// When none of them returned a valid response.
+    async fn check(&self, nodes: &[u16], item: &Item) -> Result<(Checked, usize), String> {
         let (pool, key) = item.key();
-        let answers = join_all(nodes.iter().map(|node| self.look(*node, pool, key))).await;
-        let answers: Vec<(u16, Found, Option<String>)> = nodes
-            .iter()
-            .zip(answers)
-            .filter_map(|(node, answer)| answer.map(|(found, text)| (*node, found, text)))
-            .collect();
-        let Some((_, first, _)) = answers.first() else {
-            return Checked::Unknown(if nodes.len() > 1 { NO_NODE } else { NO_ANSWER });
-        };
-        let judged = answers.iter().map(|(node, found, text)| match item {
-            Item::Key(..) | Item::Refused(..) => self.judge_key(*node, pool, key, *found),
+        let reads = join_all(nodes.iter().map(|node| self.read_key(*node, pool, key))).await;
+        let (mut responses, mut error) = (Vec::new(), String::new());
+        for (node, read) in nodes.iter().zip(reads) {
+            match read {
+                Ok((found, text)) => responses.push((*node, found, text)),
+                Err(message) => error = message,
+            }
+        }
+        let results = responses.iter().map(|(node, found, text)| match item {
+            Item::Key(..) | Item::Unstored(..) => self.judge_key(*node, pool, key, *found),
             Item::Counter(_, counter) => judge_counter(*node, *counter, *found, text.as_deref()),
         });
-        // The most serious result counts: a wrong one, then one that can't be judged.
-        let worst = judged.max_by_key(|checked| match checked {
-            Checked::Right { .. } => 0,
+        // The most serious result counts: a wrong one, then one that can't be evaluated.
+        let worst = results.max_by_key(|checked| match checked {
+            Checked::Right(_) => 0,
             Checked::Unknown(_) => 1,
             Checked::Wrong(..) | Checked::Counts(..) => 2,
         });
-        let worst = worst.unwrap_or(Checked::Unknown(NO_ANSWER));
-        match (&worst, answers.iter().find(|(_, found, _)| differ(*found, *first))) {
-            (Checked::Right { .. }, Some((other, ..))) => {
-                let words = format!(
-                    "{} and {} still have different values",
-                    self.name_of(answers[0].0),
-                    self.name_of(*other)
-                );
-                Checked::Wrong(*other, Violation::Differs, words)
+        let (Some(worst), Some((node, first, _))) = (worst, responses.first()) else {
+            return Err(error);
+        };
+        let checked = match (&worst, responses.iter().find(|(_, found, _)| differ(*found, *first)))
+        {
+            (Checked::Right(_), Some((other, ..))) => {
+                let (a, b) = (self.name_of(*node), self.name_of(*other));
+                let message = format!("{a} and {b} still have different values");
+                Checked::Wrong(*other, Violation::Differs, message)
             }
             _ => worst,
-        }
+        };
+        Ok((checked, responses.len()))
     }
 
     fn judge_key(&self, node: u16, pool: Pool, key: &str, found: Found) -> Checked {
         let (violation, words) = match (self.history.borrow().judge(pool, key, found), found) {
-            (Judgement::Fine, _) => return Checked::Right { compared: found != Found::Present },
-            (Judgement::Forgotten, _) => return Checked::Unknown(FORGOTTEN),
-            (Judgement::Stale(_), Found::Absent) => {
-                (Violation::Missing, "absent, although its writing was acknowledged")
-            }
-            (Judgement::Stale(_), _) => {
-                (Violation::Outdated, "holds what an acknowledged write or delete had replaced")
-            }
+            (Judgement::Fine, _) => return Checked::Right(found),
+            (Judgement::Forgotten, _) => return Checked::Unknown(UncheckedReason::HistoryLimit),
+            (Judgement::Stale(_), Found::Absent) => (Violation::Missing, "the key is absent"),
+            (Judgement::Stale(_), _) => (Violation::Outdated, "the key has an older value"),
             (Judgement::Foreign(_), _) => {
-                (Violation::Foreign, "holds a value that this run did not write")
+                (Violation::Foreign, "the key has a value that this run did not write")
             }
             (Judgement::Refused, _) => {
-                (Violation::Refused, "holds a value whose write was refused")
+                (Violation::Refused, "the key has a value whose write was refused")
             }
         };
         Checked::Wrong(node, violation, words.to_string())
@@ -293,18 +365,22 @@ impl<T: Transport, C: Clock> Shared<T, C> {
 
     /// Adds the final result of an item.
     fn add(&self, result: &mut ReadBack, item: &Item, checked: Checked) {
-        let is_key = !matches!(item, Item::Counter(..));
         let (node, violation, words) = match checked {
-            Checked::Right { compared } if is_key => {
-                result.present += 1;
-                result.not_compared += u64::from(!compared);
+            Checked::Right(found) => {
+                match item {
+                    Item::Key(..) => {
+                        result.present += 1;
+                        result.not_compared += u64::from(found == Found::Present);
+                        result.values_compared += u64::from(matches!(found, Found::Value(_)));
+                    }
+                    Item::Counter(..) => result.counters_right += 1,
+                    Item::Unstored(..) => {}
+                }
                 return;
             }
-            Checked::Right { .. } => {
-                result.counters_right += 1;
-                return;
+            Checked::Unknown(reason) => {
+                return result.add_unchecked(item, Unchecked::new(reason, 1));
             }
-            Checked::Unknown(why) => return result.unknown(item, why),
             Checked::Wrong(node, violation, words) => {
                 *match violation {
                     Violation::Missing => &mut result.missing,
@@ -328,24 +404,34 @@ impl<T: Transport, C: Clock> Shared<T, C> {
         };
         let (start, _, _) = self.windows.get();
         let (pool, key) = item.key();
-        let op = self.reader(pool).unwrap_or_default() as u8;
-        let at_us = self.clock.now().since(start).0;
-        let key = key.to_string();
-        let finding =
-            Finding { violation, key, op, node, client: None, at_us, stale_us: None, words };
-        self.history.borrow_mut().findings.add(finding);
+        let mut history = self.history.borrow_mut();
+        let acknowledged = match violation {
+            Violation::Refused => None,
+            _ => history.last_acknowledged(pool, key),
+        };
+        history.findings.add(Finding {
+            violation,
+            key: key.to_string(),
+            op: self.protocol.read_back_op(pool).unwrap_or_default() as u8,
+            node,
+            client: None,
+            at_us: self.clock.now().since(start).0,
+            stale_us: None,
+            words,
+            acknowledged,
+            is_allowed: false,
+        });
     }
 
-    /// The operation that reads the keys of a pool.
-    fn reader(&self, pool: Pool) -> Option<usize> {
-        let reads = |o: &Operation| o.kind == Kind::Read && o.key == KeyUse::Known(pool);
-        self.protocol.operations().iter().position(reads)
-    }
-
-    /// Reads a key.
-    async fn look(&self, node: u16, pool: Pool, key: &str) -> Answer {
-        let op = self.reader(pool)?;
-        let (address, base) = self.topology.borrow().first_address(node)?;
+    /// Reads a key at a node.
+    ///
+    /// # Errors
+    /// When there is no valid response.
+    async fn read_key(&self, node: u16, pool: Pool, key: &str) -> Result<ReadResult, String> {
+        let address = self.topology.borrow().first_address(node);
+        let (Some(op), Some((address, base))) = (self.protocol.read_back_op(pool), address) else {
+            return Err(UncheckedReason::NoReadOperation.description().into());
+        };
         let request = self.protocol.request(op, &Choice { key, ..Choice::default() });
         let _permit = self.slots.acquire_onward(address).await;
         let wants_text = |status| self.protocol.wants_text(op, status) || self.reads_value(op);
@@ -356,23 +442,54 @@ impl<T: Transport, C: Clock> Shared<T, C> {
             wants_text: &wants_text,
             follow: false,
         };
-        let reply =
-            within(&self.clock, self.plan.load.timeout, self.transport.send(&call)).await?.ok()?;
-        let outcome = reply.outcome(&self.protocol, op);
-        let text = reply.text.as_deref().filter(|_| outcome == Outcome::Ok);
-        let value = text.and_then(|text| self.value_of(op, key, text));
-        Some((found(outcome, value.as_deref())?, value))
+        let sent = within(&self.clock, self.plan.load.timeout, self.transport.send(&call));
+        let response = sent.await.transpose();
+        if let Ok(Some(reply)) = &response {
+            let outcome = reply.outcome(&self.protocol, op);
+            let text = reply.text.as_deref().filter(|_| outcome == Outcome::Ok);
+            let value = text.and_then(|text| self.value_of(op, key, text));
+            if let Some(found) = found(outcome, value.as_deref()) {
+                return Ok((found, value));
+            }
+        }
+        Err(failure_message(&response))
+    }
+}
+
+/// The reads of one round.
+#[derive(Default)]
+struct RoundCounts {
+    responses: u64,
+    failures: u64,
+}
+
+impl ReadBackProgress {
+    /// The result, with the items that have none. `end` is why the check has ended.
+    fn finish(mut self, items: &[Item], end: UncheckedReason) -> ReadBack {
+        for (item, state) in items.iter().zip(&self.states) {
+            let reason = match state {
+                ItemState::Done => continue,
+                ItemState::Failed(_) => UncheckedReason::Unreadable,
+                ItemState::Unsettled(_) => UncheckedReason::Unconfirmed,
+                ItemState::Unread => end,
+            };
+            let mut unchecked = Unchecked::new(reason, 1);
+            if let (UncheckedReason::Unreadable, Some(error)) = (reason, &self.last_error) {
+                unchecked.why = format!("{}, last with “{error}”", unchecked.why);
+            }
+            self.result.add_unchecked(item, unchecked);
+        }
+        self.result
     }
 }
 
 impl ReadBack {
-    /// Adds an item that could not be checked.
-    fn unknown(&mut self, item: &Item, why: &str) {
-        let list: &mut Vec<Unchecked> = match item {
-            Item::Key(..) | Item::Refused(..) => &mut self.unchecked,
-            Item::Counter(..) => &mut self.counters_unchecked,
-        };
-        unchecked(list, why, 1);
+    fn add_unchecked(&mut self, item: &Item, unchecked: Unchecked) {
+        match item {
+            Item::Key(..) => unchecked.add_to(&mut self.unchecked),
+            Item::Counter(..) => unchecked.add_to(&mut self.counters_unchecked),
+            Item::Unstored(..) => {}
+        }
     }
 }
 
@@ -393,14 +510,15 @@ fn differ(a: Found, b: Found) -> bool {
 /// Compares a counter with the increments of the run.
 fn judge_counter(node: u16, counter: Counter, found: Found, text: Option<&str>) -> Checked {
     let (Some(before), Some(now)) = (counter.before, count_in(found, text)) else {
-        return Checked::Unknown(NO_NUMBER);
+        return Checked::Unknown(UncheckedReason::NotANumber);
     };
     let rose = now.saturating_sub(before);
     let least = i64::try_from(counter.acknowledged).unwrap_or(i64::MAX);
-    let most = least.saturating_add(i64::try_from(counter.open).unwrap_or(i64::MAX));
+    let uncertain = counter.open.saturating_add(counter.inherited);
+    let most = least.saturating_add(i64::try_from(uncertain).unwrap_or(i64::MAX));
     let by = rose - rose.clamp(least, most);
     if by == 0 {
-        return Checked::Right { compared: true };
+        return Checked::Right(found);
     }
     let open = if counter.open > 0 {
         format!(", {} more were sent without an answer", counter.open)

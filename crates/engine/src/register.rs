@@ -47,6 +47,8 @@ pub enum Judgement {
 pub struct Register {
     writes: Vec<Write>,
     forgot: bool,
+    /// Whether a write of a value was acknowledged, and not only deletes.
+    was_stored: bool,
     /// Writes with an unknown outcome were forgotten, so any value is possible.
     lost_track: bool,
     /// Values of refused writes.
@@ -55,7 +57,10 @@ pub struct Register {
 
 #[derive(Clone, Copy, Debug)]
 struct Write {
-    number: u64,
+    number: u32,
+    /// Index of its operation, and the node that acknowledged it.
+    op: u8,
+    node: u16,
     /// The value's hash. `None` for a delete.
     value: Option<u64>,
     begun: Micros,
@@ -63,12 +68,21 @@ struct Write {
     ended: Micros,
 }
 
+/// An acknowledged write or delete.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Acknowledgement {
+    /// Index of its operation.
+    pub op: u8,
+    pub node: u16,
+    pub at: Micros,
+}
+
 const NEVER: Micros = Micros(u64::MAX);
 
 impl Register {
     /// Records the start of a write. `None` as the value is a delete. Returns the change of the
     /// number of remembered writes.
-    pub fn begin(&mut self, number: u64, value: Option<u64>, at: Micros) -> isize {
+    pub fn begin(&mut self, number: u32, op: u8, value: Option<u64>, at: Micros) -> isize {
         let before = self.writes.len();
         if before >= WRITES_MAX {
             self.forget(at, WRITES_MAX / 2);
@@ -77,20 +91,21 @@ impl Register {
                 self.lost_track = true;
             }
         }
-        self.writes.push(Write { number, value, begun: at, ended: NEVER });
+        self.writes.push(Write { number, op, node: 0, value, begun: at, ended: NEVER });
         self.writes.len() as isize - before as isize
     }
 
     /// Records that a write was acknowledged.
-    pub fn acknowledged(&mut self, number: u64, at: Micros) {
+    pub fn acknowledged(&mut self, number: u32, node: u16, at: Micros) {
         // Search from the end, because a write that ends has usually begun recently.
         if let Some(write) = self.writes.iter_mut().rev().find(|w| w.number == number) {
-            write.ended = at;
+            (write.node, write.ended) = (node, at);
+            self.was_stored |= write.value.is_some();
         }
     }
 
     /// Removes a write that certainly did not happen. Returns how many writes were removed.
-    pub fn refused(&mut self, number: u64) -> usize {
+    pub fn refused(&mut self, number: u32) -> usize {
         let place = self.writes.iter().rposition(|w| w.number == number);
         let Some(write) = place.map(|place| self.writes.remove(place)) else { return 0 };
         if let Some(value) = write.value {
@@ -105,6 +120,23 @@ impl Register {
     /// Whether any write was acknowledged. Before that, any value is possible, except refused ones.
     pub fn is_known(&self) -> bool {
         self.forgot || self.writes.iter().any(|w| w.ended != NEVER)
+    }
+
+    /// Whether a value was stored. If not, finding nothing is no evidence that writes are kept.
+    pub fn was_stored(&self) -> bool {
+        self.was_stored
+    }
+
+    /// The write that began last among those that were acknowledged before `before`.
+    pub fn last_acknowledged(&self, before: Micros) -> Option<Acknowledgement> {
+        let write = self.writes.iter().filter(|w| w.ended < before).max_by_key(|w| w.begun)?;
+        Some(Acknowledgement { op: write.op, node: write.node, at: write.ended })
+    }
+
+    /// The values of the writes that began at `since` or later, and whose outcome is unknown.
+    /// `None` is a delete.
+    pub fn unacknowledged(&self, since: Micros) -> impl Iterator<Item = Option<u64>> {
+        self.writes.iter().filter(move |w| w.ended == NEVER && w.begun >= since).map(|w| w.value)
     }
 
     /// Whether a write was refused.
@@ -175,9 +207,9 @@ mod tests {
     fn register(writes: &[(Option<u64>, u64, Option<u64>)]) -> Register {
         let mut register = Register::default();
         for (number, (value, begun, ended)) in (0..).zip(writes) {
-            register.begin(number, *value, Micros(*begun));
+            register.begin(number, 0, *value, Micros(*begun));
             if let Some(ended) = ended {
-                register.acknowledged(number, Micros(*ended));
+                register.acknowledged(number, 0, Micros(*ended));
             }
         }
         register
@@ -244,15 +276,15 @@ mod tests {
     #[test]
     fn writes_without_an_answer_have_a_bound_and_refused_values_are_known() {
         let mut r = register(&[(Some(1), 1, Some(2))]);
-        r.begin(9, Some(2), Micros(3));
+        r.begin(9, 0, Some(2), Micros(3));
         r.refused(9);
         assert_eq!(r.judge(B, Micros(50)), Judgement::Refused);
         for i in 10..5_000 {
-            r.begin(i, Some(i), Micros(i));
+            r.begin(i, 0, Some(i.into()), Micros(i.into()));
         }
         assert!(r.writes.len() <= WRITES_MAX);
-        r.begin(9_000, Some(3), Micros(9_000));
-        r.acknowledged(9_000, Micros(9_001));
+        r.begin(9_000, 0, Some(3), Micros(9_000));
+        r.acknowledged(9_000, 0, Micros(9_001));
         assert_eq!(r.judge(A, Micros(9_500)), Judgement::Forgotten);
     }
 
@@ -261,8 +293,8 @@ mod tests {
         let mut r = Register::default();
         let mut kept = 0;
         for i in 0..3_000_u64 {
-            kept += r.begin(i, Some(i), Micros(10 * i));
-            r.acknowledged(i, Micros(10 * i + 5));
+            kept += r.begin(i as u32, 0, Some(i), Micros(10 * i));
+            r.acknowledged(i as u32, 0, Micros(10 * i + 5));
         }
         assert!(r.writes.len() <= WRITES_MAX && kept == r.writes.len() as isize);
         let end = Micros(100_000);

@@ -2,8 +2,9 @@
 
 use super::choice::{Chosen, pool_of};
 use super::environment::{Clock, Reply, Transport};
-use super::history::{Begun, Read, UNIQUE_FROM, found};
+use super::history::{Begun, Read, found};
 use super::shared::Shared;
+use fwit_model::plan::MIN_UNIQUE_VALUE_BYTES;
 use fwit_model::protocol::{KeyUse, Kind, Pool};
 use fwit_quantities::sample::{Outcome, Sample};
 
@@ -22,7 +23,9 @@ impl<T: Transport, C: Clock> Shared<T, C> {
             let pool = pool_of(operation.key).unwrap_or(Pool::None);
             operation.kind == Kind::Read && pool != Pool::None
         });
-        reads && !self.protocol.has_value(op) && self.plan.keys.value_bytes >= UNIQUE_FROM
+        reads
+            && !self.protocol.has_value(op)
+            && self.plan.keys.value_bytes >= MIN_UNIQUE_VALUE_BYTES
     }
 
     /// The value in a successful response to a read of a key.
@@ -58,13 +61,15 @@ impl<T: Transport, C: Clock> Shared<T, C> {
         // These responses are not real refusals: the write may have happened.
         let open = reply.is_some_and(|r| r.too_long || r.status == 408);
         let ended = if open { Outcome::Timeout } else { outcome };
-        history.ended(operation, &chosen.key, begun, ended, sample.done);
+        history.ended(operation, &chosen.key, begun, ended, node, sample.done);
         let found = reply.and_then(|_| found(outcome, value.as_deref()));
         let (start, _, _) = self.windows.get();
+        let leader = self.roles.borrow().established_leader();
         let read = Read {
             op: sample.op,
             node,
             leads: self.roles.borrow().leader() == Some(node),
+            is_new_leader: leader.is_some_and(|(_, established)| sample.issued < established),
             client: sample.client,
             key: &chosen.key,
             began: sample.issued,

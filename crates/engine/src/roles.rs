@@ -9,6 +9,8 @@ const GAP_LEAST: Micros = Micros(250_000);
 /// A node is not considered silent until this time after its last response, plus the time that its
 /// responses take.
 const HEARD_WITHIN: Micros = Micros(1_000_000);
+/// A new leader may need this long to apply the writes of the previous one.
+const NEW_LEADER_GRACE: Micros = Micros(4_000_000);
 /// Most pauses that are kept. If there are more, the longest ones are kept.
 const GAPS_MAX: usize = 500;
 
@@ -97,10 +99,14 @@ impl Roles {
         let (leader, term) = best.map_or((None, None), |w| (w.leader, w.term));
         self.now = (leader, term);
         let full = self.spans.len() >= SPANS_MAX;
+        // Every election starts a new term. If a new leader was first reported with the previous
+        // leader's term, a higher term corrects that report, and is no second election.
+        let previous = self.spans.iter().rev().skip(1).find(|span| span.leader.is_some());
+        let old_term = previous.filter(|span| span.leader != leader).and_then(|span| span.term);
         match self.spans.last_mut() {
             Some(span) if span.leader == leader && (span.term == term || leader.is_none()) => {}
-            // If only the term was unknown, it is still the same leader.
-            Some(span) if span.leader == leader && span.term.is_none() => span.term = term,
+            // If only the term was unknown or outdated, it is still the same leader.
+            Some(span) if span.leader == leader && span.term <= old_term => span.term = term,
             _ if full => self.forgotten += 1,
             _ => self.spans.push(Span { from: now, leader, term }),
         }
@@ -135,6 +141,14 @@ impl Roles {
     /// The last known leader, and since when it has led without interruption.
     pub fn leads_since(&self) -> Option<(u16, Micros)> {
         self.spans.last().and_then(|span| Some((span.leader?, span.from)))
+    }
+
+    /// The last known leader, and from when its reads must return the newest value. A node that
+    /// has led since the load began has acknowledged all writes of the run itself.
+    pub fn established_leader(&self) -> Option<(u16, Micros)> {
+        let span = self.spans.last()?;
+        let catch_up = if self.spans.len() == 1 { Micros::ZERO } else { NEW_LEADER_GRACE };
+        Some((span.leader?, span.from + catch_up))
     }
 
     /// Who led when, in order. Each span lasts until the next one begins.
@@ -324,5 +338,25 @@ mod tests {
         }
         assert!(roles.spans().len() == SPANS_MAX && roles.forgotten > 0);
         assert_eq!(roles.gaps.len(), GAPS_MAX);
+    }
+
+    #[test]
+    fn a_new_leader_is_established_after_four_seconds() {
+        let mut roles = Roles::default();
+        roles.leader_reported(0, Some(0), Some(1), Micros(5));
+        roles.begin(Micros(10));
+        assert_eq!(roles.established_leader(), Some((0, Micros(10))));
+        roles.leader_reported(1, Some(1), Some(2), Micros(2_000_000));
+        assert_eq!(roles.established_leader(), Some((1, Micros(6_000_000))));
+    }
+
+    #[test]
+    fn a_term_that_is_reported_late_is_no_second_election() {
+        let mut roles = Roles::default();
+        for (at, (leader, term)) in (0..).zip([(0, 2), (1, 2), (1, 3), (1, 4)]) {
+            roles.leader_reported(0, Some(leader), Some(term), Micros(at));
+        }
+        let spans: Vec<_> = roles.spans().iter().map(|span| (span.leader, span.term)).collect();
+        assert_eq!(spans, [(Some(0), Some(2)), (Some(1), Some(3)), (Some(1), Some(4))]);
     }
 }

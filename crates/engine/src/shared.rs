@@ -7,7 +7,7 @@ use std::sync::Arc;
 use super::environment::{Clock, Transport};
 use super::events::Ledger;
 use super::failover::Absent;
-use super::faults::OpenFault;
+use super::faults::{OpenFault, planned_faults};
 use super::history::History;
 use super::instrument::Instrument;
 use super::leader::LeaderFinder;
@@ -23,6 +23,7 @@ use fwit_model::plan::{BaseUrl, Model, Plan};
 use fwit_model::protocol::Protocol;
 use fwit_quantities::sample::HttpVersion;
 use fwit_quantities::units::Micros;
+use fwit_run::faults::FaultResult;
 use fwit_stats::errors::ErrorKey;
 
 /// Slots of an address with HTTP/2 or HTTP/3. Browsers assume a limit of 100 streams until the
@@ -75,6 +76,8 @@ pub struct Shared<T, C> {
     pub timeline: RefCell<Timeline>,
     /// Faults that must be undone.
     pub open_faults: RefCell<Vec<OpenFault>>,
+    /// Whether each fault was injected and undone.
+    pub fault_results: RefCell<Vec<FaultResult>>,
     /// The number of the next fault.
     pub next_fault: Cell<u64>,
     /// What the user is asked to do. `None` if it is done.
@@ -117,7 +120,7 @@ impl<T: Transport, C: Clock> Shared<T, C> {
             topology: RefCell::new(topology),
             trust: RefCell::new(Trust::new(&plan.cluster, stays)),
             slots,
-            ledger: RefCell::new(Ledger::new(0, plan.subscribers)),
+            ledger: RefCell::new(Ledger::new(0, plan.subscribers, plan.load.timeout)),
             history: RefCell::new(History::new(plan.verify, resends, plan.keys.value_bytes)),
             absent: Absent::default(),
             leader: LeaderFinder::default(),
@@ -130,6 +133,7 @@ impl<T: Transport, C: Clock> Shared<T, C> {
             parking: Parking::default(),
             timeline: RefCell::default(),
             open_faults: RefCell::default(),
+            fault_results: RefCell::new(planned_faults(&plan)),
             next_fault: Cell::default(),
             asked: RefCell::default(),
             level: Cell::default(),
@@ -139,7 +143,8 @@ impl<T: Transport, C: Clock> Shared<T, C> {
             windows: Cell::default(),
             plan,
         };
-        shared.ledger.replace(Ledger::new(shared.capacity(), shared.plan.subscribers));
+        let Plan { subscribers, load, .. } = &shared.plan;
+        shared.ledger.replace(Ledger::new(shared.capacity(), *subscribers, load.timeout));
         shared.begin();
         shared
     }

@@ -3,6 +3,8 @@
 
 use fwit_run::verification::{KEPT_MAX, Unchecked, Violation};
 
+use crate::register::Acknowledgement;
+
 /// A violation that was found.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
@@ -21,6 +23,10 @@ pub struct Finding {
     pub stale_us: Option<u64>,
     /// The found and the expected value, as text.
     pub words: String,
+    /// The write or delete that the result contradicts.
+    pub acknowledged: Option<Acknowledgement>,
+    /// Whether it is a stale read that the protocol allows.
+    pub is_allowed: bool,
 }
 
 /// The findings that are kept: the first of each kind.
@@ -32,7 +38,9 @@ pub struct Findings {
 impl Findings {
     /// Adds a finding, unless there are [`KEPT_MAX`] of its kind.
     pub fn add(&mut self, finding: Finding) {
-        if self.list.iter().filter(|f| f.violation == finding.violation).count() < KEPT_MAX {
+        // Allowed stale reads must not displace those that fail the run.
+        let kind = |f: &Finding| (f.violation, f.is_allowed);
+        if self.list.iter().filter(|f| kind(f) == kind(&finding)).count() < KEPT_MAX {
             self.list.push(finding);
         }
     }
@@ -59,6 +67,8 @@ pub struct Reads {
     pub stale: u64,
     /// Stale reads for which the protocol promises the newest value.
     pub broken: u64,
+    /// Stale reads of a value that this run did not write. It may be from before the run.
+    pub stale_foreign: u64,
     /// Reads that found a value that this run did not write, although it had written the key.
     pub foreign: u64,
     /// Reads that found a value whose write the cluster had refused.
@@ -90,6 +100,10 @@ pub struct ReadBack {
     pub differs: u64,
     /// Of `present`, keys that exist, but whose values were not compared.
     pub not_compared: u64,
+    /// Keys whose value was compared with the writes.
+    pub values_compared: u64,
+    /// Keys that were read at several nodes.
+    pub compared_across_nodes: u64,
     /// Keys that could not be checked.
     pub unchecked: Vec<Unchecked>,
     /// Counters with a right value.
@@ -104,15 +118,4 @@ pub struct ReadBack {
     pub increments_extra: u64,
     /// Counters that could not be checked.
     pub counters_unchecked: Vec<Unchecked>,
-}
-
-/// Adds `count` items that could not be checked.
-pub(crate) fn unchecked(list: &mut Vec<Unchecked>, why: &str, count: u64) {
-    if count == 0 {
-        return;
-    }
-    match list.iter_mut().find(|u| u.why == why) {
-        Some(place) => place.count += count,
-        None => list.push(Unchecked { why: why.to_string(), count }),
-    }
 }

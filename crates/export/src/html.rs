@@ -11,7 +11,7 @@ use fwit_chart::{sign, svg};
 use fwit_model::json;
 use fwit_model::secret::without_secrets;
 use fwit_present::document::html::{self, element, esc};
-use fwit_present::document::{Block, Document, Picture, Table, Tone};
+use fwit_present::document::{Block, Document, Picture, Table};
 use fwit_run::wire::RunFile;
 use std::io::Write as _;
 
@@ -93,7 +93,7 @@ impl Writer {
             Block::Note(note) => match self.blocks(&note.reasons) {
                 reasons if reasons.is_empty() => html::leaf(block) + "\n",
                 reasons => {
-                    let open = if note.tone == Tone::Bad { " open" } else { "" };
+                    let open = if note.shows_reasons() { " open" } else { "" };
                     let attributes = format!(" class=\"{}\"{open}", html::note_class(note));
                     fold(&attributes, &html::note_line(note), &reasons)
                 }

@@ -1,7 +1,7 @@
 //! Writes a document as Markdown, for a pull request or a chat. Tables use the syntax of GitHub and
 //! GitLab.
 
-use fwit_present::document::{Block, Cell, Document, Style, Table, Tone};
+use fwit_present::document::{Block, Cell, CheckStatus, Document, Style, Table, Tone};
 
 /// Longer texts are cut, characters.
 const TEXT_MAX: usize = 2_000;
@@ -21,7 +21,11 @@ pub fn markdown(document: &Document) -> String {
 }
 
 fn blocks(blocks: &[Block]) -> String {
-    let texts = blocks.iter().filter(|block| !block.is_empty()).map(block);
+    // Consecutive checks are one list.
+    let groups = blocks.chunk_by(|a, b| matches!((a, b), (Block::Check(..), Block::Check(..))));
+    let texts = groups.map(|group| {
+        group.iter().filter(|block| !block.is_empty()).map(block).collect::<Vec<_>>().join("\n")
+    });
     texts.filter(|text| !text.is_empty()).map(|text| text.trim_end().to_owned() + "\n\n").collect()
 }
 
@@ -32,9 +36,8 @@ fn block(block: &Block) -> String {
             format!("**{}**", escaped(text))
         }
         Block::Text(_, text) => escaped(text),
-        Block::Check(Some(true), text) => format!("- holds: {}", escaped(text)),
-        Block::Check(Some(false), text) => format!("- **failed**: {}", escaped(text)),
-        Block::Check(None, text) => format!("- not known: {}", escaped(text)),
+        Block::Check(CheckStatus::Failed, text) => format!("- **failed**: {}", escaped(text)),
+        Block::Check(status, text) => format!("- {}: {}", status.label(), escaped(text)),
         Block::Note(note) => {
             let line = match (note.word, escaped(&note.line)) {
                 ("", line) if note.tone == Tone::Bad => format!("**{line}**"),

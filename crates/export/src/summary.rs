@@ -24,6 +24,7 @@ pub(crate) fn csv(run: &RunView) -> Result<String, ExportError> {
     header.extend(PERCENTILES.map(|p| format!("{}_us", column(p))));
     header.extend(["max_us", "lower_bounds", "uncertain"].map(String::from));
     header.extend(later.iter().map(|o| o.name().to_string()));
+    header.extend(["events_delivered", "events_lost"].map(String::from));
     let header: Vec<&str> = header.iter().map(String::as_str).collect();
     let all = std::iter::once(("run", &run.total));
     let rows = all
@@ -78,6 +79,10 @@ fn record(run: &RunView, scope: &str, row: &Row, measure: Measure) -> Vec<String
     out.push(bounds.join(" "));
     out.push(names(&|_, p| shown(p, summary.samples()) == Shown::Greyed).join(" "));
     out.extend(later.iter().map(|o| row.count(*o).to_string()));
+    let events = &run.subscribers;
+    let has_events = row.op.is_none() && row.node.is_none() && !events.list.is_empty();
+    let cell = |count: u64| if has_events { count.to_string() } else { String::new() };
+    out.extend([events.delivered(), events.lost()].map(cell));
     out
 }
 

@@ -50,6 +50,9 @@ fn its_numbers_are_those_of_the_page() {
                 wanted
                     .push(format!("{sign}{}", cell.text).replace('<', "&lt;").replace('>', "&gt;"));
             }
+            // This run has “not found” responses, but no conflicts.
+            let not_found = row.count(fwit_quantities::sample::Outcome::NotFound);
+            wanted.insert(wanted.len() - 1, fwit_present::figure::count(not_found));
             assert!(found.contains(&wanted), "{measure:?}: {wanted:?}");
         }
     }
@@ -87,6 +90,7 @@ fn verdicts_come_before_numbers() {
         pass: Some(false),
         stopped: false,
     }];
+    view.checks = view.thresholds.iter().map(fwit_report::checks::threshold_check).collect();
     view.warnings = vec!["The counts do not add up.".into()];
     let html = export(Form::Report, &file, &view, &Choice::default()).unwrap().text;
     let tiles = html.find("<dl class=\"tiles\">").unwrap();
@@ -189,4 +193,29 @@ fn ten_minutes_fit_a_mail() {
     let (html, view) = report(&simulated::file(600.0));
     assert!(view.seconds.len() >= 600 && view.total.issued > 50_000);
     assert!(html.len() < 2_000_000, "{} bytes", html.len());
+}
+
+#[test]
+fn no_export_has_control_characters_of_names() {
+    let text = serde_json::to_string(&simulated::file(5.0)).unwrap();
+    let mut file: fwit_run::wire::RunFile =
+        serde_json::from_str(&text.replace("\"set\"", "\"set\\u001b]0;x\\u0007\"")).unwrap();
+    file.name = "a\u{1b}[31m\u{9b}".into();
+    let view = summary::view(&file);
+    for form in Form::ALL {
+        let text = export(form, &file, &view, &Choice::default()).unwrap().text;
+        assert!(!text.contains(['\u{1b}', '\u{7}', '\u{9b}']), "{form:?}");
+    }
+}
+
+#[test]
+fn refused_values_have_a_column() {
+    let mut file = simulated::file(5.0);
+    let reads =
+        fwit_run::verification::ReadsFile { checked: 40, refused: 37, ..Default::default() };
+    file.verification.get_or_insert_default().reads = vec![reads];
+    let found = rows(&report(&file).0);
+    let header = found.iter().position(|row| row.contains(&"refused value".into())).unwrap();
+    let column = found[header].iter().position(|name| name == "refused value").unwrap();
+    assert_eq!(found[header + 1][column], "37");
 }

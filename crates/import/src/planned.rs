@@ -80,9 +80,7 @@ impl Planned {
         // A summary has its own results of thresholds.
         if run.thresholds.is_empty() {
             let view = summary::view(run);
-            let health = run.health.verdict;
-            let seconds = run.window.measured_s;
-            let judged = |t| threshold::check(t, &view.total, &view.by_op, health, seconds);
+            let judged = |t| threshold::check(t, (&view).into());
             run.thresholds = plan.thresholds.iter().map(judged).collect();
         }
     }

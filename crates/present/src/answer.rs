@@ -65,7 +65,9 @@ pub fn answer(run: &RunView) -> Answer {
     let (cause, near_reads) = slow_node.map(|text| (text, false)).or_else(leader).unzip();
     let speed = shifted.or_else(|| speed(run)).unwrap_or_else(|| crate::sentence::outcome(run));
     let headline = failing(run).into_iter().chain([speed]).collect::<Vec<_>>().join(" ");
-    if let Some(fault) = crate::happened::fault(run) {
+    // The effect of a fault that was not injected would be chance.
+    let is_injected = run.faults.iter().all(|fault| fault.failed == 0);
+    if let Some(fault) = crate::happened::fault(run).filter(|_| is_injected) {
         // A new leader explains why the medians before and after differ.
         let elections = run.leadership.iter().flat_map(|leadership| leadership.elections());
         let last = elections.last().map(|last| format!(" {}.", crate::happened::outcome(&last)));
@@ -405,7 +407,7 @@ mod tests {
         assert_eq!(
             answer(&run).headline,
             "After “kill n1” at 0:12, no write was acknowledged for 1.20 s, and throughput \
-             recovered in 3.00 s. This was the worst of 2 faults."
+             recovered in about 3 s. This was the worst of 2 faults."
         );
     }
 }

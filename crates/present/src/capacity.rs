@@ -180,6 +180,7 @@ mod tests {
     #[test]
     fn each_end_has_its_sentence() {
         let mut capacity = Capacity {
+            skipped_checks: Vec::new(),
             limit: "cluster.p99 < 200ms".into(),
             at_most_per_s: 5_000.0,
             found: Found::Between,

@@ -314,11 +314,11 @@ pub fn decision(view: &ExperimentView, c: &ComparisonFile) -> Option<&'static st
     };
     let b = sticky(c.variant as usize).filter(|b| sticky(0) == Some(!b))?;
     // Whether sticking to the leader is faster.
-    let faster = |name: &str| {
-        let found = c.primaries.iter().find(|m| m.name == name && m.verdict.is_difference());
+    let faster = |id: &str| {
+        let found = c.primaries.iter().find(|m| m.id == id && m.verdict.is_difference());
         found.map(|m| m.improves == b)
     };
-    match (faster("read p50"), faster("write p50")) {
+    match (faster("read.p50"), faster("write.p50")) {
         (Some(false), Some(true) | None) => {
             Some("Send reads to a nearby node, and writes to the leader.")
         }
@@ -390,6 +390,7 @@ mod tests {
         };
         let variant = |name: &str| VariantView { name: name.into(), changes: vec![], run: None };
         ExperimentView {
+            checks: Vec::new(),
             id: "x".into(),
             name: "x".into(),
             labels: fwit_run::labels::Labels::default(),

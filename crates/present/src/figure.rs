@@ -15,10 +15,7 @@ pub fn count(n: u64) -> String {
     grouped(i64::try_from(n).unwrap_or(i64::MAX))
 }
 
-/// A count with its noun: `1 request`, `2 requests`.
-pub fn counted(n: u64, noun: &str) -> String {
-    format!("{} {noun}{}", count(n), if n == 1 { "" } else { "s" })
-}
+pub use fwit_run::counted::counted;
 
 /// A share (0 to 1) in percent.
 pub fn percent(share: f64) -> String {

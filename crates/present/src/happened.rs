@@ -36,7 +36,7 @@ pub(crate) fn fault(run: &RunView) -> Option<String> {
     let throughput = match worst.recovery {
         Recovery::Unknown => None,
         Recovery::Undisturbed => writes.is_none().then(|| "throughput stayed above 90 %".into()),
-        Recovery::After(s) => Some(format!("throughput recovered in {}", length(s))),
+        Recovery::After(s) => Some(format!("throughput recovered in {}", rough_length(s))),
         Recovery::Never => Some("throughput did not recover by the end".into()),
     };
     let effects: Vec<String> = writes.into_iter().chain(throughput).collect();
@@ -142,7 +142,9 @@ fn election(e: &Election) -> String {
     }
     cost.extend(e.no_writes_s.map(|s| format!("no acknowledged write for {}", length(s))));
     let cost = if cost.is_empty() { String::new() } else { format!(": {}", cost.join(", ")) };
-    format!("At {} {to}{term}{cost}.", at(e.at_s))
+    // A new leader takes over at the end of the time without one.
+    let at_s = if e.to.is_some() { e.at_s + e.no_leader_s } else { e.at_s };
+    format!("At {} {to}{term}{cost}.", at(at_s))
 }
 
 /// The cost of redirects. `None` if there were no redirects.
@@ -175,6 +177,11 @@ fn length(s: f64) -> String {
     Micros((s.max(0.0) * 1e6) as u64).to_string()
 }
 
+/// A duration that was measured in whole seconds.
+fn rough_length(s: f64) -> String {
+    format!("about {:.0} s", s.max(1.0))
+}
+
 /// The time of an episode: `0:08 to 0:11`.
 pub fn time(e: &Episode) -> String {
     if e.until_s - e.at_s < 0.5 {
@@ -203,7 +210,7 @@ pub fn recovery(e: &Episode) -> String {
     match e.recovery {
         Recovery::Unknown => "–".into(),
         Recovery::Undisturbed => "no dip below 90 %".into(),
-        Recovery::After(s) => format!("after {}", length(s)),
+        Recovery::After(s) => format!("after {}", rough_length(s)),
         Recovery::Never => "not by the end".into(),
     }
 }
@@ -251,7 +258,7 @@ mod tests {
             leadership(&l),
             [
                 "n1 led first, then n2 (terms 1 to 2); for 2.50 s no node said that it leads.",
-                "At 0:10 n2 took over from n1, term 2: no leader seen for 2.50 s, no acknowledged \
+                "At 0:12 n2 took over from n1, term 2: no leader seen for 2.50 s, no acknowledged \
                  write for 3.00 s.",
                 "No write was acknowledged for 2.00 s from 0:40 on.",
             ]
@@ -271,6 +278,6 @@ mod tests {
         let mut e = Episode { at_s: 8.0, until_s: 11.0, ..Episode::default() };
         assert_eq!((time(&e).as_str(), recovery(&e).as_str()), ("0:08 to 0:11", "–"));
         e.recovery = Recovery::After(3.5);
-        assert_eq!(recovery(&e), "after 3.50 s");
+        assert_eq!(recovery(&e), "after about 4 s");
     }
 }

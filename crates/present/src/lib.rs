@@ -16,6 +16,7 @@ pub mod browsers;
 pub mod capacity;
 pub mod change;
 pub mod charts;
+pub mod checks;
 pub mod clients;
 pub mod compared_runs;
 pub mod contradiction;

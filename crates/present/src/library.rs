@@ -10,7 +10,7 @@ use fwit_run::labels::Labels;
 use fwit_run::moment::rfc3339;
 
 /// Version of the card's format. Cards of other versions are created again from their runs.
-pub const CARD_VERSION: u32 = 6;
+pub const CARD_VERSION: u32 = 7;
 
 /// The kind of file that a card describes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -104,6 +104,7 @@ impl Card {
             let enough = shown(p, cluster.samples()) != Shown::Hidden && cluster.has(i);
             enough.then(|| cluster.at_us[i])
         };
+        let problems = view.checks.iter().filter(|check| check.is_problem()).count();
         let card = Card {
             kind: CardKind::Run,
             about: String::new(),
@@ -125,12 +126,12 @@ impl Card {
             intervals: intervals(view),
             errors: view.total.errors(),
             error_share: view.total.error_share(),
-            doubts: u32::try_from(view.health.signs.len() + view.headlines.len())
+            doubts: u32::try_from(view.health.signs.len() + view.headlines.len().max(problems))
                 .unwrap_or(u32::MAX),
             bytes,
             tool: view.source.as_ref().map(|s| s.tool.clone()).unwrap_or_default(),
             setting: setting_key(&view.plan),
-            plan: fwit_model::json::write(&view.plan),
+            plan: fwit_model::json::write(&view.plan.with_defaults()),
             until: String::new(),
             labels: view.labels.clone(),
             words: words_of(&view.plan),

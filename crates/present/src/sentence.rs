@@ -8,9 +8,9 @@ use fwit_quantities::units::{Micros, three_digits};
 use fwit_report::run::needs;
 use fwit_report::run::view::{
     Annotation, Calibration, Disturbance, Ended, HealthFile, HealthVerdict, Live, Phase, RunView,
-    Shown, ThresholdResult, shown,
+    Shown, shown,
 };
-use fwit_run::verdict::TOO_SHORT;
+use fwit_run::warning::WarningKind;
 
 /// Asks whether to send the API key to these origins, where the nodes report a leader. Returns the
 /// question, and the label of the button that allows it.
@@ -193,9 +193,9 @@ pub fn verdict(verdict: HealthVerdict, simulated: bool) -> (&'static str, &'stat
 
 /// The health of a measurement in one line: its word, and the first reason.
 pub fn verdict_line(health: &HealthFile, simulated: bool) -> (&'static str, String) {
-    let short = health.hints.iter().find(|hint| *hint == TOO_SHORT);
+    let short = health.warnings.iter().find(|warning| warning.kind == WarningKind::TooShort);
     if let (HealthVerdict::Healthy, Some(hint)) = (health.verdict, short) {
-        return ("Too short.", hint.clone());
+        return ("Too short.", hint.text.clone());
     }
     let (word, meaning) = match health.verdict {
         // Several warnings give this verdict too, although none of them limits the load.
@@ -282,24 +282,6 @@ pub fn marked(annotations: &[Annotation]) -> Option<String> {
     (!list.is_empty()).then(|| format!("Marked in the charts: {}.", list.join("; ")))
 }
 
-/// Whether a threshold failed, and the number of thresholds that were met. `None` if there are no
-/// thresholds.
-pub fn thresholds(list: &[ThresholdResult]) -> Option<(bool, String)> {
-    let failed = list.iter().filter(|t| t.pass == Some(false)).count();
-    let unknown = list.iter().filter(|t| t.pass.is_none()).count();
-    let mut text = match failed {
-        _ if list.is_empty() => return None,
-        0 if unknown == list.len() => "The thresholds cannot be judged.".to_string(),
-        0 if list.len() == 1 => "The threshold holds.".to_string(),
-        0 => format!("All {} thresholds hold.", list.len() - unknown),
-        n => format!("{n} of {} failed.", plural(list.len() as u32, "threshold", "thresholds")),
-    };
-    if unknown > 0 && unknown < list.len() {
-        text.push_str(&format!(" {unknown} cannot be judged: too few requests."));
-    }
-    Some((failed > 0, text))
-}
-
 /// The state of a running test for screen readers: short, and rarely changing.
 pub fn progress(live: &Live) -> String {
     let done =
@@ -349,7 +331,10 @@ pub fn outcome(view: &RunView) -> String {
         1 => "1 answer".to_string(),
         n => format!("{} answers", super::figure::count(n)),
     };
-    format!("{found}{answers}{rate}{latency}; {errors}.")
+    format!(
+        "{found}{answers}{rate}{latency}; {errors}{}.",
+        crate::table::other_outcomes(&view.total)
+    )
 }
 
 #[cfg(test)]

@@ -1,33 +1,31 @@
 //! What subscribers received, in words. Delivery is only called complete if that is proved.
 
-use fwit_report::run::view::SubscribersFile;
+use fwit_report::run::view::{Kind, RunView, SubscribersFile};
 
+use super::document::Tone;
 use super::figure::{count, percentile_cell};
-use super::verification::Sign;
 
-/// The result in a few words.
-pub fn badge(v: &SubscribersFile) -> (String, Sign) {
-    let sum = |count_of: fn(&fwit_report::run::view::SubscriberFile) -> u64| -> u64 {
-        v.list.iter().map(count_of).sum()
-    };
-    let lost = sum(|s| s.lost);
-    if lost > 0 {
-        let missed = sum(|s| s.missed);
-        let sign = if missed == lost { Sign::Doubt } else { Sign::Bad };
-        (format!("{} events lost", count(lost)), sign)
-    } else if v.published == 0 || v.list.iter().any(|s| s.received == 0) {
-        ("not tested".into(), Sign::Doubt)
-    } else if sum(|s| s.duplicates) > 0 {
-        ("no event lost, some twice".into(), Sign::Doubt)
-    } else {
-        ("no event lost".into(), Sign::Good)
+/// The delivered and the lost events in one line. `None` without subscribers, or if the run
+/// publishes nothing.
+pub fn summary(run: &RunView) -> Option<(Tone, String)> {
+    let events = &run.subscribers;
+    let publishes = run.ops.iter().any(|(_, kind)| *kind == Kind::Publish);
+    if run.source.is_some() || events.list.is_empty() || !publishes {
+        return None;
     }
+    let (delivered, lost) = (events.delivered(), events.lost());
+    let unconnected = events.list.iter().filter(|s| !s.has_connected()).count();
+    let tone = if lost > 0 || delivered == 0 || unconnected > 0 { Tone::Warn } else { Tone::Plain };
+    let mut line = format!("Events: {} delivered, {} lost.", count(delivered), count(lost));
+    if unconnected > 0 {
+        line += &format!(" {unconnected} of {} subscribers never connected.", events.list.len());
+    }
+    Some((tone, line))
 }
 
 /// Received and lost events, and their latency; one sentence each.
 pub fn sentences(v: &SubscribersFile) -> Vec<String> {
-    let lost: u64 = v.list.iter().map(|s| s.lost).sum();
-    let received: u64 = v.list.iter().map(|s| s.received).sum();
+    let (received, lost) = (v.delivered(), v.lost());
     let missed: u64 = v.list.iter().map(|s| s.missed).sum();
     let away = v.list.iter().filter(|s| s.disconnects > 0).count();
     let deaf = v.list.iter().filter(|s| s.received == 0).count();
@@ -98,14 +96,12 @@ mod tests {
     fn zero_loss_is_said_only_where_it_was_proved() {
         let good = SubscriberFile { received: 900, ..SubscriberFile::default() };
         let v = view(vec![good.clone(), good.clone()], 900);
-        assert_eq!(badge(&v), ("no event lost".into(), Sign::Good));
         assert_eq!(
             sentences(&v),
             ["No event was lost: of 900 acknowledged events, all that were published while each \
               of the 2 subscribers listened were delivered (1800 deliveries)."]
         );
         let nothing = view(vec![SubscriberFile::default()], 900);
-        assert_eq!(badge(&nothing), ("not tested".into(), Sign::Doubt));
         assert!(sentences(&nothing)[0].ends_with("so loss can't be checked."));
         assert!(sentences(&view(vec![good], 0))[0].starts_with("No event was acknowledged"));
     }
@@ -121,7 +117,6 @@ mod tests {
             ..SubscriberFile::default()
         };
         let v = view(vec![s], 100);
-        assert_eq!(badge(&v), ("10 events lost".into(), Sign::Doubt));
         assert_eq!(
             sentences(&v),
             [

@@ -79,6 +79,15 @@ pub fn failures(row: &Row) -> String {
     format!("{}: {}", figure::percent(row.error_share()), outcomes(row))
 }
 
+/// `; not found 3, conflict 2`, to append to the errors. These responses are not errors, but many
+/// of them show that the load does not do what it should.
+pub fn other_outcomes(row: &Row) -> String {
+    let some = [Outcome::NotFound, Outcome::Conflict].into_iter().filter(|o| row.count(*o) > 0);
+    let parts: Vec<_> =
+        some.map(|o| format!("{} {}", o.label(), figure::count(row.count(o)))).collect();
+    if parts.is_empty() { String::new() } else { format!("; {}", parts.join(", ")) }
+}
+
 /// The failed requests by outcome: `timeout 3, network 2`.
 pub fn outcomes(row: &Row) -> String {
     let failed = Outcome::ALL.into_iter().filter(|o| o.is_error() && row.count(*o) > 0);

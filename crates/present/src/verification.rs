@@ -18,47 +18,6 @@ pub enum Sign {
     Bad,
 }
 
-/// The overall result in a few words.
-pub fn badge(v: &Verification) -> (&'static str, Sign) {
-    if v.lost() > 0 {
-        ("acknowledged writes were lost", Sign::Bad)
-    } else if v.linearizable.as_ref().is_some_and(|l| l.broken > 0) {
-        ("not linearizable", Sign::Bad)
-    } else if v.refused() > 0 {
-        ("refused writes took effect", Sign::Bad)
-    } else if v.differs > 0 {
-        ("nodes have different values", Sign::Bad)
-    } else if v.counters.extra > 0 {
-        ("increments were made twice", Sign::Bad)
-    } else if v.broken() > 0 {
-        ("reads missed acknowledged writes", Sign::Bad)
-    } else if v.stale() > 0 {
-        ("nothing lost, but stale reads", Sign::Doubt)
-    } else if v.foreign > 0 {
-        ("values that this run did not write", Sign::Bad)
-    } else if v.unchecked > 0 || !v.counters.unchecked.is_empty() {
-        ("not all could be checked", Sign::Doubt)
-    } else if v.present + v.counters.right == 0 {
-        ("nothing was written", Sign::Doubt)
-    } else if v.not_compared > 0 {
-        ("no key lost, values not compared", Sign::Doubt)
-    } else {
-        ("nothing lost", Sign::Good)
-    }
-}
-
-/// The first sentence of a result, if the cluster broke a guarantee.
-pub fn answer(v: &Verification) -> Option<String> {
-    v.headlines().next()?;
-    Some(if v.lost() > 0 {
-        "The cluster loses acknowledged writes.".into()
-    } else if v.linearizable.as_ref().is_some_and(|l| l.broken > 0) {
-        "The cluster loses or reorders values: clients read an old value after a newer one.".into()
-    } else {
-        "The cluster returns wrong data.".into()
-    })
-}
-
 /// The results, one sentence each.
 pub fn sentences(v: &Verification) -> Vec<(Sign, String)> {
     let mut sentences: Vec<_> = v.linearizable.iter().map(order).collect();
@@ -261,7 +220,6 @@ mod tests {
             reads: vec![ReadsFile { checked: 446, ..ReadsFile::default() }],
             ..Verification::default()
         };
-        assert_eq!(badge(&v), ("nothing lost", Sign::Good));
         assert_eq!(
             messages(&v),
             [
@@ -282,12 +240,15 @@ mod tests {
             missing: 2,
             outdated: 1,
             unchecked: 3,
-            reasons: vec![Unchecked { why: "no answer from the leader".into(), count: 3 }],
+            reasons: vec![Unchecked {
+                why: "no answer from the leader".into(),
+                count: 3,
+                reason: Default::default(),
+            }],
             counters: Counters { right: 1, low: 1, lost: 4, ..Counters::default() },
             reads: vec![stale],
             ..Verification::default()
         };
-        assert_eq!(badge(&v), ("acknowledged writes were lost", Sign::Bad));
         assert_eq!(
             messages(&v),
             [
@@ -306,8 +267,6 @@ mod tests {
     #[test]
     fn what_was_not_checked_is_said() {
         let v = Verification { unchecked: 5, ..Verification::default() };
-        assert_eq!(badge(&v), ("not all could be checked", Sign::Doubt));
         assert_eq!(messages(&v), ["No key was read back. 5 could not be checked."]);
-        assert_eq!(badge(&Verification::default()).0, "nothing was written");
     }
 }

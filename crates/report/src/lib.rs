@@ -8,6 +8,7 @@
 //!
 //! Tests: next to the code; whole runs and experiments in crates/runner/tests.
 
+pub mod checks;
 pub mod experiment;
 pub mod live_summary;
 pub mod run;

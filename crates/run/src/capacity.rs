@@ -18,6 +18,9 @@ pub struct Capacity {
     /// What was late or failed first at higher rates.
     pub gave_way: Option<GaveWay>,
     pub steps: Vec<CapacityStep>,
+    /// The names of the plan's checks that the search skips. Absent in older files.
+    #[serde(default)]
+    pub skipped_checks: Vec<String>,
 }
 
 /// What is known of the capacity.

@@ -12,3 +12,8 @@ pub fn thousands(n: u64) -> String {
     }
     out
 }
+
+/// A count with its noun: `1 request`, `2 requests`.
+pub fn counted(n: u64, noun: &str) -> String {
+    format!("{} {noun}{}", thousands(n), if n == 1 { "" } else { "s" })
+}

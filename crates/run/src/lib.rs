@@ -9,7 +9,9 @@
 
 pub mod browsers;
 pub mod capacity;
+pub mod checks;
 pub mod counted;
+pub mod faults;
 pub mod gzip;
 pub mod hist;
 pub mod labels;
@@ -33,6 +35,7 @@ mod upgrade;
 pub mod verdict;
 pub mod verification;
 pub mod vitals;
+pub mod warning;
 pub mod wire;
 
 pub use read::{FILE_MAX, RunError, checked, parsed, read, unpacked};

@@ -11,6 +11,13 @@ pub fn to_rfc3339(us: i64) -> String {
         .map_or_else(|_| "1970-01-01T00:00:00.000Z".into(), |t| format!("{t:.3}"))
 }
 
+/// Converts a timestamp with an offset to UTC, in which timestamps are shown and sorted as text.
+pub fn convert_to_utc(text: &mut String) {
+    if let Some(us) = rfc3339(text).filter(|_| !text.ends_with('Z')) {
+        *text = to_rfc3339(us);
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

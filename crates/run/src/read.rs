@@ -54,7 +54,10 @@ impl From<Implausible> for RunError {
 
 /// Reads a run file; gzip is unpacked.
 pub fn read(bytes: &[u8]) -> Result<RunFile, RunError> {
-    let file = parsed(&unpacked(bytes)?)?;
+    let mut file = parsed(&unpacked(bytes)?)?;
+    // Not in `parsed`: links are in UTC already, and their first screen loads no date library.
+    crate::moment::convert_to_utc(&mut file.started_at);
+    crate::moment::convert_to_utc(&mut file.finished_at);
     checked(file)
 }
 
@@ -114,7 +117,7 @@ fn known(bytes: &[u8]) -> Result<(), RunError> {
         if looks_like_a_run(bytes) {
             broken(e)
         } else {
-            RunError::NotARun("it is not JSON, or it is cut off".into())
+            RunError::NotARun(format!("it is not valid JSON: {}", clip(&e.to_string())))
         }
     })?;
     match head.format.as_ref().map(|f| f.as_str().unwrap_or("?")) {

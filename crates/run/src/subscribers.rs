@@ -15,6 +15,44 @@ pub struct SubscribersFile {
     pub delivery: Summary,
 }
 
+impl SubscribersFile {
+    /// Events that were received, summed over the subscribers.
+    pub fn delivered(&self) -> u64 {
+        self.list.iter().map(|subscriber| subscriber.received).fold(0, u64::saturating_add)
+    }
+
+    /// Events that were not received, summed over the subscribers.
+    pub fn lost(&self) -> u64 {
+        self.list.iter().map(|subscriber| subscriber.lost).fold(0, u64::saturating_add)
+    }
+}
+
+impl SubscriberFile {
+    /// Whether its stream was ever open.
+    pub fn has_connected(&self) -> bool {
+        self.connected.unwrap_or(self.received > 0 || self.lost > 0 || self.disconnects > 0)
+    }
+
+    /// Adds the counts of the same subscriber in another period.
+    pub fn merge(&mut self, other: &SubscriberFile) {
+        self.connected = Some(self.has_connected() || other.has_connected());
+        let overdue = self.overdue.get_or_insert_default();
+        for (sum, more) in [
+            (&mut self.received, other.received),
+            (&mut self.duplicates, other.duplicates),
+            (&mut self.reordered, other.reordered),
+            (&mut self.lost, other.lost),
+            (&mut self.missed, other.missed),
+            (overdue, other.overdue.unwrap_or_default()),
+        ] {
+            *sum = sum.saturating_add(more);
+        }
+        self.down_s += other.down_s;
+        self.disconnects = self.disconnects.saturating_add(other.disconnects);
+        self.trouble = other.trouble.clone().or(self.trouble.take());
+    }
+}
+
 /// What one subscriber received.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct SubscriberFile {
@@ -32,6 +70,13 @@ pub struct SubscriberFile {
     /// How many of the lost events were published while its stream was disconnected.
     #[serde(default)]
     pub missed: u64,
+    /// How many of the lost events it should have received: it stayed connected or resumed, its
+    /// node was up, and the request timeout has passed. Absent in older files.
+    #[serde(default)]
+    pub overdue: Option<u64>,
+    /// Whether its stream was ever open. Absent in older files.
+    #[serde(default)]
+    pub connected: Option<bool>,
     /// How long its stream was disconnected, s.
     #[serde(default)]
     pub down_s: f64,

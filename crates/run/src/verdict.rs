@@ -5,6 +5,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::warning::{Warning, WarningKind, WarningLevel};
+
 /// What can disturb the instrument.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -79,9 +81,6 @@ impl HealthVerdict {
     }
 }
 
-/// The hint in [`HealthFile::hints`] of a run that is too short to be judged.
-pub const TOO_SHORT: &str = "Less than 3 s were measured: too little to judge the measurement.";
-
 /// The load generator's report on itself.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct HealthFile {
@@ -112,6 +111,39 @@ pub struct HealthFile {
     /// How fast this browser is, if that was measured.
     #[serde(default)]
     pub calibration: Option<Calibration>,
+    /// All of `limits`, `signs` and `hints`, with their kinds.
+    #[serde(default)]
+    pub warnings: Vec<Warning>,
+}
+
+impl HealthFile {
+    /// Adds a warning, and adds its text to the list that earlier releases and scripts read.
+    pub fn warn(&mut self, level: WarningLevel, kind: WarningKind, text: impl Into<String>) {
+        let text = text.into();
+        match level {
+            WarningLevel::Limit => self.limits.push(text.clone()),
+            WarningLevel::Warning => self.signs.push(text.clone()),
+            WarningLevel::Hint => self.hints.push(text.clone()),
+        }
+        if level == WarningLevel::Warning && kind.is_client_side() {
+            self.instrument.push(text.clone());
+        }
+        self.warnings.push(Warning { kind, level, text });
+    }
+
+    pub fn hint(&mut self, kind: WarningKind, text: impl Into<String>) {
+        self.warn(WarningLevel::Hint, kind, text);
+    }
+
+    /// The verdict that follows from the warnings, for a run in which something was measured.
+    pub fn verdict_of_warnings(&self) -> HealthVerdict {
+        match self.signs.len() {
+            _ if !self.limits.is_empty() => HealthVerdict::ClientLimited,
+            0 => HealthVerdict::Healthy,
+            1 => HealthVerdict::Doubtful,
+            _ => HealthVerdict::ClientLimited,
+        }
+    }
 }
 
 /// A time span in which something disturbed the load generator.

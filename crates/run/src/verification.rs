@@ -1,6 +1,7 @@
 //! Correctness checks: keys and counters read back after the load, and reads checked under load.
 //! Files and views use the same types.
 
+use fwit_quantities::units::Micros;
 use serde::{Deserialize, Serialize};
 
 use crate::counted::thousands;
@@ -35,13 +36,79 @@ pub enum Violation {
     RefusedRead,
 }
 
+/// Why a key or a counter was not checked.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum UncheckedReason {
+    /// Every attempt to read it failed.
+    Unreadable,
+    NoLeader,
+    /// The check was stopped, or the run was interrupted.
+    Stopped,
+    /// It was wrong, and the time ran out before it could be read again.
+    Unconfirmed,
+    NotReadBefore,
+    NotANumber,
+    TimeLimit,
+    KeyLimit,
+    HistoryLimit,
+    NoReadOperation,
+    /// A reason of a newer release.
+    #[default]
+    #[serde(other)]
+    Unknown,
+}
+
+impl UncheckedReason {
+    /// Whether it is a documented limit of fwit, and so no sign of a problem in the cluster.
+    pub fn is_own_limit(self) -> bool {
+        matches!(
+            self,
+            Self::TimeLimit | Self::KeyLimit | Self::HistoryLimit | Self::NoReadOperation
+        )
+    }
+
+    pub fn description(self) -> &'static str {
+        match self {
+            Self::Unreadable => "every attempt to read them failed",
+            Self::NoLeader => "no leader was found",
+            Self::Stopped => "the check was stopped",
+            Self::Unconfirmed => "wrong at first, and no time was left to read them again",
+            Self::NotReadBefore => "not read before the load",
+            Self::NotANumber => "the value is not an integer",
+            Self::TimeLimit => "the time limit of two minutes was reached",
+            Self::KeyLimit => "writes to more keys than are remembered (100,000)",
+            Self::HistoryLimit => "the value is not remembered any more",
+            Self::NoReadOperation => "the protocol has no operation that reads them",
+            Self::Unknown => "unknown reason",
+        }
+    }
+}
+
 /// Keys or counters that could not be checked, and why.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Unchecked {
-    /// The reason, as text.
+    /// Absent in older files.
+    #[serde(default)]
+    pub reason: UncheckedReason,
+    /// The reason as text. It may include the last error.
     pub why: String,
-    /// How many.
     pub count: u64,
+}
+
+impl Unchecked {
+    pub fn new(reason: UncheckedReason, count: u64) -> Unchecked {
+        Unchecked { reason, why: reason.description().into(), count }
+    }
+
+    /// Adds itself to a list that has one entry per reason.
+    pub fn add_to(self, list: &mut Vec<Unchecked>) {
+        match list.iter_mut().find(|entry| entry.reason == self.reason) {
+            Some(entry) => entry.count = entry.count.saturating_add(self.count),
+            None if self.count > 0 => list.push(self),
+            None => {}
+        }
+    }
 }
 
 /// What the checks of a run found.
@@ -70,6 +137,15 @@ pub struct Verification {
     /// the value.
     #[serde(default)]
     pub not_compared: u64,
+    /// Values that were compared with the writes, under load and after it. Absent in older files.
+    #[serde(default)]
+    pub values_compared: Option<u64>,
+    /// Whether the protocol says where a response has the value.
+    #[serde(default)]
+    pub has_value_location: bool,
+    /// Keys that were read at several nodes of a cluster without a leader.
+    #[serde(default)]
+    pub compared_across_nodes: u64,
     /// Keys that could not be checked.
     pub unchecked: u64,
     /// Why they could not be checked. The counts add up to `unchecked`.
@@ -153,18 +229,6 @@ pub struct OperationFile {
     pub ended_us: Option<u64>,
 }
 
-/// A guarantee that a cluster gives its clients.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Promise {
-    pub what: &'static str,
-    /// The headline if it was not kept.
-    pub broken: &'static str,
-    /// Whether it was kept; `None` if that could not be checked.
-    pub kept: Option<bool>,
-    /// What was found, or why it could not be checked.
-    pub words: String,
-}
-
 /// Reads under load, for one operation and the node that answered.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ReadsFile {
@@ -179,6 +243,10 @@ pub struct ReadsFile {
     /// newest value from any node.
     #[serde(default)]
     pub broken: u64,
+    /// How many of `stale` found a value that this run did not write. It may be from before the
+    /// run, or corrupted.
+    #[serde(default)]
+    pub stale_foreign: u64,
     /// How many of `checked` found a value that this run did not write.
     pub foreign: u64,
     /// How many of `checked` found a value whose write was refused.
@@ -210,6 +278,34 @@ pub struct FindingFile {
     pub stale_us: Option<u64>,
     /// What was found, for people.
     pub words: String,
+    /// The write or delete that the result contradicts. Absent in older files.
+    #[serde(default)]
+    pub acknowledged: Option<AcknowledgedWrite>,
+    /// Whether it is a stale read that the protocol allows.
+    #[serde(default, rename = "allowed")]
+    pub is_allowed: bool,
+}
+
+/// The last acknowledged write or delete of a key before a read.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AcknowledgedWrite {
+    pub op: String,
+    /// The node that acknowledged it.
+    pub node: String,
+    /// When the response arrived, µs since the start of the run.
+    pub at_us: u64,
+}
+
+impl FindingFile {
+    /// What was found, and which acknowledged operation it contradicts.
+    pub fn description(&self) -> String {
+        match &self.acknowledged {
+            Some(AcknowledgedWrite { op, node, at_us }) => {
+                format!("{} ({node} acknowledged “{op}” at {})", self.words, Micros(*at_us))
+            }
+            None => self.words.clone(),
+        }
+    }
 }
 
 impl Verification {
@@ -233,104 +329,6 @@ impl Verification {
         self.reads.iter().map(|r| r.broken.min(r.stale)).sum()
     }
 
-    /// The cluster's guarantees, and whether it kept them. Guarantees that the run did not test are
-    /// not listed.
-    pub fn promises(&self) -> Vec<Promise> {
-        let sum = |count: fn(&ReadsFile) -> u64| self.reads.iter().map(count).sum::<u64>();
-        let c = &self.counters;
-        let (checked, allowed) = (sum(|r| r.checked), self.stale() - self.broken());
-        let allowed = match allowed {
-            0 => String::new(),
-            n => format!("; {} more at followers, where the protocol allows it", thousands(n)),
-        };
-        let order = self.linearizable.iter().filter(|l| l.not_checked.is_none());
-        let (keys, broken) = order.fold((0, 0), |(k, b), l| (k + l.keys, b + l.broken));
-        let found = [
-            Found {
-                what: "acknowledged writes are kept",
-                broken: "Acknowledged writes were lost",
-                tried: self.read_back(),
-                wrong: self.missing + self.outdated,
-                words: if self.missing + self.outdated == 0 && self.not_compared > 0 {
-                    self.only_existence()
-                } else {
-                    listed(&[
-                        (self.missing, "key is absent", "keys are absent"),
-                        (self.outdated, "key holds an older value", "keys hold an older value"),
-                    ])
-                },
-                unchecked: &self.reasons,
-            },
-            Found {
-                what: "nodes have the same values",
-                broken: "Nodes have different values",
-                // Only nodes without a leader are compared.
-                tried: self.differs,
-                wrong: self.differs,
-                words: listed(&[(
-                    self.differs,
-                    "key still differed 30 s after the load",
-                    "keys still differed 30 s after the load",
-                )]),
-                unchecked: &[],
-            },
-            Found {
-                what: "refused writes have no effect",
-                broken: "Refused writes took effect",
-                tried: self.refused(),
-                wrong: self.refused(),
-                words: listed(&[
-                    (self.refused, "key holds a refused value", "keys hold refused values"),
-                    (self.refused() - self.refused, "read found one", "reads found some"),
-                ]),
-                unchecked: &[],
-            },
-            Found {
-                what: "values are as written",
-                broken: "Values are not as written",
-                tried: self.present - self.not_compared.min(self.present) + checked,
-                wrong: self.foreign + sum(|r| r.foreign),
-                words: listed(&[
-                    (self.foreign, "key holds an unknown value", "keys hold unknown values"),
-                    (sum(|r| r.foreign), "read found one", "reads found some"),
-                ]),
-                unchecked: &[],
-            },
-            Found {
-                what: "reads find the newest value",
-                broken: "Reads missed acknowledged writes",
-                tried: checked,
-                wrong: self.broken(),
-                words: format!(
-                    "{} of {} reads were stale{allowed}",
-                    thousands(self.broken()),
-                    thousands(checked)
-                ),
-                unchecked: &[],
-            },
-            Found {
-                what: "counters add up",
-                broken: "Counters do not add up",
-                tried: c.right + c.low + c.high,
-                wrong: c.low + c.high,
-                words: listed(&[
-                    (c.lost, "increment is missing", "increments are missing"),
-                    (c.extra, "increment is too many", "increments are too many"),
-                ]),
-                unchecked: &c.unchecked,
-            },
-            Found {
-                what: "keys are linearizable",
-                broken: "Not linearizable",
-                tried: keys,
-                wrong: broken,
-                words: listed(&[(broken, "key contradicts itself", "keys contradict themselves")]),
-                unchecked: &[],
-            },
-        ];
-        found.into_iter().filter_map(Found::promise).collect()
-    }
-
     /// Keys that were read after the load.
     pub fn read_back(&self) -> u64 {
         let wrong = [self.missing, self.outdated, self.foreign, self.refused, self.differs];
@@ -349,46 +347,5 @@ impl Verification {
             "{keys} keys were only checked for existence, because the protocol does not say where a \
              response has the value"
         )
-    }
-
-    /// Violations to show before all numbers.
-    pub fn headlines(&self) -> impl Iterator<Item = String> {
-        let broken = self.promises().into_iter().filter(|promise| promise.kept == Some(false));
-        broken.map(|promise| format!("{}: {}.", promise.broken, promise.words))
-    }
-}
-
-/// `2 keys are absent, 1 key holds an older value`, without the parts whose count is 0.
-fn listed(parts: &[(u64, &str, &str)]) -> String {
-    let some = parts.iter().filter(|part| part.0 > 0);
-    let counted = |(n, singular, plural): &(u64, &str, &str)| {
-        format!("{} {}", thousands(*n), if *n == 1 { singular } else { plural })
-    };
-    some.map(counted).collect::<Vec<_>>().join(", ")
-}
-
-/// The result for one guarantee.
-struct Found<'a> {
-    what: &'static str,
-    broken: &'static str,
-    tried: u64,
-    wrong: u64,
-    words: String,
-    unchecked: &'a [Unchecked],
-}
-
-impl Found<'_> {
-    fn promise(self) -> Option<Promise> {
-        let Found { what, broken, tried, wrong, words, unchecked } = self;
-        let (kept, words) = match (wrong, tried, unchecked) {
-            (0, 0, []) => return None,
-            (0, 0, all) => {
-                let why = all.iter().map(|u| format!("{}: {}", u.why, thousands(u.count)));
-                (None, why.collect::<Vec<_>>().join("; "))
-            }
-            (0, ..) if words.is_empty() => (Some(true), format!("{} checked", thousands(tried))),
-            _ => (Some(wrong == 0), words),
-        };
-        Some(Promise { what, broken, kept, words })
     }
 }

@@ -7,6 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::browsers::BrowserFile;
 use crate::capacity::Capacity;
+use crate::checks::Check;
+use crate::faults::FaultResult;
 use crate::labels::Labels;
 use crate::latencies::Latencies;
 use crate::leadership::Leadership;
@@ -100,6 +102,13 @@ pub struct RunFile {
     pub slowest: Vec<SlowRequest>,
     pub concurrency: ConcurrencyFile,
     pub health: HealthFile,
+    /// The checks that were planned before the load. Their results are computed again whenever the
+    /// file is opened. Absent in older files.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub checks: Vec<Check>,
+    /// Whether each fault was injected and undone.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub faults: Vec<FaultResult>,
     /// The results of the plan's thresholds.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub thresholds: Vec<ThresholdResult>,
@@ -161,6 +170,8 @@ impl RunFile {
             slowest: Vec::new(),
             concurrency: ConcurrencyFile::default(),
             health: HealthFile::default(),
+            checks: Vec::new(),
+            faults: Vec::new(),
             thresholds: Vec::new(),
             verification: None,
             leadership: None,
@@ -191,6 +202,8 @@ impl RunFile {
             slowest: self.slowest.clone(),
             concurrency: self.concurrency,
             health: self.health.clone(),
+            checks: self.checks.clone(),
+            faults: self.faults.clone(),
             thresholds: self.thresholds.clone(),
             verification: self.verification.clone(),
             leadership: self.leadership.clone(),
@@ -317,6 +330,12 @@ impl CountsFile {
     pub fn answers(&self) -> u64 {
         let all = Outcome::ALL.into_iter().zip(self.outcomes());
         all.filter(|(o, _)| o.is_answer()).fold(0_u64, |sum, (_, n)| sum.saturating_add(n))
+    }
+
+    /// Requests that failed.
+    pub fn errors(&self) -> u64 {
+        let all = Outcome::ALL.into_iter().zip(self.outcomes());
+        all.filter(|(o, _)| o.is_error()).fold(0_u64, |sum, (_, n)| sum.saturating_add(n))
     }
 
     /// Whether the outcomes add up to `issued`.

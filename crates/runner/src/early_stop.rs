@@ -137,6 +137,7 @@ impl Look<'_> {
                 sequential::rate(batches, self.alpha)
             }
             Metric::Health => result.value.map(|v| Bounds { low: v, high: v }),
+            Metric::LostEvents | Metric::LostEventShare => None,
         }
     }
 }
@@ -179,8 +180,8 @@ fn words(threshold: &Threshold, Bounds { low, high }: Bounds) -> String {
         Metric::Latency(_, Stat::Max) => "max".into(),
         Metric::Errors => "errors".into(),
         Metric::Rate => "rate".into(),
-        // The health verdict has no bound, and the threshold's own text is enough.
-        Metric::Health => return String::new(),
+        // These have no bound, and the threshold's own text is enough.
+        Metric::Health | Metric::LostEvents | Metric::LostEventShare => return String::new(),
     };
     format!("{name} {side} {}, with the limit {}", figure(bound), figure(threshold.limit))
 }

@@ -1,6 +1,6 @@
 //! Runs a whole experiment with the engine of this program.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 
 use crate::period::{self, PeriodEnvironment};
 use fwit_engine::environment::{Clock, Transport};
@@ -61,7 +61,11 @@ pub async fn carry_out<T: Transport, C: Clock + Clone>(
         passed: &|| world.clock.now().since(start),
         is_stopped: &|| world.stop.is_asked(),
     };
+    let pending_writes = vec![RefCell::default(); experiment.variants.len()];
     let period = async |which: Which, since_start: Micros| {
+        // Variants with the same nodes write the same keys.
+        let nodes = |i: usize| experiment.variants.get(i).map(|v| &v.plan.cluster.nodes);
+        let cluster = (0..which.variant).find(|i| nodes(*i) == nodes(which.variant));
         let environment = PeriodEnvironment {
             transport: (world.transport)(which.variant),
             clock: &world.clock,
@@ -71,6 +75,7 @@ pub async fn carry_out<T: Transport, C: Clock + Clone>(
             since_start,
             calibration: world.calibration.clone(),
             watch: world.watch,
+            pending_writes: &pending_writes[cluster.unwrap_or(which.variant)],
         };
         let sent = Cell::new(0);
         let snapshot = |live: &dyn Fn(usize) -> Live| {

@@ -21,9 +21,8 @@ use fwit_quantities::units::{Micros, three_digits};
 use fwit_run::counted::thousands;
 use fwit_run::hist::short;
 use fwit_run::measurements::{Counts, Window};
-use fwit_run::verdict::{
-    Annotation, Calibration, Disturbance, HealthFile, HealthVerdict, TOO_SHORT,
-};
+use fwit_run::verdict::{Annotation, Calibration, Disturbance, HealthFile, HealthVerdict};
+use fwit_run::warning::{WarningKind, WarningLevel};
 
 /// If more than this share of the clients wait, connections limit the load, not the cluster.
 const WAITING_SHARE: f64 = 0.05;
@@ -113,52 +112,51 @@ pub(crate) fn judge(facts: &Facts) -> HealthFile {
         health.verdict = HealthVerdict::NotJudged;
         return health;
     }
-    health.limits.extend(facts.lacks.iter().map(|(why, count)| {
-        format!(
-            "{} requests count as aborted, and not as the cluster's errors: {why}.",
-            thousands(*count)
-        )
-    }));
-    health.limits.extend(slots(facts));
-    // The order of the list is the order of importance. `true` marks problems of the load generator
-    // itself.
-    let signs = [
-        (false, stranger(facts)),
-        (false, dropped(facts)),
-        (false, offered(facts)),
-        (false, sources(facts)),
-        (true, stood_still(facts)),
-        (true, lag(facts)),
-        (true, stall(facts)),
-        (false, connections(facts)),
-        (false, cached(facts)),
-        (false, ceiling(facts)),
-        (true, littles_law_sign(facts, &health.annotations)),
-        (true, pressure(facts)),
-    ];
-    for (is_instrument, sign) in signs {
-        health.instrument.extend(sign.clone().filter(|_| is_instrument));
-        health.signs.extend(sign);
+    for (why, count) in facts.lacks {
+        let count = thousands(*count);
+        let text =
+            format!("{count} requests count as aborted, and not as the cluster's errors: {why}.");
+        health.warn(WarningLevel::Limit, WarningKind::ResourceLimit, text);
     }
-    health.verdict = match health.signs.len() {
-        _ if !health.limits.is_empty() => HealthVerdict::ClientLimited,
-        0 => HealthVerdict::Healthy,
-        1 => HealthVerdict::Doubtful,
-        _ => HealthVerdict::ClientLimited,
-    };
+    if let Some(text) = slots(facts) {
+        health.warn(WarningLevel::Limit, WarningKind::ConnectionLimit, text);
+    }
+    // In the order of importance.
+    let warnings = [
+        (WarningKind::UntrustedLeader, stranger(facts)),
+        (WarningKind::DroppedRequests, dropped(facts)),
+        (WarningKind::RateNotSustained, offered(facts)),
+        (WarningKind::PageClock, sources(facts)),
+        (WarningKind::Suspended, stood_still(facts)),
+        (WarningKind::LateTimers, lag(facts)),
+        (WarningKind::SendDelay, stall(facts)),
+        (WarningKind::NewConnections, connections(facts)),
+        (WarningKind::CachedResponses, cached(facts)),
+        (WarningKind::BrowserOverhead, ceiling(facts)),
+        (WarningKind::LittlesLaw, littles_law_sign(facts, &health.annotations)),
+        (WarningKind::CpuPressure, pressure(facts)),
+    ];
+    for (kind, text) in warnings {
+        text.into_iter().for_each(|text| health.warn(WarningLevel::Warning, kind, text));
+    }
+    health.verdict = health.verdict_of_warnings();
     health.facts = figures(facts);
     if pauses(facts).iter().any(|(time, _)| time.0 * PAUSED_SHARE >= facts.measured().0) {
-        health.hints.push(paused(facts));
+        health.hint(WarningKind::ClientsPaused, paused(facts));
     }
-    health.hints.extend(repeated(facts));
-    health.hints.extend(recorder.full_from_s().map(|second| {
-        format!(
+    if let Some(text) = repeated(facts) {
+        health.hint(WarningKind::RepeatedWrites, text);
+    }
+    if let Some(second) = recorder.full_from_s() {
+        let text = format!(
             "From second {second} on, the run was too long to keep latencies second by second. \
              Those of the whole run are complete."
-        )
-    }));
+        );
+        health.hint(WarningKind::SeriesTruncated, text);
+    }
     if facts.is_early() && facts.now >= recorder.windows().2 {
-        health.hints.push(TOO_SHORT.into());
+        let text = "Less than 3 s were measured: too little to judge the measurement.";
+        health.hint(WarningKind::TooShort, text);
     }
     health
 }

@@ -9,8 +9,10 @@ use fwit_engine::recorder::{Recorder, SecondCell};
 use fwit_model::plan::Model;
 use fwit_quantities::units::Micros;
 use fwit_report::run::headlines::{self, SecondFacts};
-use fwit_report::run::threshold;
-use fwit_report::run::view::{ErrorGroup, HealthFile, Phase, Row, ThresholdResult};
+use fwit_report::run::threshold::{self, ThresholdInput};
+use fwit_report::run::view::{
+    ErrorGroup, HealthFile, Phase, Row, SubscribersFile, ThresholdResult,
+};
 use fwit_run::hist::short;
 use fwit_run::wire::SecondFile;
 
@@ -101,6 +103,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
         total: &Row,
         by_op: &[Row],
         health: &HealthFile,
+        events: &SubscribersFile,
         now: Micros,
     ) -> Vec<ThresholdResult> {
         let (_, from, to) = self.run.shared.recorder.borrow().windows();
@@ -108,9 +111,10 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
         let (empty, none) = (Row::default(), Vec::new());
         // The warm-up is not part of the measurement.
         let (total, by_op) = if measured_s > 0.0 { (total, by_op) } else { (&empty, &none[..]) };
+        let input = ThresholdInput { total, by_op, events, health: health.verdict, measured_s };
         let stopped = self.run.stopped_by.borrow();
         let list = self.run.shared.plan.thresholds.iter().map(|t| {
-            let mut result = threshold::check(t, total, by_op, health.verdict, measured_s);
+            let mut result = threshold::check(t, input);
             if measured_s <= 0.0 {
                 (result.value, result.pass) = (None, None);
             }

@@ -4,6 +4,7 @@ use std::cell::RefCell;
 
 use crate::report::{About, RunReport};
 use fwit_engine::environment::{Clock, Transport};
+use fwit_engine::history::PendingWrites;
 use fwit_engine::instrument::Instrument;
 use fwit_engine::live_run::{CannotStart, LiveRun, Stop};
 use fwit_quantities::units::Micros;
@@ -32,6 +33,9 @@ pub struct PeriodEnvironment<'a, T, C> {
     pub calibration: Option<Calibration>,
     /// Called at each tick, to pass data that only the browser has to the run's instrument.
     pub watch: &'a dyn Fn(&mut Instrument, Micros),
+    /// The writes without a clear result in the previous period on the same cluster. They are
+    /// replaced by those of this period.
+    pub pending_writes: &'a RefCell<PendingWrites>,
 }
 
 /// Called at each snapshot. Its argument creates the snapshot, with seconds from the given index
@@ -62,6 +66,7 @@ pub async fn carry_out<T: Transport, C: Clock + Clone>(
         environment.stop.clone(),
     );
     run.calibration.replace(environment.calibration);
+    run.shared.history.borrow_mut().inherit(environment.pending_writes.take());
     let first = RefCell::new(None);
     let ended = run
         .carry_out(|run| {
@@ -76,6 +81,7 @@ pub async fn carry_out<T: Transport, C: Clock + Clone>(
     if ended != Ended::Completed {
         return Ok(None);
     }
+    environment.pending_writes.replace(run.shared.history.borrow().pending_writes());
     let last = leader(&run);
     let leader = [first.into_inner().unwrap_or_else(|| last.clone()), last];
     let run = RunReport::of(&run).file(ended, &About::default());

@@ -9,6 +9,7 @@ use fwit_engine::recorder::{ClientTally, Recorder};
 use fwit_model::plan::{Model, wire as plan_wire};
 use fwit_quantities::sample::{HttpVersion, Measure};
 use fwit_quantities::units::Micros;
+use fwit_report::checks;
 use fwit_report::run::view::{
     Ended, ErrorGroup, Live, Phase, RunView, SubscriberFile, SubscribersFile,
 };
@@ -17,6 +18,7 @@ use fwit_run::hist::short;
 use fwit_run::latencies::Latencies;
 use fwit_run::measurements::Window;
 use fwit_run::slowest::SlowRequest;
+use fwit_run::warning::WarningKind;
 use fwit_run::wire::{
     ClientFile, ClientOpFile, ConcurrencyFile, NodeFile, OperationFile, RunFile, WindowFile,
 };
@@ -60,7 +62,9 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
         if self.run.shared.plan.load.stages.is_empty() && file.capacity.is_none() {
             let whole = file.series.seconds.iter().take((to.since(start).0 / 1_000_000) as usize);
             let seconds: Vec<_> = whole.map(|cell| summary::second(cell, &cell.sum())).collect();
-            file.health.hints.extend(settled::hint(&seconds, from.since(start).as_secs()));
+            if let Some(hint) = settled::hint(&seconds, from.since(start).as_secs()) {
+                file.health.hint(WarningKind::NotSettled, hint);
+            }
         }
         file
     }
@@ -76,7 +80,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
     /// The file with all measurements up to `to`.
     fn assemble(&self, ended: Ended, about: &About, to: Micros, from_second: usize) -> RunFile {
         let shared = &self.run.shared;
-        let mut run = self.overview(to).run;
+        let mut run = self.overview(to, self.subscribers()).run;
         let recorder = shared.recorder.borrow();
         recorder.measurements().write(&mut run);
         // Files list the counts by node first.
@@ -86,24 +90,38 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
         run.series.seconds = seconds.map(|second| self.second(&recorder, second)).collect();
         let ledger = shared.ledger.borrow();
         let delivery = ledger.delivery();
-        RunFile {
+        let mut file = RunFile {
+            checks: self.planned_checks(),
+            faults: shared.fault_results.borrow().clone(),
             started_at: about.started_at.clone(),
             finished_at: about.finished_at.clone(),
             ended,
             environment: BTreeMap::from_iter(about.environment.iter().cloned()),
             clients: self.client_files(&recorder),
-            subscribers: self.subscribers(),
             deliveries: (!delivery.is_empty()).then(|| Latencies::of(delivery)),
             slowest: recorder.slowest.sorted().into_iter().map(|slow| self.slow(slow)).collect(),
             verification: verification(self.run, ended),
             vitals: happened::vitals(self.run, to),
             ..run
+        };
+        file.checks = checks::evaluate(&file);
+        file
+    }
+
+    /// A capacity search overloads the cluster on purpose, so its limit replaces the default check
+    /// of errors.
+    fn planned_checks(&self) -> Vec<checks::Check> {
+        let mut planned = checks::planned_checks(&self.run.shared.plan);
+        if let Some(capacity) = self.run.found_capacity() {
+            planned.retain(|check| check.kind != checks::CheckKind::Requests);
+            planned.push(checks::Check::new(checks::CheckKind::CapacityLimit, capacity.limit));
         }
+        planned
     }
 
     /// The view of the run up to `to`, without seconds. During the warm-up, its tables are those of
     /// the warm-up. The latencies of a node are only those at the cluster.
-    fn overview(&self, to: Micros) -> RunView {
+    fn overview(&self, to: Micros, subscribers: SubscribersFile) -> RunView {
         let shared = &self.run.shared;
         let recorder = shared.recorder.borrow();
         let operations = shared.protocol.operations();
@@ -140,7 +158,8 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
             nodes: self.node_files(&recorder, to),
             errors: self.errors(&recorder),
             concurrency: self.concurrency(&recorder, to),
-            thresholds: self.thresholds(&total, &by_op, &health, to),
+            thresholds: self.thresholds(&total, &by_op, &health, &subscribers, to),
+            subscribers,
             health,
             leadership: happened::leadership(self.run, to),
             timeline: happened::timeline(self.run, to),
@@ -157,7 +176,9 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
     pub fn live(&self, from_second: usize) -> Live {
         let shared = &self.run.shared;
         let now = shared.clock.now();
-        let mut view = self.overview(now);
+        // Events that are still on their way would count as lost.
+        let mut view = self.overview(now, SubscribersFile::default());
+        view.checks = view.thresholds.iter().map(checks::threshold_check).collect();
         let recorder = shared.recorder.borrow();
         view.errors.truncate(ERRORS_SHOWN);
         view.headlines = self.headlines(&recorder, now, &view.total, &view.errors);
@@ -290,18 +311,20 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
         let ledger = self.run.shared.ledger.borrow();
         let topology = self.run.shared.topology.borrow();
         let subscriber = |s: usize| {
-            let counts = ledger.of_all(s);
-            let (disconnects, trouble, _) = ledger.stream(s);
+            let counts = ledger.of_all(s, self.run.shared.clock.now());
+            let (disconnects, trouble, connected) = ledger.stream(s);
             SubscriberFile {
                 node: topology
                     .nodes
-                    .get(s % topology.nodes.len().max(1))
+                    .get(self.run.shared.node_of_subscriber(s))
                     .map_or_else(String::new, |n| n.name.clone()),
                 received: counts.received,
                 duplicates: counts.duplicates,
                 reordered: counts.reordered,
                 lost: counts.lost,
                 missed: counts.missed,
+                overdue: Some(counts.overdue),
+                connected: Some(connected),
                 down_s: short(ledger.down(s, self.run.shared.clock.now()).as_secs()),
                 disconnects,
                 trouble: trouble.map(ToString::to_string),

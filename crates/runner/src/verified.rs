@@ -1,14 +1,15 @@
 //! The results of a run's correctness checks, for its file.
 
 use fwit_engine::environment::{Clock, Transport};
-use fwit_engine::history::UNIQUE_FROM;
 use fwit_engine::live_run::LiveRun;
 use fwit_engine::order::Event;
 use fwit_engine::verify::ReadBack;
+use fwit_model::plan::MIN_UNIQUE_VALUE_BYTES;
+use fwit_model::protocol::Pool;
 use fwit_run::hist::short;
 use fwit_run::verification::{
-    Contradiction, Counters, FindingFile, Linearizable, OperationFile, ReadsFile, Unchecked,
-    Verification, Violation,
+    AcknowledgedWrite, Contradiction, Counters, FindingFile, Linearizable, OperationFile,
+    ReadsFile, Unchecked, UncheckedReason, Verification, Violation,
 };
 use fwit_run::wire::Ended;
 
@@ -30,7 +31,9 @@ pub(crate) fn verification<T: Transport, C: Clock>(
             let (keys, counters) = history.to_read_back();
             let unchecked = |count| match count {
                 0 => Vec::new(),
-                count => vec![Unchecked { why: CUT_OFF.into(), count }],
+                count => {
+                    vec![Unchecked { reason: UncheckedReason::Stopped, why: CUT_OFF.into(), count }]
+                }
             };
             cut_off = ReadBack {
                 unchecked: unchecked(keys),
@@ -57,6 +60,12 @@ pub(crate) fn verification<T: Transport, C: Clock>(
         .map(|f| f.key.clone())
         .collect();
     examples.sort_unstable();
+    let protocol = &run.shared.protocol;
+    let mut readers = [Pool::Values, Pool::Blobs].into_iter().filter_map(|pool| {
+        let is_written = run.shared.plan.operations_in_mix().any(|o| o.stored_pool() == Some(pool));
+        protocol.read_back_op(pool).filter(|_| is_written)
+    });
+    let (start, _, _) = run.shared.windows.get();
     let mean = |sum: u64, count: u64| if count == 0 { 0.0 } else { sum as f64 / count as f64 };
     Some(Verification {
         present: found.present,
@@ -67,6 +76,9 @@ pub(crate) fn verification<T: Transport, C: Clock>(
         refused: found.refused,
         differs: found.differs,
         not_compared: found.not_compared,
+        values_compared: Some(found.values_compared + history.values_compared),
+        has_value_location: readers.any(|op| protocol.has_value(op)),
+        compared_across_nodes: found.compared_across_nodes,
         unchecked: found.unchecked.iter().map(|u| u.count).sum(),
         reasons: found.unchecked.clone(),
         examples,
@@ -89,6 +101,7 @@ pub(crate) fn verification<T: Transport, C: Clock>(
                 foreign: r.foreign,
                 refused: r.refused,
                 unjudged: r.unjudged,
+                stale_foreign: r.stale_foreign,
                 stale_mean_us: short(mean(r.stale_sum_us, r.stale)),
                 stale_max_us: r.stale_max_us,
             })
@@ -104,6 +117,12 @@ pub(crate) fn verification<T: Transport, C: Clock>(
                 at_us: f.at_us,
                 stale_us: f.stale_us,
                 words: f.words.clone(),
+                acknowledged: f.acknowledged.map(|write| AcknowledgedWrite {
+                    op: op_name(write.op),
+                    node: node_name(write.node),
+                    at_us: write.at.since(start).0,
+                }),
+                is_allowed: f.is_allowed,
             })
             .collect(),
         linearizable: linearizable(run, &op_name, &node_name),
@@ -121,8 +140,8 @@ fn linearizable<T: Transport, C: Clock>(
     if orders.checked == 0 {
         return None;
     }
-    let not_checked = if run.shared.plan.keys.value_bytes < UNIQUE_FROM {
-        Some(format!("values of fewer than {UNIQUE_FROM} bytes repeat"))
+    let not_checked = if run.shared.plan.keys.value_bytes < MIN_UNIQUE_VALUE_BYTES {
+        Some(format!("values of fewer than {MIN_UNIQUE_VALUE_BYTES} bytes repeat"))
     } else if history.findings.has_refused() {
         Some("refused writes took effect".to_string())
     } else if orders.found == 0 {

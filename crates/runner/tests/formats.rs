@@ -70,3 +70,62 @@ fn what_was_carried_out_on_an_address_that_is_refused_today_opens() {
     file.periods.clear();
     assert!(experiment::open(&serde_json::to_vec(&file).unwrap()).is_err());
 }
+
+/// Files as the release of December 2026 wrote them.
+#[test]
+fn files_of_the_last_release_open_with_their_checks() {
+    use fwit_report::checks::{CheckKind, CheckStatus, verdict};
+    wire::read(text(fixture!("release-2026-12/plan.json"))).unwrap();
+    protocol::read("custom", text(fixture!("release-2026-12/protocol.json"))).unwrap();
+    let (_, plain) = run::open(fixture!("release-2026-12/run.fwit.json")).unwrap();
+    assert_eq!(verdict(&plain.checks), CheckStatus::Passed, "{:?}", plain.checks);
+    let (_, verified) = run::open(fixture!("release-2026-12/run-verify-fault.fwit.json")).unwrap();
+    for kind in [CheckKind::ReadsAreFresh, CheckKind::WritesKept] {
+        let check = verified.checks.iter().find(|check| check.kind == kind);
+        assert_eq!(
+            check.map(|check| check.status),
+            Some(CheckStatus::Passed),
+            "{:?}",
+            verified.checks
+        );
+    }
+    let (_, search) = run::open(fixture!("release-2026-12/capacity.fwit.json.gz")).unwrap();
+    assert!(search.capacity.as_ref().is_some_and(|capacity| capacity.per_s > 0.0));
+    for bytes in [
+        fixture!("release-2026-12/experiment.fwit.json.gz"),
+        fixture!("release-2026-12/ab-load.fwit.json"),
+    ] {
+        let (file, view) = experiment::open(bytes).unwrap();
+        assert_eq!((file.version, view.pairs_used), (3, file.design.pairs));
+        assert!(view.comparisons[0].primaries.iter().all(|metric| !metric.id.is_empty()));
+    }
+    for link in text(fixture!("release-2026-12/links.txt")).lines() {
+        // As a message may change it.
+        let wrapped = |data: &str| format!("{}\r\n{}).", &data[..70], &data[70..]);
+        match link.split_once('=').unwrap() {
+            ("#/link?run", data) => {
+                assert_eq!(from_link(&wrapped(data)).unwrap().id, from_link(data).unwrap().id);
+            }
+            (_, data) => drop(fwit_model::plan::from_link(data).unwrap()),
+        }
+    }
+}
+
+#[test]
+fn a_file_has_the_newest_version_only_if_it_needs_it() {
+    let version = |plan: &fwit_model::plan::Plan| wire::to_file(plan).version;
+    assert_eq!(version(&wire::read(text(fixture!("plan-1.json"))).unwrap()), 1);
+    assert_eq!(version(&wire::read(text(fixture!("plan-2.json"))).unwrap()), 2);
+    let (file, view) = experiment::open(fixture!("experiment-4.json")).unwrap();
+    assert!(
+        file.version == 4 && view.comparisons[0].primaries.iter().any(|m| m.difference.is_some())
+    );
+}
+
+#[test]
+fn a_start_time_with_a_time_zone_is_converted() {
+    let (mut file, _) = run::open(fixture!("run-2.json.gz")).unwrap();
+    file.started_at = "2026-01-01T12:00:00+05:30".into();
+    let (_, view) = run::open(&serde_json::to_vec(&file).unwrap()).unwrap();
+    assert_eq!(view.started_at, "2026-01-01T06:30:00.000Z");
+}

@@ -9,7 +9,7 @@ use fwit_run::read;
 
 #[test]
 fn tables_and_verdicts_come_through_a_link_as_they_are() {
-    let file = hashed_run::file();
+    let file = hashed_run::file("fixed");
     let link = to_link(&file).unwrap();
     assert!(link.len() <= LINK_MAX && link.ends_with(|c: char| c.is_ascii_alphanumeric()));
     let back = from_link(&link).unwrap();
@@ -62,7 +62,7 @@ fn tables_and_verdicts_come_through_a_link_as_they_are() {
 
 #[test]
 fn a_link_that_is_no_whole_one_says_why() {
-    let link = to_link(&hashed_run::file()).unwrap();
+    let link = to_link(&hashed_run::file("fixed")).unwrap();
     for cut in (2..link.len()).step_by(97).chain([link.len() - 1]) {
         assert!(matches!(from_link(&link[..cut]), Err(LinkError::CutOff(_))), "cut at {cut}");
     }

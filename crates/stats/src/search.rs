@@ -2,15 +2,19 @@
 //!
 //! Each tested version is compared with the first one, in pairs of periods, until it is clear
 //! whether the difference is more or less than half of the whole change. All steps and looks
-//! together have the error probability [`WRONG`] (Bonferroni).
+//! together have the error probability [`WRONG`] (Bonferroni). If the last look is still unclear,
+//! the search continues with the more likely result, so the version that it finds must be confirmed
+//! against its predecessor with new pairs.
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use super::special::t_quantile;
 
-/// The maximum share of searches that find a wrong version.
-pub const WRONG: f64 = 0.1;
+/// The maximum share of searches in which a result that counts as proven is wrong.
+const WRONG: f64 = 0.1;
+/// The probability that a version without any change is confirmed, over all looks.
+const CONFIRMATION_ALPHA: f64 = 0.025;
 /// Numbers of pairs after which a version is tested. After the last one, the more likely result is
 /// used.
 pub const LOOKS: [u32; 7] = [6, 9, 14, 21, 32, 48, 72];
@@ -26,17 +30,53 @@ pub struct Seen {
     pub pairs: u32,
 }
 
+impl Seen {
+    /// Half the width of the confidence interval of the mean. `alpha` is the error probability of
+    /// each side, over all looks.
+    fn half_width(self, alpha: f64) -> Option<f64> {
+        let n = f64::from(self.pairs);
+        let quantile = || t_quantile(1.0 - alpha / LOOKS.len() as f64, n - 1.0);
+        (self.pairs >= 2).then(|| quantile() * self.sd / n.sqrt())
+    }
+}
+
+/// The result of testing one version.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct VersionResult {
+    pub has_change: bool,
+    /// If not, `has_change` is only the more likely result.
+    pub is_proven: bool,
+}
+
 /// Whether a version has a change of size `change` (a log ratio); `None` if more pairs are needed.
 /// `steps` is the number of versions tested in the whole search.
-pub fn is_changed(seen: Seen, change: f64, steps: u32) -> Option<bool> {
+pub fn classify(seen: Seen, change: f64, steps: u32, is_last_look: bool) -> Option<VersionResult> {
     let beyond = (seen.mean / change - 0.5) * change.abs();
-    if seen.pairs < 2 {
-        return None;
-    }
-    let alpha = WRONG / f64::from(steps.max(1)) / LOOKS.len() as f64;
-    let n = f64::from(seen.pairs);
-    let needed = t_quantile(1.0 - alpha, n - 1.0) * seen.sd / n.sqrt();
-    (beyond.abs() > needed).then_some(beyond > 0.0)
+    let is_proven = beyond.abs() > seen.half_width(WRONG / f64::from(steps.max(1)))?;
+    (is_proven || is_last_look).then_some(VersionResult { has_change: beyond > 0.0, is_proven })
+}
+
+/// A version compared with its predecessor, as log ratios.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct StepEstimate {
+    pub mean: f64,
+    /// The 95 % confidence interval. It is valid at every look.
+    pub interval: [f64; 2],
+    /// Whether the whole interval is on the side of the change.
+    pub is_confirmed: bool,
+}
+
+/// Tests whether a version has any change in the direction of `change`; `None` if more pairs are
+/// needed.
+pub fn confirm(seen: Seen, change: f64, is_last_look: bool) -> Option<StepEstimate> {
+    let half_width = seen.half_width(CONFIRMATION_ALPHA)?;
+    let is_confirmed = seen.mean * change.signum() > half_width;
+    let interval = [seen.mean - half_width, seen.mean + half_width];
+    (is_confirmed || is_last_look).then_some(StepEstimate {
+        mean: seen.mean,
+        interval,
+        is_confirmed,
+    })
 }
 
 /// A binary search.
@@ -46,6 +86,8 @@ pub struct Search {
     without: usize,
     /// The first version known to have the change.
     with: usize,
+    /// The same two, among the versions whose result is proven.
+    proven: (usize, usize),
     /// Versions that can't be tested.
     skipped: BTreeSet<usize>,
 }
@@ -53,7 +95,7 @@ pub struct Search {
 impl Search {
     /// Starts a search in versions 0 (without the change) to `last` (with the change).
     pub fn new(last: usize) -> Search {
-        Search { without: 0, with: last, skipped: BTreeSet::new() }
+        Search { without: 0, with: last, proven: (0, last), skipped: BTreeSet::new() }
     }
 
     /// The maximum number of versions to test if none is skipped.
@@ -69,9 +111,15 @@ impl Search {
     }
 
     /// Records whether a version has the change.
-    pub fn judged(&mut self, version: usize, changed: bool) {
-        let end = if changed { &mut self.with } else { &mut self.without };
+    pub fn record(&mut self, version: usize, result: VersionResult) {
+        let (end, proven_end) = match result.has_change {
+            true => (&mut self.with, &mut self.proven.1),
+            false => (&mut self.without, &mut self.proven.0),
+        };
         *end = version;
+        if result.is_proven {
+            *proven_end = version;
+        }
     }
 
     /// Records that a version can't be tested.
@@ -82,6 +130,12 @@ impl Search {
     /// The versions that may have introduced the change.
     pub fn found(&self) -> RangeInclusive<usize> {
         self.without + 1..=self.with
+    }
+
+    /// The versions after the last one proven to lack the change, up to the first one proven to
+    /// have it.
+    pub fn proven_range(&self) -> RangeInclusive<usize> {
+        self.proven.0 + 1..=self.proven.1
     }
 }
 
@@ -98,7 +152,10 @@ mod tests {
                 if version % 3 == 1 {
                     search.skip(version);
                 } else {
-                    search.judged(version, version >= guilty);
+                    search.record(
+                        version,
+                        VersionResult { has_change: version >= guilty, is_proven: true },
+                    );
                 }
             }
             let found = search.found();
@@ -111,42 +168,77 @@ mod tests {
         );
     }
 
-    /// The environment variable `FWIT_SEARCHES` sets the number of searches.
-    #[test]
-    fn the_slow_one_of_32_versions_is_found() {
+    /// Simulated searches.
+    #[derive(Debug, Default)]
+    struct Study {
+        searches: u64,
+        /// Searches that named a single version, and those that named the right one.
+        named: u64,
+        right: u64,
+        /// Searches whose version or range includes the right one.
+        covered: u64,
+        pairs: u64,
+    }
+
+    /// Searches for a random one of `versions`, which has the log ratio `change`. `noise` draws the
+    /// log ratio of two periods of one version. The environment variable `FWIT_SEARCHES` sets the
+    /// number of searches.
+    fn study(versions: usize, change: f64, noise: fn(&mut Stream) -> f64) -> Study {
         let wanted = std::env::var("FWIT_SEARCHES").ok().and_then(|n| n.parse().ok());
-        let all = wanted.unwrap_or(200_u64);
-        let (mut right, mut pairs) = (0, 0);
-        // The change is 5 %, and so is the difference between two periods of the same version.
-        let (change, noise) = (libm::log(1.05), 0.05);
-        for seed in 0..all {
+        let mut study = Study { searches: wanted.unwrap_or(2_000), ..Study::default() };
+        for seed in 0..study.searches {
             let mut random = Stream::new(seed, "search", 0);
-            let guilty = 1 + random.below(32) as usize;
-            let mut search = Search::new(32);
+            let guilty = 1 + random.below(versions as u32) as usize;
+            // Adds pairs until `decide` has a result, and returns the statistics at that look.
+            let mut measure = |effect: f64, decide: &dyn Fn(Seen, bool) -> bool| {
+                let mut ratios = Vec::new();
+                let seen = LOOKS.into_iter().find_map(|pairs| {
+                    ratios.resize_with(pairs as usize, || effect + noise(&mut random));
+                    let n = f64::from(pairs);
+                    let mean = ratios.iter().sum::<f64>() / n;
+                    let squares: f64 = ratios.iter().map(|r| (r - mean).powi(2)).sum();
+                    let seen = Seen { mean, sd: (squares / (n - 1.0)).sqrt(), pairs };
+                    decide(seen, pairs == LOOKS[LOOKS.len() - 1]).then_some(seen)
+                });
+                study.pairs += ratios.len() as u64;
+                seen
+            };
+            // As in `fwit bisect`, the size of the change is estimated, and only if it is proven.
+            let is_proven = |seen, _| confirm(seen, change, false).is_some();
+            let Some(Seen { mean: total, .. }) = measure(change, &is_proven) else { continue };
+            let mut search = Search::new(versions);
+            let steps = search.steps();
             while let Some(version) = search.next() {
                 let effect = if version >= guilty { change } else { 0.0 };
-                let mut ratios = Vec::new();
-                let mut changed = None;
-                for look in LOOKS {
-                    while ratios.len() < look as usize {
-                        ratios.push(effect + noise * random.normal());
-                    }
-                    let n = ratios.len() as f64;
-                    let mean = ratios.iter().sum::<f64>() / n;
-                    let sd =
-                        (ratios.iter().map(|r| (r - mean).powi(2)).sum::<f64>() / (n - 1.0)).sqrt();
-                    changed = is_changed(Seen { mean, sd, pairs: look }, change, 5);
-                    if changed.is_some() {
-                        break;
-                    }
-                    changed = Some(mean > change / 2.0).filter(|_| look == LOOKS[LOOKS.len() - 1]);
-                }
-                pairs += ratios.len() as u64;
-                search.judged(version, changed.unwrap());
+                let seen =
+                    measure(effect, &|seen, last| classify(seen, total, steps, last).is_some());
+                search.record(version, classify(seen.unwrap(), total, steps, true).unwrap());
             }
-            right += u64::from(search.found() == (guilty..=guilty));
+            let effect = if search.found().contains(&guilty) { change } else { 0.0 };
+            let is_confirmed = measure(effect, &is_proven).is_some();
+            let result = if is_confirmed { search.found() } else { search.proven_range() };
+            study.covered += u64::from(result.contains(&guilty));
+            study.named += u64::from(is_confirmed);
+            study.right += u64::from(is_confirmed && result == (guilty..=guilty));
         }
-        println!("{all} searches, {right} right, {} pairs each", pairs / all);
-        assert!(right as f64 > 0.9 * all as f64, "{right} of {all}");
+        println!("{study:?}");
+        study
+    }
+
+    #[test]
+    fn the_slow_one_of_32_versions_is_found() {
+        // The change is 5 %, and so is the difference between two periods of the same version.
+        let study = study(32, libm::log(1.05), |random| 0.05 * random.normal());
+        assert!(study.right as f64 >= 0.95 * study.searches as f64, "{study:?}");
+    }
+
+    #[test]
+    fn with_much_noise_few_named_versions_are_wrong() {
+        // The change is 15 %, and each period is up to 60 % faster or slower.
+        let study = study(8, libm::log(1.15), |random| {
+            let mut period = || libm::log(0.4 + 1.2 * random.unit());
+            period() - period()
+        });
+        assert!(study.named > 0 && study.right as f64 >= 0.9 * study.named as f64, "{study:?}");
     }
 }

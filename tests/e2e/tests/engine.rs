@@ -1,7 +1,6 @@
 //! Engine tests that need a browser: fetch, timing entries, aborted requests, and the same results
 //! as natively. They run in Chromium and in Firefox.
 
-use std::sync::LazyLock;
 use std::time::Duration;
 
 use fwit_e2e::server::{Options, Pace, Server};
@@ -62,32 +61,13 @@ fn requests_of_one_address_are_timed_one_by_one_also_after_timeouts(browser: &Br
     assert!(u128::from(least) >= usual.as_micros(), "{least} µs");
 }
 
-/// Removes sizes, which differ because the messages of a run contain its id.
-fn without_bytes(value: &mut Value) {
-    match value {
-        Value::Object(fields) => {
-            fields.retain(|name, _| !name.contains("bytes"));
-            fields.values_mut().for_each(without_bytes);
-        }
-        Value::Array(items) => items.iter_mut().for_each(without_bytes),
-        _ => {}
-    }
-}
-
-/// The run that each browser's is compared with.
-static NATIVE: LazyLock<Value> = LazyLock::new(|| {
-    let mut native = serde_json::to_value(hashed_run::file()).unwrap();
-    without_bytes(&mut native);
-    native
-});
-
 fn a_simulated_run_is_the_same_as_natively(browser: &Browser) {
-    let native = &*NATIVE;
     let plan: Value = serde_json::from_str(&wire::to_json(&hashed_run::plan())).unwrap();
     start(browser, &plan);
     let (_, file, _) = finish(browser);
-    let mut run = serde_json::to_value(file).unwrap();
-    without_bytes(&mut run);
+    // Keys and messages contain the run's id.
+    let native = serde_json::to_value(hashed_run::file(&file.id)).unwrap();
+    let run = serde_json::to_value(file).unwrap();
     for part in [
         "totals",
         "warmup_totals",

@@ -134,6 +134,11 @@ fn run_over(store: Store, clients: u32, keys: &Value) -> (Store, RunView) {
     crate::runs::merge(&mut plan, json!({ "load": load, "keys": keys }));
     start(&browser, &plan);
     let (_, _, view) = finish(&browser);
+    // The page shows the verdict of the same checks.
+    browser.open(&page.url(&format!("#/run/{}", view.id))).unwrap();
+    let verdict = json!(fwit_present::checks::summary(&view.checks));
+    let is_shown = format!("document.querySelector('.result')?.innerText.includes({verdict})");
+    browser.wait(&is_shown, PATIENCE).unwrap();
     let store = std::mem::take(&mut *store.lock().unwrap());
     (store, view)
 }
@@ -169,7 +174,10 @@ fn one_acknowledged_write_in_eight_that_is_lost_is_found_and_counted() {
     assert_eq!(found.missing + found.outdated, books.wrong(), "{:?}", found.findings);
     assert_eq!(found.counters.lost, books.lost_increments);
     assert!(found.missing > 0 && found.counters.lost > 0, "{} writes", books.writes);
-    assert!(view.headlines.iter().any(|h| h.starts_with("Acknowledged writes were lost")));
+    assert_eq!(
+        fwit_report::checks::verdict(&view.checks),
+        fwit_report::checks::CheckStatus::Failed
+    );
     let samples = found.findings.iter().filter(|f| f.what == Violation::Missing);
     assert!(
         samples.clone().count() > 0 && samples.clone().all(|f| f.key.starts_with("stress-key"))

@@ -10,7 +10,7 @@ use fwit_run::wire::RunFile;
 use fwit_runner::report::{About, RunReport};
 
 /// The expected hash of the run's file.
-pub const HASH: u64 = 17_805_580_376_928_395_116;
+pub const HASH: u64 = 4_605_869_616_719_991_769;
 
 /// A plan with all features: drift, jitter, a crash, a limit, lost events, all shapes of service
 /// times.
@@ -31,20 +31,20 @@ pub fn plan() -> Plan {
     plan
 }
 
-/// The run's file.
-pub fn file() -> RunFile {
+/// The file of the run with this id.
+pub fn file(id: &str) -> RunFile {
     let plan = plan();
     let way =
         SimTransport::new(plan.cluster.sim.as_ref().unwrap(), plan.seed, VirtualClock::default());
     let run =
-        LiveRun::new(plan, way.clone(), way.clock().clone(), "fixed".into(), None, Stop::default());
+        LiveRun::new(plan, way.clone(), way.clock().clone(), id.into(), None, Stop::default());
     let ended = way.clock().run(run.carry_out(|_| ())).unwrap().unwrap();
     RunReport::of(&run).file(ended, &About::default())
 }
 
 /// The hash (64-bit FNV-1a) of the file's JSON.
 pub fn hash() -> u64 {
-    let json = serde_json::to_vec(&file()).unwrap();
+    let json = serde_json::to_vec(&file("fixed")).unwrap();
     json.iter().fold(0xcbf2_9ce4_8422_2325, |hash: u64, byte| {
         (hash ^ u64::from(*byte)).wrapping_mul(0x0000_0100_0000_01b3)
     })

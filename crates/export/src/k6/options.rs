@@ -134,6 +134,7 @@ pub(super) fn threshold_entry(
         Metric::Latency(Measure::Wait, _) => {
             return Err("requests of k6 wait in no queue");
         }
+        Metric::LostEvents | Metric::LostEventShare => return Err("the script has no subscribers"),
         Metric::Health => return Err("k6 does not judge itself"),
         Metric::Latency(measure, stat) => {
             let what = match stat {

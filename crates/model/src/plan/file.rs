@@ -1,7 +1,8 @@
-//! The file form of a plan, version 1: JSON, with units in the names of durations.
+//! The file form of a plan: JSON, with units in the names of durations.
 //!
-//! Frozen: any change of meaning needs a new version with an upgrade step. Missing fields get the
-//! values of the preset `fwit-t`. Unknown fields are errors, so that misspelt ones are noticed.
+//! A plan is written with the lowest version that can express it, so that earlier releases read it
+//! whenever they can. Missing fields get the values of the preset `fwit-t`. Unknown fields are
+//! errors, so that misspelt ones are noticed.
 
 use std::collections::BTreeMap;
 
@@ -9,10 +10,11 @@ use serde::{Deserialize, Serialize};
 
 use super::fields::{CLOSED, default_number};
 use super::sim::SimCluster;
+use super::threshold;
 use crate::protocol::file::ProtocolFile;
 
 /// The newest version of the plan's file form.
-pub const VERSION: u32 = 1;
+pub const VERSION: u32 = 2;
 
 /// A plan in its file form, see docs/plan.md.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -49,6 +51,22 @@ pub struct PlanFile {
     pub chaos: Option<Vec<String>>,
     #[serde(default)]
     pub thresholds: Vec<String>,
+}
+
+impl PlanFile {
+    /// The lowest version of the format that has everything in this plan. Version 2 adds the
+    /// threshold `events.lost`.
+    pub fn required_version(&self) -> u32 {
+        let is_about_events =
+            |text: &String| threshold::parse(text, &[]).is_ok_and(|t| t.metric.is_about_events());
+        if self.thresholds.iter().any(is_about_events) { 2 } else { 1 }
+    }
+
+    /// The same plan with every omitted field set to its default, so that equal plans compare
+    /// equal. A plan that this release can't run is returned as it is.
+    pub fn with_defaults(&self) -> PlanFile {
+        super::validate(self).map_or_else(|_| self.clone(), |plan| super::wire::to_file(&plan))
+    }
 }
 
 impl Default for PlanFile {
@@ -209,7 +227,7 @@ fn linear() -> String {
     "linear".into()
 }
 fn version() -> u32 {
-    VERSION
+    1
 }
 fn is_zero(n: &u32) -> bool {
     *n == 0

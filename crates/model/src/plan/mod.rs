@@ -47,8 +47,11 @@ pub use validate::validate;
 
 use std::sync::Arc;
 
-use crate::protocol::Protocol;
+use crate::protocol::{Operation, Protocol};
 use fwit_quantities::units::Micros;
+
+/// Shorter values repeat, so a read can't be traced to one write.
+pub const MIN_UNIQUE_VALUE_BYTES: u32 = 8;
 
 /// What to run: cluster, load, mix, keys. Always valid.
 #[derive(Clone, Debug, PartialEq)]
@@ -79,6 +82,14 @@ pub struct Plan {
     pub thresholds: Vec<Threshold>,
     /// Actions during the load: `at 60s: pause leader for 5s`.
     pub chaos: Vec<Chaos>,
+}
+
+impl Plan {
+    /// The operations with a weight above zero.
+    pub fn operations_in_mix(&self) -> impl Iterator<Item = &Operation> {
+        let weights = self.cluster.protocol.operations().iter().zip(&self.mix);
+        weights.filter(|(_, (_, weight))| *weight > 0).map(|(operation, _)| operation)
+    }
 }
 
 /// The cluster under test.

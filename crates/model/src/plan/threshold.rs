@@ -1,4 +1,5 @@
-//! Thresholds: `get.service.p95 < 50ms`, `errors < 0.1%`, `rate > 200/s`, `health = healthy`.
+//! Thresholds: `get.service.p95 < 50ms`, `errors < 0.1%`, `rate > 200/s`, `events.lost = 0`,
+//! `health = healthy`.
 //!
 //! The form is `[abort:] [OPERATION.]MEASURE.STATISTIC SIGN VALUE`. The operation may be `all`, or
 //! be left out. With `abort:`, the run ends when the threshold is not met.
@@ -19,8 +20,8 @@ pub struct Threshold {
     pub metric: Metric,
     /// The comparison.
     pub sign: Sign,
-    /// The limit: µs, a share (0 to 1), answers per second, or 0, 1, 2 for healthy, doubtful,
-    /// client-limited.
+    /// The limit: µs, a share (0 to 1), a count, answers per second, or 0, 1, 2 for healthy,
+    /// doubtful, client-limited.
     pub limit: f64,
 }
 
@@ -35,6 +36,16 @@ pub enum Metric {
     Rate,
     /// The health of the measurement.
     Health,
+    /// Acknowledged events that a subscriber did not receive, summed over all subscribers.
+    LostEvents,
+    /// The same as a share of all events that the subscribers should have received.
+    LostEventShare,
+}
+
+impl Metric {
+    pub fn is_about_events(self) -> bool {
+        matches!(self, Metric::LostEvents | Metric::LostEventShare)
+    }
 }
 
 /// A statistic of a latency.
@@ -82,6 +93,7 @@ pub struct ThresholdError {
     pub what: String,
 }
 
+const LOST_EVENTS: &str = "events.lost";
 /// Names of the health verdicts, best first.
 const VERDICTS: [&str; 3] = ["healthy", "doubtful", "client-limited"];
 /// The percentiles that thresholds may use.
@@ -121,6 +133,14 @@ pub fn parse(text: &str, ops: &[&str]) -> Result<Threshold, ThresholdError> {
     // `==` is accepted too.
     let value = if mark == "=" { value.strip_prefix('=').unwrap_or(value).trim() } else { value };
     let (op, metric) = subject(left, ops).map_err(|(part, why)| wrong(part, why))?;
+    if abort && metric.is_about_events() {
+        let why = "an event is only known to be lost after the load: remove “abort:”";
+        return Err(wrong(text, why.into()));
+    }
+    let metric = match metric {
+        Metric::LostEvents if value.ends_with('%') => Metric::LostEventShare,
+        metric => metric,
+    };
     let limit = limit(metric, value).map_err(|why| wrong(value, why))?;
     Ok(Threshold { text: text.to_string(), abort, op, metric, sign, limit })
 }
@@ -131,6 +151,9 @@ pub fn subject<'t>(
     text: &'t str,
     ops: &[&str],
 ) -> Result<(Option<String>, Metric), (&'t str, String)> {
+    if text == LOST_EVENTS {
+        return Ok((None, Metric::LostEvents));
+    }
     let (op, what) = match text.split_once('.') {
         Some((first, rest)) if ops.contains(&first) => (Some(first.to_string()), rest),
         Some(("all", rest)) => (None, rest),
@@ -161,7 +184,7 @@ fn metric(what: &str) -> Result<Metric, String> {
     let (measure, stat) = what.split_once('.').unwrap_or((what, ""));
     let Some(measure) = Measure::ALL.into_iter().find(|m| m.name() == measure) else {
         return Err(format!(
-            "“{what}” is not known: write cluster.p95 (or service, wait, response, first_byte), errors, rate or health"
+            "“{what}” is not known: write cluster.p95 (or service, wait, response, first_byte), errors, rate, events.lost or health"
         ));
     };
     let stat = match stat {
@@ -191,7 +214,10 @@ fn limit(metric: Metric, text: &str) -> Result<f64, String> {
                 format!("“{text}” is not a time: write a number and µs, ms or s, such as 50ms")
             })
         }
-        Metric::Errors => match text.strip_suffix('%') {
+        Metric::LostEvents => number(text).ok_or_else(|| {
+            format!("“{text}” is not a count or a share: write a number, such as 0 or 0.1%")
+        }),
+        Metric::Errors | Metric::LostEventShare => match text.strip_suffix('%') {
             Some(percent) => number(percent).map(|n| n / 100.0),
             // Without a unit, the number may be a count or a share. Only 0 is the same as both.
             None => number(text).filter(|n| *n == 0.0),
@@ -224,6 +250,8 @@ mod tests {
             ("abort: errors < 5%", None, Metric::Errors, Sign::Less, 0.05, true),
             (" all.errors = 0 ", None, Metric::Errors, Sign::Equal, 0.0, false),
             ("get.errors < 1%", Some("get"), Metric::Errors, Sign::Less, 0.01, false),
+            ("events.lost <= 3", None, Metric::LostEvents, Sign::AtMost, 3.0, false),
+            ("events.lost < 1%", None, Metric::LostEventShare, Sign::Less, 0.01, false),
             ("rate > 200/s", None, Metric::Rate, Sign::More, 200.0, false),
             ("health == healthy", None, Metric::Health, Sign::Equal, 0.0, false),
             (
@@ -253,6 +281,8 @@ mod tests {
             ("get.speed < 1ms", 4, "“speed”"),
             ("service.p50 < 50", 14, "not a time"),
             ("errors < 5", 9, "not a share"),
+            ("events.lost < few", 14, "not a count"),
+            ("abort: events.lost = 0", 0, "remove “abort:”"),
             ("rate > fast", 7, "not a rate"),
             ("health = fine", 9, "not a verdict"),
             ("get.health = healthy", 0, "whole run"),

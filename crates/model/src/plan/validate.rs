@@ -322,7 +322,7 @@ mod tests {
     #[test]
     fn newer_and_foreign_files_are_told_apart() {
         let field = |json: &str| wire::read(json).unwrap_err()[0].field.clone();
-        assert_eq!(field(r#"{"format":"fwit-plan","version":2}"#), "version");
+        assert_eq!(field(r#"{"format":"fwit-plan","version":3}"#), "version");
         assert_eq!(field(r#"{"format":"fwit-run","version":1}"#), "format");
         assert!(wire::read("{").unwrap_err()[0].message.contains("not JSON"));
         assert!(

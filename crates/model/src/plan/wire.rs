@@ -26,7 +26,7 @@ pub fn read(json: &str) -> Result<Plan, Vec<Problem>> {
             let text = crate::json::write(v);
             return Err(problem(
                 "version",
-                format!("{text} is not a version: this fwit reads version 1."),
+                format!("{text} is not a version: this fwit reads versions 1 to {VERSION}."),
             ));
         }
         Some((Some(v), _)) if v > u64::from(VERSION) => {
@@ -63,7 +63,7 @@ pub fn to_file(plan: &Plan) -> PlanFile {
             ("open", None, None, Some(rate_per_s), Some(name.to_string()))
         }
     };
-    PlanFile {
+    let file = PlanFile {
         format: format_name(),
         version: VERSION,
         name: plan.name.clone(),
@@ -110,7 +110,8 @@ pub fn to_file(plan: &Plan) -> PlanFile {
         chaos: (!plan.chaos.is_empty())
             .then(|| plan.chaos.iter().map(|c| c.text.clone()).collect()),
         thresholds: plan.thresholds.iter().map(|t| t.text.clone()).collect(),
-    }
+    };
+    PlanFile { version: file.required_version(), ..file }
 }
 
 /// The plan as indented JSON text.

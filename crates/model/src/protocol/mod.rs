@@ -120,6 +120,24 @@ impl PartialEq for Protocol {
 impl Eq for Protocol {}
 
 impl Operation {
+    /// The pool of the keys in which it stores a value. `None` for reads, deletes and counters.
+    pub fn stored_pool(&self) -> Option<Pool> {
+        match (self.kind, self.key) {
+            (Kind::Write, KeyUse::Any(pool) | KeyUse::Known(pool) | KeyUse::Fresh(pool)) => {
+                Some(pool)
+            }
+            _ => None,
+        }
+    }
+
+    /// The pool of the keys that it reads.
+    pub fn read_pool(&self) -> Option<Pool> {
+        match (self.kind, self.key) {
+            (Kind::Read, KeyUse::Any(pool) | KeyUse::Known(pool)) => Some(pool),
+            _ => None,
+        }
+    }
+
     /// Whether it writes to a key that need not exist.
     fn creates(&self) -> bool {
         self.kind != Kind::Read
@@ -340,6 +358,11 @@ impl Protocol {
     /// not.
     pub fn stream_takes_a_connection(&self) -> bool {
         self.events.as_ref().is_some_and(|events| events.kind != StreamKind::Websocket)
+    }
+
+    /// The index of the operation with which `verify` reads the keys of a pool after the load.
+    pub fn read_back_op(&self, pool: Pool) -> Option<usize> {
+        self.operations.iter().position(|op| op.kind == Kind::Read && op.key == KeyUse::Known(pool))
     }
 
     /// Whether events can be listened to.

@@ -18,7 +18,7 @@ use crate::compared_runs::Look;
 use crate::form::{label, value_words};
 use crate::table::{Column, folded, metric_value};
 use crate::view_state::Tab;
-use crate::{answer, method, parts, sentence, shift, source, verification};
+use crate::{answer, checks, method, parts, sentence, shift, source};
 
 /// The most differences between plans that the first line names.
 const NAMED_MAX: usize = 3;
@@ -47,9 +47,12 @@ pub fn document(compared: Compared) -> Document {
         Block::Text(Style::Answer, answer::compared(runs, &labels).unwrap_or_default()),
         Block::Text(Style::Lead, what_differs(c)),
     ];
-    lead.extend(named().filter_map(|(label, run)| {
-        let wrong = verification::answer(run.verification.as_ref()?)?;
-        Some(note(Tone::Bad, format!("“{label}”: {wrong}"), Vec::new()))
+    lead.extend(labels.iter().zip(whole_runs).filter_map(|(label, run)| {
+        let problems = run.checks.iter().filter(|check| check.is_problem());
+        let status = problems.clone().map(|check| check.status).max()?;
+        let line = checks::headline(&run.checks).unwrap_or_else(|| checks::summary(&run.checks));
+        let reasons = problems.map(|check| Block::Check(check.status, checks::description(check)));
+        Some(note(status.into(), format!("“{label}”: {line}"), reasons.collect()))
     }));
     lead.extend(answer::disturbed(runs, &labels).map(|line| note(Tone::Warn, line, Vec::new())));
     let tool = |run: &RunView| run.source.as_ref().map(|source| source.tool.clone());
@@ -170,7 +173,7 @@ fn overview(Compared { comparison: c, runs, looks, .. }: Compared) -> Block {
     let columns =
         [Column::Mean, Column::Percentile(0), Column::Percentile(3), Column::Rate, Column::Errors];
     for (column, spare) in columns.into_iter().zip([2, 2 * spare, spare, 0, 0]) {
-        if let Some(m) = c.metrics.iter().find(|m| m.op.is_none() && m.name == column.name()) {
+        if let Some(m) = c.metrics.iter().find(|m| m.op.is_none() && m.id == column.id()) {
             add(number(&m.name).spare(spare), cells(m).collect());
         }
     }

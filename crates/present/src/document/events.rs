@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use fwit_quantities::units::{Micros, capital, three_digits};
+use fwit_quantities::units::{Micros, three_digits};
+use fwit_report::checks::{CheckStatus, verdict};
 use fwit_report::run::view::{FindingFile, ReadsFile, RunView};
 
 use super::table::row;
@@ -10,15 +11,6 @@ use super::{Block, Cell, Control, Style, Table, Tone, hint, note, number, pictur
 use crate::figure::count;
 use crate::verification::{self, Sign};
 use crate::{browsers, contradiction, happened, subscribers, vitals};
-
-pub(super) fn verdict(words: &str, sign: Sign) -> Block {
-    let tone = match sign {
-        Sign::Good => Tone::Good,
-        Sign::Doubt => Tone::Warn,
-        Sign::Bad => Tone::Bad,
-    };
-    note(tone, capital(words), Vec::new())
-}
 
 pub(super) fn episodes(run: &RunView) -> Vec<Block> {
     let sentences = run.leadership.iter().flat_map(happened::leadership);
@@ -50,8 +42,7 @@ pub(super) fn episodes(run: &RunView) -> Vec<Block> {
 
 pub(super) fn correctness(run: &RunView) -> Vec<Block> {
     let Some(checked) = &run.verification else { return Vec::new() };
-    let (words, sign) = verification::badge(checked);
-    let mut blocks = vec![verdict(words, sign)];
+    let mut blocks = Vec::new();
     let found = checked.linearizable.iter().flat_map(|l| &l.contradictions);
     let mut drawn = found.enumerate().map(|(i, c)| {
         let clients = c.operations.iter().map(|op| op.client).collect::<BTreeSet<_>>().len();
@@ -66,11 +57,15 @@ pub(super) fn correctness(run: &RunView) -> Vec<Block> {
     if checked.reads.iter().any(|r| r.stale + r.foreign + r.refused + r.unjudged > 0) {
         blocks.push(reads(&checked.reads));
     }
-    if sign == Sign::Good && run.episodes.is_empty() {
+    let status = verdict(run.checks.iter().filter(|check| check.kind.is_correctness()));
+    if status == CheckStatus::Passed && run.episodes.is_empty() {
         blocks.push(hint("No node failed in this run. Clusters lose data mostly during faults, so check with one too."));
     }
-    let samples = vec![findings(&checked.findings)];
-    blocks.push(Block::Fold("Samples: the first of each kind".into(), samples));
+    let (allowed, violations): (Vec<_>, Vec<_>) =
+        checked.findings.iter().partition(|f| f.is_allowed);
+    blocks.push(findings("Findings: the first of each kind", &violations));
+    let label = "Stale reads that are allowed";
+    blocks.push(Block::Fold(label.into(), vec![findings(label, &allowed)]));
     blocks
 }
 
@@ -85,35 +80,43 @@ fn reads(reads: &[ReadsFile]) -> Block {
             age(r.stale_mean_us as u64),
             age(r.stale_max_us),
             count(r.foreign),
+            Cell::failures(r.refused),
             count(r.unjudged),
         ]
     });
     let mut heads =
         vec![words("operation"), words("answered by"), number("checked"), number("stale")];
     heads.extend(
-        ["stale by (mean)", "stale by (most)", "unknown value", "not judged"]
+        ["stale by (mean)", "stale by (most)", "unknown value", "refused value", "not checked"]
             .map(|h| number(h).spare(1)),
     );
     Table::new("Reads checked under load", heads, rows.collect()).block()
 }
 
-fn findings(findings: &[FindingFile]) -> Block {
+fn findings(label: &str, findings: &[&FindingFile]) -> Block {
     let rows = findings.iter().map(|f| {
         let by = f.client.map_or_else(|| "read-back".into(), |client| format!("client {client}"));
-        let what = Cell::toned(verification::violation(f.what), Tone::Bad);
-        let place = format!("{} on {}, {by}", f.op, f.node);
-        row![what, &f.key, &f.words, Micros(f.at_us).to_string(), place]
+        let tone = if f.is_allowed { Tone::Plain } else { Tone::Bad };
+        let what = Cell {
+            why: Some(f.words.clone()),
+            ..Cell::toned(verification::violation(f.what), tone)
+        };
+        let read = format!("{} at {}, {}", f.op, f.node, Micros(f.at_us));
+        let write = f.acknowledged.as_ref();
+        let write = write.map(|w| format!("{} at {}, {}", w.op, w.node, Micros(w.at_us)));
+        row![what, &f.key, write.unwrap_or_else(|| "–".into()), read, by, &f.words]
     });
-    let heads = ["what", "key", "found", "at", "by"].map(words);
-    Table::new("Samples", heads.into(), rows.collect()).block()
+    let heads =
+        [("what", 0), ("key", 0), ("acknowledged", 0), ("read", 0), ("by", 2), ("found", 1)];
+    let heads = heads.map(|(name, spare)| words(name).spare(spare));
+    Table { brief_rows: Some(5), ..Table::new(label, heads.into(), rows.collect()) }.block()
 }
 
 pub(super) fn subscribers(run: &RunView) -> Vec<Block> {
     let mut blocks = Vec::new();
     // Files of other tools can't show whether events were lost.
     if run.source.is_none() && !run.subscribers.list.is_empty() {
-        let (words, sign) = subscribers::badge(&run.subscribers);
-        blocks.push(verdict(&words, sign));
+        blocks.extend(subscribers::summary(run).map(|(tone, line)| note(tone, line, Vec::new())));
         blocks.extend(subscribers::sentences(&run.subscribers).into_iter().map(text));
     }
     let rows = run.subscribers.list.iter().map(|s| {

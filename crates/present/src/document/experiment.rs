@@ -1,18 +1,19 @@
 //! The document of an experiment.
 
+use fwit_report::checks::{Check, CheckKind, CheckStatus};
 use fwit_report::experiment::view::{ComparisonFile, ExperimentView, MetricFile};
 use fwit_report::run::view::Ended;
 
 use super::table::row;
 use super::{
-    Block, Cell, Control, Document, Link, Style, Table, Tone, groups, hint, note, notes, number,
-    picture, pictures, plan_text, section, text, words,
+    Block, Cell, Control, Document, Link, Style, Table, Tone, groups, hint, lead, note, notes,
+    number, picture, pictures, plan_text, section, text, words,
 };
 use crate::experiment::{self as shown, change, interval, p_value, value};
 use crate::figure::{counted, percent};
 use crate::parts::{self, PartsBar};
 use crate::view_state::Tab;
-use crate::{charts, method, sentence};
+use crate::{charts, checks, method, sentence};
 
 pub fn document(view: &ExperimentView) -> Document {
     let mut facts = vec![
@@ -54,11 +55,23 @@ fn first_screen(view: &ExperimentView) -> Vec<Block> {
     if view.periods.is_empty() && view.ended.is_none() {
         blocks.push(text("It did not run yet: `fwit experiment FILE` runs it."));
     }
+    let problem = checks::headline(&view.checks);
+    let style = if problem.is_some() { Style::Lead } else { Style::Answer };
+    blocks.extend(problem.map(|line| Block::Text(Style::Answer, line)));
     for c in &view.comparisons {
-        blocks.push(Block::Text(Style::Answer, shown::answer(view, c).into()));
+        blocks.push(Block::Text(style, shown::answer(view, c).into()));
         blocks.extend(shown::in_this_mix(view, c).map(|(_, mix)| Block::Text(Style::Lead, mix)));
         blocks.extend(notes(Tone::Warn, &c.warnings));
         blocks.extend(effects(c));
+    }
+    // If only comparisons have something to say, the tables above are enough.
+    let is_notable = |check: &Check| match check.kind {
+        CheckKind::Comparison => view.is_benchmark && check.is_problem(),
+        CheckKind::BenchmarkNumbers => check.is_problem(),
+        kind => !kind.is_default() || check.status != CheckStatus::Passed,
+    };
+    if view.checks.iter().any(is_notable) {
+        blocks.extend(lead::check_list(&view.checks));
     }
     blocks.extend(view.notes.iter().map(|line| note(Tone::Plain, line, Vec::new())));
     blocks.extend((!view.is_benchmark).then_some(Block::Control(Control::MorePairs)));
@@ -70,10 +83,10 @@ fn first_screen(view: &ExperimentView) -> Vec<Block> {
 fn effects(c: &ComparisonFile) -> Vec<Block> {
     let rows = c.primaries.iter().map(|m| {
         let cell = |v: f64, colour| Cell {
-            bar: Some((v / m.a.max(m.b), colour)),
+            bar: Some((v / m.a.max(m.b).max(f64::MIN_POSITIVE), colour)),
             ..value(m.unit, v).into()
         };
-        row![&m.name, cell(m.a, 0), cell(m.b, 1), change(m.ratio), interval(m.ci95), verdict(m)]
+        row![&m.name, cell(m.a, 0), cell(m.b, 1), metric_change(m), metric_interval(m), verdict(m)]
     });
     let heads = vec![
         words("metric"),
@@ -94,6 +107,14 @@ fn effects(c: &ComparisonFile) -> Vec<Block> {
                 .map(hint),
         )
         .collect()
+}
+
+fn metric_change(m: &MetricFile) -> String {
+    m.difference.map_or_else(|| change(m.ratio), |d| m.unit.format_signed(d.mean))
+}
+
+fn metric_interval(m: &MetricFile) -> String {
+    m.difference.map_or_else(|| interval(m.ci95), |d| d.format_interval(m.unit))
 }
 
 fn verdict(m: &MetricFile) -> Cell {
@@ -130,8 +151,8 @@ fn statistics(label: String, names: [&str; 2], metrics: &[MetricFile], corrected
             &m.name,
             value(m.unit, m.a),
             value(m.unit, m.b),
-            change(m.ratio),
-            interval(m.ci95),
+            metric_change(m),
+            metric_interval(m),
             p,
             by(shown::e_value(m.e), method::E_VALUES),
             by(format!("±{} ({equivalence})", percent(m.margin)), method::TOST),

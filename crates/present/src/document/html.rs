@@ -5,7 +5,7 @@
 
 use fwit_chart::sign;
 
-use super::{Block, Cell, Head, Note, Style, Table, Tile};
+use super::{Block, Cell, CheckStatus, Head, Note, Style, Table, Tile};
 use crate::figure::percent;
 use crate::nodes::NodeLine;
 use crate::parts::{self, PartsBar};
@@ -55,12 +55,14 @@ pub fn leaf(block: &Block) -> String {
             Style::Wrong => element("p", "wrong", text),
             Style::Code => format!("<pre class=\"code\" tabindex=\"0\">{}</pre>", esc(text)),
         },
-        Block::Check(holds, text) => {
-            let badge = match holds {
-                Some(true) => element("span", "badge badge-good", "holds"),
-                Some(false) => element("span", "badge badge-bad", "failed"),
-                None => element("span", "badge", "not known"),
+        Block::Check(status, text) => {
+            let class = match status {
+                CheckStatus::Passed => "badge badge-good",
+                CheckStatus::Failed => "badge badge-bad",
+                CheckStatus::NotChecked => "badge badge-warn",
+                CheckStatus::Inconclusive => "badge",
             };
+            let badge = element("span", class, status.label());
             format!("<p>{badge} {}</p>", esc(text))
         }
         Block::Note(note) => format!("<p class=\"{}\">{}</p>", note_class(note), note_line(note)),

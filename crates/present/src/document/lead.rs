@@ -1,49 +1,74 @@
 //! The first blocks of a run, which its result and its live view share.
 
 use fwit_quantities::units::three_digits;
-use fwit_report::run::view::{Capacity, HealthVerdict, Measure, RunView, ThresholdResult};
+use fwit_report::checks::{Check, CheckKind, CheckStatus};
+use fwit_report::run::view::{Capacity, HealthVerdict, Measure, RunView};
 
 use super::{Block, Control, Note, Tile, Tone, hint, note, text};
 use crate::figure::{self, count, percent};
+use crate::table::other_outcomes;
 use crate::table::{Column, cell, failures};
-use crate::{capacity, nodes, sentence};
+use crate::{capacity, checks, nodes, sentence, subscribers};
 
-/// The most thresholds that are listed. GitHub rejects comments of more than 65,536 characters.
-const THRESHOLDS_MAX: usize = 50;
+/// The most checks that are listed. GitHub rejects comments of more than 65,536 characters.
+const MAX_LISTED_CHECKS: usize = 70;
 
-/// What went wrong, the thresholds, and the health of the measurement: one line each.
+/// What went wrong, the checks, the events, and the health of the measurement: one line each.
 pub(super) fn verdicts(run: &RunView) -> Vec<Block> {
-    let headlines = run.headlines.iter().map(|line| note(Tone::Bad, line, Vec::new()));
-    let health = run.source.is_none().then(|| health(run));
-    headlines.chain(thresholds(&run.thresholds)).chain(health).collect()
+    let mut blocks: Vec<Block> =
+        run.headlines.iter().map(|line| note(Tone::Bad, line, Vec::new())).collect();
+    blocks.extend(check_list(&run.checks));
+    let skipped = run.capacity.iter().flat_map(|capacity| &capacity.skipped_checks);
+    let skipped: Vec<String> = skipped.map(|name| format!("“{name}”")).collect();
+    if !skipped.is_empty() {
+        let line = format!("A capacity search skips these checks: {}.", skipped.join(", "));
+        blocks.push(note(Tone::Plain, line, Vec::new()));
+    }
+    // With `verify`, the list of checks has the events.
+    let is_checked = run.checks.iter().any(|check| check.kind == CheckKind::EventsDelivered);
+    if let Some((tone, line)) = subscribers::summary(run).filter(|_| !is_checked) {
+        blocks.push(note(tone, line, Vec::new()));
+    }
+    blocks.extend(run.source.is_none().then(|| health(run)));
+    blocks
 }
 
-/// The results of thresholds, failed ones first.
-pub fn thresholds(all: &[ThresholdResult]) -> Option<Block> {
-    let (failed, line) = sentence::thresholds(all)?;
-    let with = |pass| all.iter().filter(move |threshold| threshold.pass == pass);
-    let check = |t: &ThresholdResult| {
-        let ended = if t.stopped { "; it ended the run" } else { "" };
-        Block::Check(t.pass, format!("{}: {}{ended}", t.text, t.words))
-    };
-    let sorted = [Some(false), None, Some(true)].into_iter().flat_map(with);
-    let mut checks: Vec<Block> = sorted.take(THRESHOLDS_MAX).map(check).collect();
-    if all.len() > THRESHOLDS_MAX {
-        checks.push(hint(format!("{} more are in the run's file.", all.len() - THRESHOLDS_MAX)));
+/// The verdict, with all checks as its reasons, the worst first. `None` if there are only the
+/// checks that every run has, and they passed.
+pub fn check_list(all: &[Check]) -> Option<Block> {
+    if all.iter().all(|check| check.kind.is_default() && check.status == CheckStatus::Passed) {
+        return None;
     }
-    let tone = match with(Some(true)).next() {
-        _ if failed => Tone::Bad,
-        Some(_) => Tone::Good,
-        None => Tone::Plain,
-    };
-    Some(note(tone, line, checks))
+    let mut sorted: Vec<&Check> = all.iter().collect();
+    let is_failed_fault = |check: &Check| check.kind == CheckKind::Fault && check.is_problem();
+    sorted.sort_by_key(|check| std::cmp::Reverse((is_failed_fault(check), check.status)));
+    let item = |check: &&Check| Block::Check(check.status, checks::description(check));
+    let mut reasons: Vec<Block> = sorted.iter().take(MAX_LISTED_CHECKS).map(item).collect();
+    if let Some(more @ 1..) = all.len().checked_sub(MAX_LISTED_CHECKS) {
+        reasons.push(hint(format!("and {more} more")));
+    }
+    let worst = all.iter().map(|check| check.status).max()?;
+    let (line, is_open) = (checks::summary(all), worst == CheckStatus::NotChecked);
+    Some(Block::Note(Note { tone: worst.into(), line, reasons, is_open, ..Note::default() }))
+}
+
+impl From<CheckStatus> for Tone {
+    fn from(status: CheckStatus) -> Tone {
+        match status {
+            CheckStatus::Passed => Tone::Good,
+            CheckStatus::Inconclusive => Tone::Plain,
+            CheckStatus::NotChecked => Tone::Warn,
+            CheckStatus::Failed => Tone::Bad,
+        }
+    }
 }
 
 fn health(run: &RunView) -> Block {
     let health = &run.health;
+    let has_problem = run.checks.iter().any(|c| c.is_problem() && c.kind != CheckKind::Threshold);
     let tone = match health.verdict {
         // A more important warning is above it.
-        _ if !run.headlines.is_empty() => Tone::Plain,
+        _ if !run.headlines.is_empty() || has_problem => Tone::Plain,
         HealthVerdict::Doubtful | HealthVerdict::ClientLimited => Tone::Warn,
         HealthVerdict::Healthy if !run.is_simulated() => Tone::Good,
         _ => Tone::Plain,
@@ -55,7 +80,14 @@ fn health(run: &RunView) -> Block {
     let hints = health.hints.iter().map(rest).chain(sentence::marked(&health.annotations));
     reasons.extend(hints.map(hint));
     reasons.push(Block::Control(Control::Remedies));
-    Block::Note(Note { tone, word, line, reasons, health: Some(health.verdict.name()) })
+    Block::Note(Note {
+        tone,
+        word,
+        line,
+        reasons,
+        health: Some(health.verdict.name()),
+        is_open: false,
+    })
 }
 
 /// One line per node; nothing for a run with one node.
@@ -80,6 +112,7 @@ pub fn tiles(run: &RunView) -> Block {
         0 => (Tone::Plain, "none".into()),
         _ => (Tone::Bad, failures(total)),
     };
+    let kinds = kinds + &other_outcomes(total);
     Block::Tiles(vec![
         tile("Throughput", value(Column::Rate), "/s", figure::counted(total.answers(), "answer")),
         tile("p50 latency", value(Column::Percentile(0)), "ms", format!("mean {mean} ms")),

@@ -17,6 +17,7 @@ pub mod run;
 mod table;
 
 use fwit_chart::figure::ChartError;
+pub use fwit_report::checks::CheckStatus;
 
 pub use self::table::{Cell, Head, Table, number, words};
 use crate::charts::Drawn;
@@ -99,8 +100,8 @@ impl Section {
 #[derive(Clone, Debug)]
 pub enum Block {
     Text(Style, String),
-    /// An item of a list of checks: whether it holds, if that is known.
-    Check(Option<bool>, String),
+    /// An item of a list of checks.
+    Check(CheckStatus, String),
     Note(Note),
     Tiles(Vec<Tile>),
     Nodes(Vec<NodeLine>),
@@ -202,6 +203,15 @@ pub struct Note {
     pub reasons: Vec<Block>,
     /// The name of the run's health, if the note is about that.
     pub health: Option<&'static str>,
+    /// Whether its reasons are shown at once, although it is not bad.
+    pub is_open: bool,
+}
+
+impl Note {
+    /// Whether its reasons are visible without a click.
+    pub fn shows_reasons(&self) -> bool {
+        self.is_open || self.tone == Tone::Bad
+    }
 }
 
 /// A main number.

@@ -1,5 +1,6 @@
 //! The blocks about a run's requests: latencies, the slowest, bytes, errors.
 
+use fwit_quantities::sample::Outcome;
 use fwit_quantities::units::{Micros, capital};
 use fwit_report::run::view::{ErrorGroup, ErrorSample, Measure, Row, RunView, measures};
 
@@ -44,13 +45,23 @@ pub(super) fn latencies(run: &RunView, by: &[&str], rows: &[Row], measure: Measu
         }
         cell
     };
+    // These are not errors. They have columns only if the run has any.
+    let outcomes = [Outcome::NotFound, Outcome::Conflict];
+    let outcomes: Vec<Outcome> = outcomes.into_iter().filter(|o| run.total.count(*o) > 0).collect();
+    let (columns, last) = Column::ALL.split_at(Column::ALL.len() - 1);
     let cells = |row: &Row| {
         let mut cells: Vec<Cell> = row.op.iter().chain(&row.node).map(Cell::from).collect();
         cells.resize(by.len(), "all".into());
-        cells.extend(Column::ALL.map(|column| figure(column, row)));
+        cells.extend(columns.iter().map(|column| figure(*column, row)));
+        let counts = outcomes.iter().map(|outcome| row.count(*outcome));
+        cells.extend(counts.map(|n| Cell { value: Some(n as f64), ..count(n).into() }));
+        cells.extend(last.iter().map(|column| figure(*column, row)));
         cells
     };
-    let heads = by.iter().copied().map(words).chain(Column::ALL.map(heading)).collect();
+    let mut heads: Vec<Head> = by.iter().copied().map(words).collect();
+    heads.extend(columns.iter().copied().map(heading));
+    heads.extend(outcomes.iter().map(|o| Head { is_sortable: true, ..number(o.label()) }));
+    heads.extend(last.iter().copied().map(heading));
     let label = format!("Latency by {}", by.join(" and "));
     let total = (by.len() == 1 && rows.len() != 1).then(|| cells(&run.total));
     Table { total, ..Table::new(label, heads, rows.iter().map(cells).collect()) }

@@ -15,8 +15,7 @@ use crate::charts::{self, By, Marks};
 use crate::table::node_words;
 use crate::view_state::Tab;
 use crate::{
-    capacity, contradiction, method, multiples, parts, sentence, simulated, source, verification,
-    vitals,
+    capacity, checks, contradiction, method, multiples, parts, sentence, simulated, source, vitals,
 };
 
 /// From this number on, a node's connections count as unlimited.
@@ -90,14 +89,15 @@ pub fn without_sections(run: &RunView, part: Option<&Selected>, measure: Measure
 
 /// The first sentence of the document.
 pub fn headline(run: &RunView) -> String {
-    run.verification.as_ref().and_then(verification::answer).unwrap_or_else(|| answer(run).headline)
+    checks::headline(&run.checks).unwrap_or_else(|| answer(run).headline)
 }
 
 fn first_screen(run: &RunView, part: Option<&Selected>, measure: Measure) -> Vec<Block> {
     let answer = answer(run);
     let checked = run.verification.as_ref();
-    // Wrong data matters more than speed.
-    let (first, second) = match checked.and_then(verification::answer) {
+    let problem = checks::headline(&run.checks);
+    let is_right = problem.is_none();
+    let (first, second) = match problem {
         Some(wrong) => {
             let first =
                 checked.and_then(|checked| checked.linearizable.as_ref()?.contradictions.first());
@@ -107,15 +107,8 @@ fn first_screen(run: &RunView, part: Option<&Selected>, measure: Measure) -> Vec
     };
     let mut blocks = vec![Block::Text(Style::Answer, first)];
     blocks.extend(second.map(|text| Block::Text(Style::Lead, text)));
-    let is_right = checked.is_none_or(|checked| verification::answer(checked).is_none());
     blocks.extend((answer.near_reads && is_right).then_some(Block::Control(Control::NearReads)));
     blocks.extend(lead::verdicts(run));
-    blocks.extend(
-        checked
-            .filter(|_| is_right)
-            .map(verification::badge)
-            .map(|(words, sign)| events::verdict(&format!("Correctness: {words}."), sign)),
-    );
     let of_file = run.source.iter().flat_map(|source| &source.warnings);
     blocks.extend(notes(Tone::Warn, &of_file.chain(&run.warnings).cloned().collect::<Vec<_>>()));
     blocks.push(Block::Control(Control::Readings));

@@ -9,10 +9,12 @@ use super::metrics::{GROUPS, Latency, answers_and_errors, primaries};
 use super::model::{PAIRS_MIN, claim_pairs};
 use super::stand_out;
 use super::view::{CurveView, DriftView, ExperimentView, PeriodView, VariantView};
-use super::wire::{ExperimentFile, PeriodFile};
+use super::wire::{ExperimentFile, PeriodFile, VariantFile};
 use crate::run::summary;
 use fwit_quantities::units::three_digits;
 use fwit_run::RunError;
+use fwit_run::counted::thousands;
+use fwit_run::wire::CountsFile;
 use fwit_stats::drift::mann_kendall;
 use fwit_stats::paired::{hodges_lehmann, hodges_lehmann_interval};
 use fwit_stats::randomization::EITHER_MIN;
@@ -60,7 +62,8 @@ pub fn analyze(file: &ExperimentFile) -> Result<ExperimentView, RunError> {
         error_share: measured.error_share,
         run_id: p.run.id.clone(),
     });
-    let view = ExperimentView {
+    let mut view = ExperimentView {
+        checks: Vec::new(),
         is_benchmark: file.benchmark.is_some(),
         id: file.id.clone(),
         name: file.name.clone(),
@@ -91,10 +94,12 @@ pub fn analyze(file: &ExperimentFile) -> Result<ExperimentView, RunError> {
         variants,
         curves,
     };
-    match &file.benchmark {
-        Some(benchmark) => super::benchmark::view(file, benchmark, view),
-        None => Ok(view),
-    }
+    let benchmark_checks = match &file.benchmark {
+        Some(benchmark) => super::benchmark::complete_view(file, benchmark, &mut view)?,
+        None => Vec::new(),
+    };
+    view.checks = super::checks::evaluate_all(file, &view, benchmark_checks);
+    Ok(view)
 }
 
 /// Why a period is excluded from the comparison: for its own reason, or because of its pair.
@@ -204,6 +209,7 @@ fn notes(file: &ExperimentFile, compared: &Compared) -> Vec<String> {
     notes.extend(stand_out::periods(file, compared));
     notes.extend(stand_out::effect_on_next(file, compared));
     notes.extend(failures(file));
+    notes.extend(events(file));
     let counted: Vec<_> =
         compared.pairs.iter().flatten().filter_map(|i| compared.measured.get(*i)).collect();
     let bounds = primaries().into_iter().filter(|w| counted.iter().any(|m| w.is_bound(m)));
@@ -250,10 +256,14 @@ fn failures(file: &ExperimentFile) -> Option<String> {
         let elections = periods_of(i).filter(moved).count();
         if failed > 0 {
             let share = 100.0 * failed as f64 / all.max(1) as f64;
+            let mut counts = CountsFile::default();
+            periods_of(i).flat_map(|p| p.run.totals.values()).for_each(|more| counts.merge(more));
             parts.push(format!(
-                "{}: {} % of the requests failed",
+                "{}: {} % of the requests failed (not found {}, conflict {})",
                 variant.name,
-                three_digits(share)
+                three_digits(share),
+                thousands(counts.not_found),
+                thousands(counts.conflict)
             ));
         }
         if elections > 0 {
@@ -263,6 +273,22 @@ fn failures(file: &ExperimentFile) -> Option<String> {
     }
     let list = parts.join("; ");
     (!parts.is_empty()).then(|| format!("In the numbers, as they are the cluster’s: {list}."))
+}
+
+/// A note on the delivered and lost events of each variant, if there were subscribers.
+fn events(file: &ExperimentFile) -> Option<String> {
+    let of_variant = |(index, variant): (usize, &VariantFile)| {
+        let periods = file.periods.iter().filter(|p| p.variant as usize == index);
+        let events = periods.map(|p| &p.run.subscribers);
+        let counts = events.filter(|e| e.published > 0 && !e.list.is_empty());
+        let (delivered, lost) = counts
+            .map(|events| (events.delivered(), events.lost()))
+            .reduce(|a, b| (a.0.saturating_add(b.0), a.1.saturating_add(b.1)))?;
+        let (delivered, lost) = (thousands(delivered), thousands(lost));
+        Some(format!("{delivered} delivered and {lost} lost with {}", variant.name))
+    };
+    let parts: Vec<String> = file.variants.iter().enumerate().filter_map(of_variant).collect();
+    (!parts.is_empty()).then(|| format!("Events: {}.", parts.join("; ")))
 }
 
 /// The category of an exclusion reason, without its details. Only older files have reasons.

@@ -110,12 +110,15 @@ fn seen(primaries: &[MetricFile]) -> String {
 
 /// "reads are 16 % faster", "writes take 2.00 times as long", "throughput is 7.1 % higher".
 fn short(m: &MetricFile) -> String {
-    let what = match m.name.as_str() {
-        "read p50" => "reads",
-        "write p50" => "writes",
-        "read p99" => "the slowest reads (p99)",
-        "write p99" => "the slowest writes (p99)",
-        other => other,
+    if m.difference.is_some() {
+        return format!("{} is {} instead of {}", m.name, m.unit.format(m.b), m.unit.format(m.a));
+    }
+    let what = match m.id.as_str() {
+        "read.p50" => "reads",
+        "write.p50" => "writes",
+        "read.p99" => "the slowest reads (p99)",
+        "write.p99" => "the slowest writes (p99)",
+        _ => &m.name,
     };
     let is_time = m.unit == MetricUnit::Micros;
     let small =

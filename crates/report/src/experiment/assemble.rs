@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use fwit_run::RunError;
+use fwit_run::checks::Check;
 use fwit_run::wire::RunFile;
 use fwit_stats::sparse::Sparse;
 
@@ -42,6 +43,8 @@ fn slim(run: &mut RunFile) {
         op.response = Sparse::default();
     }
     run.environment.clear();
+    // Checks are evaluated over all periods of a variant.
+    run.checks = run.checks.iter().map(|check| Check::new(check.kind, &check.name)).collect();
 }
 
 /// Data of an experiment that only the page has.

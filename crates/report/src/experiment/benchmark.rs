@@ -4,19 +4,24 @@
 use serde::{Deserialize, Serialize};
 
 use super::answer::{self, Counted};
+use super::checks::comparison_check;
 use super::compare::{basis, broken, metric_file};
 use super::stand_out::outliers;
-use super::view::{ComparisonFile, ExperimentView, MetricUnit, PeriodView};
+use super::view::{ComparisonFile, Difference, ExperimentView, MetricFile, MetricUnit, PeriodView};
 use super::wire::ExperimentFile;
+use crate::checks::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
+use crate::checks::{Check, CheckKind, default_check};
 use fwit_run::RunError;
 use fwit_stats::design::PairOrder;
 use fwit_stats::error::StatsError;
 use fwit_stats::paired::log_ratios;
-use fwit_stats::randomization::Redraws;
+use fwit_stats::randomization::{Comparison, Redraws};
 use fwit_stats::verdict::{Better, Metric, Variants, judge_family};
 
 /// The most numbers per period. Each further one makes a difference harder to prove.
-pub const NUMBERS_MAX: usize = 32;
+pub const NUMBERS_MAX: usize = 256;
+/// This many failed periods end an experiment. If all are B's, B is worse.
+pub const MAX_FAILED_PERIODS: u32 = 3;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Benchmark {
@@ -33,6 +38,21 @@ pub struct Number {
     pub higher_is_better: bool,
     /// The smallest change that matters: 0.05 is 5 %.
     pub margin: f64,
+    #[serde(default)]
+    pub kind: NumberKind,
+}
+
+/// What it means if a number is zero or absent.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum NumberKind {
+    /// A time or a throughput of zero means that nothing was done.
+    #[default]
+    Standard,
+    /// Errors, failures or timeouts. Absent means zero.
+    Failures,
+    /// A time that the tool rounds so coarsely that a fast build may have zero.
+    Rounded,
 }
 
 /// One call of the command.
@@ -59,12 +79,19 @@ impl Benchmark {
     }
 }
 
-/// Completes the view of an experiment without runs.
-pub(super) fn view(
+impl Measurement {
+    fn value(&self, index: usize, number: &Number) -> Option<f64> {
+        let value = self.values.get(index).copied().flatten();
+        value.or((number.kind == NumberKind::Failures).then_some(0.0))
+    }
+}
+
+/// Completes the view of an experiment without runs. Returns the checks of its periods and numbers.
+pub(super) fn complete_view(
     file: &ExperimentFile,
     benchmark: &Benchmark,
-    mut view: ExperimentView,
-) -> Result<ExperimentView, RunError> {
+    view: &mut ExperimentView,
+) -> Result<Vec<Check>, RunError> {
     let invalid = |what: &str| RunError::Broken { place: "benchmark".into(), what: what.into() };
     let [a, b] = file.variants.as_slice() else { return Err(invalid("it needs two variants")) };
     if benchmark.numbers.len() > NUMBERS_MAX
@@ -75,9 +102,14 @@ pub(super) fn view(
     if benchmark.periods.iter().any(|p| p.pair >= file.design.pairs || p.variant > 1) {
         return Err(invalid("a period is of an unknown pair or variant"));
     }
+    let mut values = benchmark.periods.iter().flat_map(|p| p.values.iter().flatten());
+    if values.any(|value| !(0.0..1e100).contains(value)) {
+        return Err(invalid("a value is negative or too large"));
+    }
     let pairs = benchmark.pairs(file.design.pairs);
     let comparison = compare(file, benchmark, Variants { a: &a.name, b: &b.name });
-    view.comparisons = vec![comparison.map_err(|error| broken(&error))?];
+    let (comparison, checks) = comparison.map_err(|error| broken(&error))?;
+    view.comparisons = vec![comparison];
     view.notes = file.trouble.iter().map(|why| format!("It ended early: {why}")).collect();
     view.pairs_used = pairs.len() as u32;
     view.metrics = benchmark.numbers.iter().map(|n| (n.name.clone(), n.unit)).collect();
@@ -97,14 +129,130 @@ pub(super) fn view(
         }
     };
     view.periods = benchmark.periods.iter().map(period).collect();
-    Ok(view)
+    Ok(checks)
+}
+
+/// A number that both variants have in every pair.
+struct PairedNumber {
+    metric: Metric,
+    unit: MetricUnit,
+    /// Of A and of B, one per pair.
+    values: [Vec<f64>; 2],
+    comparison: Comparison,
+    /// If a value is zero, the test is on the differences divided by this, instead of log ratios.
+    /// It is the larger mean, so that the margin is still a share of the number.
+    scale: Option<f64>,
+}
+
+fn mean(values: &[f64]) -> f64 {
+    values.iter().sum::<f64>() / values.len().max(1) as f64
+}
+
+impl PairedNumber {
+    fn new(number: &Number, values: [Vec<f64>; 2], redraws: &Redraws) -> Result<Self, StatsError> {
+        let [a, b] = &values;
+        let has_zero = a.contains(&0.0) || b.contains(&0.0);
+        let scale = has_zero.then(|| mean(a).max(mean(b)).max(f64::MIN_POSITIVE));
+        let changes = match scale {
+            Some(scale) => a.iter().zip(b).map(|(a, b)| (b - a) / scale).collect(),
+            None => log_ratios(a, b)?,
+        };
+        let better = if number.higher_is_better { Better::Higher } else { Better::Lower };
+        let metric = Metric { name: number.name.clone(), better, margin: number.margin };
+        let comparison = redraws.compare(changes)?;
+        Ok(PairedNumber { metric, unit: number.unit, values, comparison, scale })
+    }
+
+    fn is_constant(&self) -> bool {
+        self.values.iter().flatten().all(|value| Some(value) == self.values[0].first())
+    }
+
+    /// A warning for each variant that has periods much worse than its others.
+    fn outlier_warnings(&self, names: [&str; 2]) -> impl Iterator<Item = String> {
+        let sign = if self.metric.better == Better::Higher { -1.0 } else { 1.0 };
+        let variants = self.values.iter().zip(names).filter(|_| self.scale.is_none());
+        variants.filter_map(move |(values, name)| {
+            let badness: Vec<_> = values.iter().map(|v| sign * libm::log(*v)).enumerate().collect();
+            let (count, all) = (outliers(&badness).1.len(), values.len());
+            let number = &self.metric.name;
+            (count > 0).then(|| {
+                format!("In {count} of {all} periods of {name}, {number} was much worse than in its others.")
+            })
+        })
+    }
+
+    /// Converts a result of the test on scaled differences to the number's unit.
+    fn as_difference(&self, result: MetricFile, scale: f64, names: [&str; 2]) -> MetricFile {
+        let [a, b] = self.values.each_ref().map(|values| mean(values));
+        let ci95 = result.ci95.map(|ends| ends.map(|end| libm::log(end) * scale));
+        let difference = Difference { mean: b - a, ci95 };
+        let text = format!(
+            "{}: {} with {} instead of {} with {} (95 % confidence interval of the difference: {})",
+            result.name,
+            self.unit.format(b),
+            names[1],
+            self.unit.format(a),
+            names[0],
+            difference.format_interval(self.unit)
+        );
+        MetricFile {
+            a,
+            b,
+            ratio: if a == b { 1.0 } else { b / a },
+            difference: Some(difference),
+            ci95: None,
+            ci90: None,
+            planned_effect: None,
+            text,
+            ..result
+        }
+    }
+}
+
+/// Whether most periods of A have this time or throughput, and it is absent or zero in all of B's.
+fn has_vanished(number: &Number, [a, b]: &[Vec<Option<f64>>; 2]) -> bool {
+    let is_there = |value: &&Option<f64>| match number.kind {
+        NumberKind::Standard if number.unit != MetricUnit::Plain => value.is_some_and(|v| v > 0.0),
+        _ => value.is_some(),
+    };
+    2 * a.iter().filter(is_there).count() > a.len() && !b.iter().any(|value| is_there(&value))
+}
+
+/// The check that the command does not fail with B alone.
+fn failed_periods_check(names: [&str; 2], [[a, _], [b, all]]: [[u32; 2]; 2]) -> Check {
+    let status = match (a, b) {
+        (0, MAX_FAILED_PERIODS..) => Failed,
+        (_, 0) => Passed,
+        _ => Inconclusive,
+    };
+    let detail = format!("{b} of {all} periods of {} failed, and {a} of {}", names[1], names[0]);
+    comparison_check("failed periods", names[0], names[1]).with_result(status, detail)
+}
+
+/// The check that a difference between the builds could have shown in the numbers.
+fn numbers_check(family: &[PairedNumber]) -> Check {
+    let names: Vec<&str> = family.iter().map(|number| number.metric.name.as_str()).collect();
+    let (check, names) = (default_check(CheckKind::BenchmarkNumbers), names.join(", "));
+    let advice = "Choose the number that matters with --number";
+    let mut rates = family.iter().filter(|n| n.metric.better == Better::Higher).peekable();
+    let is_zero = |rate: &PairedNumber| rate.values.iter().flatten().all(|value| *value == 0.0);
+    if family.is_empty() {
+        check.with_result(NotChecked, format!("no number is in all periods. {advice}"))
+    } else if family.iter().all(PairedNumber::is_constant) {
+        check.with_result(NotChecked, format!("identical in all periods: {names}. {advice}"))
+    } else if rates.peek().is_some() && rates.all(is_zero) {
+        check
+            .with_result(NotChecked, "every rate is zero with both builds, so no work was measured")
+    } else {
+        check.with_result(Passed, names)
+    }
 }
 
 fn compare(
     file: &ExperimentFile,
     benchmark: &Benchmark,
     variants: Variants,
-) -> Result<ComparisonFile, StatsError> {
+) -> Result<(ComparisonFile, Vec<Check>), StatsError> {
     let (pairs, names) = (benchmark.pairs(file.design.pairs), [variants.a, variants.b]);
     let order = |[a, b]: &[&Measurement; 2]| {
         if a.started_s < b.started_s { PairOrder::Ab } else { PairOrder::Ba }
@@ -118,46 +266,57 @@ fn compare(
     let mut warnings: Vec<String> = failed
         .map(|([failed, all], name)| format!("The command failed in {failed} of {all} periods of {name}. Their pairs are excluded."))
         .collect();
+    let mut checks = vec![failed_periods_check(names, excluded)];
     let mut family = Vec::new();
     for (i, number) in benchmark.numbers.iter().enumerate().filter(|_| !pairs.is_empty()) {
-        let values = |variant: usize| {
-            pairs.iter().map(|pair| *pair[variant].values.get(i)?).collect::<Option<Vec<f64>>>()
-        };
-        let (Some(a), Some(b)) = (values(0), values(1)) else {
+        let values = [0, 1].map(|v| pairs.iter().map(|pair| pair[v].value(i, number)).collect());
+        let check = comparison_check(&number.name, variants.a, variants.b);
+        if has_vanished(number, &values) {
+            let detail =
+                format!("“{}” is absent or zero in every period of {}", number.name, variants.b);
+            checks.push(check.with_result(Failed, detail));
+            continue;
+        }
+        let is_usual = 2 * values[0].iter().flatten().count() > pairs.len();
+        let [Some(a), Some(b)] = values.map(|values| values.into_iter().collect()) else {
             warnings
                 .push(format!("“{}” is not compared, because some periods lack it.", number.name));
+            checks.extend(is_usual.then(|| check.with_result(NotChecked, "some periods lack it")));
             continue;
         };
-        let (better, sign) =
-            if number.higher_is_better { (Better::Higher, -1.0) } else { (Better::Lower, 1.0) };
-        for (values, name) in [&a, &b].into_iter().zip(names) {
-            let badness: Vec<_> =
-                values.iter().map(|value| sign * libm::log(*value)).enumerate().collect();
-            if let count @ 1.. = outliers(&badness).1.len() {
-                warnings.push(format!(
-                    "In {count} of {} periods of {name}, {} was much worse than in its others.",
-                    values.len(),
-                    number.name
-                ));
-            }
-        }
-        let metric = Metric { name: number.name.clone(), better, margin: number.margin };
-        family.push((metric, redraws.compare(log_ratios(&a, &b)?)?, number.unit, [a, b]));
+        let paired = PairedNumber::new(number, [a, b], &redraws)?;
+        warnings.extend(paired.outlier_warnings(names));
+        family.push(paired);
     }
-    let each: Vec<_> = family.iter().map(|(metric, comparison, ..)| (metric, comparison)).collect();
-    let judged = judge_family(&redraws, &each, basis(file), variants)?;
-    let primaries =
-        family.iter().zip(&judged).map(|((metric, comparison, unit, [a, b]), judged)| {
-            metric_file(metric, *unit, [a, b], comparison, judged, basis(file))
-        });
+    let each: Vec<_> = family.iter().map(|number| (&number.metric, &number.comparison)).collect();
+    let results = judge_family(&redraws, &each, basis(file), variants)?;
+    let primaries = family.iter().zip(&results).map(|(number, result)| {
+        let PairedNumber { metric, unit, values: [a, b], comparison, scale } = number;
+        let result = metric_file(metric, *unit, [a, b], comparison, result, basis(file));
+        match scale {
+            Some(scale) => number.as_difference(result, *scale, names),
+            None => result,
+        }
+    });
     let primaries: Vec<_> = primaries.collect();
+    let failure = checks.iter().find(|check| check.status == Failed).map(|c| c.detail.clone());
+    let numbers = (!pairs.is_empty() && failure.is_none()).then(|| numbers_check(&family));
     let counted = Counted { pairs: pairs.len(), excluded, claim: super::claim_pairs(2) };
-    let finding = [answer::answer(&primaries, variants, &counted)];
-    Ok(ComparisonFile {
+    let answer = answer::answer(&primaries, variants, &counted);
+    let finding = match (failure, &numbers) {
+        (Some(failure), _) => format!("{} is worse: {failure}.", variants.b),
+        (_, Some(numbers)) if numbers.is_problem() => format!("Not checked: {}.", numbers.detail),
+        (_, Some(numbers)) if primaries.iter().all(|m| !m.verdict.is_difference()) => {
+            format!("{answer} Compared: {}.", numbers.detail)
+        }
+        _ => answer,
+    };
+    checks.extend(numbers);
+    let comparison = ComparisonFile {
         a: variants.a.into(),
         b: variants.b.into(),
         variant: 1,
-        headline: [&finding[..], &warnings].concat().join(" "),
+        headline: [&[finding], &warnings[..]].concat().join(" "),
         warnings,
         orders: redraws.orders(),
         excluded,
@@ -165,5 +324,6 @@ fn compare(
         exploratory: Vec::new(),
         control: Vec::new(),
         shift: Vec::new(),
-    })
+    };
+    Ok((comparison, checks))
 }

@@ -115,6 +115,7 @@ fn check(file: &ExperimentFile) -> Result<Experiment, Vec<Problem>> {
             kept.comparisons = Vec::new();
             kept.trouble = None;
             kept.ended = None;
+            kept.set_required_version();
             kept.name = kept.name.trim().to_string();
             kept.design.order =
                 order.iter().map(|row| row.iter().map(|a| *a as u32).collect()).collect();
@@ -169,8 +170,7 @@ fn variants(file: &ExperimentFile, found: &mut Vec<Problem>) -> Option<Vec<Varia
 fn timed(mut plan: Plan, file: &ExperimentFile) -> Plan {
     plan.load.warmup = Micros::from_secs(file.design.settle_s);
     plan.load.duration = Micros::from_secs(file.design.period_s - file.design.settle_s);
-    plan.verify = false;
-    // Thresholds are for whole runs, not for periods.
+    // Thresholds are evaluated once, over all periods of the variant.
     plan.thresholds = Vec::new();
     plan
 }

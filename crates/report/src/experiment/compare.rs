@@ -191,7 +191,10 @@ fn views(
     Ok(family
         .iter()
         .zip(&judged)
-        .map(|(p, j)| metric_file(&p.metric, p.what.unit(), [&p.a, &p.b], &p.comparison, j, basis))
+        .map(|(p, j)| MetricFile {
+            id: p.what.id(),
+            ..metric_file(&p.metric, p.what.unit(), [&p.a, &p.b], &p.comparison, j, basis)
+        })
         .collect())
 }
 
@@ -266,11 +269,14 @@ pub(super) fn metric_file(
     basis: Basis,
 ) -> MetricFile {
     MetricFile {
+        id: metric.name.clone(),
         name: metric.name.clone(),
         unit,
         a: geometric_mean(a),
         b: geometric_mean(b),
         ratio: c.ratio(),
+        difference: None,
+        masked_by_delay: false,
         ci95: judged.interval.map(ratios),
         ci90: c.ci90.filter(|_| !basis.looked).map(ratios),
         p: c.p,

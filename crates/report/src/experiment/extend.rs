@@ -3,6 +3,7 @@
 use super::model::PAIRS_MAX;
 use super::wire::ExperimentFile;
 use fwit_model::plan::Problem;
+use fwit_model::plan::wire::PlanFile;
 
 /// The experiment with `more` additional pairs to run. Existing pairs are kept. From then on its
 /// verdicts rest on e-values, which are valid at any time.
@@ -31,6 +32,17 @@ pub fn extend(file: &ExperimentFile, more: u32) -> Result<ExperimentFile, Proble
     Ok(file)
 }
 
+/// The name and the plan of each variant, with its defaults, and without the plan's name and what
+/// the experiment sets itself.
+fn variant_plans(file: &ExperimentFile) -> Vec<(&str, Option<PlanFile>)> {
+    let plan = |variant| {
+        let mut plan = file.plan_of(variant)?.with_defaults();
+        (plan.load.warmup_s, plan.load.duration_s) = (0.0, 0.0);
+        Some(PlanFile { name: String::new(), seed: 0, ..plan })
+    };
+    file.variants.iter().map(|variant| (variant.name.as_str(), plan(variant))).collect()
+}
+
 /// Combines several experiments with the same plan into one, in the order of their starts. Verdicts
 /// rest on e-values, as for pairs that were added later.
 ///
@@ -47,7 +59,7 @@ pub fn combine(files: &[ExperimentFile]) -> Result<ExperimentFile, Problem> {
     let mut all = first.clone();
     for other in list.into_iter().skip(1) {
         let (a, b) = (&first.design, &other.design);
-        if other.base != first.base || other.variants != first.variants {
+        if variant_plans(other) != variant_plans(first) {
             return problem(
                 "arms",
                 "of the experiments are not the same: only experiments of one plan can be combined",
@@ -138,5 +150,15 @@ mod tests {
         second.variants[0].name = "other".into();
         assert_eq!(combine(&[first, second]).unwrap_err().field, "arms");
         assert!(combine(&[]).is_err());
+    }
+
+    #[test]
+    fn an_omitted_default_does_not_prevent_combining() {
+        let new = crate::experiment::compare::tests::experiment(1.2);
+        let mut old = new.clone();
+        old.base.load.failover = None;
+        assert_eq!(combine(&[old.clone(), new.clone()]).unwrap().design.pairs, 20);
+        old.base.load.failover = Some(false);
+        assert!(combine(&[old, new]).is_err());
     }
 }

@@ -5,7 +5,11 @@
 //! treated as a different client in each pair.
 
 use super::wire::PeriodFile;
+use crate::run::merge::findings::Findings;
+use fwit_run::faults::merge_faults;
 use fwit_run::measurements::Measurements;
+use fwit_run::verification::Verification;
+use fwit_run::warning::WarningLevel;
 use fwit_run::wire::{ClientFile, RunFile};
 
 /// The periods as one run; `None` if there are no periods.
@@ -29,11 +33,23 @@ pub(super) fn merge(periods: &[&PeriodFile], name: &str) -> Option<RunFile> {
             ..e.clone()
         }));
     }
+    out.verification = merged_verification(periods);
     let n = periods.len() as f64;
     out.concurrency.effective /= n;
     out.concurrency.waiting /= n;
     out.concurrency.littles_law_ratio = None;
     Some(out)
+}
+
+/// The results of `verify` of all periods. Times count from the start of the experiment.
+fn merged_verification(periods: &[&PeriodFile]) -> Option<Verification> {
+    let mut findings = Findings::default();
+    for period in periods {
+        if let Some(found) = &period.run.verification {
+            findings.check(0, (period.started_s * 1e6) as i64, found.clone());
+        }
+    }
+    findings.finish(0, &[]).1
 }
 
 fn add(out: &mut RunFile, run: &RunFile) {
@@ -50,17 +66,16 @@ fn add(out: &mut RunFile, run: &RunFile) {
             None => out.nodes.push(node.clone()),
         }
     }
-    let (health, more) = (&mut out.health, &run.health);
-    for (list, more) in [(&mut health.signs, &more.signs), (&mut health.limits, &more.limits)] {
-        for sign in more {
-            if !list.contains(sign) {
-                list.push(sign.clone());
-            }
+    for warning in run.health.warnings.iter().filter(|w| w.level != WarningLevel::Hint) {
+        if !out.health.warnings.contains(warning) {
+            out.health.warn(warning.level, warning.kind, &warning.text);
         }
     }
     out.health.verdict = out.health.verdict.max(run.health.verdict);
     out.errors.extend(run.errors.iter().cloned());
     out.subscribers.published = out.subscribers.published.saturating_add(run.subscribers.published);
+    out.subscribers.list.iter_mut().zip(&run.subscribers.list).for_each(|(a, b)| a.merge(b));
+    merge_faults(&mut out.faults, &run.faults);
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@ use hdrhistogram::Histogram;
 use super::model::PRIMARIES;
 use super::view::MetricUnit;
 use super::wire::MarginsFile;
+use crate::run::compare::percentile_name;
 use fwit_model::protocol::Kind;
 use fwit_quantities::sample::{Measure, Outcome};
 use fwit_run::wire::RunFile;
@@ -145,6 +146,18 @@ impl What {
                 margins.apply_to(Metric::latency(name, *p), Some(*p))
             }
             What::Op(op, p) => margins.apply_to(Metric::latency(op, *p), Some(*p)),
+        }
+    }
+
+    /// Its identifier in JSON, which never changes.
+    pub(super) fn id(&self) -> String {
+        match self {
+            What::Throughput => "throughput".into(),
+            What::Group(group, p) => {
+                let name = ["read", "write", "all"].get(*group).copied().unwrap_or_default();
+                format!("{name}.{}", percentile_name(*p))
+            }
+            What::Op(op, p) => format!("op.{op}.{}", percentile_name(*p)),
         }
     }
 

@@ -15,6 +15,7 @@ mod assemble;
 pub mod benchmark;
 mod changes;
 mod check;
+mod checks;
 mod compare;
 mod draft;
 mod extend;

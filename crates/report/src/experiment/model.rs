@@ -130,16 +130,14 @@ pub fn pairs_for_claim(variants: usize, random_order: bool) -> u32 {
 
 /// An experiment with the default design and this base plan.
 pub fn defaults(plan: &Plan, name: &str, variants: Vec<VariantFile>) -> ExperimentFile {
-    let mut base = to_file(plan);
-    base.verify = false;
-    ExperimentFile {
+    let mut file = ExperimentFile {
         format: "fwit-experiment".into(),
         version: super::wire::VERSION,
         id: String::new(),
         name: name.into(),
         labels: fwit_run::labels::Labels::default(),
         seed: plan.seed,
-        base,
+        base: to_file(plan),
         variants,
         design: DesignFile { extendable: true, ..DesignFile::default() },
         margins: MarginsFile::default(),
@@ -153,7 +151,9 @@ pub fn defaults(plan: &Plan, name: &str, variants: Vec<VariantFile>) -> Experime
         comparisons: Vec::new(),
         periods: Vec::new(),
         benchmark: None,
-    }
+    };
+    file.set_required_version();
+    file
 }
 
 /// The fields in which the variants of “Sticky or not?” differ.

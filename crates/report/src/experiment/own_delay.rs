@@ -73,7 +73,7 @@ pub(super) fn confirm(
     } else {
         format!("this machine's own delay was {a} with one variant and {b} with the other")
     };
-    metric.verdict = VerdictName::Inconclusive;
+    (metric.verdict, metric.masked_by_delay) = (VerdictName::Inconclusive, true);
     metric.text = format!("{}: undecided, because {why}", metric.name);
 }
 

@@ -105,7 +105,9 @@ fn checked(
     let mut file = read_json(&unpacked(bytes)?)?;
     // Version 3 adds fields. Their defaults are right for older files: orders are balanced, and no
     // pairs were added.
-    file.version = VERSION;
+    file.set_required_version();
+    fwit_run::moment::convert_to_utc(&mut file.started_at);
+    fwit_run::moment::convert_to_utc(&mut file.finished_at);
     let experiment = experiment_of(&file).map_err(ExperimentError::Invalid)?;
     let broken = |place: String, what: &str| ExperimentError::Broken { place, what: what.into() };
     if file.periods.len() > (PAIRS_MAX + REPEATS_MAX) as usize * VARIANTS_MAX {
@@ -139,7 +141,7 @@ fn checked(
 fn read_json(bytes: &[u8]) -> Result<ExperimentFile, ExperimentError> {
     let clip = |text: String| text.chars().take(200).collect::<String>();
     let head: Head = fwit_model::json::read_file(bytes)
-        .map_err(|_| ExperimentError::NotAnExperiment("it is not JSON, or it is cut off".into()))?;
+        .map_err(|e| ExperimentError::NotAnExperiment(format!("it is not valid JSON: {e}")))?;
     match head.format.as_ref().map(|f| f.as_str().unwrap_or("?")) {
         Some("fwit-experiment") => {}
         Some(other) => {
@@ -154,7 +156,7 @@ fn read_json(bytes: &[u8]) -> Result<ExperimentFile, ExperimentError> {
         Some(Some(v)) if v > u64::from(VERSION) => {
             return Err(ExperimentError::TooNew { found: v, known: VERSION });
         }
-        None | Some(Some(1..=3)) => {}
+        None | Some(Some(1..)) => {}
         _ => {
             return Err(ExperimentError::Broken {
                 place: "version".into(),

@@ -5,6 +5,9 @@ use super::view::{MetricFile, MetricUnit, VerdictName};
 /// A latency that is 1 ms for A, and `ratio` times as long for B.
 pub fn metric(name: &str, ratio: f64, verdict: VerdictName) -> MetricFile {
     MetricFile {
+        id: name.replace(' ', "."),
+        difference: None,
+        masked_by_delay: false,
         name: name.into(),
         unit: MetricUnit::Micros,
         a: 1_000.0,

@@ -10,9 +10,10 @@ use fwit_model::plan::wire::PlanFile;
 use serde::{Deserialize, Serialize};
 
 use crate::run::view::{Ended, RunView};
+use fwit_run::checks::Check;
 use fwit_run::labels::Labels;
 
-pub use super::wire::{ComparisonFile, MetricFile, MetricUnit, ShiftFile, VerdictName};
+pub use super::wire::{ComparisonFile, Difference, MetricFile, MetricUnit, ShiftFile, VerdictName};
 
 /// The verdict on a metric while the experiment is in progress, from its e-value.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -149,6 +150,9 @@ pub struct ExperimentView {
     pub metrics: Vec<(String, MetricUnit)>,
     /// Each variant compared with the first.
     pub comparisons: Vec<ComparisonFile>,
+    /// The plan's checks for each variant, and the comparisons.
+    #[serde(with = "fwit_model::json::as_text")]
+    pub checks: Vec<Check>,
     /// All periods, in time order.
     pub periods: Vec<PeriodView>,
     /// Drift of the first variant.

@@ -1,5 +1,5 @@
-//! The file format of experiments, version 3: the set-up and the results, described in
-//! docs/format.md. It is frozen: a change of meaning needs a new version with an upgrade step.
+//! The file format of experiments: the set-up and the results, described in docs/format.md. A
+//! change of meaning needs a new version with an upgrade step.
 //!
 //! A file without periods is an experiment that has not been run yet.
 
@@ -8,14 +8,20 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use fwit_model::json;
 use fwit_model::plan::wire::PlanFile;
 use fwit_quantities::ratio::Kind;
+use fwit_quantities::units::{Micros, three_digits};
 use fwit_run::labels::Labels;
 use fwit_run::wire::Ended;
 use fwit_run::wire::RunFile;
 
 /// The newest version of the file format.
-pub const VERSION: u32 = 3;
+pub const VERSION: u32 = 4;
+/// The version of files that have nothing of a later one, so that earlier releases can read them.
+pub(super) const BASE_VERSION: u32 = 3;
+/// Most numbers of a benchmark in that version.
+const MAX_NUMBERS_IN_BASE_VERSION: usize = 32;
 
 /// An experiment, in the format of its file.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -76,6 +82,30 @@ pub struct ExperimentFile {
     /// In place of `periods`, if a command sent the load. `base` has no meaning then.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub benchmark: Option<super::benchmark::Benchmark>,
+}
+
+impl ExperimentFile {
+    /// Sets the lowest version that has everything in this file. Version 4 adds plans of version 2,
+    /// and benchmarks with zeros, absent values, or more than 32 numbers.
+    pub fn set_required_version(&mut self) {
+        self.base.version = self.base.required_version();
+        let mut plans = self.variants.iter().filter_map(|variant| self.plan_of(variant));
+        let has_new_plan = self.base.version > 1 || plans.any(|plan| plan.required_version() > 1);
+        let has_new_benchmark = self.benchmark.as_ref().is_some_and(|benchmark| {
+            let measured = benchmark.periods.iter().filter(|period| period.failure.is_none());
+            let mut values = measured.flat_map(|period| &period.values);
+            benchmark.numbers.len() > MAX_NUMBERS_IN_BASE_VERSION
+                || values.any(|value| value.is_none_or(|value| value == 0.0))
+        });
+        self.version = if has_new_plan || has_new_benchmark { VERSION } else { BASE_VERSION };
+    }
+
+    /// The base plan with a variant's changes; `None` if they don't fit.
+    pub fn plan_of(&self, variant: &VariantFile) -> Option<PlanFile> {
+        let mut plan = json::read(json::write(&self.base).as_bytes()).ok()?;
+        super::apply::apply(&mut plan, &variant.changes);
+        json::read_value(&plan).ok()
+    }
 }
 
 /// One of `arms`.
@@ -170,6 +200,23 @@ pub enum MetricUnit {
 }
 
 impl MetricUnit {
+    /// A value with this unit.
+    pub fn format(self, value: f64) -> String {
+        match self {
+            Self::PerSecond => format!("{}/s", three_digits(value)),
+            Self::Micros if value > 0.0 && value < 1.0 => {
+                format!("{} ns", three_digits(value * 1e3))
+            }
+            Self::Micros => Micros(value.round() as u64).to_string(),
+            Self::Plain => three_digits(value),
+        }
+    }
+
+    /// A difference with this unit, with its sign.
+    pub fn format_signed(self, value: f64) -> String {
+        format!("{}{}", if value < 0.0 { "−" } else { "+" }, self.format(value.abs()))
+    }
+
     /// The words for a change of such a value.
     pub fn words(self) -> Kind {
         if self == Self::Micros { Kind::LATENCY } else { Kind::HEIGHT }
@@ -213,7 +260,11 @@ impl VerdictName {
 /// One metric of two variants.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct MetricFile {
-    /// Its name: `throughput`, `read p50`.
+    /// What programs select it by: `throughput`, `read.p50`, `op.get.p99`. For a benchmark's
+    /// number, it is the name. Absent in older files.
+    #[serde(default)]
+    pub id: String,
+    /// Its name for people: `throughput`, `read p50`.
     pub name: String,
     pub unit: MetricUnit,
     /// Geometric mean over A's periods.
@@ -221,8 +272,17 @@ pub struct MetricFile {
     /// Geometric mean over B's periods.
     pub b: f64,
     /// The ratio of B to A: from the mean of two mean log ratios, one over the pairs in which A ran
-    /// first, one over those in which B did.
+    /// first, one over those in which B did. With `difference`, it is `b / a`, which is
+    /// infinite (null in JSON) if only `a` is zero.
+    #[serde(with = "infinite_as_null")]
     pub ratio: f64,
+    /// For a number that is zero in some periods, the test is on paired differences. `a` and `b`
+    /// are arithmetic means then, and the ratio has no confidence interval.
+    #[serde(default)]
+    pub difference: Option<Difference>,
+    /// Whether the verdict is inconclusive because of the load generator's own delay.
+    #[serde(default)]
+    pub masked_by_delay: bool,
     /// Its 95 % confidence interval; null below 6 pairs. If pairs were added after seeing results,
     /// an interval that is valid at any time.
     pub ci95: Option<[f64; 2]>,
@@ -268,6 +328,34 @@ pub struct MetricFile {
     /// Whether it is a latency, so that lower is better.
     #[serde(default)]
     pub latency: bool,
+}
+
+/// B minus A, in the metric's unit.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Difference {
+    pub mean: f64,
+    /// Its 95 % confidence interval; null below 6 pairs.
+    pub ci95: Option<[f64; 2]>,
+}
+
+impl Difference {
+    /// The confidence interval as text; a dash if there is none.
+    pub fn format_interval(self, unit: MetricUnit) -> String {
+        let ends = self.ci95.map(|ends| ends.map(|end| unit.format_signed(end)));
+        ends.map_or_else(|| "–".into(), |[low, high]| format!("{low} to {high}"))
+    }
+}
+
+mod infinite_as_null {
+    use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+    pub(super) fn serialize<S: Serializer>(value: &f64, to: S) -> Result<S::Ok, S::Error> {
+        Some(*value).filter(|value| value.is_finite()).serialize(to)
+    }
+
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<f64, D::Error> {
+        Ok(Option::deserialize(from)?.unwrap_or(f64::INFINITY))
+    }
 }
 
 fn yes() -> bool {
@@ -335,7 +423,7 @@ fn format_name() -> String {
     "fwit-experiment".into()
 }
 fn version() -> u32 {
-    VERSION
+    BASE_VERSION
 }
 fn one() -> u64 {
     1

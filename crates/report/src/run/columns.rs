@@ -48,6 +48,21 @@ impl Column {
         }
     }
 
+    /// Its identifier in JSON, which never changes.
+    pub fn id(self) -> String {
+        match self {
+            Column::Count => "responses".into(),
+            Column::Rate => "throughput".into(),
+            Column::Mean => "mean".into(),
+            Column::Percentile(i) => {
+                PERCENTILES.get(i).copied().map(percentile_name).unwrap_or_default()
+            }
+            Column::Max => "max".into(),
+            Column::Errors => "errors".into(),
+            Column::Redirected => "redirected".into(),
+        }
+    }
+
     /// Its name in comparisons.
     pub fn name(self) -> String {
         match self {

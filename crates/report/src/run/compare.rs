@@ -11,7 +11,7 @@ use serde::Serialize;
 
 use super::columns::Column;
 use super::intervals::same_setting;
-use super::view::{LatencyGroupsView, Measure, Row, RunView};
+use super::view::{LatencyGroupsView, Measure, Row, RunView, SubscribersFile};
 use fwit_quantities::ratio::{Kind, points_words, ratio_words};
 
 mod notes;
@@ -93,7 +93,9 @@ pub struct Change {
 pub struct Metric {
     /// The operation, `None` for the whole run.
     pub op: Option<String>,
-    /// `throughput`, `p50`, `errors` …
+    /// What programs select it by, together with `op`: `throughput`, `p50`, `errors` …
+    pub id: String,
+    /// Its name for people.
     pub name: String,
     pub unit: Unit,
     /// Which direction is better.
@@ -271,7 +273,7 @@ fn whole_run(runs: &[&RunView], measure: Measure, has_foreign: bool) -> Vec<Metr
     let effective = runs.iter().map(|r| Some(r.concurrency.effective)).collect();
     list.push(metric(
         None,
-        "effective concurrency",
+        MetricName { id: "concurrency", name: "effective concurrency" },
         Unit::Count,
         Better::Neither,
         effective,
@@ -283,14 +285,43 @@ fn whole_run(runs: &[&RunView], measure: Measure, has_foreign: bool) -> Vec<Metr
     if runs.iter().any(|run| run.source.is_none()) {
         list.push(metric(
             None,
-            if in_browsers { "waiting in the browser" } else { "waiting for a slot" },
+            MetricName {
+                id: "waiting",
+                name: if in_browsers { "waiting in the browser" } else { "waiting for a slot" },
+            },
             Unit::Count,
             Better::Lower,
             waiting,
             vec![true; runs.len()],
         ));
     }
+    list.extend(event_metrics(runs));
     list
+}
+
+/// Delivered and lost events, if a run has subscribers.
+fn event_metrics(runs: &[&RunView]) -> Vec<Metric> {
+    let has_events = |run: &RunView| {
+        run.source.is_none() && run.subscribers.published > 0 && !run.subscribers.list.is_empty()
+    };
+    if !runs.iter().any(|run| has_events(run)) {
+        return Vec::new();
+    }
+    let count = |id, name, better, count: fn(&SubscribersFile) -> u64| {
+        let values = runs.iter().map(|run| has_events(run).then(|| count(&run.subscribers) as f64));
+        let name = MetricName { id, name };
+        metric(None, name, Unit::Count, better, values.collect(), vec![true; runs.len()])
+    };
+    vec![
+        count("events_delivered", "events delivered", Better::Neither, SubscribersFile::delivered),
+        count("events_lost", "events lost", Better::Lower, SubscribersFile::lost),
+    ]
+}
+
+#[derive(Clone, Copy)]
+struct MetricName<'a> {
+    id: &'a str,
+    name: &'a str,
 }
 
 /// Compares one number of all runs.
@@ -300,7 +331,8 @@ fn of_column(op: Option<&str>, column: Column, rows: &[Option<&Row>], measure: M
         rows.iter().map(|row| row.is_some_and(|row| is(column, row, measure))).collect()
     };
     let (unit, better) = (column.unit(), column.better());
-    let mut metric = metric(op, &column.name(), unit, better, values, flags(Column::is_reliable));
+    let name = MetricName { id: &column.id(), name: &column.name() };
+    let mut metric = metric(op, name, unit, better, values, flags(Column::is_reliable));
     metric.beyond = flags(Column::is_bound);
     // A lower bound has no meaningful ratio.
     let first = metric.beyond.first().copied().unwrap_or_default();
@@ -321,7 +353,7 @@ fn mind_failures(metrics: &mut [Metric], runs: &[&RunView]) {
         None => run.total.error_share(),
         Some(_) => run.by_op.iter().find(|row| row.op == *op).map_or(0.0, Row::error_share),
     };
-    for metric in metrics.iter_mut().filter(|m| m.name != "errors") {
+    for metric in metrics.iter_mut().filter(|m| m.id != Column::Errors.id()) {
         let shares: Vec<f64> = runs.iter().map(|run| share(run, &metric.op)).collect();
         let Some(first) = shares.first() else { return };
         for (change, share) in metric.changes.iter_mut().zip(&shares) {
@@ -342,7 +374,7 @@ fn mind_failures(metrics: &mut [Metric], runs: &[&RunView]) {
 
 fn metric(
     op: Option<&str>,
-    name: &str,
+    name: MetricName<'_>,
     unit: Unit,
     better: Better,
     values: Vec<Option<f64>>,
@@ -362,7 +394,8 @@ fn metric(
         .collect();
     Metric {
         op: op.map(ToString::to_string),
-        name: name.into(),
+        id: name.id.into(),
+        name: name.name.into(),
         unit,
         better,
         beyond: vec![false; values.len()],

@@ -19,6 +19,10 @@ const BEFORE_LEAST: u64 = 30;
 /// before.
 const WINDOW: usize = 3;
 const BACK: f64 = 0.9;
+/// If the run ends sooner than this after an event, and the rate is above this share of its value
+/// before, it is unknown whether the throughput would have recovered.
+const MIN_OBSERVED_S: u32 = 10;
+const OUTAGE_SHARE: f64 = 0.5;
 /// Most episodes that are computed.
 const EPISODES_MAX: usize = 100;
 
@@ -196,7 +200,13 @@ fn recovery(
         return if means.is_empty() { Recovery::Unknown } else { Recovery::Undisturbed };
     };
     let back = means[dip..].iter().find(|(_, back)| *back);
-    back.map_or(Recovery::Never, |(t, _)| Recovery::After((f64::from(*t) - at_s).max(0.0)))
+    if let Some((t, _)) = back {
+        return Recovery::After((f64::from(*t) - at_s).max(0.0));
+    }
+    let is_short = later.last().is_some_and(|last| last.t_s < from + MIN_OBSERVED_S);
+    let final_rate = later.iter().rev().take(WINDOW).map(|s| answers(s) as f64 / WINDOW as f64);
+    let is_outage = final_rate.sum::<f64>() < OUTAGE_SHARE * before.rate_per_s;
+    if is_short && !is_outage { Recovery::Unknown } else { Recovery::Never }
 }
 
 #[cfg(test)]
@@ -225,6 +235,10 @@ mod tests {
         assert_eq!(recovered(&[100; 30], 10.0, 10), Recovery::Undisturbed);
         rates[10..].fill(60);
         assert_eq!(recovered(&rates, 10.0, 12), Recovery::Never);
+        // Five seconds are too short to say that a dip will stay, unless it is an outage.
+        assert_eq!(recovered(&rates[..15], 10.0, 10), Recovery::Unknown);
+        rates[10..].fill(0);
+        assert_eq!(recovered(&rates[..15], 10.0, 10), Recovery::Never);
         assert_eq!(recovered(&[1; 30], 10.0, 12), Recovery::Unknown);
         assert_eq!(recovered(&[100, 100, 0, 0, 0], 2.0, 3), Recovery::Unknown);
     }

@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 
 use super::view::{ErrorGroup, Row};
+use fwit_model::protocol::Kind;
 use fwit_quantities::sample::Outcome;
 use fwit_run::counted::thousands;
 use fwit_run::timeline::EventKind;
-use fwit_run::verification::Verification;
 use fwit_run::wire::{CountsFile, RunFile};
 
 /// If more than this share of the requests failed, there is a warning before all numbers.
@@ -64,10 +64,9 @@ pub(super) fn of_file(file: &RunFile, total: &Row) -> Vec<String> {
     }
     let mut headlines = sentences(total, &file.errors, &seconds);
     if nothing_found(total).is_none() {
-        headlines.extend(never_found(&file.totals));
+        headlines.extend(no_read_found(file).or_else(|| never_found(&file.totals)));
     }
     headlines.extend(fwit_run::browsers::headline(&file.browsers));
-    headlines.extend(file.verification.iter().flat_map(Verification::headlines));
     if total.issued == 0 && total.completed == 0 {
         headlines.extend(before(file));
     }
@@ -124,6 +123,20 @@ fn nothing_found(total: &Row) -> Option<String> {
             "{:.0} % of the answers were “not found”: do the keys exist, and are address and path \
              right?",
             100.0 * share
+        )
+    })
+}
+
+/// A warning if no read found anything. Their latencies are then those of a lookup that misses.
+fn no_read_found(file: &RunFile) -> Option<String> {
+    let mut reads = CountsFile::default();
+    let read_ops = file.operations.iter().filter(|op| op.kind == Kind::Read);
+    read_ops.filter_map(|op| file.totals.get(&op.name)).for_each(|counts| reads.merge(counts));
+    (reads.not_found > 0 && reads.not_found == reads.answers()).then(|| {
+        format!(
+            "No read found anything: all {} ended as “not found”. Is the path right, and do the \
+             writes store these keys?",
+            thousands(reads.not_found)
         )
     })
 }

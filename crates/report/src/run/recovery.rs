@@ -8,6 +8,7 @@
 
 use super::view::Ended;
 use fwit_model::json;
+use fwit_run::warning::WarningKind;
 use fwit_run::wire::{CountsFile, RunFile, SecondFile};
 use fwit_run::{RunError, read};
 
@@ -50,12 +51,16 @@ pub fn recovered(head: &str, parts: &[String]) -> Result<RunFile, RunError> {
     file.ended = Ended::Recovered;
     cut_off(&mut file, &mut seconds);
     let ran_s = file.window.warmup_s + file.window.measured_s;
-    file.health.hints.push(format!(
-        "It was cut off after {}: its page was closed, or stopped working. What was kept until \
+    file.health.hint(
+        WarningKind::Interrupted,
+        format!(
+            "It was cut off after {}: its page was closed, or stopped working. What was kept until \
          then is here; requests that were under way count as aborted.",
-        fwit_quantities::units::Micros::from_secs(ran_s.round())
-    ));
+            fwit_quantities::units::Micros::from_secs(ran_s.round())
+        ),
+    );
     file.series.seconds = seconds;
+    file.checks = crate::checks::evaluate(&file);
     Ok(file)
 }
 

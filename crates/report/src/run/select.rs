@@ -73,6 +73,7 @@ pub fn part(file: &RunFile, selection: &Selection) -> RunFile {
     // Removes data that exists only for the whole run.
     part.clients.clear();
     part.thresholds.clear();
+    part.checks.clear();
     part.capacity = None;
     for second in &mut part.series.seconds {
         second.ops.retain(|op, _| selection.has_op(op));

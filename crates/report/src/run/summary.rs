@@ -59,7 +59,7 @@ pub fn view(file: &RunFile) -> RunView {
     let seconds = seconds.collect();
     let times: Vec<Sparse> = sums.into_iter().map(|sum| sum.cluster).collect();
     RunView {
-        run: file.without_measurements(),
+        run: RunFile { checks: crate::checks::evaluate(file), ..file.without_measurements() },
         by_kind: [Kind::Read, Kind::Write]
             .map(|kind| (kind, of_kind(&measured, &used, kind)))
             .into_iter()

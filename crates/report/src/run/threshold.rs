@@ -1,9 +1,10 @@
 //! Checks thresholds against the numbers so far.
 
-use super::view::{Measure, PERCENTILES, Row, Shown, Summary, shown};
+use super::view::{Measure, PERCENTILES, Row, RunView, Shown, SubscribersFile, Summary, shown};
 use fwit_model::plan::Threshold;
 use fwit_model::plan::threshold::{Metric, Stat};
 use fwit_quantities::units::{Micros, three_digits};
+use fwit_run::counted::thousands;
 use fwit_run::verdict::{HealthVerdict, ThresholdResult};
 
 /// Shortest measured time for a rate, s.
@@ -11,15 +12,34 @@ const RATE_FROM_S: f64 = 2.0;
 /// Fewest requests for a share of errors.
 const ERRORS_FROM: u64 = 20;
 
-/// Checks a threshold, using the totals, the operations' rows, the verdict, and the seconds
-/// measured so far.
-pub fn check(
-    threshold: &Threshold,
-    total: &Row,
-    by_op: &[Row],
-    verdict: HealthVerdict,
-    measured_s: f64,
-) -> ThresholdResult {
+/// The numbers that thresholds are evaluated on.
+#[derive(Clone, Copy, Debug)]
+pub struct ThresholdInput<'a> {
+    pub total: &'a Row,
+    pub by_op: &'a [Row],
+    pub events: &'a SubscribersFile,
+    pub health: HealthVerdict,
+    /// The time that was measured so far, s.
+    pub measured_s: f64,
+}
+
+impl<'a> From<&'a RunView> for ThresholdInput<'a> {
+    fn from(run: &'a RunView) -> ThresholdInput<'a> {
+        ThresholdInput {
+            total: &run.total,
+            by_op: &run.by_op,
+            events: &run.subscribers,
+            health: run.health.verdict,
+            measured_s: run.window.measured_s,
+        }
+    }
+}
+
+/// Evaluates a threshold.
+pub fn check(threshold: &Threshold, input: ThresholdInput<'_>) -> ThresholdResult {
+    let ThresholdInput { total, by_op, events, health: verdict, measured_s } = input;
+    let lost = events.lost() as f64;
+    let expected_events = Some(events.delivered() as f64 + lost).filter(|count| *count > 0.0);
     let row = match &threshold.op {
         None => Some(total),
         Some(op) => by_op.iter().find(|row| row.op.as_ref() == Some(op)),
@@ -29,11 +49,14 @@ pub fn check(
         Metric::Errors => (row.answers() + row.errors() >= ERRORS_FROM).then(|| row.error_share()),
         Metric::Rate => (measured_s >= RATE_FROM_S).then_some(row.rate_per_s),
         Metric::Health => (verdict != HealthVerdict::NotJudged).then(|| f64::from(verdict as u8)),
+        Metric::LostEvents => expected_events.map(|_| lost),
+        Metric::LostEventShare => expected_events.map(|expected| lost / expected),
     });
     let passes = |value: f64| threshold.sign.holds(value, threshold.limit);
     let shown_value = |value: f64| match threshold.metric {
         Metric::Latency(..) => Micros(value.round() as u64).to_string(),
-        Metric::Errors => format!("{}%", three_digits(100.0 * value)),
+        Metric::LostEvents => thousands(value as u64),
+        Metric::Errors | Metric::LostEventShare => format!("{}%", three_digits(100.0 * value)),
         Metric::Rate => format!("{}/s", three_digits(value)),
         Metric::Health => verdict.name().to_string(),
     };
@@ -47,13 +70,17 @@ pub fn check(
     let but = with_redirects.filter(|with| !passes(*with)).map_or_else(String::new, |with| {
         format!(" without redirects; “cluster” includes them: {}, which fails", shown_value(with))
     });
+    let without_value = match threshold.metric.is_about_events() {
+        true => "no result yet, or no event was published while a subscriber listened",
+        false => "too few requests to say",
+    };
     ThresholdResult {
         text: threshold.text.clone(),
         value: value.map(|v| match threshold.metric {
             Metric::Latency(..) => v / 1e3,
             _ => v,
         }),
-        words: value.map_or_else(|| "too few requests to say".into(), shown_value) + &but,
+        words: value.map_or_else(|| without_value.into(), shown_value) + &but,
         pass: value.map(passes),
         stopped: false,
     }
@@ -77,6 +104,7 @@ fn latency(summary: &Summary, stat: Stat) -> Option<f64> {
 mod tests {
     use super::*;
     use fwit_model::plan::threshold::parse;
+    use fwit_run::subscribers::SubscriberFile;
 
     #[test]
     fn thresholds_are_held_against_the_rows() {
@@ -90,9 +118,20 @@ mod tests {
         let mut total = Row { rate_per_s: 210.0, service, ..Row::default() };
         (total.outcomes[0], total.outcomes[7]) = (990, 10);
         let get = Row { op: Some("get".into()), rate_per_s: 20.0, ..Row::default() };
+        let subscriber = SubscriberFile { received: 97, lost: 3, ..SubscriberFile::default() };
+        let events = SubscribersFile { list: vec![subscriber], ..SubscribersFile::default() };
         let checked = |text: &str| {
             let t = parse(text, &["get", "set"]).unwrap();
-            let r = check(&t, &total, std::slice::from_ref(&get), HealthVerdict::Doubtful, 5.0);
+            let r = check(
+                &t,
+                ThresholdInput {
+                    total: &total,
+                    by_op: std::slice::from_ref(&get),
+                    events: &events,
+                    health: HealthVerdict::Doubtful,
+                    measured_s: 5.0,
+                },
+            );
             (r.value, r.words, r.pass)
         };
         assert_eq!(checked("service.p95 < 50ms"), (Some(47.0), "47.0 ms".into(), Some(true)));
@@ -101,6 +140,8 @@ mod tests {
         assert_eq!(checked("get.rate > 200/s").2, Some(false));
         assert_eq!(checked("health = healthy"), (Some(1.0), "doubtful".into(), Some(false)));
         assert_eq!(checked("health <= doubtful").2, Some(true));
+        assert_eq!(checked("events.lost = 0"), (Some(3.0), "3".into(), Some(false)));
+        assert_eq!(checked("events.lost < 5%"), (Some(0.03), "3.00%".into(), Some(true)));
         // Figures with too few samples are not judged.
         assert_eq!(checked("service.p99.9 < 1ms").2, None);
         assert_eq!(checked("get.service.p50 < 1ms").2, None);
@@ -113,7 +154,16 @@ mod tests {
         let row = Row { service: summary(47_000), cluster: summary(90_000), ..Row::default() };
         let words = |text: &str| {
             let t = parse(text, &[]).unwrap();
-            let found = check(&t, &row, &[], HealthVerdict::Healthy, 20.0);
+            let found = check(
+                &t,
+                ThresholdInput {
+                    total: &row,
+                    by_op: &[],
+                    events: &SubscribersFile::default(),
+                    health: HealthVerdict::Healthy,
+                    measured_s: 20.0,
+                },
+            );
             assert_eq!(found.pass, Some(true));
             found.words
         };

@@ -171,6 +171,7 @@ pub fn run_case(case: Case, seed: u64) -> Verdicts {
                     id: "s",
                     since_start: clock.now().since(Micros::ZERO),
                     calibration: None,
+                    pending_writes: &Default::default(),
                     watch: &|_, _| {},
                 };
                 let which = Which { pair, attempt: 1, variant };

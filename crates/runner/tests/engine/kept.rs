@@ -39,7 +39,7 @@ fn a_cluster_that_keeps_its_word_is_found_to() {
         assert_eq!((found.lost(), found.stale(), found.foreign, found.unchecked), (0, 0, 0, 0));
         assert!(found.present >= 38 && found.counters.right > 30, "{found:?}");
         assert!(found.reads.iter().map(|r| r.checked).sum::<u64>() > 200, "{found:?}");
-        assert!(found.findings.is_empty() && found.headlines().next().is_none());
+        assert!(found.findings.is_empty());
     }
 }
 
@@ -53,9 +53,6 @@ fn lost_writes_are_counted_exactly() {
     let under_load = books.untrue - 3 * (found.missing + found.outdated);
     assert_eq!((found.stale(), found.counters.lost), (under_load, books.lost_bumps));
     assert!(found.stale() > 0 && found.counters.lost > 0 && found.counters.extra == 0);
-    assert!(
-        found.headlines().next().is_some_and(|h| h.starts_with("Acknowledged writes were lost: "))
-    );
     let samples = |what| found.findings.iter().filter(move |f| f.what == what);
     assert!(samples(Violation::StaleRead).all(|f| f.client == Some(0) && f.stale_us.is_some()));
     assert!(samples(Violation::Missing).count() > 0 && samples(Violation::CounterLow).count() > 0);

@@ -9,6 +9,7 @@ use fwit_engine::environment::{Call, EventStream, NoAnswer, Reply, StreamItem, T
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_model::protocol::{self, Method};
 use fwit_quantities::sample::WireTiming;
+use fwit_run::checks::{CheckKind, CheckStatus, verdict};
 use fwit_run::verification::Verification;
 
 /// The values that a node has of a key: since when, when it was written, and the value.
@@ -152,33 +153,36 @@ fn run_on(plan: Plan, cluster: &Replicas) -> (RunView, Verification) {
 #[test]
 fn values_are_compared_although_the_protocol_does_not_say_where_they_are() {
     let cluster = Replicas::default();
-    let (_, found) = run_on(items(), &cluster);
+    let (view, found) = run_on(items(), &cluster);
     assert_eq!((found.present, found.not_compared, found.unchecked), (50, 0, 0), "{found:?}");
-    assert_eq!(found.headlines().count(), 0);
+    assert_eq!(verdict(&view.checks), CheckStatus::Passed, "{:?}", view.checks);
     let cluster = Replicas::default();
     cluster.state.overwritten.set(true);
     let (_, found) = run_on(items(), &cluster);
     assert_eq!((found.present, found.foreign), (45, 5), "{found:?}");
     let cluster = Replicas::default();
     cluster.state.mute.set(true);
-    let (_, found) = run_on(items(), &cluster);
+    let (view, found) = run_on(items(), &cluster);
     assert_eq!((found.present, found.not_compared), (50, 50), "{found:?}");
-    let kept = &found.promises()[0];
-    assert!(kept.kept == Some(true) && kept.words.contains("only checked for existence"));
-    assert!(found.promises().iter().all(|p| p.what != "values are as written"), "{found:?}");
+    let check = |kind| view.checks.iter().find(|check| check.kind == kind).unwrap();
+    let kept = check(CheckKind::WritesKept);
+    assert!(
+        kept.status == CheckStatus::Passed && kept.detail.contains("only checked for existence")
+    );
+    assert_eq!(check(CheckKind::ValuesMatch).status, CheckStatus::Inconclusive);
 }
 
 #[test]
 fn nodes_that_lag_are_right_and_nodes_that_differ_are_found() {
     let cluster = Replicas::default();
     cluster.state.lag.set(Micros::from_secs(8.0));
-    let (_, found) = run_on(items(), &cluster);
+    let (view, found) = run_on(items(), &cluster);
     assert_eq!((found.present, found.unchecked), (50, 0), "{found:?}");
-    assert!(found.late > 0 && found.headlines().count() == 0, "{found:?}");
+    assert!(found.late > 0 && verdict(&view.checks) == CheckStatus::Passed, "{:?}", view.checks);
 
     let cluster = Replicas::default();
     cluster.state.keeps.set(20);
-    let (_, found) = run_on(items(), &cluster);
+    let (view, found) = run_on(items(), &cluster);
     let stores = cluster.state.stores.borrow();
     let last = |node: usize, key: &String| {
         stores[node]
@@ -188,7 +192,7 @@ fn nodes_that_lag_are_right_and_nodes_that_differ_are_found() {
     let differ = |key: &&String| (1..3).any(|node| last(node, key) != last(0, key));
     let truth = stores[0].keys().filter(differ).count() as u64;
     assert_eq!(found.differs + found.outdated + found.missing, truth, "{found:?}");
-    assert!(truth > 0 && found.headlines().count() > 0);
+    assert!(truth > 0 && verdict(&view.checks) == CheckStatus::Failed);
 }
 
 #[test]
@@ -229,9 +233,8 @@ fn refused_writes_that_took_effect_are_found_except_in_browsers() {
         let cluster = Replicas::default();
         cluster.state.refuses.set(20);
         cluster.state.browser.set(browser);
-        let (_, found) = run_on(items(), &cluster);
-        let headline = found.headlines().next();
+        let (view, found) = run_on(items(), &cluster);
         assert_eq!(found.refused() == 0, browser, "{found:?}");
-        assert_eq!(headline.is_none(), browser, "{headline:?}");
+        assert_eq!(verdict(&view.checks) != CheckStatus::Failed, browser, "{:?}", view.checks);
     }
 }

@@ -179,6 +179,8 @@ fn a_period_on_a_busy_machine_counts_and_the_answer_says_it() {
     let read = view.comparisons[0].primaries.iter().find(|m| m.name == "read p99").unwrap();
     assert_eq!(read.verdict, VerdictName::Inconclusive, "{read:?}");
     assert!(read.text.contains("undecided, because this machine delayed requests"), "{read:?}");
+    let check = view.checks.iter().find(|check| check.detail == read.text).unwrap();
+    assert_eq!(check.status, fwit_report::checks::CheckStatus::Inconclusive);
 }
 
 #[test]

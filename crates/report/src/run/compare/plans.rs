@@ -21,7 +21,8 @@ pub(super) fn plan_differences(runs: &[&RunView]) -> Vec<PlanDifference> {
     if runs.iter().any(|run| run.source.is_some()) {
         return Vec::new();
     }
-    let plans: Vec<String> = runs.iter().map(|run| fwit_model::json::write(&run.plan)).collect();
+    let plans: Vec<String> =
+        runs.iter().map(|run| fwit_model::json::write(&run.plan.with_defaults())).collect();
     differences(&plans.iter().map(String::as_str).collect::<Vec<_>>())
 }
 

@@ -86,6 +86,9 @@ pub fn parse(text: &str, ops: &[&str]) -> Result<Rule, String> {
                 "errors need no baseline: write a threshold into the plan, such as “errors < 1%”",
             ));
         }
+        Metric::LostEvents | Metric::LostEventShare => {
+            return Err(wrong("write a threshold into the plan, such as “events.lost = 0”"));
+        }
         Metric::Health => return Err(wrong("health has no interval: write a threshold")),
     };
     let falls = !right.starts_with('+');

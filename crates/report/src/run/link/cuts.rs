@@ -40,6 +40,8 @@ pub(super) fn lighten(run: &mut RunFile) {
         }
     }
     run.parts = parts;
+    // These results are computed again when the link is opened.
+    run.checks.iter_mut().for_each(|check| check.detail.clear());
     // Only merging needs these histograms.
     run.deliveries = None;
     run.latency.iter_mut().for_each(|entry| entry.first_byte = Latencies::default());

@@ -10,7 +10,8 @@ use crate::run::view::{ErrorGroup, ErrorSample};
 use fwit_quantities::sample::Outcome;
 use fwit_run::slowest::SlowRequest;
 use fwit_run::verification::{
-    Contradiction, Counters, FindingFile, OperationFile, ReadsFile, Unchecked, Verification,
+    AcknowledgedWrite, Contradiction, Counters, FindingFile, OperationFile, ReadsFile, Unchecked,
+    Verification,
 };
 use fwit_run::verification::{KEPT_MAX, Violation};
 use fwit_run::wire::Ended;
@@ -34,7 +35,7 @@ struct Group {
 
 /// The errors and violations so far.
 #[derive(Debug, Default)]
-pub(super) struct Findings {
+pub(crate) struct Findings {
     errors: BTreeMap<Key, Group>,
     slowest: Vec<Moment<SlowRequest>>,
     checks: Option<Verification>,
@@ -74,7 +75,8 @@ impl Findings {
         }
     }
 
-    fn check(&mut self, part: u32, start_us: i64, mut more: Verification) {
+    /// Adds the results of `verify` of a part or a period.
+    pub(crate) fn check(&mut self, part: u32, start_us: i64, mut more: Verification) {
         for reads in std::mem::take(&mut more.reads) {
             let (sum, stale) =
                 self.reads.entry((reads.op.clone(), reads.node.clone())).or_default();
@@ -85,15 +87,16 @@ impl Findings {
             sum.broken = sum.broken.saturating_add(reads.broken);
             sum.foreign = sum.foreign.saturating_add(reads.foreign);
             sum.refused = sum.refused.saturating_add(reads.refused);
+            sum.stale_foreign = sum.stale_foreign.saturating_add(reads.stale_foreign);
             sum.unjudged = sum.unjudged.saturating_add(reads.unjudged);
             sum.stale_max_us = sum.stale_max_us.max(reads.stale_max_us);
         }
         let found = std::mem::take(&mut more.findings).into_iter();
         self.found.extend(found.map(|f| (start_us.saturating_add_unsigned(f.at_us), part, f)));
         self.found.sort_by(|a, b| (a.0, a.1, &a.2.key).cmp(&(b.0, b.1, &b.2.key)));
-        let mut kept: BTreeMap<Violation, usize> = BTreeMap::new();
+        let mut kept: BTreeMap<(Violation, bool), usize> = BTreeMap::new();
         self.found.retain(|(_, _, finding)| {
-            let of_kind = kept.entry(finding.what).or_default();
+            let of_kind = kept.entry((finding.what, finding.is_allowed)).or_default();
             *of_kind += 1;
             *of_kind <= KEPT_MAX
         });
@@ -117,7 +120,10 @@ impl Findings {
                 *sum = sum.saturating_add(more);
             }
         }
+        sum.has_value_location |= more.has_value_location;
         for (sum, more) in [
+            (sum.values_compared.get_or_insert_default(), more.values_compared.unwrap_or_default()),
+            (&mut sum.compared_across_nodes, more.compared_across_nodes),
             (&mut sum.present, more.present),
             (&mut sum.late, more.late),
             (&mut sum.missing, more.missing),
@@ -166,7 +172,7 @@ impl Findings {
 
     /// The groups of errors, most frequent first, and the results of the checks. `firsts` has the
     /// number of each part's first client.
-    pub(super) fn finish(
+    pub(crate) fn finish(
         mut self,
         run_us: i64,
         firsts: &[(u32, u32)],
@@ -207,6 +213,12 @@ impl Findings {
             checks.findings =
                 Vec::from_iter(self.found.into_iter().map(|(at, part, f)| FindingFile {
                     at_us: since(run_us, at),
+                    // Both times move by the start of the part.
+                    acknowledged: f.acknowledged.clone().map(|write| AcknowledgedWrite {
+                        at_us:
+                            since(run_us, at).saturating_sub(f.at_us.saturating_sub(write.at_us)),
+                        ..write
+                    }),
                     client: f.client.map(|number| client(part, number)),
                     ..f
                 }));
@@ -250,11 +262,6 @@ impl Group {
 
 /// Adds the counts of unchecked keys, by reason.
 fn reasons(sums: &mut Vec<Unchecked>, more: Vec<Unchecked>) {
-    for Unchecked { why, count } in more {
-        match sums.iter_mut().find(|sum| sum.why == why) {
-            Some(sum) => sum.count = sum.count.saturating_add(count),
-            None => sums.push(Unchecked { why, count }),
-        }
-    }
+    more.into_iter().for_each(|unchecked| unchecked.add_to(sums));
     sums.sort_by(|a, b| a.why.cmp(&b.why));
 }

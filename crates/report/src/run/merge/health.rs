@@ -3,11 +3,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::checks;
 use crate::run::view::Ended;
 use crate::run::{settled, summary, threshold};
 use fwit_model::plan::Plan;
 use fwit_run::browsers::BrowserFile;
 use fwit_run::verdict::{HealthFile, HealthVerdict};
+use fwit_run::warning::{WarningKind, WarningLevel};
 use fwit_run::wire::{NodeFile, RunFile};
 
 /// If the browsers with a warning sent at most this share of the requests, they do not affect
@@ -19,20 +21,14 @@ const SECOND_HALF: f64 = 0.5;
 
 /// Judges the browsers together.
 pub(super) fn health(browsers: &[BrowserFile]) -> HealthFile {
-    let mut hints = Vec::new();
-    let limits = sentences(browsers, |health| &health.limits, &mut hints);
-    let signs = sentences(browsers, |health| &health.signs, &mut hints);
-    // These warnings are also in `signs`, so their hints have already been added.
-    let instrument = sentences(browsers, |health| &health.instrument, &mut Vec::new());
-    let judged = browsers.iter().any(|b| b.issued + b.completed > 0);
-    let verdict = match signs.len() {
-        _ if !judged => HealthVerdict::NotJudged,
-        _ if !limits.is_empty() => HealthVerdict::ClientLimited,
-        0 => HealthVerdict::Healthy,
-        1 => HealthVerdict::Doubtful,
-        _ => HealthVerdict::ClientLimited,
-    };
-    HealthFile { verdict, signs, instrument, limits, hints, ..HealthFile::default() }
+    let mut health = HealthFile::default();
+    for level in [WarningLevel::Limit, WarningLevel::Warning] {
+        merge_warnings(browsers, level, &mut health);
+    }
+    let has_requests = browsers.iter().any(|b| b.issued + b.completed > 0);
+    health.verdict =
+        if has_requests { health.verdict_of_warnings() } else { HealthVerdict::NotJudged };
+    health
 }
 
 /// How the merged run ended: like the browser that got furthest.
@@ -52,19 +48,22 @@ pub(super) fn environment(browsers: &[BrowserFile]) -> BTreeMap<String, String> 
 
 /// Hints on the browsers' starts and clocks, and on browsers whose writes were not checked.
 /// `unchecked` is `None` if the plan asks for no checks.
-pub(super) fn hints(browsers: &[BrowserFile], unchecked: Option<&BTreeSet<u32>>) -> Vec<String> {
-    let mut hints = Vec::new();
+pub(super) fn add_hints(
+    health: &mut HealthFile,
+    browsers: &[BrowserFile],
+    unchecked: Option<&BTreeSet<u32>>,
+) {
     let most =
         |value_of: fn(&BrowserFile) -> f64| browsers.iter().map(value_of).fold(0.0, f64::max);
     let (apart, within) = (most(|b| b.started_s), most(|b| b.clock_within_s));
     if apart > SECOND_HALF {
-        hints.push(format!(
+        health.hint(WarningKind::BrowserStartSkew, format!(
             "The browsers began up to {apart:.1} s apart: in the first and the last seconds the load \
              was less."
         ));
     }
     if within > SECOND_HALF {
-        hints.push(format!(
+        health.hint(WarningKind::BrowserClockSkew, format!(
             "The browsers' clocks are known to {within:.1} s only: their seconds may lie beside each \
              other."
         ));
@@ -76,17 +75,17 @@ pub(super) fn hints(browsers: &[BrowserFile], unchecked: Option<&BTreeSet<u32>>)
     if let Some(first) = lost.first() {
         let more =
             if lost.len() > 1 { format!(" and {} more", lost.len() - 1) } else { String::new() };
-        hints.push(format!("What {first}{more} wrote was not read back."));
+        health
+            .hint(WarningKind::NotReadBack, format!("What {first}{more} wrote was not read back."));
     }
-    hints
 }
 
 /// Judges the merged run by its numbers: thresholds, and whether the warm-up was long enough.
 pub(super) fn whole(plan: &Plan, file: &mut RunFile) {
     let view = summary::view(file);
-    let (verdict, measured_s) = (file.health.verdict, file.window.measured_s);
-    let judge = |t| threshold::check(t, &view.total, &view.by_op, verdict, measured_s);
-    file.thresholds = plan.thresholds.iter().map(judge).collect();
+    file.thresholds = plan.thresholds.iter().map(|t| threshold::check(t, (&view).into())).collect();
+    file.checks = checks::planned_checks(plan);
+    file.checks = checks::evaluate(file);
     let sum =
         |count_of: fn(&NodeFile) -> u64| file.nodes.iter().map(count_of).sum::<u64>().to_string();
     file.health.facts = vec![
@@ -96,63 +95,53 @@ pub(super) fn whole(plan: &Plan, file: &mut RunFile) {
     if plan.load.stages.is_empty() {
         let end_s = file.window.warmup_s + file.window.measured_s;
         let whole = view.seconds.iter().filter(|s| f64::from(s.t_s) + 1.0 <= end_s + 1e-6).cloned();
-        file.health.hints.extend(settled::hint(&Vec::from_iter(whole), file.window.warmup_s));
+        if let Some(hint) = settled::hint(&Vec::from_iter(whole), file.window.warmup_s) {
+            file.health.hint(WarningKind::NotSettled, hint);
+        }
     }
 }
 
-/// Combines equal warnings of several browsers into one sentence, with their number.
-fn sentences(
-    browsers: &[BrowserFile],
-    sentences_of: impl Fn(&HealthFile) -> &Vec<String>,
-    hints: &mut Vec<String>,
-) -> Vec<String> {
-    let mut kinds: BTreeMap<String, Vec<(&BrowserFile, &String)>> = BTreeMap::new();
+/// Adds one warning for each kind that the browsers have at this level, with their number.
+fn merge_warnings(browsers: &[BrowserFile], level: WarningLevel, health: &mut HealthFile) {
+    let mut kinds: BTreeMap<WarningKind, Vec<(&BrowserFile, &String)>> = BTreeMap::new();
     for browser in browsers {
-        for sentence in sentences_of(&browser.health) {
-            kinds.entry(kind(sentence)).or_default().push((browser, sentence));
+        for warning in browser.health.warnings.iter().filter(|warning| warning.level == level) {
+            kinds.entry(warning.kind).or_default().push((browser, &warning.text));
         }
     }
     let all = browsers.iter().map(|b| b.issued as f64).sum::<f64>();
-    let mut list: Vec<Vec<(&BrowserFile, &String)>> = kinds.into_values().collect();
-    list.sort_by_key(|reports| std::cmp::Reverse(reports.len()));
-    let mut signs = Vec::new();
-    for reports in list {
+    let mut list: Vec<_> = kinds.into_iter().collect();
+    list.sort_by_key(|(_, reports)| std::cmp::Reverse(reports.len()));
+    for (kind, mut reports) in list {
+        reports.dedup_by(|(a, _), (b, _)| std::ptr::eq(*a, *b));
         let share = reports.iter().map(|(b, _)| b.issued as f64).sum::<f64>() / all.max(1.0);
-        let Some((browser, sentence)) = reports.first() else { continue };
+        let Some((browser, text)) = reports.first() else { continue };
         let text = match reports.len() {
-            1 => format!("{}: {sentence}", browser.name),
-            n => format!("{n} of {} browsers, {} first: {sentence}", browsers.len(), browser.name),
+            1 => format!("{}: {text}", browser.name),
+            n => format!("{n} of {} browsers, {} first: {text}", browsers.len(), browser.name),
         };
-        if share > SHARE { signs.push(text) } else { hints.push(text) }
+        health.warn(if share > SHARE { level } else { WarningLevel::Hint }, kind, text);
     }
-    signs
-}
-
-/// A sentence without its figures, to compare sentences that differ only in these.
-fn kind(sentence: &str) -> String {
-    let word = |w: &&str| {
-        let unit = ["µs", "ms", "s"].contains(&w.trim_matches(|c: char| !c.is_alphabetic()));
-        !unit && !w.contains(|c: char| c.is_ascii_digit())
-    };
-    sentence.split_whitespace().filter(word).collect::<Vec<_>>().join(" ")
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn browser(name: &str, issued: u64, signs: &[&str]) -> BrowserFile {
-        let signs = signs.iter().map(ToString::to_string).collect();
-        let health = HealthFile { signs, ..HealthFile::default() };
+    fn browser(name: &str, issued: u64, warnings: &[&str]) -> BrowserFile {
+        let mut health = HealthFile::default();
+        for (kind, text) in
+            [WarningKind::LateTimers, WarningKind::CachedResponses].iter().zip(warnings)
+        {
+            health.warn(WarningLevel::Warning, *kind, *text);
+        }
         BrowserFile { name: name.into(), issued, health, ..BrowserFile::default() }
     }
 
     #[test]
     fn the_same_sign_of_several_browsers_is_one() {
-        let late = [
-            "Timers were late: p99 12.3 ms, at most 4.10 s.",
-            "Timers were late: p99 980 µs, at most 12 ms.",
-        ];
+        let late =
+            ["Timers were late: p99 12.3 ms, at most 4.10 s.", "The same kind in other words."];
         let health = health(&[
             browser("browser 1", 1_000, &[]),
             browser("browser 2", 900, &late[..1]),
@@ -171,7 +160,7 @@ mod tests {
         browsers.extend((2..=1_000).map(|n| browser(&format!("browser {n}"), 5, &[])));
         let health = health(&browsers);
         assert_eq!((health.verdict, health.signs.len()), (HealthVerdict::Healthy, 0));
-        assert_eq!(health.hints, ["browser 1: Cached.", "browser 1: Late."]);
+        assert_eq!(health.hints, ["browser 1: Late.", "browser 1: Cached."]);
         assert_eq!(super::health(&[]).verdict, HealthVerdict::NotJudged);
     }
 }

@@ -13,7 +13,7 @@ mod check;
 mod concurrency;
 mod events;
 mod exact;
-mod findings;
+pub(crate) mod findings;
 mod health;
 mod nodes;
 mod part;

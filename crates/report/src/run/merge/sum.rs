@@ -13,10 +13,11 @@ use crate::run::view::{SubscriberFile, SubscribersFile, Summary};
 use fwit_model::plan::Plan;
 use fwit_model::plan::split::split;
 use fwit_model::plan::wire::{PlanFile, to_file};
-use fwit_quantities::sample::{Measure, Outcome};
+use fwit_quantities::sample::Measure;
 use fwit_quantities::units::Micros;
 use fwit_run::RunError;
 use fwit_run::browsers::BrowserFile;
+use fwit_run::faults::{FaultResult, merge_faults};
 use fwit_run::hist::{self, short};
 use fwit_run::latencies::Latencies;
 use fwit_run::measurements::Measurements;
@@ -48,6 +49,7 @@ pub struct Merge {
     watched: events::MergedEvents,
     subscribers: Vec<(u32, Vec<SubscriberFile>)>,
     published: u64,
+    faults: Vec<FaultResult>,
     deliveries: Histogram<u64>,
     /// Sums for the concurrency: requests in flight and waiting, each multiplied by the time, and
     /// arrivals that were due and dropped.
@@ -73,6 +75,7 @@ impl Merge {
             watched: events::MergedEvents::default(),
             subscribers: Vec::new(),
             published: 0,
+            faults: Vec::new(),
             deliveries: new_histogram(),
             load: Load::default(),
             parts,
@@ -170,15 +173,12 @@ impl Merge {
         self.findings.add(number, start_us, &mut run);
         self.watched.add(number, (start_us, end_us), &mut run);
         self.clients.add(number, std::mem::take(&mut run.clients));
+        merge_faults(&mut self.faults, &run.faults);
         self.load.add(&run.concurrency, measured_s);
         self.published = self.published.saturating_add(run.subscribers.published);
         self.subscribers.push((number, run.subscribers.list));
         let sum = |count_of: fn(&NodeCountsFile) -> u64| {
             run.counts.iter().fold(0_u64, |sum, counts| sum.saturating_add(count_of(counts)))
-        };
-        let errors = |c: &NodeCountsFile| {
-            let all = Outcome::ALL.into_iter().zip(c.counts.outcomes());
-            all.filter(|(o, _)| o.is_error()).fold(0_u64, |sum, (_, n)| sum.saturating_add(n))
         };
         self.browsers[number as usize] = Some(BrowserFile {
             name,
@@ -193,7 +193,7 @@ impl Merge {
             measured_s,
             issued: sum(|c| c.counts.issued),
             completed: sum(NodeCountsFile::completed),
-            errors: sum(errors),
+            errors: sum(|c| c.counts.errors()),
             in_flight: run.concurrency.effective,
             waiting: run.concurrency.waiting,
             service,
@@ -223,7 +223,7 @@ impl Merge {
         let names: Vec<String> = browsers.iter().map(|b| b.name.clone()).collect();
         let mut health = health::health(&browsers);
         health.annotations = self.watched.annotations(run_us, &names);
-        health.hints.extend(health::hints(&browsers, self.plan.verify.then_some(&unchecked)));
+        health::add_hints(&mut health, &browsers, self.plan.verify.then_some(&unchecked));
         let operations = self.plan.cluster.protocol.operations().iter();
         let mut file = RunFile {
             id: id.into(),
@@ -250,6 +250,7 @@ impl Merge {
             concurrency: self.load.finish(&self.plan, measured_s),
             health,
             verification,
+            faults: self.faults,
             leadership: self.watched.leadership((run_us, self.ended_us)),
             timeline: self.watched.timeline(run_us),
             vitals: self.watched.vitals(run_us),

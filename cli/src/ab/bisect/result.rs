@@ -1,0 +1,193 @@
+//! The result of `fwit bisect`: its sentence, its check and its JSON.
+
+use std::fmt;
+
+use anyhow::Result;
+use fwit_quantities::ratio::{ratio_range, ratio_signs, ratio_words};
+use fwit_report::checks::{CheckKind, CheckStatus, default_check};
+use fwit_report::experiment::view::{ExperimentView, MetricUnit};
+use fwit_stats::search::StepEstimate;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use super::short;
+use crate::ab::say_last;
+use crate::exit::Exit;
+use crate::flags::{BisectFlags, PolicyFlags};
+use crate::gate;
+
+#[derive(Clone, Debug)]
+pub struct Commit {
+    pub hash: String,
+    pub subject: String,
+}
+
+impl fmt::Display for Commit {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} “{}”", short(&self.hash), self.subject)
+    }
+}
+
+/// The metric that got worse the most between the good and the bad commit.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Slowdown {
+    pub id: String,
+    name: String,
+    unit: MetricUnit,
+    pub ratio: f64,
+    ci95: Option<[f64; 2]>,
+}
+
+impl Slowdown {
+    pub fn largest(view: &ExperimentView) -> Option<Slowdown> {
+        let worse = view.comparisons.first()?.primaries.iter().filter(|m| {
+            let has_ratio = m.difference.is_none() && (m.latency || view.is_benchmark);
+            has_ratio && m.verdict.is_difference() && !m.improves
+        });
+        let m = worse.max_by(|a, b| a.ratio.ln().abs().total_cmp(&b.ratio.ln().abs()))?;
+        let (id, name) = (m.id.clone(), m.name.clone());
+        Some(Slowdown { id, name, unit: m.unit, ratio: m.ratio, ci95: m.ci95 })
+    }
+
+    /// Whether the whole confidence interval of a step is clearly smaller than this slowdown.
+    fn exceeds(&self, step: Step) -> bool {
+        let size = |ratio: f64| ratio.ln() * self.ratio.ln().signum();
+        let least = self.ci95.map_or(size(self.ratio), |[low, high]| size(low).min(size(high)));
+        step.ci95.iter().all(|end| size(*end) < least)
+    }
+}
+
+impl fmt::Display for Slowdown {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} is {}", self.name, ratio_words(self.ratio, self.unit.words()))?;
+        match self.ci95 {
+            Some([low, high]) => write!(f, " ({})", ratio_range(low, high)),
+            None => Ok(()),
+        }
+    }
+}
+
+/// A commit compared with its parent, in new pairs of periods.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub struct Step {
+    ratio: f64,
+    ci95: [f64; 2],
+    #[serde(rename = "confirmed")]
+    pub is_confirmed: bool,
+}
+
+impl From<StepEstimate> for Step {
+    fn from(StepEstimate { mean, interval, is_confirmed }: StepEstimate) -> Step {
+        Step { ratio: mean.exp(), ci95: interval.map(f64::exp), is_confirmed }
+    }
+}
+
+impl fmt::Display for Step {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (change, [low, high]) = (ratio_signs(self.ratio), self.ci95);
+        write!(f, "{change} (95 % confidence interval {})", ratio_range(low, high))
+    }
+}
+
+pub enum BisectResult {
+    /// Why there is no commit to find.
+    NotFound(String),
+    Found {
+        slowdown: Slowdown,
+        /// The commits that may have caused it, the oldest first. There is at least one.
+        commits: Vec<Commit>,
+        /// The first commit that looked slow, and its comparison with the last that looked fast.
+        candidate: Commit,
+        step: Option<Step>,
+    },
+}
+
+impl BisectResult {
+    fn status_and_sentence(&self) -> (CheckStatus, String) {
+        let (slowdown, commits, candidate, step) = match self {
+            BisectResult::NotFound(reason) => {
+                return (CheckStatus::NotChecked, format!("No commit to find: {reason}."));
+            }
+            BisectResult::Found { slowdown, commits, candidate, step } => {
+                (slowdown, commits, candidate, step)
+            }
+        };
+        let since = match &commits[..] {
+            [first, .., last] => {
+                format!("one of the {} commits from {first} to {last}", commits.len())
+            }
+            _ => candidate.to_string(),
+        };
+        let Some(step) = step.filter(|step| step.is_confirmed) else {
+            let measured =
+                step.map(|step| format!(": {step} against its parent")).unwrap_or_default();
+            let name = short(&candidate.hash);
+            let text = format!("{slowdown} since {since}. {name} is not confirmed{measured}.");
+            return (CheckStatus::Inconclusive, text);
+        };
+        let text = if slowdown.exceeds(step) {
+            format!(
+                "{slowdown} in total. Of that, {since} causes {step}; other commits cause the rest."
+            )
+        } else {
+            format!("{slowdown} since {since}. Against the commit before: {step}.")
+        };
+        (CheckStatus::Passed, text)
+    }
+
+    /// Prints the result, and returns the exit code.
+    pub fn report(&self, flags: &BisectFlags, skipped_checks: &[String]) -> Result<Exit> {
+        let (status, answer) = self.status_and_sentence();
+        let checks = [default_check(CheckKind::Bisection).with_result(status, &answer)];
+        let exit = PolicyFlags { strict: flags.strict, ..PolicyFlags::default() }.exit(&checks);
+        say_last(&answer, flags.json)?;
+        if flags.json {
+            let (slowdown, commits, step) = match self {
+                BisectResult::NotFound(_) => (None, &[][..], None),
+                BisectResult::Found { slowdown, commits, step, .. } => {
+                    (Some(slowdown), &commits[..], *step)
+                }
+            };
+            let fields = json!({
+                "verdict": if commits.is_empty() { "not_found" } else { "found" },
+                "answer": answer,
+                "commits": commits.iter().map(|commit| &commit.hash).collect::<Vec<_>>(),
+                "metric": slowdown.map(|slowdown| &slowdown.name),
+                "metric_id": slowdown.map(|slowdown| &slowdown.id),
+                "ratio": slowdown.map(|slowdown| slowdown.ratio),
+                "ci95": slowdown.and_then(|slowdown| slowdown.ci95),
+                "step": step,
+                "skipped_checks": skipped_checks,
+            });
+            gate::print_json(fields, &checks, exit)?;
+        }
+        Ok(exit)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn sentence(step: Step, count: usize) -> (CheckStatus, String) {
+        let commit = |i| Commit { hash: format!("c{i}"), subject: "x".into() };
+        let (id, name, unit) = ("t".into(), "t".into(), MetricUnit::Micros);
+        let slowdown = Slowdown { id, name, unit, ratio: 1.3, ci95: Some([1.25, 1.35]) };
+        let commits = (1..=count).map(commit).collect();
+        BisectResult::Found { slowdown, commits, candidate: commit(1), step: Some(step) }
+            .status_and_sentence()
+    }
+
+    #[test]
+    fn the_step_is_reported_next_to_the_total() {
+        let (status, text) =
+            sentence(Step { ratio: 1.29, ci95: [1.2, 1.4], is_confirmed: true }, 1);
+        assert!(status == CheckStatus::Passed && text.contains("since c1 “x”. Against"), "{text}");
+        let (_, text) = sentence(Step { ratio: 1.08, ci95: [1.05, 1.11], is_confirmed: true }, 1);
+        assert!(text.contains("causes +8.0 %") && text.ends_with("cause the rest."), "{text}");
+        let (status, text) =
+            sentence(Step { ratio: 1.1, ci95: [0.9, 1.3], is_confirmed: false }, 3);
+        assert_eq!(status, CheckStatus::Inconclusive);
+        assert!(text.contains("3 commits from c1 “x” to c3 “x”. c1 is not confirmed"), "{text}");
+    }
+}

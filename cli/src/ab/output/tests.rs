@@ -1,0 +1,180 @@
+//! Tests of the readers of benchmark output.
+
+use super::*;
+
+fn read_output(number: &[&str], better: &[&str], output: &str) -> Result<PeriodOutput> {
+    let owned = |flags: &[&str]| flags.iter().map(ToString::to_string).collect::<Vec<_>>();
+    OutputReader::new(&owned(number), &owned(better))?.read(&[output.as_bytes()])
+}
+
+/// `name value` with `+` if higher is better, or the error. Values have six significant digits.
+fn read(number: &[&str], better: &[&str], output: &str) -> String {
+    let shown = |NumberValue { number, value, .. }: &NumberValue| {
+        let value: f64 = format!("{value:.5e}").parse().unwrap();
+        format!("{} {value}{}", number.name, if number.higher_is_better { "+" } else { "" })
+    };
+    read_output(number, better, output).map_or_else(
+        |error| error.to_string(),
+        |output| output.values.iter().map(shown).collect::<Vec<_>>().join(", "),
+    )
+}
+
+fn fixture(name: &str) -> String {
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/benchmarks");
+    std::fs::read_to_string(format!("{folder}/{name}.txt")).unwrap()
+}
+
+#[test]
+fn known_programs_give_their_results_and_no_settings() {
+    for (name, wanted) in [
+        ("pgbench-ok", "tps 284.82+, latency average 3511, failed (%) 0"),
+        (
+            "sysbench-oltp",
+            "transactions 138.33+, queries 2766.63+, avg 7180, 95th percentile 19650, ignored errors 0",
+        ),
+        ("sysbench-cpu", "events per second 2748.71+, avg 360, 95th percentile 310"),
+        ("sysbench-memory", "events per second 3033720+, avg 0, 95th percentile 0"),
+        ("redis-plain", "SET 27434.8+, SET p50 39, GET 27624.3+, GET p50 39"),
+        ("redis-quiet", "SET 41322.3+, SET p50 39, GET 39525.7+, GET p50 39"),
+        ("redis-csv", "SET 39682.5+, SET p50 39, GET 23923.4+, GET p50 39"),
+        ("hey-ok", "Requests/sec 392.057+, Average 5000, 95% 9300, failed (%) 0"),
+        ("ab-ok", "Requests per second 341.79+, Time per request 5851, 95% 9000, failed (%) 0"),
+        (
+            "k6-ok",
+            "http_reqs 404.802+, iterations 404.802+, http_req_duration med 3900, http_req_duration p(95) 8780, failed checks (%) 0, failed (%) 0",
+        ),
+        ("locust-ok", "req/s 211.96+, Avg 8000, 95% 15000, failed (%) 0"),
+        (
+            "go",
+            "BenchmarkPut 0.087965, BenchmarkPut B/op 7, BenchmarkPut allocs/op 1, BenchmarkGet/size=16 0.019895, BenchmarkGet/size=16 B/op 0, BenchmarkGet/size=16 allocs/op 0",
+        ),
+    ] {
+        assert_eq!(read(&[], &[], &fixture(name)), wanted, "{name}");
+    }
+    let wrk =
+        read(&[], &[], include_str!("../../../../crates/import/tests/fixtures/wrk/latency.txt"));
+    assert!(
+        wrk.starts_with("throughput ") && wrk.contains("+, p50 ") && wrk.contains(", p99 "),
+        "{wrk}"
+    );
+}
+
+#[test]
+fn failures_of_known_programs_fail_the_period() {
+    for (name, share) in [
+        ("ab-half-500", "50.0"),
+        ("hey-half-500", "50.0"),
+        ("hey-refused", "100"),
+        ("k6-half-500", "50.1"),
+        ("k6-legacy-half-500", "50.0"),
+        ("locust-half-500", "50.0"),
+        ("pgbench-failures", "69.7"),
+    ] {
+        assert_eq!(
+            read(&[], &[], &fixture(name)),
+            format!("{share}\u{202f}% of its requests failed"),
+            "{name}"
+        );
+    }
+    let failed = fixture("go") + "--- FAIL: BenchmarkPut\n";
+    assert_eq!(read(&[], &[], &failed), "go test reports “--- FAIL: BenchmarkPut”");
+    // Bodies of different lengths are no failures.
+    let lengths =
+        "Failed requests:        60\n   (Connect: 0, Receive: 0, Length: 60, Exceptions: 0)";
+    let dynamic = fixture("ab-ok").replace("Failed requests:        0", lengths);
+    assert!(read(&[], &[], &dynamic).ends_with("failed (%) 0"));
+    // With --number, failures are compared instead.
+    let selected = read(&[r"rps=second: +([\d.]+)"], &[], &fixture("ab-half-500"));
+    assert!(selected.ends_with("+, failed (%) 50"), "{selected}");
+}
+
+#[test]
+fn times_rates_and_failures_are_known_by_their_names_and_units() {
+    for (output, wanted) in [
+        ("SET: 9 ops/s\r \rSET: 80000.5 ops/s\r\n", "SET 80000.5+"),
+        (
+            "  Average:\t0.25 secs.\n  Requests/sec:\t1234.5\nkeys: 9",
+            "Average 250000, Requests/sec 1234.5+",
+        ),
+        ("Requests per second:    5747.25 [#/sec]\r\n", "Requests per second 5747.25+"),
+        ("put: 900 us\n\u{1b}[1mput:\u{1b}[0m 1,5ms\nget (ms): 2", "put 1500, get (ms) 2000"),
+        (
+            "a: 1,200 ops/s\nb: 1.5k ops/s\nc: 2 KiB/s\nd: 3 msgs/s",
+            "a 1200+, b 1500+, c 2048+, d 3+",
+        ),
+        ("put: 20 ops/ms\nget: 3 ms/op\nscan: 120 per minute", "put 20000+, get 3000, scan 2+"),
+        (
+            "a: 1min 5s\nb: 1m55.5s\nc: 1h 1min\ntook: 1:05",
+            "a 65000000, b 115500000, c 3660000000, took 65000000",
+        ),
+        ("a: 0,950 ms\nb: 1.234,5 ms\nc: 1,234,567 ns", "a 950, b 1234500, c 1234.57"),
+        (
+            "errors: 5/s\nfailed requests: 3\nnumTimeouts: 0\nerror_rate: 0.5%",
+            "errors 5, failed requests 3, numTimeouts 0, error_rate 0.5",
+        ),
+        (
+            "put: 0 ops/s\nfailover: 2 s\nfailovers: 3\nerror: 404 not found\n12:00 s",
+            "put 0+, failover 2000000",
+        ),
+    ] {
+        assert_eq!(read(&[], &[], output), wanted);
+    }
+    assert!(read(&[], &[], "keys: 9").contains("no time or rate"));
+}
+
+#[test]
+fn a_repeated_name_is_separate_per_section_and_otherwise_warned_of() {
+    let sections = "== SET ==\nSummary:\n rate: 5 ops/s\n== GET ==\nSummary:\n rate: 7 ops/s";
+    assert_eq!(read(&[], &[], sections), "SET: rate 5+, GET: rate 7+");
+    assert_eq!(
+        read(&[], &[], "Reads:\n p99: 1 ms\nWrites:\n p99: 2 ms"),
+        "Reads: p99 1000, Writes: p99 2000"
+    );
+    assert_eq!(read(&[], &[], "put: 1 ms\nput: 9 ops/s"), "put (time) 1000, put 9+");
+    let output =
+        read_output(&[], &[], "add: 2 ms\nadd: 7 ms\nerrors: 0\nkeys: 9\nsent 12 batches").unwrap();
+    let numbers: Vec<Number> = output.values.iter().map(|value| value.number.clone()).collect();
+    assert_eq!(
+        output.explanation(&numbers),
+        "Comparing these numbers:\n  add (lower is better)\n  errors (lower is better)\n\
+         Ignoring these lines (--number and --better select a number):\n  keys: 9\n  sent 12 batches\n\
+         Warning: “add” appears several times. Only its last value is compared."
+    );
+}
+
+#[test]
+fn flags_name_numbers_and_their_direction() {
+    let p99 = ["p99=([0-9.]+) ms"];
+    assert_eq!(read(&p99, &[], "p50=1 ms p99=4.5 ms max=9 ms"), "p99 4500");
+    assert_eq!(read(&p99, &[], "99 % within 7 ms"), "p99 7000");
+    assert!(read(&p99, &[], "refused").contains("no match for --number p99"));
+    assert_eq!(read(&[r"errors=(\d+) failed"], &[], "all fine"), "errors 0");
+    assert!(read(&[r"score=got (\d+)"], &[], "got 7").contains("add --better 'score=lower'"));
+    assert_eq!(read(&[], &["score=higher"], "score: 7"), "score 7+");
+    assert!(read(&["p99"], &[], "").contains("write NAME=REGEX"));
+}
+
+#[test]
+fn any_output_gives_valid_numbers_or_an_error() {
+    let pieces = [
+        "a", ": ", "\n", "0", "17", ",", ".", "e999", " µs", "/s", "k", "İ", "(", "\u{1b}[", "m",
+        "min ", ":", "\r", "==", "errors",
+    ];
+    let mut random = fwit_stats::random::Stream::new(1, "output", 0);
+    let readers =
+        [vec![], vec!["n=(.)".into()]].map(|flags| OutputReader::new(&flags, &[]).unwrap());
+    let known =
+        ["go", "hey-ok", "k6-ok", "locust-ok", "redis-csv", "sysbench-oltp", "ab-ok"].map(fixture);
+    for round in 0..400 {
+        let text: String =
+            (0..8).map(|_| pieces[random.below(pieces.len() as _) as usize]).collect();
+        // Every tenth text is a real output with damage at a random place.
+        let mut base: Vec<char> =
+            known[round % known.len()].chars().filter(|_| round % 10 == 0).collect();
+        let at = random.below(base.len() as u32 + 1) as usize;
+        base.splice(at..at, format!("n: 1{text}").chars());
+        let text: String = base.into_iter().collect();
+        let output = readers[round % 3 % 2].read(&[text.as_bytes()]).unwrap_or_default();
+        assert!(output.values.iter().all(|found| (0.0..1e100).contains(&found.value)), "{text}");
+    }
+}

@@ -1,0 +1,28 @@
+//! The times at which a subscriber may lose events without a fault of the cluster.
+
+use fwit_quantities::units::Micros;
+
+/// Most spans that are kept apart. Further ones extend the last span, which only excuses more.
+const MAX_SPANS: usize = 1_000;
+
+/// A set of times, as spans that include both ends.
+#[derive(Clone, Debug, Default)]
+pub struct ExcusedTimes {
+    spans: Vec<(Micros, Micros)>,
+}
+
+impl ExcusedTimes {
+    pub fn add(&mut self, from: Micros, until: Micros) {
+        let is_full = self.spans.len() >= MAX_SPANS;
+        match self.spans.last_mut() {
+            Some(last) if is_full || (from <= last.1 && until >= last.0) => {
+                *last = (last.0.min(from), last.1.max(until));
+            }
+            _ => self.spans.push((from, until)),
+        }
+    }
+
+    pub fn contains(&self, at: Micros) -> bool {
+        self.spans.iter().any(|(from, until)| (*from..=*until).contains(&at))
+    }
+}

@@ -1,0 +1,39 @@
+//! The check that subscribers received the published events.
+
+use fwit_run::counted::{counted, thousands};
+use fwit_run::subscribers::SubscribersFile;
+
+use super::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
+use super::Evaluation;
+
+pub(super) fn delivery(events: &SubscribersFile) -> Evaluation {
+    let (delivered, lost) = (events.delivered(), events.lost());
+    let counts = format!("{} delivered, {} lost", thousands(delivered), thousands(lost));
+    let unconnected: Vec<_> = events.list.iter().filter(|s| !s.has_connected()).collect();
+    let error = unconnected.iter().find_map(|subscriber| subscriber.trouble.as_ref());
+    let error = error.map(|error| format!(" ({error})")).unwrap_or_default();
+    if unconnected.len() == events.list.len() {
+        return (NotChecked, format!("no subscriber connected{error}"));
+    }
+    if events.published == 0 {
+        return (NotChecked, "no event was acknowledged".into());
+    }
+    let worst = events.list.iter().max_by_key(|subscriber| subscriber.overdue);
+    if let Some(worst) = worst.filter(|subscriber| subscriber.overdue > Some(0)) {
+        let overdue = counted(worst.overdue.unwrap_or_default(), "event");
+        let node = &worst.node;
+        return (Failed, format!("{counts}; a connected subscriber at {node} never got {overdue}"));
+    }
+    let excused = match lost {
+        0 => "",
+        _ => " while a subscriber was not listening, or its node was down",
+    };
+    if delivered == 0 {
+        (NotChecked, format!("{counts}{excused}"))
+    } else if !unconnected.is_empty() {
+        let (some, all) = (unconnected.len(), events.list.len());
+        (Inconclusive, format!("{counts}{excused}; {some} of {all} never connected{error}"))
+    } else {
+        (Passed, format!("{counts}{excused}"))
+    }
+}

@@ -1,0 +1,115 @@
+//! Builds the list of checks from a plan, and evaluates it with the evidence in a run file.
+//!
+//! Owns: which checks a plan has, and the rules that turn evidence into a status. The page and the
+//! CLI both use this list, for every verdict.
+//! May not enter: exit codes, and the formats in which checks are written.
+//! Invariant: no rule reads a text that is meant for people.
+//! Tests: every command against every kind of broken server in
+//! cli/tests/cli/checks.rs.
+
+mod correctness;
+mod events;
+mod planned;
+mod requests;
+
+use fwit_run::checks::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
+pub use fwit_run::checks::{Check, CheckKind, CheckStatus, Waiver, verdict};
+use fwit_run::counted::counted;
+use fwit_run::faults::FaultResult;
+use fwit_run::verdict::ThresholdResult;
+use fwit_run::wire::{Ended, RunFile};
+
+pub use self::planned::{default_check, planned_checks};
+
+/// A status, and the evidence for it.
+type Evaluation = (CheckStatus, String);
+
+/// The checks that were planned for this run, with their results. Failed faults come first.
+pub fn evaluate(file: &RunFile) -> Vec<Check> {
+    let mut checks = if file.checks.is_empty() {
+        planned::checks_of_older_file(file)
+    } else {
+        file.checks.clone()
+    };
+    // The user may inject faults that the plan does not have, and a violation counts even if the
+    // plan did not aim at it.
+    let faults = file.faults.iter().map(|fault| Check::new(CheckKind::Fault, &fault.text));
+    for check in faults.chain(correctness::violated(file).map(default_check)) {
+        if !checks.iter().any(|known| (known.kind, &known.name) == (check.kind, &check.name)) {
+            checks.push(check);
+        }
+    }
+    let mut checks: Vec<Check> = checks.into_iter().map(|check| evaluated(check, file)).collect();
+    checks.sort_by_key(|check| !(check.kind == CheckKind::Fault && check.is_problem()));
+    checks
+}
+
+fn evaluated(check: Check, file: &RunFile) -> Check {
+    let evaluation = match check.kind {
+        CheckKind::Fault => file.faults.iter().find(|f| f.text == check.name).map(fault),
+        CheckKind::LoadCompleted => Some(load_completed(file)),
+        CheckKind::Requests => Some(requests::error_share(file)),
+        CheckKind::Operations => Some(requests::failing_operations(file)),
+        CheckKind::ReadsReturnValues => Some(requests::reads_return_values(file)),
+        CheckKind::EventsDelivered => Some(events::delivery(&file.subscribers)),
+        CheckKind::Threshold => {
+            file.thresholds.iter().find(|t| t.text == check.name).map(threshold)
+        }
+        CheckKind::CapacityLimit => file.capacity.as_ref().and_then(requests::capacity_limit),
+        kind if kind.is_correctness() => correctness::evaluate(kind, file),
+        _ => return check,
+    };
+    let (status, detail) =
+        evaluation.unwrap_or_else(|| (NotChecked, "the run has no result for it".into()));
+    check.with_result(status, detail)
+}
+
+/// The check of a threshold, also for a run in progress.
+pub fn threshold_check(result: &ThresholdResult) -> Check {
+    let (status, detail) = threshold(result);
+    Check::new(CheckKind::Threshold, &result.text).with_result(status, detail)
+}
+
+fn threshold(result: &ThresholdResult) -> Evaluation {
+    let status = result.pass.map_or(NotChecked, |passed| if passed { Passed } else { Failed });
+    let suffix = if result.stopped { "; it ended the run" } else { "" };
+    (status, format!("{}{suffix}", result.words))
+}
+
+/// A fault that did not happen says nothing about the cluster, so it never counts as failed.
+fn fault(fault: &FaultResult) -> Evaluation {
+    let error = fault.error.as_ref().map(|error| format!(" ({error})")).unwrap_or_default();
+    match fault {
+        FaultResult { failed: 1.., injected: 0, .. } => {
+            (NotChecked, format!("the fault could not be injected{error}"))
+        }
+        FaultResult { failed: 1.., .. } => {
+            let attempts = fault.failed.saturating_add(fault.injected);
+            (NotChecked, format!("{} of {attempts} injections failed{error}", fault.failed))
+        }
+        FaultResult { not_undone: 1.., .. } => {
+            (NotChecked, format!("the fault could not be undone, and may still be active{error}"))
+        }
+        FaultResult { injected: 1.., .. } => {
+            (Passed, format!("injected {}", counted(fault.injected.into(), "time")))
+        }
+        FaultResult { is_random: true, .. } => {
+            (Inconclusive, "by chance, the fault was never injected".into())
+        }
+        _ => (NotChecked, "the load ended before the fault was injected".into()),
+    }
+}
+
+fn load_completed(file: &RunFile) -> Evaluation {
+    let lost = file.browsers.iter().filter(|browser| !browser.is_whole()).count();
+    let is_aborted = file.thresholds.iter().any(|threshold| threshold.stopped);
+    match file.ended {
+        _ if lost > 0 => {
+            (NotChecked, format!("{lost} of {} browsers did not finish", file.browsers.len()))
+        }
+        Ended::Recovered => (NotChecked, "the page was closed or crashed during the run".into()),
+        Ended::Stopped if is_aborted => (Inconclusive, "a threshold ended it early".into()),
+        Ended::Stopped => (Inconclusive, "it was stopped early".into()),
+        Ended::Completed => (Passed, "it ran as planned".into()),
+    }
+}

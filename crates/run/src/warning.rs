@@ -1,0 +1,79 @@
+//! The load generator's warnings about a run, as typed data next to their text.
+
+use serde::{Deserialize, Serialize};
+
+/// How much a warning affects the results.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum WarningLevel {
+    /// The load was lower than the plan asks for. Its latencies are still accurate.
+    Limit,
+    /// The timing may be inaccurate.
+    Warning,
+    /// A suggestion or a remark.
+    Hint,
+}
+
+/// What a warning is about. Programs select warnings by this field, so its names never change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum WarningKind {
+    /// The machine lacked open files, ports or memory.
+    ResourceLimit,
+    ConnectionLimit,
+    UntrustedLeader,
+    DroppedRequests,
+    RateNotSustained,
+    /// Service times come from the page's clock, and not from the browser's network timing.
+    PageClock,
+    /// The load generator was suspended, or the machine's clock was set.
+    Suspended,
+    LateTimers,
+    /// Requests waited in the load generator before they were sent.
+    SendDelay,
+    NewConnections,
+    CachedResponses,
+    BrowserOverhead,
+    LittlesLaw,
+    CpuPressure,
+    ClientsPaused,
+    /// The browser may have sent writes twice.
+    RepeatedWrites,
+    /// Latencies by second end before the run does.
+    SeriesTruncated,
+    TooShort,
+    /// The measured time includes a part of the warm-up.
+    NotSettled,
+    /// The run was recovered after its page was closed or crashed.
+    Interrupted,
+    /// How the plan was divided among several browsers.
+    SplitPlan,
+    BrowserStartSkew,
+    BrowserClockSkew,
+    /// The writes of a browser were not read back.
+    NotReadBack,
+    /// A warning of an older file, which has only its text, or a kind of a newer release.
+    #[serde(other)]
+    Unknown,
+}
+
+impl WarningKind {
+    /// Whether the cause is in the load generator or its machine, and can't be the cluster.
+    pub fn is_client_side(self) -> bool {
+        matches!(
+            self,
+            Self::Suspended
+                | Self::LateTimers
+                | Self::SendDelay
+                | Self::LittlesLaw
+                | Self::CpuPressure
+        )
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Warning {
+    pub kind: WarningKind,
+    pub level: WarningLevel,
+    pub text: String,
+}
