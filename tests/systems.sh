@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Runs the default mix on real systems without a browser, three nodes of each on this machine: twice, and once more while
-# the leader is killed (without a leader, the first node). Fails if the counts of writes differ. Prints a row per system:
+# the leader is killed (without a leader, the first node). Fails if the counts of writes differ, or if a check does
+# not pass without the kill. Prints a row per system:
 #   writes   those that fwit counted / those that the system counted, and fwit's exit code; for both runs
 #   killed   the longest time without an acknowledged write, if it was noticeable; failed requests; fwit's exit code
 # Usage: systems.sh FWIT [SYSTEM...]. The systems are the files in tests/systems. What is not on PATH is installed with
@@ -72,8 +73,8 @@ stop() {
 one() { # SYSTEM; in a process of its own
   # What a system's file defines: its program; the package and the protocol, if they have another name; `setup` (before
   # the nodes start), `start I` (becomes node I), `prepare` (once they run), `version`, and `writes`: the system's own
-  # count, which has the operations `counted` with these `outcomes`.
-  package=$1 protocol=$1 outcomes=ok helpers=() pids=()
+  # count, which has the operations `counted` with these `outcomes`; and `subscribers`, if it has events.
+  package=$1 protocol=$1 outcomes=ok subscribers=0 helpers=() pids=()
   work=$(mktemp -d)
   chmod 755 "$work"
   cd "$work"
@@ -103,7 +104,7 @@ one() { # SYSTEM; in a process of its own
     { "name": "n1", "url": "$(node 1)" }, { "name": "n2", "url": "$(node 2)" }, { "name": "n3", "url": "$(node 3)" }
   ] },
   "load": { "entities": 10, "think_ms": 10, "think_jitter_ms": 10, "warmup_s": 2, "duration_s": 15 },
-  "subscribers": 0, "verify": true
+  "subscribers": $subscribers, "verify": true
 }
 PLAN
   # `grep -m1` ends early, which would be an error of a pipe.
@@ -117,6 +118,7 @@ PLAN
     theirs=$(($(writes) - before))
     row+=" | $ours / $theirs, code $code"
     [ "$ours" = "$theirs" ] || differ=true
+    [ "$code" = 0 ] || alarm=true
   done
   # Vault needs ten seconds for a new leader.
   sed -i 's/"duration_s": 15/"duration_s": 30/' plan.json
@@ -126,6 +128,7 @@ PLAN
   echo "$row | $(of_run killed 'f"{gap()}{failed():.1f} % failed"'), code $code |"
   [ -z "${KEEP:-}" ] || { mkdir -p "$KEEP/$1" && cp ./*.json ./*.log "$KEEP/$1"; }
   [ -z "${differ:-}" ] || { echo "the counts of writes differ" >&2; exit 1; }
+  [ -z "${alarm:-}" ] || { echo "a check did not pass on a healthy cluster" >&2; exit 1; }
 }
 
 [ $# -gt 0 ] || set -- $(cd "$files" && ls | sed 's/\.sh$//')

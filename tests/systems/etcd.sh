@@ -1,5 +1,6 @@
 # Three members of etcd.
 program=etcd
+subscribers=3
 counted='put put_new compare_and_put delete publish'
 start() {
   exec etcd --name "n$1" --data-dir "data$1" --listen-client-urls "$(node "$1")" --advertise-client-urls "$(node "$1")" \

@@ -8,6 +8,9 @@
 
 mod ab;
 mod benchmark;
+mod broken_server;
+mod checks;
+mod contract;
 mod faults;
 mod native;
 mod shell;

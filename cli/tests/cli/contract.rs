@@ -1,0 +1,170 @@
+//! Programs rely on the flags, JSON fields, metric names and JUnit test names of a release, so
+//! none of them may disappear. `fixtures/contract.txt` lists them.
+//!
+//! To add the names of a release, run this test with `FWIT_RELEASE` set to that release's program.
+//! Lines are never removed.
+#![cfg(unix)]
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::{env, fs};
+
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+const CONTRACT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/contract.txt");
+
+/// The name of an output, and a shell command that prints it. Later commands read earlier files.
+const JSON_OUTPUTS: &[(&str, &str)] = &[
+    ("plan", "$FWIT plan quick"),
+    ("protocol", "echo 'curl -X PUT http://a.test/v1/k1 -d x' | $FWIT protocol -"),
+    ("run", "$FWIT run plan.json --sim --junit run.xml -o - | tee run.json"),
+    ("run", "$FWIT run other.json --sim -o - | tee other-run.json"),
+    ("compare", "$FWIT compare run.json other-run.json --json"),
+    ("capacity", "$FWIT capacity quick --sim --time 30 --at-most 200 --json -o capacity.json"),
+    ("experiment", "$FWIT experiment experiment.json --sim --junit experiment.xml -o -"),
+    (
+        "ab",
+        "$FWIT ab --a 'sleep 600' --b 'sleep 600' --ready true --pairs 6 --json --junit ab.xml \
+         -o ab.json --load 'echo $FWIT_SIDE >> calls; echo put: $(wc -l < calls) ms'",
+    ),
+    ("ab file", "cat ab.json"),
+    (
+        "bisect",
+        "git init -q . && for n in 1 2; do echo $n > n; git add n; git -c user.name=a \
+         -c user.email=a@example.org commit -qm $n; done; $FWIT bisect --good HEAD~1 --json \
+         --run 'echo $PWD > $HOME/$FWIT_SIDE; exec sleep 600' --ready 'test -s $HOME/$FWIT_SIDE' \
+         --load 'echo >> $HOME/calls; echo put: $(cat $(cat $HOME/$FWIT_SIDE)/n)0$(($(wc -l < $HOME/calls) % 7)) ms'",
+    ),
+];
+
+struct Program {
+    path: PathBuf,
+    folder: TempDir,
+}
+
+impl Program {
+    fn output(&self, script: &str) -> String {
+        let mut command = Command::new("sh");
+        command.args(["-c", script]).current_dir(&self.folder).stdin(Stdio::null());
+        command.env("FWIT", &self.path).env("HOME", self.folder.path());
+        command.env_remove("XDG_CACHE_HOME").env_remove("GITHUB_STEP_SUMMARY");
+        let output = command.output().unwrap();
+        assert!(!output.stdout.is_empty(), "{script}: {output:?}");
+        String::from_utf8(output.stdout).unwrap()
+    }
+
+    fn write_inputs(&self) {
+        let mut plan: Value = serde_json::from_str(&self.output("$FWIT plan quick")).unwrap();
+        plan["load"]["duration_s"] = json!(60);
+        plan["load"]["entities"] = json!(3);
+        let experiment = json!({
+            "format": "fwit-experiment", "version": 3, "name": "x", "seed": 1, "base": plan,
+            "arms": [{ "name": "A", "changes": {} }, { "name": "B", "changes": { "load.entities": 4 } }],
+            "design": { "pairs": 6, "period_s": 4, "settle_s": 1 },
+        });
+        let write = |name, file: &Value| fs::write(self.folder.path().join(name), file.to_string());
+        write("experiment.json", &experiment).unwrap();
+        (plan["verify"], plan["thresholds"]) = (json!(true), json!(["get.cluster.p95 < 1s"]));
+        write("plan.json", &plan).unwrap();
+        (plan["seed"], plan["thresholds"]) = (json!(2), json!(["errors < 1%"]));
+        write("other.json", &plan).unwrap();
+    }
+
+    fn flags(&self, command: &str, names: &mut BTreeSet<String>) {
+        let help = self.output(&format!("$FWIT {command} --help"));
+        let words = help
+            .lines()
+            .filter(|line| line.trim_start().starts_with('-') || line.contains("alias"));
+        for word in words.flat_map(|line| line.split([' ', ',', '[', ']', '='])) {
+            let name = word.trim_start_matches('-');
+            if name.len() < word.len()
+                && !name.is_empty()
+                && name.chars().all(|c| c == '-' || c.is_ascii_alphabetic())
+            {
+                names.insert(format!("flag:{command} {word}"));
+            }
+        }
+        let list = help.lines().skip_while(|line| *line != "Commands:").skip(1);
+        for line in list.take_while(|line| !line.is_empty()).filter(|line| !line.starts_with("   "))
+        {
+            let name = line.split_whitespace().next().unwrap();
+            if name != "help" {
+                self.flags(&format!("{command} {name}"), names);
+            }
+        }
+    }
+
+    fn names(&self) -> BTreeSet<String> {
+        let mut names = BTreeSet::new();
+        self.flags("", &mut names);
+        self.write_inputs();
+        for (output, script) in JSON_OUTPUTS {
+            let json = serde_json::from_str(&self.output(script)).unwrap();
+            add_fields(&format!("{output}: "), &json, &mut names);
+        }
+        let rule = "$FWIT check run.json --baseline other-run.json --fail-on 'rate -10 %' --junit check.xml";
+        self.output(rule);
+        for file in ["run.xml", "check.xml", "experiment.xml", "ab.xml"] {
+            for case in self.output(&format!("cat {file}")).split("<testcase ").skip(1) {
+                let name = case.split(" name=\"").nth(1).unwrap().split('"').next().unwrap();
+                names.insert(format!("junit {file}: {name}"));
+            }
+        }
+        for format in ["seconds-csv", "summary-csv"] {
+            let text = self.output(&format!("$FWIT convert run.json --to {format}"));
+            let columns = text.lines().next().unwrap().split(',').enumerate();
+            names.extend(columns.map(|(index, name)| format!("{format}: {index:02} {name}")));
+        }
+        let metrics = self.output("$FWIT convert run.json --to openmetrics");
+        let types = metrics.lines().filter_map(|line| line.strip_prefix("# TYPE "));
+        names.extend(types.map(|metric| format!("openmetrics: {metric}")));
+        names
+    }
+}
+
+/// Adds the path of each field, and the name of each metric.
+fn add_fields(path: &str, json: &Value, names: &mut BTreeSet<String>) {
+    let is_in = |fields: &[&str]| fields.iter().any(|field| path.ends_with(field));
+    match json {
+        // Runs and plans inside other outputs have the fields of `run` and `plan`.
+        Value::Object(_) if is_in(&["periods[].run", ".plan", ".base"]) => {}
+        Value::Object(fields) => {
+            for (name, value) in fields {
+                let has_operations = is_in(&["totals", ".ops", ".mix"]);
+                let path = format!("{path}.{}", if has_operations { "*" } else { name });
+                add_fields(&path, value, names);
+                names.insert(path);
+            }
+        }
+        Value::Array(items) => {
+            items.iter().for_each(|item| add_fields(&format!("{path}[]"), item, names));
+        }
+        Value::String(name)
+            if is_in(&["metrics[].name", "primaries[].name", "secondaries[].name"]) =>
+        {
+            names.insert(format!("{path} = {name}"));
+        }
+        _ => {}
+    }
+}
+
+fn names_of(program: impl AsRef<Path>) -> BTreeSet<String> {
+    Program { path: program.as_ref().into(), folder: TempDir::new().unwrap() }.names()
+}
+
+#[test]
+fn no_released_name_disappears() {
+    let mut released: BTreeSet<String> =
+        fs::read_to_string(CONTRACT).unwrap().lines().map(Into::into).collect();
+    if let Some(release) = env::var_os("FWIT_RELEASE") {
+        released.extend(names_of(release));
+        fs::write(CONTRACT, released.iter().flat_map(|name| [name, "\n"]).collect::<String>())
+            .unwrap();
+    }
+    assert!(released.len() > 500, "the list is incomplete");
+    let current = names_of(env!("CARGO_BIN_EXE_fwit"));
+    let missing: Vec<&String> = released.difference(&current).collect();
+    assert!(missing.is_empty(), "these names are gone: {missing:#?}");
+}
