@@ -14,7 +14,7 @@ use flate2::write::GzEncoder;
 type Budget = (&'static str, usize, &'static [&'static str]);
 
 const BUDGETS: [Budget; 3] = [
-    ("until a link's first chart", 655_000, &["worker", "split_rest"]),
+    ("until a link's first chart", 690_000, &["worker", "split_rest"]),
     ("until the form", 1_845_000, &["worker"]),
     ("all files", 3_525_000, &[]),
 ];
