@@ -81,6 +81,13 @@ impl Transport for AnyTransport {
             AnyTransport::Simulated(transport) => transport.room(),
         }
     }
+
+    fn resends(&self) -> bool {
+        match self {
+            AnyTransport::Fetch(transport) => transport.resends(),
+            AnyTransport::Simulated(transport) => transport.resends(),
+        }
+    }
 }
 
 pub(super) enum AnyEvents {
