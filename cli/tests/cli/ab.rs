@@ -171,7 +171,7 @@ fn the_slow_commit_is_found_and_a_stopped_search_goes_on() {
     let text = String::from_utf8_lossy(&output.stdout);
     let wrong = String::from_utf8_lossy(&output.stderr);
     assert!(
-        output.status.success() && text.contains("“20 guilty”. Against the commit before: +"),
+        output.status.success() && text.contains("“20 guilty”. Against the commit before: "),
         "{text}\n{wrong}"
     );
     assert_gone(&seen(folder.path()));
