@@ -12,7 +12,7 @@ use tokio::time::timeout;
 use crate::terminal;
 
 /// Time limit of a command.
-const PATIENCE: Duration = Duration::from_micros(FAULT_MAX.0);
+const COMMAND_TIMEOUT: Duration = Duration::from_micros(FAULT_MAX.0);
 /// How much of the end of the output is read, bytes.
 const END: i64 = 2_000;
 /// Most characters of the output that are shown.
@@ -78,10 +78,10 @@ impl RunningCommand {
     /// # Errors
     /// When it fails or takes too long, with the last line of its output.
     pub async fn wait(mut self) -> Result<(), String> {
-        let Ok(ended) = timeout(PATIENCE, self.child.wait()).await else {
+        let Ok(ended) = timeout(COMMAND_TIMEOUT, self.child.wait()).await else {
             drop(self.group);
             let _ = self.child.wait().await;
-            return Err(format!("the command did not end within {} s", PATIENCE.as_secs()));
+            return Err(format!("the command did not end within {} s", COMMAND_TIMEOUT.as_secs()));
         };
         self.group.0 = None;
         match ended {

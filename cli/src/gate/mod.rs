@@ -12,6 +12,7 @@ use std::path::Path;
 
 use anyhow::Result;
 use fwit_export::{Choice, Form, export};
+use fwit_quantities::sample::Outcome::{Conflict, NotFound};
 use fwit_report::checks::{Check, CheckKind, CheckStatus, Waiver, verdict};
 use fwit_report::experiment::view::ExperimentView;
 use fwit_report::run::view::RunView;
@@ -102,7 +103,6 @@ pub fn run_json(run: &RunView, file: Option<&Path>) -> Value {
         None => fwit_present::answer::answer(run).headline,
     };
     let problem = fwit_present::checks::worst_problem(run.checks.iter());
-    use fwit_quantities::sample::Outcome::{Conflict, NotFound};
     let (total, events) = (&run.total, &run.subscribers);
     let events = (!events.list.is_empty())
         .then(|| json!({ "delivered": events.delivered(), "lost": events.lost() }));

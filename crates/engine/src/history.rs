@@ -109,7 +109,7 @@ pub struct Read<'a> {
     pub op: u8,
     /// The node that answered.
     pub node: u16,
-    /// Whether that node was the leader, and had been long enough to have all earlier writes.
+    /// Whether that node was the leader.
     pub leads: bool,
     /// Whether the leader may still be applying the writes of the previous one.
     pub is_new_leader: bool,

@@ -189,7 +189,8 @@ fn read_text(
             return Err(unknown);
         }
         let bytes = input.bytes()?;
-        if format_of(&bytes).is_some_and(|format| format == "fwit-dialect") {
+        let format = format_of(&bytes).unwrap_or_default();
+        if format == "fwit-dialect" {
             return Err(ImportError::Refused(
                 "This is a protocol of fwit, not a result. Put it into a plan as cluster.custom, \
                  or make a plan with `fwit protocol --plan`."
@@ -197,7 +198,7 @@ fn read_text(
             ));
         }
         let kind =
-            OwnFormat::of_format(&bytes).ok_or_else(|| with_syntax_error(unknown, &bytes))?;
+            OwnFormat::from_name(&format).ok_or_else(|| with_syntax_error(unknown, &bytes))?;
         return Ok(Inside::Items(vec![kind.item(bytes)]));
     };
     let mut drafts = drafts(importer, &mut input)?;
@@ -216,15 +217,12 @@ fn with_syntax_error(unknown: ImportError, text: &[u8]) -> ImportError {
     let has_json_comment =
         lines.next().is_some_and(|l| l.starts_with(b"//") || l.starts_with(b"/*"))
             && lines.any(is_object);
-    match fwit_model::json::read::<serde::de::IgnoredAny>(text) {
-        Err(error)
-            if matches!(unknown, ImportError::Unknown(_)) && (is_json || has_json_comment) =>
-        {
-            let what = format!("{}. JSON allows no comments and no trailing commas", error.what);
-            ImportError::broken("JSON", error.place, what)
-        }
-        _ => unknown,
+    if !matches!(unknown, ImportError::Unknown(_)) || !(is_json || has_json_comment) {
+        return unknown;
     }
+    let Err(error) = fwit_model::json::read::<serde::de::IgnoredAny>(text) else { return unknown };
+    let what = format!("{}. JSON allows no comments and no trailing commas", error.what);
+    ImportError::broken("JSON", error.place, what)
 }
 
 /// The runs that an importer reads.
@@ -364,7 +362,10 @@ impl OwnFormat {
 
     /// The format that the whole file has.
     fn of_format(file: &[u8]) -> Option<OwnFormat> {
-        let format = format_of(file)?;
+        OwnFormat::from_name(&format_of(file)?)
+    }
+
+    fn from_name(format: &str) -> Option<OwnFormat> {
         OwnFormat::FORMATS.into_iter().find(|(name, _)| *name == format).map(|(_, kind)| kind)
     }
 

@@ -44,7 +44,7 @@ pub fn headline(checks: &[Check]) -> Option<String> {
         Some(variant) => format!("With {variant}, {sentence}."),
         None => format!("{}.", capital(sentence)),
     };
-    if let Some(fault) = checks.iter().find(|c| c.kind == CheckKind::Fault && c.is_problem()) {
+    if let Some(fault) = checks.iter().find(|c| c.is_failed_fault()) {
         return Some(in_variant(fault, &format!("“{}”: {}", fault.name, fault.detail)));
     }
     let failures = [

@@ -148,6 +148,11 @@ impl Check {
     pub fn is_problem(&self) -> bool {
         self.status >= CheckStatus::NotChecked
     }
+
+    /// Whether it is a fault that was not injected or not undone. These are reported first.
+    pub fn is_failed_fault(&self) -> bool {
+        self.kind == CheckKind::Fault && self.is_problem()
+    }
 }
 
 /// The worst status among the checks that are not waived. Without such checks, it is `Passed`.

@@ -313,8 +313,7 @@ impl Hunt<'_> {
                 }
                 bail!("{trouble}");
             }
-            let mut faults = view.checks.iter().filter(|check| check.kind == CheckKind::Fault);
-            if let Some(fault) = faults.find(|check| check.is_problem()) {
+            if let Some(fault) = view.checks.iter().find(|check| check.is_failed_fault()) {
                 bail!(FaultFailed(fault.clone()));
             }
             if let Some(verdict) = judge(&view, i + 1 == LOOKS.len()) {

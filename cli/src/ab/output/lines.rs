@@ -33,13 +33,14 @@ pub(super) struct LineReader {
 impl LineReader {
     pub(super) fn new(directions: Vec<(String, bool)>) -> Result<LineReader> {
         // A word of a name may also end at an underscore or a capital letter.
-        let words = r"err(?:or)?s?|fail(?:s|ed|ures?)?|time[-_ ]?outs?|timed[-_ ]?out|non-2xx";
+        let failure_terms =
+            r"err(?:or)?s?|fail(?:s|ed|ures?)?|time[-_ ]?outs?|timed[-_ ]?out|non-2xx";
         let camel_case = "[a-z](?:Errors?|Failed|Failures?|Timeouts?)";
         Ok(LineReader {
             directions,
             line: Regex::new(r"^\s*([^:]{1,60}?)\.*\s*:\s*(\d+(?:[.,]\d+)*(?:[eE][-+]?\d+)?)(.*)")?,
             failures: Regex::new(&format!(
-                "(?:(?:^|[^a-zA-Z])(?i:{words})|{camel_case})(?:$|[^a-z])"
+                "(?:(?:^|[^a-zA-Z])(?i:{failure_terms})|{camel_case})(?:$|[^a-z])"
             ))?,
             elapsed: Regex::new("(?i)elapsed|took|duration")?,
         })

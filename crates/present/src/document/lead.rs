@@ -40,8 +40,7 @@ pub fn check_list(all: &[Check]) -> Option<Block> {
         return None;
     }
     let mut sorted: Vec<&Check> = all.iter().collect();
-    let is_failed_fault = |check: &Check| check.kind == CheckKind::Fault && check.is_problem();
-    sorted.sort_by_key(|check| std::cmp::Reverse((is_failed_fault(check), check.status)));
+    sorted.sort_by_key(|check| std::cmp::Reverse((check.is_failed_fault(), check.status)));
     let item = |check: &&Check| Block::Check(check.status, checks::description(check));
     let mut reasons: Vec<Block> = sorted.iter().take(MAX_LISTED_CHECKS).map(item).collect();
     if let Some(more @ 1..) = all.len().checked_sub(MAX_LISTED_CHECKS) {

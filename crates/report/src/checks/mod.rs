@@ -40,7 +40,7 @@ pub fn evaluate(file: &RunFile) -> Vec<Check> {
         }
     }
     let mut checks: Vec<Check> = checks.into_iter().map(|check| evaluated(check, file)).collect();
-    checks.sort_by_key(|check| !(check.kind == CheckKind::Fault && check.is_problem()));
+    checks.sort_by_key(|check| !check.is_failed_fault());
     checks
 }
 

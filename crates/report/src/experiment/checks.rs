@@ -43,7 +43,7 @@ pub(super) fn evaluate_all(
             Check::new(CheckKind::Comparison, "periods count").with_result(NotChecked, reason),
         );
     }
-    checks.sort_by_key(|check| !(check.kind == CheckKind::Fault && check.is_problem()));
+    checks.sort_by_key(|check| !check.is_failed_fault());
     checks
 }
 

@@ -67,14 +67,7 @@ impl Column {
     pub fn name(self) -> String {
         match self {
             Column::Count => "answers".into(),
-            Column::Rate => "throughput".into(),
-            Column::Mean => "mean".into(),
-            Column::Percentile(i) => {
-                PERCENTILES.get(i).copied().map(percentile_name).unwrap_or_default()
-            }
-            Column::Max => "max".into(),
-            Column::Errors => "errors".into(),
-            Column::Redirected => "redirected".into(),
+            _ => self.id(),
         }
     }
 
