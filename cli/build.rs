@@ -8,7 +8,7 @@ use std::{env, fs};
 use anyhow::{Context as _, Result, ensure};
 
 /// Inputs of the page's build.
-const SOURCES: [&str; 10] = [
+const PAGE_SOURCES: [&str; 10] = [
     "Cargo.toml",
     "Cargo.lock",
     ".cargo/config.toml",
@@ -33,13 +33,13 @@ fn main() -> Result<()> {
         println!("cargo:rerun-if-changed={}", page.display());
         Some(page)
     } else if env::var_os("PROFILE").is_some_and(|profile| profile == "release") {
-        Some(build(&variable("CARGO_MANIFEST_DIR")?.join(".."), &out)?)
+        Some(build_page(&variable("CARGO_MANIFEST_DIR")?.join(".."), &out)?)
     } else {
         println!("cargo:rerun-if-changed=build.rs");
         None
     };
     if let Some(page) = page {
-        files(&page.canonicalize()?, "", &mut list)?;
+        append_file_entries(&page.canonicalize()?, "", &mut list)?;
         // The page asks for the list of the runs that were published with it.
         list.push_str("\n    (\"runs/index.json\", br#\"{\"version\": 1, \"runs\": []}\"#),");
     }
@@ -48,8 +48,8 @@ fn main() -> Result<()> {
 }
 
 /// Builds the page in a separate target folder, because this build has locked its own.
-fn build(root: &Path, out: &Path) -> Result<PathBuf> {
-    for source in SOURCES {
+fn build_page(root: &Path, out: &Path) -> Result<PathBuf> {
+    for source in PAGE_SOURCES {
         println!("cargo:rerun-if-changed={}", root.join(source).display());
     }
     // OUT_DIR is target/PROFILE/build/PACKAGE/out; `cargo xtask dist` compiles in target/page, too.
@@ -70,7 +70,7 @@ fn build(root: &Path, out: &Path) -> Result<PathBuf> {
 }
 
 /// Lists the files below a folder, except the runs that were published with the page.
-fn files(folder: &Path, prefix: &str, list: &mut String) -> Result<()> {
+fn append_file_entries(folder: &Path, prefix: &str, list: &mut String) -> Result<()> {
     let mut entries = fs::read_dir(folder)?.collect::<std::io::Result<Vec<_>>>()?;
     entries.sort_by_key(fs::DirEntry::file_name);
     for entry in entries {
@@ -79,7 +79,7 @@ fn files(folder: &Path, prefix: &str, list: &mut String) -> Result<()> {
             continue;
         }
         if path.is_dir() {
-            files(&path, &format!("{prefix}{name}/"), list)?;
+            append_file_entries(&path, &format!("{prefix}{name}/"), list)?;
         } else {
             let name = prefix.to_owned() + &name;
             list.push_str(&format!("\n    ({name:?}, include_bytes!({path:?})),"));

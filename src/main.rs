@@ -10,7 +10,7 @@ mod page;
 
 #[cfg(target_arch = "wasm32")]
 fn main() {
-    browser::panic_page::install();
+    browser::panic_page::install_panic_hook();
     page::start();
 }
 

@@ -2,5 +2,5 @@
 //! time, compiles their common dependencies once.
 
 fn main() {
-    fwit_worker::start();
+    fwit_worker::start_worker();
 }

@@ -17,7 +17,7 @@ use serde_json::Value;
 use spdx::{Expression, ParseMode};
 
 /// Licences that require only attribution. MPL also requires that its own files stay open source.
-const ALLOWED: [&str; 12] = [
+const ALLOWED_LICENCES: [&str; 12] = [
     "MIT",
     "Apache-2.0",
     "Unicode-3.0",
@@ -32,28 +32,30 @@ const ALLOWED: [&str; 12] = [
     "MPL-2.0",
 ];
 
-fn packages() -> Vec<Value> {
+fn cargo_metadata_packages() -> Vec<Value> {
     let cargo = std::env::var("CARGO").unwrap_or_else(|_| "cargo".into());
-    let told = Command::new(cargo)
+    let output = Command::new(cargo)
         .args(["metadata", "--locked", "--format-version", "1"])
         .current_dir(env!("CARGO_MANIFEST_DIR"))
         .output()
         .unwrap();
-    assert!(told.status.success(), "{}", String::from_utf8_lossy(&told.stderr));
-    let all: Value = serde_json::from_slice(&told.stdout).unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    let all: Value = serde_json::from_slice(&output.stdout).unwrap();
     all["packages"].as_array().unwrap().clone()
 }
 
 /// Whether a licence expression can be satisfied with the allowed licences.
-fn may_be_used(licence: &str) -> bool {
+fn is_licence_allowed(licence: &str) -> bool {
     let expression = Expression::parse_mode(licence, ParseMode::LAX)
         .unwrap_or_else(|error| panic!("{licence}: {error}"));
-    expression.evaluate(|asked| asked.license.id().is_some_and(|id| ALLOWED.contains(&id.name)))
+    expression.evaluate(|requirement| {
+        requirement.license.id().is_some_and(|id| ALLOWED_LICENCES.contains(&id.name))
+    })
 }
 
 #[test]
-fn packages_come_from_the_registry_under_licences_that_may_be_used() {
-    let packages = packages();
+fn dependencies_are_from_crates_io_with_allowed_licences() {
+    let packages = cargo_metadata_packages();
     assert!(packages.len() > 100, "{}", packages.len());
     for package in packages {
         let name = package["name"].as_str().unwrap();
@@ -67,12 +69,12 @@ fn packages_come_from_the_registry_under_licences_that_may_be_used() {
         );
         let licence =
             package["license"].as_str().unwrap_or_else(|| panic!("{name} has no licence"));
-        assert!(may_be_used(licence), "{name} is under {licence}");
+        assert!(is_licence_allowed(licence), "{name} is under {licence}");
     }
 }
 
 #[test]
-fn a_licence_that_asks_for_more_is_refused() {
-    assert!(may_be_used("MIT OR GPL-3.0-only") && may_be_used("MIT/Apache-2.0"));
-    assert!(!may_be_used("GPL-3.0-only") && !may_be_used("MIT AND AGPL-3.0-only"));
+fn rejects_expressions_that_require_gpl() {
+    assert!(is_licence_allowed("MIT OR GPL-3.0-only") && is_licence_allowed("MIT/Apache-2.0"));
+    assert!(!is_licence_allowed("GPL-3.0-only") && !is_licence_allowed("MIT AND AGPL-3.0-only"));
 }

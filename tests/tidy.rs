@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 
 /// The crates of this workspace that each crate may import. Cargo rejects cycles. A new dependency
 /// changes the architecture, which is described in docs/dev/architecture.md.
-const ARROWS: &[(&str, &[&str])] = &[
+const ALLOWED_DEPENDENCIES: &[(&str, &[&str])] = &[
     ("bindgen", &[]),
     ("builder", &[]),
     ("quantities", &[]),
@@ -51,25 +51,25 @@ const ARROWS: &[(&str, &[&str])] = &[
 ];
 
 /// Maximum number of lines in a file. Longer files should be split.
-const LINES_MAX: usize = 800;
+const MAX_FILE_LINES: usize = 800;
 
 /// Maximum number of columns in a comment.
-const COLUMNS_MAX: usize = 100;
+const MAX_COMMENT_COLUMNS: usize = 100;
 
 /// Folders with Rust sources of this project.
-const FOLDERS: [&str; 7] = ["src", "crates", "cli", "cluster", "gateway", "xtask", "tests"];
+const SOURCE_FOLDERS: [&str; 7] = ["src", "crates", "cli", "cluster", "gateway", "xtask", "tests"];
 
-fn root() -> PathBuf {
+fn workspace_root() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR"))
 }
 
-fn rust_files(folder: &Path) -> Vec<PathBuf> {
+fn find_rust_files(folder: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();
     for entry in fs::read_dir(folder).unwrap().map(Result::unwrap) {
         let path = entry.path();
         if path.is_dir() {
             if entry.file_name() != "target" {
-                found.extend(rust_files(&path));
+                found.extend(find_rust_files(&path));
             }
         } else if path.extension().is_some_and(|e| e == "rs") {
             found.push(path);
@@ -79,38 +79,42 @@ fn rust_files(folder: &Path) -> Vec<PathBuf> {
     found
 }
 
-fn all_files() -> Vec<PathBuf> {
-    FOLDERS.iter().flat_map(|folder| rust_files(&root().join(folder))).collect()
+fn all_rust_files() -> Vec<PathBuf> {
+    SOURCE_FOLDERS
+        .iter()
+        .flat_map(|folder| find_rust_files(&workspace_root().join(folder)))
+        .collect()
 }
 
 #[test]
-fn crates_import_what_the_map_allows() {
-    let folders: BTreeSet<String> = fs::read_dir(root().join("crates"))
+fn crates_import_only_allowed_dependencies() {
+    let folders: BTreeSet<String> = fs::read_dir(workspace_root().join("crates"))
         .unwrap()
         .map(|entry| entry.unwrap().file_name().into_string().unwrap())
         .collect();
-    let listed = ARROWS.iter().map(|(name, _)| (*name).to_string()).collect();
+    let listed = ALLOWED_DEPENDENCIES.iter().map(|(name, _)| (*name).to_string()).collect();
     assert_eq!(folders, listed, "each crate has a line in ARROWS");
-    for (name, may) in ARROWS {
+    for (name, allowed) in ALLOWED_DEPENDENCIES {
         let manifest =
-            fs::read_to_string(root().join("crates").join(name).join("Cargo.toml")).unwrap();
+            fs::read_to_string(workspace_root().join("crates").join(name).join("Cargo.toml"))
+                .unwrap();
         let dependencies = manifest.split("[dependencies]").nth(1).unwrap();
         let dependencies = dependencies.split("\n[").next().unwrap();
         for line in dependencies.lines() {
             if let Some((krate, _)) = line.strip_prefix("fwit-").and_then(|l| l.split_once('.')) {
-                assert!(may.contains(&krate), "{name} may not import {krate}");
+                assert!(allowed.contains(&krate), "{name} may not import {krate}");
             }
         }
     }
 }
 
 #[test]
-fn files_hold_one_idea() {
-    let long: Vec<String> = all_files()
+fn files_do_not_exceed_line_limit() {
+    let long: Vec<String> = all_rust_files()
         .into_iter()
         .filter_map(|path| {
             let lines = fs::read_to_string(&path).unwrap().lines().count();
-            (lines > LINES_MAX).then(|| format!("{}: {lines} lines", path.display()))
+            (lines > MAX_FILE_LINES).then(|| format!("{}: {lines} lines", path.display()))
         })
         .collect();
     assert!(long.is_empty(), "split these:\n{}", long.join("\n"));
@@ -118,34 +122,38 @@ fn files_hold_one_idea() {
 
 /// rustfmt limits the width of code, but not of comments.
 #[test]
-fn comments_fit_the_width() {
+fn comments_do_not_exceed_column_limit() {
     let mut wide = Vec::new();
-    for path in all_files() {
+    for path in all_rust_files() {
         for (number, line) in fs::read_to_string(&path).unwrap().lines().enumerate() {
             let comment = line.trim_start().starts_with("//") && !line.contains("http");
-            if comment && !line.contains('|') && line.chars().count() > COLUMNS_MAX {
+            if comment && !line.contains('|') && line.chars().count() > MAX_COMMENT_COLUMNS {
                 wide.push(format!("{}:{}", path.display(), number + 1));
             }
         }
     }
-    assert!(wide.is_empty(), "wider than {COLUMNS_MAX} columns:\n{}", wide.join("\n"));
+    assert!(wide.is_empty(), "wider than {MAX_COMMENT_COLUMNS} columns:\n{}", wide.join("\n"));
 }
 
 #[test]
-fn every_file_says_what_it_is_for() {
-    let silent: Vec<String> = all_files()
+fn every_file_starts_with_a_module_comment() {
+    let undocumented: Vec<String> = all_rust_files()
         .into_iter()
         .filter(|path| !fs::read_to_string(path).unwrap().starts_with("//!"))
         .map(|path| path.display().to_string())
         .collect();
-    assert!(silent.is_empty(), "these don't open with what they are for:\n{}", silent.join("\n"));
+    assert!(
+        undocumented.is_empty(),
+        "these don't open with what they are for:\n{}",
+        undocumented.join("\n")
+    );
 }
 
 #[test]
-fn crates_say_what_they_own() {
-    for (name, _) in ARROWS {
+fn crate_docs_describe_scope() {
+    for (name, _) in ALLOWED_DEPENDENCIES {
         // A crate without a library has only a program.
-        let library = root().join("crates").join(name).join("src/lib.rs");
+        let library = workspace_root().join("crates").join(name).join("src/lib.rs");
         let Ok(text) = fs::read_to_string(library) else { continue };
         for word in ["Owns:", "May not enter:", "Tests:"] {
             assert!(text.contains(word), "crates/{name}/src/lib.rs has no “{word}”");

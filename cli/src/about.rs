@@ -3,24 +3,24 @@
 use anyhow::Result;
 
 /// Characters of ids, without those that look alike.
-const LETTERS: &[u8; 31] = b"abcdefghjkmnpqrstuvwxyz23456789";
+const ID_ALPHABET: &[u8; 31] = b"abcdefghjkmnpqrstuvwxyz23456789";
 
 /// The time, RFC 3339 in UTC.
-pub fn now() -> String {
+pub fn now_rfc3339() -> String {
     format!("{:.3}", jiff::Timestamp::now())
 }
 
 /// An id like those of the page: the time, and five random characters.
-pub fn new_id() -> Result<String> {
+pub fn new_run_id() -> Result<String> {
     let mut bytes = [0_u8; 5];
     getrandom::fill(&mut bytes)?;
-    let letters = bytes.iter().filter_map(|b| LETTERS.get(usize::from(b % 31)));
+    let letters = bytes.iter().filter_map(|b| ID_ALPHABET.get(usize::from(b % 31)));
     let letters: String = letters.map(|letter| char::from(*letter)).collect();
     Ok(format!("{}-{letters}", jiff::Timestamp::now().strftime("%Y%m%d-%H%M%S")))
 }
 
 /// Labels and texts that describe the program and the system that ran the load.
-pub fn environment() -> Vec<(String, String)> {
+pub fn describe_environment() -> Vec<(String, String)> {
     let system = format!("{} {}", std::env::consts::OS, std::env::consts::ARCH);
     [("fwit", env!("CARGO_PKG_VERSION")), ("system", &system)]
         .map(|(label, text)| (label.to_string(), text.to_string()))
@@ -32,10 +32,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ids_and_times_are_as_the_page_has_them() {
-        let (id, now) = (new_id().unwrap(), now());
+    fn ids_and_timestamps_match_page_format() {
+        let (id, now) = (new_run_id().unwrap(), now_rfc3339());
         assert_eq!((id.len(), now.len()), (21, 24), "{id} {now}");
         assert!(now.ends_with('Z') && id.chars().nth(8) == Some('-'));
-        assert_ne!(id, new_id().unwrap());
+        assert_ne!(id, new_run_id().unwrap());
     }
 }

@@ -9,54 +9,64 @@ use axum::Router;
 use axum::http::header;
 use axum::routing::get;
 use fwit_cluster::page as served;
-use fwit_drive::{BrowserEnd, DriveError, End, ExperimentOutcome, Outcome, Place};
-use fwit_drive::{Progress as Seen, Settings, State, Stop};
+use fwit_drive::{
+    BrowserCompletion, BrowserExperimentOutcome, BrowserRunError, BrowserRunOutcome,
+    BrowserSessionResult, BrowserSource,
+};
+use fwit_drive::{BrowserSettings, BrowserStopHandle, RemoteBrowserState, RemoteProgress as Seen};
 use fwit_model::plan::Plan;
 use fwit_present::route::Route;
 use fwit_present::watch;
 use fwit_quantities::units::Micros;
 use fwit_report::experiment::wire::ExperimentFile;
-use fwit_report::run::watch::Watched;
+use fwit_report::run::watch::WatchedRun;
 
 use crate::flags::BrowserFlags;
-use crate::live::Now;
-use crate::progress::Progress;
-use crate::terminal::{Sheet, Tone};
+use crate::live::StatusLine;
+use crate::progress::ProgressReporter;
+use crate::terminal::{TerminalTextBuilder, TerminalTone};
 use crate::{page, serve};
 
 /// Runs a plan.
 ///
 /// # Errors
 /// When there is no page, no browser (the error says what to install), or no data of the run.
-pub fn run(plan: &Plan, flags: &BrowserFlags, stop: &Stop, progress: &Progress) -> Result<Outcome> {
-    serve::until_done(async {
-        let (settings, watch) = ready(flags, &plan.name, progress).await?;
-        let mut tell = |seen: &Seen| show_progress(seen, progress, &watch);
-        let outcome = fwit_drive::run(plan, &settings, stop, &mut tell).await;
-        outcome.map_err(|error| explained(error, flags))
+pub fn run_plan_in_browsers(
+    plan: &Plan,
+    flags: &BrowserFlags,
+    stop: &BrowserStopHandle,
+    progress: &ProgressReporter,
+) -> Result<BrowserRunOutcome> {
+    serve::block_on_multi_thread(async {
+        let (settings, watch) = serve_page_for_browsers(flags, &plan.name, progress).await?;
+        let mut on_progress = |status: &Seen| show_progress(status, progress, &watch);
+        let outcome =
+            fwit_drive::run_plan_in_browsers(plan, &settings, stop, &mut on_progress).await;
+        outcome.map_err(|error| with_page_url_hint(error, flags))
     })
 }
 
 /// Runs an experiment.
-pub fn experiment(
+pub fn run_experiment_in_browsers(
     file: &ExperimentFile,
     flags: &BrowserFlags,
-    stop: &Stop,
-    progress: &Progress,
-) -> Result<ExperimentOutcome> {
-    serve::until_done(async {
-        let (settings, watch) = ready(flags, &file.name, progress).await?;
-        let mut tell = |seen: &Seen| show_progress(seen, progress, &watch);
-        let outcome = fwit_drive::experiment(file, &settings, stop, &mut tell).await;
-        outcome.map_err(|error| explained(error, flags))
+    stop: &BrowserStopHandle,
+    progress: &ProgressReporter,
+) -> Result<BrowserExperimentOutcome> {
+    serve::block_on_multi_thread(async {
+        let (settings, watch) = serve_page_for_browsers(flags, &file.name, progress).await?;
+        let mut on_progress = |status: &Seen| show_progress(status, progress, &watch);
+        let outcome =
+            fwit_drive::run_experiment_in_browsers(file, &settings, stop, &mut on_progress).await;
+        outcome.map_err(|error| with_page_url_hint(error, flags))
     })
 }
 
 /// Adds the flag that helps to the error when browsers of another machine can't reach the page.
-fn explained(error: DriveError, flags: &BrowserFlags) -> anyhow::Error {
+fn with_page_url_hint(error: BrowserRunError, flags: &BrowserFlags) -> anyhow::Error {
     let own_page = flags.webdriver.is_some() && flags.page_url.is_none();
     match error {
-        DriveError::Page { .. } if own_page => anyhow!(
+        BrowserRunError::PageLoad { .. } if own_page => anyhow!(
             "{error}\nThat page is on this machine's loopback. Browsers of other machines need one that \
              they reach, as --page-url: a hosted page, or `fwit serve --address 0.0.0.0` here"
         ),
@@ -65,28 +75,34 @@ fn explained(error: DriveError, flags: &BrowserFlags) -> anyhow::Error {
 }
 
 /// Serves the page, where the run can be watched too, and returns the browsers' settings.
-async fn ready(flags: &BrowserFlags, name: &str, progress: &Progress) -> Result<(Settings, Watch)> {
-    let watch = Watch::of(name);
-    let address = match page::files(flags.page.as_deref()) {
+async fn serve_page_for_browsers(
+    flags: &BrowserFlags,
+    name: &str,
+    progress: &ProgressReporter,
+) -> Result<(BrowserSettings, WatchState)> {
+    let watch = WatchState::new(name);
+    let address = match page::page_files_router(flags.page.as_deref()) {
         Ok(files) => {
-            let router = served::around(files.merge(watch.router()));
-            Some(served::serve(router, 0).await? + "/")
+            let router = served::with_page_headers_and_null_route(files.merge(watch.router()));
+            Some(served::serve_on_loopback(router, 0).await? + "/")
         }
         // The browsers use the page at --page-url. The run can't be watched.
         Err(_) if flags.page_url.is_some() => None,
         Err(error) => return Err(error),
     };
     if let Some(address) = &address {
-        progress.voice()(&format!("Watch it at {address}{}", Route::Watch));
+        progress.line_printer()(&format!("Watch it at {address}{}", Route::Watch));
     }
     let page = flags.page_url.clone().or(address).unwrap_or_default();
-    let api_key = api_key(flags)?;
+    let api_key = read_api_key_from_env(flags)?;
     let place = match &flags.webdriver {
-        Some(url) => Place::Server(url.clone()),
-        None => Place::Here { driver: flags.driver.clone(), browser: flags.browser.clone() },
+        Some(url) => BrowserSource::Server(url.clone()),
+        None => {
+            BrowserSource::Local { driver: flags.driver.clone(), browser: flags.browser.clone() }
+        }
     };
-    let settings = Settings {
-        place,
+    let settings = BrowserSettings {
+        source: place,
         browsers: flags.browsers.unwrap_or(1),
         firefox: flags.firefox,
         page,
@@ -97,7 +113,7 @@ async fn ready(flags: &BrowserFlags, name: &str, progress: &Progress) -> Result<
 }
 
 /// The nodes' API key.
-pub fn api_key(flags: &BrowserFlags) -> Result<Option<String>> {
+pub fn read_api_key_from_env(flags: &BrowserFlags) -> Result<Option<String>> {
     let Some(name) = &flags.key_env else { return Ok(None) };
     let key = std::env::var(name).map_err(|_| {
         anyhow!("--key-env names no variable that is set; it takes the name of one, not the key")
@@ -107,97 +123,104 @@ pub fn api_key(flags: &BrowserFlags) -> Result<Option<String>> {
 
 /// The state of a run for the page, which reads it from `watch.json`. Clones share it.
 #[derive(Clone, Debug)]
-struct Watch {
+struct WatchState {
     start: Instant,
-    watched: Arc<Mutex<Watched>>,
+    watched: Arc<Mutex<WatchedRun>>,
 }
 
-impl Watch {
+impl WatchState {
     /// The state of a run whose plan has this name.
-    fn of(name: &str) -> Watch {
-        Watch { start: Instant::now(), watched: Arc::new(Mutex::new(Watched::of(name))) }
+    fn new(name: &str) -> WatchState {
+        WatchState { start: Instant::now(), watched: Arc::new(Mutex::new(WatchedRun::new(name))) }
     }
 
     /// Updates the state.
-    fn tell(&self, now: &Seen) {
-        let passed = Micros(u64::try_from(self.start.elapsed().as_micros()).unwrap_or(u64::MAX));
-        self.watched.lock().unwrap_or_else(PoisonError::into_inner).tell(now, passed);
+    fn update(&self, status: &Seen) {
+        let elapsed = Micros(u64::try_from(self.start.elapsed().as_micros()).unwrap_or(u64::MAX));
+        self.watched.lock().unwrap_or_else(PoisonError::into_inner).update(status, elapsed);
     }
 
     /// The router that serves `watch.json`.
     fn router(&self) -> Router {
         let watched = self.watched.clone();
-        let answer = async move || {
-            let text =
-                fwit_model::json::write(&*watched.lock().unwrap_or_else(PoisonError::into_inner));
+        let handler = async move || {
+            let text = fwit_model::json::to_compact_string(
+                &*watched.lock().unwrap_or_else(PoisonError::into_inner),
+            );
             ([(header::CONTENT_TYPE, "application/json")], text)
         };
-        Router::new().route("/watch.json", get(answer))
+        Router::new().route("/watch.json", get(handler))
     }
 }
 
 /// Shows the progress in the terminal and in the page.
-fn show_progress(seen: &Seen, progress: &Progress, watch: &Watch) {
-    progress.tell(share(seen), &words(seen));
-    if seen.period.is_none() {
-        progress.metrics.run(|| crate::metrics::sum(seen.runs.iter().map(|run| &**run)));
+fn show_progress(status: &Seen, progress: &ProgressReporter, watch: &WatchState) {
+    progress.update(progress_fraction(status), &progress_label(status));
+    if status.period.is_none() {
+        progress
+            .metrics
+            .publish_run(|| crate::metrics::sum_runs(status.runs.iter().map(|run| &**run)));
     }
-    watch.tell(seen);
+    watch.update(status);
 }
 
 /// The share that is done, 0 to 1.
-fn share(seen: &Seen) -> f64 {
-    match &seen.period {
+fn progress_fraction(status: &Seen) -> f64 {
+    match &status.period {
         Some(period) => f64::from(period.pair.saturating_sub(1)) / f64::from(period.pairs.max(1)),
-        None => Now::from(seen).share(),
+        None => StatusLine::from(status).progress_fraction(),
     }
 }
 
-fn words(seen: &Seen) -> String {
-    let mut text = watch::period(seen) + &Now::from(seen).words();
-    let gone = seen.browsers.iter().filter(|b| matches!(b.state, State::Gone(_))).count();
+fn progress_label(status: &Seen) -> String {
+    let mut text = watch::period_prefix(status) + &StatusLine::from(status).to_text();
+    let gone =
+        status.browsers.iter().filter(|b| matches!(b.state, RemoteBrowserState::Gone(_))).count();
     if gone > 0 {
-        text += &format!(" · {gone} of {} browsers gone", seen.browsers.len());
+        text += &format!(" · {gone} of {} browsers gone", status.browsers.len());
     }
     text
 }
 
-impl From<&Seen> for Now {
-    fn from(seen: &Seen) -> Now {
-        let [.., p50, p99, _] = watch::cells(&seen.sum);
-        Now {
-            phase: seen.phase,
+impl From<&Seen> for StatusLine {
+    fn from(status: &Seen) -> StatusLine {
+        let [.., p50, p99, _] = watch::progress_cells(&status.sum);
+        StatusLine {
+            phase: status.phase,
             verify: false,
-            elapsed: seen.elapsed,
-            total: seen.total,
-            rate_per_s: seen.sum.rate_per_s,
-            ms: [p50, p99],
-            errors: seen.sum.errors,
+            elapsed: status.elapsed,
+            total: status.total,
+            rate_per_s: status.sum.rate_per_s,
+            p50_p99_ms: [p50, p99],
+            errors: status.sum.errors,
             search: None,
         }
     }
 }
 
 /// Reports how the browsers ended, if there were several or one did not run to the end.
-pub fn say(sheet: &mut Sheet, browsers: &[BrowserEnd]) {
+pub fn write_browser_outcomes(sheet: &mut TerminalTextBuilder, browsers: &[BrowserSessionResult]) {
     if browsers.len() > 1 {
-        let whole = browsers.iter().filter(|browser| browser.end == End::Whole).count();
-        sheet.gap();
-        let text = format!("{} browsers, {whole} of them to the end.", browsers.len());
-        sheet.say(Tone::Strong, &text);
+        let completed = browsers
+            .iter()
+            .filter(|browser| browser.completion == BrowserCompletion::Complete)
+            .count();
+        sheet.add_blank_line();
+        let text = format!("{} browsers, {completed} of them to the end.", browsers.len());
+        sheet.add_paragraph(TerminalTone::Strong, &text);
     }
     for browser in browsers {
-        let name = format!("{} ({})", browser.name, browser.program);
-        match &browser.end {
-            End::Whole => {}
-            End::Recovered { why, until } => {
+        let name = format!("{} ({})", browser.name, browser.description);
+        match &browser.completion {
+            BrowserCompletion::Complete => {}
+            BrowserCompletion::Recovered { reason: why, until } => {
                 let text = format!("{name} went away: {why}. Its part counts up to {until}.");
-                sheet.item("!", Tone::Warn, &text);
+                sheet.add_list_item("!", TerminalTone::Warn, &text);
             }
-            End::Lost(why) => {
-                sheet.item(
+            BrowserCompletion::Lost(why) => {
+                sheet.add_list_item(
                     "!",
-                    Tone::Bad,
+                    TerminalTone::Bad,
                     &format!("{name} went away: {why}. Nothing of it is kept."),
                 );
             }

@@ -3,87 +3,91 @@
 use std::rc::Rc;
 
 use anyhow::{Result, ensure};
-use fwit_present::compared_runs::Look;
-use fwit_present::document::comparison::{Compared, document};
-use fwit_report::run::compare::{Comparison, compare};
-use fwit_report::run::intervals::{Job, Seconds, apply};
-use fwit_report::run::pairs::{Pairs, rename, unpaired};
+use fwit_present::compared_runs::RunStyle;
+use fwit_present::document::comparison::{ComparisonInput, comparison_document};
+use fwit_report::run::compare::{RunComparison, build_run_comparison};
+use fwit_report::run::intervals::{IntervalJob, PerSecondLatencies, add_intervals_to_comparison};
+use fwit_report::run::pairs::{OperationAliases, rename_operations, unmatched_operations};
 use fwit_report::run::summary;
 use fwit_report::run::view::Measure;
 
-use crate::files::{self, Run};
+use crate::files::{self, LoadedRun};
 use crate::flags::CompareFlags;
-use crate::groups::Group;
+use crate::groups::FileGroup;
 use crate::show;
-use crate::terminal::{self, Sheet};
+use crate::terminal::{self, TerminalTextBuilder};
 
 /// Compares the runs in all files with the first run.
 ///
 /// # Errors
 /// When there are fewer than two runs, or a file can't be opened.
-pub fn carry_out(flags: &CompareFlags) -> Result<()> {
+pub fn run_compare(flags: &CompareFlags) -> Result<()> {
     let mut runs = Vec::new();
-    for group in Group::of(&flags.files)? {
-        runs.extend(files::only_runs(group.path(), group.open(&flags.read)?)?);
+    for group in FileGroup::from_paths(&flags.files)? {
+        runs.extend(files::expect_runs(group.first_path(), group.open(&flags.read)?)?);
     }
     ensure!(runs.len() >= 2, "a comparison takes two runs or more: name another file");
-    pair(&mut runs, &flags.pair)?;
-    let comparison = compared(&runs);
+    apply_operation_pairs(&mut runs, &flags.pair)?;
+    let comparison = compare_with_intervals(&runs);
     let runs: Vec<_> = runs.iter().map(|run| &run.view).collect();
-    let looks: Vec<_> = (0..runs.len()).map(Look::of_place).collect();
-    let document = document(Compared {
+    let styles: Vec<_> = (0..runs.len()).map(RunStyle::default_for_index).collect();
+    let document = comparison_document(ComparisonInput {
         comparison: &comparison,
         runs: &runs,
         whole_runs: &runs,
-        looks: &looks,
+        styles: &styles,
         intervals: None,
     });
     if flags.json {
-        terminal::print(&(fwit_model::json::write(&comparison) + "\n"))?;
+        terminal::print_stdout(&(fwit_model::json::to_compact_string(&comparison) + "\n"))?;
     } else if flags.markdown {
-        terminal::print(&fwit_export::markdown(&document))?;
+        terminal::print_stdout(&fwit_export::render_markdown(&document))?;
     } else {
-        let mut sheet = Sheet::new(terminal::width());
-        show::document::write(&mut sheet, &document, |_| ());
-        terminal::print(&sheet.text())?;
+        let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
+        show::document::write_document(&mut sheet, &document, |_| ());
+        terminal::print_stdout(&sheet.into_text())?;
     }
     Ok(())
 }
 
 /// Renames operations of the later runs. `names` has two names per pair.
-fn pair(runs: &mut [Run], names: &[String]) -> Result<()> {
-    let offered = unpaired(&runs.iter().map(|run| run.view.op_names()).collect::<Vec<_>>());
-    let mut pairs = Pairs::new();
+fn apply_operation_pairs(runs: &mut [LoadedRun], names: &[String]) -> Result<()> {
+    let candidates =
+        unmatched_operations(&runs.iter().map(|run| run.view.op_names()).collect::<Vec<_>>());
+    let mut pairs = OperationAliases::new();
     for [other, first] in names.as_chunks().0 {
-        let can_be = |(op, partners): (&&str, &Vec<&str>)| {
+        let describe_candidate = |(op, partners): (&&str, &Vec<&str>)| {
             format!("“{op}” with “{}”", partners.join("” or “"))
         };
         ensure!(
-            offered.get(other.as_str()).is_some_and(|partners| partners.contains(&first.as_str())),
+            candidates
+                .get(other.as_str())
+                .is_some_and(|partners| partners.contains(&first.as_str())),
             "--pair: “{other}” can't be paired with “{first}”. Possible pairs: {}",
-            if offered.is_empty() {
+            if candidates.is_empty() {
                 "none".into()
             } else {
-                offered.iter().map(can_be).collect::<Vec<_>>().join("; ")
+                candidates.iter().map(describe_candidate).collect::<Vec<_>>().join("; ")
             }
         );
         pairs.insert(other.clone(), first.clone());
     }
     for run in runs.iter_mut().skip(1).filter(|_| !pairs.is_empty()) {
-        rename(&mut run.file, &pairs);
-        run.view = summary::view(&run.file);
+        rename_operations(&mut run.file, &pairs);
+        run.view = summary::build_run_view(&run.file);
     }
     Ok(())
 }
 
-fn compared(runs: &[Run]) -> Comparison {
+fn compare_with_intervals(runs: &[LoadedRun]) -> RunComparison {
     let views: Vec<_> = runs.iter().map(|run| &run.view).collect();
-    let mut comparison = compare(&views, &[], Measure::Cluster);
+    let mut comparison = build_run_comparison(&views, &[], Measure::Cluster);
     let measure = comparison.measure;
-    let seconds = runs.iter().map(|run| Rc::new(Seconds::of(&run.file, measure))).collect();
-    let mut job = Job::new(seconds, measure);
-    while job.step() {}
+    let seconds =
+        runs.iter().map(|run| Rc::new(PerSecondLatencies::from_run(&run.file, measure))).collect();
+    let mut job = IntervalJob::new(seconds, measure);
+    while job.process_next_run() {}
     let control = comparison.control.clone();
-    apply(&mut comparison, &job.comparison(), control);
+    add_intervals_to_comparison(&mut comparison, &job.into_results(), control);
     comparison
 }

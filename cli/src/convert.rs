@@ -3,12 +3,12 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail};
-use fwit_export::{Choice, Exported, Form, export};
+use fwit_export::{ExportFormat, ExportOutput, ExportSelection, export_run};
 use fwit_model::json;
-use fwit_present::library::file_name;
+use fwit_present::library::run_file_name;
 use fwit_quantities::sample::Measure;
 
-use crate::files::{self, Run};
+use crate::files::{self, LoadedRun};
 use crate::flags::{ConvertFlags, ReportFlags};
 use crate::terminal;
 
@@ -16,25 +16,27 @@ use crate::terminal;
 ///
 /// # Errors
 /// When the file can't be opened, or a run can't be written in that format.
-pub fn convert(flags: &ConvertFlags) -> Result<()> {
-    let form = match (&flags.to, &flags.output) {
-        (Some(name), _) => Form::of_name(name),
-        (None, Some(path)) => by_ending(path),
+pub fn run_convert(flags: &ConvertFlags) -> Result<()> {
+    let export_format = match (&flags.to, &flags.output) {
+        (Some(name), _) => ExportFormat::from_name(name),
+        (None, Some(path)) => format_from_extension(path),
         (None, None) => None,
     };
     let measure = Measure::ALL.into_iter().find(|measure| measure.name() == flags.measure);
-    let choice = Choice { op: flags.op.clone(), measure: measure.unwrap_or(Measure::Cluster) };
+    let choice =
+        ExportSelection { op: flags.op.clone(), measure: measure.unwrap_or(Measure::Cluster) };
     let folder = flags.output.as_ref().filter(|path| path.is_dir());
     if let Some(folder) = folder {
-        for run in files::runs_as(&flags.file, &flags.read)? {
-            let Exported { name, text, .. } = converted(&run, form, &choice)?;
+        for run in files::open_runs_with_flags(&flags.file, &flags.read)? {
+            let ExportOutput { name, text, .. } =
+                convert_run_to_format(&run, export_format, &choice)?;
             let path = folder.join(name);
-            files::write(&path, &text)?;
-            terminal::tell(&path.display().to_string());
+            files::write_output(&path, &text)?;
+            terminal::print_stderr_line(&path.display().to_string());
         }
         return Ok(());
     }
-    let mut runs = files::runs_as(&flags.file, &flags.read)?;
+    let mut runs = files::open_runs_with_flags(&flags.file, &flags.read)?;
     let count = runs.len();
     let (Some(run), 1) = (runs.pop(), count) else {
         bail!(
@@ -43,36 +45,48 @@ pub fn convert(flags: &ConvertFlags) -> Result<()> {
         );
     };
     let output = flags.output.clone().unwrap_or_else(|| PathBuf::from("-"));
-    files::write(&output, &converted(&run, form, &choice)?.text)
+    files::write_output(&output, &convert_run_to_format(&run, export_format, &choice)?.text)
 }
 
 /// The format that belongs to a file's name; `None` is fwit's own.
-fn by_ending(path: &Path) -> Option<Form> {
+fn format_from_extension(path: &Path) -> Option<ExportFormat> {
     let name = path.to_string_lossy().to_lowercase();
-    Form::ALL.into_iter().find(|form| name.ends_with(form.ending())).or_else(|| {
-        // `.csv` alone is the summary.
-        name.ends_with(".csv").then_some(Form::Summary)
-    })
+    ExportFormat::ALL
+        .into_iter()
+        .find(|export_format| name.ends_with(export_format.file_suffix()))
+        .or_else(|| {
+            // `.csv` alone is the summary.
+            name.ends_with(".csv").then_some(ExportFormat::SummaryCsv)
+        })
 }
 
 /// Converts a run to a format; `None` is fwit's own.
-fn converted(run: &Run, form: Option<Form>, choice: &Choice) -> Result<Exported> {
-    let Some(form) = form else {
-        let name = file_name(&run.view.name, &run.view.id);
-        return Ok(Exported { name, mime: "application/json", text: json::write(&run.file) });
+fn convert_run_to_format(
+    run: &LoadedRun,
+    export_format: Option<ExportFormat>,
+    choice: &ExportSelection,
+) -> Result<ExportOutput> {
+    let Some(export_format) = export_format else {
+        let name = run_file_name(&run.view.name, &run.view.id);
+        return Ok(ExportOutput {
+            name,
+            mime: "application/json",
+            text: json::to_compact_string(&run.file),
+        });
     };
-    export(form, &run.file, &run.view, choice)
-        .with_context(|| format!("{} can't become {}", run.from, form.label()))
+    export_run(export_format, &run.file, &run.view, choice)
+        .with_context(|| format!("{} can't become {}", run.source_name, export_format.label()))
 }
 
 /// Writes the report of a run.
-pub fn report(flags: &ReportFlags) -> Result<()> {
-    let run = files::run(&flags.run)?;
-    let Exported { name, text, .. } = converted(&run, Some(Form::Report), &Choice::default())?;
+pub fn run_report(flags: &ReportFlags) -> Result<()> {
+    let run = files::open_single_run(&flags.run)?;
+    let ExportOutput { name, text, .. } =
+        convert_run_to_format(&run, Some(ExportFormat::HtmlReport), &ExportSelection::default())?;
     let path = flags.output.clone().unwrap_or_else(|| PathBuf::from(name));
-    files::write(&path, &text)?;
+    files::write_output(&path, &text)?;
     if path.as_os_str() != "-" {
-        terminal::tell(&format!("The report is {}.", path.display()));
+        terminal::print_stderr_line(&format!("The report is {}.", path.display()));
     }
     Ok(())
 }
@@ -82,11 +96,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_asks_for_a_form() {
-        let form_name = |name: &str| by_ending(Path::new(name)).map(Form::name);
-        assert_eq!(form_name("a/b.HTML"), Some("html"));
-        assert_eq!(form_name("run.seconds.csv"), Some("seconds-csv"));
-        assert_eq!(form_name("run.csv"), Some("summary-csv"));
-        assert_eq!(form_name("run.fwit.json"), None);
+    fn infers_format_from_file_extension() {
+        let format_name =
+            |name: &str| format_from_extension(Path::new(name)).map(ExportFormat::name);
+        assert_eq!(format_name("a/b.HTML"), Some("html"));
+        assert_eq!(format_name("run.seconds.csv"), Some("seconds-csv"));
+        assert_eq!(format_name("run.csv"), Some("summary-csv"));
+        assert_eq!(format_name("run.fwit.json"), None);
     }
 }

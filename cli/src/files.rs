@@ -11,47 +11,47 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail, ensure};
-use fwit_import::{Item, Reading, Readings};
-use fwit_model::plan::{Plan, Problem, wire};
+use fwit_import::{ImportOverrides, ImportedItem, Interpretation};
+use fwit_model::plan::{Plan, ValidationProblem, wire};
 use fwit_report::experiment::view::ExperimentView;
 use fwit_report::experiment::wire::ExperimentFile;
 use fwit_report::run::summary;
 use fwit_report::run::view::RunView;
 use fwit_run::wire::RunFile;
 
-use crate::flags::ReadFlags;
+use crate::flags::ImportFlags;
 
 /// The path that means standard input or output.
-const PIPE: &str = "-";
+const STDIO_PATH: &str = "-";
 
 /// An item of a file.
 #[derive(Debug)]
-pub enum Opened {
+pub enum OpenedItem {
     /// A run of fwit or another tool.
-    Run(Box<Run>),
+    Run(Box<LoadedRun>),
     Experiment(Box<(ExperimentFile, ExperimentView)>),
     Plan(Box<Plan>),
 }
 
 /// A run and its view.
 #[derive(Debug)]
-pub struct Run {
+pub struct LoadedRun {
     /// Name of the file that it came from.
-    pub from: String,
+    pub source_name: String,
     pub file: RunFile,
     pub view: RunView,
 }
 
 /// Longest text that is read whole, bytes.
-const TEXT_MAX: u64 = 256 * 1024 * 1024;
+const MAX_TEXT_BYTES: u64 = 256 * 1024 * 1024;
 /// Time between two notices that a file is still being read.
 const NOTICE_INTERVAL: Duration = Duration::from_secs(10);
 
-impl Run {
+impl LoadedRun {
     /// Computes the view of a run.
-    pub fn of(from: &str, file: RunFile) -> Result<Run> {
-        let view = summary::view(&file);
-        Ok(Run { from: from.to_string(), file, view })
+    pub fn new(source_name: &str, file: RunFile) -> Result<LoadedRun> {
+        let view = summary::build_run_view(&file);
+        Ok(LoadedRun { source_name: source_name.to_string(), file, view })
     }
 }
 
@@ -60,35 +60,35 @@ impl Run {
 /// # Errors
 /// When it can't be read, or nothing in it can be opened. If only a part of an archive can't be
 /// opened, the first error goes to standard error.
-pub fn open(path: &Path) -> Result<Vec<Opened>> {
-    open_as(path, &ReadFlags::default())
+pub fn open_items(path: &Path) -> Result<Vec<OpenedItem>> {
+    open_items_with_flags(path, &ImportFlags::default())
 }
 
 /// Like [`open`], but `flags` say how to read what the file leaves open, such as the unit of times.
-pub fn open_as(path: &Path, flags: &ReadFlags) -> Result<Vec<Opened>> {
-    let readings = &readings(flags);
+pub fn open_items_with_flags(path: &Path, flags: &ImportFlags) -> Result<Vec<OpenedItem>> {
+    let options = &import_options(flags);
     let name = path.file_name().map_or_else(|| "input".into(), |name| name.to_string_lossy());
-    if path.as_os_str() == PIPE {
-        let mut all = Vec::new();
-        io::stdin().lock().read_to_end(&mut all).context("standard input")?;
-        return read("standard input", Cursor::new(all), readings);
+    if path.as_os_str() == STDIO_PATH {
+        let mut bytes = Vec::new();
+        io::stdin().lock().read_to_end(&mut bytes).context("standard input")?;
+        return import_items("standard input", Cursor::new(bytes), options);
     }
     ensure!(!path.is_dir(), "{} is a folder: name the files in it", path.display());
     let file = File::open(path).with_context(|| format!("cannot open {}", path.display()))?;
-    read(&name, file, readings)
+    import_items(&name, file, options)
 }
 
 /// The text of a file, in UTF-8 or UTF-16; `-` is standard input.
-pub fn text(path: &Path) -> Result<String> {
-    let name = || format!("cannot read {}", path.display());
-    let from: Box<dyn io::Read> = if path.as_os_str() == PIPE {
+pub fn read_text(path: &Path) -> Result<String> {
+    let error_context = || format!("cannot read {}", path.display());
+    let reader: Box<dyn io::Read> = if path.as_os_str() == STDIO_PATH {
         Box::new(io::stdin().lock())
     } else {
-        Box::new(File::open(path).with_context(name)?)
+        Box::new(File::open(path).with_context(error_context)?)
     };
     let mut bytes = Vec::new();
-    from.take(TEXT_MAX + 1).read_to_end(&mut bytes).with_context(name)?;
-    ensure!(bytes.len() as u64 <= TEXT_MAX, "{} is longer than 256 MB", path.display());
+    reader.take(MAX_TEXT_BYTES + 1).read_to_end(&mut bytes).with_context(error_context)?;
+    ensure!(bytes.len() as u64 <= MAX_TEXT_BYTES, "{} is longer than 256 MB", path.display());
     let units = |read: fn([u8; 2]) -> u16| -> Vec<u16> {
         bytes[2..].chunks_exact(2).map(|pair| read([pair[0], pair[1]])).collect()
     };
@@ -100,27 +100,35 @@ pub fn text(path: &Path) -> Result<String> {
 }
 
 /// How to read what a file leaves open.
-pub fn readings(flags: &ReadFlags) -> Readings {
-    Readings(flags.read_as.iter().filter_map(|name| Reading::of(name)).collect())
+pub fn import_options(flags: &ImportFlags) -> ImportOverrides {
+    ImportOverrides(
+        flags.read_as.iter().filter_map(|name| Interpretation::from_name(name)).collect(),
+    )
 }
 
 /// Opens a file's content.
-pub fn read(name: &str, file: impl io::Read + Seek, readings: &Readings) -> Result<Vec<Opened>> {
-    let (mut opened, mut wrong) = (Vec::new(), Vec::new());
-    let _notices = notices_while_reading(name);
-    fwit_import::open_as(readings, name, file, &mut |_| true, &mut |found| match found
-        .item
-        .map_err(anyhow::Error::from)
-        .and_then(|item| of_item(&found.name, item))
-    {
-        Ok(item) => opened.push(item),
-        Err(error) => wrong.push(error.context(found.name)),
+pub fn import_items(
+    name: &str,
+    file: impl io::Read + Seek,
+    options: &ImportOverrides,
+) -> Result<Vec<OpenedItem>> {
+    let (mut opened, mut errors) = (Vec::new(), Vec::new());
+    let _notices = spawn_progress_notices(name);
+    fwit_import::import_file_with_overrides(options, name, file, &mut |_| true, &mut |found| {
+        match found
+            .item
+            .map_err(anyhow::Error::from)
+            .and_then(|item| parse_imported_item(&found.name, item))
+        {
+            Ok(item) => opened.push(item),
+            Err(error) => errors.push(error.context(found.name)),
+        }
     });
-    match (opened.is_empty(), wrong.into_iter().next()) {
+    match (opened.is_empty(), errors.into_iter().next()) {
         (true, Some(error)) => Err(error),
         (true, None) => bail!("{name} has nothing in it that fwit can open"),
         (false, Some(error)) => {
-            crate::terminal::tell(&format!("fwit: {error:#}"));
+            crate::terminal::print_stderr_line(&format!("fwit: {error:#}"));
             Ok(opened)
         }
         (false, None) => Ok(opened),
@@ -129,39 +137,39 @@ pub fn read(name: &str, file: impl io::Read + Seek, readings: &Readings) -> Resu
 
 /// Says every few seconds that a file is still being read, until the result is dropped. A small
 /// archive can contain gigabytes.
-fn notices_while_reading(name: &str) -> mpsc::Sender<()> {
+fn spawn_progress_notices(name: &str) -> mpsc::Sender<()> {
     let (done, until_done) = mpsc::channel();
-    let (name, start) = (crate::terminal::clean(name), Instant::now());
+    let (name, start) = (crate::terminal::strip_control_chars(name), Instant::now());
     thread::spawn(move || {
         while until_done.recv_timeout(NOTICE_INTERVAL) == Err(mpsc::RecvTimeoutError::Timeout) {
             let seconds = start.elapsed().as_secs();
-            crate::terminal::tell(&format!("Still reading {name} after {seconds} s."));
+            crate::terminal::print_stderr_line(&format!("Still reading {name} after {seconds} s."));
         }
     });
     done
 }
 
-fn of_item(name: &str, item: Item) -> Result<Opened> {
+fn parse_imported_item(name: &str, item: ImportedItem) -> Result<OpenedItem> {
     Ok(match item {
-        Item::Run(file) => Opened::Run(Box::new(Run::of(name, *file)?)),
-        Item::Experiment(bytes) => {
-            Opened::Experiment(Box::new(fwit_report::experiment::open(&bytes)?))
+        ImportedItem::Run(file) => OpenedItem::Run(Box::new(LoadedRun::new(name, *file)?)),
+        ImportedItem::Experiment(bytes) => {
+            OpenedItem::Experiment(Box::new(fwit_report::experiment::open_experiment(&bytes)?))
         }
-        Item::Plan(text) => {
-            Opened::Plan(Box::new(wire::read(&text).map_err(|all| mistakes("the plan", &all))?))
-        }
+        ImportedItem::Plan(text) => OpenedItem::Plan(Box::new(
+            wire::parse_plan(&text).map_err(|problems| validation_error("the plan", &problems))?,
+        )),
     })
 }
 
 /// An error that lists all problems of a plan or an experiment, one per line.
-pub fn mistakes(what: &str, problems: &[Problem]) -> anyhow::Error {
+pub fn validation_error(subject: &str, problems: &[ValidationProblem]) -> anyhow::Error {
     let lines: Vec<String> = problems.iter().map(|problem| format!("\n  {problem}")).collect();
-    anyhow::anyhow!("{what} has mistakes:{}", lines.concat())
+    anyhow::anyhow!("{subject} has mistakes:{}", lines.concat())
 }
 
 /// Opens a file with a single run.
-pub fn run(path: &Path) -> Result<Run> {
-    let mut runs = runs(path)?;
+pub fn open_single_run(path: &Path) -> Result<LoadedRun> {
+    let mut runs = open_runs(path)?;
     let (count, name) = (runs.len(), path.display());
     match runs.pop() {
         Some(run) if count == 1 => Ok(run),
@@ -173,25 +181,25 @@ pub fn run(path: &Path) -> Result<Run> {
 }
 
 /// Opens a file with runs.
-pub fn runs(path: &Path) -> Result<Vec<Run>> {
-    runs_as(path, &ReadFlags::default())
+pub fn open_runs(path: &Path) -> Result<Vec<LoadedRun>> {
+    open_runs_with_flags(path, &ImportFlags::default())
 }
 
 /// Like [`runs`], but `flags` say how to read what the file leaves open.
-pub fn runs_as(path: &Path, flags: &ReadFlags) -> Result<Vec<Run>> {
-    only_runs(path, open_as(path, flags)?)
+pub fn open_runs_with_flags(path: &Path, flags: &ImportFlags) -> Result<Vec<LoadedRun>> {
+    expect_runs(path, open_items_with_flags(path, flags)?)
 }
 
 /// The runs among the items of a file.
-pub fn only_runs(path: &Path, items: Vec<Opened>) -> Result<Vec<Run>> {
+pub fn expect_runs(path: &Path, items: Vec<OpenedItem>) -> Result<Vec<LoadedRun>> {
     let mut runs = Vec::new();
     for opened in items {
         match opened {
-            Opened::Run(run) => runs.push(*run),
-            Opened::Experiment(_) => {
+            OpenedItem::Run(run) => runs.push(*run),
+            OpenedItem::Experiment(_) => {
                 bail!("{} is an experiment, not a run: `fwit show` shows it", path.display())
             }
-            Opened::Plan(_) => {
+            OpenedItem::Plan(_) => {
                 bail!("{0} is a plan: `fwit run {0}` makes a run of it", path.display())
             }
         }
@@ -200,8 +208,8 @@ pub fn only_runs(path: &Path, items: Vec<Opened>) -> Result<Vec<Run>> {
 }
 
 /// Writes a text to a file, or to standard output for `-`.
-pub fn write(path: &Path, text: &str) -> Result<()> {
-    if path.as_os_str() == PIPE {
+pub fn write_output(path: &Path, text: &str) -> Result<()> {
+    if path.as_os_str() == STDIO_PATH {
         return match io::stdout().lock().write_all(text.as_bytes()) {
             Err(error) if error.kind() != io::ErrorKind::BrokenPipe => Err(error.into()),
             _ => Ok(()),
@@ -211,11 +219,11 @@ pub fn write(path: &Path, text: &str) -> Result<()> {
     if path.exists() && !path.is_file() {
         return fs::write(path, text).with_context(|| format!("cannot write {}", path.display()));
     }
-    let beside = beside(path);
-    let written = fs::write(&beside, text).and_then(|()| fs::rename(&beside, path));
+    let temporary = temporary_path(path);
+    let written = fs::write(&temporary, text).and_then(|()| fs::rename(&temporary, path));
     if written.is_err() {
         // The part would keep a full disk full.
-        let _ = fs::remove_file(&beside);
+        let _ = fs::remove_file(&temporary);
     }
     written.with_context(|| format!("cannot write {}", path.display()))
 }
@@ -223,7 +231,7 @@ pub fn write(path: &Path, text: &str) -> Result<()> {
 /// Makes sure that a text can be written there later, so that a missing folder is found before
 /// hours of measuring.
 pub fn check_writable(path: &Path) -> Result<()> {
-    if path.as_os_str() == PIPE {
+    if path.as_os_str() == STDIO_PATH {
         return Ok(());
     }
     ensure!(!path.is_dir(), "{} is a folder: name a file in it", path.display());
@@ -231,15 +239,15 @@ pub fn check_writable(path: &Path) -> Result<()> {
     if path.exists() && !path.is_file() {
         return Ok(());
     }
-    let beside = beside(path);
-    File::create(&beside)
-        .and_then(|_| fs::remove_file(&beside))
+    let temporary = temporary_path(path);
+    File::create(&temporary)
+        .and_then(|_| fs::remove_file(&temporary))
         .with_context(|| format!("nothing can be written to {}", path.display()))
 }
 
 /// The path of a file until it is complete. Several programs may write the same file.
-fn beside(path: &Path) -> PathBuf {
-    let mut beside = path.as_os_str().to_owned();
-    beside.push(format!(".{}.part", std::process::id()));
-    PathBuf::from(beside)
+fn temporary_path(path: &Path) -> PathBuf {
+    let mut temporary = path.as_os_str().to_owned();
+    temporary.push(format!(".{}.part", std::process::id()));
+    PathBuf::from(temporary)
 }

@@ -11,20 +11,20 @@ use tokio::runtime::Builder;
 
 /// Whether Ctrl-C was pressed. Clones share the state.
 #[derive(Clone, Debug, Default)]
-pub struct Interrupt {
-    asked: Arc<AtomicBool>,
+pub struct InterruptFlag {
+    requested: Arc<AtomicBool>,
 }
 
-impl Interrupt {
+impl InterruptFlag {
     /// Starts to listen. The first Ctrl-C calls `say` with a message and then `ask`, on a separate
     /// thread. The second one calls `leave`, and ends the program.
-    pub fn listen(
-        say: impl Fn(&str) + Send + 'static,
-        ask: impl Fn() + Send + 'static,
-        leave: impl Fn() + Send + 'static,
-    ) -> Result<Interrupt> {
-        let interrupt = Interrupt::default();
-        let asked = interrupt.asked.clone();
+    pub fn install_handler(
+        print: impl Fn(&str) + Send + 'static,
+        request_stop: impl Fn() + Send + 'static,
+        before_exit: impl Fn() + Send + 'static,
+    ) -> Result<InterruptFlag> {
+        let interrupt = InterruptFlag::default();
+        let requested = interrupt.requested.clone();
         let runtime = Builder::new_current_thread().enable_all().build()?;
         let signals = runtime.block_on(async { Signals::new() });
         let mut signals = signals.context("Ctrl-C can't be heard")?;
@@ -32,12 +32,12 @@ impl Interrupt {
             runtime.block_on(async {
                 loop {
                     signals.next().await;
-                    if asked.swap(true, Ordering::Relaxed) {
-                        leave();
+                    if requested.swap(true, Ordering::Relaxed) {
+                        before_exit();
                         std::process::exit(130);
                     }
-                    say("Stopping, and saving what was measured. Ctrl-C again ends at once.");
-                    ask();
+                    print("Stopping, and saving what was measured. Ctrl-C again ends at once.");
+                    request_stop();
                 }
             });
         });
@@ -45,8 +45,8 @@ impl Interrupt {
     }
 
     /// Whether Ctrl-C was pressed.
-    pub fn is_asked(&self) -> bool {
-        self.asked.load(Ordering::Relaxed)
+    pub fn is_interrupted(&self) -> bool {
+        self.requested.load(Ordering::Relaxed)
     }
 }
 

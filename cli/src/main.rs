@@ -39,54 +39,56 @@ use std::process::ExitCode;
 
 use anyhow::Result;
 use clap::{CommandFactory as _, Parser as _};
-use fwit_drive::DriveError;
+use fwit_drive::BrowserRunError;
 
-use exit::Exit;
-use flags::{Cli, Task};
+use exit::ExitOutcome;
+use flags::{Cli, CliCommand};
 
 fn main() -> ExitCode {
-    match carry_out(Cli::parse().task) {
+    match run_subcommand(Cli::parse().task) {
         Ok(exit) => exit.into(),
         Err(error) => {
-            let stopped = matches!(error.downcast_ref(), Some(DriveError::Stopped));
+            let stopped = matches!(error.downcast_ref(), Some(BrowserRunError::Stopped));
             let text = format!("{error:#}");
             // The text may contain a file's name or content.
-            let lines: Vec<String> = text.lines().map(terminal::clean).collect();
-            let mark = terminal::Tone::Bad.paint("fwit:");
-            terminal::tell(&format!("{mark} {}", lines.join("\n")));
-            if stopped { Exit::Stopped.into() } else { ExitCode::FAILURE }
+            let lines: Vec<String> = text.lines().map(terminal::strip_control_chars).collect();
+            let prefix = terminal::TerminalTone::Bad.paint("fwit:");
+            terminal::print_stderr_line(&format!("{prefix} {}", lines.join("\n")));
+            if stopped { ExitOutcome::Interrupted.into() } else { ExitCode::FAILURE }
         }
     }
 }
 
-fn carry_out(task: Task) -> Result<Exit> {
+fn run_subcommand(task: CliCommand) -> Result<ExitOutcome> {
     match task {
-        Task::Run(flags) => return run::run(&flags),
-        Task::Capacity(flags) => return capacity::carry_out(flags),
-        Task::Experiment(flags) => return run::experiment(&flags),
+        CliCommand::Run(flags) => return run::run_plan(&flags),
+        CliCommand::Capacity(flags) => return capacity::run_capacity_search(flags),
+        CliCommand::Experiment(flags) => return run::run_experiment(&flags),
         #[cfg(unix)]
-        Task::Ab(flags) => return ab::carry_out(&flags),
+        CliCommand::Ab(flags) => return ab::run_ab(&flags),
         #[cfg(unix)]
-        Task::Bisect(flags) => return ab::bisect(&flags),
-        Task::Check(flags) => return run::check(&flags),
-        Task::Serve(flags) => serve::serve(&flags),
-        Task::Demo(flags) => serve::demo(&flags),
-        Task::Gateway(flags) => serve::gateway(*flags),
-        Task::Open(flags) => open::carry_out(&flags),
-        Task::Plan(flags) => run::plan(&flags),
-        Task::Protocol(flags) => protocol::carry_out(&flags),
-        Task::Show(flags) => show::carry_out(&flags),
-        Task::Compare(flags) => compare::carry_out(&flags),
-        Task::Convert(flags) => convert::convert(&flags),
-        Task::Report(flags) => convert::report(&flags),
-        Task::Export(task) => export::carry_out(&task),
-        Task::Completions { shell } => {
+        CliCommand::Bisect(flags) => return ab::bisect(&flags),
+        CliCommand::Check(flags) => return run::check_saved_run(&flags),
+        CliCommand::Serve(flags) => serve::run_serve(&flags),
+        CliCommand::Demo(flags) => serve::run_demo(&flags),
+        CliCommand::Gateway(flags) => serve::run_gateway(*flags),
+        CliCommand::Open(flags) => open::run_open(&flags),
+        CliCommand::Plan(flags) => run::print_preset_plan(&flags),
+        CliCommand::Protocol(flags) => protocol::run_protocol_import(&flags),
+        CliCommand::Show(flags) => show::run_show(&flags),
+        CliCommand::Compare(flags) => compare::run_compare(&flags),
+        CliCommand::Convert(flags) => convert::run_convert(&flags),
+        CliCommand::Report(flags) => convert::run_report(&flags),
+        CliCommand::Export(task) => export::run_export(&task),
+        CliCommand::Completions { shell } => {
             clap_complete::generate(shell, &mut Cli::command(), "fwit", &mut std::io::stdout());
             Ok(())
         }
         #[cfg(unix)]
-        Task::Guard(flags) => std::process::exit(ab::guard(&flags)?),
-        Task::Node(flags) => serve::until_done(fwit_cluster::serve::run(flags)),
+        CliCommand::Guard(flags) => std::process::exit(ab::guard(&flags)?),
+        CliCommand::Node(flags) => {
+            serve::block_on_multi_thread(fwit_cluster::serve::run_node(flags))
+        }
     }
-    .map(|()| Exit::Done)
+    .map(|()| ExitOutcome::Success)
 }

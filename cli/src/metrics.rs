@@ -9,7 +9,7 @@ use axum::Router;
 use axum::http::header::CONTENT_TYPE;
 use axum::routing::get;
 use fwit_cluster::listen;
-use fwit_export::{Form, metrics};
+use fwit_export::{ExportFormat, metrics};
 use fwit_report::experiment::wire::{PeriodFile, VariantFile};
 use fwit_run::measurements::Measurements;
 use fwit_run::wire::RunFile;
@@ -18,12 +18,12 @@ use tokio::runtime::{Builder, Runtime};
 use crate::terminal;
 
 /// How long the final numbers wait for a scrape.
-const PATIENCE: Duration = Duration::from_secs(30);
+const FINAL_SCRAPE_TIMEOUT: Duration = Duration::from_secs(30);
 /// Time for the last response to leave.
-const FLUSH: Duration = Duration::from_millis(250);
+const FLUSH_DELAY: Duration = Duration::from_millis(250);
 
 /// Reads `PORT`, which is on 127.0.0.1, or `IP:PORT`.
-pub fn address(text: &str) -> Result<SocketAddr, String> {
+pub fn parse_listen_address(text: &str) -> Result<SocketAddr, String> {
     let local = text.parse::<u16>().map(|port| (Ipv4Addr::LOCALHOST, port).into());
     local
         .or_else(|_| text.parse())
@@ -31,81 +31,92 @@ pub fn address(text: &str) -> Result<SocketAddr, String> {
 }
 
 #[derive(Debug, Default)]
-struct Shared {
+struct ScrapeState {
     /// The text, and whether it was scraped.
     latest: Mutex<(String, bool)>,
     scraped: Condvar,
 }
 
-impl Shared {
-    fn latest(&self) -> MutexGuard<'_, (String, bool)> {
+impl ScrapeState {
+    fn lock_latest(&self) -> MutexGuard<'_, (String, bool)> {
         self.latest.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 /// Without an address, it does nothing and costs nothing.
 #[derive(Debug, Default)]
-pub struct Metrics(Option<(Arc<Shared>, Runtime)>);
+pub struct MetricsServer(Option<(Arc<ScrapeState>, Runtime)>);
 
-impl Metrics {
-    pub fn serve(address: Option<SocketAddr>) -> Result<Metrics> {
-        let Some(address) = address else { return Ok(Metrics(None)) };
+impl MetricsServer {
+    pub fn serve(address: Option<SocketAddr>) -> Result<MetricsServer> {
+        let Some(address) = address else { return Ok(MetricsServer(None)) };
         let runtime = Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
-        let listener = runtime.block_on(listen::open(address)).context("--metrics")?;
-        terminal::tell(&format!("Metrics are at http://{}/metrics", listener.local_addr()?));
-        let shared = Arc::new(Shared::default());
-        shared.latest().0 = metrics::of_runs(&[]);
+        let listener = runtime.block_on(listen::bind_address(address)).context("--metrics")?;
+        terminal::print_stderr_line(&format!(
+            "Metrics are at http://{}/metrics",
+            listener.local_addr()?
+        ));
+        let shared = Arc::new(ScrapeState::default());
+        shared.lock_latest().0 = metrics::format_runs_for_scrape(&[]);
         let served = shared.clone();
         let scrape = async move || {
-            let mut latest = served.latest();
+            let mut latest = served.lock_latest();
             latest.1 = true;
             served.scraped.notify_all();
-            ([(CONTENT_TYPE, Form::Metrics.mime())], latest.0.clone())
+            ([(CONTENT_TYPE, ExportFormat::OpenMetrics.mime_type())], latest.0.clone())
         };
-        runtime.spawn(listen::serve(listener, Router::new().route("/metrics", get(scrape))));
-        Ok(Metrics(Some((shared, runtime))))
+        runtime.spawn(listen::serve_http(listener, Router::new().route("/metrics", get(scrape))));
+        Ok(MetricsServer(Some((shared, runtime))))
     }
 
     pub fn publish(&self, text: impl FnOnce() -> String) {
         if let Some((shared, _)) = &self.0 {
-            *shared.latest() = (text(), false);
+            *shared.lock_latest() = (text(), false);
         }
     }
 
-    pub fn run(&self, run: impl FnOnce() -> Option<RunFile>) {
-        self.publish(|| metrics::of_runs(run().map(|run| (String::new(), run)).as_slice()));
+    pub fn publish_run(&self, run: impl FnOnce() -> Option<RunFile>) {
+        self.publish(|| {
+            metrics::format_runs_for_scrape(run().map(|run| (String::new(), run)).as_slice())
+        });
     }
 
     /// The sum of each variant's finished periods.
-    pub fn periods(&self, variants: &[VariantFile], periods: &[PeriodFile]) {
+    pub fn publish_periods(&self, variants: &[VariantFile], periods: &[PeriodFile]) {
         let variant = |(i, variant): (u32, &VariantFile)| {
             let runs = || periods.iter().filter(move |p| p.variant == i).map(|p| &p.run);
-            let mut run = sum(runs())?;
+            let mut run = sum_runs(runs())?;
             run.window.measured_s = runs().map(|run| run.window.measured_s).sum();
             Some((variant.name.clone(), run))
         };
         self.publish(|| {
-            metrics::of_runs(&(0..).zip(variants).filter_map(variant).collect::<Vec<_>>())
+            metrics::format_runs_for_scrape(
+                &(0..).zip(variants).filter_map(variant).collect::<Vec<_>>(),
+            )
         });
     }
 
     /// Waits until the latest numbers were scraped, for 30 s at most.
-    pub fn wait(&self) {
+    pub fn wait_for_final_scrape(&self) {
         let Some((shared, _)) = &self.0 else { return };
-        terminal::tell("Waiting up to 30 s for a scrape of the final numbers.");
-        drop(shared.scraped.wait_timeout_while(shared.latest(), PATIENCE, |latest| !latest.1));
-        std::thread::sleep(FLUSH);
+        terminal::print_stderr_line("Waiting up to 30 s for a scrape of the final numbers.");
+        drop(shared.scraped.wait_timeout_while(
+            shared.lock_latest(),
+            FINAL_SCRAPE_TIMEOUT,
+            |latest| !latest.1,
+        ));
+        std::thread::sleep(FLUSH_DELAY);
     }
 }
 
 /// The last of these runs, with the requests and the events of all.
-pub fn sum<'a>(mut runs: impl DoubleEndedIterator<Item = &'a RunFile>) -> Option<RunFile> {
+pub fn sum_runs<'a>(mut runs: impl DoubleEndedIterator<Item = &'a RunFile>) -> Option<RunFile> {
     let mut sum = runs.next_back()?.clone();
-    let mut measurements = Measurements::of(&sum);
+    let mut measurements = Measurements::from_run(&sum);
     for run in runs {
-        measurements.add(run);
+        measurements.add_run(run);
         sum.subscribers.list.extend_from_slice(&run.subscribers.list);
     }
-    measurements.write(&mut sum);
+    measurements.write_to_run(&mut sum);
     Some(sum)
 }

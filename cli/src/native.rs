@@ -9,96 +9,102 @@ use std::thread::available_parallelism;
 
 use anyhow::{Result, anyhow};
 use fwit_engine::capacity::CapacitySearch;
-use fwit_engine::environment::{Call, Clock as _, Faults, NoAnswer, Reply, Transport as _, within};
-use fwit_engine::instrument::Instrument;
-use fwit_engine::live_run::{CannotStart, LiveRun, Stop};
+use fwit_engine::environment::{
+    Clock as _, FaultInjector, Transport as _, TransportError, TransportRequest, TransportResponse,
+    with_timeout,
+};
+use fwit_engine::instrument::DisturbanceMonitor;
+use fwit_engine::live_run::{LiveRun, RunStartError, StopHandle};
 use fwit_gateway::tls;
-use fwit_model::plan::{BaseUrl, Cluster, Node, Plan};
+use fwit_model::plan::{BaseUrl, ClusterConfig, NodeConfig, Plan};
 use fwit_native::clock::NativeClock;
-use fwit_native::files::allow_connections;
-use fwit_native::machine::Machine;
+use fwit_native::files::raise_open_file_limit;
+use fwit_native::machine::CpuUsageSampler;
 use fwit_native::runs;
-use fwit_native::transport::{NativeTransport, Network};
+use fwit_native::transport::{NativeTransport, NativeTransportConfig};
 use fwit_quantities::units::Micros;
 use fwit_report::experiment::view::ExperimentView;
 use fwit_report::experiment::wire::ExperimentFile;
 use fwit_report::experiment::{self, Experiment};
-use fwit_run::verdict::Disturbance;
+use fwit_run::verdict::DisturbanceKind;
 use fwit_run::wire::RunFile;
-use fwit_runner::early_stop::Looks;
-use fwit_runner::report::{About, RunReport};
+use fwit_runner::early_stop::EarlyStopState;
+use fwit_runner::report::{RunMetadata, RunReport};
 use rustls::ClientConfig;
 use tokio::runtime::Builder;
 use tokio::task::LocalSet;
 
 use crate::flags::{BrowserFlags, NativeFlags};
-use crate::interrupt::Interrupt;
-use crate::live::Now;
-use crate::periods::{self, Way};
-use crate::progress::Progress;
+use crate::interrupt::InterruptFlag;
+use crate::live::StatusLine;
+use crate::periods::{self, PeriodRunnerSetup};
+use crate::progress::ProgressReporter;
 use crate::{about, browsers, files};
 
 /// If the machine's cores are busy for more than this share of the time, latencies may include
 /// delays of this machine.
-const BUSY: f64 = 0.95;
-const SECOND: Micros = Micros(990_000);
+const MAX_CPU_UTILIZATION: f64 = 0.95;
+const UPDATE_INTERVAL: Micros = Micros(990_000);
 /// How long a node may take to report its status.
-const STATUS: Micros = Micros(2_000_000);
+const STATUS_TIMEOUT: Micros = Micros(2_000_000);
 
 /// Connections, API key and trusted origins for the load.
-pub struct Means {
-    pub network: Network,
+pub struct NativeClientConfig {
+    pub network: NativeTransportConfig,
     /// Files with certificates to trust, and whether any certificate is trusted.
     certificates: (Vec<PathBuf>, bool),
     /// Loaded when the first cluster uses https, because some machines have no certificates.
     tls: OnceLock<Arc<ClientConfig>>,
     api_key: Option<String>,
     /// Origins that requests may go to, besides the plan's nodes.
-    trusted: Vec<String>,
+    trusted_origins: Vec<String>,
 }
 
-impl Means {
-    pub fn new(flags: &NativeFlags, key: &BrowserFlags) -> Result<Means> {
-        let threads = flags.threads.map_or_else(spare_cores, |threads| threads - 1);
-        let network = Network {
+impl NativeClientConfig {
+    pub fn new(flags: &NativeFlags, browser_flags: &BrowserFlags) -> Result<NativeClientConfig> {
+        let threads = flags.threads.map_or_else(default_extra_threads, |threads| threads - 1);
+        let network = NativeTransportConfig {
             clock: NativeClock::start(),
             tls: None,
-            connections: flags.connections,
-            files: allow_connections(threads),
+            max_connections_per_address: flags.connections,
+            max_total_connections: raise_open_file_limit(threads),
             threads,
-            faults: None,
+            fault_injector: None,
         };
-        Ok(Means {
+        Ok(NativeClientConfig {
             network,
             certificates: (flags.ca.clone(), flags.insecure),
             tls: OnceLock::new(),
-            api_key: browsers::api_key(key)?,
-            trusted: key.trust.clone(),
+            api_key: browsers::read_api_key_from_env(browser_flags)?,
+            trusted_origins: browser_flags.trust.clone(),
         })
     }
 
     /// The same, with faults that the protocol does not have.
-    pub fn with_faults(mut self, faults: impl Faults + Send + Sync + 'static) -> Means {
-        self.network.faults = Some(Arc::new(faults));
+    pub fn with_faults(
+        mut self,
+        faults: impl FaultInjector + Send + Sync + 'static,
+    ) -> NativeClientConfig {
+        self.network.fault_injector = Some(Arc::new(faults));
         self
     }
 
     /// # Errors
     /// When the cluster uses https, and there is no certificate to trust.
-    pub fn to(&self, cluster: &Cluster) -> Result<NativeTransport> {
+    pub fn transport_for(&self, cluster: &ClusterConfig) -> Result<NativeTransport> {
         let mut network = self.network.clone();
-        if cluster.key_origins().iter().any(BaseUrl::is_secure) {
-            network.tls = Some(self.tls()?);
+        if cluster.api_key_origins().iter().any(BaseUrl::is_secure) {
+            network.tls = Some(self.tls_config()?);
         }
         Ok(NativeTransport::new(cluster, &network, self.api_key.as_deref()))
     }
 
-    fn tls(&self) -> Result<Arc<ClientConfig>> {
+    fn tls_config(&self) -> Result<Arc<ClientConfig>> {
         if let Some(loaded) = self.tls.get() {
             return Ok(loaded.clone());
         }
         let (ca, insecure) = &self.certificates;
-        let mut tls = tls::config(ca, *insecure)?;
+        let mut tls = tls::build_client_config(ca, *insecure)?;
         tls.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
         Ok(self.tls.get_or_init(|| Arc::new(tls)).clone())
     }
@@ -106,7 +112,7 @@ impl Means {
 
 /// Number of threads that send requests besides the main one. On a machine with two cores there are
 /// none, because the system and often the nodes need the other core.
-fn spare_cores() -> usize {
+fn default_extra_threads() -> usize {
     match available_parallelism().map_or(1, NonZero::get) {
         0..=2 => 0,
         cores => cores - 1,
@@ -114,32 +120,36 @@ fn spare_cores() -> usize {
 }
 
 /// Runs a future on this thread, with timers and network.
-pub fn here<T>(work: impl Future<Output = T>) -> Result<T> {
+pub fn block_on_local<T>(future: impl Future<Output = T>) -> Result<T> {
     let runtime = Builder::new_current_thread().enable_all().build()?;
-    Ok(runtime.block_on(LocalSet::new().run_until(work)))
+    Ok(runtime.block_on(LocalSet::new().run_until(future)))
 }
 
 /// Checks how busy the machine's cores are, once per second.
 #[derive(Default)]
-struct Watch {
-    machine: RefCell<Machine>,
-    last: Cell<Micros>,
+struct CpuMonitor {
+    machine: RefCell<CpuUsageSampler>,
+    last_sample: Cell<Micros>,
 }
 
-impl Watch {
-    fn tell(&self, instrument: &mut Instrument, now: Micros) {
-        if now.since(self.last.get()) < SECOND {
+impl CpuMonitor {
+    fn sample_utilization(&self, instrument: &mut DisturbanceMonitor, now: Micros) {
+        if now.since(self.last_sample.get()) < UPDATE_INTERVAL {
             return;
         }
-        self.last.set(now);
-        if let Some(busy) = self.machine.borrow_mut().busy() {
-            instrument.mark(Disturbance::Pressure, busy > BUSY, now);
+        self.last_sample.set(now);
+        if let Some(busy) = self.machine.borrow_mut().sample_cpu_usage() {
+            instrument.set_disturbance_active(
+                DisturbanceKind::Pressure,
+                busy > MAX_CPU_UTILIZATION,
+                now,
+            );
         }
     }
 }
 
-fn environment() -> Vec<(String, String)> {
-    let mut environment = about::environment();
+fn describe_native_environment() -> Vec<(String, String)> {
+    let mut environment = about::describe_environment();
     environment.push(("client".into(), "native".into()));
     environment
 }
@@ -148,130 +158,151 @@ fn environment() -> Vec<(String, String)> {
 ///
 /// # Errors
 /// When no node answers, the nodes refuse the API key, or the leader's address is not trusted.
-pub fn run(
+pub fn run_plan_natively(
     mut plan: Plan,
     search: Option<CapacitySearch>,
-    means: &Means,
-    interrupt: &Interrupt,
-    progress: &Progress,
+    client_config: &NativeClientConfig,
+    interrupt: &InterruptFlag,
+    progress: &ProgressReporter,
 ) -> Result<RunFile> {
-    trust(&mut plan.cluster, &means.trusted)?;
-    let (started_at, id, stop) = (about::now(), about::new_id()?, Stop::default());
-    let transport = means.to(&plan.cluster)?;
-    here(async {
-        let clock = means.network.clock;
+    add_trusted_origins(&mut plan.cluster, &client_config.trusted_origins)?;
+    let (started_at, id, stop) =
+        (about::now_rfc3339(), about::new_run_id()?, StopHandle::default());
+    let transport = client_config.transport_for(&plan.cluster)?;
+    block_on_local(async {
+        let clock = client_config.network.clock;
         let (cluster, network) = (plan.cluster.clone(), transport.clone());
-        let run = LiveRun::new(plan, transport, clock, id, means.api_key.clone(), stop.clone());
+        let run =
+            LiveRun::new(plan, transport, clock, id, client_config.api_key.clone(), stop.clone());
         run.capacity.replace(search.map(Rc::new));
-        let (looks, watch) = (RefCell::new(Looks::default()), Watch::default());
-        let last = Cell::new(Micros::ZERO);
-        let ended = runs::plan(&run, &|run| {
-            watch.tell(&mut run.shared.instrument.borrow_mut(), clock.now());
-            if interrupt.is_asked() {
-                stop.stop();
+        let (interim_analyses, cpu_monitor) =
+            (RefCell::new(EarlyStopState::default()), CpuMonitor::default());
+        let last_update = Cell::new(Micros::ZERO);
+        let ended = runs::execute_native_run(&run, &|run| {
+            cpu_monitor.sample_utilization(&mut run.shared.disturbances.borrow_mut(), clock.now());
+            if interrupt.is_interrupted() {
+                stop.request_stop();
             }
             // With thousands of clients, a snapshot takes many milliseconds.
-            if clock.now().since(last.get()) < SECOND {
+            if clock.now().since(last_update.get()) < UPDATE_INTERVAL {
                 return;
             }
-            last.set(clock.now());
-            let report = RunReport::of(run);
-            let snapshot = report.live(usize::MAX);
-            report.enforce(&snapshot, &mut looks.borrow_mut());
-            progress.metrics.run(|| {
-                Some(report.so_far(
-                    &About {
+            last_update.set(clock.now());
+            let report = RunReport::new(run);
+            let snapshot = report.live_snapshot(usize::MAX);
+            report.enforce_abort_thresholds(&snapshot, &mut interim_analyses.borrow_mut());
+            progress.metrics.publish_run(|| {
+                Some(report.to_recovery_file(
+                    &RunMetadata {
                         started_at: started_at.clone(),
-                        environment: environment(),
-                        ..About::default()
+                        environment: describe_native_environment(),
+                        ..RunMetadata::default()
                     },
                     usize::MAX,
                 ))
             });
-            let now = Now::from(&snapshot);
-            progress.tell(now.share(), &now.words());
+            let status_line = StatusLine::from(&snapshot);
+            progress.update(status_line.progress_fraction(), &status_line.to_text());
         })
         .await;
         let ended = match ended {
-            Err(CannotStart::NobodyAnswers) => {
-                let why = why_silent(&network, &cluster, clock).await;
-                return Err(anyhow!("{}{why}", CannotStart::NobodyAnswers));
+            Err(RunStartError::NoNodeResponds) => {
+                let detail = describe_connection_error(&network, &cluster, clock).await;
+                return Err(anyhow!("{}{detail}", RunStartError::NoNodeResponds));
             }
-            ended => ended.map_err(cannot_start)?,
+            ended => ended.map_err(start_error_with_trust_hint)?,
         };
-        let about = About { started_at, finished_at: about::now(), environment: environment() };
-        Ok(RunReport::of(&run).file(ended, &about))
+        let about = RunMetadata {
+            started_at,
+            finished_at: about::now_rfc3339(),
+            environment: describe_native_environment(),
+        };
+        Ok(RunReport::new(&run).to_run_file(ended, &about))
     })?
 }
 
 /// The error, with the flag that lets requests go to a leader elsewhere.
-pub fn cannot_start(why: CannotStart) -> anyhow::Error {
+pub fn start_error_with_trust_hint(error: RunStartError) -> anyhow::Error {
     let flags: Vec<String> =
-        why.untrusted().into_iter().map(|origin| format!("--trust {origin}")).collect();
+        error.untrusted_origins().into_iter().map(|origin| format!("--trust {origin}")).collect();
     match flags.as_slice() {
-        [] => why.into(),
-        _ => anyhow!("{why} To allow it, add {}", flags.join(" ")),
+        [] => error.into(),
+        _ => anyhow!("{error} To allow it, add {}", flags.join(" ")),
     }
 }
 
 /// The network error of the first node, as a sentence to append.
-async fn why_silent(transport: &NativeTransport, cluster: &Cluster, clock: NativeClock) -> String {
+async fn describe_connection_error(
+    transport: &NativeTransport,
+    cluster: &ClusterConfig,
+    clock: NativeClock,
+) -> String {
     let Some(node) = cluster.nodes.first() else { return String::new() };
-    match status(transport, cluster, node, clock).await {
-        Some(Err(why)) => format!(" {}: {}", node.name, why.0),
+    match fetch_node_status(transport, cluster, node, clock).await {
+        Some(Err(error)) => format!(" {}: {}", node.name, error.0),
         _ => String::new(),
     }
 }
 
 /// A node's answer to the status request; `None` if it takes too long.
-pub async fn status(
+pub async fn fetch_node_status(
     transport: &NativeTransport,
-    cluster: &Cluster,
-    node: &Node,
+    cluster: &ClusterConfig,
+    node: &NodeConfig,
     clock: NativeClock,
-) -> Option<Result<Reply, NoAnswer>> {
+) -> Option<Result<TransportResponse, TransportError>> {
     let (base, request) = (node.url.to_string(), &cluster.protocol.status_request());
-    let call = Call { address: 0, base: &base, request, wants_text: &|_| true, follow: false };
-    within(&clock, STATUS, transport.send(&call)).await
+    let call = TransportRequest {
+        address: 0,
+        base: &base,
+        request,
+        wants_text: &|_| true,
+        follow_redirects: false,
+    };
+    with_timeout(&clock, STATUS_TIMEOUT, transport.send(&call)).await
 }
 
 /// Runs an experiment. `before` is called before each period with its variant's number.
-pub fn experiment(
+pub fn run_experiment_natively(
     file: &ExperimentFile,
-    means: &Means,
+    client_config: &NativeClientConfig,
     before: &dyn Fn(usize) -> Result<()>,
-    interrupt: &Interrupt,
-    progress: &Progress,
+    interrupt: &InterruptFlag,
+    progress: &ProgressReporter,
 ) -> Result<(ExperimentFile, ExperimentView)> {
-    let mut experiment =
-        Experiment::from_file(file).map_err(|all| files::mistakes("the experiment", &all))?;
+    let mut experiment = Experiment::from_file(file)
+        .map_err(|problems| files::validation_error("the experiment", &problems))?;
     for variant in &mut experiment.variants {
-        trust(&mut variant.plan.cluster, &means.trusted)?;
+        add_trusted_origins(&mut variant.plan.cluster, &client_config.trusted_origins)?;
     }
-    let watch = Watch::default();
-    let way = Way {
-        clusters: experiment
+    let cpu_monitor = CpuMonitor::default();
+    let setup = PeriodRunnerSetup {
+        transports: experiment
             .variants
             .iter()
-            .map(|variant| means.to(&variant.plan.cluster))
+            .map(|variant| client_config.transport_for(&variant.plan.cluster))
             .collect::<Result<_>>()?,
-        clock: means.network.clock,
-        api_key: means.api_key.clone(),
-        watch: &|instrument, now| watch.tell(instrument, now),
-        before,
-        environment: environment(),
+        clock: client_config.network.clock,
+        api_key: client_config.api_key.clone(),
+        on_tick: &|instrument, now| cpu_monitor.sample_utilization(instrument, now),
+        before_period: before,
+        environment: describe_native_environment(),
     };
-    let work =
-        periods::carry_out(file, &experiment, way, interrupt, progress, async |what, world, on| {
-            runs::experiment(what, world, on).await
-        });
-    let (carried, about) = here(work)??;
-    Ok(experiment::finish(&experiment, carried, about)?)
+    let work = periods::run_periods(
+        file,
+        &experiment,
+        setup,
+        interrupt,
+        progress,
+        async |what, world, on| runs::execute_native_experiment(what, world, on).await,
+    );
+    let (outcome, about) = block_on_local(work)??;
+    Ok(experiment::finish_experiment(&experiment, outcome, about)?)
 }
 
-fn trust(cluster: &mut Cluster, origins: &[String]) -> Result<()> {
-    cluster.trust(origins).map_err(|wrong| {
-        let wrong: Vec<String> = wrong.iter().map(ToString::to_string).collect();
-        anyhow!("--trust: {}", wrong.join("; "))
+fn add_trusted_origins(cluster: &mut ClusterConfig, origins: &[String]) -> Result<()> {
+    cluster.add_trusted_origins(origins).map_err(|problems| {
+        let problems: Vec<String> = problems.iter().map(ToString::to_string).collect();
+        anyhow!("--trust: {}", problems.join("; "))
     })
 }

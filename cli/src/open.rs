@@ -19,23 +19,25 @@ use crate::flags::OpenFlags;
 use crate::{page, serve};
 
 /// Serves the page and the files, and opens them in the browser, until Ctrl-C.
-pub fn carry_out(flags: &OpenFlags) -> Result<()> {
+pub fn run_open(flags: &OpenFlags) -> Result<()> {
     for path in &flags.files {
         ensure!(!path.is_dir(), "{} is a folder: name the files in it", path.display());
         File::open(path).with_context(|| format!("cannot open {}", path.display()))?;
     }
     let files = Arc::new(flags.files.clone());
-    let link = link(&files);
-    let answer = move |Path((place, _)): Path<(usize, String)>| file(files.clone(), place);
-    let beside = Router::new().route("/files/{place}/{name}", get(answer));
-    let router = served::around(page::files(flags.page.as_deref())?.merge(beside));
-    serve::until_done(async {
-        let stopped = listen::stopped(false)?;
-        let origin = served::serve(router, flags.port).await?;
+    let link = open_files_fragment(&files);
+    let handler = move |Path((index, _)): Path<(usize, String)>| serve_file(files.clone(), index);
+    let file_routes = Router::new().route("/files/{place}/{name}", get(handler));
+    let router = served::with_page_headers_and_null_route(
+        page::page_files_router(flags.page.as_deref())?.merge(file_routes),
+    );
+    serve::block_on_multi_thread(async {
+        let stopped = listen::shutdown_signal(false)?;
+        let origin = served::serve_on_loopback(router, flags.port).await?;
         println!("open: {origin}/{link}");
         println!("The page reads the files from this program: Ctrl-C when it has them.");
         if !flags.no_open {
-            serve::browse(&format!("{origin}/{link}"));
+            serve::open_in_browser(&format!("{origin}/{link}"));
         }
         stopped.await;
         Ok(())
@@ -43,7 +45,7 @@ pub fn carry_out(flags: &OpenFlags) -> Result<()> {
 }
 
 /// The part of the address that opens the files.
-fn link(files: &[PathBuf]) -> String {
+fn open_files_fragment(files: &[PathBuf]) -> String {
     let name = |path: &PathBuf| {
         let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
         // Escaped for a path. The route escapes the characters that have a meaning in the link.
@@ -54,19 +56,19 @@ fn link(files: &[PathBuf]) -> String {
 }
 
 /// A file. It is read on each request, because it may have grown.
-async fn file(files: Arc<Vec<PathBuf>>, place: usize) -> Response {
-    let Some(path) = files.get(place).cloned() else {
+async fn serve_file(files: Arc<Vec<PathBuf>>, index: usize) -> Response {
+    let Some(path) = files.get(index).cloned() else {
         return StatusCode::NOT_FOUND.into_response();
     };
     let read = move || {
-        let mut all = Vec::new();
-        File::open(path)?.read_to_end(&mut all)?;
-        Ok::<_, std::io::Error>(all)
+        let mut bytes = Vec::new();
+        File::open(path)?.read_to_end(&mut bytes)?;
+        Ok::<_, std::io::Error>(bytes)
     };
     match tokio::task::spawn_blocking(read).await {
-        Ok(Ok(all)) => {
+        Ok(Ok(bytes)) => {
             let kind = (header::CONTENT_TYPE, "application/octet-stream");
-            ([kind], Body::from(all)).into_response()
+            ([kind], Body::from(bytes)).into_response()
         }
         _ => StatusCode::NOT_FOUND.into_response(),
     }
@@ -77,8 +79,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_link_has_all_files_whatever_their_names() {
-        let link = link(&["a/run 1.json".into(), "b/50%#?.gz".into()]);
+    fn link_escapes_special_characters_in_file_names() {
+        let link = open_files_fragment(&["a/run 1.json".into(), "b/50%#?.gz".into()]);
         let Route::Open { runs, .. } = Route::parse(&link) else { panic!("{link}") };
         assert_eq!(runs, ["./files/0/run 1.json", "./files/1/50%25%23%3F.gz"]);
     }

@@ -8,30 +8,30 @@ use axum::http::{StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 
 /// The files by their path below the page's address.
-static FILES: &[(&str, &[u8])] = &include!(concat!(env!("OUT_DIR"), "/page.rs"));
+static EMBEDDED_FILES: &[(&str, &[u8])] = &include!(concat!(env!("OUT_DIR"), "/page.rs"));
 
 /// The router for the page's files, without the headers that the page needs.
 ///
 /// # Errors
 /// When this program was built without the page, or `folder` has none.
-pub fn files(folder: Option<&Path>) -> Result<Router> {
+pub fn page_files_router(folder: Option<&Path>) -> Result<Router> {
     if let Some(folder) = folder {
-        return fwit_cluster::page::files(folder);
+        return fwit_cluster::page::static_file_router(folder);
     }
     ensure!(
-        !FILES.is_empty(),
+        !EMBEDDED_FILES.is_empty(),
         "this program was built without the page. `cargo install --locked --path cli` in fwit's repository \
          builds it with the page; --page DIR serves one that is built already"
     );
-    Ok(Router::new().fallback(embedded))
+    Ok(Router::new().fallback(serve_embedded_file))
 }
 
-async fn embedded(uri: Uri) -> Response {
+async fn serve_embedded_file(uri: Uri) -> Response {
     let path = match uri.path().trim_start_matches('/') {
         "" => "index.html",
         path => path,
     };
-    match FILES.iter().find(|(name, _)| *name == path) {
+    match EMBEDDED_FILES.iter().find(|(name, _)| *name == path) {
         Some((name, bytes)) => {
             let kind = mime_guess::from_path(name).first_or_octet_stream();
             ([(header::CONTENT_TYPE, kind.essence_str())], *bytes).into_response()

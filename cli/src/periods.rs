@@ -4,29 +4,29 @@ use std::cell::RefCell;
 
 use anyhow::{Context as _, Result};
 use fwit_engine::environment::{Clock, Transport};
-use fwit_engine::instrument::Instrument;
-use fwit_engine::live_run::{CannotStart, Stop};
-use fwit_present::experiment::progress as period_words;
+use fwit_engine::instrument::DisturbanceMonitor;
+use fwit_engine::live_run::{RunStartError, StopHandle};
+use fwit_present::experiment::experiment_progress_message as period_words;
 use fwit_quantities::units::Micros;
 use fwit_report::experiment::wire::ExperimentFile;
-use fwit_report::experiment::{About, Carried, Event, Experiment};
+use fwit_report::experiment::{Experiment, ExperimentEvent, ExperimentMetadata, ExperimentOutcome};
 use fwit_runner::experiment::ExperimentEnvironment;
 
-use crate::interrupt::Interrupt;
-use crate::progress::Progress;
+use crate::interrupt::InterruptFlag;
+use crate::progress::ProgressReporter;
 use crate::{about, native};
 
 /// What the periods of an experiment need.
-pub struct Way<'a, T, C> {
+pub struct PeriodRunnerSetup<'a, T, C> {
     /// A transport for each variant.
-    pub clusters: Vec<T>,
+    pub transports: Vec<T>,
     pub clock: C,
     /// For subscribers.
     pub api_key: Option<String>,
     /// Reports the state of the machine. Called at each tick.
-    pub watch: &'a dyn Fn(&mut Instrument, Micros),
+    pub on_tick: &'a dyn Fn(&mut DisturbanceMonitor, Micros),
     /// Called before each period with its variant's number. Its error ends the experiment.
-    pub before: &'a dyn Fn(usize) -> Result<()>,
+    pub before_period: &'a dyn Fn(usize) -> Result<()>,
     /// Labels and texts for the file.
     pub environment: Vec<(String, String)>,
 }
@@ -35,61 +35,72 @@ pub struct Way<'a, T, C> {
 ///
 /// # Errors
 /// When no node answers, the nodes refuse the API key, or the leader's address is not trusted.
-pub async fn carry_out<T: Transport + Clone, C: Clock + Clone>(
+pub async fn run_periods<T: Transport + Clone, C: Clock + Clone>(
     file: &ExperimentFile,
     experiment: &Experiment,
-    way: Way<'_, T, C>,
-    interrupt: &Interrupt,
-    progress: &Progress,
+    setup: PeriodRunnerSetup<'_, T, C>,
+    interrupt: &InterruptFlag,
+    progress: &ProgressReporter,
     run: impl AsyncFnOnce(
         &Experiment,
         ExperimentEnvironment<'_, T, C>,
-        &dyn Fn(Event<'_>),
-    ) -> Result<Carried, CannotStart>,
-) -> Result<(Carried, About)> {
-    let Way { clusters, clock, api_key, watch, before, environment } = way;
-    let any = clusters.first().context("the experiment has no cluster")?;
-    let (id, stop) = (about::new_id()?, Stop::default());
-    let mut about =
-        About { id: id.clone(), started_at: about::now(), environment, ..About::default() };
-    let world = ExperimentEnvironment {
-        transport: &|variant| clusters.get(variant).unwrap_or(any).clone(),
+        &dyn Fn(ExperimentEvent<'_>),
+    ) -> Result<ExperimentOutcome, RunStartError>,
+) -> Result<(ExperimentOutcome, ExperimentMetadata)> {
+    let PeriodRunnerSetup {
+        transports,
+        clock,
+        api_key,
+        on_tick: watch,
+        before_period,
+        environment,
+    } = setup;
+    let fallback_transport = transports.first().context("the experiment has no cluster")?;
+    let (id, stop) = (about::new_run_id()?, StopHandle::default());
+    let mut about = ExperimentMetadata {
+        id: id.clone(),
+        started_at: about::now_rfc3339(),
+        environment,
+        ..ExperimentMetadata::default()
+    };
+    let runner_environment = ExperimentEnvironment {
+        transport: &|variant| transports.get(variant).unwrap_or(fallback_transport).clone(),
         clock,
         api_key,
         stop: stop.clone(),
         id,
         calibration: None,
-        watch,
-        before: file.periods.clone(),
+        on_tick: watch,
+        finished_periods: file.periods.clone(),
         since_start: Micros::ZERO,
     };
     let variants: Vec<String> =
         experiment.variants.iter().map(|variant| variant.name.clone()).collect();
-    let trouble = RefCell::new(None);
-    let on = |event: Event<'_>| {
-        if interrupt.is_asked() {
-            stop.stop();
+    let hook_error = RefCell::new(None);
+    let on_event = |event: ExperimentEvent<'_>| {
+        if interrupt.is_interrupted() {
+            stop.request_stop();
         }
-        if let Event::Kept(periods) = event {
-            progress.metrics.periods(&file.variants, periods);
+        if let ExperimentEvent::PairFinished(periods) = event {
+            progress.metrics.publish_periods(&file.variants, periods);
         }
-        if let Event::Period(period) = event {
+        if let ExperimentEvent::PeriodStarted(period) = event {
             let done = f64::from(period.done) / f64::from(period.planned.max(1));
-            progress.tell(done, &period_words(&period, &variants));
-            if let Err(error) = before(period.variant as usize) {
-                trouble.replace(Some(error));
-                stop.stop();
+            progress.update(done, &period_words(&period, &variants));
+            if let Err(error) = before_period(period.variant as usize) {
+                hook_error.replace(Some(error));
+                stop.request_stop();
             }
         }
     };
-    let carried = run(experiment, world, &on).await;
-    let mut carried = carried.map_err(native::cannot_start)?;
-    if let Some(error) = trouble.take() {
-        if carried.periods.is_empty() {
+    let outcome = run(experiment, runner_environment, &on_event).await;
+    let mut outcome = outcome.map_err(native::start_error_with_trust_hint)?;
+    if let Some(error) = hook_error.take() {
+        if outcome.periods.is_empty() {
             return Err(error);
         }
-        carried.trouble = Some(format!("{error:#}"));
+        outcome.error = Some(format!("{error:#}"));
     }
-    about.finished_at = about::now();
-    Ok((carried, about))
+    about.finished_at = about::now_rfc3339();
+    Ok((outcome, about))
 }

@@ -5,74 +5,74 @@ use std::cell::Cell;
 use indicatif::{ProgressBar, ProgressStyle};
 
 use crate::flags::MetricsFlags;
-use crate::metrics::Metrics;
+use crate::metrics::MetricsServer;
 use crate::terminal;
 
 /// Steps of the bar.
-const STEPS: u64 = 1_000;
+const BAR_STEPS: u64 = 1_000;
 /// Steps between two lines without a terminal.
-const LINE_EVERY: u64 = 100;
+const STEPS_PER_LOG_LINE: u64 = 100;
 
 /// The progress line.
 #[derive(Debug)]
-pub struct Progress {
+pub struct ProgressReporter {
     bar: ProgressBar,
-    reported: Cell<u64>,
-    pub metrics: Metrics,
+    last_logged_step: Cell<u64>,
+    pub metrics: MetricsServer,
 }
 
-impl Progress {
+impl ProgressReporter {
     /// An empty line, on standard error.
-    pub fn start() -> Progress {
-        let bar = ProgressBar::new(STEPS);
+    pub fn new() -> ProgressReporter {
+        let bar = ProgressBar::new(BAR_STEPS);
         if let Ok(style) = ProgressStyle::with_template("{bar:16.green/dim} {wide_msg}") {
             bar.set_style(style.progress_chars("━╸─"));
         }
-        Progress { bar, reported: Cell::new(0), metrics: Metrics::default() }
+        ProgressReporter { bar, last_logged_step: Cell::new(0), metrics: MetricsServer::default() }
     }
 
     /// Like [`Progress::start`], and serves the numbers if the flags ask for it.
-    pub fn with_metrics(flags: &MetricsFlags) -> anyhow::Result<Progress> {
-        let mut progress = Progress::start();
-        progress.metrics = Metrics::serve(flags.metrics)?;
+    pub fn with_metrics(flags: &MetricsFlags) -> anyhow::Result<ProgressReporter> {
+        let mut progress = ProgressReporter::new();
+        progress.metrics = MetricsServer::serve(flags.metrics)?;
         Ok(progress)
     }
 
     /// Shows the share that is done, 0 to 1, and a text.
-    pub fn tell(&self, done: f64, text: &str) {
-        let step = (done.clamp(0.0, 1.0) * STEPS as f64) as u64;
+    pub fn update(&self, fraction: f64, text: &str) {
+        let step = (fraction.clamp(0.0, 1.0) * BAR_STEPS as f64) as u64;
         if !self.bar.is_hidden() {
             self.bar.set_position(step);
-            self.bar.set_message(terminal::clean(text));
-        } else if step >= self.reported.get() + LINE_EVERY {
-            self.reported.set(step - step % LINE_EVERY);
-            terminal::tell(&terminal::clean(text));
+            self.bar.set_message(terminal::strip_control_chars(text));
+        } else if step >= self.last_logged_step.get() + STEPS_PER_LOG_LINE {
+            self.last_logged_step.set(step - step % STEPS_PER_LOG_LINE);
+            terminal::print_stderr_line(&terminal::strip_control_chars(text));
         }
     }
 
     /// Shows what begins now and may take long.
-    pub fn begin(&self, text: &str) {
+    pub fn announce_step(&self, text: &str) {
         if self.bar.is_hidden() {
-            terminal::tell(&terminal::clean(text));
+            terminal::print_stderr_line(&terminal::strip_control_chars(text));
         } else {
-            self.bar.set_message(terminal::clean(text));
+            self.bar.set_message(terminal::strip_control_chars(text));
         }
     }
 
     /// A function that prints a text above the line, from any thread.
-    pub fn voice(&self) -> impl Fn(&str) + Send + 'static {
+    pub fn line_printer(&self) -> impl Fn(&str) + Send + 'static {
         let bar = self.bar.clone();
-        move |text| bar.suspend(|| terminal::tell(text))
+        move |text| bar.suspend(|| terminal::print_stderr_line(text))
     }
 
     /// Removes the line.
-    pub fn end(&self) {
+    pub fn finish_and_clear(&self) {
         self.bar.finish_and_clear();
     }
 }
 
-impl Drop for Progress {
+impl Drop for ProgressReporter {
     fn drop(&mut self) {
-        self.end();
+        self.finish_and_clear();
     }
 }

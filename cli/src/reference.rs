@@ -4,19 +4,19 @@ use clap::{Arg, Command, CommandFactory as _};
 
 use crate::flags::Cli;
 
-fn check(page: &str, table: &str) {
-    const START: &str = "<!-- generated -->\n";
+fn assert_generated_table(page: &str, table: &str) {
+    const GENERATED_MARKER: &str = "<!-- generated -->\n";
     let path = format!("{}/../docs/{page}", env!("CARGO_MANIFEST_DIR"));
     let text = std::fs::read_to_string(&path).unwrap();
-    let (before, old) = text.split_once(START).unwrap();
+    let (before, old) = text.split_once(GENERATED_MARKER).unwrap();
     if std::env::var_os("UPDATE_GOLDEN").is_some() {
-        std::fs::write(path, [before, START, table].concat()).unwrap();
+        std::fs::write(path, [before, GENERATED_MARKER, table].concat()).unwrap();
     } else {
         assert_eq!(old, table, "UPDATE_GOLDEN=1 cargo test --workspace the_manual_has");
     }
 }
 
-fn row(flag: &Arg) -> String {
+fn flag_table_row(flag: &Arg) -> String {
     let takes_value = flag.get_action().takes_values();
     let default = flag.get_default_values().first().filter(|_| takes_value);
     let default =
@@ -37,7 +37,11 @@ fn row(flag: &Arg) -> String {
 }
 
 /// A flag that an earlier command has described in the same words is only named.
-fn section(command: &Command, path: &str, described: &mut Vec<String>) -> String {
+fn render_subcommand_sections(
+    command: &Command,
+    path: &str,
+    described: &mut Vec<String>,
+) -> String {
     let mut text = String::new();
     for command in command.get_subcommands().filter(|c| !c.is_hide_set() && c.get_name() != "help")
     {
@@ -46,31 +50,32 @@ fn section(command: &Command, path: &str, described: &mut Vec<String>) -> String
         let flags = command.get_arguments().filter(|flag| {
             !flag.is_hide_set() && !["help", "version"].contains(&flag.get_id().as_str())
         });
-        let (known, new): (Vec<_>, Vec<_>) = flags.partition(|flag| described.contains(&row(flag)));
+        let (repeated, new): (Vec<_>, Vec<_>) =
+            flags.partition(|flag| described.contains(&flag_table_row(flag)));
         if !new.is_empty() {
             text += "\n| | |\n| --- | --- |\n";
-            text.extend(new.iter().copied().map(row));
-            described.extend(new.into_iter().map(row));
+            text.extend(new.iter().copied().map(flag_table_row));
+            described.extend(new.into_iter().map(flag_table_row));
         }
-        if !known.is_empty() {
+        if !repeated.is_empty() {
             let name = |flag: &Arg| {
                 flag.get_long().map_or_else(|| format!("`{flag}`"), |long| format!("`--{long}`"))
             };
             text += &format!(
                 "\nAs above: {}.\n",
-                known.into_iter().map(name).collect::<Vec<_>>().join(", ")
+                repeated.into_iter().map(name).collect::<Vec<_>>().join(", ")
             );
         }
-        text += &section(command, &path, described);
+        text += &render_subcommand_sections(command, &path, described);
     }
     text
 }
 
 #[test]
 fn the_manual_has_every_flag() {
-    let mut program = Cli::command();
-    program.build();
-    check("flags.md", &section(&program, "fwit", &mut Vec::new()));
+    let mut cli = Cli::command();
+    cli.build();
+    assert_generated_table("flags.md", &render_subcommand_sections(&cli, "fwit", &mut Vec::new()));
 }
 
 #[test]
@@ -78,8 +83,8 @@ fn the_manual_has_every_metric() {
     let row = |[name, kind, labels, help]: [&str; 4]| {
         format!("| `{name}` | {kind} | {labels} | {help} |\n")
     };
-    let rows = fwit_export::metrics::FAMILIES.map(row).concat();
-    check(
+    let rows = fwit_export::metrics::METRIC_FAMILIES.map(row).concat();
+    assert_generated_table(
         "metrics.md",
         &format!("\n| name | type | labels | meaning |\n| --- | --- | --- | --- |\n{rows}"),
     );

@@ -3,34 +3,34 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, anyhow, bail};
-use fwit_drive::Stop;
+use fwit_drive::BrowserStopHandle;
 use fwit_model::json;
-use fwit_model::plan::{PRESETS, Plan, SIM_PRESETS, preset, validate, wire};
-use fwit_present::library::file_name;
+use fwit_model::plan::{PLAN_PRESETS, Plan, SIM_PRESETS, preset_plan, validate_plan, wire};
+use fwit_present::library::run_file_name;
 use fwit_report::experiment::wire::ExperimentFile;
-use fwit_report::experiment::{Experiment, sticky_or_not};
-use fwit_report::run::view::Ended;
+use fwit_report::experiment::{Experiment, stickiness_experiment};
+use fwit_report::run::view::RunEndReason;
 
-use crate::exit::Exit;
-use crate::faults::Commands;
-use crate::files::{self, Opened, Run};
+use crate::exit::ExitOutcome;
+use crate::faults::ShellFaults;
+use crate::files::{self, LoadedRun, OpenedItem};
 use crate::flags::{CheckFlags, ExperimentFlags, PlanFlags, RunFlags, SaveFlags};
-use crate::gate::{self, Baselines};
-use crate::interrupt::Interrupt;
-use crate::native::{self, Means};
-use crate::progress::Progress;
-use crate::terminal::{self, Sheet, Tone};
+use crate::gate::{self, BaselineRules};
+use crate::interrupt::InterruptFlag;
+use crate::native::{self, NativeClientConfig};
+use crate::progress::ProgressReporter;
+use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
 use crate::{browsers, show, simulate};
 
 /// Prints a plan to start from.
-pub fn plan(flags: &PlanFlags) -> Result<()> {
-    let plan = preset(&flags.name).ok_or_else(|| no_plan(&flags.name))?;
-    terminal::print(&(wire::to_json(&plan) + "\n"))?;
+pub fn print_preset_plan(flags: &PlanFlags) -> Result<()> {
+    let plan = preset_plan(&flags.name).ok_or_else(|| unknown_preset_error(&flags.name))?;
+    terminal::print_stdout(&(wire::plan_to_json(&plan) + "\n"))?;
     Ok(())
 }
 
-fn no_plan(name: &str) -> anyhow::Error {
-    let names = PRESETS.iter().map(|p| p.name).chain(SIM_PRESETS.iter().map(|p| p.name));
+fn unknown_preset_error(name: &str) -> anyhow::Error {
+    let names = PLAN_PRESETS.iter().map(|p| p.name).chain(SIM_PRESETS.iter().map(|p| p.name));
     let names: Vec<&str> = names.collect();
     anyhow!("there is no plan “{name}”; there are: {}", names.join(", "))
 }
@@ -39,154 +39,182 @@ fn no_plan(name: &str) -> anyhow::Error {
 ///
 /// # Errors
 /// When the plan can't be read or run, or the result can't be saved.
-pub fn run(flags: &RunFlags) -> Result<Exit> {
-    let mut plan = named_or_opened(&flags.plan)?;
+pub fn run_plan(flags: &RunFlags) -> Result<ExitOutcome> {
+    let mut plan = load_plan_or_preset(&flags.plan)?;
     if let Some(name) = &flags.way.sim {
-        plan = simulate::on(plan, name)?;
+        plan = simulate::with_simulated_cluster(plan, name)?;
     }
     let protocol = plan.cluster.protocol.clone();
     let ops: Vec<&str> = protocol.operations().iter().map(|op| op.name.as_str()).collect();
-    let baselines = Baselines::read(&flags.gate, &ops)?;
-    check_json(flags.gate.json, &flags.way.save)?;
-    let faults = Commands::read(&flags.native.fault, &flags.native.undo)?;
-    faults.check([&plan])?;
-    check_writable(&flags.way.save, [&flags.gate.junit, &flags.gate.markdown])?;
-    let (progress, stop) = (Progress::with_metrics(&flags.metrics)?, Stop::default());
+    let baselines = BaselineRules::load(&flags.gate, &ops)?;
+    check_stdout_conflict(flags.gate.json, &flags.way.save)?;
+    let faults = ShellFaults::from_flags(&flags.native.fault, &flags.native.undo)?;
+    faults.validate_for_plans([&plan])?;
+    check_outputs_writable(&flags.way.save, [&flags.gate.junit, &flags.gate.markdown])?;
+    let (progress, stop) =
+        (ProgressReporter::with_metrics(&flags.metrics)?, BrowserStopHandle::default());
     if let Some(warning) = baselines.duration_warning(plan.load.duration) {
-        progress.voice()(&warning);
+        progress.line_printer()(&warning);
     }
-    let (ask, open) = (stop.clone(), faults.clone());
-    let leave = move || open.undo_at_once();
-    let interrupt = Interrupt::listen(progress.voice(), move || ask.stop(), leave)?;
-    let (file, ends) = if plan.cluster.sim.is_some() {
-        (simulate::run(plan, None, &interrupt, &progress)?, Vec::new())
+    let (stop_handle, pending_faults) = (stop.clone(), faults.clone());
+    let before_exit = move || pending_faults.undo_all_detached();
+    let interrupt = InterruptFlag::install_handler(
+        progress.line_printer(),
+        move || stop_handle.request_stop(),
+        before_exit,
+    )?;
+    let (file, browser_outcomes) = if plan.cluster.sim.is_some() {
+        (simulate::run_simulated_plan(plan, None, &interrupt, &progress)?, Vec::new())
     } else if flags.native.native {
-        let means = Means::new(&flags.native, &flags.browsers)?.with_faults(faults);
-        (native::run(plan, None, &means, &interrupt, &progress)?, Vec::new())
+        let client_config =
+            NativeClientConfig::new(&flags.native, &flags.browsers)?.with_faults(faults);
+        (native::run_plan_natively(plan, None, &client_config, &interrupt, &progress)?, Vec::new())
     } else {
-        let outcome = browsers::run(&plan, &flags.browsers, &stop, &progress)?;
+        let outcome = browsers::run_plan_in_browsers(&plan, &flags.browsers, &stop, &progress)?;
         (outcome.file, outcome.browsers)
     };
-    progress.end();
-    let mut run = Run::of("the run", file)?;
-    let name = file_name(&run.view.name, &run.view.id);
-    let saved = save(&flags.way.save, &name, &json::write(&run.file));
-    let is_interrupted = interrupt.is_asked() && run.view.ended == Ended::Stopped;
-    let exit = flags.gate.apply(&baselines, &mut run).unless_interrupted(is_interrupted);
-    let mut sheet = Sheet::new(terminal::width());
-    show::run(&mut sheet, &run.view);
-    browsers::say(&mut sheet, &ends);
-    baselines.warn_of_other_plans(&run, &mut sheet);
+    progress.finish_and_clear();
+    let mut run = LoadedRun::new("the run", file)?;
+    let name = run_file_name(&run.view.name, &run.view.id);
+    let saved = save_result(&flags.way.save, &name, &json::to_compact_string(&run.file));
+    let is_interrupted = interrupt.is_interrupted() && run.view.ended == RunEndReason::Stopped;
+    let exit = flags.gate.evaluate_run(&baselines, &mut run).unless_interrupted(is_interrupted);
+    let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
+    show::write_run(&mut sheet, &run.view);
+    browsers::write_browser_outcomes(&mut sheet, &browser_outcomes);
+    baselines.warn_about_plan_mismatch(&run, &mut sheet);
     if matches!(saved, Ok(Some(_)))
-        && let Some(why) = gate::why_no_baseline(&run)
+        && let Some(reason) = gate::unusable_baseline_reason(&run)
     {
-        sheet.gap();
-        sheet.say(Tone::Faint, &format!("Not usable as --baseline: {why}"));
+        sheet.add_blank_line();
+        sheet.add_paragraph(TerminalTone::Faint, &format!("Not usable as --baseline: {reason}"));
     }
     let written = flags.gate.write_reports(&run);
-    let saved = print(&flags.way.save, flags.gate.json, sheet, saved)?;
+    let saved = print_result(&flags.way.save, flags.gate.json, sheet, saved)?;
     if flags.gate.json {
-        gate::print_json(gate::run_json(&run.view, saved.as_deref()), &run.view.checks, exit)?;
+        gate::print_json(
+            gate::run_json_fields(&run.view, saved.as_deref()),
+            &run.view.checks,
+            exit,
+        )?;
     }
-    progress.metrics.run(|| Some(run.file.clone()));
-    progress.metrics.wait();
+    progress.metrics.publish_run(|| Some(run.file.clone()));
+    progress.metrics.wait_for_final_scrape();
     written.map(|()| exit)
 }
 
 /// Reads the plan of a file, or returns a plan to start from by its name.
-pub fn named_or_opened(path: &Path) -> Result<Plan> {
+pub fn load_plan_or_preset(path: &Path) -> Result<Plan> {
     let name = path.to_string_lossy();
     if !path.exists()
-        && let Some(plan) = preset(&name)
+        && let Some(plan) = preset_plan(&name)
     {
         return Ok(plan);
     }
-    let Some(opened) = files::open(path)?.pop() else { bail!("{name} is empty") };
+    let Some(opened) = files::open_items(path)?.pop() else { bail!("{name} is empty") };
     match opened {
-        Opened::Plan(plan) => Ok(plan.named()),
+        OpenedItem::Plan(plan) => Ok(plan.with_generated_name()),
         // A run can be repeated: its file has the plan.
-        Opened::Run(run) if run.view.source.is_none() => {
-            let plan = validate(&run.view.plan);
+        OpenedItem::Run(run) if run.view.source.is_none() => {
+            let plan = validate_plan(&run.view.plan);
             plan.map_err(|_| anyhow!("{name} is a run whose plan this version of fwit can't run"))
         }
-        Opened::Run(_) => bail!("{name} is another tool's run: there is no plan in it"),
-        Opened::Experiment(_) => {
+        OpenedItem::Run(_) => bail!("{name} is another tool's run: there is no plan in it"),
+        OpenedItem::Experiment(_) => {
             bail!("{name} is an experiment: `fwit experiment {name}` runs it")
         }
     }
 }
 
 /// Runs an experiment.
-pub fn experiment(flags: &ExperimentFlags) -> Result<Exit> {
-    let file = set_up(&flags.file, flags.way.sim.as_deref())?;
-    check_json(flags.json, &flags.way.save)?;
-    let faults = Commands::read(&flags.native.fault, &flags.native.undo)?;
-    let variants =
-        Experiment::from_file(&file).map_err(|all| files::mistakes("the experiment", &all))?;
-    faults.check(variants.variants.iter().map(|variant| &variant.plan))?;
-    check_writable(&flags.way.save, [&flags.verdict.junit, &flags.verdict.markdown])?;
-    let (progress, stop) = (Progress::with_metrics(&flags.metrics)?, Stop::default());
-    let (ask, open) = (stop.clone(), faults.clone());
-    let leave = move || open.undo_at_once();
-    let interrupt = Interrupt::listen(progress.voice(), move || ask.stop(), leave)?;
-    let (file, mut view, ends) = if file.base.cluster.sim.is_some() {
-        let (file, view) = simulate::experiment(&file, &interrupt, &progress)?;
+pub fn run_experiment(flags: &ExperimentFlags) -> Result<ExitOutcome> {
+    let file = load_experiment(&flags.file, flags.way.sim.as_deref())?;
+    check_stdout_conflict(flags.json, &flags.way.save)?;
+    let faults = ShellFaults::from_flags(&flags.native.fault, &flags.native.undo)?;
+    let variants = Experiment::from_file(&file)
+        .map_err(|problems| files::validation_error("the experiment", &problems))?;
+    faults.validate_for_plans(variants.variants.iter().map(|variant| &variant.plan))?;
+    check_outputs_writable(&flags.way.save, [&flags.verdict.junit, &flags.verdict.markdown])?;
+    let (progress, stop) =
+        (ProgressReporter::with_metrics(&flags.metrics)?, BrowserStopHandle::default());
+    let (stop_handle, pending_faults) = (stop.clone(), faults.clone());
+    let before_exit = move || pending_faults.undo_all_detached();
+    let interrupt = InterruptFlag::install_handler(
+        progress.line_printer(),
+        move || stop_handle.request_stop(),
+        before_exit,
+    )?;
+    let (file, mut view, browser_outcomes) = if file.base.cluster.sim.is_some() {
+        let (file, view) = simulate::run_simulated_experiment(&file, &interrupt, &progress)?;
         (file, view, Vec::new())
     } else if flags.native.native {
-        let means = Means::new(&flags.native, &flags.browsers)?.with_faults(faults);
-        let (file, view) = native::experiment(&file, &means, &|_| Ok(()), &interrupt, &progress)?;
+        let client_config =
+            NativeClientConfig::new(&flags.native, &flags.browsers)?.with_faults(faults);
+        let (file, view) = native::run_experiment_natively(
+            &file,
+            &client_config,
+            &|_| Ok(()),
+            &interrupt,
+            &progress,
+        )?;
         (file, view, Vec::new())
     } else {
-        let outcome = browsers::experiment(&file, &flags.browsers, &stop, &progress)?;
-        let view = fwit_report::experiment::analyze(&outcome.file)?;
+        let outcome =
+            browsers::run_experiment_in_browsers(&file, &flags.browsers, &stop, &progress)?;
+        let view = fwit_report::experiment::analyze_experiment(&outcome.file)?;
         (outcome.file, view, outcome.browsers)
     };
-    progress.end();
-    let saved = save(&flags.way.save, &file_name(&view.name, &view.id), &json::write(&file));
-    let exit = flags.verdict.apply(&mut view).unless_interrupted(interrupt.is_asked());
-    let mut sheet = Sheet::new(terminal::width());
-    show::experiment(&mut sheet, &view);
-    browsers::say(&mut sheet, &ends);
-    let saved = print(&flags.way.save, flags.json, sheet, saved)?;
+    progress.finish_and_clear();
+    let saved = save_result(
+        &flags.way.save,
+        &run_file_name(&view.name, &view.id),
+        &json::to_compact_string(&file),
+    );
+    let exit =
+        flags.verdict.evaluate_experiment(&mut view).unless_interrupted(interrupt.is_interrupted());
+    let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
+    show::write_experiment(&mut sheet, &view);
+    browsers::write_browser_outcomes(&mut sheet, &browser_outcomes);
+    let saved = print_result(&flags.way.save, flags.json, sheet, saved)?;
     flags.verdict.write_reports(&view)?;
     if flags.json {
         let file = saved.map(|path| path.display().to_string());
         let fields = serde_json::json!({
-            "answer": crate::ab::answer::last_line(&view),
+            "answer": crate::ab::answer::summary_line(&view),
             "comparisons": view.comparisons,
             "file": file,
         });
         gate::print_json(fields, &view.checks, exit)?;
     }
-    progress.metrics.periods(&file.variants, &file.periods);
-    progress.metrics.wait();
+    progress.metrics.publish_periods(&file.variants, &file.periods);
+    progress.metrics.wait_for_final_scrape();
     Ok(exit)
 }
 
 /// The experiment in a file. For a plan, it is “Sticky or not?”.
-fn set_up(path: &Path, sim: Option<&str>) -> Result<ExperimentFile> {
-    let opened = if path.exists() { files::open(path)?.pop() } else { None };
+fn load_experiment(path: &Path, sim: Option<&str>) -> Result<ExperimentFile> {
+    let opened = if path.exists() { files::open_items(path)?.pop() } else { None };
     let mut file = match opened {
-        Some(Opened::Experiment(experiment)) if experiment.1.is_benchmark => {
+        Some(OpenedItem::Experiment(experiment)) if experiment.1.is_benchmark => {
             bail!("{} has no plan: only `fwit ab --load` can repeat it", path.display())
         }
-        Some(Opened::Experiment(experiment)) => experiment.0,
-        Some(Opened::Run(_)) => bail!("{} is a run, not an experiment", path.display()),
-        Some(Opened::Plan(plan)) => sticky_or_not(&plan),
-        None => sticky_or_not(&named_or_opened(path)?),
+        Some(OpenedItem::Experiment(experiment)) => experiment.0,
+        Some(OpenedItem::Run(_)) => bail!("{} is a run, not an experiment", path.display()),
+        Some(OpenedItem::Plan(plan)) => stickiness_experiment(&plan),
+        None => stickiness_experiment(&load_plan_or_preset(path)?),
     };
     if let Some(name) = sim {
-        let base = validate(&file.base)
+        let base = validate_plan(&file.base)
             .map_err(|_| anyhow!("{} has no valid base plan", path.display()))?;
-        file.base = wire::to_file(&simulate::on(base, name)?);
+        file.base = wire::to_plan_file(&simulate::with_simulated_cluster(base, name)?);
     }
     Ok(file)
 }
 
 /// Makes sure that all files can be written, before hours of measuring.
-pub fn check_writable(to: &SaveFlags, others: [&Option<PathBuf>; 2]) -> Result<()> {
-    let output = to.output.clone().unwrap_or_else(|| PathBuf::from("run.fwit.json"));
-    let output = (!to.no_save).then_some(&output);
+pub fn check_outputs_writable(save_flags: &SaveFlags, others: [&Option<PathBuf>; 2]) -> Result<()> {
+    let output = save_flags.output.clone().unwrap_or_else(|| PathBuf::from("run.fwit.json"));
+    let output = (!save_flags.no_save).then_some(&output);
     output.into_iter().chain(others.into_iter().flatten()).try_for_each(|path| {
         files::check_writable(path).context("there is no place for what comes of it")
     })
@@ -194,15 +222,15 @@ pub fn check_writable(to: &SaveFlags, others: [&Option<PathBuf>; 2]) -> Result<(
 
 /// Saves a file where the flags say, or in the system's temporary folder if that has become
 /// impossible.
-pub fn save(to: &SaveFlags, name: &str, text: &str) -> Result<Option<PathBuf>> {
-    if to.no_save {
+pub fn save_result(save_flags: &SaveFlags, name: &str, text: &str) -> Result<Option<PathBuf>> {
+    if save_flags.no_save {
         return Ok(None);
     }
-    let path = to.output.clone().unwrap_or_else(|| PathBuf::from(name));
-    if let Err(error) = files::write(&path, text) {
-        let instead = std::env::temp_dir().join(name);
-        files::write(&instead, text).context("the result is not saved")?;
-        bail!("{error:#}. The result is in {} instead", instead.display());
+    let path = save_flags.output.clone().unwrap_or_else(|| PathBuf::from(name));
+    if let Err(error) = files::write_output(&path, text) {
+        let fallback_path = std::env::temp_dir().join(name);
+        files::write_output(&fallback_path, text).context("the result is not saved")?;
+        bail!("{error:#}. The result is in {} instead", fallback_path.display());
     }
     Ok(Some(path).filter(|path| path.as_os_str() != "-"))
 }
@@ -212,52 +240,56 @@ pub fn save(to: &SaveFlags, name: &str, text: &str) -> Result<Option<PathBuf>> {
 ///
 /// # Errors
 /// When the result is not `saved`. It is printed all the same.
-pub fn print(
-    to: &SaveFlags,
+pub fn print_result(
+    save_flags: &SaveFlags,
     json: bool,
-    mut sheet: Sheet,
+    mut sheet: TerminalTextBuilder,
     saved: Result<Option<PathBuf>>,
 ) -> Result<Option<PathBuf>> {
     if let Ok(Some(path)) = &saved {
-        sheet.gap();
+        sheet.add_blank_line();
         let text = format!("Saved as {0}. In the page: fwit open {0}", path.display());
-        sheet.say(Tone::Faint, &text);
+        sheet.add_paragraph(TerminalTone::Faint, &text);
     }
-    if json || to.output.as_deref() == Some(Path::new("-")) {
-        terminal::tell(sheet.text().trim_end());
+    if json || save_flags.output.as_deref() == Some(Path::new("-")) {
+        terminal::print_stderr_line(sheet.into_text().trim_end());
     } else {
-        terminal::print(&sheet.text())?;
+        terminal::print_stdout(&sheet.into_text())?;
     }
     saved
 }
 
 /// Evaluates the checks of a saved run.
-pub fn check(flags: &CheckFlags) -> Result<Exit> {
-    let mut run = files::run(&flags.run)?;
+pub fn check_saved_run(flags: &CheckFlags) -> Result<ExitOutcome> {
+    let mut run = files::open_single_run(&flags.run)?;
     let ops: Vec<&str> = run.view.by_op.iter().filter_map(|row| row.op.as_deref()).collect();
-    let baselines = Baselines::read(&flags.gate, &ops)?;
-    let exit = flags.gate.apply(&baselines, &mut run);
+    let baselines = BaselineRules::load(&flags.gate, &ops)?;
+    let exit = flags.gate.evaluate_run(&baselines, &mut run);
     flags.gate.write_reports(&run)?;
-    let list = fwit_present::document::lead::check_list(&run.view.checks).context(
+    let list = fwit_present::document::lead::check_list_note(&run.view.checks).context(
         "there is nothing to check: the run's plan has no thresholds, faults or check of \
          correctness, and no --fail-on is given",
     )?;
-    let mut sheet = Sheet::new(terminal::width());
-    show::document::blocks(&mut sheet, &[list]);
-    baselines.warn_of_other_plans(&run, &mut sheet);
+    let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
+    show::document::write_blocks(&mut sheet, &[list]);
+    baselines.warn_about_plan_mismatch(&run, &mut sheet);
     if flags.gate.json {
-        terminal::tell(sheet.text().trim_end());
-        gate::print_json(gate::run_json(&run.view, Some(&flags.run)), &run.view.checks, exit)?;
+        terminal::print_stderr_line(sheet.into_text().trim_end());
+        gate::print_json(
+            gate::run_json_fields(&run.view, Some(&flags.run)),
+            &run.view.checks,
+            exit,
+        )?;
     } else {
-        terminal::print(&sheet.text())?;
+        terminal::print_stdout(&sheet.into_text())?;
     }
     Ok(exit)
 }
 
 /// With `--json`, standard output has only the JSON.
-pub fn check_json(json: bool, to: &SaveFlags) -> Result<()> {
+pub fn check_stdout_conflict(json: bool, save_flags: &SaveFlags) -> Result<()> {
     anyhow::ensure!(
-        !json || to.output.as_deref() != Some(Path::new("-")),
+        !json || save_flags.output.as_deref() != Some(Path::new("-")),
         "--json and `-o -` both need standard output: name a file for -o"
     );
     Ok(())

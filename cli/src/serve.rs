@@ -4,33 +4,35 @@ use std::future::Future;
 
 use anyhow::{Result, anyhow};
 use clap::Parser as _;
-use fwit_cluster::flags::{Cli as ClusterCli, Task as ClusterTask};
+use fwit_cluster::flags::{Cli as ClusterCli, ClusterCommand as ClusterTask};
 use fwit_cluster::{listen, page as served, up};
-use fwit_gateway::flags::Flags as GatewayFlags;
-use fwit_present::route::{Prefill, Route};
+use fwit_gateway::flags::GatewayFlags;
+use fwit_present::route::{PlanPrefill, Route};
 
-use crate::flags::{DemoFlags, ServeFlags, ServeTask};
+use crate::flags::{DemoFlags, PageServerFlags, ServeCommandFlags};
 use crate::{page, terminal};
 
 /// Round-trip times to the demo's nodes, ms, unless the user sets the cluster's latency. One node
 /// is on the other side of the world, as in `cargo xtask demo`.
-const FAR_MS: &str = "400";
-const NEAR_MS: &str = "5";
+const FAR_NODE_RTT_MS: &str = "400";
+const NEAR_NODE_RTT_MS: &str = "5";
 /// The flags that set a cluster's latency.
-const SHAPES: [&str; 5] = ["--client-ms", "--hop-ms", "--read-ms", "--write-ms", "--redirect-ms"];
+const LATENCY_FLAGS: [&str; 5] =
+    ["--client-ms", "--hop-ms", "--read-ms", "--write-ms", "--redirect-ms"];
 
 /// Serves the page until Ctrl-C.
 ///
 /// # Errors
 /// When there is no page, or the port is taken.
-pub fn serve(flags: &ServeTask) -> Result<()> {
-    let ServeTask { serve: ServeFlags { port, page }, address } = flags;
-    let router = served::around(page::files(page.as_deref())?);
-    until_done(async {
-        let stopped = listen::stopped(false)?;
+pub fn run_serve(flags: &ServeCommandFlags) -> Result<()> {
+    let ServeCommandFlags { serve: PageServerFlags { port, page }, address } = flags;
+    let router =
+        served::with_page_headers_and_null_route(page::page_files_router(page.as_deref())?);
+    block_on_multi_thread(async {
+        let stopped = listen::shutdown_signal(false)?;
         let origin = match address {
-            Some(address) => served::serve_at(router, (*address, *port).into()).await?,
-            None => served::serve(router, *port).await?,
+            Some(address) => served::serve_on_address(router, (*address, *port).into()).await?,
+            None => served::serve_on_loopback(router, *port).await?,
         };
         println!("page: {origin}/");
         stopped.await;
@@ -42,33 +44,35 @@ pub fn serve(flags: &ServeTask) -> Result<()> {
 ///
 /// # Errors
 /// When there is no page, a port is taken, or the cluster does not come up.
-pub fn demo(flags: &DemoFlags) -> Result<()> {
-    let router = served::around(page::files(flags.serve.page.as_deref())?);
-    until_done(async {
-        let origin = served::serve(router, flags.serve.port).await?;
-        let words = cluster_words(flags, &origin);
-        let task = ClusterCli::try_parse_from(words)?.task;
+pub fn run_demo(flags: &DemoFlags) -> Result<()> {
+    let router = served::with_page_headers_and_null_route(page::page_files_router(
+        flags.serve.page.as_deref(),
+    )?);
+    block_on_multi_thread(async {
+        let origin = served::serve_on_loopback(router, flags.serve.port).await?;
+        let args = demo_cluster_args(flags, &origin);
+        let task = ClusterCli::try_parse_from(args)?.task;
         let ClusterTask::Up(cluster) = task else { return Err(anyhow!("no cluster")) };
-        terminal::tell("Starting the cluster");
-        up::run(cluster, |nodes| {
+        terminal::print_stderr_line("Starting the cluster");
+        up::run_cluster(cluster, |nodes| {
             for node in nodes {
                 println!("node: {} {} {}", node.name, node.url, node.role);
             }
             let nodes = nodes.iter().map(|node| (node.name.clone(), node.url.clone()));
-            let form = Prefill {
+            let form = PlanPrefill {
                 nodes: nodes.collect(),
                 protocol: Some("insi".into()),
-                ..Prefill::default()
+                ..PlanPrefill::default()
             };
             let link = format!("{origin}/{}", Route::Plan(form));
             println!("page: {link}\nCtrl-C stops the page and the cluster.");
             if has_far_node(flags) {
-                terminal::tell(&format!(
-                    "n1 is {FAR_MS} ms away on purpose, like a node on another continent."
+                terminal::print_stderr_line(&format!(
+                    "n1 is {FAR_NODE_RTT_MS} ms away on purpose, like a node on another continent."
                 ));
             }
             if !flags.no_open {
-                browse(&link);
+                open_in_browser(&link);
             }
             Ok(())
         })
@@ -79,26 +83,27 @@ pub fn demo(flags: &DemoFlags) -> Result<()> {
 /// Whether the demo puts the first node far away: the user's flags don't shape the network.
 fn has_far_node(flags: &DemoFlags) -> bool {
     let shapes_network =
-        |word: &String| SHAPES.contains(&word.split('=').next().unwrap_or_default());
+        |arg: &String| LATENCY_FLAGS.contains(&arg.split('=').next().unwrap_or_default());
     !flags.cluster.iter().any(shapes_network)
 }
 
 /// The command line of the demo's cluster; the user's own flags come last.
-fn cluster_words(flags: &DemoFlags, origin: &str) -> Vec<String> {
-    let mut words: Vec<String> = ["fwit-cluster", "up", "--faults", "--restart-s", "3"]
+fn demo_cluster_args(flags: &DemoFlags, origin: &str) -> Vec<String> {
+    let mut args: Vec<String> = ["fwit-cluster", "up", "--faults", "--restart-s", "3"]
         .into_iter()
         .map(String::from)
         .collect();
-    words.push(format!("--nodes={}", flags.nodes));
-    words.push(format!("--port={}", flags.cluster_port));
-    words.push(format!("--page-origin={origin}"));
+    args.push(format!("--nodes={}", flags.nodes));
+    args.push(format!("--port={}", flags.cluster_port));
+    args.push(format!("--page-origin={origin}"));
     if has_far_node(flags) {
-        let near = std::iter::repeat_n(NEAR_MS, usize::from(flags.nodes).saturating_sub(1));
-        let all: Vec<&str> = std::iter::once(FAR_MS).chain(near).collect();
-        words.push(format!("--client-ms={}", all.join(",")));
+        let near =
+            std::iter::repeat_n(NEAR_NODE_RTT_MS, usize::from(flags.nodes).saturating_sub(1));
+        let rtts: Vec<&str> = std::iter::once(FAR_NODE_RTT_MS).chain(near).collect();
+        args.push(format!("--client-ms={}", rtts.join(",")));
     }
-    words.extend(flags.cluster.iter().cloned());
-    words
+    args.extend(flags.cluster.iter().cloned());
+    args
 }
 
 /// Runs the gateway. It serves this program's page, unless the flags name a page, an allowed origin
@@ -106,28 +111,31 @@ fn cluster_words(flags: &DemoFlags, origin: &str) -> Vec<String> {
 ///
 /// # Errors
 /// Those of the gateway.
-pub fn gateway(mut flags: GatewayFlags) -> Result<()> {
+pub fn run_gateway(mut flags: GatewayFlags) -> Result<()> {
     if flags.page.is_none() && flags.allow_origin.is_empty() && !flags.token {
-        flags.own_page = Some(served::around(page::files(None)?));
+        flags.own_page =
+            Some(served::with_page_headers_and_null_route(page::page_files_router(None)?));
     }
-    fwit_gateway::run::run(&flags).map_err(|text| anyhow!(text))
+    fwit_gateway::run::run_gateway(&flags).map_err(|text| anyhow!(text))
 }
 
 /// Runs work that needs sockets and timers to its end.
 ///
 /// # Errors
 /// Those of the work.
-pub fn until_done<T>(work: impl Future<Output = Result<T>>) -> Result<T> {
+pub fn block_on_multi_thread<T>(future: impl Future<Output = Result<T>>) -> Result<T> {
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
-    let done = runtime.block_on(work);
+    let result = runtime.block_on(future);
     // Does not wait for open connections.
     runtime.shutdown_background();
-    done
+    result
 }
 
 /// Opens an address in the browser, or reports that none could be opened.
-pub fn browse(link: &str) {
+pub fn open_in_browser(link: &str) {
     if let Err(error) = open::that_detached(link) {
-        terminal::tell(&format!("No browser could be opened ({error}): open the page by its URL."));
+        terminal::print_stderr_line(&format!(
+            "No browser could be opened ({error}): open the page by its URL."
+        ));
     }
 }

@@ -5,11 +5,11 @@ use std::time::Duration;
 use anyhow::Context;
 use serde::Deserialize;
 
-use crate::flags::{StatusFlags, Target};
+use crate::flags::{FaultTarget, StatusFlags};
 
 /// The fields that are read from a node's response to `ping`.
 #[derive(Debug, Clone, Deserialize)]
-pub struct Ping {
+pub struct PingResponse {
     /// `n1`, `n2`, ...
     pub node: String,
     /// `leader`, `follower`, `candidate` or `stopped`.
@@ -23,7 +23,7 @@ pub struct Ping {
 }
 
 /// An HTTP client without a proxy that follows no redirects.
-pub fn client() -> anyhow::Result<reqwest::Client> {
+pub fn build_http_client() -> anyhow::Result<reqwest::Client> {
     let redirect = reqwest::redirect::Policy::none();
     Ok(reqwest::Client::builder()
         .no_proxy()
@@ -33,7 +33,11 @@ pub fn client() -> anyhow::Result<reqwest::Client> {
 }
 
 /// Sends a `ping` to a node. `None` without a valid response within 2 s.
-pub async fn ping(client: &reqwest::Client, url: String, api_key: Option<&str>) -> Option<Ping> {
+pub async fn ping_node(
+    client: &reqwest::Client,
+    url: String,
+    api_key: Option<&str>,
+) -> Option<PingResponse> {
     let mut request = client.get(format!("{url}/db/api/v1/ping")).timeout(Duration::from_secs(2));
     if let Some(key) = api_key {
         request = request.header("authorization", key);
@@ -42,18 +46,18 @@ pub async fn ping(client: &reqwest::Client, url: String, api_key: Option<&str>) 
 }
 
 /// Prints one line per node.
-pub async fn status(flags: &StatusFlags) -> anyhow::Result<()> {
-    let client = client()?;
-    let mut answered = 0;
+pub async fn print_cluster_status(flags: &StatusFlags) -> anyhow::Result<()> {
+    let client = build_http_client()?;
+    let mut responded = 0;
     for offset in 0..u16::from(flags.nodes) {
         let port = flags
             .port
             .checked_add(offset)
             .with_context(|| format!("--port {} is too high", flags.port))?;
         let url = format!("http://127.0.0.1:{port}");
-        match ping(&client, url.clone(), flags.api_key.as_deref()).await {
+        match ping_node(&client, url.clone(), flags.api_key.as_deref()).await {
             Some(ping) => {
-                answered += 1;
+                responded += 1;
                 let leader = if ping.leader_url.is_empty() { "none" } else { &ping.leader_url };
                 println!(
                     "node: {} {url} {} term {} leader {leader}",
@@ -64,7 +68,7 @@ pub async fn status(flags: &StatusFlags) -> anyhow::Result<()> {
         }
     }
     anyhow::ensure!(
-        answered > 0,
+        responded > 0,
         "no node answers on ports from {}; is the cluster up, is the key right?",
         flags.port
     );
@@ -72,15 +76,15 @@ pub async fn status(flags: &StatusFlags) -> anyhow::Result<()> {
 }
 
 /// Posts a fault to a node.
-pub async fn fault(target: &Target, what: &str) -> anyhow::Result<()> {
-    let url = format!("{}/fault/{what}", target.node_url.trim_end_matches('/'));
-    match client()?.post(&url).send().await {
+pub async fn inject_fault(target: &FaultTarget, fault_name: &str) -> anyhow::Result<()> {
+    let url = format!("{}/fault/{fault_name}", target.node_url.trim_end_matches('/'));
+    match build_http_client()?.post(&url).send().await {
         // A node that crashes closes the connection instead of answering.
-        Err(error) if what == "crash" && !error.is_connect() && !error.is_builder() => Ok(()),
+        Err(error) if fault_name == "crash" && !error.is_connect() && !error.is_builder() => Ok(()),
         Err(error) => Err(error).with_context(|| format!("{url} does not answer")),
-        Ok(answer) => {
-            let status = answer.status();
-            let text = answer.text().await.unwrap_or_default();
+        Ok(response) => {
+            let status = response.status();
+            let text = response.text().await.unwrap_or_default();
             anyhow::ensure!(status.is_success(), "{url}: {status} {}", text.trim_end());
             Ok(())
         }

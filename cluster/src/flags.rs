@@ -18,12 +18,12 @@ pub const API_KEY_ENV: &str = "FWIT_CLUSTER_API_KEY";
 pub struct Cli {
     /// What to do.
     #[command(subcommand)]
-    pub task: Task,
+    pub task: ClusterCommand,
 }
 
 /// The commands.
 #[derive(Debug, Subcommand)]
-pub enum Task {
+pub enum ClusterCommand {
     /// Start a whole cluster and keep it running in the foreground.
     Up(Box<UpFlags>),
     /// Run one node in the foreground, with the same flags as `up`. Also restarts a node that was
@@ -34,13 +34,13 @@ pub enum Task {
     /// Print each node's name, role, term and leader.
     Status(StatusFlags),
     /// Pause a node: it does not answer clients and peers until `resume`.
-    Pause(Target),
+    Pause(FaultTarget),
     /// End the pause of a node.
-    Resume(Target),
+    Resume(FaultTarget),
     /// Make the leader transfer its leadership to another node.
-    StepDown(Target),
+    StepDown(FaultTarget),
     /// Make a node abort immediately.
-    Crash(Target),
+    Crash(FaultTarget),
 }
 
 /// Flags of `up`.
@@ -53,7 +53,7 @@ pub struct UpFlags {
     #[arg(long)]
     pub data: Option<PathBuf>,
     /// Restart a node that has ended, with its data, after this many seconds.
-    #[arg(long, value_parser = seconds)]
+    #[arg(long, value_parser = parse_seconds)]
     pub restart_s: Option<f64>,
     /// Stop when standard input ends.
     #[arg(long)]
@@ -61,7 +61,7 @@ pub struct UpFlags {
 }
 
 /// Seconds up to an hour.
-fn seconds(text: &str) -> Result<f64, String> {
+fn parse_seconds(text: &str) -> Result<f64, String> {
     let value = text.parse::<f64>().ok().filter(|s| (0.0..=3_600.0).contains(s));
     value.ok_or_else(|| "it is not a number of seconds from 0 to 3600".into())
 }
@@ -112,19 +112,19 @@ pub struct StatusFlags {
 
 /// The node that a fault command is sent to.
 #[derive(Debug, Args)]
-pub struct Target {
+pub struct FaultTarget {
     /// The node's URL, for example http://127.0.0.1:7101.
     pub node_url: String,
 }
 
 /// The value's name on the command line.
-fn name(value: &impl ValueEnum) -> String {
+fn value_enum_name(value: &impl ValueEnum) -> String {
     value.to_possible_value().map(|v| v.get_name().to_owned()).unwrap_or_default()
 }
 
 /// What a follower does with a write.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum Writes {
+pub enum FollowerWriteMode {
     /// Answers 307 with the leader's URL.
     Redirect,
     /// Forwards it to the leader, and returns the response.
@@ -133,7 +133,7 @@ pub enum Writes {
 
 /// What a follower does with a read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum Reads {
+pub enum FollowerReadMode {
     /// Answers from its own state, which may be stale.
     Local,
     /// Forwards it to the leader, and returns the response.
@@ -156,11 +156,11 @@ pub struct ClusterFlags {
     #[arg(long)]
     pub peer_port: Option<u16>,
     /// What a follower does with a write.
-    #[arg(long, value_enum, default_value_t = Writes::Redirect)]
-    pub writes: Writes,
+    #[arg(long, value_enum, default_value_t = FollowerWriteMode::Redirect)]
+    pub writes: FollowerWriteMode,
     /// What a follower does with a read.
-    #[arg(long, value_enum, default_value_t = Reads::Local)]
-    pub reads: Reads,
+    #[arg(long, value_enum, default_value_t = FollowerReadMode::Local)]
+    pub reads: FollowerReadMode,
     /// Require this API key from every client.
     #[arg(long, env = API_KEY_ENV, hide_env_values = true)]
     pub api_key: Option<String>,
@@ -171,23 +171,23 @@ pub struct ClusterFlags {
     #[arg(long, default_value_t = 0)]
     pub event_rate: u32,
     /// One-way delay between two nodes, in milliseconds.
-    #[arg(long, default_value = "0", value_parser = millis)]
+    #[arg(long, default_value = "0", value_parser = parse_millis)]
     pub hop_ms: f64,
     /// Round trip between a client and each node, in milliseconds: `a,b,c`. Half of it passes
     /// before the node gets the request, half after its response. Missing values are 0.
-    #[arg(long, value_delimiter = ',', value_parser = millis)]
+    #[arg(long, value_delimiter = ',', value_parser = parse_millis)]
     pub client_ms: Vec<f64>,
     /// Service time of a read, in milliseconds. A node serves one request at a time.
-    #[arg(long, default_value = "0", value_parser = millis)]
+    #[arg(long, default_value = "0", value_parser = parse_millis)]
     pub read_ms: f64,
     /// Service time of a write, in milliseconds. A node serves one request at a time.
-    #[arg(long, default_value = "0", value_parser = millis)]
+    #[arg(long, default_value = "0", value_parser = parse_millis)]
     pub write_ms: f64,
     /// Time that a follower needs for a redirect, in milliseconds.
-    #[arg(long, default_value = "0", value_parser = millis)]
+    #[arg(long, default_value = "0", value_parser = parse_millis)]
     pub redirect_ms: f64,
     /// How long a write may wait for a majority, in milliseconds. After that, the response is 500.
-    #[arg(long, default_value = "3000", value_parser = millis)]
+    #[arg(long, default_value = "3000", value_parser = parse_millis)]
     pub write_timeout_ms: f64,
     /// Offer POST /fault/pause, resume, step-down and crash.
     #[arg(long)]
@@ -201,7 +201,7 @@ pub struct ClusterFlags {
 }
 
 /// Parses a delay in milliseconds.
-fn millis(text: &str) -> Result<f64, String> {
+fn parse_millis(text: &str) -> Result<f64, String> {
     let value: f64 =
         text.parse().map_err(|_| format!("{text:?} is not a number of milliseconds"))?;
     if (0.0..=60_000.0).contains(&value) {
@@ -216,7 +216,7 @@ impl ClusterFlags {
     ///
     /// # Errors
     /// When ports are out of range or overlap, or there are more client delays than nodes.
-    pub fn check(&self) -> anyhow::Result<()> {
+    pub fn validate(&self) -> anyhow::Result<()> {
         let nodes = u16::from(self.nodes);
         let peer = self.first_peer_port()?;
         for (flag, first) in [("--port", self.port), ("--peer-port", peer)] {
@@ -250,17 +250,17 @@ impl ClusterFlags {
     }
 
     /// The numbers of the nodes.
-    pub fn ids(&self) -> std::ops::RangeInclusive<NodeId> {
+    pub fn node_ids(&self) -> std::ops::RangeInclusive<NodeId> {
         1..=NodeId::from(self.nodes)
     }
 
     /// A node's public port.
     pub fn public_port(&self, id: NodeId) -> u16 {
-        self.port + offset(id)
+        self.port + node_port_offset(id)
     }
 
     /// A node's public URL.
-    pub fn url(&self, id: NodeId) -> String {
+    pub fn public_url(&self, id: NodeId) -> String {
         format!("http://127.0.0.1:{}", self.public_port(id))
     }
 
@@ -269,12 +269,14 @@ impl ClusterFlags {
     /// # Errors
     /// As [`Self::first_peer_port`].
     pub fn peer_address(&self, id: NodeId) -> anyhow::Result<SocketAddr> {
-        Ok(SocketAddr::from((Ipv4Addr::LOCALHOST, self.first_peer_port()? + offset(id))))
+        Ok(SocketAddr::from((Ipv4Addr::LOCALHOST, self.first_peer_port()? + node_port_offset(id))))
     }
 
     /// Half of the round trip between a client and the node.
-    pub fn client_half(&self, id: NodeId) -> Duration {
-        time(self.client_ms.get(usize::from(offset(id))).copied().unwrap_or(0.0)) / 2
+    pub fn client_one_way_delay(&self, id: NodeId) -> Duration {
+        duration_from_millis(
+            self.client_ms.get(usize::from(node_port_offset(id))).copied().unwrap_or(0.0),
+        ) / 2
     }
 
     /// The flags as arguments for a node. The key is passed in [`API_KEY_ENV`] instead.
@@ -282,8 +284,8 @@ impl ClusterFlags {
         let mut args: Vec<String> = vec![
             format!("--nodes={}", self.nodes),
             format!("--port={}", self.port),
-            format!("--writes={}", name(&self.writes)),
-            format!("--reads={}", name(&self.reads)),
+            format!("--writes={}", value_enum_name(&self.writes)),
+            format!("--reads={}", value_enum_name(&self.reads)),
             format!("--rate={}", self.rate),
             format!("--event-rate={}", self.event_rate),
             format!("--hop-ms={}", self.hop_ms),
@@ -302,11 +304,11 @@ impl ClusterFlags {
 }
 
 /// Milliseconds as a [`Duration`].
-pub fn time(millis: f64) -> Duration {
+pub fn duration_from_millis(millis: f64) -> Duration {
     Duration::try_from_secs_f64(millis / 1000.0).unwrap_or_default()
 }
 
-fn offset(id: NodeId) -> u16 {
+fn node_port_offset(id: NodeId) -> u16 {
     // Numbers of nodes are 1 to 7.
     u16::try_from(id.saturating_sub(1)).unwrap_or(0)
 }
@@ -315,17 +317,17 @@ fn offset(id: NodeId) -> u16 {
 mod tests {
     use super::*;
 
-    fn up(args: &[&str]) -> UpFlags {
+    fn parse_up_flags(args: &[&str]) -> UpFlags {
         let cli = Cli::parse_from(["fwit-cluster", "up"].iter().chain(args));
         match cli.task {
-            Task::Up(flags) => *flags,
+            ClusterCommand::Up(flags) => *flags,
             other => panic!("{other:?}"),
         }
     }
 
     #[test]
-    fn the_flags_survive_the_way_to_a_node() {
-        let flags = up(&[
+    fn cluster_flags_round_trip_through_args() {
+        let flags = parse_up_flags(&[
             "--nodes=5",
             "--client-ms=1,2.5,0",
             "--writes=forward",
@@ -340,23 +342,33 @@ mod tests {
         ]);
         let args: Vec<String> =
             flags.cluster.to_args().into_iter().map(|a| a.into_string().unwrap()).collect();
-        let again = up(&args.iter().map(String::as_str).collect::<Vec<_>>());
+        let again = parse_up_flags(&args.iter().map(String::as_str).collect::<Vec<_>>());
         assert_eq!(format!("{:?}", flags.cluster), format!("{:?}", again.cluster));
     }
 
     #[test]
-    fn ports_that_collide_are_refused() {
-        assert!(up(&[]).cluster.check().is_ok());
+    fn rejects_overlapping_ports_and_excess_delays() {
+        assert!(parse_up_flags(&[]).cluster.validate().is_ok());
         assert!(
-            up(&["--peer-port=7102"]).cluster.check().unwrap_err().to_string().contains("overlap")
-        );
-        assert!(
-            up(&["--port=65000"]).cluster.check().unwrap_err().to_string().contains("--peer-port")
-        );
-        assert!(
-            up(&["--client-ms=1,2,3,4"])
+            parse_up_flags(&["--peer-port=7102"])
                 .cluster
-                .check()
+                .validate()
+                .unwrap_err()
+                .to_string()
+                .contains("overlap")
+        );
+        assert!(
+            parse_up_flags(&["--port=65000"])
+                .cluster
+                .validate()
+                .unwrap_err()
+                .to_string()
+                .contains("--peer-port")
+        );
+        assert!(
+            parse_up_flags(&["--client-ms=1,2,3,4"])
+                .cluster
+                .validate()
                 .unwrap_err()
                 .to_string()
                 .contains("4 values")

@@ -14,25 +14,25 @@ use tokio::net::TcpListener;
 /// Time limit for the headers of a request, from the start of the connection or the previous
 /// response. Connections of slow and idle clients are closed after that. Responses and WebSockets
 /// have no time limit.
-const HEAD: Duration = Duration::from_secs(30);
+const HEADER_READ_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Opens a port on 127.0.0.1, and the same port on \[::1\] if the machine has IPv6. Port 0 chooses
 /// a free one.
 ///
 /// # Errors
 /// When another program uses the port on either address, or the system refuses it.
-pub async fn both(port: u16) -> anyhow::Result<Vec<TcpListener>> {
+pub async fn bind_loopback_v4_and_v6(port: u16) -> anyhow::Result<Vec<TcpListener>> {
     // A port that is free on one address can be in use on the other. With port 0, try other ports.
     let mut tries = if port == 0 { 20 } else { 1 };
     loop {
         tries -= 1;
-        let v4 = open(SocketAddr::from((Ipv4Addr::LOCALHOST, port))).await?;
+        let v4 = bind_address(SocketAddr::from((Ipv4Addr::LOCALHOST, port))).await?;
         let port = v4.local_addr()?.port();
         match TcpListener::bind((Ipv6Addr::LOCALHOST, port)).await {
             Ok(v6) => return Ok(vec![v4, v6]),
             Err(error) if error.kind() != io::ErrorKind::AddrInUse => return Ok(vec![v4]),
             Err(_) if tries > 0 => {}
-            Err(_) => anyhow::bail!(taken(port)),
+            Err(_) => anyhow::bail!(port_in_use_message(port)),
         }
     }
 }
@@ -41,32 +41,36 @@ pub async fn both(port: u16) -> anyhow::Result<Vec<TcpListener>> {
 ///
 /// # Errors
 /// When another program uses the port, or the system refuses it.
-pub async fn open(address: SocketAddr) -> anyhow::Result<TcpListener> {
+pub async fn bind_address(address: SocketAddr) -> anyhow::Result<TcpListener> {
     match TcpListener::bind(address).await {
         Ok(listener) => Ok(listener),
         Err(error) if error.kind() == io::ErrorKind::AddrInUse => {
-            anyhow::bail!(taken(address.port()))
+            anyhow::bail!(port_in_use_message(address.port()))
         }
         Err(error) => Err(error).with_context(|| format!("cannot listen on {address}")),
     }
 }
 
 /// The error text for a port that is in use.
-pub fn taken(port: u16) -> String {
+pub fn port_in_use_message(port: u16) -> String {
     format!(
         "port {port} is taken by another program: give another one (--port; the demo has --cluster-port too)"
     )
 }
 
 /// Serves a port for as long as the process runs.
-pub async fn serve(listener: TcpListener, router: axum::Router) {
-    serve_within(listener, router, HEAD).await;
+pub async fn serve_http(listener: TcpListener, router: axum::Router) {
+    serve_with_header_timeout(listener, router, HEADER_READ_TIMEOUT).await;
 }
 
 /// Like [`serve`], with this time limit for headers. `axum::serve` has none.
-async fn serve_within(mut listener: TcpListener, router: axum::Router, head: Duration) {
+async fn serve_with_header_timeout(
+    mut listener: TcpListener,
+    router: axum::Router,
+    header_timeout: Duration,
+) {
     let mut server = http1::Builder::new();
-    server.timer(TokioTimer::new()).header_read_timeout(head);
+    server.timer(TokioTimer::new()).header_read_timeout(header_timeout);
     // Prepare the router once, not for each request.
     let service = TowerToHyperService::new(router.with_state(()));
     loop {
@@ -85,7 +89,7 @@ async fn serve_within(mut listener: TcpListener, router: axum::Router, head: Dur
 
 /// Waits for SIGINT, SIGTERM or, with `on_stdin_eof`, the end of standard input. Signals are caught
 /// from this call on, not only once the future is awaited. Call it before anything is printed.
-pub fn stopped(on_stdin_eof: bool) -> anyhow::Result<impl Future<Output = ()>> {
+pub fn shutdown_signal(on_stdin_eof: bool) -> anyhow::Result<impl Future<Output = ()>> {
     use tokio::signal::unix::{SignalKind, signal};
     let (mut interrupt, mut terminate) =
         (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
@@ -120,38 +124,38 @@ mod tests {
     use super::*;
 
     /// Far below [`HEAD`], so that a test can wait for it.
-    const LIMIT: Duration = Duration::from_millis(500);
-    const PATIENCE: Duration = Duration::from_secs(30);
+    const SHORT_HEADER_TIMEOUT: Duration = Duration::from_millis(500);
+    const TEST_TIMEOUT: Duration = Duration::from_secs(30);
 
     /// Sends `first`, and with `trickles` one byte after another, until the server closes the
     /// connection.
-    async fn is_closed(address: SocketAddr, first: &[u8], trickles: bool) {
+    async fn assert_server_closes(address: SocketAddr, first: &[u8], trickles: bool) {
         let mut stream = TcpStream::connect(address).await.unwrap();
         stream.write_all(first).await.unwrap();
-        let (mut from, mut to) = stream.into_split();
+        let (mut reader, mut writer) = stream.into_split();
         let trickle = async {
-            let mut beat = tokio::time::interval(LIMIT / 20);
-            while trickles && to.write_all(b"a").await.is_ok() {
-                beat.tick().await;
+            let mut ticker = tokio::time::interval(SHORT_HEADER_TIMEOUT / 20);
+            while trickles && writer.write_all(b"a").await.is_ok() {
+                ticker.tick().await;
             }
         };
-        let mut answer = Vec::new();
+        let mut response = Vec::new();
         // The connection can be closed with or without a reset.
-        let closed = async { drop(from.read_to_end(&mut answer).await) };
+        let closed = async { drop(reader.read_to_end(&mut response).await) };
         let both = async { tokio::join!(trickle, closed) };
-        tokio::time::timeout(PATIENCE, both).await.expect("the server closes the connection");
+        tokio::time::timeout(TEST_TIMEOUT, both).await.expect("the server closes the connection");
     }
 
     #[tokio::test]
-    async fn slow_and_idle_clients_are_closed_and_slow_answers_and_sockets_are_not() {
-        let listener = open(SocketAddr::from((Ipv4Addr::LOCALHOST, 0))).await.unwrap();
+    async fn closes_slow_and_idle_clients_but_not_slow_responses_or_websockets() {
+        let listener = bind_address(SocketAddr::from((Ipv4Addr::LOCALHOST, 0))).await.unwrap();
         let address = listener.local_addr().unwrap();
-        let (asked, go) = (Arc::new(Notify::new()), Arc::new(Notify::new()));
+        let (request_received, release) = (Arc::new(Notify::new()), Arc::new(Notify::new()));
         let slow = {
-            let (asked, go) = (asked.clone(), go.clone());
+            let (request_received, release) = (request_received.clone(), release.clone());
             async move || {
-                asked.notify_one();
-                go.notified().await;
+                request_received.notify_one();
+                release.notified().await;
                 "done"
             }
         };
@@ -166,14 +170,14 @@ mod tests {
             .route("/", any(async || "at once"))
             .route("/slow", any(slow))
             .route("/echo", any(echo));
-        tokio::spawn(serve_within(listener, router, LIMIT));
+        tokio::spawn(serve_with_header_timeout(listener, router, SHORT_HEADER_TIMEOUT));
 
         // On a busy machine, connecting and sending can take longer than the limit. Then try again.
-        let mut answer = loop {
+        let mut response = loop {
             let mut stream = TcpStream::connect(address).await.unwrap();
             let _ = stream.write_all(b"GET /slow HTTP/1.1\r\nHost: x\r\n\r\n").await;
             tokio::select! {
-                () = asked.notified() => break stream,
+                () = request_received.notified() => break stream,
                 _ = stream.readable() => {}
             }
         };
@@ -187,18 +191,18 @@ mod tests {
 
         for _ in 0..2 {
             tokio::join!(
-                is_closed(address, b"", false),
-                is_closed(address, b"GET / HTTP/1.1\r\nHost: x\r\nX: ", false),
-                is_closed(address, b"GET / HTTP/1.1\r\nHost: x\r\nX: ", true),
-                is_closed(address, b"GET / HTTP/1.1\r\nHost: x\r\n\r\n", false),
+                assert_server_closes(address, b"", false),
+                assert_server_closes(address, b"GET / HTTP/1.1\r\nHost: x\r\nX: ", false),
+                assert_server_closes(address, b"GET / HTTP/1.1\r\nHost: x\r\nX: ", true),
+                assert_server_closes(address, b"GET / HTTP/1.1\r\nHost: x\r\n\r\n", false),
             );
         }
 
         // Both connections are twice as old as the closed ones.
-        go.notify_one();
+        release.notify_one();
         let mut seen = Vec::new();
         while !seen.ends_with(b"done") {
-            assert!(answer.read_buf(&mut seen).await.unwrap() > 0, "closed without an answer");
+            assert!(response.read_buf(&mut seen).await.unwrap() > 0, "closed without an answer");
         }
         socket.send("still here".into()).await.unwrap();
         assert_eq!(socket.next().await.unwrap().unwrap().into_text().unwrap(), "still here");

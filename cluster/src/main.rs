@@ -2,17 +2,17 @@
 
 use anyhow::Context;
 use clap::Parser;
-use fwit_cluster::flags::{Cli, Task};
+use fwit_cluster::flags::{Cli, ClusterCommand};
 use fwit_cluster::{control, page, serve, up};
 use tracing_subscriber::filter::{LevelFilter, Targets};
 use tracing_subscriber::prelude::*;
 
 /// The environment variable with the log filter, for example `info,openraft=warn`.
-const LOG: &str = "FWIT_CLUSTER_LOG";
+const LOG_FILTER_ENV_VAR: &str = "FWIT_CLUSTER_LOG";
 
 fn main() -> std::process::ExitCode {
     let cli = Cli::parse();
-    match run(cli) {
+    match run_command(cli) {
         Ok(()) => std::process::ExitCode::SUCCESS,
         Err(error) => {
             eprintln!("fwit-cluster: {error:#}");
@@ -21,12 +21,12 @@ fn main() -> std::process::ExitCode {
     }
 }
 
-fn run(cli: Cli) -> anyhow::Result<()> {
+fn run_command(cli: Cli) -> anyhow::Result<()> {
     let quiet = || {
         Targets::new().with_default(LevelFilter::ERROR).with_target("openraft", LevelFilter::OFF)
     };
-    let targets = match std::env::var(LOG) {
-        Ok(text) => text.parse().with_context(|| format!("{LOG} is {text:?}"))?,
+    let targets = match std::env::var(LOG_FILTER_ENV_VAR) {
+        Ok(text) => text.parse().with_context(|| format!("{LOG_FILTER_ENV_VAR} is {text:?}"))?,
         Err(_) => quiet(),
     };
     let log = tracing_subscriber::fmt::layer().with_writer(std::io::stderr);
@@ -34,14 +34,14 @@ fn run(cli: Cli) -> anyhow::Result<()> {
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
     runtime.block_on(async {
         match cli.task {
-            Task::Up(flags) => up::run(flags, up::announce).await,
-            Task::Node(flags) => serve::run(flags).await,
-            Task::Page(flags) => page::run(flags).await,
-            Task::Status(flags) => control::status(&flags).await,
-            Task::Pause(target) => control::fault(&target, "pause").await,
-            Task::Resume(target) => control::fault(&target, "resume").await,
-            Task::StepDown(target) => control::fault(&target, "step-down").await,
-            Task::Crash(target) => control::fault(&target, "crash").await,
+            ClusterCommand::Up(flags) => up::run_cluster(flags, up::print_started_nodes).await,
+            ClusterCommand::Node(flags) => serve::run_node(flags).await,
+            ClusterCommand::Page(flags) => page::run_page_server(flags).await,
+            ClusterCommand::Status(flags) => control::print_cluster_status(&flags).await,
+            ClusterCommand::Pause(target) => control::inject_fault(&target, "pause").await,
+            ClusterCommand::Resume(target) => control::inject_fault(&target, "resume").await,
+            ClusterCommand::StepDown(target) => control::inject_fault(&target, "step-down").await,
+            ClusterCommand::Crash(target) => control::inject_fault(&target, "crash").await,
         }
     })
 }

@@ -11,51 +11,51 @@ use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::histogram::Histogram;
 use prometheus_client::registry::Registry;
 
-use crate::http::route::Route;
-use crate::raft::leader::View;
+use crate::http::route::PublicRoute;
+use crate::raft::leader::LeadershipView;
 
 /// Where a request came from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, EncodeLabelValue)]
 #[allow(non_camel_case_types)]
-pub enum Via {
+pub enum RequestSource {
     client,
     /// Another node that forwarded a client's request.
     peer,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct Answered {
+struct ResponseLabels {
     route: &'static str,
     method: String,
     code: u16,
-    via: Via,
+    via: RequestSource,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct Started {
+struct RequestLabels {
     route: &'static str,
-    via: Via,
+    via: RequestSource,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct Why {
+struct RejectionLabels {
     reason: &'static str,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct Role {
+struct RoleLabels {
     role: &'static str,
 }
 
 /// The counters of one node; clones share them.
 #[derive(Debug, Clone)]
-pub struct Metrics {
+pub struct NodeMetrics {
     registry: Arc<Registry>,
-    answered: Family<Answered, Counter>,
-    started: Family<Started, Counter>,
-    seconds: Family<Started, Histogram, fn() -> Histogram>,
-    rejected: Family<Why, Counter>,
-    role: Family<Role, Gauge>,
+    responses: Family<ResponseLabels, Counter>,
+    requests: Family<RequestLabels, Counter>,
+    latency_s: Family<RequestLabels, Histogram, fn() -> Histogram>,
+    rejected: Family<RejectionLabels, Counter>,
+    role: Family<RoleLabels, Gauge>,
     term: Gauge,
     leader: Gauge,
     leader_changes: Counter,
@@ -71,18 +71,18 @@ pub struct Metrics {
     open_files: Gauge,
 }
 
-const BUCKETS: [f64; 15] = [
+const LATENCY_BUCKETS_S: [f64; 15] = [
     0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0,
 ];
 
-impl Default for Metrics {
+impl Default for NodeMetrics {
     fn default() -> Self {
         let mut registry = Registry::default();
         let mut metrics = Self {
             registry: Arc::default(),
-            answered: Family::default(),
-            started: Family::default(),
-            seconds: Family::new_with_constructor(|| Histogram::new(BUCKETS)),
+            responses: Family::default(),
+            requests: Family::default(),
+            latency_s: Family::new_with_constructor(|| Histogram::new(LATENCY_BUCKETS_S)),
             rejected: Family::default(),
             role: Family::default(),
             term: Gauge::default(),
@@ -98,12 +98,12 @@ impl Default for Metrics {
             open_files: Gauge::default(),
         };
         let m = &metrics;
-        registry.register("fwit_requests", "Requests answered", m.answered.clone());
-        registry.register("fwit_requests_started", "Requests received", m.started.clone());
+        registry.register("fwit_requests", "Requests answered", m.responses.clone());
+        registry.register("fwit_requests_started", "Requests received", m.requests.clone());
         registry.register(
             "fwit_request_seconds",
             "Time from request to answer in the node",
-            m.seconds.clone(),
+            m.latency_s.clone(),
         );
         registry.register(
             "fwit_rejected",
@@ -143,33 +143,45 @@ impl Default for Metrics {
     }
 }
 
-impl Metrics {
+impl NodeMetrics {
     /// Counts a request that arrived.
-    pub fn start(&self, route: Route, via: Via) {
-        self.started.get_or_create(&Started { route: route.name(), via }).inc();
+    pub fn record_request(&self, route: PublicRoute, via: RequestSource) {
+        self.requests.get_or_create(&RequestLabels { route: route.metric_label(), via }).inc();
     }
 
     /// Counts a response, `took` after the request arrived. Preflights are counted, but excluded
     /// from the latencies.
-    pub fn answer(&self, route: Route, method: &str, code: u16, via: Via, took: Duration) {
-        self.answered
-            .get_or_create(&Answered { route: route.name(), method: method.to_owned(), code, via })
+    pub fn record_response(
+        &self,
+        route: PublicRoute,
+        method: &str,
+        code: u16,
+        via: RequestSource,
+        took: Duration,
+    ) {
+        self.responses
+            .get_or_create(&ResponseLabels {
+                route: route.metric_label(),
+                method: method.to_owned(),
+                code,
+                via,
+            })
             .inc();
         if method != "OPTIONS" {
-            self.seconds
-                .get_or_create(&Started { route: route.name(), via })
+            self.latency_s
+                .get_or_create(&RequestLabels { route: route.metric_label(), via })
                 .observe(took.as_secs_f64());
         }
     }
 
     /// Counts a refused request. `reason` is `ratelimited`, `unauthorized`, `host`, `secret`,
     /// `origin`, `no_leader`, `leader_dead`, `no_majority`, `stopped` or `catching_up`.
-    pub fn reject(&self, reason: &'static str) {
-        self.rejected.get_or_create(&Why { reason }).inc();
+    pub fn record_rejection(&self, reason: &'static str) {
+        self.rejected.get_or_create(&RejectionLabels { reason }).inc();
     }
 
     /// Records a change of leader at the current time.
-    pub fn leader_changed(&self, view: View) {
+    pub fn record_leader_change(&self, view: LeadershipView) {
         self.leader_changes.inc();
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         self.leading_since.set(if view.leading { now.as_secs_f64() } else { 0.0 });
@@ -179,14 +191,18 @@ impl Metrics {
     ///
     /// # Errors
     /// When formatting fails, which the encoder does not do on text.
-    pub fn text(&self, view: View, applied: u64) -> Result<String, std::fmt::Error> {
+    pub fn encode_text(
+        &self,
+        view: LeadershipView,
+        applied: u64,
+    ) -> Result<String, std::fmt::Error> {
         for role in ["leader", "follower", "candidate", "stopped"] {
-            self.role.get_or_create(&Role { role }).set(i64::from(role == view.role()));
+            self.role.get_or_create(&RoleLabels { role }).set(i64::from(role == view.role_name()));
         }
         self.term.set(view.term.cast_signed());
         self.leader.set(view.leader.unwrap_or(0).cast_signed());
         self.applied.set(applied.cast_signed());
-        if let Some(process) = process() {
+        if let Some(process) = read_process_usage() {
             self.cpu.set(process.cpu_s);
             self.memory.set(process.memory);
             self.threads.set(process.threads);
@@ -199,7 +215,7 @@ impl Metrics {
 }
 
 /// Resource usage of this process.
-struct Process {
+struct ProcessUsage {
     cpu_s: f64,
     memory: i64,
     threads: i64,
@@ -207,7 +223,7 @@ struct Process {
 }
 
 /// Reads /proc/self/stat and /proc/self/fd, see proc(5). `None` without /proc.
-fn process() -> Option<Process> {
+fn read_process_usage() -> Option<ProcessUsage> {
     let stat = std::fs::read_to_string("/proc/self/stat").ok()?;
     // Split after the process name, because it can contain spaces. The field after it is number 3.
     let fields: Vec<&str> = stat.rsplit_once(')')?.1.split_whitespace().collect();
@@ -216,7 +232,7 @@ fn process() -> Option<Process> {
     let pages = i64::from(field(24)?);
     let per_second = f64::from(u32::try_from(rustix::param::clock_ticks_per_second()).ok()?);
     let open_files = std::fs::read_dir("/proc/self/fd").ok()?.count();
-    Some(Process {
+    Some(ProcessUsage {
         cpu_s: ticks / per_second,
         memory: pages * i64::try_from(rustix::param::page_size()).ok()?,
         threads: i64::from(field(20)?),

@@ -10,48 +10,48 @@ use governor::{DefaultDirectRateLimiter, Quota, RateLimiter};
 use openraft::{BasicNode, Config, SnapshotPolicy};
 use tokio::sync::{broadcast, watch};
 
-use crate::flags::{ClusterFlags, NodeFlags, time};
-use crate::metrics::Metrics;
-use crate::raft::batch::Submitter;
-use crate::raft::leader::{View, watch_leader};
+use crate::flags::{ClusterFlags, NodeFlags, duration_from_millis};
+use crate::metrics::NodeMetrics;
+use crate::raft::batch::CommandSubmitter;
+use crate::raft::leader::{LeadershipView, watch_leader};
 use crate::raft::log::LogStore;
-use crate::raft::machine::{Event, Machine};
-use crate::raft::network::{ELECT, Peers, READ_INDEX};
+use crate::raft::machine::{PublishedEvent, StateMachine};
+use crate::raft::network::{ELECT_PATH, PeerNetwork, READ_INDEX_PATH};
 use crate::raft::{NodeId, Raft};
-use crate::secret::Secret;
-use crate::shape::{Gate, Server, Timer};
+use crate::secret::PeerSecret;
+use crate::shape::{PreciseTimer, SingleServerQueue, TrafficGate};
 
 /// Raft's heartbeat interval and its range of election timeouts, in milliseconds, without hops. A
 /// dead leader is replaced after the longest timeout (its lease) plus one election timeout: 1 to
 /// 1.2 s.
-const HEARTBEAT: u64 = 250;
-const ELECTION: (u64, u64) = (400, 600);
+const HEARTBEAT_INTERVAL_MS: u64 = 250;
+const ELECTION_TIMEOUT_RANGE_MS: (u64, u64) = (400, 600);
 /// How long a node waits until it has applied what the leader has committed. After that, it asks
 /// again or refuses the read.
-const NEWEST_WITHIN: Duration = Duration::from_secs(2);
+const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(2);
 /// A snapshot is made when a restart would have to replay more than this.
-const REPLAY_BYTES: usize = 64 << 20;
-const REPLAY_ENTRIES: u64 = 20_000;
+const MAX_REPLAY_BYTES: usize = 64 << 20;
+const MAX_REPLAY_ENTRIES: u64 = 20_000;
 /// Log entries before a snapshot that are kept for slow followers.
-const KEPT_ENTRIES: u64 = 32;
+const RETAINED_LOG_ENTRIES: u64 = 32;
 /// Idle connections to other nodes are closed after this time, before those nodes would close them.
-const IDLE: Duration = Duration::from_secs(10);
+const PEER_IDLE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A running node; clones are handles to the same one.
 #[derive(Debug, Clone)]
-pub struct Node(Arc<Parts>);
+pub struct ClusterNode(Arc<NodeInner>);
 
-impl std::ops::Deref for Node {
-    type Target = Parts;
+impl std::ops::Deref for ClusterNode {
+    type Target = NodeInner;
 
-    fn deref(&self) -> &Parts {
+    fn deref(&self) -> &NodeInner {
         &self.0
     }
 }
 
 /// The parts of a node.
 #[allow(missing_debug_implementations, reason = "openraft's handle has none")]
-pub struct Parts {
+pub struct NodeInner {
     /// Its number.
     pub id: NodeId,
     /// `n1`, `n2`, ...
@@ -65,46 +65,46 @@ pub struct Parts {
     /// Consensus.
     pub raft: Raft,
     /// The state that this node has applied.
-    pub machine: Machine,
+    pub machine: StateMachine,
     /// Submits writes to consensus.
-    pub submitter: Submitter,
+    pub submitter: CommandSubmitter,
     /// The stream of events that this node has applied.
-    pub events: broadcast::Sender<Event>,
+    pub events: broadcast::Sender<PublishedEvent>,
     /// This node's view of the leadership.
-    pub leader: watch::Receiver<View>,
+    pub leader: watch::Receiver<LeadershipView>,
     /// The connections to the other nodes.
-    pub peers: Peers,
+    pub peers: PeerNetwork,
     /// The secret that the nodes of the cluster share.
-    pub secret: Secret,
+    pub secret: PeerSecret,
     /// Counters and gauges.
-    pub metrics: Metrics,
+    pub metrics: NodeMetrics,
     /// Waits with sub-millisecond precision.
-    pub timer: Timer,
+    pub timer: PreciseTimer,
     /// The queue of the node's single server.
-    pub server: Server,
+    pub service_queue: SingleServerQueue,
     /// Service time of a read.
-    pub read: Duration,
+    pub read_service_time: Duration,
     /// Service time of a write.
-    pub write: Duration,
+    pub write_service_time: Duration,
     /// Half a client's round trip.
-    pub client_half: Duration,
+    pub client_one_way_delay: Duration,
     /// Time for a redirect.
-    pub redirect: Duration,
+    pub redirect_delay: Duration,
     /// Limit for data operations per second.
     pub data_limit: Option<DefaultDirectRateLimiter>,
     /// Limit for published events per second.
     pub event_limit: Option<DefaultDirectRateLimiter>,
     caught_up: AtomicBool,
-    handing_over: AtomicBool,
+    transferring_leadership: AtomicBool,
 }
 
-impl std::fmt::Debug for Parts {
+impl std::fmt::Debug for NodeInner {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Node").field("id", &self.id).finish_non_exhaustive()
     }
 }
 
-impl Node {
+impl ClusterNode {
     /// Opens the store and starts consensus.
     ///
     /// # Errors
@@ -115,47 +115,55 @@ impl Node {
         let folder = flags.data.join(&name);
         std::fs::create_dir_all(&folder)
             .with_context(|| format!("cannot make {}", folder.display()))?;
-        let secret = Secret::open(&flags.data)?;
+        let secret = PeerSecret::read_or_create(&flags.data)?;
         let log_path = folder.join("log.redb");
         let log = LogStore::open(&log_path)
             .with_context(|| format!("cannot open {}", log_path.display()))?;
-        let (machine, events) = Machine::open(&folder)?;
-        let timer = Timer::start()?;
+        let (machine, events) = StateMachine::open(&folder)?;
+        let timer = PreciseTimer::start()?;
         let addresses =
-            cluster.ids().map(|id| cluster.peer_address(id)).collect::<anyhow::Result<_>>()?;
-        let peers = Peers {
+            cluster.node_ids().map(|id| cluster.peer_address(id)).collect::<anyhow::Result<_>>()?;
+        let peers = PeerNetwork {
             client: reqwest::Client::builder()
                 .no_proxy()
                 .redirect(reqwest::redirect::Policy::none())
-                .default_headers(secret.headers())
+                .default_headers(secret.auth_headers())
                 .pool_max_idle_per_host(256)
-                .pool_idle_timeout(IDLE)
+                .pool_idle_timeout(PEER_IDLE_TIMEOUT)
                 .connect_timeout(Duration::from_millis(500))
                 .build()?,
-            hop: time(cluster.hop_ms),
+            hop_delay: duration_from_millis(cluster.hop_ms),
             timer: timer.clone(),
-            gate: Gate::default(),
-            quiet: Gate::default(),
+            pause_gate: TrafficGate::default(),
+            replication_gate: TrafficGate::default(),
             addresses,
         };
-        let raft =
-            Raft::new(flags.id, Arc::new(config(&cluster)?), peers.clone(), log, machine.clone())
-                .await?;
-        let metrics = Metrics::default();
+        let raft = Raft::new(
+            flags.id,
+            Arc::new(build_raft_config(&cluster)?),
+            peers.clone(),
+            log,
+            machine.clone(),
+        )
+        .await?;
+        let metrics = NodeMetrics::default();
         let leader = {
             let (peers, metrics) = (peers.clone(), metrics.clone());
             watch_leader(
                 &raft,
-                move |id| peers.address(id),
-                move |view| metrics.leader_changed(view),
+                move |id| peers.peer_address(id),
+                move |view| metrics.record_leader_change(view),
             )
         };
-        Ok(Self(Arc::new(Parts {
+        Ok(Self(Arc::new(NodeInner {
             id: flags.id,
             name_header: HeaderValue::try_from(&name)?,
             name,
             started: Instant::now(),
-            submitter: Submitter::start(raft.clone(), time(cluster.write_timeout_ms)),
+            submitter: CommandSubmitter::start(
+                raft.clone(),
+                duration_from_millis(cluster.write_timeout_ms),
+            ),
             raft,
             machine,
             events,
@@ -164,45 +172,48 @@ impl Node {
             secret,
             metrics,
             timer,
-            server: Server::default(),
-            read: time(cluster.read_ms),
-            write: time(cluster.write_ms),
-            client_half: cluster.client_half(flags.id),
-            redirect: time(cluster.redirect_ms),
-            data_limit: limit(cluster.rate),
-            event_limit: limit(cluster.event_rate),
+            service_queue: SingleServerQueue::default(),
+            read_service_time: duration_from_millis(cluster.read_ms),
+            write_service_time: duration_from_millis(cluster.write_ms),
+            client_one_way_delay: cluster.client_one_way_delay(flags.id),
+            redirect_delay: duration_from_millis(cluster.redirect_ms),
+            data_limit: build_rate_limiter(cluster.rate),
+            event_limit: build_rate_limiter(cluster.event_rate),
             caught_up: AtomicBool::new(false),
-            handing_over: AtomicBool::new(false),
+            transferring_leadership: AtomicBool::new(false),
             flags: cluster,
         })))
     }
 
     /// Initializes the cluster if this is its first node, and starts the node's background tasks.
-    pub async fn join(&self) -> anyhow::Result<()> {
+    pub async fn join_cluster(&self) -> anyhow::Result<()> {
         if self.id == 1 && !self.raft.is_initialized().await? {
-            let members: std::collections::BTreeMap<_, _> =
-                self.flags.ids().map(|id| (id, BasicNode::new(self.peers.address(id)))).collect();
+            let members: std::collections::BTreeMap<_, _> = self
+                .flags
+                .node_ids()
+                .map(|id| (id, BasicNode::new(self.peers.peer_address(id))))
+                .collect();
             self.raft.initialize(members).await.context("cannot found the cluster")?;
         }
         let node = self.clone();
-        tokio::spawn(async move { node.catch_up().await });
+        tokio::spawn(async move { node.catch_up_with_leader().await });
         let node = self.clone();
-        tokio::spawn(async move { node.take_snapshots().await });
+        tokio::spawn(async move { node.run_snapshot_loop().await });
         Ok(())
     }
 
     /// Whether this node leads, and is not transferring its leadership.
-    pub fn leads(&self) -> bool {
-        self.leader.borrow().leading && !self.hands_over()
+    pub fn is_active_leader(&self) -> bool {
+        self.leader.borrow().leading && !self.is_transferring_leadership()
     }
 
     /// Whether this node is transferring its leadership.
-    pub fn hands_over(&self) -> bool {
-        self.handing_over.load(Ordering::Acquire)
+    pub fn is_transferring_leadership(&self) -> bool {
+        self.transferring_leadership.load(Ordering::Acquire)
     }
 
     /// Why this node's consensus has stopped, if it has.
-    pub fn why_stopped(&self) -> Option<String> {
+    pub fn consensus_stop_reason(&self) -> Option<String> {
         self.leader.borrow().stopped.then(|| match &self.raft.metrics().borrow().running_state {
             Err(error) => error.to_string(),
             // A panic is not reported in the metrics.
@@ -216,11 +227,11 @@ impl Node {
     }
 
     /// Stops or resumes all traffic and Raft's timers, as SIGSTOP and SIGCONT would.
-    pub fn pause(&self, paused: bool) {
+    pub fn set_paused(&self, paused: bool) {
         self.raft.runtime_config().tick(!paused);
         self.raft.runtime_config().heartbeat(!paused);
         self.raft.runtime_config().elect(!paused);
-        self.peers.gate.close(paused);
+        self.peers.pause_gate.set_closed(paused);
     }
 
     /// Transfers the leadership. Returns when another node leads.
@@ -228,12 +239,12 @@ impl Node {
     /// openraft 0.9 has no leadership transfer (Ongaro's thesis, 3.10). So this node refuses new
     /// writes, and waits until all earlier ones are applied. Then it sends no entries until its
     /// lease at the followers is over, and asks the most up-to-date follower to start an election.
-    pub async fn hand_over(&self) {
-        let _undo = HandOver::begin(self);
+    pub async fn transfer_leadership(&self) {
+        let _undo = LeadershipTransferGuard::begin(self);
         let mut metrics = self.raft.metrics();
         // An error means that the node is stopping.
         let _ = metrics.wait_for(|m| m.last_applied.map(|id| id.index) == m.last_log_index).await;
-        self.peers.quiet.close(true);
+        self.peers.replication_gate.set_closed(true);
         tokio::time::sleep(Duration::from_millis(self.raft.config().election_timeout_max + 20))
             .await;
         let mut leader = self.leader.clone();
@@ -251,17 +262,17 @@ impl Node {
                 known.sort_unstable();
                 known
             };
-            let moved = async {
+            let transferred = async {
                 for (_, follower) in followers.into_iter().rev() {
-                    let url = format!("http://{}{}", self.peers.address(follower), ELECT);
-                    let asked = self
+                    let url = format!("http://{}{}", self.peers.peer_address(follower), ELECT_PATH);
+                    let sent = self
                         .peers
                         .client
                         .post(url)
                         .timeout(Duration::from_millis(500))
                         .send()
                         .await;
-                    if asked.is_ok() {
+                    if sent.is_ok() {
                         break;
                     }
                 }
@@ -273,23 +284,23 @@ impl Node {
                 .await
                 .is_ok()
             };
-            if moved.await {
+            if transferred.await {
                 return;
             }
         }
     }
 
     /// Repeats until this node has applied everything that the leader had committed.
-    async fn catch_up(&self) {
+    async fn catch_up_with_leader(&self) {
         let mut leader = self.leader.clone();
         loop {
             let Ok(view) =
-                leader.wait_for(|view| view.reachable().is_some()).await.map(|view| *view)
+                leader.wait_for(|view| view.reachable_leader().is_some()).await.map(|view| *view)
             else {
                 return;
             };
-            let Some(id) = view.reachable() else { continue };
-            if self.has_all_of(id).await {
+            let Some(id) = view.reachable_leader() else { continue };
+            if self.wait_for_leader_commits(id).await {
                 self.caught_up.store(true, Ordering::Release);
                 return;
             }
@@ -299,47 +310,47 @@ impl Node {
 
     /// Waits until this node has applied everything that the leader had committed at the time of
     /// the call. `false` if that takes longer than 2 s, or no leader answers.
-    pub async fn has_newest(&self) -> bool {
-        let leader = self.leader.borrow().reachable();
+    pub async fn wait_until_up_to_date(&self) -> bool {
+        let leader = self.leader.borrow().reachable_leader();
         match leader {
-            Some(leader) => self.has_all_of(leader).await,
+            Some(leader) => self.wait_for_leader_commits(leader).await,
             None => false,
         }
     }
 
-    async fn has_all_of(&self, leader: NodeId) -> bool {
-        let come = async {
-            let index = self.read_index(leader).await?;
+    async fn wait_for_leader_commits(&self, leader: NodeId) -> bool {
+        let applied = async {
+            let index = self.fetch_read_index(leader).await?;
             self.raft.wait(None).applied_index_at_least(Some(index), "newest").await.ok()
         };
-        matches!(tokio::time::timeout(NEWEST_WITHIN, come).await, Ok(Some(_)))
+        matches!(tokio::time::timeout(CATCH_UP_TIMEOUT, applied).await, Ok(Some(_)))
     }
 
-    async fn read_index(&self, leader: NodeId) -> Option<u64> {
+    async fn fetch_read_index(&self, leader: NodeId) -> Option<u64> {
         if leader == self.id {
             // openraft lets a restarted leader continue in its term. It then only knows that the
             // entries up to the first one of that term are committed. The whole log may be, so wait
             // for all of it.
-            let unsure = if self.is_caught_up() {
+            let possibly_committed = if self.is_caught_up() {
                 None
             } else {
                 self.raft.metrics().borrow().last_log_index
             };
             let (read, _) = self.raft.get_read_log_id().await.ok()?;
-            return Some(read.map_or(0, |id| id.index).max(unsure.unwrap_or(0)));
+            return Some(read.map_or(0, |id| id.index).max(possibly_committed.unwrap_or(0)));
         }
-        let url = format!("http://{}{}", self.peers.address(leader), READ_INDEX);
-        let answer =
+        let url = format!("http://{}{}", self.peers.peer_address(leader), READ_INDEX_PATH);
+        let response =
             self.peers.client.get(url).timeout(Duration::from_secs(2)).send().await.ok()?;
-        answer.error_for_status().ok()?.text().await.ok()?.parse().ok()
+        response.error_for_status().ok()?.text().await.ok()?.parse().ok()
     }
 
-    async fn take_snapshots(&self) {
-        let mut beat = tokio::time::interval(Duration::from_secs(1));
+    async fn run_snapshot_loop(&self) {
+        let mut ticker = tokio::time::interval(Duration::from_secs(1));
         loop {
-            beat.tick().await;
-            let unsaved = self.machine.unsaved();
-            let due = unsaved.bytes > REPLAY_BYTES || unsaved.entries > REPLAY_ENTRIES;
+            ticker.tick().await;
+            let unsaved = self.machine.replay_backlog();
+            let due = unsaved.bytes > MAX_REPLAY_BYTES || unsaved.entries > MAX_REPLAY_ENTRIES;
             if due && self.raft.trigger().snapshot().await.is_err() {
                 return;
             }
@@ -348,23 +359,23 @@ impl Node {
 }
 
 /// A leadership transfer in progress. Dropping it resumes normal operation.
-struct HandOver<'a>(&'a Node);
+struct LeadershipTransferGuard<'a>(&'a ClusterNode);
 
-impl<'a> HandOver<'a> {
-    fn begin(node: &'a Node) -> Self {
-        node.handing_over.store(true, Ordering::Release);
+impl<'a> LeadershipTransferGuard<'a> {
+    fn begin(node: &'a ClusterNode) -> Self {
+        node.transferring_leadership.store(true, Ordering::Release);
         Self(node)
     }
 }
 
-impl Drop for HandOver<'_> {
+impl Drop for LeadershipTransferGuard<'_> {
     fn drop(&mut self) {
-        self.0.peers.quiet.close(false);
-        self.0.handing_over.store(false, Ordering::Release);
+        self.0.peers.replication_gate.set_closed(false);
+        self.0.transferring_leadership.store(false, Ordering::Release);
     }
 }
 
-fn config(cluster: &ClusterFlags) -> anyhow::Result<Config> {
+fn build_raft_config(cluster: &ClusterFlags) -> anyhow::Result<Config> {
     // A message and its response take two hops. The timeouts grow by twice that.
     #[allow(
         clippy::cast_possible_truncation,
@@ -374,17 +385,17 @@ fn config(cluster: &ClusterFlags) -> anyhow::Result<Config> {
     let hops = (4.0 * cluster.hop_ms).ceil() as u64;
     let config = Config {
         cluster_name: "fwit".to_owned(),
-        heartbeat_interval: HEARTBEAT + hops,
-        election_timeout_min: ELECTION.0 + 2 * hops,
-        election_timeout_max: ELECTION.1 + 2 * hops,
+        heartbeat_interval: HEARTBEAT_INTERVAL_MS + hops,
+        election_timeout_min: ELECTION_TIMEOUT_RANGE_MS.0 + 2 * hops,
+        election_timeout_max: ELECTION_TIMEOUT_RANGE_MS.1 + 2 * hops,
         install_snapshot_timeout: 2000 + hops,
         snapshot_policy: SnapshotPolicy::Never,
-        max_in_snapshot_log_to_keep: KEPT_ENTRIES,
+        max_in_snapshot_log_to_keep: RETAINED_LOG_ENTRIES,
         ..Config::default()
     };
     config.validate().context("the timing of Raft")
 }
 
-fn limit(per_second: u32) -> Option<DefaultDirectRateLimiter> {
+fn build_rate_limiter(per_second: u32) -> Option<DefaultDirectRateLimiter> {
     std::num::NonZeroU32::new(per_second).map(|rate| RateLimiter::direct(Quota::per_second(rate)))
 }

@@ -16,7 +16,7 @@ use crate::listen;
 
 /// Headers of every answer, the same as in Trunk.toml. With isolation (the Cross-Origin headers),
 /// the page's clock has a resolution of 5 µs instead of 100 µs.
-const HEADERS: [(&str, &str); 5] = [
+const PAGE_HEADERS: [(&str, &str); 5] = [
     ("Cache-Control", "no-cache"),
     ("Timing-Allow-Origin", "*"),
     ("Cross-Origin-Opener-Policy", "same-origin"),
@@ -29,37 +29,41 @@ const HEADERS: [(&str, &str); 5] = [
 ///
 /// # Errors
 /// When the folder has no page, or the port is in use.
-pub async fn run(flags: PageFlags) -> anyhow::Result<()> {
-    let stopped = listen::stopped(flags.exit_on_stdin_eof)?;
-    let origin = serve(around(files(&flags.folder)?), flags.port).await?;
+pub async fn run_page_server(flags: PageFlags) -> anyhow::Result<()> {
+    let stopped = listen::shutdown_signal(flags.exit_on_stdin_eof)?;
+    let origin = serve_on_loopback(
+        with_page_headers_and_null_route(static_file_router(&flags.folder)?),
+        flags.port,
+    )
+    .await?;
     println!("page: {origin}");
     stopped.await;
     Ok(())
 }
 
 /// Serves on loopback for as long as the process runs. Returns the origin, with the chosen port.
-pub async fn serve(router: Router, port: u16) -> anyhow::Result<String> {
-    serve_on(listen::both(port).await?, &router)
+pub async fn serve_on_loopback(router: Router, port: u16) -> anyhow::Result<String> {
+    spawn_servers(listen::bind_loopback_v4_and_v6(port).await?, &router)
 }
 
 /// Like [`serve`], but on one address of this machine.
 ///
 /// # Errors
 /// When the port is in use, or the machine has no such address.
-pub async fn serve_at(router: Router, address: SocketAddr) -> anyhow::Result<String> {
-    serve_on(vec![listen::open(address).await?], &router)
+pub async fn serve_on_address(router: Router, address: SocketAddr) -> anyhow::Result<String> {
+    spawn_servers(vec![listen::bind_address(address).await?], &router)
 }
 
-fn serve_on(listeners: Vec<TcpListener>, router: &Router) -> anyhow::Result<String> {
+fn spawn_servers(listeners: Vec<TcpListener>, router: &Router) -> anyhow::Result<String> {
     let address = listeners.first().map(TcpListener::local_addr).transpose()?;
     for listener in listeners {
-        tokio::spawn(listen::serve(listener, router.clone()));
+        tokio::spawn(listen::serve_http(listener, router.clone()));
     }
     address.map(|address| format!("http://{address}")).context("no address to listen on")
 }
 
 /// The files of a folder with a built page.
-pub fn files(folder: &Path) -> anyhow::Result<Router> {
+pub fn static_file_router(folder: &Path) -> anyhow::Result<Router> {
     anyhow::ensure!(
         folder.join("index.html").is_file(),
         "{} has no index.html: build the page first (`trunk build --release`)",
@@ -70,13 +74,15 @@ pub fn files(folder: &Path) -> anyhow::Result<Router> {
 
 /// Adds the headers that the page needs, and `/null`, a small response with which the page
 /// calibrates itself.
-pub fn around(files: Router) -> Router {
+pub fn with_page_headers_and_null_route(files: Router) -> Router {
     let null = async || "null\n";
-    files.route("/null", get(null).post(null)).layer(axum::middleware::map_response(with_headers))
+    files
+        .route("/null", get(null).post(null))
+        .layer(axum::middleware::map_response(add_page_headers))
 }
 
-async fn with_headers(mut response: Response) -> Response {
-    for (name, value) in HEADERS {
+async fn add_page_headers(mut response: Response) -> Response {
+    for (name, value) in PAGE_HEADERS {
         // Never fails, because all names are plain ASCII.
         if let Ok(name) = HeaderName::try_from(name) {
             response.headers_mut().insert(name, HeaderValue::from_static(value));
@@ -90,11 +96,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_headers_are_those_of_trunk() {
+    fn page_headers_match_trunk_config() {
         let settings = include_str!("../../Trunk.toml");
         let (_, headers) = settings.split_once("[serve.headers]\n").unwrap();
         let lines: Vec<&str> = headers.lines().take_while(|line| line.starts_with('"')).collect();
-        let ours = HEADERS.map(|(name, value)| format!("\"{name}\" = \"{value}\""));
+        let ours = PAGE_HEADERS.map(|(name, value)| format!("\"{name}\" = \"{value}\""));
         assert_eq!(lines, ours);
     }
 }

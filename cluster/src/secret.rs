@@ -12,25 +12,26 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue};
 use subtle::ConstantTimeEq;
 
 /// The header with the secret.
-const HEADER: HeaderName = HeaderName::from_static("x-fwit-peer-secret");
+const SECRET_HEADER: HeaderName = HeaderName::from_static("x-fwit-peer-secret");
 /// The file with the secret, in the data folder that all nodes of a cluster share.
-const FILE: &str = "peer-secret";
-const BYTES: usize = 32;
+const SECRET_FILE_NAME: &str = "peer-secret";
+const SECRET_BYTES: usize = 32;
 
 /// The secret of a cluster.
 #[derive(Debug, Clone)]
-pub struct Secret(HeaderValue);
+pub struct PeerSecret(HeaderValue);
 
-impl Secret {
+impl PeerSecret {
     /// Reads the secret of the cluster whose data is in `folder`. The first node creates it.
     ///
     /// # Errors
     /// When the folder can't be read or written, or the file does not contain a secret.
-    pub fn open(folder: &Path) -> anyhow::Result<Self> {
-        let path = folder.join(FILE);
+    pub fn read_or_create(folder: &Path) -> anyhow::Result<Self> {
+        let path = folder.join(SECRET_FILE_NAME);
         let text = match std::fs::read_to_string(&path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                make(folder, &path).with_context(|| format!("cannot make {}", path.display()))?;
+                create_secret_file(folder, &path)
+                    .with_context(|| format!("cannot make {}", path.display()))?;
                 std::fs::read_to_string(&path)
             }
             read => read,
@@ -38,7 +39,7 @@ impl Secret {
         let text = text.with_context(|| format!("cannot read {}", path.display()))?;
         let text = text.trim_end();
         anyhow::ensure!(
-            text.len() == 2 * BYTES && text.bytes().all(|byte| byte.is_ascii_hexdigit()),
+            text.len() == 2 * SECRET_BYTES && text.bytes().all(|byte| byte.is_ascii_hexdigit()),
             "{} holds no secret; stop all nodes, remove it, and start them again",
             path.display()
         );
@@ -48,36 +49,36 @@ impl Secret {
     }
 
     /// The headers that a node sends with each request to a peer port.
-    pub fn headers(&self) -> HeaderMap {
-        HeaderMap::from_iter([(HEADER, self.0.clone())])
+    pub fn auth_headers(&self) -> HeaderMap {
+        HeaderMap::from_iter([(SECRET_HEADER, self.0.clone())])
     }
 
     /// Whether a request with these headers comes from a node of this cluster.
-    pub fn is_in(&self, headers: &HeaderMap) -> bool {
-        let Some(given) = headers.get(HEADER) else { return false };
-        let known = same(given.as_bytes(), self.0.as_bytes());
-        if !known {
+    pub fn matches_headers(&self, headers: &HeaderMap) -> bool {
+        let Some(provided) = headers.get(SECRET_HEADER) else { return false };
+        let is_match = constant_time_eq(provided.as_bytes(), self.0.as_bytes());
+        if !is_match {
             // Pages can't send the header, so this is another node. Log it only once, because nodes
             // send several requests per second.
             static WARNED: Once = Once::new();
             WARNED.call_once(|| {
                 tracing::error!(
-                    "a node with another {FILE} calls; give all nodes of a cluster the same --data"
+                    "a node with another {SECRET_FILE_NAME} calls; give all nodes of a cluster the same --data"
                 );
             });
         }
-        known
+        is_match
     }
 }
 
 /// Compares two secrets in constant time.
-pub fn same(secret: &[u8], other: &[u8]) -> bool {
+pub fn constant_time_eq(secret: &[u8], other: &[u8]) -> bool {
     secret.ct_eq(other).into()
 }
 
 /// Writes a secret to a temporary file and then renames it, unless another node was faster.
-fn make(folder: &Path, path: &Path) -> io::Result<()> {
-    let mut bytes = [0; BYTES];
+fn create_secret_file(folder: &Path, path: &Path) -> io::Result<()> {
+    let mut bytes = [0; SECRET_BYTES];
     getrandom::fill(&mut bytes)?;
     let text: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
     // `tempfile` creates files that only the owner can read.
@@ -97,38 +98,43 @@ mod tests {
     use super::*;
 
     #[test]
-    fn whoever_comes_first_makes_it_and_all_have_the_same() {
+    fn concurrent_nodes_get_the_same_secret() {
         let folder = tempfile::tempdir().unwrap();
-        let open = || Secret::open(folder.path()).unwrap();
-        let secrets: Vec<Secret> = std::thread::scope(|scope| {
+        let open = || PeerSecret::read_or_create(folder.path()).unwrap();
+        let secrets: Vec<PeerSecret> = std::thread::scope(|scope| {
             let threads: Vec<_> = (0..8).map(|_| scope.spawn(open)).collect();
             threads.into_iter().map(|thread| thread.join().unwrap()).collect()
         });
-        assert!(secrets.iter().all(|secret| secret.is_in(&open().headers())));
+        assert!(secrets.iter().all(|secret| secret.matches_headers(&open().auth_headers())));
         let names: Vec<_> = std::fs::read_dir(folder.path()).unwrap().collect();
         assert_eq!(names.len(), 1, "nothing else is left: {names:?}");
-        let mode = std::fs::metadata(folder.path().join(FILE)).unwrap().permissions().mode();
+        let mode =
+            std::fs::metadata(folder.path().join(SECRET_FILE_NAME)).unwrap().permissions().mode();
         assert_eq!(mode & 0o777, 0o600);
         assert!(!format!("{:?}", secrets[0]).contains(secrets[0].0.to_str().unwrap()));
     }
 
     #[test]
-    fn another_secret_does_not_fit() {
+    fn rejects_a_different_secret() {
         let folders = [tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap()];
-        let [secret, other] = folders.each_ref().map(|folder| Secret::open(folder.path()).unwrap());
-        assert!(!secret.is_in(&other.headers()));
-        assert!(!secret.is_in(&HeaderMap::new()));
+        let [secret, other] =
+            folders.each_ref().map(|folder| PeerSecret::read_or_create(folder.path()).unwrap());
+        assert!(!secret.matches_headers(&other.auth_headers()));
+        assert!(!secret.matches_headers(&HeaderMap::new()));
         let part = HeaderValue::try_from(&secret.0.to_str().unwrap()[1..]).unwrap();
-        assert!(!secret.is_in(&HeaderMap::from_iter([(HEADER, part)])));
+        assert!(!secret.matches_headers(&HeaderMap::from_iter([(SECRET_HEADER, part)])));
     }
 
     #[test]
-    fn a_file_that_holds_no_secret_is_named() {
+    fn invalid_secret_file_is_named_in_the_error() {
         let folder = tempfile::tempdir().unwrap();
-        for text in ["", "\n", "short", &"g".repeat(2 * BYTES)] {
-            std::fs::write(folder.path().join(FILE), text).unwrap();
-            let error = Secret::open(folder.path()).unwrap_err().to_string();
-            assert!(error.contains(FILE) && error.contains("remove it"), "{text:?}: {error}");
+        for text in ["", "\n", "short", &"g".repeat(2 * SECRET_BYTES)] {
+            std::fs::write(folder.path().join(SECRET_FILE_NAME), text).unwrap();
+            let error = PeerSecret::read_or_create(folder.path()).unwrap_err().to_string();
+            assert!(
+                error.contains(SECRET_FILE_NAME) && error.contains("remove it"),
+                "{text:?}: {error}"
+            );
         }
     }
 }

@@ -3,29 +3,29 @@
 use std::time::Duration;
 
 use crate::flags::NodeFlags;
-use crate::node::Node;
+use crate::node::ClusterNode;
 use crate::{http, listen};
 
 /// Runs a node until a signal, or the end of standard input, stops it.
 ///
 /// # Errors
 /// When a port is in use, the data folder cannot be used, or consensus does not start.
-pub async fn run(flags: Box<NodeFlags>) -> anyhow::Result<()> {
-    flags.cluster.check()?;
+pub async fn run_node(flags: Box<NodeFlags>) -> anyhow::Result<()> {
+    flags.cluster.validate()?;
     let nodes = flags.cluster.nodes;
     anyhow::ensure!(
-        flags.cluster.ids().contains(&flags.id),
+        flags.cluster.node_ids().contains(&flags.id),
         "--id {} is not one of {nodes} nodes",
         flags.id
     );
-    let stopped = listen::stopped(flags.exit_on_stdin_eof)?;
-    let peers = listen::open(flags.cluster.peer_address(flags.id)?).await?;
-    let public = listen::both(flags.cluster.public_port(flags.id)).await?;
-    let node = Node::start(&flags).await?;
-    tokio::spawn(listen::serve(peers, http::peers(&node)));
-    node.join().await?;
+    let stopped = listen::shutdown_signal(flags.exit_on_stdin_eof)?;
+    let peers = listen::bind_address(flags.cluster.peer_address(flags.id)?).await?;
+    let public = listen::bind_loopback_v4_and_v6(flags.cluster.public_port(flags.id)).await?;
+    let node = ClusterNode::start(&flags).await?;
+    tokio::spawn(listen::serve_http(peers, http::peer_router(&node)));
+    node.join_cluster().await?;
     for listener in public {
-        tokio::spawn(listen::serve(listener, http::public(&node)));
+        tokio::spawn(listen::serve_http(listener, http::public_router(&node)));
     }
     stopped.await;
     // All acknowledged writes are on disk, so it does no harm if the shutdown does not finish.

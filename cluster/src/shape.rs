@@ -13,30 +13,30 @@ use tokio::sync::{oneshot, watch};
 
 /// The kernel wakes a sleeping thread about 50 µs late, so the thread busy-waits for this long
 /// before a deadline.
-const SPIN: Duration = Duration::from_micros(60);
+const BUSY_WAIT_DURATION: Duration = Duration::from_micros(60);
 
-type Waiting = BinaryHeap<Reverse<Wait>>;
+type WaiterHeap = BinaryHeap<Reverse<TimerWaiter>>;
 
 #[derive(Debug)]
-struct Wait {
+struct TimerWaiter {
     due: Instant,
     /// Keeps the order of arrival among equal deadlines.
     ticket: u64,
     wake: oneshot::Sender<()>,
 }
 
-impl PartialEq for Wait {
+impl PartialEq for TimerWaiter {
     fn eq(&self, other: &Self) -> bool {
         (self.due, self.ticket) == (other.due, other.ticket)
     }
 }
-impl Eq for Wait {}
-impl PartialOrd for Wait {
+impl Eq for TimerWaiter {}
+impl PartialOrd for TimerWaiter {
     fn partial_cmp(&self, other: &Self) -> Option<std::cmp::Ordering> {
         Some(self.cmp(other))
     }
 }
-impl Ord for Wait {
+impl Ord for TimerWaiter {
     fn cmp(&self, other: &Self) -> std::cmp::Ordering {
         (self.due, self.ticket).cmp(&(other.due, other.ticket))
     }
@@ -44,38 +44,38 @@ impl Ord for Wait {
 
 /// Waits with sub-millisecond precision. Clones share the thread, which ends with the last one.
 #[derive(Debug, Clone)]
-pub struct Timer {
-    shared: Arc<Shared>,
+pub struct PreciseTimer {
+    shared: Arc<TimerState>,
 }
 
 #[derive(Debug, Default)]
-struct Shared {
-    waiting: Mutex<(u64, Waiting)>,
+struct TimerState {
+    waiting: Mutex<(u64, WaiterHeap)>,
     changed: Condvar,
 }
 
-impl Timer {
+impl PreciseTimer {
     /// Starts the timer's thread.
     pub fn start() -> std::io::Result<Self> {
-        let shared = Arc::new(Shared::default());
+        let shared = Arc::new(TimerState::default());
         let weak = Arc::downgrade(&shared);
         std::thread::Builder::new().name("timer".to_owned()).spawn(move || {
             while let Some(shared) = weak.upgrade() {
-                shared.turn();
+                shared.wake_due_waiters_and_sleep();
             }
         })?;
         Ok(Self { shared })
     }
 
     /// Waits `time`; zero does not wait at all.
-    pub async fn wait(&self, time: Duration) {
+    pub async fn sleep(&self, time: Duration) {
         if !time.is_zero() {
-            self.wait_until(Instant::now() + time).await;
+            self.sleep_until(Instant::now() + time).await;
         }
     }
 
     /// Waits until `due`.
-    pub async fn wait_until(&self, due: Instant) {
+    pub async fn sleep_until(&self, due: Instant) {
         if due <= Instant::now() {
             return;
         }
@@ -84,7 +84,7 @@ impl Timer {
             let mut waiting = self.shared.waiting.lock().unwrap_or_else(PoisonError::into_inner);
             waiting.0 += 1;
             let ticket = waiting.0;
-            waiting.1.push(Reverse(Wait { due, ticket, wake }));
+            waiting.1.push(Reverse(TimerWaiter { due, ticket, wake }));
         }
         self.shared.changed.notify_one();
         // The thread lives as long as `self.shared`, so it always answers.
@@ -92,10 +92,10 @@ impl Timer {
     }
 }
 
-impl Shared {
+impl TimerState {
     /// Wakes all that are due. Then sleeps until the next deadline or a new wait, at most half a
     /// second.
-    fn turn(&self) {
+    fn wake_due_waiters_and_sleep(&self) {
         let mut waiting = self.waiting.lock().unwrap_or_else(PoisonError::into_inner);
         let now = Instant::now();
         while waiting.1.peek().is_some_and(|Reverse(wait)| wait.due <= now) {
@@ -106,12 +106,13 @@ impl Shared {
         }
         let next = waiting.1.peek().map(|Reverse(wait)| wait.due.saturating_duration_since(now));
         match next {
-            Some(left) if left <= SPIN => {
+            Some(remaining) if remaining <= BUSY_WAIT_DURATION => {
                 drop(waiting);
                 std::hint::spin_loop();
             }
-            left => {
-                let sleep = left.map_or(Duration::from_millis(500), |left| left - SPIN);
+            remaining => {
+                let sleep = remaining
+                    .map_or(Duration::from_millis(500), |remaining| remaining - BUSY_WAIT_DURATION);
                 drop(self.changed.wait_timeout(waiting, sleep));
             }
         }
@@ -124,18 +125,18 @@ impl Shared {
 /// `max(now, free) + service`, so errors don't add up from one request to the next. The turn of a
 /// client that disconnects stays occupied, as on a server that does not notice.
 #[derive(Debug, Default)]
-pub struct Server {
-    free: Mutex<Option<Instant>>,
+pub struct SingleServerQueue {
+    free_at: Mutex<Option<Instant>>,
 }
 
-impl Server {
+impl SingleServerQueue {
     /// Adds a request to the queue, and returns when its service ends. `None` for a service time of
     /// zero.
-    pub fn turn(&self, now: Instant, service: Duration) -> Option<Instant> {
+    pub fn enqueue(&self, now: Instant, service: Duration) -> Option<Instant> {
         if service.is_zero() {
             return None;
         }
-        let mut free = self.free.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut free = self.free_at.lock().unwrap_or_else(PoisonError::into_inner);
         let departs = free.map_or(now, |free| free.max(now)) + service;
         *free = Some(departs);
         Some(departs)
@@ -144,19 +145,19 @@ impl Server {
 
 /// Holds traffic while it is closed. Clones share the state.
 #[derive(Debug, Clone)]
-pub struct Gate {
+pub struct TrafficGate {
     closed: watch::Sender<bool>,
 }
 
-impl Default for Gate {
+impl Default for TrafficGate {
     fn default() -> Self {
         Self { closed: watch::Sender::new(false) }
     }
 }
 
-impl Gate {
+impl TrafficGate {
     /// Closes or opens the gate.
-    pub fn close(&self, closed: bool) {
+    pub fn set_closed(&self, closed: bool) {
         self.closed.send_replace(closed);
     }
 
@@ -166,7 +167,7 @@ impl Gate {
     }
 
     /// Waits until the gate is open.
-    pub async fn open(&self) {
+    pub async fn wait_until_open(&self) {
         if self.is_closed() {
             // The sender is in `self`, so this returns only when the gate opens.
             let _ = self.closed.subscribe().wait_for(|closed| !closed).await;
@@ -180,27 +181,27 @@ mod tests {
 
     #[test]
     fn the_server_serves_one_at_a_time_in_order() {
-        let server = Server::default();
+        let server = SingleServerQueue::default();
         let (now, service) = (Instant::now(), Duration::from_millis(5));
-        let departures: Vec<_> = (1..=3).map(|_| server.turn(now, service)).collect();
+        let departures: Vec<_> = (1..=3).map(|_| server.enqueue(now, service)).collect();
         assert_eq!(departures, (1..=3).map(|n| Some(now + service * n)).collect::<Vec<_>>());
         let later = now + Duration::from_secs(1);
         assert_eq!(
-            server.turn(later, service),
+            server.enqueue(later, service),
             Some(later + service),
             "an idle server starts at once"
         );
-        assert_eq!(server.turn(later, Duration::ZERO), None);
+        assert_eq!(server.enqueue(later, Duration::ZERO), None);
     }
 
     #[tokio::test]
     async fn the_timer_does_not_wake_early() {
-        let timer = Timer::start().unwrap();
+        let timer = PreciseTimer::start().unwrap();
         let start = Instant::now();
         let wait = |ms| {
             let timer = timer.clone();
             async move {
-                timer.wait(Duration::from_millis(ms)).await;
+                timer.sleep(Duration::from_millis(ms)).await;
                 (ms, Instant::now())
             }
         };
@@ -210,17 +211,17 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_gate_holds_until_it_opens() {
-        let gate = Gate::default();
-        gate.open().await;
-        gate.close(true);
-        let held = tokio::spawn({
+    async fn gate_blocks_until_it_opens() {
+        let gate = TrafficGate::default();
+        gate.wait_until_open().await;
+        gate.set_closed(true);
+        let blocked = tokio::spawn({
             let gate = gate.clone();
-            async move { gate.open().await }
+            async move { gate.wait_until_open().await }
         });
         tokio::task::yield_now().await;
-        assert!(!held.is_finished());
-        gate.close(false);
-        held.await.unwrap();
+        assert!(!blocked.is_finished());
+        gate.set_closed(false);
+        blocked.await.unwrap();
     }
 }

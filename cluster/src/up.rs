@@ -12,19 +12,19 @@ use std::time::Duration;
 use anyhow::Context;
 use tokio::process::{Child, ChildStdin, Command};
 
-use crate::control::{self, Ping};
+use crate::control::{self, PingResponse};
 use crate::flags::{API_KEY_ENV, ClusterFlags, UpFlags};
-use crate::listen::{stopped, taken};
+use crate::listen::{port_in_use_message, shutdown_signal};
 use crate::raft::NodeId;
 
 /// How long the nodes may take to find a leader.
-const START: Duration = Duration::from_secs(30);
+const STARTUP_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long they may take to stop before they are killed.
-const STOP: Duration = Duration::from_secs(5);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A node that is ready.
 #[derive(Clone, Debug)]
-pub struct Started {
+pub struct StartedNode {
     /// `n1`.
     pub name: String,
     /// Its address for clients.
@@ -40,13 +40,13 @@ pub struct Started {
 ///
 /// # Errors
 /// When a port is in use, a node does not start, the data folder can't be used, or `ready` fails.
-pub async fn run(
+pub async fn run_cluster(
     flags: Box<UpFlags>,
-    ready: impl FnOnce(&[Started]) -> anyhow::Result<()>,
+    ready: impl FnOnce(&[StartedNode]) -> anyhow::Result<()>,
 ) -> anyhow::Result<()> {
-    flags.cluster.check()?;
-    ports_free(&flags.cluster)?;
-    let stop = stopped(flags.exit_on_stdin_eof)?;
+    flags.cluster.validate()?;
+    ensure_ports_free(&flags.cluster)?;
+    let stop = shutdown_signal(flags.exit_on_stdin_eof)?;
     tokio::pin!(stop);
     let temporary = match flags.data {
         None => Some(tempfile::Builder::new().prefix("fwit-cluster-").tempdir()?),
@@ -58,53 +58,59 @@ pub async fn run(
         (None, None) => anyhow::bail!("no data folder"),
     };
     let (mut nodes, mut pipes) = (Vec::new(), Vec::new());
-    for id in flags.cluster.ids() {
-        let mut child = start(&flags.cluster, id, data)?;
+    for id in flags.cluster.node_ids() {
+        let mut child = spawn_node_process(&flags.cluster, id, data)?;
         // Kept separately, because waiting for a child closes its standard input.
         pipes.push(child.stdin.take());
         nodes.push((id, child));
     }
     let started = tokio::select! {
-        started = led(&flags.cluster, &mut nodes) => started.map(Some),
+        started = wait_for_leader(&flags.cluster, &mut nodes) => started.map(Some),
         () = &mut stop => Ok(None),
     };
     let result = match started {
         Ok(Some(pings)) => {
-            let started = |((id, child), ping): (&(NodeId, Child), &Ping)| Started {
+            let started = |((id, child), ping): (&(NodeId, Child), &PingResponse)| StartedNode {
                 name: format!("n{id}"),
-                url: flags.cluster.url(*id),
+                url: flags.cluster.public_url(*id),
                 role: ping.role.clone(),
                 pid: child.id().unwrap_or(0),
             };
-            let all: Vec<Started> = nodes.iter().zip(&pings).map(started).collect();
+            let all: Vec<StartedNode> = nodes.iter().zip(&pings).map(started).collect();
             ready(&all)?;
             tokio::select! {
-                () = watch_ends(&flags, data, &mut nodes, &mut pipes) => Ok(()),
+                () = supervise_nodes(&flags, data, &mut nodes, &mut pipes) => Ok(()),
                 () = &mut stop => Ok(()),
             }
         }
         Ok(None) => Ok(()),
         Err(error) => Err(error),
     };
-    stop_all(nodes, pipes).await;
+    stop_all_nodes(nodes, pipes).await;
     result
 }
 
 /// Checks before the start that all ports are free.
-fn ports_free(cluster: &ClusterFlags) -> anyhow::Result<()> {
-    for id in cluster.ids() {
+fn ensure_ports_free(cluster: &ClusterFlags) -> anyhow::Result<()> {
+    for id in cluster.node_ids() {
         let public = cluster.public_port(id);
         for port in [public, cluster.peer_address(id)?.port()] {
-            anyhow::ensure!(TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok(), taken(port));
+            anyhow::ensure!(
+                TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok(),
+                port_in_use_message(port)
+            );
         }
         if let Err(error) = TcpListener::bind((Ipv6Addr::LOCALHOST, public)) {
-            anyhow::ensure!(error.kind() != std::io::ErrorKind::AddrInUse, taken(public));
+            anyhow::ensure!(
+                error.kind() != std::io::ErrorKind::AddrInUse,
+                port_in_use_message(public)
+            );
         }
     }
     Ok(())
 }
 
-fn start(cluster: &ClusterFlags, id: NodeId, data: &Path) -> anyhow::Result<Child> {
+fn spawn_node_process(cluster: &ClusterFlags, id: NodeId, data: &Path) -> anyhow::Result<Child> {
     let mut command = Command::new(std::env::current_exe()?);
     command
         .arg("node")
@@ -121,29 +127,32 @@ fn start(cluster: &ClusterFlags, id: NodeId, data: &Path) -> anyhow::Result<Chil
 }
 
 /// Waits until all nodes agree on a leader, and have caught up with it.
-async fn led(cluster: &ClusterFlags, nodes: &mut [(NodeId, Child)]) -> anyhow::Result<Vec<Ping>> {
-    let client = control::client()?;
-    let until = tokio::time::Instant::now() + START;
+async fn wait_for_leader(
+    cluster: &ClusterFlags,
+    nodes: &mut [(NodeId, Child)],
+) -> anyhow::Result<Vec<PingResponse>> {
+    let client = control::build_http_client()?;
+    let deadline = tokio::time::Instant::now() + STARTUP_TIMEOUT;
     loop {
         for (id, child) in nodes.iter_mut() {
             if let Some(status) = child.try_wait()? {
                 anyhow::bail!("n{id} stopped while starting ({status})");
             }
         }
-        let asked = cluster
-            .ids()
-            .map(|id| control::ping(&client, cluster.url(id), cluster.api_key.as_deref()));
+        let ping_requests = cluster.node_ids().map(|id| {
+            control::ping_node(&client, cluster.public_url(id), cluster.api_key.as_deref())
+        });
         let pings: Vec<_> =
-            futures_util::future::join_all(asked).await.into_iter().flatten().collect();
+            futures_util::future::join_all(ping_requests).await.into_iter().flatten().collect();
         let first = pings.first().map(|ping| ping.leader_url.clone()).unwrap_or_default();
         let agreed = pings.iter().all(|ping| ping.caught_up && ping.leader_url == first);
         if pings.len() == nodes.len() && agreed && !first.is_empty() {
             return Ok(pings);
         }
         anyhow::ensure!(
-            tokio::time::Instant::now() < until,
+            tokio::time::Instant::now() < deadline,
             "the nodes found no leader within {} s ({} of {} answer)",
-            START.as_secs(),
+            STARTUP_TIMEOUT.as_secs(),
             pings.len(),
             nodes.len()
         );
@@ -152,7 +161,7 @@ async fn led(cluster: &ClusterFlags, nodes: &mut [(NodeId, Child)]) -> anyhow::R
 }
 
 /// Prints the nodes: `pid: n1 123`, then `node: n1 URL ROLE`, then `ready`.
-pub fn announce(nodes: &[Started]) -> anyhow::Result<()> {
+pub fn print_started_nodes(nodes: &[StartedNode]) -> anyhow::Result<()> {
     let mut out = std::io::stdout().lock();
     for node in nodes {
         writeln!(out, "pid: {} {}", node.name, node.pid)?;
@@ -166,13 +175,13 @@ pub fn announce(nodes: &[Started]) -> anyhow::Result<()> {
 }
 
 /// Reports nodes that end, and restarts them if `--restart-s` is set, for as long as it is polled.
-async fn watch_ends(
+async fn supervise_nodes(
     flags: &UpFlags,
     data: &Path,
     nodes: &mut [(NodeId, Child)],
     pipes: &mut [Option<ChildStdin>],
 ) {
-    let ends = nodes.iter_mut().zip(pipes).map(|((id, child), pipe)| async move {
+    let supervisors = nodes.iter_mut().zip(pipes).map(|((id, child), pipe)| async move {
         loop {
             match child.wait().await {
                 Ok(status) => eprintln!("fwit-cluster: n{id} ended ({status})"),
@@ -182,24 +191,24 @@ async fn watch_ends(
                 return eprintln!("fwit-cluster: `fwit-cluster node --id {id} ...` brings it back");
             };
             tokio::time::sleep(Duration::from_secs_f64(seconds)).await;
-            match start(&flags.cluster, *id, data) {
-                Ok(mut again) => {
-                    *pipe = again.stdin.take();
-                    *child = again;
+            match spawn_node_process(&flags.cluster, *id, data) {
+                Ok(mut restarted) => {
+                    *pipe = restarted.stdin.take();
+                    *child = restarted;
                     eprintln!("fwit-cluster: n{id} starts again");
                 }
                 Err(error) => return eprintln!("fwit-cluster: n{id}: {error:#}"),
             }
         }
     });
-    futures_util::future::join_all(ends).await;
+    futures_util::future::join_all(supervisors).await;
     std::future::pending::<()>().await;
 }
 
-async fn stop_all(mut nodes: Vec<(NodeId, Child)>, pipes: Vec<Option<ChildStdin>>) {
+async fn stop_all_nodes(mut nodes: Vec<(NodeId, Child)>, pipes: Vec<Option<ChildStdin>>) {
     drop(pipes);
     for (id, child) in &mut nodes {
-        if tokio::time::timeout(STOP, child.wait()).await.is_err() {
+        if tokio::time::timeout(SHUTDOWN_TIMEOUT, child.wait()).await.is_err() {
             eprintln!("fwit-cluster: n{id} did not stop; killed");
             // It may have ended in the meantime.
             let _ = child.kill().await;

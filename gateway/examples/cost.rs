@@ -15,22 +15,22 @@ use axum::Router;
 use axum::routing::any;
 
 /// Blocks directly, and blocks through the gateway.
-const BLOCKS: usize = 20;
+const BLOCKS_PER_TARGET: usize = 20;
 /// Length of a block.
-const BLOCK: Duration = Duration::from_secs(2);
+const BLOCK_DURATION: Duration = Duration::from_secs(2);
 /// Concurrent requests in the search for the highest rate.
-const AT_ONCE: usize = 32;
+const CONCURRENCY: usize = 32;
 
 /// The highest rate, in requests per second.
-async fn highest(client: &reqwest::Client, url: &str) -> f64 {
-    let end = Instant::now() + BLOCK;
-    let workers = (0..AT_ONCE).map(|_| {
+async fn measure_max_rate(client: &reqwest::Client, url: &str) -> f64 {
+    let end = Instant::now() + BLOCK_DURATION;
+    let workers = (0..CONCURRENCY).map(|_| {
         let (client, url) = (client.clone(), url.to_string());
         tokio::spawn(async move {
             let mut count = 0_u64;
             while Instant::now() < end {
-                let answer = client.get(&url).send().await.unwrap();
-                answer.bytes().await.unwrap();
+                let response = client.get(&url).send().await.unwrap();
+                response.bytes().await.unwrap();
                 count += 1;
             }
             count
@@ -41,13 +41,13 @@ async fn highest(client: &reqwest::Client, url: &str) -> f64 {
     for worker in workers {
         sum += worker.await.unwrap();
     }
-    sum as f64 / BLOCK.as_secs_f64()
+    sum as f64 / BLOCK_DURATION.as_secs_f64()
 }
 
 /// Latencies, µs, at a fixed rate.
-async fn at_rate(client: &reqwest::Client, url: &str, rate: f64) -> Vec<u64> {
+async fn measure_latencies_at_rate(client: &reqwest::Client, url: &str, rate: f64) -> Vec<u64> {
     let begin = Instant::now() + Duration::from_millis(20);
-    let count = (rate * BLOCK.as_secs_f64()) as u32;
+    let count = (rate * BLOCK_DURATION.as_secs_f64()) as u32;
     let mut requests = Vec::new();
     for i in 0..count {
         let due = begin + Duration::from_secs_f64(f64::from(i) / rate);
@@ -58,11 +58,11 @@ async fn at_rate(client: &reqwest::Client, url: &str, rate: f64) -> Vec<u64> {
             due.elapsed().as_micros() as u64
         }));
     }
-    let mut took = Vec::new();
+    let mut latencies = Vec::new();
     for request in requests {
-        took.push(request.await.unwrap());
+        latencies.push(request.await.unwrap());
     }
-    took
+    latencies
 }
 
 fn percentile(sorted: &[u64], p: f64) -> u64 {
@@ -92,34 +92,36 @@ async fn main() {
     let client = reqwest::Client::builder().no_proxy().default_headers(headers).build().unwrap();
     let through = "http://127.0.0.1:7391/get".to_string();
     let direct = format!("{node}/get");
-    let (most_direct, most) = (highest(&client, &direct).await, highest(&client, &through).await);
+    let (max_direct, max_through) =
+        (measure_max_rate(&client, &direct).await, measure_max_rate(&client, &through).await);
     // The client, the node and the gateway share the machine, so half of the highest rate can be
     // too much for it. The second argument sets a lower one.
-    let rate = std::env::args().nth(2).map_or((most / 2.0).floor(), |r| r.parse().unwrap());
-    println!("highest: {most_direct:.0}/s directly, {most:.0}/s through the gateway");
+    let rate = std::env::args().nth(2).map_or((max_through / 2.0).floor(), |r| r.parse().unwrap());
+    println!("highest: {max_direct:.0}/s directly, {max_through:.0}/s through the gateway");
     let (mut all, mut p50s) = ([Vec::new(), Vec::new()], Vec::new());
-    for block in 0..BLOCKS {
+    for block in 0..BLOCKS_PER_TARGET {
         let mut p50 = [0; 2];
         // The order changes with each block.
         for turn in 0..2 {
             let which = (block + turn) % 2;
             let url = [&direct, &through][which];
-            let mut took = at_rate(&client, url, rate).await;
-            took.sort_unstable();
-            p50[which] = percentile(&took, 0.5);
-            all[which].extend(took);
+            let mut latencies = measure_latencies_at_rate(&client, url, rate).await;
+            latencies.sort_unstable();
+            p50[which] = percentile(&latencies, 0.5);
+            all[which].extend(latencies);
         }
         p50s.push(p50[1] as f64 - p50[0] as f64);
     }
-    for (name, took) in ["directly", "through"].iter().zip(&mut all) {
-        took.sort_unstable();
-        let [p50, p90, p99] = [0.5, 0.9, 0.99].map(|p| percentile(took, p));
+    for (name, latencies) in ["directly", "through"].iter().zip(&mut all) {
+        latencies.sort_unstable();
+        let [p50, p90, p99] = [0.5, 0.9, 0.99].map(|p| percentile(latencies, p));
         println!("{rate:.0}/s {name}: p50 {p50} µs, p90 {p90} µs, p99 {p99} µs");
     }
-    let mean = p50s.iter().sum::<f64>() / BLOCKS as f64;
-    let spread = p50s.iter().map(|d| (d - mean).powi(2)).sum::<f64>() / (BLOCKS - 1) as f64;
+    let mean = p50s.iter().sum::<f64>() / BLOCKS_PER_TARGET as f64;
+    let spread =
+        p50s.iter().map(|d| (d - mean).powi(2)).sum::<f64>() / (BLOCKS_PER_TARGET - 1) as f64;
     // Student's t at 97.5 % with 19 degrees of freedom.
-    let half = 2.093 * (spread / BLOCKS as f64).sqrt();
+    let half = 2.093 * (spread / BLOCKS_PER_TARGET as f64).sqrt();
     println!("p50 dearer by {mean:.0} µs (95 %: {:.0} to {:.0})", mean - half, mean + half);
     drop(gateway.stdin.take());
     gateway.wait().unwrap();

@@ -7,14 +7,14 @@ use axum::http::{HeaderName, header};
 use clap::Parser;
 use url::Url;
 
-use crate::key::Key;
+use crate::key::GatewayApiKey;
 use crate::leader;
 
 /// Connects fwit's page to a cluster that a page can't reach by itself: one that sends no CORS or
 /// timing headers, needs an API key, or has its own certificate.
 #[derive(Debug, Parser)]
 #[command(version, about)]
-pub struct Flags {
+pub struct GatewayFlags {
     /// A node's name and address, such as n1=https://node1.example:8443. Once for each node.
     #[arg(long = "node", required = true, value_name = "NAME=URL")]
     pub nodes: Vec<String>,
@@ -37,7 +37,7 @@ pub struct Flags {
     #[arg(long, conflicts_with = "ca")]
     pub insecure: bool,
     /// The nodes' protocol, for the printed link: etcd, consul, rqlite and so on.
-    #[arg(long, value_name = "NAME", value_parser = protocol)]
+    #[arg(long, value_name = "NAME", value_parser = parse_protocol_name)]
     pub protocol: Option<String>,
     /// Port of the first node; the others follow. 0 chooses free ports.
     #[arg(long, default_value_t = 7201)]
@@ -85,19 +85,22 @@ pub struct Flags {
 
 /// A node of the cluster.
 #[derive(Debug, Clone)]
-pub struct Node {
+pub struct NodeConfig {
     /// Letters, digits, `-`, `_` and `.`.
     pub name: String,
     /// Its address, with its base path.
     pub url: Url,
 }
 
-impl Flags {
+impl GatewayFlags {
     /// Reads the key from the environment. Call it first, so that later texts can hide the key.
     ///
     /// # Errors
     /// When the variable is not set, or its value can't be a key.
-    pub fn key(&self, env: impl Fn(&str) -> Option<String>) -> anyhow::Result<Option<Key>> {
+    pub fn load_api_key(
+        &self,
+        env: impl Fn(&str) -> Option<String>,
+    ) -> anyhow::Result<Option<GatewayApiKey>> {
         let Some(variable) = &self.key_env else { return Ok(None) };
         ensure!(
             !variable.is_empty()
@@ -112,7 +115,7 @@ impl Flags {
         })?;
         let default_prefix = if self.key_header == header::AUTHORIZATION { "Bearer " } else { "" };
         let prefix = self.key_prefix.as_deref().unwrap_or(default_prefix);
-        let key = Key::new(self.key_header.clone(), prefix, &text);
+        let key = GatewayApiKey::new(self.key_header.clone(), prefix, &text);
         key.map(Some).with_context(|| format!("the key in {variable}"))
     }
 
@@ -120,10 +123,10 @@ impl Flags {
     ///
     /// # Errors
     /// The text says what is wrong and how to correct it.
-    pub fn check(&self) -> anyhow::Result<Vec<Node>> {
-        let mut nodes: Vec<Node> = Vec::new();
+    pub fn validate(&self) -> anyhow::Result<Vec<NodeConfig>> {
+        let mut nodes: Vec<NodeConfig> = Vec::new();
         for text in &self.nodes {
-            let node = node(text)?;
+            let node = parse_node_flag(text)?;
             if let Some(other) = nodes.iter().find(|n| n.name == node.name || n.url == node.url) {
                 bail!(
                     "--node {} and --node {} are the same: give each node once",
@@ -172,7 +175,7 @@ impl Flags {
     ///
     /// # Errors
     /// When one is not an origin.
-    pub fn origins(&self) -> anyhow::Result<Vec<String>> {
+    pub fn allowed_origins(&self) -> anyhow::Result<Vec<String>> {
         let read = |text: &String| {
             let url = Url::parse(text).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
             let origin = url.filter(|url| {
@@ -191,14 +194,14 @@ impl Flags {
     }
 
     /// Largest body of a request, in bytes.
-    pub fn body_bytes(&self) -> usize {
+    pub fn body_limit_bytes(&self) -> usize {
         usize::from(self.body_limit) << 20
     }
 }
 
 /// Reads `n1=https://node1.example:8443/base`. Errors quote only the name, because an address can
 /// contain a secret.
-fn node(text: &str) -> anyhow::Result<Node> {
+fn parse_node_flag(text: &str) -> anyhow::Result<NodeConfig> {
     let Some((name, address)) = text.split_once('=').filter(|(name, _)| !name.contains("://"))
     else {
         bail!("--node has no name: write it as n1=https://node1.example:8443");
@@ -227,12 +230,12 @@ fn node(text: &str) -> anyhow::Result<Node> {
          path"
     );
     let mut bare = url.clone();
-    bare.set_path(leader::base(&url));
-    Ok(Node { name: name.to_owned(), url: bare })
+    bare.set_path(leader::base_path(&url));
+    Ok(NodeConfig { name: name.to_owned(), url: bare })
 }
 
 /// Reads a protocol's name, as in links.
-fn protocol(name: &str) -> Result<String, String> {
+fn parse_protocol_name(name: &str) -> Result<String, String> {
     let is_name = !name.is_empty() && name.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-');
     if is_name { Ok(name.to_owned()) } else { Err("letters, digits and - only".into()) }
 }
@@ -241,22 +244,24 @@ fn protocol(name: &str) -> Result<String, String> {
 mod tests {
     use super::*;
 
-    fn flags(args: &[&str]) -> Flags {
-        Flags::parse_from(["fwit-gateway", "--token"].iter().chain(args))
+    fn parse_flags_with_token(args: &[&str]) -> GatewayFlags {
+        GatewayFlags::parse_from(["fwit-gateway", "--token"].iter().chain(args))
     }
 
     #[test]
     fn nodes_have_names_and_addresses() {
         let nodes =
-            flags(&["--node=a=https://h:443/x/", "--node", "b-2=http://[::1]:7"]).check().unwrap();
+            parse_flags_with_token(&["--node=a=https://h:443/x/", "--node", "b-2=http://[::1]:7"])
+                .validate()
+                .unwrap();
         let seen: Vec<(&str, &str)> =
             nodes.iter().map(|n| (n.name.as_str(), n.url.as_str())).collect();
         assert_eq!(seen, [("a", "https://h/x"), ("b-2", "http://[::1]:7/")]);
     }
 
     #[test]
-    fn what_is_wrong_is_said_and_no_secret_quoted() {
-        for (args, wanted) in [
+    fn flag_errors_explain_problem_without_quoting_secrets() {
+        for (args, expected) in [
             (&["--node=https://h"][..], "no name"),
             (&["--node=a b=https://h"], "1 to 40"),
             (&["--node=a=h:1"], "can't be read"),
@@ -269,16 +274,18 @@ mod tests {
             (&["--node=a=http://h", "--page=/nowhere"], "no index.html"),
             (&["--node=a=http://h", "--page=/nowhere", "--page-port=7201"], "port of the nodes"),
         ] {
-            let error = format!("{:#}", flags(args).check().unwrap_err());
-            assert!(error.contains(wanted) && !error.contains("s3cret"), "{args:?}: {error}");
+            let error = format!("{:#}", parse_flags_with_token(args).validate().unwrap_err());
+            assert!(error.contains(expected) && !error.contains("s3cret"), "{args:?}: {error}");
         }
-        let nobody = Flags::parse_from(["fwit-gateway", "--node=a=http://h"]);
-        assert!(nobody.check().unwrap_err().to_string().contains("nobody may use"));
+        let nobody = GatewayFlags::parse_from(["fwit-gateway", "--node=a=http://h"]);
+        assert!(nobody.validate().unwrap_err().to_string().contains("nobody may use"));
     }
 
     #[test]
-    fn origins_are_written_as_browsers_do() {
-        let read = |text: &str| flags(&["--node=a=http://h", "--allow-origin", text]).origins();
+    fn normalizes_origins_like_browsers() {
+        let read = |text: &str| {
+            parse_flags_with_token(&["--node=a=http://h", "--allow-origin", text]).allowed_origins()
+        };
         assert_eq!(read("https://Fwit.example:443/").unwrap(), ["https://fwit.example"]);
         assert_eq!(read("http://localhost:8080").unwrap(), ["http://localhost:8080"]);
         for text in ["*", "null", "fwit.example", "https://a/b", "file:///x", "https://u@a"] {
@@ -291,10 +298,10 @@ mod tests {
         let env = |name: &str| (name == "K").then(|| "s3cret".to_owned());
         let key = |args: &[&str]| {
             let all: Vec<&str> = ["--node=a=http://h"].iter().chain(args).copied().collect();
-            flags(&all).key(env).map(|key| {
+            parse_flags_with_token(&all).load_api_key(env).map(|key| {
                 let mut headers = axum::http::HeaderMap::new();
                 if let Some(key) = key {
-                    key.add(&mut headers);
+                    key.add_to_headers(&mut headers);
                 }
                 headers
                     .iter()
@@ -315,8 +322,8 @@ mod tests {
     }
 
     #[test]
-    fn all_addresses_need_a_token() {
+    fn listen_all_requires_token() {
         let all = ["fwit-gateway", "--node=a=http://h", "--allow-origin=http://p", "--listen-all"];
-        assert!(Flags::try_parse_from(all).unwrap_err().to_string().contains("--token"));
+        assert!(GatewayFlags::try_parse_from(all).unwrap_err().to_string().contains("--token"));
     }
 }

@@ -6,24 +6,24 @@ use anyhow::Context;
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
 
 /// Replaces the key in a text.
-const HIDDEN: &str = "***";
+const REDACTED: &str = "***";
 
 /// A key and the header that carries it.
 #[derive(Clone)]
-pub struct Key {
+pub struct GatewayApiKey {
     name: HeaderName,
     value: HeaderValue,
     text: String,
     encoded: String,
 }
 
-impl fmt::Debug for Key {
+impl fmt::Debug for GatewayApiKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Key({}: {HIDDEN})", self.name)
+        write!(f, "Key({}: {REDACTED})", self.name)
     }
 }
 
-impl Key {
+impl GatewayApiKey {
     /// Makes a key from its text.
     ///
     /// # Errors
@@ -40,27 +40,31 @@ impl Key {
     }
 
     /// The name of its header.
-    pub fn header(&self) -> &HeaderName {
+    pub fn header_name(&self) -> &HeaderName {
         &self.name
     }
 
     /// Sets the key's header in a request, and replaces an existing value.
-    pub fn add(&self, headers: &mut HeaderMap) {
+    pub fn add_to_headers(&self, headers: &mut HeaderMap) {
         headers.insert(&self.name, self.value.clone());
     }
 
     /// The text without the key.
-    pub fn hide(&self, text: &str) -> String {
-        text.replace(&self.text, HIDDEN).replace(&self.encoded, HIDDEN)
+    pub fn redact(&self, text: &str) -> String {
+        text.replace(&self.text, REDACTED).replace(&self.encoded, REDACTED)
     }
 
     /// Removes the headers of a response that contain the key.
-    pub fn drop_from(&self, headers: &mut HeaderMap) {
+    pub fn remove_leaking_headers(&self, headers: &mut HeaderMap) {
         let key = self.text.as_bytes();
-        let holds = |value: &HeaderValue| value.as_bytes().windows(key.len()).any(|w| w == key);
-        if headers.values().any(holds) {
-            let names: Vec<HeaderName> =
-                headers.iter().filter(|(_, v)| holds(v)).map(|(name, _)| name.clone()).collect();
+        let contains_key =
+            |value: &HeaderValue| value.as_bytes().windows(key.len()).any(|w| w == key);
+        if headers.values().any(contains_key) {
+            let names: Vec<HeaderName> = headers
+                .iter()
+                .filter(|(_, v)| contains_key(v))
+                .map(|(name, _)| name.clone())
+                .collect();
             for name in names {
                 headers.remove(name);
             }
@@ -73,31 +77,31 @@ mod tests {
     use super::*;
     use axum::http::header::AUTHORIZATION;
 
-    fn key(text: &str) -> anyhow::Result<Key> {
-        Key::new(AUTHORIZATION, "Bearer ", text)
+    fn bearer_key(text: &str) -> anyhow::Result<GatewayApiKey> {
+        GatewayApiKey::new(AUTHORIZATION, "Bearer ", text)
     }
 
     #[test]
-    fn no_text_holds_the_key() {
-        let key = key("s3cret+/=").unwrap();
-        assert_eq!(key.hide("a s3cret+/= b s3cret%2B%2F%3D"), "a *** b ***");
+    fn key_is_redacted_from_text_debug_output_and_headers() {
+        let key = bearer_key("s3cret+/=").unwrap();
+        assert_eq!(key.redact("a s3cret+/= b s3cret%2B%2F%3D"), "a *** b ***");
         assert_eq!(format!("{key:?}"), "Key(authorization: ***)");
         let mut headers = HeaderMap::new();
-        key.add(&mut headers);
+        key.add_to_headers(&mut headers);
         assert_eq!(headers[AUTHORIZATION], "Bearer s3cret+/=");
         assert!(!format!("{headers:?}").contains("s3cret"));
         headers.insert("x-other", HeaderValue::from_static("1"));
-        key.drop_from(&mut headers);
+        key.remove_leaking_headers(&mut headers);
         assert_eq!(headers.keys().map(HeaderName::as_str).collect::<Vec<_>>(), ["x-other"]);
     }
 
     #[test]
-    fn a_key_that_no_header_holds_is_refused_and_not_quoted() {
-        for (text, wanted) in
+    fn rejects_invalid_key_without_quoting_it() {
+        for (text, expected) in
             [("", "empty"), ("  ", "empty"), ("k3y\n", "white"), ("k3\ny", "line")]
         {
-            let error = key(text).unwrap_err().to_string();
-            assert!(error.contains(wanted) && !error.contains("k3"), "{text:?}: {error}");
+            let error = bearer_key(text).unwrap_err().to_string();
+            assert!(error.contains(expected) && !error.contains("k3"), "{text:?}: {error}");
         }
     }
 }

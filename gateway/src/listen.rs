@@ -16,17 +16,17 @@ use tokio::net::TcpListener;
 
 /// Time limit for the headers of a request. It also runs while a connection is idle, so it is
 /// longer than the time for which browsers keep unused connections.
-pub const HEAD_TIME: Duration = Duration::from_secs(60);
+pub const HEADER_READ_TIMEOUT: Duration = Duration::from_secs(60);
 /// Largest head of a request that is buffered. `proxy` answers 431 at a much lower limit.
-const HEAD_BYTES: usize = 256 << 10;
+const MAX_HEADER_BUFFER_BYTES: usize = 256 << 10;
 
 /// Where to listen.
 #[derive(Debug, Clone, Copy)]
-pub enum Where {
+pub enum ListenScope {
     /// On `[::1]` and this many addresses, from 127.0.0.1 on.
     Loopback(u8),
     /// On `[::1]` and all IPv4 addresses.
-    Everywhere,
+    AllInterfaces,
 }
 
 /// Opens a port on all wanted addresses. Skips addresses that the system does not have, except for
@@ -34,36 +34,44 @@ pub enum Where {
 ///
 /// # Errors
 /// When another program uses the port, or the system refuses it.
-pub async fn take(port: u16, flag: &str, wanted: Where) -> anyhow::Result<Vec<TcpListener>> {
+pub async fn bind_port(
+    port: u16,
+    flag: &str,
+    scope: ListenScope,
+) -> anyhow::Result<Vec<TcpListener>> {
     // A port that is free on one address can be in use on another. With port 0, try other ports.
     let mut tries = if port == 0 { 20 } else { 1 };
     loop {
         tries -= 1;
-        match all(port, flag, wanted).await {
+        match bind_all_addresses(port, flag, scope).await {
             Err(_) if tries > 0 => {}
-            taken => return taken,
+            result => return result,
         }
     }
 }
 
-async fn all(port: u16, flag: &str, wanted: Where) -> anyhow::Result<Vec<TcpListener>> {
-    let (first, addresses) = match wanted {
-        Where::Loopback(addresses) => (Ipv4Addr::LOCALHOST, addresses),
-        Where::Everywhere => (Ipv4Addr::UNSPECIFIED, 1),
+async fn bind_all_addresses(
+    port: u16,
+    flag: &str,
+    scope: ListenScope,
+) -> anyhow::Result<Vec<TcpListener>> {
+    let (first, addresses) = match scope {
+        ListenScope::Loopback(addresses) => (Ipv4Addr::LOCALHOST, addresses),
+        ListenScope::AllInterfaces => (Ipv4Addr::UNSPECIFIED, 1),
     };
-    let first = open((first, port).into(), flag).await?;
+    let first = bind_address((first, port).into(), flag).await?;
     let port = first.context("this system has no 127.0.0.1")?;
     let number = port.local_addr()?.port();
-    let mut taken = vec![port];
+    let mut listeners = vec![port];
     let more = (2..=addresses).map(|address| IpAddr::from([127, 0, 0, address]));
     for address in more.chain([Ipv6Addr::LOCALHOST.into()]) {
-        taken.extend(open((address, number).into(), flag).await?);
+        listeners.extend(bind_address((address, number).into(), flag).await?);
     }
-    Ok(taken)
+    Ok(listeners)
 }
 
 /// Opens a port on one address. `None` if the system does not have the address.
-async fn open(address: SocketAddr, flag: &str) -> anyhow::Result<Option<TcpListener>> {
+async fn bind_address(address: SocketAddr, flag: &str) -> anyhow::Result<Option<TcpListener>> {
     match TcpListener::bind(address).await {
         Ok(listener) => Ok(Some(listener)),
         Err(error) if error.kind() == io::ErrorKind::AddrInUse => anyhow::bail!(
@@ -81,8 +89,11 @@ async fn open(address: SocketAddr, flag: &str) -> anyhow::Result<Option<TcpListe
 
 /// Serves a port for as long as the process runs. `service` is called for each connection, with the
 /// local address of that connection.
-pub async fn serve<S>(listener: TcpListener, head_time: Duration, service: impl Fn(IpAddr) -> S)
-where
+pub async fn serve_connections<S>(
+    listener: TcpListener,
+    header_timeout: Duration,
+    service: impl Fn(IpAddr) -> S,
+) where
     S: Service<Request<Incoming>, Response = Response<Body>, Error = Infallible> + Send + 'static,
     S::Future: Send,
 {
@@ -97,8 +108,8 @@ where
         let _ = stream.set_nodelay(true);
         let connection = http1::Builder::new()
             .timer(TokioTimer::new())
-            .header_read_timeout(head_time)
-            .max_buf_size(HEAD_BYTES)
+            .header_read_timeout(header_timeout)
+            .max_buf_size(MAX_HEADER_BUFFER_BYTES)
             .serve_connection(TokioIo::new(stream), service(local.ip()))
             .with_upgrades();
         tokio::spawn(async move {
@@ -110,7 +121,7 @@ where
 
 /// Waits for SIGINT, SIGTERM or, with `on_stdin_eof`, the end of standard input. Signals are caught
 /// from this call on, not only once the future is awaited.
-pub fn stopped(on_stdin_eof: bool) -> io::Result<impl Future<Output = ()>> {
+pub fn shutdown_signal(on_stdin_eof: bool) -> io::Result<impl Future<Output = ()>> {
     let (sender, eof) = tokio::sync::oneshot::channel();
     if on_stdin_eof {
         std::thread::spawn(move || {
@@ -154,12 +165,12 @@ mod tests {
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
     #[tokio::test]
-    async fn a_client_that_does_not_finish_its_head_is_let_go() {
-        let mut listeners = take(0, "--port", Where::Loopback(1)).await.unwrap();
+    async fn disconnects_client_with_incomplete_headers() {
+        let mut listeners = bind_port(0, "--port", ListenScope::Loopback(1)).await.unwrap();
         let listener = listeners.remove(0);
         let address = listener.local_addr().unwrap();
-        let answer = |_| service_fn(async |_| Ok(Response::new(Body::empty())));
-        tokio::spawn(serve(listener, Duration::from_millis(50), answer));
+        let make_service = |_| service_fn(async |_| Ok(Response::new(Body::empty())));
+        tokio::spawn(serve_connections(listener, Duration::from_millis(50), make_service));
         let mut stream = tokio::net::TcpStream::connect(address).await.unwrap();
         stream.write_all(b"GET / HTTP/1.1\r\nHost:").await.unwrap();
         let mut seen = Vec::new();

@@ -10,7 +10,7 @@ use tower_http::services::ServeDir;
 
 /// Headers of every answer, the same as in Trunk.toml. With isolation (the Cross-Origin headers),
 /// the page's clock has a resolution of 5 µs instead of 100 µs.
-const HEADERS: [(&str, &str); 5] = [
+const PAGE_HEADERS: [(&str, &str); 5] = [
     ("Cache-Control", "no-cache"),
     ("Timing-Allow-Origin", "*"),
     ("Cross-Origin-Opener-Policy", "same-origin"),
@@ -20,16 +20,16 @@ const HEADERS: [(&str, &str); 5] = [
 
 /// Serves the files of a folder, and `/null`, a small response with which the page calibrates
 /// itself.
-pub fn router(folder: &Path) -> Router {
+pub fn page_router(folder: &Path) -> Router {
     let null = async || "null\n";
     Router::new()
         .route("/null", get(null).post(null))
         .fallback_service(ServeDir::new(folder))
-        .layer(axum::middleware::map_response(with_headers))
+        .layer(axum::middleware::map_response(add_page_headers))
 }
 
-async fn with_headers(mut response: Response) -> Response {
-    for (name, value) in HEADERS {
+async fn add_page_headers(mut response: Response) -> Response {
+    for (name, value) in PAGE_HEADERS {
         // Never fails, because all names are plain ASCII.
         if let Ok(name) = HeaderName::try_from(name) {
             response.headers_mut().insert(name, HeaderValue::from_static(value));
@@ -43,11 +43,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_headers_are_those_of_trunk() {
+    fn headers_match_trunk_config() {
         let settings = include_str!("../../Trunk.toml");
         let (_, headers) = settings.split_once("[serve.headers]\n").unwrap();
         let lines: Vec<&str> = headers.lines().take_while(|line| line.starts_with('"')).collect();
-        let ours = HEADERS.map(|(name, value)| format!("\"{name}\" = \"{value}\""));
+        let ours = PAGE_HEADERS.map(|(name, value)| format!("\"{name}\" = \"{value}\""));
         assert_eq!(lines, ours);
     }
 }

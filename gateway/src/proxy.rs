@@ -12,24 +12,24 @@ use http_body_util::{BodyExt, LengthLimitError, Limited};
 use hyper::body::Incoming;
 
 use crate::answer;
-use crate::flags::Node;
-use crate::guard::{Guard, Refusal, host_name, web_origin};
-use crate::key::Key;
-use crate::leader::{self, Target};
+use crate::flags::NodeConfig;
+use crate::guard::{AccessDenial, AccessPolicy, http_origin, strip_port};
+use crate::key::GatewayApiKey;
+use crate::leader::{self, RedirectTarget};
 use crate::upgrade;
-use crate::upstream::{self, Upstream};
+use crate::upstream::{self, UpstreamClient};
 
 /// Largest head of a request, in bytes.
-const HEAD_BYTES: usize = 32 << 10;
+const MAX_HEADER_BYTES: usize = 32 << 10;
 /// Largest body of a redirect that is read to the end, in bytes, so that the connection can be
 /// reused.
-const REST_BYTES: usize = 64 << 10;
+const MAX_DRAIN_BYTES: usize = 64 << 10;
 /// How long an unused body is read.
-const REST_TIME: Duration = Duration::from_secs(10);
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Headers with which a server checks a browser's request. The gateway has checked them already,
 /// and the node's client is the gateway. Many nodes refuse WebSockets from foreign origins.
-const NOT_TO_UPSTREAM: [HeaderName; 11] = [
+const BLOCKED_REQUEST_HEADERS: [HeaderName; 11] = [
     header::HOST,
     header::ORIGIN,
     header::REFERER,
@@ -45,140 +45,149 @@ const NOT_TO_UPSTREAM: [HeaderName; 11] = [
 
 /// A node and its port here.
 #[derive(Debug, Clone)]
-pub struct Served {
-    pub node: Node,
+pub struct ProxiedNode {
+    pub node: NodeConfig,
     /// The port at which the gateway serves it.
     pub port: u16,
 }
 
-impl Served {
+impl ProxiedNode {
     /// The address of this node at the gateway. `host` is a name of this machine.
-    pub fn url(&self, host: &str, guard: &Guard) -> String {
-        web_origin(host, self.port) + guard.token.as_deref().unwrap_or("")
+    pub fn gateway_url(&self, host: &str, policy: &AccessPolicy) -> String {
+        http_origin(host, self.port) + policy.token.as_deref().unwrap_or("")
     }
 
-    fn uri(&self, path: &PathAndQuery) -> Option<Uri> {
+    fn upstream_uri(&self, path: &PathAndQuery) -> Option<Uri> {
         let url = &self.node.url;
         let mut authority = url.host_str()?.to_owned();
         if let Some(port) = url.port() {
             authority = format!("{authority}:{port}");
         }
-        let path = format!("{}{path}", leader::base(url));
+        let path = format!("{}{path}", leader::base_path(url));
         Uri::builder().scheme(url.scheme()).authority(authority).path_and_query(path).build().ok()
     }
 }
 
 /// The state that all requests share.
 #[derive(Debug)]
-pub struct Gateway {
+pub struct GatewayState {
     /// The nodes, in the order of their flags.
-    pub nodes: Vec<Served>,
+    pub nodes: Vec<ProxiedNode>,
     /// Who may use it.
-    pub guard: Guard,
+    pub policy: AccessPolicy,
     /// The cluster's key, if it has one.
-    pub key: Option<Key>,
+    pub key: Option<GatewayApiKey>,
     /// The connections to the nodes.
-    pub upstream: Upstream,
+    pub upstream: UpstreamClient,
     /// Largest body of a request, in bytes.
-    pub body_bytes: usize,
+    pub body_limit_bytes: usize,
 }
 
-impl Gateway {
+impl GatewayState {
     /// Answers a request for a node. `local` is the address at which the request arrived.
-    pub async fn answer(
+    pub async fn handle_request(
         &self,
-        served: &Served,
+        proxied: &ProxiedNode,
         local: IpAddr,
         request: Request<Incoming>,
     ) -> Response<Body> {
         let (head, body) = request.into_parts();
-        let reader = self.guard.reader(&head.headers, local);
-        let mut took = Duration::ZERO;
-        let answered = match self.admit(&head, local) {
+        let allowed_origin = self.policy.allowed_origin(&head.headers, local);
+        let mut upstream_time = Duration::ZERO;
+        let result = match self.admit_request(&head, local) {
             Ok(path) if head.method != Method::OPTIONS => {
                 let request = Request::from_parts(head, body);
-                self.carry(served, local, &path, request, &mut took).await
+                self.forward_request(proxied, local, &path, request, &mut upstream_time).await
             }
             early => {
                 // Read the body to its end: many clients read the response only after they have
                 // sent it.
-                drain(body, self.body_bytes).await;
-                early.map(|_| answer::preflight(&head.headers))
+                drain_body(body, self.body_limit_bytes).await;
+                early.map(|_| answer::preflight_response(&head.headers))
             }
         };
-        let mut response = answered
-            .unwrap_or_else(|refusal| answer::text(refusal.status, &self.hide(&refusal.text)));
+        let mut response = result.unwrap_or_else(|denial| {
+            answer::plain_text_response(denial.status, &self.redact_key(&denial.message))
+        });
         if let Some(key) = &self.key {
-            key.drop_from(response.headers_mut());
+            key.remove_leaking_headers(response.headers_mut());
         }
-        answer::finish(response.headers_mut(), reader, took);
+        answer::add_common_headers(response.headers_mut(), allowed_origin, upstream_time);
         response
     }
 
-    fn hide(&self, text: &str) -> String {
-        self.key.as_ref().map_or_else(|| text.to_owned(), |key| key.hide(text))
+    fn redact_key(&self, text: &str) -> String {
+        self.key.as_ref().map_or_else(|| text.to_owned(), |key| key.redact(text))
     }
 
     /// Checks a request, and returns the path for the node.
-    fn admit(&self, head: &Parts, local: IpAddr) -> Result<PathAndQuery, Refusal> {
-        let path = self.guard.admit(head, local)?;
+    fn admit_request(&self, head: &Parts, local: IpAddr) -> Result<PathAndQuery, AccessDenial> {
+        let path = self.policy.admit_request(head, local)?;
         let lines = head.headers.iter().map(|(name, value)| name.as_str().len() + value.len());
-        if lines.sum::<usize>() + path.as_str().len() > HEAD_BYTES {
-            return Err(Refusal {
+        if lines.sum::<usize>() + path.as_str().len() > MAX_HEADER_BYTES {
+            return Err(AccessDenial {
                 status: StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE,
-                text: format!("address and headers have more than {HEAD_BYTES} bytes"),
+                message: format!("address and headers have more than {MAX_HEADER_BYTES} bytes"),
             });
         }
         let length = head.headers.get(header::CONTENT_LENGTH).and_then(|l| l.to_str().ok());
-        if length.and_then(|l| l.parse::<usize>().ok()).is_some_and(|l| l > self.body_bytes) {
-            return Err(self.too_long());
+        if length.and_then(|l| l.parse::<usize>().ok()).is_some_and(|l| l > self.body_limit_bytes) {
+            return Err(self.body_too_large_denial());
         }
         Ok(path)
     }
 
-    fn too_long(&self) -> Refusal {
-        Refusal {
+    fn body_too_large_denial(&self) -> AccessDenial {
+        AccessDenial {
             status: StatusCode::PAYLOAD_TOO_LARGE,
-            text: format!(
+            message: format!(
                 "the body has more than {} MiB; start the gateway with a larger --body-limit",
-                self.body_bytes >> 20
+                self.body_limit_bytes >> 20
             ),
         }
     }
 
     /// Forwards a request to the node. Sets `took` to the time until the headers of the response.
-    async fn carry(
+    async fn forward_request(
         &self,
-        served: &Served,
+        proxied: &ProxiedNode,
         local: IpAddr,
         path: &PathAndQuery,
         mut request: Request<Incoming>,
-        took: &mut Duration,
-    ) -> Result<Response<Body>, Refusal> {
-        let Some(uri) = served.uri(path) else {
+        upstream_time: &mut Duration,
+    ) -> Result<Response<Body>, AccessDenial> {
+        let Some(uri) = proxied.upstream_uri(path) else {
             let text = "the path can't be asked of the node".to_owned();
-            return Err(Refusal { status: StatusCode::BAD_REQUEST, text });
+            return Err(AccessDenial { status: StatusCode::BAD_REQUEST, message: text });
         };
-        let asked_host = request.headers().get(header::HOST).cloned();
-        let upgrades = upgrade::is_asked(request.headers());
-        let page = upgrades.then(|| hyper::upgrade::on(&mut request));
+        let request_host = request.headers().get(header::HOST).cloned();
+        let is_websocket = upgrade::is_websocket_request(request.headers());
+        let page = is_websocket.then(|| hyper::upgrade::on(&mut request));
         let sent = Instant::now();
-        let answered = self.upstream.send(self.for_node(request, uri.clone(), upgrades), upgrades);
-        let answered = answered.await;
-        *took = sent.elapsed();
-        let mut response = answered.map_err(|error| self.no_answer(served, &error))?;
+        let result = self
+            .upstream
+            .send(self.build_upstream_request(request, uri.clone(), is_websocket), is_websocket);
+        let result = result.await;
+        *upstream_time = sent.elapsed();
+        let mut response = result.map_err(|error| self.upstream_error_denial(proxied, &error))?;
 
         let status = response.status();
-        if let Some(location) = leader::location(status, response.headers()).cloned() {
-            drain(response.into_body(), REST_BYTES).await;
-            return self.not_leader(served, local, asked_host.as_ref(), &uri, &location);
+        if let Some(location) = leader::redirect_location(status, response.headers()).cloned() {
+            drain_body(response.into_body(), MAX_DRAIN_BYTES).await;
+            return self.not_leader_response(
+                proxied,
+                local,
+                request_host.as_ref(),
+                &uri,
+                &location,
+            );
         }
         let switched = status == StatusCode::SWITCHING_PROTOCOLS;
         match page {
-            Some(page) if switched => upgrade::join(page, &mut response),
+            Some(page) if switched => upgrade::spawn_tunnel(page, &mut response),
             _ if switched => {
-                let text = format!("{} switched protocols unasked", served.node.name);
-                return Err(Refusal { status: StatusCode::BAD_GATEWAY, text });
+                let text = format!("{} switched protocols unasked", proxied.node.name);
+                return Err(AccessDenial { status: StatusCode::BAD_GATEWAY, message: text });
             }
             _ => {}
         }
@@ -186,86 +195,101 @@ impl Gateway {
         let mut out = Response::new(Body::new(body));
         *out.status_mut() = status;
         *out.headers_mut() = head.headers;
-        upgrade::strip(out.headers_mut(), switched);
-        answer::clean(out.headers_mut());
+        upgrade::strip_hop_by_hop_headers(out.headers_mut(), switched);
+        answer::remove_blocked_upstream_headers(out.headers_mut());
         Ok(out)
     }
 
     /// The request for the node.
-    fn for_node(&self, request: Request<Incoming>, uri: Uri, upgrades: bool) -> Request<Body> {
+    fn build_upstream_request(
+        &self,
+        request: Request<Incoming>,
+        uri: Uri,
+        is_websocket: bool,
+    ) -> Request<Body> {
         let (head, body) = request.into_parts();
         let body = if body.is_end_stream() {
             Body::empty()
         } else {
-            Body::new(Limited::new(body, self.body_bytes))
+            Body::new(Limited::new(body, self.body_limit_bytes))
         };
         let mut request = Request::new(body);
         *request.method_mut() = head.method;
         *request.uri_mut() = uri;
         let headers = request.headers_mut();
         *headers = head.headers;
-        upgrade::strip(headers, upgrades);
-        for name in NOT_TO_UPSTREAM {
+        upgrade::strip_hop_by_hop_headers(headers, is_websocket);
+        for name in BLOCKED_REQUEST_HEADERS {
             headers.remove(name);
         }
         if let Some(key) = &self.key {
-            key.add(headers);
+            key.add_to_headers(headers);
         }
         request
     }
 
     /// The refusal after a request that the node did not answer.
-    fn no_answer(&self, served: &Served, error: &hyper_util::client::legacy::Error) -> Refusal {
-        if upstream::causes(error).any(<dyn std::error::Error>::is::<LengthLimitError>) {
-            return self.too_long();
+    fn upstream_error_denial(
+        &self,
+        proxied: &ProxiedNode,
+        error: &hyper_util::client::legacy::Error,
+    ) -> AccessDenial {
+        if upstream::error_chain(error).any(<dyn std::error::Error>::is::<LengthLimitError>) {
+            return self.body_too_large_denial();
         }
-        let what = if error.is_connect() { "can't be reached" } else { "broke off" };
-        let Served { node, .. } = served;
+        let failure = if error.is_connect() { "can't be reached" } else { "broke off" };
+        let ProxiedNode { node, .. } = proxied;
         let origin = node.url.origin().ascii_serialization();
-        let text = format!("{} ({origin}) {what}: {}", node.name, upstream::reason(error));
-        Refusal { status: StatusCode::BAD_GATEWAY, text }
+        let text = format!(
+            "{} ({origin}) {failure}: {}",
+            node.name,
+            upstream::describe_request_error(error)
+        );
+        AccessDenial { status: StatusCode::BAD_GATEWAY, message: text }
     }
 
     /// The response that replaces a redirect.
-    fn not_leader(
+    fn not_leader_response(
         &self,
-        served: &Served,
+        proxied: &ProxiedNode,
         local: IpAddr,
-        asked_host: Option<&HeaderValue>,
-        asked: &Uri,
+        request_host: Option<&HeaderValue>,
+        request_uri: &Uri,
         location: &HeaderValue,
-    ) -> Result<Response<Body>, Refusal> {
-        let nodes = self.nodes.iter().map(|served| &served.node.url);
+    ) -> Result<Response<Body>, AccessDenial> {
+        let nodes = self.nodes.iter().map(|proxied| &proxied.node.url);
         let target = location.to_str().ok();
-        let target = target.and_then(|text| leader::target(nodes, &asked.to_string(), text));
+        let target = target.and_then(|text| {
+            leader::resolve_redirect_target(nodes, &request_uri.to_string(), text)
+        });
         let leader = match target {
             // On loopback, the name is 127.0.0.1, as in the page's link. Otherwise it is the name
             // that the request used.
-            Some(Target::Node(index)) => self.nodes.get(index).map(|node| {
-                let name = asked_host.and_then(|host| host.to_str().ok()).map(host_name);
+            Some(RedirectTarget::Node(index)) => self.nodes.get(index).map(|node| {
+                let name = request_host.and_then(|host| host.to_str().ok()).map(strip_port);
                 let name = name.filter(|_| !local.is_loopback()).unwrap_or("127.0.0.1");
-                node.url(name, &self.guard)
+                node.gateway_url(name, &self.policy)
             }),
-            Some(Target::Origin(origin)) => Some(origin),
+            Some(RedirectTarget::Origin(origin)) => Some(origin),
             None => None,
         };
         let Some(leader) = leader.and_then(|url| HeaderValue::try_from(url).ok()) else {
-            let text = format!("{} redirects to no address of HTTP", served.node.name);
-            return Err(Refusal { status: StatusCode::BAD_GATEWAY, text });
+            let text = format!("{} redirects to no address of HTTP", proxied.node.name);
+            return Err(AccessDenial { status: StatusCode::BAD_GATEWAY, message: text });
         };
-        let mut response = answer::text(answer::NOT_LEADER, "not leader");
-        response.headers_mut().insert(answer::LEADER, leader);
+        let mut response = answer::plain_text_response(answer::NOT_LEADER_STATUS, "not leader");
+        response.headers_mut().insert(answer::LEADER_HEADER, leader);
         Ok(response)
     }
 }
 
 /// Reads the rest of a body, up to `most` bytes and for at most [`REST_TIME`].
-async fn drain(mut body: Incoming, most: usize) {
+async fn drain_body(mut body: Incoming, max_bytes: usize) {
     let read = async {
         let mut seen = 0;
-        while let (true, Some(Ok(frame))) = (seen <= most, body.frame().await) {
+        while let (true, Some(Ok(frame))) = (seen <= max_bytes, body.frame().await) {
             seen += frame.data_ref().map_or(0, |data| data.len());
         }
     };
-    let _ = tokio::time::timeout(REST_TIME, read).await;
+    let _ = tokio::time::timeout(DRAIN_TIMEOUT, read).await;
 }

@@ -17,42 +17,45 @@ use rustls::{
 
 /// The error of rustls for a certificate that is its own authority, as most self-made ones are
 /// (`openssl req -x509`).
-const OWN_AUTHORITY: &str = "CaUsedAsEndEntity";
+const CA_AS_END_ENTITY_ERROR: &str = "CaUsedAsEndEntity";
 
 /// The TLS configuration for connections to nodes.
 ///
 /// # Errors
 /// When a file of `ca` contains no certificate, or there is no certificate to trust.
-pub fn config(ca: &[PathBuf], insecure: bool) -> anyhow::Result<ClientConfig> {
+pub fn build_client_config(ca: &[PathBuf], insecure: bool) -> anyhow::Result<ClientConfig> {
     let provider = Arc::new(ring::default_provider());
     let builder = ClientConfig::builder_with_provider(provider.clone())
         .with_safe_default_protocol_versions()
         .context("TLS")?;
-    let verifier: Arc<dyn ServerCertVerifier> =
-        if insecure { Arc::new(Any(provider)) } else { Arc::new(Trusted::new(ca, provider)?) };
+    let verifier: Arc<dyn ServerCertVerifier> = if insecure {
+        Arc::new(InsecureCertVerifier(provider))
+    } else {
+        Arc::new(TrustedCertVerifier::new(ca, provider)?)
+    };
     Ok(builder.dangerous().with_custom_certificate_verifier(verifier).with_no_client_auth())
 }
 
 /// Accepts certificates signed by an authority of the system or of `--ca`, and the certificates of
 /// `--ca` themselves.
 #[derive(Debug)]
-struct Trusted {
-    by_authority: Arc<WebPkiServerVerifier>,
+struct TrustedCertVerifier {
+    webpki: Arc<WebPkiServerVerifier>,
     certificates: Vec<CertificateDer<'static>>,
 }
 
-impl Trusted {
+impl TrustedCertVerifier {
     fn new(files: &[PathBuf], provider: Arc<CryptoProvider>) -> anyhow::Result<Self> {
         let mut certificates = Vec::new();
         for file in files {
-            let what = || format!("--ca {}", file.display());
+            let flag = || format!("--ca {}", file.display());
             let found: Vec<CertificateDer<'static>> = CertificateDer::pem_file_iter(file)
                 .and_then(Iterator::collect)
-                .with_context(|| format!("{}: can't be read as PEM", what()))?;
+                .with_context(|| format!("{}: can't be read as PEM", flag()))?;
             ensure!(
                 !found.is_empty(),
                 "{}: holds no certificate (-----BEGIN CERTIFICATE-----)",
-                what()
+                flag()
             );
             certificates.extend(found);
         }
@@ -65,33 +68,33 @@ impl Trusted {
             !roots.is_empty(),
             "this system has no certificates to trust: give the cluster's with --ca FILE"
         );
-        let by_authority =
+        let webpki =
             WebPkiServerVerifier::builder_with_provider(Arc::new(roots), provider).build()?;
-        Ok(Self { by_authority, certificates })
+        Ok(Self { webpki, certificates })
     }
 }
 
-impl ServerCertVerifier for Trusted {
+impl ServerCertVerifier for TrustedCertVerifier {
     fn verify_server_cert(
         &self,
         certificate: &CertificateDer<'_>,
-        between: &[CertificateDer<'_>],
+        intermediates: &[CertificateDer<'_>],
         name: &ServerName<'_>,
         ocsp: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        let judged = self.by_authority.verify_server_cert(certificate, between, name, ocsp, now);
-        let Err(Error::InvalidCertificate(CertificateError::Other(why))) = &judged else {
-            return judged;
+        let verified = self.webpki.verify_server_cert(certificate, intermediates, name, ocsp, now);
+        let Err(Error::InvalidCertificate(CertificateError::Other(error))) = &verified else {
+            return verified;
         };
         // rustls has checked the dates before this error, but not the name.
-        if why.to_string() == OWN_AUTHORITY
+        if error.to_string() == CA_AS_END_ENTITY_ERROR
             && self.certificates.iter().any(|known| known == certificate)
         {
             verify_server_name(&ParsedCertificate::try_from(certificate)?, name)?;
             return Ok(ServerCertVerified::assertion());
         }
-        judged
+        verified
     }
 
     fn verify_tls12_signature(
@@ -100,7 +103,7 @@ impl ServerCertVerifier for Trusted {
         certificate: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        self.by_authority.verify_tls12_signature(message, certificate, signed)
+        self.webpki.verify_tls12_signature(message, certificate, signed)
     }
 
     fn verify_tls13_signature(
@@ -109,19 +112,19 @@ impl ServerCertVerifier for Trusted {
         certificate: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        self.by_authority.verify_tls13_signature(message, certificate, signed)
+        self.webpki.verify_tls13_signature(message, certificate, signed)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.by_authority.supported_verify_schemes()
+        self.webpki.supported_verify_schemes()
     }
 }
 
 /// Accepts every certificate (`--insecure`).
 #[derive(Debug)]
-struct Any(Arc<CryptoProvider>);
+struct InsecureCertVerifier(Arc<CryptoProvider>);
 
-impl ServerCertVerifier for Any {
+impl ServerCertVerifier for InsecureCertVerifier {
     fn verify_server_cert(
         &self,
         _: &CertificateDer<'_>,

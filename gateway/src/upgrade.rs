@@ -8,7 +8,7 @@ use hyper::upgrade::OnUpgrade;
 use hyper_util::rt::TokioIo;
 
 /// Hop-by-hop headers: they concern one connection, not the request.
-const HOP: [HeaderName; 8] = [
+const HOP_BY_HOP_HEADERS: [HeaderName; 8] = [
     CONNECTION,
     UPGRADE,
     HeaderName::from_static("keep-alive"),
@@ -20,26 +20,26 @@ const HOP: [HeaderName; 8] = [
 ];
 
 /// Whether a request asks for a WebSocket.
-pub fn is_asked(headers: &HeaderMap) -> bool {
+pub fn is_websocket_request(headers: &HeaderMap) -> bool {
     let websocket = headers.get(UPGRADE).map(HeaderValue::as_bytes);
-    named(headers).any(|name| name == UPGRADE)
+    connection_header_names(headers).any(|name| name == UPGRADE)
         && websocket.is_some_and(|kind| kind.eq_ignore_ascii_case(b"websocket"))
 }
 
 /// Removes the hop-by-hop headers. With `upgrades`, those of a WebSocket's upgrade are set again.
-pub fn strip(headers: &mut HeaderMap, upgrades: bool) {
-    let named: Vec<HeaderName> = named(headers).collect();
-    for name in named.iter().chain(&HOP) {
+pub fn strip_hop_by_hop_headers(headers: &mut HeaderMap, is_websocket: bool) {
+    let named: Vec<HeaderName> = connection_header_names(headers).collect();
+    for name in named.iter().chain(&HOP_BY_HOP_HEADERS) {
         headers.remove(name);
     }
-    if upgrades {
+    if is_websocket {
         headers.insert(CONNECTION, HeaderValue::from_static("upgrade"));
         headers.insert(UPGRADE, HeaderValue::from_static("websocket"));
     }
 }
 
 /// Copies bytes between the page and the node until both have closed, or one breaks off.
-pub fn join(page: OnUpgrade, response: &mut Response<Incoming>) {
+pub fn spawn_tunnel(page: OnUpgrade, response: &mut Response<Incoming>) {
     let node = hyper::upgrade::on(response);
     tokio::spawn(async move {
         if let Ok((page, node)) = tokio::try_join!(page, node) {
@@ -51,7 +51,7 @@ pub fn join(page: OnUpgrade, response: &mut Response<Incoming>) {
 }
 
 /// The headers that `Connection` names.
-fn named(headers: &HeaderMap) -> impl Iterator<Item = HeaderName> {
+fn connection_header_names(headers: &HeaderMap) -> impl Iterator<Item = HeaderName> {
     let lists = headers.get_all(CONNECTION).iter().filter_map(|list| list.to_str().ok());
     lists.flat_map(|list| list.split(',')).filter_map(|name| name.trim().parse().ok())
 }
@@ -60,33 +60,37 @@ fn named(headers: &HeaderMap) -> impl Iterator<Item = HeaderName> {
 mod tests {
     use super::*;
 
-    fn headers(list: &[(&'static str, &'static str)]) -> HeaderMap {
+    fn header_map(list: &[(&'static str, &'static str)]) -> HeaderMap {
         list.iter()
             .map(|(name, value)| (name.parse().unwrap(), HeaderValue::from_static(value)))
             .collect()
     }
 
     #[test]
-    fn what_concerns_one_connection_stays_there() {
-        let mut all = headers(&[
+    fn strips_hop_by_hop_headers() {
+        let mut all = header_map(&[
             ("connection", "close, X-One"),
             ("x-one", "1"),
             ("x-two", "2"),
             ("te", "trailers"),
             ("upgrade", "h2c"),
         ]);
-        assert!(!is_asked(&all));
-        strip(&mut all, false);
-        assert_eq!(all, headers(&[("x-two", "2")]));
+        assert!(!is_websocket_request(&all));
+        strip_hop_by_hop_headers(&mut all, false);
+        assert_eq!(all, header_map(&[("x-two", "2")]));
     }
 
     #[test]
-    fn a_websocket_is_asked_for_with_two_headers() {
-        let mut all = headers(&[("connection", "keep-alive, Upgrade"), ("upgrade", "WebSocket")]);
-        assert!(is_asked(&all));
-        assert!(!is_asked(&headers(&[("upgrade", "websocket")])));
-        assert!(!is_asked(&headers(&[("connection", "upgrade"), ("upgrade", "h2c")])));
-        strip(&mut all, true);
-        assert_eq!(all, headers(&[("connection", "upgrade"), ("upgrade", "websocket")]));
+    fn websocket_upgrade_needs_both_headers() {
+        let mut all =
+            header_map(&[("connection", "keep-alive, Upgrade"), ("upgrade", "WebSocket")]);
+        assert!(is_websocket_request(&all));
+        assert!(!is_websocket_request(&header_map(&[("upgrade", "websocket")])));
+        assert!(!is_websocket_request(&header_map(&[
+            ("connection", "upgrade"),
+            ("upgrade", "h2c")
+        ])));
+        strip_hop_by_hop_headers(&mut all, true);
+        assert_eq!(all, header_map(&[("connection", "upgrade"), ("upgrade", "websocket")]));
     }
 }

@@ -17,22 +17,22 @@ use rustls::ClientConfig;
 use tower_service::Service;
 
 /// Time limit for opening a connection: DNS, TCP and TLS together.
-const CONNECT_TIME: Duration = Duration::from_secs(5);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long an idle connection is kept. Most servers keep them longer, so a request seldom gets a
 /// connection that is being closed.
-const IDLE_TIME: Duration = Duration::from_secs(20);
+const POOL_IDLE_TIMEOUT: Duration = Duration::from_secs(20);
 
-type Connections = Client<Timed<HttpsConnector<HttpConnector>>, Body>;
+type PooledClient = Client<TimeoutConnector<HttpsConnector<HttpConnector>>, Body>;
 
 /// The HTTP client for requests to nodes.
 #[derive(Debug, Clone)]
-pub struct Upstream {
-    best: Connections,
+pub struct UpstreamClient {
+    any_version: PooledClient,
     /// For WebSockets: HTTP/2 has no upgrade.
-    http1: Connections,
+    http1: PooledClient,
 }
 
-impl Upstream {
+impl UpstreamClient {
     /// Makes the client. Connections are opened when they are needed.
     pub fn new(tls: &ClientConfig) -> Self {
         let mut tcp = HttpConnector::new();
@@ -41,8 +41,10 @@ impl Upstream {
         tcp.set_keepalive(Some(Duration::from_secs(60)));
         let builder = || HttpsConnectorBuilder::new().with_tls_config(tls.clone()).https_or_http();
         Self {
-            best: connections(builder().enable_all_versions().wrap_connector(tcp.clone())),
-            http1: connections(builder().enable_http1().wrap_connector(tcp)),
+            any_version: build_pooled_client(
+                builder().enable_all_versions().wrap_connector(tcp.clone()),
+            ),
+            http1: build_pooled_client(builder().enable_http1().wrap_connector(tcp)),
         }
     }
 
@@ -53,25 +55,25 @@ impl Upstream {
     pub async fn send(
         &self,
         request: Request<Body>,
-        upgrades: bool,
+        is_websocket: bool,
     ) -> Result<Response<Incoming>, legacy::Error> {
-        let connections = if upgrades { &self.http1 } else { &self.best };
+        let connections = if is_websocket { &self.http1 } else { &self.any_version };
         connections.request(request).await
     }
 }
 
-fn connections(inner: HttpsConnector<HttpConnector>) -> Connections {
+fn build_pooled_client(inner: HttpsConnector<HttpConnector>) -> PooledClient {
     Client::builder(TokioExecutor::new())
         .pool_timer(TokioTimer::new())
-        .pool_idle_timeout(IDLE_TIME)
+        .pool_idle_timeout(POOL_IDLE_TIMEOUT)
         .http2_adaptive_window(true)
-        .build(Timed { inner, limit: CONNECT_TIME })
+        .build(TimeoutConnector { inner, timeout: CONNECT_TIMEOUT })
 }
 
 /// Why a request failed, with all causes, in one line.
-pub fn reason(error: &(dyn Error + 'static)) -> String {
+pub fn describe_request_error(error: &(dyn Error + 'static)) -> String {
     let mut texts: Vec<String> = Vec::new();
-    for cause in causes(error) {
+    for cause in error_chain(error) {
         let text = cause.to_string();
         // Many causes repeat the text of the next one.
         if !texts.last().is_some_and(|last| last.ends_with(&text)) {
@@ -81,13 +83,13 @@ pub fn reason(error: &(dyn Error + 'static)) -> String {
     // The first text only names the part of the client that reported the error.
     let from = usize::from(texts.len() > 1);
     let text = texts.get(from..).unwrap_or_default().join(": ");
-    let unknown = ["UnknownIssuer", "CaUsedAsEndEntity"].iter().any(|why| text.contains(why));
+    let unknown = ["UnknownIssuer", "CaUsedAsEndEntity"].iter().any(|code| text.contains(code));
     let hint = if unknown { "; name the cluster's own certificate with --ca FILE" } else { "" };
     format!("{text}{hint}")
 }
 
 /// The error and its causes, outermost first.
-pub fn causes<'a>(
+pub fn error_chain<'a>(
     error: &'a (dyn Error + 'static),
 ) -> impl Iterator<Item = &'a (dyn Error + 'static)> {
     std::iter::successors(Some(error), |&error| error.source())
@@ -95,12 +97,12 @@ pub fn causes<'a>(
 
 /// Gives up on a connection that takes too long to open.
 #[derive(Debug, Clone)]
-struct Timed<C> {
+struct TimeoutConnector<C> {
     inner: C,
-    limit: Duration,
+    timeout: Duration,
 }
 
-impl<C> Service<Uri> for Timed<C>
+impl<C> Service<Uri> for TimeoutConnector<C>
 where
     C: Service<Uri>,
     C::Future: Send + 'static,
@@ -116,7 +118,7 @@ where
 
     fn call(&mut self, uri: Uri) -> Self::Future {
         let connecting = self.inner.call(uri);
-        let limit = self.limit;
+        let limit = self.timeout;
         Box::pin(async move {
             match tokio::time::timeout(limit, connecting).await {
                 Ok(connected) => connected.map_err(Into::into),
@@ -131,9 +133,9 @@ mod tests {
     use super::*;
 
     #[derive(Clone)]
-    struct Never;
+    struct PendingConnector;
 
-    impl Service<Uri> for Never {
+    impl Service<Uri> for PendingConnector {
         type Response = ();
         type Error = BoxError;
         type Future = std::future::Pending<Result<(), BoxError>>;
@@ -148,8 +150,9 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_connection_that_does_not_come_is_given_up() {
-        let mut timed = Timed { inner: Never, limit: Duration::from_millis(10) };
+    async fn connection_attempt_times_out() {
+        let mut timed =
+            TimeoutConnector { inner: PendingConnector, timeout: Duration::from_millis(10) };
         let error = timed.call(Uri::from_static("http://a")).await.unwrap_err();
         assert_eq!(error.to_string(), "no connection within 0.01 s");
     }

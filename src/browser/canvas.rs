@@ -10,35 +10,39 @@ use web_sys::{CanvasRenderingContext2d, Element, HtmlCanvasElement, ImageData};
 use super::theme;
 use fwit_chart::colour::{ColourName, Fill, Palette};
 use fwit_chart::scene::{
-    Anchor, Baseline, Item, Label, Point, Raster, Rect, Scene, Shape, Size, Stroke, TextSize,
-    Weight,
+    ChartSize, MarkerShape, PixelPoint, Raster, Rect, Scene, SceneItem, Stroke, StrokeWidth,
+    TextAnchor, TextBaseline, TextLabel, TextSize,
 };
 
 /// Maximum number of text widths in the cache. After that, the cache is cleared.
-const REMEMBERED: usize = 2000;
+const MAX_CACHED_TEXT_WIDTHS: usize = 2000;
 /// Pixels between the lines of a hatched rectangle.
-const HATCH: f64 = 8.0;
+const HATCH_SPACING_PX: f64 = 8.0;
 
 /// Returns the device pixels per CSS pixel.
-pub fn device_ratio() -> f64 {
+pub fn device_pixel_ratio() -> f64 {
     web_sys::window().map_or(1.0, |w| w.device_pixel_ratio()).clamp(0.5, 8.0)
 }
 
 /// A canvas and the size of its backing store.
 #[derive(Debug)]
-pub struct Surface {
+pub struct CanvasSurface {
     canvas: HtmlCanvasElement,
     context: CanvasRenderingContext2d,
-    backing: Cell<(u32, u32)>,
+    backing_size: Cell<(u32, u32)>,
 }
 
-impl Surface {
+impl CanvasSurface {
     /// Prepares a canvas to be painted.
     pub fn new(canvas: &HtmlCanvasElement) -> Result<Self, JsValue> {
         let context =
             canvas.get_context("2d")?.ok_or("the browser gives this canvas no 2d context")?;
         let backing = Cell::new((canvas.width(), canvas.height()));
-        Ok(Self { canvas: canvas.clone(), context: context.unchecked_into(), backing })
+        Ok(Self {
+            canvas: canvas.clone(),
+            context: context.unchecked_into(),
+            backing_size: backing,
+        })
     }
 
     /// Returns the element.
@@ -48,34 +52,34 @@ impl Surface {
 
     /// Clears the canvas. Sets the size of the backing store only when the size or the ratio has
     /// changed, because that allocates it again.
-    fn clear(&self, size: Size, ratio: f64) {
-        let wanted = (
+    fn clear(&self, size: ChartSize, ratio: f64) {
+        let new_size = (
             (size.width * ratio).round().max(1.0) as u32,
             (size.height * ratio).round().max(1.0) as u32,
         );
-        if self.backing.get() == wanted {
+        if self.backing_size.get() == new_size {
             let _ = self.context.set_transform(1.0, 0.0, 0.0, 1.0, 0.0, 0.0);
-            self.context.clear_rect(0.0, 0.0, f64::from(wanted.0), f64::from(wanted.1));
+            self.context.clear_rect(0.0, 0.0, f64::from(new_size.0), f64::from(new_size.1));
         } else {
-            self.canvas.set_width(wanted.0);
-            self.canvas.set_height(wanted.1);
-            self.backing.set(wanted);
+            self.canvas.set_width(new_size.0);
+            self.canvas.set_height(new_size.1);
+            self.backing_size.set(new_size);
         }
     }
 }
 
 /// Fonts, colours, and the small canvas for scaling images.
 #[derive(Debug)]
-pub struct Painter {
+pub struct CanvasPainter {
     palette: RefCell<Palette>,
     colors: RefCell<Vec<String>>,
-    family: RefCell<String>,
-    widths: RefCell<HashMap<(TextSize, String), f64>>,
-    scratch: Surface,
-    bytes: RefCell<Vec<u8>>,
+    font_family: RefCell<String>,
+    text_widths: RefCell<HashMap<(TextSize, String), f64>>,
+    scratch: CanvasSurface,
+    pixel_buffer: RefCell<Vec<u8>>,
 }
 
-impl Painter {
+impl CanvasPainter {
     /// Makes a painter with the colours and font that CSS gives at `host`.
     pub fn new(host: &Element) -> Result<Self, JsValue> {
         let document =
@@ -84,12 +88,12 @@ impl Painter {
         let painter = Self {
             palette: RefCell::new(Palette::light()),
             colors: RefCell::default(),
-            family: RefCell::default(),
-            widths: RefCell::default(),
-            scratch: Surface::new(&canvas)?,
-            bytes: RefCell::default(),
+            font_family: RefCell::default(),
+            text_widths: RefCell::default(),
+            scratch: CanvasSurface::new(&canvas)?,
+            pixel_buffer: RefCell::default(),
         };
-        painter.refresh(host)?;
+        painter.reload_theme(host)?;
         Ok(painter)
     }
 
@@ -97,15 +101,15 @@ impl Painter {
     ///
     /// # Errors
     /// When the browser gives no canvas to read colours with.
-    pub fn refresh(&self, host: &Element) -> Result<(), JsValue> {
-        let palette = theme::palette(host)?;
+    pub fn reload_theme(&self, host: &Element) -> Result<(), JsValue> {
+        let palette = theme::read_css_palette(host)?;
         *self.colors.borrow_mut() =
-            ColourName::ALL.iter().map(|colour| palette.color(*colour).css()).collect();
+            ColourName::ALL.iter().map(|colour| palette.color(*colour).to_css_hex()).collect();
         *self.palette.borrow_mut() = palette;
-        let family = theme::font(host);
-        if *self.family.borrow() != family {
-            *self.family.borrow_mut() = family;
-            self.widths.borrow_mut().clear();
+        let family = theme::read_font_family(host);
+        if *self.font_family.borrow() != family {
+            *self.font_family.borrow_mut() = family;
+            self.text_widths.borrow_mut().clear();
         }
         Ok(())
     }
@@ -115,20 +119,20 @@ impl Painter {
         self.palette.borrow().clone()
     }
 
-    fn font(&self, size: TextSize) -> String {
-        format!("{}px {}", size.px(), self.family.borrow())
+    fn css_font(&self, size: TextSize) -> String {
+        format!("{}px {}", size.font_size_px(), self.font_family.borrow())
     }
 
     /// Returns the width of a text in CSS pixels.
-    pub fn measure(&self, text: &str, size: TextSize) -> f64 {
-        let mut widths = self.widths.borrow_mut();
+    pub fn measure_text_width(&self, text: &str, size: TextSize) -> f64 {
+        let mut widths = self.text_widths.borrow_mut();
         let key = (size, text.to_owned());
         if let Some(w) = widths.get(&key) {
             return *w;
         }
-        self.scratch.context.set_font(&self.font(size));
+        self.scratch.context.set_font(&self.css_font(size));
         let width = self.scratch.context.measure_text(text).map_or(0.0, |m| m.width());
-        if widths.len() >= REMEMBERED {
+        if widths.len() >= MAX_CACHED_TEXT_WIDTHS {
             widths.clear();
         }
         widths.insert(key, width);
@@ -136,137 +140,141 @@ impl Painter {
     }
 
     /// Clears the canvas and paints the scene. The background stays transparent.
-    pub fn paint(&self, surface: &Surface, scene: &Scene, ratio: f64) {
-        let size = Size::new(scene.width, scene.height);
+    pub fn paint(&self, surface: &CanvasSurface, scene: &Scene, ratio: f64) {
+        let size = ChartSize::new(scene.width, scene.height);
         surface.clear(size, ratio);
         let _ = surface.context.set_transform(ratio, 0.0, 0.0, ratio, 0.0, 0.0);
-        let brush =
-            Brush { painter: self, c: &surface.context, ratio, colors: &self.colors.borrow() };
-        brush.items(&scene.items);
+        let brush = DrawContext {
+            painter: self,
+            context: &surface.context,
+            ratio,
+            colors: &self.colors.borrow(),
+        };
+        brush.draw_items(&scene.items);
     }
 
     /// Paints the scene on the background colour, for a picture that is saved.
-    pub fn paint_opaque(&self, surface: &Surface, scene: &Scene, ratio: f64) {
+    pub fn paint_opaque(&self, surface: &CanvasSurface, scene: &Scene, ratio: f64) {
         self.paint(surface, scene, ratio);
         let c = &surface.context;
         let _ = c.set_global_composite_operation("destination-over");
-        if let Some(ground) = self.colors.borrow().get(ColourName::Surface.index()) {
-            c.set_fill_style_str(ground);
+        if let Some(background) = self.colors.borrow().get(ColourName::Surface.index()) {
+            c.set_fill_style_str(background);
         }
         c.fill_rect(0.0, 0.0, scene.width, scene.height);
         let _ = c.set_global_composite_operation("source-over");
     }
 }
 
-struct Brush<'a> {
-    painter: &'a Painter,
-    c: &'a CanvasRenderingContext2d,
+struct DrawContext<'a> {
+    painter: &'a CanvasPainter,
+    context: &'a CanvasRenderingContext2d,
     ratio: f64,
     colors: &'a [String],
 }
 
-impl Brush<'_> {
-    fn color(&self, colour: ColourName) -> &str {
+impl DrawContext<'_> {
+    fn css_color(&self, colour: ColourName) -> &str {
         self.colors.get(colour.index()).map_or("#888", String::as_str)
     }
 
-    fn fill(&self, fill: Fill) {
-        self.c.set_fill_style_str(self.color(fill.colour));
-        self.c.set_global_alpha(fill.alpha);
+    fn set_fill(&self, fill: Fill) {
+        self.context.set_fill_style_str(self.css_color(fill.colour));
+        self.context.set_global_alpha(fill.alpha);
     }
 
     /// Sets colour, width, dash and opacity. Returns the width in device pixels.
-    fn stroke(&self, stroke: Stroke) -> f64 {
-        let device = match stroke.weight {
-            Weight::Hair => 1.0,
-            Weight::Px(w) => (w * self.ratio).max(1.0),
+    fn set_stroke(&self, stroke: Stroke) -> f64 {
+        let device_width = match stroke.width {
+            StrokeWidth::Hairline => 1.0,
+            StrokeWidth::Px(w) => (w * self.ratio).max(1.0),
         };
-        self.c.set_stroke_style_str(self.color(stroke.colour));
-        self.c.set_line_width(device / self.ratio);
-        self.c.set_global_alpha(stroke.alpha);
-        self.c.set_line_join("round");
+        self.context.set_stroke_style_str(self.css_color(stroke.colour));
+        self.context.set_line_width(device_width / self.ratio);
+        self.context.set_global_alpha(stroke.alpha);
+        self.context.set_line_join("round");
         let dash: js_sys::Array =
-            stroke.dash.pattern().iter().map(|v| JsValue::from_f64(*v)).collect();
-        let _ = self.c.set_line_dash(&dash);
-        device
+            stroke.dash.dash_array().iter().map(|v| JsValue::from_f64(*v)).collect();
+        let _ = self.context.set_line_dash(&dash);
+        device_width
     }
 
-    fn items(&self, items: &[Item]) {
+    fn draw_items(&self, items: &[SceneItem]) {
         for item in items {
-            self.item(item);
+            self.draw_item(item);
         }
-        self.c.set_global_alpha(1.0);
+        self.context.set_global_alpha(1.0);
     }
 
-    fn item(&self, item: &Item) {
+    fn draw_item(&self, item: &SceneItem) {
         match item {
-            Item::Path { points, stroke } => {
-                self.stroke(*stroke);
-                self.trace(points);
-                self.c.stroke();
+            SceneItem::Path { points, stroke } => {
+                self.set_stroke(*stroke);
+                self.trace_path(points);
+                self.context.stroke();
             }
-            Item::Segments { ends, stroke } => {
-                let device = self.stroke(*stroke);
-                self.segments(ends, device);
+            SceneItem::Segments { ends, stroke } => {
+                let device_width = self.set_stroke(*stroke);
+                self.draw_segments(ends, device_width);
             }
-            Item::Area { points, fill } => {
-                self.fill(*fill);
-                self.trace(points);
-                self.c.fill();
+            SceneItem::Area { points, fill } => {
+                self.set_fill(*fill);
+                self.trace_path(points);
+                self.context.fill();
             }
-            Item::Rects { rects, fill } => {
-                self.fill(*fill);
+            SceneItem::Rects { rects, fill } => {
+                self.set_fill(*fill);
                 for r in rects {
-                    self.c.fill_rect(r.x, r.y, r.w, r.h);
+                    self.context.fill_rect(r.x, r.y, r.w, r.h);
                 }
             }
-            Item::Hatch { rects, colour } => {
+            SceneItem::Hatch { rects, colour } => {
                 for r in rects {
-                    self.hatch(*r, *colour);
+                    self.draw_hatching(*r, *colour);
                 }
             }
-            Item::Image { rect, raster } => self.image(*rect, raster),
-            Item::Text(label) => self.text(label),
-            Item::Markers { points, shape, radius, fill, hollow } => {
-                self.markers(points, *shape, *radius, *fill, *hollow);
+            SceneItem::Image { rect, raster } => self.draw_raster(*rect, raster),
+            SceneItem::Text(label) => self.draw_text(label),
+            SceneItem::Markers { points, shape, radius, fill, hollow } => {
+                self.draw_markers(points, *shape, *radius, *fill, *hollow);
             }
-            Item::Clip { rect, items } => {
-                self.c.save();
-                self.clip(*rect);
-                self.items(items);
-                self.c.restore();
+            SceneItem::Clip { rect, items } => {
+                self.context.save();
+                self.clip_to_rect(*rect);
+                self.draw_items(items);
+                self.context.restore();
             }
         }
     }
 
-    fn clip(&self, r: Rect) {
-        self.c.begin_path();
-        self.c.rect(r.x, r.y, r.w, r.h);
-        self.c.clip();
+    fn clip_to_rect(&self, r: Rect) {
+        self.context.begin_path();
+        self.context.rect(r.x, r.y, r.w, r.h);
+        self.context.clip();
     }
 
-    fn trace(&self, points: &[Point]) {
-        self.c.begin_path();
-        let mut down = false;
+    fn trace_path(&self, points: &[PixelPoint]) {
+        self.context.begin_path();
+        let mut is_pen_down = false;
         for p in points {
-            if !p.is_drawn() {
-                down = false;
-            } else if down {
-                self.c.line_to(p.x, p.y);
+            if !p.is_drawable() {
+                is_pen_down = false;
+            } else if is_pen_down {
+                self.context.line_to(p.x, p.y);
             } else {
-                self.c.move_to(p.x, p.y);
-                down = true;
+                self.context.move_to(p.x, p.y);
+                is_pen_down = true;
             }
         }
     }
 
     /// Draws segments. Vertical and horizontal ones lie on whole device pixels, so that a line of
     /// one pixel is sharp.
-    fn segments(&self, ends: &[[Point; 2]], device: f64) {
-        let half = if (device.round() as i64) % 2 == 1 { 0.5 } else { 0.0 };
+    fn draw_segments(&self, ends: &[[PixelPoint; 2]], device_width: f64) {
+        let half = if (device_width.round() as i64) % 2 == 1 { 0.5 } else { 0.0 };
         let snap = |v: f64| ((v * self.ratio - half).round() + half) / self.ratio;
-        self.c.begin_path();
-        for [a, b] in ends.iter().filter(|[a, b]| a.is_drawn() && b.is_drawn()) {
+        self.context.begin_path();
+        for [a, b] in ends.iter().filter(|[a, b]| a.is_drawable() && b.is_drawable()) {
             let (mut a, mut b) = (*a, *b);
             if a.x == b.x {
                 (a.x, b.x) = (snap(a.x), snap(a.x));
@@ -274,100 +282,112 @@ impl Brush<'_> {
             if a.y == b.y {
                 (a.y, b.y) = (snap(a.y), snap(a.y));
             }
-            self.c.move_to(a.x, a.y);
-            self.c.line_to(b.x, b.y);
+            self.context.move_to(a.x, a.y);
+            self.context.line_to(b.x, b.y);
         }
-        self.c.stroke();
+        self.context.stroke();
     }
 
-    fn hatch(&self, r: Rect, colour: ColourName) {
-        self.c.save();
-        self.clip(r);
-        self.stroke(Stroke::hair(colour).faded(0.55));
-        self.c.begin_path();
+    fn draw_hatching(&self, r: Rect, colour: ColourName) {
+        self.context.save();
+        self.clip_to_rect(r);
+        self.set_stroke(Stroke::hairline(colour).with_alpha(0.55));
+        self.context.begin_path();
         // Lines x + y = k * HATCH, so that those of neighbouring rectangles meet.
-        let mut k = ((r.x + r.y) / HATCH).floor() * HATCH;
+        let mut k = ((r.x + r.y) / HATCH_SPACING_PX).floor() * HATCH_SPACING_PX;
         while k <= r.right() + r.bottom() {
-            self.c.move_to(k - r.y, r.y);
-            self.c.line_to(k - r.bottom(), r.bottom());
-            k += HATCH;
+            self.context.move_to(k - r.y, r.y);
+            self.context.line_to(k - r.bottom(), r.bottom());
+            k += HATCH_SPACING_PX;
         }
-        self.c.stroke();
-        self.c.restore();
+        self.context.stroke();
+        self.context.restore();
     }
 
-    fn text(&self, l: &Label) {
-        self.c.set_font(&self.painter.font(l.size));
-        self.c.set_text_align(match l.anchor {
-            Anchor::Start => "start",
-            Anchor::Middle => "center",
-            Anchor::End => "end",
+    fn draw_text(&self, label: &TextLabel) {
+        self.context.set_font(&self.painter.css_font(label.size));
+        self.context.set_text_align(match label.anchor {
+            TextAnchor::Start => "start",
+            TextAnchor::Middle => "center",
+            TextAnchor::End => "end",
         });
         // Measured from the alphabetic baseline, as in the SVG.
-        self.c.set_text_baseline("alphabetic");
-        let drop = match l.baseline {
-            Baseline::Top => l.size.px() * 0.86,
-            Baseline::Middle => l.size.px() * 0.36,
-            Baseline::Bottom => 0.0,
+        self.context.set_text_baseline("alphabetic");
+        let baseline_offset = match label.baseline {
+            TextBaseline::Top => label.size.font_size_px() * 0.86,
+            TextBaseline::Middle => label.size.font_size_px() * 0.36,
+            TextBaseline::Bottom => 0.0,
         };
-        self.fill(Fill::solid(l.colour));
-        let _ = self.c.fill_text(&l.text, l.at.x, l.at.y + drop);
+        self.set_fill(Fill::solid(label.colour));
+        let _ = self.context.fill_text(
+            &label.text,
+            label.position.x,
+            label.position.y + baseline_offset,
+        );
     }
 
-    fn markers(&self, points: &[Point], shape: Shape, radius: f64, fill: Fill, hollow: bool) {
-        let (corners, n) = shape.corners(radius);
-        self.c.begin_path();
-        for p in points.iter().filter(|p| p.is_drawn()) {
-            if shape == Shape::Circle {
-                self.c.move_to(p.x + radius, p.y);
-                let _ = self.c.arc(p.x, p.y, radius, 0.0, std::f64::consts::TAU);
+    fn draw_markers(
+        &self,
+        points: &[PixelPoint],
+        shape: MarkerShape,
+        radius: f64,
+        fill: Fill,
+        hollow: bool,
+    ) {
+        let (corners, n) = shape.outline_vertices(radius);
+        self.context.begin_path();
+        for p in points.iter().filter(|p| p.is_drawable()) {
+            if shape == MarkerShape::Circle {
+                self.context.move_to(p.x + radius, p.y);
+                let _ = self.context.arc(p.x, p.y, radius, 0.0, std::f64::consts::TAU);
                 continue;
             }
             for (i, (dx, dy)) in corners[..n].iter().enumerate() {
-                if i == 0 || (shape.is_bars() && i % 2 == 0) {
-                    self.c.move_to(p.x + dx, p.y + dy);
+                if i == 0 || (shape.is_stroked() && i % 2 == 0) {
+                    self.context.move_to(p.x + dx, p.y + dy);
                 } else {
-                    self.c.line_to(p.x + dx, p.y + dy);
+                    self.context.line_to(p.x + dx, p.y + dy);
                 }
             }
-            if !shape.is_bars() {
-                self.c.close_path();
+            if !shape.is_stroked() {
+                self.context.close_path();
             }
         }
-        if shape.is_bars() || hollow {
-            if hollow && !shape.is_bars() {
-                self.fill(Fill::faded(ColourName::Surface, 0.6));
-                self.c.fill();
+        if shape.is_stroked() || hollow {
+            if hollow && !shape.is_stroked() {
+                self.set_fill(Fill::translucent(ColourName::Surface, 0.6));
+                self.context.fill();
             }
-            let width = if shape.is_bars() { 1.8 } else { 1.6 };
-            self.stroke(Stroke::px(fill.colour, width).faded(fill.alpha));
-            self.c.stroke();
+            let width = if shape.is_stroked() { 1.8 } else { 1.6 };
+            self.set_stroke(Stroke::solid(fill.colour, width).with_alpha(fill.alpha));
+            self.context.stroke();
         } else {
-            self.fill(fill);
-            self.c.fill();
+            self.set_fill(fill);
+            self.context.fill();
         }
     }
 
-    fn image(&self, rect: Rect, raster: &Raster) {
+    fn draw_raster(&self, rect: Rect, raster: &Raster) {
         let (w, h) = (raster.width as u32, raster.height as u32);
         if w == 0 || h == 0 {
             return;
         }
         let scratch = &self.painter.scratch;
-        let mut bytes = self.painter.bytes.borrow_mut();
-        self.painter.palette.borrow().ramp().paint(&raster.levels, &mut bytes);
+        let mut bytes = self.painter.pixel_buffer.borrow_mut();
+        self.painter.palette.borrow().ramp().write_rgba(&raster.levels, &mut bytes);
         let Ok(data) = ImageData::new_with_u8_clamped_array_and_sh(Clamped(&bytes), w, h) else {
             return;
         };
-        scratch.clear(Size::new(f64::from(w), f64::from(h)), 1.0);
+        scratch.clear(ChartSize::new(f64::from(w), f64::from(h)), 1.0);
         if scratch.context.put_image_data(&data, 0.0, 0.0).is_err() {
             return;
         }
-        self.c.set_image_smoothing_enabled(false);
-        self.c.set_global_alpha(1.0);
+        self.context.set_image_smoothing_enabled(false);
+        self.context.set_global_alpha(1.0);
         let (w, h) = (f64::from(w), f64::from(h));
-        let _ =
-            self.c.draw_image_with_html_canvas_element_and_sw_and_sh_and_dx_and_dy_and_dw_and_dh(
+        let _ = self
+            .context
+            .draw_image_with_html_canvas_element_and_sw_and_sh_and_dx_and_dy_and_dw_and_dh(
                 &scratch.canvas,
                 0.0,
                 0.0,

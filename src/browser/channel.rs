@@ -3,27 +3,27 @@
 use wasm_bindgen::JsCast;
 use web_sys::{BroadcastChannel, MessageEvent};
 
-use super::listener::Listener;
+use super::listener::EventListener;
 
 /// An open channel. Dropping it closes it.
 #[derive(Debug)]
-pub struct Channel {
+pub struct TabChannel {
     channel: BroadcastChannel,
-    _listener: Listener,
+    _listener: EventListener,
 }
 
-impl Channel {
+impl TabChannel {
     /// Opens the channel of this name. `on_text` is called with the texts that other tabs post.
     /// `None` if the browser does not support channels.
-    pub fn open(name: &str, on_text: impl Fn(String) + 'static) -> Option<Channel> {
+    pub fn open(name: &str, on_text: impl Fn(String) + 'static) -> Option<TabChannel> {
         let channel = BroadcastChannel::new(name).ok()?;
-        let listener = Listener::new(&channel, "message", move |event| {
+        let listener = EventListener::new(&channel, "message", move |event| {
             let message = event.dyn_ref::<MessageEvent>().map(MessageEvent::data);
             if let Some(text) = message.and_then(|data| data.as_string()) {
                 on_text(text);
             }
         });
-        Some(Channel { channel, _listener: listener })
+        Some(TabChannel { channel, _listener: listener })
     }
 
     /// Posts a text to the other tabs.
@@ -33,7 +33,7 @@ impl Channel {
     }
 }
 
-impl Drop for Channel {
+impl Drop for TabChannel {
     fn drop(&mut self) {
         self.channel.close();
     }

@@ -6,9 +6,9 @@ use wasm_bindgen_futures::JsFuture;
 ///
 /// # Errors
 /// When the browser does not allow it, because the page is not in a secure context or not in front.
-pub async fn write(text: &str) -> Result<(), String> {
-    let refused = || "The browser did not let the page write to the clipboard.".to_string();
-    let window = web_sys::window().ok_or_else(refused)?;
+pub async fn copy_text(text: &str) -> Result<(), String> {
+    let denied_message = || "The browser did not let the page write to the clipboard.".to_string();
+    let window = web_sys::window().ok_or_else(denied_message)?;
     let clipboard =
         js_sys::Reflect::get(&window.navigator(), &"clipboard".into()).unwrap_or_default();
     if clipboard.is_undefined() {
@@ -19,5 +19,5 @@ pub async fn write(text: &str) -> Result<(), String> {
     JsFuture::from(window.navigator().clipboard().write_text(text))
         .await
         .map(drop)
-        .map_err(|_| refused())
+        .map_err(|_| denied_message())
 }

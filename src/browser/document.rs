@@ -12,49 +12,49 @@ fn document() -> Option<Document> {
     window()?.document()
 }
 
-fn root() -> Option<HtmlElement> {
+fn root_element() -> Option<HtmlElement> {
     document()?.document_element()?.dyn_into().ok()
 }
 
 /// Returns the address from `#` on.
-pub fn hash() -> String {
+pub fn location_hash() -> String {
     window().and_then(|w| w.location().hash().ok()).unwrap_or_default()
 }
 
 /// Goes to an address from `#` on. The browser's back button returns to the old one.
-pub fn go(hash: &str) {
+pub fn navigate_to_hash(hash: &str) {
     if let Some(window) = window() {
         let _ = window.location().set_hash(hash);
     }
 }
 
 /// Shows an address without a new entry in the browser's history.
-pub fn replace(hash: &str) {
+pub fn replace_hash(hash: &str) {
     if let Some(history) = window().and_then(|w| w.history().ok()) {
         let _ = history.replace_state_with_url(&wasm_bindgen::JsValue::NULL, "", Some(hash));
     }
 }
 
 /// Returns the page's address without the part from `#` on, for links to share.
-pub fn address() -> String {
+pub fn url_without_hash() -> String {
     let href = window().and_then(|w| w.location().href().ok()).unwrap_or_default();
     href.split('#').next().unwrap_or_default().to_string()
 }
 
 /// Returns the host of the page's address, with its port; empty for a file.
-pub fn host() -> String {
+pub fn page_host() -> String {
     window().and_then(|w| w.location().host().ok()).unwrap_or_default()
 }
 
 /// Returns the page's own origin, such as `http://127.0.0.1:8080`.
-pub fn origin() -> String {
+pub fn page_origin() -> String {
     window().and_then(|w| w.location().origin().ok()).unwrap_or_default()
 }
 
 /// Returns the content of `<meta name=… content=…>` in the page's head.
-pub fn meta(name: &str) -> Option<String> {
-    let line = document()?.query_selector(&format!("meta[name=\"{name}\"]")).ok()??;
-    line.get_attribute("content")
+pub fn meta_content(name: &str) -> Option<String> {
+    let element = document()?.query_selector(&format!("meta[name=\"{name}\"]")).ok()??;
+    element.get_attribute("content")
 }
 
 /// Returns whether the page is a secure context: over https, or from this machine.
@@ -63,13 +63,13 @@ pub fn is_secure_context() -> bool {
 }
 
 /// Returns whether a server answers at an address, even if the page may not read the response.
-pub async fn answers(url: &str) -> bool {
+pub async fn is_reachable(url: &str) -> bool {
     let Some(window) = window() else { return false };
     let init = web_sys::RequestInit::new();
     init.set_mode(web_sys::RequestMode::NoCors);
     init.set_cache(web_sys::RequestCache::NoStore);
     let is_remote_http = BaseUrl::parse(url).is_ok_and(|u| !u.is_secure() && !u.is_loopback());
-    if origin().starts_with("https:") && is_remote_http {
+    if page_origin().starts_with("https:") && is_remote_http {
         // With this, Chromium asks the user instead of refusing the request as mixed content.
         let _ = js_sys::Reflect::set(&init, &"targetAddressSpace".into(), &"local".into());
     }
@@ -77,7 +77,7 @@ pub async fn answers(url: &str) -> bool {
 }
 
 /// Removes the element with this id.
-pub fn remove(id: &str) {
+pub fn remove_element(id: &str) {
     if let Some(element) = document().and_then(|d| d.get_element_by_id(id)) {
         element.remove();
     }
@@ -85,7 +85,7 @@ pub fn remove(id: &str) {
 
 /// Removes the content of an element, and returns the element.
 #[cfg(feature = "split")]
-pub fn emptied(selector: &str) -> Option<HtmlElement> {
+pub fn clear_element(selector: &str) -> Option<HtmlElement> {
     let element = document()?.query_selector(selector).ok()??;
     element.set_text_content(None);
     element.dyn_into().ok()
@@ -100,7 +100,7 @@ pub fn set_title(title: &str) {
 
 /// Sets `data-NAME` on the root element, or removes it.
 pub fn set_root_data(name: &str, value: Option<&str>) {
-    let Some(root) = root() else { return };
+    let Some(root) = root_element() else { return };
     let name = format!("data-{name}");
     let _ = match value {
         Some(value) => root.set_attribute(&name, value),
@@ -110,10 +110,10 @@ pub fn set_root_data(name: &str, value: Option<&str>) {
 
 /// Sets the focus on the element with this id, and brings it into view. Folded sections around it
 /// are opened.
-pub fn focus(id: &str) {
+pub fn reveal_and_focus(id: &str) {
     if let Some(element) = document().and_then(|d| d.get_element_by_id(id)) {
-        while let Ok(Some(folded)) = element.closest("details:not([open])") {
-            if folded.set_attribute("open", "").is_err() {
+        while let Ok(Some(collapsed)) = element.closest("details:not([open])") {
+            if collapsed.set_attribute("open", "").is_err() {
                 break;
             }
         }
@@ -125,7 +125,7 @@ pub fn focus(id: &str) {
 }
 
 /// Sets the focus on the element with this id. Returns whether the element exists.
-pub fn focus_here(id: &str) -> bool {
+pub fn try_focus(id: &str) -> bool {
     let element = document().and_then(|d| d.get_element_by_id(id));
     let element = element.and_then(|element| element.dyn_into::<HtmlElement>().ok());
     element.is_some_and(|element| element.focus().is_ok())
@@ -133,12 +133,12 @@ pub fn focus_here(id: &str) -> bool {
 
 /// Sets the focus on the element with this id as soon as it exists. Gives up after a second (60
 /// frames).
-pub fn focus_soon(id: &str) {
+pub fn focus_when_rendered(id: &str) {
     let id = id.to_string();
     wasm_bindgen_futures::spawn_local(async move {
-        for _ in 0..FRAMES {
-            next_frame().await;
-            if focus_here(&id) {
+        for _ in 0..MAX_FOCUS_WAIT_FRAMES {
+            wait_for_next_frame().await;
+            if try_focus(&id) {
                 return;
             }
         }
@@ -146,9 +146,9 @@ pub fn focus_soon(id: &str) {
 }
 
 /// Number of frames that an element may take to appear.
-const FRAMES: u32 = 60;
+const MAX_FOCUS_WAIT_FRAMES: u32 = 60;
 
-async fn next_frame() {
+async fn wait_for_next_frame() {
     let frame = js_sys::Promise::new(&mut |resolve, _| {
         if let Some(window) = window() {
             let _ = window.request_animation_frame(&resolve);
@@ -172,7 +172,7 @@ pub fn is_typing() -> bool {
 }
 
 /// Returns whether a native dialog is open.
-pub fn has_dialog() -> bool {
+pub fn has_open_dialog() -> bool {
     document().is_some_and(|d| d.query_selector("dialog[open]").ok().flatten().is_some())
 }
 

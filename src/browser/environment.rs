@@ -22,54 +22,54 @@ pub fn seconds_since(rfc3339: &str) -> Option<f64> {
 }
 
 /// Returns the seconds on the page's clock; 0 if there is no clock.
-pub fn now_s() -> f64 {
+pub fn monotonic_now_s() -> f64 {
     web_sys::window().and_then(|w| w.performance()).map_or(0.0, |p| p.now() / 1_000.0)
 }
 
 /// Returns a time (RFC 3339) in the reader's time zone. Any other text is returned unchanged.
-pub fn local_time(rfc3339: &str) -> String {
+pub fn format_local_time(rfc3339: &str) -> String {
     let date = Date::new(&JsValue::from_str(rfc3339));
     if date.get_time().is_nan() {
         return rfc3339.to_string();
     }
-    let two = |n: u32| format!("{n:02}");
+    let two_digits = |n: u32| format!("{n:02}");
     // The same format in all languages, so that lists are easy to scan.
     format!(
         "{}-{}-{} {}:{}:{}",
         date.get_full_year(),
-        two(date.get_month() + 1),
-        two(date.get_date()),
-        two(date.get_hours()),
-        two(date.get_minutes()),
-        two(date.get_seconds())
+        two_digits(date.get_month() + 1),
+        two_digits(date.get_date()),
+        two_digits(date.get_hours()),
+        two_digits(date.get_minutes()),
+        two_digits(date.get_seconds())
     )
 }
 
 /// Returns a time like [`local_time`], with the reader's time zone at that time: `UTC+1`.
-pub fn local_time_and_zone(rfc3339: &str) -> String {
+pub fn format_local_time_with_zone(rfc3339: &str) -> String {
     let minutes = -Date::new(&JsValue::from_str(rfc3339)).get_timezone_offset();
     if !minutes.is_finite() {
         return rfc3339.to_string();
     }
-    let (sign, away) = (if minutes < 0.0 { '−' } else { '+' }, minutes.abs() as u32);
-    let zone = match (away / 60, away % 60) {
+    let (sign, offset_minutes) = (if minutes < 0.0 { '−' } else { '+' }, minutes.abs() as u32);
+    let zone = match (offset_minutes / 60, offset_minutes % 60) {
         (0, 0) => String::new(),
         (hours, 0) => format!("{sign}{hours}"),
         (hours, minutes) => format!("{sign}{hours}:{minutes:02}"),
     };
-    format!("{} UTC{zone}", local_time(rfc3339))
+    format!("{} UTC{zone}", format_local_time(rfc3339))
 }
 
 /// Returns a time (RFC 3339) as seconds since 1970 on the reader's clock; 0 if it is not a time.
-pub fn local_seconds(rfc3339: &str) -> f64 {
+pub fn local_epoch_seconds(rfc3339: &str) -> f64 {
     let date = Date::new(&JsValue::from_str(rfc3339));
     let seconds = date.get_time() / 1_000.0 - date.get_timezone_offset() * 60.0;
     if seconds.is_finite() { seconds } else { 0.0 }
 }
 
 /// Returns the date of a time (RFC 3339) in the reader's time zone.
-pub fn local_day(rfc3339: &str) -> String {
-    local_time(rfc3339).chars().take(10).collect()
+pub fn format_local_date(rfc3339: &str) -> String {
+    format_local_time(rfc3339).chars().take(10).collect()
 }
 
 /// Returns a new id for a run: the time in UTC, to the second, and five random letters.
@@ -89,12 +89,12 @@ pub fn new_run_id() -> String {
 }
 
 /// Returns the browser's user agent.
-pub fn browser() -> String {
+pub fn user_agent() -> String {
     web_sys::window().and_then(|w| w.navigator().user_agent().ok()).unwrap_or_default()
 }
 
 /// Returns labels and texts about the browser and the machine, for the run file.
-pub fn facts() -> Vec<(String, String)> {
+pub fn describe_environment() -> Vec<(String, String)> {
     let mut list = Vec::new();
     let mut add = |label: &str, value: Option<String>| {
         if let Some(value) = value.filter(|v| !v.is_empty()) {
@@ -103,7 +103,7 @@ pub fn facts() -> Vec<(String, String)> {
     };
     let Some(window) = web_sys::window() else { return list };
     let navigator = window.navigator();
-    add("Browser", Some(browser()));
+    add("Browser", Some(user_agent()));
     add("Cores", Some(navigator.hardware_concurrency().to_string()));
     let memory = Reflect::get(&navigator, &"deviceMemory".into()).ok().and_then(|m| m.as_f64());
     add("Memory", memory.map(|gb| format!("{gb} GB or more")));

@@ -9,16 +9,16 @@ use wasm_bindgen::prelude::*;
 /// frame. A hidden tab has no frames, so the request waits until the tab is shown again. Dropping
 /// the pump cancels a pending request.
 #[derive(Clone)]
-pub struct FramePump {
-    inner: Rc<Inner>,
+pub struct FrameScheduler {
+    inner: Rc<SchedulerState>,
 }
 
-struct Inner {
+struct SchedulerState {
     pending: Cell<Option<i32>>,
     callback: RefCell<Option<Closure<dyn FnMut()>>>,
 }
 
-impl std::fmt::Debug for FramePump {
+impl std::fmt::Debug for FrameScheduler {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("FramePump")
             .field("pending", &self.inner.pending.get())
@@ -26,10 +26,11 @@ impl std::fmt::Debug for FramePump {
     }
 }
 
-impl FramePump {
+impl FrameScheduler {
     /// Makes a pump for this callback.
-    pub fn new(mut callback: impl FnMut() + 'static) -> FramePump {
-        let inner = Rc::new(Inner { pending: Cell::new(None), callback: RefCell::new(None) });
+    pub fn new(mut callback: impl FnMut() + 'static) -> FrameScheduler {
+        let inner =
+            Rc::new(SchedulerState { pending: Cell::new(None), callback: RefCell::new(None) });
         let weak = Rc::downgrade(&inner);
         let closure = Closure::<dyn FnMut()>::new(move || {
             if let Some(inner) = weak.upgrade() {
@@ -38,11 +39,11 @@ impl FramePump {
             callback();
         });
         *inner.callback.borrow_mut() = Some(closure);
-        FramePump { inner }
+        FrameScheduler { inner }
     }
 
     /// Requests the next frame, if no request is pending.
-    pub fn request(&self) {
+    pub fn request_frame(&self) {
         if self.inner.pending.get().is_some() {
             return;
         }
@@ -55,7 +56,7 @@ impl FramePump {
     }
 }
 
-impl Drop for Inner {
+impl Drop for SchedulerState {
     fn drop(&mut self) {
         if let (Some(id), Some(window)) = (self.pending.get(), web_sys::window()) {
             let _ = window.cancel_animation_frame(id);

@@ -7,49 +7,49 @@ use std::rc::Rc;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, FocusOptions, HtmlElement};
 
-use super::listener::Listener;
-use super::observe::Mutations;
+use super::listener::EventListener;
+use super::observe::MutationWatcher;
 
 /// The focused element, and the elements that get the focus when it is removed: the previous one,
 /// then those around it.
 #[derive(Default)]
-struct Place {
+struct FocusState {
     element: Option<HtmlElement>,
-    next: Vec<HtmlElement>,
+    fallbacks: Vec<HtmlElement>,
 }
 
 /// Moves the focus to a nearby element when the focused one is removed. Works until it is dropped.
 #[derive(Debug)]
-pub struct KeptFocus {
-    _focused: Listener,
-    _changes: Mutations,
+pub struct FocusKeeper {
+    _focus_listener: EventListener,
+    _observer: MutationWatcher,
 }
 
-impl KeptFocus {
+impl FocusKeeper {
     /// Keeps the focus within `main`. If the focus was outside of it, in a notice, it returns to
     /// the element that had it before. `None` if the browser can't observe the page.
-    pub fn within(main: &Element) -> Option<KeptFocus> {
-        let place = Rc::new(RefCell::new(Place::default()));
-        let (seen, root) = (place.clone(), main.clone());
-        let focused = Listener::on_document("focusin", move |event| {
+    pub fn install(main: &Element) -> Option<FocusKeeper> {
+        let state = Rc::new(RefCell::new(FocusState::default()));
+        let (listener_state, root) = (state.clone(), main.clone());
+        let focused = EventListener::on_document("focusin", move |event| {
             let element = event.target().and_then(|target| target.dyn_into::<HtmlElement>().ok());
-            let mut place = seen.borrow_mut();
+            let mut state = listener_state.borrow_mut();
             if let Some(element) =
                 element.as_ref().filter(|element| root.contains(Some(element.as_ref())))
             {
-                place.next = around(element, &root);
+                state.fallbacks = element_and_ancestors(element, &root);
             }
-            place.element = element;
+            state.element = element;
         })?;
         let body = main.owner_document().and_then(|document| document.body())?;
         let root = main.clone();
-        let changes = Mutations::below(&body, move || {
+        let changes = MutationWatcher::watch_subtree(&body, move || {
             let lost =
-                place.borrow().element.as_ref().is_some_and(|element| !element.is_connected());
+                state.borrow().element.as_ref().is_some_and(|element| !element.is_connected());
             if !lost {
                 return;
             }
-            let Place { next, .. } = place.take();
+            let FocusState { fallbacks: next, .. } = state.take();
             let document = root.owner_document();
             let active = document.and_then(|document| document.active_element());
             // Another element already has the focus.
@@ -57,15 +57,15 @@ impl KeptFocus {
                 return;
             }
             if let Some(next) = next.iter().find(|element| element.is_connected()) {
-                give_focus(next);
+                focus_without_scrolling(next);
             }
         });
-        Some(KeptFocus { _focused: focused, _changes: changes.ok()? })
+        Some(FocusKeeper { _focus_listener: focused, _observer: changes.ok()? })
     }
 }
 
 /// The element, then the elements around it up to the root.
-fn around(element: &HtmlElement, root: &Element) -> Vec<HtmlElement> {
+fn element_and_ancestors(element: &HtmlElement, root: &Element) -> Vec<HtmlElement> {
     let parent = |element: &HtmlElement| {
         let this: &Element = element;
         let parent = this.parent_element().filter(|_| this != root)?;
@@ -74,7 +74,7 @@ fn around(element: &HtmlElement, root: &Element) -> Vec<HtmlElement> {
     std::iter::successors(Some(element.clone()), parent).collect()
 }
 
-fn give_focus(element: &HtmlElement) {
+fn focus_without_scrolling(element: &HtmlElement) {
     // An element that is not a control can get the focus only with a tab index.
     if element.tab_index() < 0 && !element.has_attribute("tabindex") {
         let _ = element.set_attribute("tabindex", "-1");

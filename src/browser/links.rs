@@ -6,40 +6,41 @@ use web_sys::{Blob, RequestCache, RequestCredentials, RequestInit, Response};
 
 /// Fetches a text of at most `bytes_max` bytes. The browser checks with the server that its cached
 /// copy is current.
-pub async fn fetch_text(url: &str, bytes_max: usize) -> Result<String, String> {
-    let blob = fetch(url, RequestCache::NoCache).await?;
-    if blob.size() > bytes_max as f64 {
-        return Err(format!("It is longer than {bytes_max} bytes."));
+pub async fn fetch_text(url: &str, max_bytes: usize) -> Result<String, String> {
+    let blob = fetch_with_cache_mode(url, RequestCache::NoCache).await?;
+    if blob.size() > max_bytes as f64 {
+        return Err(format!("It is longer than {max_bytes} bytes."));
     }
-    let text = JsFuture::from(blob.text()).await.map_err(|error| super::describe(&error))?;
+    let text =
+        JsFuture::from(blob.text()).await.map_err(|error| super::describe_js_error(&error))?;
     text.as_string().ok_or_else(|| "That is no text.".into())
 }
 
 /// Fetches a file. The request has no cookies and no API key. The browser keeps large files on
 /// disk.
 pub async fn fetch_blob(url: &str) -> Result<Blob, String> {
-    fetch(url, RequestCache::Default).await
+    fetch_with_cache_mode(url, RequestCache::Default).await
 }
 
-async fn fetch(url: &str, cache: RequestCache) -> Result<Blob, String> {
+async fn fetch_with_cache_mode(url: &str, cache: RequestCache) -> Result<Blob, String> {
     let window = web_sys::window().ok_or("There is no window.")?;
     let init = RequestInit::new();
     init.set_cache(cache);
     init.set_credentials(RequestCredentials::Omit);
-    let answer = JsFuture::from(window.fetch_with_str_and_init(url, &init)).await.map_err(|_| {
+    let response = JsFuture::from(window.fetch_with_str_and_init(url, &init)).await.map_err(|_| {
         format!(
             "The browser could not fetch it. Is the address right, does its server run, and does \
              it let this page read it (“Access-Control-Allow-Origin: {}”)?",
-            super::document::origin()
+            super::document::page_origin()
         )
     })?;
-    let answer: Response = answer.dyn_into().map_err(|_| "That is no answer.")?;
-    if !answer.ok() {
-        return Err(format!("Its server answered {}.", answer.status()));
+    let response: Response = response.dyn_into().map_err(|_| "That is no answer.")?;
+    if !response.ok() {
+        return Err(format!("Its server answered {}.", response.status()));
     }
-    let blob = answer.blob().map_err(|error| super::describe(&error))?;
+    let blob = response.blob().map_err(|error| super::describe_js_error(&error))?;
     let blob = JsFuture::from(blob)
         .await
-        .map_err(|error| format!("It broke off: {}.", super::describe(&error)))?;
+        .map_err(|error| format!("It broke off: {}.", super::describe_js_error(&error)))?;
     blob.dyn_into().map_err(|_| "That is no file.".into())
 }

@@ -4,52 +4,53 @@ use wasm_bindgen::prelude::*;
 use web_sys::{Event, EventTarget};
 
 /// A listener on a target. Dropping it removes it.
-pub struct Listener {
+pub struct EventListener {
     target: EventTarget,
-    kind: &'static str,
+    event_type: &'static str,
     callback: Closure<dyn FnMut(Event)>,
 }
 
-impl std::fmt::Debug for Listener {
+impl std::fmt::Debug for EventListener {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Listener").field("kind", &self.kind).finish_non_exhaustive()
+        f.debug_struct("Listener").field("kind", &self.event_type).finish_non_exhaustive()
     }
 }
 
-impl Listener {
+impl EventListener {
     /// Listens to events of one type, such as `load` or `message`.
     pub fn new(
         target: &EventTarget,
-        kind: &'static str,
+        event_type: &'static str,
         callback: impl FnMut(Event) + 'static,
-    ) -> Listener {
+    ) -> EventListener {
         let callback = Closure::<dyn FnMut(Event)>::new(callback);
         // This fails only for a detached target, which has no events.
-        let _ = target.add_event_listener_with_callback(kind, callback.as_ref().unchecked_ref());
-        Listener { target: target.clone(), kind, callback }
+        let _ =
+            target.add_event_listener_with_callback(event_type, callback.as_ref().unchecked_ref());
+        EventListener { target: target.clone(), event_type, callback }
     }
 
     /// Listens on the window.
     pub fn on_window(
-        kind: &'static str,
+        event_type: &'static str,
         callback: impl FnMut(Event) + 'static,
-    ) -> Option<Listener> {
-        web_sys::window().map(|window| Listener::new(&window, kind, callback))
+    ) -> Option<EventListener> {
+        web_sys::window().map(|window| EventListener::new(&window, event_type, callback))
     }
 
     /// Listens on the document.
     pub fn on_document(
-        kind: &'static str,
+        event_type: &'static str,
         callback: impl FnMut(Event) + 'static,
-    ) -> Option<Listener> {
+    ) -> Option<EventListener> {
         let document = web_sys::window().and_then(|window| window.document())?;
-        Some(Listener::new(&document, kind, callback))
+        Some(EventListener::new(&document, event_type, callback))
     }
 }
 
-impl Drop for Listener {
+impl Drop for EventListener {
     fn drop(&mut self) {
         let callback = self.callback.as_ref().unchecked_ref();
-        let _ = self.target.remove_event_listener_with_callback(self.kind, callback);
+        let _ = self.target.remove_event_listener_with_callback(self.event_type, callback);
     }
 }

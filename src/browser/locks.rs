@@ -18,7 +18,7 @@ extern "C" {
     fn query(this: &LockManager) -> Result<Promise, JsValue>;
 }
 
-fn manager() -> Option<LockManager> {
+fn lock_manager() -> Option<LockManager> {
     let navigator = web_sys::window()?.navigator();
     let locks = Reflect::get(&navigator, &"locks".into()).ok()?;
     (!locks.is_undefined()).then(|| locks.unchecked_into())
@@ -26,11 +26,11 @@ fn manager() -> Option<LockManager> {
 
 /// A lock that this tab holds. Dropping it releases the lock.
 #[derive(Debug)]
-pub struct Held {
+pub struct WebLockGuard {
     release: Function,
 }
 
-impl Drop for Held {
+impl Drop for WebLockGuard {
     fn drop(&mut self) {
         // Resolving a promise does not fail.
         let _ = self.release.call0(&JsValue::NULL);
@@ -38,39 +38,39 @@ impl Drop for Held {
 }
 
 /// Requests a lock, which is held as soon as it is free. `None` if the browser has no locks.
-pub fn hold(name: &str) -> Option<Held> {
-    request(name, None)
+pub fn acquire_in_background(name: &str) -> Option<WebLockGuard> {
+    request_lock(name, None)
 }
 
 /// Requests a lock, and returns when it is held. `None` if the browser has no locks.
-pub async fn wait_for(name: &str) -> Option<Held> {
-    let mut tell = None;
-    let taken = Promise::new(&mut |resolve, _| tell = Some(resolve));
-    let held = request(name, tell)?;
-    JsFuture::from(taken).await.ok()?;
-    Some(held)
+pub async fn acquire_lock(name: &str) -> Option<WebLockGuard> {
+    let mut on_acquired = None;
+    let acquired = Promise::new(&mut |resolve, _| on_acquired = Some(resolve));
+    let guard = request_lock(name, on_acquired)?;
+    JsFuture::from(acquired).await.ok()?;
+    Some(guard)
 }
 
-fn request(name: &str, tell: Option<Function>) -> Option<Held> {
-    let manager = manager()?;
+fn request_lock(name: &str, on_acquired: Option<Function>) -> Option<WebLockGuard> {
+    let manager = lock_manager()?;
     let mut release = None;
     // The lock is held until this promise is settled.
-    let until = Promise::new(&mut |resolve, _| release = Some(resolve));
+    let released = Promise::new(&mut |resolve, _| release = Some(resolve));
     let callback = Closure::once_into_js(move |_: JsValue| {
-        if let Some(tell) = tell {
+        if let Some(on_acquired) = on_acquired {
             // Resolving a promise does not fail.
-            let _ = tell.call0(&JsValue::NULL);
+            let _ = on_acquired.call0(&JsValue::NULL);
         }
-        until
+        released
     });
-    let _ends_with_the_lock = manager.request(name, &callback).ok()?;
-    Some(Held { release: release? })
+    let _request_promise = manager.request(name, &callback).ok()?;
+    Some(WebLockGuard { release: release? })
 }
 
 /// Returns the names of all locks that tabs of this page hold in this browser. `None` if the
 /// browser does not report them.
-pub async fn held() -> Option<Vec<String>> {
-    let snapshot = JsFuture::from(manager()?.query().ok()?).await.ok()?;
+pub async fn held_lock_names() -> Option<Vec<String>> {
+    let snapshot = JsFuture::from(lock_manager()?.query().ok()?).await.ok()?;
     let list: Array = Reflect::get(&snapshot, &"held".into()).ok()?.dyn_into().ok()?;
     let name = |lock: JsValue| Reflect::get(&lock, &"name".into()).ok()?.as_string();
     Some(list.iter().filter_map(name).collect())

@@ -29,7 +29,7 @@ pub mod worker_program;
 
 /// Returns a JavaScript value as text for people: an error's message, a string, or that no reason
 /// was given.
-pub fn describe(value: &wasm_bindgen::JsValue) -> String {
+pub fn describe_js_error(value: &wasm_bindgen::JsValue) -> String {
     use wasm_bindgen::JsCast as _;
     if let Some(error) = value.dyn_ref::<js_sys::Error>() {
         return String::from(error.message());

@@ -6,27 +6,27 @@ use web_sys::{
 };
 
 /// Reports the size of an element at the start and after each change, until it is dropped.
-pub struct Resize {
+pub struct ResizeWatcher {
     observer: ResizeObserver,
     _callback: Closure<dyn FnMut(js_sys::Array)>,
 }
 
-impl std::fmt::Debug for Resize {
+impl std::fmt::Debug for ResizeWatcher {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Resize").finish_non_exhaustive()
     }
 }
 
-impl Resize {
+impl ResizeWatcher {
     /// Calls `call` with width and height of the element's content in CSS pixels.
     pub fn new(
         element: &Element,
-        mut call: impl FnMut(f64, f64) + 'static,
+        mut on_change: impl FnMut(f64, f64) + 'static,
     ) -> Result<Self, JsValue> {
         let callback = Closure::<dyn FnMut(js_sys::Array)>::new(move |entries: js_sys::Array| {
             if let Some(last) = entries.iter().last() {
                 let rect = last.unchecked_into::<ResizeObserverEntry>().content_rect();
-                call(rect.width(), rect.height());
+                on_change(rect.width(), rect.height());
             }
         });
         let observer = ResizeObserver::new(callback.as_ref().unchecked_ref())?;
@@ -35,59 +35,62 @@ impl Resize {
     }
 }
 
-impl Drop for Resize {
+impl Drop for ResizeWatcher {
     fn drop(&mut self) {
         self.observer.disconnect();
     }
 }
 
 /// Reports changes in the document, until it is dropped.
-pub struct Mutations {
+pub struct MutationWatcher {
     observer: MutationObserver,
     _callback: Closure<dyn FnMut()>,
 }
 
-impl std::fmt::Debug for Mutations {
+impl std::fmt::Debug for MutationWatcher {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Mutations").finish_non_exhaustive()
     }
 }
 
-impl Mutations {
+impl MutationWatcher {
     /// Calls `call` after one of the named attributes of the element has changed.
-    pub fn of_attributes(
+    pub fn watch_attributes(
         element: &Element,
         names: &[&str],
-        call: impl FnMut() + 'static,
+        on_change: impl FnMut() + 'static,
     ) -> Result<Self, JsValue> {
         let options = MutationObserverInit::new();
         options.set_attributes(true);
         let filter: js_sys::Array = names.iter().map(|n| JsValue::from_str(n)).collect();
         options.set_attribute_filter(&filter);
-        Self::new(element, &options, call)
+        Self::new(element, &options, on_change)
     }
 
     /// Calls `call` after elements were added or removed below the element.
-    pub fn below(element: &Element, call: impl FnMut() + 'static) -> Result<Self, JsValue> {
+    pub fn watch_subtree(
+        element: &Element,
+        on_change: impl FnMut() + 'static,
+    ) -> Result<Self, JsValue> {
         let options = MutationObserverInit::new();
         options.set_child_list(true);
         options.set_subtree(true);
-        Self::new(element, &options, call)
+        Self::new(element, &options, on_change)
     }
 
     fn new(
         element: &Element,
         options: &MutationObserverInit,
-        call: impl FnMut() + 'static,
+        on_change: impl FnMut() + 'static,
     ) -> Result<Self, JsValue> {
-        let callback = Closure::<dyn FnMut()>::new(call);
+        let callback = Closure::<dyn FnMut()>::new(on_change);
         let observer = MutationObserver::new(callback.as_ref().unchecked_ref())?;
         observer.observe_with_options(element, options)?;
         Ok(Self { observer, _callback: callback })
     }
 }
 
-impl Drop for Mutations {
+impl Drop for MutationWatcher {
     fn drop(&mut self) {
         self.observer.disconnect();
     }

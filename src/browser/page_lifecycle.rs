@@ -1,34 +1,38 @@
 //! Reports when the page is hidden, shown, frozen or resumed.
 
-use super::listener::Listener;
-use fwit_run::verdict::Disturbance;
+use super::listener::EventListener;
+use fwit_run::verdict::DisturbanceKind;
 
 /// Listens to the page's visibility and life cycle until it is dropped.
 #[derive(Debug)]
-pub struct PageLifecycle {
-    _listeners: Vec<Option<Listener>>,
+pub struct PageLifecycleWatcher {
+    _listeners: Vec<Option<EventListener>>,
 }
 
 /// Returns whether the tab is hidden now.
-pub fn is_hidden() -> bool {
+pub fn is_tab_hidden() -> bool {
     web_sys::window().and_then(|w| w.document()).is_some_and(|d| d.hidden())
 }
 
-impl PageLifecycle {
+impl PageLifecycleWatcher {
     /// Calls `tell` with each disturbance of the page, and whether it begins or ends. If the tab is
     /// already hidden, `tell` is called at once.
-    pub fn watch(tell: impl Fn(Disturbance, bool) + Clone + 'static) -> PageLifecycle {
-        if is_hidden() {
-            tell(Disturbance::Hidden, true);
+    pub fn watch(
+        on_change: impl Fn(DisturbanceKind, bool) + Clone + 'static,
+    ) -> PageLifecycleWatcher {
+        if is_tab_hidden() {
+            on_change(DisturbanceKind::Hidden, true);
         }
-        let (frozen, resumed) = (tell.clone(), tell.clone());
+        let (on_freeze, on_resume) = (on_change.clone(), on_change.clone());
         let listeners = vec![
-            Listener::on_document("visibilitychange", move |_| {
-                tell(Disturbance::Hidden, is_hidden());
+            EventListener::on_document("visibilitychange", move |_| {
+                on_change(DisturbanceKind::Hidden, is_tab_hidden());
             }),
-            Listener::on_document("freeze", move |_| frozen(Disturbance::Frozen, true)),
-            Listener::on_document("resume", move |_| resumed(Disturbance::Frozen, false)),
+            EventListener::on_document("freeze", move |_| on_freeze(DisturbanceKind::Frozen, true)),
+            EventListener::on_document("resume", move |_| {
+                on_resume(DisturbanceKind::Frozen, false)
+            }),
         ];
-        PageLifecycle { _listeners: listeners }
+        PageLifecycleWatcher { _listeners: listeners }
     }
 }

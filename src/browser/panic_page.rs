@@ -4,17 +4,17 @@ use std::panic;
 
 /// Installs the hook. The console shows the stack. The page shows a box with the message and what
 /// to do.
-pub fn install() {
+pub fn install_panic_hook() {
     panic::set_hook(Box::new(|info| {
         console_error_panic_hook::hook(info);
-        super::worker_link::terminate_all();
-        show(&info.to_string());
+        super::worker_link::terminate_all_workers();
+        show_panic_message(&info.to_string());
         super::document::set_root_data("fwit", Some("error"));
     }));
 }
 
 /// Shows the box by plain DOM calls, because the views may be what failed.
-fn show(message: &str) -> Option<()> {
+fn show_panic_message(message: &str) -> Option<()> {
     let document = web_sys::window()?.document()?;
     let body = document.body()?;
     let element = |tag: &str, text: &str| {

@@ -5,16 +5,16 @@ use wasm_bindgen_futures::JsFuture;
 
 /// Returns the state of a permission (`granted`, `denied`, `prompt`) by the first of these names
 /// that this browser knows; `None` if it knows none.
-pub async fn state(names: &[&str]) -> Option<String> {
+pub async fn permission_state(names: &[&str]) -> Option<String> {
     for name in names {
-        if let Some(state) = query(name).await {
+        if let Some(state) = query_permission(name).await {
             return Some(state);
         }
     }
     None
 }
 
-async fn query(name: &str) -> Option<String> {
+async fn query_permission(name: &str) -> Option<String> {
     let navigator: JsValue = web_sys::window()?.navigator().into();
     let get = |object: &JsValue, name: &str| js_sys::Reflect::get(object, &name.into()).ok();
     let permissions = get(&navigator, "permissions").filter(|p| !p.is_undefined())?;

@@ -1,21 +1,21 @@
 //! Small settings that survive a reload, in localStorage, and values of a single tab, in
 //! sessionStorage. Without such storage (private mode, blocked cookies), they are lost on a reload.
 
-const PREFIX: &str = "fwit.";
+const KEY_PREFIX: &str = "fwit.";
 
-fn storage() -> Option<web_sys::Storage> {
+fn local_storage() -> Option<web_sys::Storage> {
     web_sys::window()?.local_storage().ok().flatten()
 }
 
 /// Returns a setting.
-pub fn get(name: &str) -> Option<String> {
-    storage()?.get_item(&format!("{PREFIX}{name}")).ok().flatten()
+pub fn get_preference(name: &str) -> Option<String> {
+    local_storage()?.get_item(&format!("{KEY_PREFIX}{name}")).ok().flatten()
 }
 
 /// Saves a setting, or deletes it.
-pub fn set(name: &str, value: Option<&str>) {
-    let Some(storage) = storage() else { return };
-    let name = format!("{PREFIX}{name}");
+pub fn set_preference(name: &str, value: Option<&str>) {
+    let Some(storage) = local_storage() else { return };
+    let name = format!("{KEY_PREFIX}{name}");
     // When the storage is full or forbidden, only a convenience is lost.
     let _ = match value {
         Some(value) => storage.set_item(&name, value),
@@ -23,19 +23,19 @@ pub fn set(name: &str, value: Option<&str>) {
     };
 }
 
-fn session() -> Option<web_sys::Storage> {
+fn session_storage() -> Option<web_sys::Storage> {
     web_sys::window()?.session_storage().ok().flatten()
 }
 
 /// Returns a value of this tab.
-pub fn of_tab(name: &str) -> Option<String> {
-    session()?.get_item(&format!("{PREFIX}{name}")).ok().flatten()
+pub fn get_tab_value(name: &str) -> Option<String> {
+    session_storage()?.get_item(&format!("{KEY_PREFIX}{name}")).ok().flatten()
 }
 
 /// Saves a value of this tab. It survives a reload.
-pub fn set_of_tab(name: &str, value: &str) {
-    if let Some(storage) = session() {
+pub fn set_tab_value(name: &str, value: &str) {
+    if let Some(storage) = session_storage() {
         // As in `set`, only a convenience is lost.
-        let _ = storage.set_item(&format!("{PREFIX}{name}"), value);
+        let _ = storage.set_item(&format!("{KEY_PREFIX}{name}"), value);
     }
 }

@@ -39,9 +39,9 @@ pub fn save_blob(name: &str, blob: &Blob) -> Result<(), JsValue> {
 
 /// A file that is built piece by piece. The browser holds the pieces.
 #[derive(Debug, Default)]
-pub struct PieceByPiece(js_sys::Array);
+pub struct ChunkedDownload(js_sys::Array);
 
-impl PieceByPiece {
+impl ChunkedDownload {
     /// Adds a piece.
     pub fn push(&self, bytes: &[u8]) {
         if !bytes.is_empty() {
@@ -50,7 +50,7 @@ impl PieceByPiece {
     }
 
     /// Offers the file as a download called `name`.
-    pub fn save(&self, name: &str, media_type: &str) -> Result<(), JsValue> {
+    pub fn download(&self, name: &str, media_type: &str) -> Result<(), JsValue> {
         let options = BlobPropertyBag::new();
         options.set_type(media_type);
         save_blob(name, &Blob::new_with_u8_array_sequence_and_options(&self.0, &options)?)
@@ -72,10 +72,10 @@ pub fn save_text(name: &str, text: &str, media_type: &str) -> Result<(), JsValue
 pub fn save_png(name: &str, canvas: &HtmlCanvasElement) -> Result<(), JsValue> {
     let name = name.to_owned();
     // The callback is called once. The browser keeps it until then.
-    let done = Closure::once_into_js(move |blob: Option<Blob>| {
+    let on_encoded = Closure::once_into_js(move |blob: Option<Blob>| {
         if let Some(blob) = blob {
             let _ = save_blob(&name, &blob);
         }
     });
-    canvas.to_blob(done.unchecked_ref())
+    canvas.to_blob(on_encoded.unchecked_ref())
 }

@@ -4,22 +4,23 @@ use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{StorageEstimate, StorageManager};
 
-fn manager() -> Option<StorageManager> {
+fn storage_manager() -> Option<StorageManager> {
     let navigator = web_sys::window()?.navigator();
     // It is missing in a page that was loaded over http from another machine.
-    let there = js_sys::Reflect::has(&navigator, &JsValue::from_str("storage")).unwrap_or(false);
-    there.then(|| navigator.storage())
+    let is_available =
+        js_sys::Reflect::has(&navigator, &JsValue::from_str("storage")).unwrap_or(false);
+    is_available.then(|| navigator.storage())
 }
 
-async fn answer(promise: Result<js_sys::Promise, JsValue>) -> Option<JsValue> {
+async fn await_promise(promise: Result<js_sys::Promise, JsValue>) -> Option<JsValue> {
     JsFuture::from(promise.ok()?).await.ok()
 }
 
 /// Returns how many bytes the page's data use, and how many they may use; `None` if the browser
 /// does not report it.
-pub async fn estimate() -> (Option<f64>, Option<f64>) {
-    let Some(manager) = manager() else { return (None, None) };
-    let Some(estimate) = answer(manager.estimate()).await else { return (None, None) };
+pub async fn estimate_usage_and_quota() -> (Option<f64>, Option<f64>) {
+    let Some(manager) = storage_manager() else { return (None, None) };
+    let Some(estimate) = await_promise(manager.estimate()).await else { return (None, None) };
     let estimate: StorageEstimate = estimate.unchecked_into();
     (estimate.get_usage(), estimate.get_quota())
 }
@@ -27,10 +28,10 @@ pub async fn estimate() -> (Option<f64>, Option<f64>) {
 /// Returns whether the browser keeps the data until the user deletes them; `None` if it does not
 /// report that.
 pub async fn is_persistent() -> Option<bool> {
-    answer(manager()?.persisted()).await?.as_bool()
+    await_promise(storage_manager()?.persisted()).await?.as_bool()
 }
 
 /// Asks the browser to keep the data. Returns whether it does; `None` if it can't be asked.
-pub async fn keep() -> Option<bool> {
-    answer(manager()?.persist()).await?.as_bool()
+pub async fn request_persistence() -> Option<bool> {
+    await_promise(storage_manager()?.persist()).await?.as_bool()
 }

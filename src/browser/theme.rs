@@ -3,10 +3,10 @@
 use wasm_bindgen::prelude::*;
 use web_sys::{CanvasRenderingContext2d, Element, HtmlCanvasElement, HtmlElement};
 
-use super::listener::Listener;
-use super::observe::Mutations;
+use super::listener::EventListener;
+use super::observe::MutationWatcher;
 use fwit_chart::colour::{ColourName, Palette};
-use fwit_chart::ramp::Color;
+use fwit_chart::ramp::RgbColor;
 
 /// Returns whether the reader prefers a dark background.
 pub fn prefers_dark() -> bool {
@@ -20,7 +20,7 @@ pub fn prefers_dark() -> bool {
 ///
 /// Each colour is painted and read back, so that every CSS colour works: `light-dark()`, `oklch()`,
 /// names.
-pub fn palette(host: &Element) -> Result<Palette, JsValue> {
+pub fn read_css_palette(host: &Element) -> Result<Palette, JsValue> {
     let window = web_sys::window().ok_or("this thread has no window")?;
     let document = window.document().ok_or("this window has no document")?;
     let count = ColourName::ALL.len();
@@ -39,22 +39,24 @@ pub fn palette(host: &Element) -> Result<Palette, JsValue> {
     let built_in = if prefers_dark() { Palette::dark() } else { Palette::light() };
     let style = window.get_computed_style(&probe)?.ok_or("no computed style")?;
     for (i, colour) in ColourName::ALL.into_iter().enumerate() {
-        let fallback = built_in.color(colour).css();
-        probe.style().set_property("color", &format!("var({}, {fallback})", colour.property()))?;
+        let fallback = built_in.color(colour).to_css_hex();
+        probe
+            .style()
+            .set_property("color", &format!("var({}, {fallback})", colour.css_property()))?;
         context.set_fill_style_str(&style.get_property_value("color")?);
         context.fill_rect(i as f64, 0.0, 1.0, 1.0);
     }
     probe.remove();
     let data = context.get_image_data(0.0, 0.0, count as f64, 1.0)?.data();
     let colors = std::array::from_fn(|i| {
-        let at = |k: usize| data.get(i * 4 + k).copied().unwrap_or(0);
-        Color { r: at(0), g: at(1), b: at(2) }
+        let channel = |k: usize| data.get(i * 4 + k).copied().unwrap_or(0);
+        RgbColor { r: channel(0), g: channel(1), b: channel(2) }
     });
     Ok(Palette::new(colors))
 }
 
 /// Returns the font family that CSS gives at `host`.
-pub fn font(host: &Element) -> String {
+pub fn read_font_family(host: &Element) -> String {
     web_sys::window()
         .and_then(|w| w.get_computed_style(host).ok().flatten())
         .and_then(|s| s.get_property_value("font-family").ok())
@@ -65,25 +67,25 @@ pub fn font(host: &Element) -> String {
 /// Reports when colours may have changed, because the system's colour scheme or the root's
 /// attributes did.
 #[derive(Debug)]
-pub struct Watch {
-    _scheme: Listener,
-    _attributes: Mutations,
+pub struct ThemeWatcher {
+    _scheme: EventListener,
+    _attributes: MutationWatcher,
 }
 
-impl Watch {
+impl ThemeWatcher {
     /// Calls `call` after each change, until dropped.
-    pub fn new(call: impl Fn() + Clone + 'static) -> Result<Self, JsValue> {
+    pub fn new(on_change: impl Fn() + Clone + 'static) -> Result<Self, JsValue> {
         let window = web_sys::window().ok_or("this thread has no window")?;
         let media =
             window.match_media("(prefers-color-scheme: dark)")?.ok_or("no media queries")?;
         let root = window.document().and_then(|d| d.document_element()).ok_or("no document")?;
-        let other = call.clone();
+        let on_scheme_change = on_change.clone();
         Ok(Self {
-            _scheme: Listener::new(&media, "change", move |_| other()),
-            _attributes: Mutations::of_attributes(
+            _scheme: EventListener::new(&media, "change", move |_| on_scheme_change()),
+            _attributes: MutationWatcher::watch_attributes(
                 &root,
                 &["class", "style", "data-theme", "data-scheme"],
-                call,
+                on_change,
             )?,
         })
     }

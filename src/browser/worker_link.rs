@@ -14,16 +14,16 @@ use js_sys::{Array, Uint8Array};
 use wasm_bindgen::JsCast;
 use web_sys::{Blob, ErrorEvent, Event, MessageEvent, Worker, WorkerOptions, WorkerType};
 
-use super::listener::Listener;
+use super::listener::EventListener;
 use super::worker_program;
-use fwit_messages::{Answer, Ask, FromWorker, ProtocolError, ToWorker};
+use fwit_messages::{Answer, FromWorker, MessageCodecError, ToWorker, WorkerQuery};
 
 /// The worker's loader, in the folder of the page's glue code.
-const LOADER: &str = "worker_loader.js";
+const LOADER_FILE: &str = "worker_loader.js";
 
 /// Errors between page and worker.
 #[derive(Debug, thiserror::Error)]
-pub enum LinkError {
+pub enum WorkerLinkError {
     /// The browser could not create the worker.
     #[error("The browser could not start fwit's worker: {0}. Reload the page.")]
     Spawn(String),
@@ -35,41 +35,41 @@ pub enum LinkError {
     Died(String),
     /// A message could not be read or written.
     #[error(transparent)]
-    Message(#[from] ProtocolError),
+    Message(#[from] MessageCodecError),
     /// The browser could not transfer a message.
     #[error("The browser could not hand a message over between page and worker. Reload the page.")]
     Transfer,
 }
 
 /// Called with each message of a worker, or with the error that ends the link.
-type Callback = Rc<dyn Fn(Result<FromWorker, LinkError>)>;
+type MessageCallback = Rc<dyn Fn(Result<FromWorker, WorkerLinkError>)>;
 
 /// A running worker.
 #[derive(Debug)]
 pub struct WorkerLink {
-    shared: Rc<Shared>,
-    _listeners: [Listener; 3],
+    shared: Rc<LinkInner>,
+    _listeners: [EventListener; 3],
 }
 
-struct Shared {
+struct LinkInner {
     worker: Worker,
-    state: RefCell<State>,
+    state: RefCell<LinkState>,
     /// The number of the next question.
-    next: Cell<u32>,
+    next_request_id: Cell<u32>,
     /// Questions without an answer yet, by number.
-    asked: RefCell<HashMap<u32, oneshot::Sender<Result<Answer, String>>>>,
+    pending_requests: RefCell<HashMap<u32, oneshot::Sender<Result<Answer, String>>>>,
 }
 
-impl std::fmt::Debug for Shared {
+impl std::fmt::Debug for LinkInner {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Shared").finish_non_exhaustive()
     }
 }
 
-enum State {
+enum LinkState {
     Starting(Vec<(ToWorker, Option<Blob>)>),
     Ready,
-    Broken,
+    Failed,
 }
 
 impl WorkerLink {
@@ -77,97 +77,107 @@ impl WorkerLink {
     /// last call.
     pub fn spawn(
         name: &str,
-        on_message: impl Fn(Result<FromWorker, LinkError>) + 'static,
-    ) -> Result<WorkerLink, LinkError> {
+        on_message: impl Fn(Result<FromWorker, WorkerLinkError>) + 'static,
+    ) -> Result<WorkerLink, WorkerLinkError> {
         let options = WorkerOptions::new();
         options.set_type(WorkerType::Module);
         options.set_name(name);
-        let spawn = |error| LinkError::Spawn(super::describe(&error));
-        let loader = worker_program::address(LOADER).map_err(spawn)?;
-        let worker = Worker::new_with_options(&loader, &options).map_err(spawn)?;
-        ALIVE.with(|alive| alive.borrow_mut().push(worker.clone()));
-        let shared = Rc::new(Shared {
+        let spawn_error = |error| WorkerLinkError::Spawn(super::describe_js_error(&error));
+        let loader = worker_program::asset_url(LOADER_FILE).map_err(spawn_error)?;
+        let worker = Worker::new_with_options(&loader, &options).map_err(spawn_error)?;
+        LIVE_WORKERS.with(|alive| alive.borrow_mut().push(worker.clone()));
+        let shared = Rc::new(LinkInner {
             worker,
-            state: RefCell::new(State::Starting(Vec::new())),
-            next: Cell::new(0),
-            asked: RefCell::default(),
+            state: RefCell::new(LinkState::Starting(Vec::new())),
+            next_request_id: Cell::new(0),
+            pending_requests: RefCell::default(),
         });
-        let callback: Callback = Rc::new(on_message);
+        let callback: MessageCallback = Rc::new(on_message);
         let (on_failure, link) = (callback.clone(), Rc::downgrade(&shared));
         wasm_bindgen_futures::spawn_local(async move {
-            let start = worker_program::load().await;
+            let start = worker_program::load_start_message().await;
             let Some(link) = link.upgrade() else { return };
             if let Err(error) = start.and_then(|start| link.worker.post_message(&start)) {
-                link.fail(spawn(error), &on_failure);
+                link.terminate_with_error(spawn_error(error), &on_failure);
             }
         });
-        let (on_data, data) = (callback.clone(), shared.clone());
-        let message =
-            Listener::new(&shared.worker, "message", move |event| data.receive(&event, &on_data));
-        let (on_error, data) = (callback.clone(), shared.clone());
-        let error = Listener::new(&shared.worker, "error", move |event| {
+        let (on_worker_message, inner) = (callback.clone(), shared.clone());
+        let message = EventListener::new(&shared.worker, "message", move |event| {
+            inner.handle_message(&event, &on_worker_message)
+        });
+        let (on_error, inner) = (callback.clone(), shared.clone());
+        let error = EventListener::new(&shared.worker, "error", move |event| {
             // The worker has already reported the error to the console.
             event.prevent_default();
-            data.fail(LinkError::Died(error_text(&event)), &on_error);
+            inner.terminate_with_error(
+                WorkerLinkError::Died(error_event_message(&event)),
+                &on_error,
+            );
         });
-        let data = shared.clone();
-        let unreadable = Listener::new(&shared.worker, "messageerror", move |_| {
-            data.fail(LinkError::Transfer, &callback);
+        let inner = shared.clone();
+        let message_error = EventListener::new(&shared.worker, "messageerror", move |_| {
+            inner.terminate_with_error(WorkerLinkError::Transfer, &callback);
         });
-        Ok(WorkerLink { shared, _listeners: [message, error, unreadable] })
+        Ok(WorkerLink { shared, _listeners: [message, error, message_error] })
     }
 
     /// Sends a message, as soon as the worker is ready.
     ///
     /// # Errors
     /// When it can't be transferred, or the worker has ended.
-    pub fn send(&self, message: ToWorker) -> Result<(), LinkError> {
-        self.send_with(message, None)
+    pub fn send(&self, message: ToWorker) -> Result<(), WorkerLinkError> {
+        self.send_with_file(message, None)
     }
 
     /// Asks a question. The future does not borrow the link.
-    pub fn ask<Q: Ask>(
+    pub fn send_request<Q: WorkerQuery>(
         &self,
-        question: Q,
+        request: Q,
     ) -> impl Future<Output = Result<Q::Reply, String>> + use<Q> {
-        let number = self.shared.next.get();
-        self.shared.next.set(number.wrapping_add(1));
-        let (send, receive) = oneshot::channel();
-        self.shared.asked.borrow_mut().insert(number, send);
-        let sent = self.send(ToWorker::Ask { number, question: question.into() });
+        let request_id = self.shared.next_request_id.get();
+        self.shared.next_request_id.set(request_id.wrapping_add(1));
+        let (sender, receiver) = oneshot::channel();
+        self.shared.pending_requests.borrow_mut().insert(request_id, sender);
+        let sent = self.send(ToWorker::Query { number: request_id, question: request.into() });
         if sent.is_err() {
-            self.shared.asked.borrow_mut().remove(&number);
+            self.shared.pending_requests.borrow_mut().remove(&request_id);
         }
         async move {
             sent.map_err(|error| error.to_string())?;
-            let answer = receive.await.unwrap_or_else(|_| Err("The worker was ended.".into()))?;
-            Q::reply(answer).unwrap_or_else(|| Err("The worker answered another question.".into()))
+            let response =
+                receiver.await.unwrap_or_else(|_| Err("The worker was ended.".into()))?;
+            Q::unwrap_reply(response)
+                .unwrap_or_else(|| Err("The worker answered another question.".into()))
         }
     }
 
     /// Whether the worker has questions to answer.
-    pub fn is_asked(&self) -> bool {
-        !self.shared.asked.borrow().is_empty()
+    pub fn has_pending_requests(&self) -> bool {
+        !self.shared.pending_requests.borrow().is_empty()
     }
 
     /// Sends a message together with its file. The page does not load the file's content.
-    pub fn send_with(&self, message: ToWorker, file: Option<Blob>) -> Result<(), LinkError> {
-        if let State::Starting(waiting) = &mut *self.shared.state.borrow_mut() {
-            waiting.push((message, file));
+    pub fn send_with_file(
+        &self,
+        message: ToWorker,
+        file: Option<Blob>,
+    ) -> Result<(), WorkerLinkError> {
+        if let LinkState::Starting(queued) = &mut *self.shared.state.borrow_mut() {
+            queued.push((message, file));
             return Ok(());
         }
-        self.shared.post(&message, file.as_ref())
+        self.shared.post_message(&message, file.as_ref())
     }
 }
 
 thread_local! {
     /// All workers, so that a page that has failed can stop a running load.
-    static ALIVE: RefCell<Vec<Worker>> = const { RefCell::new(Vec::new()) };
+    static LIVE_WORKERS: RefCell<Vec<Worker>> = const { RefCell::new(Vec::new()) };
 }
 
 /// Ends every worker, after the page has failed.
-pub fn terminate_all() {
-    ALIVE.with(|alive| {
+pub fn terminate_all_workers() {
+    LIVE_WORKERS.with(|alive| {
         if let Ok(alive) = alive.try_borrow() {
             alive.iter().for_each(Worker::terminate);
         }
@@ -176,17 +186,17 @@ pub fn terminate_all() {
 
 impl Drop for WorkerLink {
     fn drop(&mut self) {
-        ALIVE.with(|alive| alive.borrow_mut().retain(|other| *other != self.shared.worker));
+        LIVE_WORKERS.with(|alive| alive.borrow_mut().retain(|other| *other != self.shared.worker));
         self.shared.worker.terminate();
     }
 }
 
-impl Shared {
-    fn post(&self, message: &ToWorker, file: Option<&Blob>) -> Result<(), LinkError> {
-        if matches!(*self.state.borrow(), State::Broken) {
-            return Err(LinkError::Died("it is gone".into()));
+impl LinkInner {
+    fn post_message(&self, message: &ToWorker, file: Option<&Blob>) -> Result<(), WorkerLinkError> {
+        if matches!(*self.state.borrow(), LinkState::Failed) {
+            return Err(WorkerLinkError::Died("it is gone".into()));
         }
-        let buffer = Uint8Array::from(fwit_messages::encode(message)?.as_slice()).buffer();
+        let buffer = Uint8Array::from(fwit_messages::encode_message(message)?.as_slice()).buffer();
         let transferred = Array::of1(&buffer);
         let sent = match file {
             Some(file) => {
@@ -195,49 +205,49 @@ impl Shared {
             }
             None => self.worker.post_message_with_transfer(&buffer, &transferred),
         };
-        sent.map_err(|_| LinkError::Transfer)
+        sent.map_err(|_| WorkerLinkError::Transfer)
     }
 
-    fn receive(&self, event: &Event, callback: &Callback) {
-        if matches!(*self.state.borrow(), State::Broken) {
+    fn handle_message(&self, event: &Event, callback: &MessageCallback) {
+        if matches!(*self.state.borrow(), LinkState::Failed) {
             return;
         }
         let Some(event) = event.dyn_ref::<MessageEvent>() else { return };
         let bytes = Uint8Array::new(&event.data()).to_vec();
-        match fwit_messages::decode::<FromWorker>(&bytes) {
-            Ok(FromWorker::Ready { build }) if build == fwit_messages::BUILD => {
-                self.ready(callback);
+        match fwit_messages::decode_message::<FromWorker>(&bytes) {
+            Ok(FromWorker::Ready { build }) if build == fwit_messages::BUILD_ID => {
+                self.mark_ready_and_flush(callback);
             }
             Ok(FromWorker::Ready { .. }) => {
-                self.fail(
-                    LinkError::Spawn("it is of another build than the page".into()),
+                self.terminate_with_error(
+                    WorkerLinkError::Spawn("it is of another build than the page".into()),
                     callback,
                 );
             }
-            Ok(FromWorker::Answer { number, answer }) => {
-                let asked = self.asked.borrow_mut().remove(&number);
+            Ok(FromWorker::QueryResponse { number, answer }) => {
+                let pending = self.pending_requests.borrow_mut().remove(&number);
                 // The view that asked may no longer exist.
-                let _ = asked.map(|send| send.send(Ok(answer)));
+                let _ = pending.map(|send| send.send(Ok(answer)));
             }
             Ok(message) => callback(Ok(message)),
-            Err(error) => self.fail(error.into(), callback),
+            Err(error) => self.terminate_with_error(error.into(), callback),
         }
     }
 
-    fn ready(&self, callback: &Callback) {
-        let State::Starting(waiting) = self.state.replace(State::Ready) else { return };
-        for (message, file) in waiting {
-            if let Err(error) = self.post(&message, file.as_ref()) {
-                self.fail(error, callback);
+    fn mark_ready_and_flush(&self, callback: &MessageCallback) {
+        let LinkState::Starting(queued) = self.state.replace(LinkState::Ready) else { return };
+        for (message, file) in queued {
+            if let Err(error) = self.post_message(&message, file.as_ref()) {
+                self.terminate_with_error(error, callback);
                 return;
             }
         }
     }
 
-    fn fail(&self, error: LinkError, callback: &Callback) {
-        if !matches!(self.state.replace(State::Broken), State::Broken) {
+    fn terminate_with_error(&self, error: WorkerLinkError, callback: &MessageCallback) {
+        if !matches!(self.state.replace(LinkState::Failed), LinkState::Failed) {
             self.worker.terminate();
-            for (_, send) in self.asked.take() {
+            for (_, send) in self.pending_requests.take() {
                 let _ = send.send(Err(error.to_string()));
             }
             callback(Err(error));
@@ -245,7 +255,7 @@ impl Shared {
     }
 }
 
-fn error_text(event: &Event) -> String {
+fn error_event_message(event: &Event) -> String {
     let text = event.dyn_ref::<ErrorEvent>().map(ErrorEvent::message).unwrap_or_default();
     if text.is_empty() { "its program could not be loaded (worker_loader.js)".into() } else { text }
 }

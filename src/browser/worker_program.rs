@@ -10,23 +10,23 @@ use wasm_bindgen_futures::{JsFuture, future_to_promise};
 use web_sys::{Event, Response, Url};
 
 /// The names that Trunk gives these files.
-const GLUE: &str = "fwit-worker.js";
-const PROGRAM: &str = "fwit-worker_bg.wasm";
+const GLUE_FILE: &str = "fwit-worker.js";
+const WASM_FILE: &str = "fwit-worker_bg.wasm";
 
 /// Time between two checks whether the page is idle, ms.
-const IDLE_MS: u32 = 200;
+const IDLE_POLL_INTERVAL_MS: u32 = 200;
 
 thread_local! {
-    static LOADING: RefCell<Option<Promise>> = const { RefCell::new(None) };
+    static COMPILE_PROMISE: RefCell<Option<Promise>> = const { RefCell::new(None) };
     static IS_LOADED: Cell<bool> = const { Cell::new(false) };
 }
 
 /// The address of a file next to the page's own glue code, which a line of the page's head names.
-pub fn address(name: &str) -> Result<String, JsValue> {
+pub fn asset_url(name: &str) -> Result<String, JsValue> {
     let document = web_sys::window().and_then(|w| w.document()).ok_or("there is no document")?;
-    let line = document.query_selector("link[rel=modulepreload]")?;
-    let href = line
-        .and_then(|line| line.get_attribute("href"))
+    let link = document.query_selector("link[rel=modulepreload]")?;
+    let href = link
+        .and_then(|link| link.get_attribute("href"))
         .ok_or("the page's head names no glue code")?;
     let glue = Url::new_with_base(&href, &document.base_uri()?.unwrap_or_default())?;
     Ok(Url::new_with_base(name, &glue.href())?.href())
@@ -37,20 +37,21 @@ pub fn is_loaded() -> bool {
 }
 
 /// The message that starts a worker's loader. After an error, the next call tries again.
-pub async fn load() -> Result<Array, JsValue> {
-    let loading = LOADING.with_borrow_mut(|loading| {
-        loading.get_or_insert_with(|| future_to_promise(compile())).clone()
+pub async fn load_start_message() -> Result<Array, JsValue> {
+    let loading = COMPILE_PROMISE.with_borrow_mut(|loading| {
+        loading.get_or_insert_with(|| future_to_promise(fetch_and_compile())).clone()
     });
-    let program = JsFuture::from(loading).await.inspect_err(|_| LOADING.set(None))?;
+    let module = JsFuture::from(loading).await.inspect_err(|_| COMPILE_PROMISE.set(None))?;
     IS_LOADED.set(true);
-    Ok(Array::of2(&address(GLUE)?.into(), &program))
+    Ok(Array::of2(&asset_url(GLUE_FILE)?.into(), &module))
 }
 
-async fn compile() -> Result<JsValue, JsValue> {
-    let request = web_sys::window().ok_or("there is no window")?.fetch_with_str(&address(PROGRAM)?);
+async fn fetch_and_compile() -> Result<JsValue, JsValue> {
+    let request =
+        web_sys::window().ok_or("there is no window")?.fetch_with_str(&asset_url(WASM_FILE)?);
     let response: Response = JsFuture::from(request.clone()).await?.unchecked_into();
     if !response.ok() {
-        return Err(format!("{PROGRAM}: the host answered {}", response.status()).into());
+        return Err(format!("{WASM_FILE}: the host answered {}", response.status()).into());
     }
     // Browsers compile during the download only if the host sends this type.
     let compiled = match response.headers().get("content-type")?.as_deref() {
@@ -64,11 +65,11 @@ async fn compile() -> Result<JsValue, JsValue> {
 /// fill its cache.
 pub async fn load_when_idle() {
     let Some(document) = web_sys::window().and_then(|window| window.document()) else { return };
-    TimeoutFuture::new(IDLE_MS).await;
+    TimeoutFuture::new(IDLE_POLL_INTERVAL_MS).await;
     while matches!(document.query_selector("main .busy"), Ok(Some(_))) {
-        TimeoutFuture::new(IDLE_MS).await;
+        TimeoutFuture::new(IDLE_POLL_INTERVAL_MS).await;
     }
     // The first worker reports an error.
-    let _ = load().await;
+    let _ = load_start_message().await;
     let _ = Event::new("fwit-loaded").and_then(|event| document.dispatch_event(&event));
 }

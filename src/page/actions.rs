@@ -14,55 +14,55 @@ use std::sync::Arc;
 use leptos::prelude::*;
 
 use super::state::{
-    CurrentRoute, Engine, ExperimentForm, Imports, Item, Keep, Library, Notices, PlanForm, RunEnd,
-    Way, go,
+    CurrentRoute, EngineClient, ExperimentFormState, ImportQueue, LibraryItem, NoticeQueue,
+    PlanFormState, ProgressCheckpoint, RunLibrary, RunMode, RunOutcome, navigate_to,
 };
 use crate::browser::{clipboard, document};
-use fwit_messages::Failure;
-use fwit_model::plan::{Plan, Problem, to_link};
-use fwit_model::secret::key_problem;
+use fwit_messages::RunFailure;
+use fwit_model::plan::{Plan, ValidationProblem, encode_plan_link};
+use fwit_model::secret::api_key_problem;
 use fwit_present::route::Route;
-use fwit_present::sentence::{self, trust_question};
+use fwit_present::sentence::{self, trust_origins_prompt};
 use fwit_report::experiment::wire::{ExperimentFile, PeriodFile};
 use fwit_report::experiment::{self, Experiment};
 
 /// How many ids are tried for a file until one is free.
-const IDS_TRIED: usize = 5;
+const MAX_ID_ATTEMPTS: usize = 5;
 
 /// Called with the result of a run.
-pub type OnEnd = Rc<dyn Fn(RunEnd)>;
+pub type RunEndCallback = Rc<dyn Fn(RunOutcome)>;
 
 /// Starts a run again that did not start, with these origins trusted. It outlives the view that
 /// started the run.
-type Trust = Arc<dyn Fn(&[String]) + Send + Sync>;
+type RetryWithTrust = Arc<dyn Fn(&[String]) + Send + Sync>;
 
 /// Refuses an API key that can't be sent in a header.
-fn check_key(key: Option<&str>) -> Result<(), String> {
-    match key.and_then(key_problem) {
-        Some(why) => Err(format!("The API key {why}.")),
+fn validate_api_key(key: Option<&str>) -> Result<(), String> {
+    match key.and_then(api_key_problem) {
+        Some(problem) => Err(format!("The API key {problem}.")),
         None => Ok(()),
     }
 }
 
 /// The actions, with the states that they change.
 #[derive(Clone, Copy)]
-pub struct Actions {
+pub struct PageActions {
     route: CurrentRoute,
-    engine: Engine,
-    library: Library,
-    plan_form: PlanForm,
-    experiment_form: ExperimentForm,
-    notices: Notices,
-    pub(super) imports: Imports,
+    engine: EngineClient,
+    library: RunLibrary,
+    plan_form: PlanFormState,
+    experiment_form: ExperimentFormState,
+    notices: NoticeQueue,
+    pub(super) imports: ImportQueue,
     /// Whether to save the run in progress as a file when its next state arrives.
-    to_save: StoredValue<bool>,
+    download_requested: StoredValue<bool>,
     /// How many exports of the library were started.
-    exports: StoredValue<u32>,
+    export_count: StoredValue<u32>,
 }
 
-impl Actions {
-    pub fn from_context() -> Actions {
-        Actions {
+impl PageActions {
+    pub fn from_context() -> PageActions {
+        PageActions {
             route: expect_context(),
             engine: expect_context(),
             library: expect_context(),
@@ -70,101 +70,109 @@ impl Actions {
             experiment_form: expect_context(),
             notices: expect_context(),
             imports: expect_context(),
-            to_save: StoredValue::new(false),
-            exports: StoredValue::new(0),
+            download_requested: StoredValue::new(false),
+            export_count: StoredValue::new(0),
         }
     }
 
     /// Starts a run and shows its progress. `on_end` is called with the result. A plan without a
     /// name is named after its settings. If another tab is running a load, the run does not start:
     /// the user is asked, or a script gets an error. Scripts can set `beside` to start it anyway.
-    pub fn start(
+    pub fn start_run(
         self,
         plan: Plan,
         api_key: Option<String>,
-        on_end: Option<OnEnd>,
-        beside: bool,
+        on_end: Option<RunEndCallback>,
+        allow_concurrent: bool,
     ) -> Result<(), String> {
-        self.start_in(Way::default(), plan, api_key, on_end, beside)
+        self.start_run_in_mode(RunMode::default(), plan, api_key, on_end, allow_concurrent)
     }
 
     /// Like [`Actions::start`], with a start time or a search for the capacity.
-    pub fn start_in(
+    pub fn start_run_in_mode(
         self,
-        way: Way,
+        mode: RunMode,
         plan: Plan,
         api_key: Option<String>,
-        on_end: Option<OnEnd>,
-        beside: bool,
+        on_end: Option<RunEndCallback>,
+        allow_concurrent: bool,
     ) -> Result<(), String> {
-        self.engine.is_free()?;
-        check_key(api_key.as_deref())?;
-        let plan = plan.named();
-        let alone = beside || plan.cluster.sim.is_some();
-        self.unless_another_tab_runs(alone, on_end, move |on_end| {
-            self.start_now(way.clone(), plan.clone(), api_key.clone(), on_end)
+        self.engine.ensure_idle()?;
+        validate_api_key(api_key.as_deref())?;
+        let plan = plan.with_generated_name();
+        let skip_tab_check = allow_concurrent || plan.cluster.sim.is_some();
+        self.start_unless_other_tab_busy(skip_tab_check, on_end, move |on_end| {
+            self.launch_run(mode.clone(), plan.clone(), api_key.clone(), on_end)
         });
         Ok(())
     }
 
-    fn start_now(
+    fn launch_run(
         self,
-        way: Way,
+        mode: RunMode,
         plan: Plan,
         api_key: Option<String>,
-        on_end: Option<OnEnd>,
+        on_end: Option<RunEndCallback>,
     ) -> Result<(), String> {
-        let (again, key, kind) = (plan.clone(), api_key.clone(), way.clone());
-        let trust: Trust = Arc::new(move |origins| {
-            let mut plan = again.clone();
-            if plan.cluster.trust(origins).is_ok() {
-                self.plan_form.trust(origins);
-                self.plan_form.remember(&plan);
-                self.notices.check(self.start_in(kind.clone(), plan, key.clone(), None, false));
+        let (retry_plan, key, retry_mode) = (plan.clone(), api_key.clone(), mode.clone());
+        let retry_with_trust: RetryWithTrust = Arc::new(move |origins| {
+            let mut plan = retry_plan.clone();
+            if plan.cluster.add_trusted_origins(origins).is_ok() {
+                self.plan_form.add_trusted_origins(origins);
+                self.plan_form.save_as_last_plan(&plan);
+                self.notices.ok_or_show_error(self.start_run_in_mode(
+                    retry_mode.clone(),
+                    plan,
+                    key.clone(),
+                    None,
+                    false,
+                ));
             }
         });
-        let ended = Box::new(move |end| self.ended(end, on_end, trust));
-        self.library.begin_under_way();
-        let kept = Box::new(move |kept: &Keep| self.keep_so_far(kept));
-        self.engine.start(plan, api_key, way, kept, ended)?;
+        let on_finished = Box::new(move |end| self.handle_run_end(end, on_end, retry_with_trust));
+        self.library.reset_checkpoint_state();
+        let on_checkpoint =
+            Box::new(move |on_checkpoint: &ProgressCheckpoint| self.save_checkpoint(on_checkpoint));
+        self.engine.start_run(plan, api_key, mode, on_checkpoint, on_finished)?;
         self.notices.withdraw_question();
-        go(&Route::Live);
+        navigate_to(&Route::Live);
         Ok(())
     }
 
     /// Begins at once if `alone` is set. Otherwise checks first whether another tab is running a
     /// load.
-    fn unless_another_tab_runs(
+    fn start_unless_other_tab_busy(
         self,
-        alone: bool,
-        on_end: Option<OnEnd>,
-        begin: impl Fn(Option<OnEnd>) -> Result<(), String> + Send + Sync + 'static,
+        skip_tab_check: bool,
+        on_end: Option<RunEndCallback>,
+        begin: impl Fn(Option<RunEndCallback>) -> Result<(), String> + Send + Sync + 'static,
     ) {
-        self.engine.announce();
+        self.engine.begin_pending_start();
         leptos::task::spawn_local(async move {
-            let other = if alone { None } else { self.library.other_tab_runs().await };
-            let stopped = self.engine.decided();
-            let failed = |message: String| match &on_end {
+            let other_tab_run =
+                if skip_tab_check { None } else { self.library.run_name_in_other_tab().await };
+            let stop_requested = self.engine.finish_pending_start();
+            let report_failure = |message: String| match &on_end {
                 Some(on_end) => on_end(Err(message.into())),
-                None => self.notices.wrong(message),
+                None => self.notices.show_error(message),
             };
-            match other {
+            match other_tab_run {
                 None => match begin(on_end.clone()) {
-                    Ok(()) if stopped => self.engine.stop(),
+                    Ok(()) if stop_requested => self.engine.stop(),
                     Ok(()) => {}
-                    Err(message) => failed(message),
+                    Err(message) => report_failure(message),
                 },
-                Some(name) if on_end.is_some() => failed(format!(
+                Some(name) if on_end.is_some() => report_failure(format!(
                     "{} Stop it there first, or give the option `beside: true`.",
-                    sentence::other_tab_runs(&name)
+                    sentence::other_tab_running_warning(&name)
                 )),
                 Some(name) => {
                     let yes = Callback::new(move |()| {
-                        self.notices.check(begin(None));
+                        self.notices.ok_or_show_error(begin(None));
                     });
                     let no = ("Cancel".to_string(), Callback::new(|()| {}));
-                    let text = sentence::other_tab_runs(&name);
-                    self.notices.ask(text, vec![("Start anyway".into(), yes), no]);
+                    let text = sentence::other_tab_running_warning(&name);
+                    self.notices.show_question(text, vec![("Start anyway".into(), yes), no]);
                 }
             }
         });
@@ -175,10 +183,16 @@ impl Actions {
         self,
         experiment: &Experiment,
         api_key: Option<String>,
-        on_end: Option<OnEnd>,
-        beside: bool,
+        on_end: Option<RunEndCallback>,
+        allow_concurrent: bool,
     ) -> Result<(), String> {
-        self.go_on(experiment.clone().named(), Vec::new(), api_key, on_end, beside)
+        self.start_or_resume_experiment(
+            experiment.clone().with_default_name(),
+            Vec::new(),
+            api_key,
+            on_end,
+            allow_concurrent,
+        )
     }
 
     /// Adds pairs to an experiment of the library, or runs its missing pairs if `more` is 0. Shows
@@ -189,35 +203,36 @@ impl Actions {
     pub async fn extend_experiment(
         self,
         id: &str,
-        more: u32,
+        extra_pairs: u32,
         api_key: Option<String>,
-        on_end: Option<OnEnd>,
-        beside: bool,
+        on_end: Option<RunEndCallback>,
+        allow_concurrent: bool,
     ) -> Result<(), String> {
-        let file = self.experiment_file(id).await?;
-        let file = if more == 0 {
+        let file = self.load_experiment_file(id).await?;
+        let file = if extra_pairs == 0 {
             file
         } else {
-            experiment::extend(&file, more).map_err(|problem| problem.to_string())?
+            experiment::extend_experiment(&file, extra_pairs)
+                .map_err(|problem| problem.to_string())?
         };
-        let texts = |problems: Vec<Problem>| {
+        let join_problems = |problems: Vec<ValidationProblem>| {
             problems.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")
         };
-        let experiment = Experiment::from_file(&file).map_err(texts)?;
-        self.go_on(experiment, file.periods, api_key, on_end, beside)
+        let experiment = Experiment::from_file(&file).map_err(join_problems)?;
+        self.start_or_resume_experiment(experiment, file.periods, api_key, on_end, allow_concurrent)
     }
 
-    async fn experiment_file(self, id: &str) -> Result<ExperimentFile, String> {
+    async fn load_experiment_file(self, id: &str) -> Result<ExperimentFile, String> {
         let opened = self.library.open_experiment(id).await?;
-        let (file, _) =
-            experiment::read(opened.json.as_bytes()).map_err(|error| error.to_string())?;
+        let (file, _) = experiment::read_experiment(opened.json.as_bytes())
+            .map_err(|error| error.to_string())?;
         Ok(file)
     }
 
     /// Fills the form of an experiment with an experiment's file, and shows the form.
-    pub fn set_up(self, json: &str) -> Result<(), String> {
-        self.experiment_form.fill(self.plan_form, json)?;
-        go(&Route::Experiment(None));
+    pub fn open_in_experiment_form(self, json: &str) -> Result<(), String> {
+        self.experiment_form.fill_from_json(self.plan_form, json)?;
+        navigate_to(&Route::Experiment(None));
         Ok(())
     }
 
@@ -225,74 +240,88 @@ impl Actions {
     pub async fn combine_experiments(self, ids: &[String]) -> Result<String, String> {
         let mut files = Vec::new();
         for id in ids {
-            files.push(self.experiment_file(id).await?);
+            files.push(self.load_experiment_file(id).await?);
         }
-        let all = experiment::combine(&files).map_err(|problem| problem.to_string())?;
-        let json = fwit_model::json::write(&all);
-        let route = self.open(&all.name, json.into_bytes()).await?;
-        go(&route);
+        let combined =
+            experiment::combine_experiments(&files).map_err(|problem| problem.to_string())?;
+        let json = fwit_model::json::to_compact_string(&combined);
+        let route = self.open_fwit_file(&combined.name, json.into_bytes()).await?;
+        navigate_to(&route);
         Ok(match route {
             Route::Experiment(Some(id)) => id,
-            _ => all.id,
+            _ => combined.id,
         })
     }
 
-    fn go_on(
+    fn start_or_resume_experiment(
         self,
         experiment: Experiment,
         periods: Vec<PeriodFile>,
         api_key: Option<String>,
-        on_end: Option<OnEnd>,
-        beside: bool,
+        on_end: Option<RunEndCallback>,
+        allow_concurrent: bool,
     ) -> Result<(), String> {
-        self.engine.is_free()?;
-        check_key(api_key.as_deref())?;
-        let alone =
-            beside || experiment.variants.iter().any(|variant| variant.plan.cluster.sim.is_some());
-        self.unless_another_tab_runs(alone, on_end, move |on_end| {
-            self.go_on_now(experiment.clone(), periods.clone(), api_key.clone(), on_end)
+        self.engine.ensure_idle()?;
+        validate_api_key(api_key.as_deref())?;
+        let skip_tab_check = allow_concurrent
+            || experiment.variants.iter().any(|variant| variant.plan.cluster.sim.is_some());
+        self.start_unless_other_tab_busy(skip_tab_check, on_end, move |on_end| {
+            self.launch_experiment(experiment.clone(), periods.clone(), api_key.clone(), on_end)
         });
         Ok(())
     }
 
-    fn go_on_now(
+    fn launch_experiment(
         self,
         experiment: Experiment,
         periods: Vec<PeriodFile>,
         api_key: Option<String>,
-        on_end: Option<OnEnd>,
+        on_end: Option<RunEndCallback>,
     ) -> Result<(), String> {
-        let (again, key, before) = (experiment.clone(), api_key.clone(), periods.clone());
-        let trust: Trust = Arc::new(move |origins| {
-            if let Ok(experiment) = again.trusting(origins) {
-                self.plan_form.trust(origins);
-                let (before, key) = (before.clone(), key.clone());
-                self.notices.check(self.go_on(experiment, before, key, None, false));
+        let (retry_experiment, key, earlier_periods) =
+            (experiment.clone(), api_key.clone(), periods.clone());
+        let retry_with_trust: RetryWithTrust = Arc::new(move |origins| {
+            if let Ok(experiment) = retry_experiment.with_trusted_origins(origins) {
+                self.plan_form.add_trusted_origins(origins);
+                let (earlier_periods, key) = (earlier_periods.clone(), key.clone());
+                self.notices.ok_or_show_error(self.start_or_resume_experiment(
+                    experiment,
+                    earlier_periods,
+                    key,
+                    None,
+                    false,
+                ));
             }
         });
-        let ended = Box::new(move |end| self.ended(end, on_end, trust));
-        let kept = Box::new(move |kept: &Keep| self.keep_so_far(kept));
-        self.engine.start_experiment(&experiment, periods, api_key, kept, ended)?;
+        let on_finished = Box::new(move |end| self.handle_run_end(end, on_end, retry_with_trust));
+        let on_checkpoint =
+            Box::new(move |on_checkpoint: &ProgressCheckpoint| self.save_checkpoint(on_checkpoint));
+        self.engine.start_experiment(&experiment, periods, api_key, on_checkpoint, on_finished)?;
         self.notices.withdraw_question();
-        go(&Route::Experiment(None));
+        navigate_to(&Route::Experiment(None));
         Ok(())
     }
 
     /// Saves a run that has ended, shows it, and calls `on_end`. If the run did not start because
     /// the leader's origin is not trusted, asks the user who started it: `trust` starts it again.
-    fn ended(self, end: RunEnd, on_end: Option<OnEnd>, trust: Trust) {
+    fn handle_run_end(
+        self,
+        end: RunOutcome,
+        on_end: Option<RunEndCallback>,
+        retry_with_trust: RetryWithTrust,
+    ) {
         leptos::task::spawn_local(async move {
             let end = match end {
                 Ok(item) => {
-                    let kept = self.keep(item).await;
+                    let saved = self.add_to_library(item).await;
                     // A run that could not be saved stays in the store as in progress.
-                    if kept.1 {
-                        self.library.forget_under_way(kept.0.id()).await;
+                    if saved.1 {
+                        self.library.delete_checkpoint(saved.0.id()).await;
                     }
-                    Ok(kept)
+                    Ok(saved)
                 }
-                Err(failure) if failure.untrusted.is_empty() => {
-                    match self.rescued(&failure.messages.join(" ")).await {
+                Err(failure) if failure.untrusted_origins.is_empty() => {
+                    match self.recover_after_worker_crash(&failure.messages.join(" ")).await {
                         Some(item) => Ok((item, true)),
                         None => Err(failure),
                     }
@@ -302,18 +331,18 @@ impl Actions {
             match &end {
                 // If the run is only in memory, the browser still asks before the user leaves the
                 // page.
-                Ok((item, kept)) => self.engine.done(item.id(), *kept),
-                Err(failure) => self.engine.failed(failure.messages.clone()),
+                Ok((item, saved)) => self.engine.mark_finished(item.id(), *saved),
+                Err(failure) => self.engine.mark_failed(failure.messages.clone()),
             }
-            if let Err(Failure { untrusted, .. }) = &end
+            if let Err(RunFailure { untrusted_origins: untrusted, .. }) = &end
                 && !untrusted.is_empty()
                 && on_end.is_none()
             {
                 let origins = untrusted.clone();
-                let yes = Callback::new(move |()| trust(&origins));
-                let [text, label] = trust_question(untrusted);
+                let yes = Callback::new(move |()| retry_with_trust(&origins));
+                let [text, label] = trust_origins_prompt(untrusted);
                 let no = ("Cancel".to_string(), Callback::new(|()| {}));
-                self.notices.ask(text, vec![(label, yes), no]);
+                self.notices.show_question(text, vec![(label, yes), no]);
             }
             let end = end.map(|(item, _)| item);
             if let (Ok(item), Route::Live | Route::Experiment(None)) =
@@ -328,20 +357,21 @@ impl Actions {
     }
 
     /// Adds an item to the library. Returns it, and whether it was saved in the browser's store.
-    async fn keep(self, item: Item) -> (Item, bool) {
-        let added = self.library.add(item.clone()).await;
+    async fn add_to_library(self, item: LibraryItem) -> (LibraryItem, bool) {
+        let added = self.library.save_item(item.clone()).await;
         if let Err(error) = &added {
-            self.notices.wrong(format!("The run is not kept in this browser. {error}"));
+            self.notices.show_error(format!("The run is not kept in this browser. {error}"));
         }
         (item, added.is_ok())
     }
 
     /// Copies a link to a plan to the clipboard.
     pub fn copy_plan_link(self, plan: &Plan) {
-        let link = format!("{}#/?plan={}", document::address(), to_link(plan));
+        let link = format!("{}#/?plan={}", document::url_without_hash(), encode_plan_link(plan));
         leptos::task::spawn_local(async move {
-            if self.notices.check(clipboard::write(&link).await).is_some() {
-                self.notices.done("The plan's link is on the clipboard. It holds no API key.");
+            if self.notices.ok_or_show_error(clipboard::copy_text(&link).await).is_some() {
+                self.notices
+                    .show_success("The plan's link is on the clipboard. It holds no API key.");
             }
         });
     }

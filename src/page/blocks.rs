@@ -8,39 +8,46 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
-use super::chart::Slot;
-use fwit_present::document::{Block, Control, Head, Link, Note, Picture, Table, html};
+use super::chart::ChartOrPlaceholder;
+use fwit_present::document::{
+    Block, ChartPanel, ChartSync, ColumnHeader, DocumentTable, PageControl, StatusNote, html,
+};
 
 /// What a view adds to its document.
 #[derive(Clone, Copy, Default)]
-pub struct Interaction {
-    pub control: Option<Callback<Control, AnyView>>,
+pub struct DocumentInteraction {
+    pub control: Option<Callback<PageControl, AnyView>>,
     /// Shared by the charts over time.
     pub cursor: Option<RwSignal<Option<f64>>>,
-    pub stretch: Option<RwSignal<Option<[f64; 2]>>>,
+    pub time_range: Option<RwSignal<Option<[f64; 2]>>>,
     /// Called with the client that the user selected in a chart.
     pub on_client: Option<Callback<usize>>,
 }
 
 /// A memo of a value that can't be compared.
-pub fn computed<T: Send + Sync + 'static>(make: impl Fn() -> T + Send + Sync + 'static) -> Memo<T> {
+pub fn memo_without_eq<T: Send + Sync + 'static>(
+    make: impl Fn() -> T + Send + Sync + 'static,
+) -> Memo<T> {
     Memo::new_with_compare(move |_| make(), |_, _| true)
 }
 
 /// Blocks without controls.
-pub fn plain(make: impl Fn() -> Vec<Block> + Send + Sync + 'static) -> AnyView {
-    blocks(Arc::new(make), Interaction::default())
+pub fn render_plain_blocks(make: impl Fn() -> Vec<Block> + Send + Sync + 'static) -> AnyView {
+    render_blocks(Arc::new(make), DocumentInteraction::default())
 }
 
-pub fn blocks(make: Arc<dyn Fn() -> Vec<Block> + Send + Sync>, with: Interaction) -> AnyView {
+pub fn render_blocks(
+    make: Arc<dyn Fn() -> Vec<Block> + Send + Sync>,
+    interaction: DocumentInteraction,
+) -> AnyView {
     // A block's key is its kind, and the number of earlier blocks of that kind.
-    let keyed = computed(move || {
+    let keyed = memo_without_eq(move || {
         let mut list: Vec<((_, usize), Block)> = Vec::new();
         for block in make().into_iter().filter(|block| !block.is_empty()) {
             let control = if let Block::Control(control) = block { Some(control) } else { None };
-            let folds =
+            let is_collapsible =
                 matches!(&block, Block::Note(note) if !note.reasons.iter().all(Block::is_empty));
-            let kind = (discriminant(&block), control, folds);
+            let kind = (discriminant(&block), control, is_collapsible);
             let earlier = list.iter().filter(|((other, _), _)| *other == kind).count();
             list.push(((kind, earlier), block));
         }
@@ -50,68 +57,75 @@ pub fn blocks(make: Arc<dyn Fn() -> Vec<Block> + Send + Sync>, with: Interaction
     let children = move |key| {
         let find =
             move || keyed.with(|list| Some(list.iter().find(|item| item.0 == key)?.1.clone()));
-        block(computed(find), with)
+        render_block(memo_without_eq(find), interaction)
     };
     view! { <div class="blocks"><For each=keys key=|key| *key children /></div> }.into_any()
 }
 
 /// The content of a block of a known kind.
-macro_rules! part {
+macro_rules! block_content {
     ($block:ident, $kind:pat => $content:expr) => {
-        computed(move || match $block.get() {
+        memo_without_eq(move || match $block.get() {
             Some($kind) => $content,
             _ => Default::default(),
         })
     };
 }
 
-fn block(block: Memo<Option<Block>>, with: Interaction) -> AnyView {
+fn render_block(block: Memo<Option<Block>>, interaction: DocumentInteraction) -> AnyView {
     match block.get_untracked() {
-        Some(Block::Control(control)) => with.control.map(|make| make.run(control)).into_any(),
-        Some(Block::Table(_)) => table(part!(block, Block::Table(table) => table)),
-        Some(Block::Charts(_)) => charts(part!(block, Block::Charts(list) => list), with),
-        Some(Block::Choice(label, _)) => {
-            choice(label, part!(block, Block::Choice(_, list) => list), with)
+        Some(Block::Control(control)) => {
+            interaction.control.map(|make| make.run(control)).into_any()
         }
+        Some(Block::Table(_)) => render_table(block_content!(block, Block::Table(table) => table)),
+        Some(Block::Charts(_)) => {
+            render_charts(block_content!(block, Block::Charts(list) => list), interaction)
+        }
+        Some(Block::Alternatives(label, _)) => render_choice(
+            label,
+            block_content!(block, Block::Alternatives(_, list) => list),
+            interaction,
+        ),
         Some(Block::Note(first)) if !first.reasons.iter().all(Block::is_empty) => {
-            note(part!(block, Block::Note(note) => note), with)
+            render_note(block_content!(block, Block::Note(note) => note), interaction)
         }
-        Some(Block::Fold(..)) => {
-            let fold = part!(block, Block::Fold(summary, list) => (summary, list));
-            let body = blocks(Arc::new(move || fold.get().1), with);
+        Some(Block::Collapsible(..)) => {
+            let fold = block_content!(block, Block::Collapsible(summary, list) => (summary, list));
+            let body = render_blocks(Arc::new(move || fold.get().1), interaction);
             view! { <details><summary>{move || fold.read().0.clone()}</summary>{body}</details> }
                 .into_any()
         }
         _ => {
-            let html =
-                move || block.with(|block| block.as_ref().map(html::leaf).unwrap_or_default());
+            let html = move || {
+                block.with(|block| block.as_ref().map(html::render_leaf_block).unwrap_or_default())
+            };
             view! { <div inner_html=html></div> }.into_any()
         }
     }
 }
 
-fn note(note: Memo<Note>, with: Interaction) -> AnyView {
+fn render_note(note: Memo<StatusNote>, interaction: DocumentInteraction) -> AnyView {
     view! {
         <details
-            class=move || note.with(html::note_class)
+            class=move || note.with(html::note_css_class)
             data-verdict=move || note.read().health
             open=move || note.read().shows_reasons()
         >
-            <summary inner_html=move || note.with(html::note_line)></summary>
-            {blocks(Arc::new(move || note.get().reasons), with)}
+            <summary inner_html=move || note.with(html::render_note_line)></summary>
+            {render_blocks(Arc::new(move || note.get().reasons), interaction)}
         </details>
     }
     .into_any()
 }
 
-fn choice(
+fn render_choice(
     label: &'static str,
     options: Memo<Vec<(String, Vec<Block>)>>,
-    with: Interaction,
+    interaction: DocumentInteraction,
 ) -> AnyView {
     let chosen = RwSignal::new(String::new());
     let names = Memo::new(move |_| options.read().iter().map(|o| o.0.clone()).collect::<Vec<_>>());
-    let shown = move || {
+    let selected_blocks = move || {
         let options = options.read();
         let option = options.iter().find(|option| option.0 == *chosen.read()).or(options.first());
         option.map(|option| option.1.clone()).unwrap_or_default()
@@ -129,39 +143,41 @@ fn choice(
         >
             {move || names.get().into_iter().map(option).collect_view()}
         </select>
-        {blocks(Arc::new(shown), with)}
+        {render_blocks(Arc::new(selected_blocks), interaction)}
     }
     .into_any()
 }
 
-fn charts(pictures: Memo<Vec<Picture>>, with: Interaction) -> AnyView {
+fn render_charts(pictures: Memo<Vec<ChartPanel>>, interaction: DocumentInteraction) -> AnyView {
     let shapes =
         Memo::new(move |_| pictures.read().iter().map(|p| (p.height, p.link)).collect::<Vec<_>>());
-    let slot = move |(i, (height, link)): (usize, (f64, Link))| {
+    let slot = move |(i, (height, link)): (usize, (f64, ChartSync))| {
         let make = move || pictures.with(|list| list.get(i).map_or(Ok(None), |p| p.chart.clone()));
-        let Interaction { cursor, stretch, .. } =
-            if link == Link::Time { with } else { Interaction::default() };
-        let on_pick = with.on_client.filter(|_| link == Link::Clients);
-        view! { <Slot make height cursor stretch on_pick /> }
+        let DocumentInteraction { cursor, time_range: stretch, .. } =
+            if link == ChartSync::Time { interaction } else { DocumentInteraction::default() };
+        let on_pick = interaction.on_client.filter(|_| link == ChartSync::Clients);
+        view! { <ChartOrPlaceholder make height cursor stretch on_pick /> }
     };
     let slots = move || shapes.get().into_iter().enumerate().map(slot).collect_view();
     view! { <div class="charts">{slots}</div> }.into_any()
 }
 
 /// A click on a heading sorts the rows by it, and a third click restores their order.
-fn table(table: Memo<Table>) -> AnyView {
+fn render_table(table: Memo<DocumentTable>) -> AnyView {
     let order = RwSignal::new(None::<(usize, bool)>);
-    let heads = Memo::new(move |_| table.read().heads.clone());
-    let heading = move |(column, head): (usize, Head)| {
-        let (class, text) = (html::column_class(&head), html::head(&head));
+    let heads = Memo::new(move |_| table.read().headers.clone());
+    let heading = move |(column, head): (usize, ColumnHeader)| {
+        let (class, text) = (html::column_css_class(&head), html::render_column_header(&head));
         if !head.is_sortable {
             return view! { <th scope="col" class=class inner_html=text></th> }.into_any();
         }
-        let falling = move || order.get().filter(|order| order.0 == column).map(|order| order.1);
-        let sorted =
-            move || falling().map(|falling| if falling { "descending" } else { "ascending" });
-        let next =
-            move |_| order.set((falling() != Some(false)).then(|| (column, falling().is_none())));
+        let descending = move || order.get().filter(|order| order.0 == column).map(|order| order.1);
+        let sorted = move || {
+            descending().map(|descending| if descending { "descending" } else { "ascending" })
+        };
+        let next = move |_| {
+            order.set((descending() != Some(false)).then(|| (column, descending().is_none())))
+        };
         view! {
             <th scope="col" class=class aria-sort=sorted>
                 <button type="button" class="sort" title="Sort" on:click=next inner_html=text></button>
@@ -171,10 +187,10 @@ fn table(table: Memo<Table>) -> AnyView {
     };
     let rows = move || {
         let mut table = table.get();
-        if let Some((column, falling)) = order.get() {
-            table.sort(column, falling);
+        if let Some((column, descending)) = order.get() {
+            table.sort_by_column(column, descending);
         }
-        html::rows(&table, &table.rows)
+        html::render_table_rows(&table, &table.rows)
     };
     let label = move || table.read().label.clone();
     view! {
@@ -184,7 +200,7 @@ fn table(table: Memo<Table>) -> AnyView {
                     <tr>{move || heads.get().into_iter().enumerate().map(heading).collect_view()}</tr>
                 </thead>
                 <tbody inner_html=rows></tbody>
-                <tfoot inner_html=move || table.with(|t| html::rows(t, t.total.as_slice()))></tfoot>
+                <tfoot inner_html=move || table.with(|t| html::render_table_rows(t, t.total.as_slice()))></tfoot>
             </table>
         </div>
     }

@@ -5,14 +5,14 @@ use leptos::prelude::*;
 use wasm_bindgen::JsCast;
 use web_sys::{ClipboardEvent, DragEvent};
 
-use super::actions::Actions;
+use super::actions::PageActions;
 use crate::browser::document;
-use crate::browser::files::{self, Picked};
-use crate::browser::listener::Listener;
+use crate::browser::files::{self, InputFile};
+use crate::browser::listener::EventListener;
 
 #[component]
 pub fn DropZone() -> impl IntoView {
-    let actions = expect_context::<Actions>();
+    let actions = expect_context::<PageActions>();
     // The pointer enters a child element before it leaves the parent. So entries and exits are
     // counted, and the overlay is shown while the count is above zero.
     let depth = RwSignal::new(0_i32);
@@ -20,23 +20,23 @@ pub fn DropZone() -> impl IntoView {
         let transfer = event.dyn_ref::<DragEvent>().and_then(DragEvent::data_transfer);
         transfer.is_some_and(|t| t.types().iter().any(|kind| kind == "Files"))
     };
-    let enter = Listener::on_window("dragenter", move |event| {
+    let enter = EventListener::on_window("dragenter", move |event| {
         if has_files(&event) {
             event.prevent_default();
             depth.update(|d| *d += 1);
         }
     });
-    let over = Listener::on_window("dragover", move |event| {
+    let over = EventListener::on_window("dragover", move |event| {
         if has_files(&event) {
             event.prevent_default();
         }
     });
-    let leave = Listener::on_window("dragleave", move |event| {
+    let leave = EventListener::on_window("dragleave", move |event| {
         if has_files(&event) {
             depth.update(|d| *d = (*d - 1).max(0));
         }
     });
-    let drop = Listener::on_window("drop", move |event| {
+    let drop = EventListener::on_window("drop", move |event| {
         if !has_files(&event) {
             return;
         }
@@ -45,10 +45,10 @@ pub fn DropZone() -> impl IntoView {
         let Some(transfer) = event.dyn_ref::<DragEvent>().and_then(DragEvent::data_transfer) else {
             return;
         };
-        let files = files::dropped(&transfer);
-        leptos::task::spawn_local(async move { actions.import(files.await) });
+        let files = files::collect_dropped_files(&transfer);
+        leptos::task::spawn_local(async move { actions.import_and_show(files.await) });
     });
-    let paste = Listener::on_window("paste", move |event| {
+    let paste = EventListener::on_window("paste", move |event| {
         // Text that is pasted into a field belongs to the field.
         let Some(data) = event.dyn_ref::<ClipboardEvent>().and_then(ClipboardEvent::clipboard_data)
         else {
@@ -57,14 +57,14 @@ pub fn DropZone() -> impl IntoView {
         if document::is_typing() {
             return;
         }
-        let mut files = Picked::all(data.files());
+        let mut files = InputFile::from_file_list(data.files());
         let text = data.get_data("text").unwrap_or_default();
         if files.is_empty() && !text.trim().is_empty() {
-            files.extend(Picked::text("pasted text", &text));
+            files.extend(InputFile::from_text("pasted text", &text));
         }
         if !files.is_empty() {
             event.prevent_default();
-            actions.import(files);
+            actions.import_and_show(files);
         }
     });
     StoredValue::new_local([enter, over, leave, drop, paste]);

@@ -2,79 +2,81 @@
 
 use leptos::prelude::*;
 
-use super::actions::Actions;
+use super::actions::PageActions;
 use super::compare::CompareView;
 use super::drop_zone::DropZone;
-use super::experiment::{ExperimentResult, ExperimentView};
-use super::import::{ImportProgress, OpenLinks};
+use super::experiment::{ExperimentPage, ExperimentResultView};
+use super::import::{ImportLinksView, ImportProgressBar};
 use super::library::LibraryView;
 use super::live::LiveView;
 use super::notices::NoticeList;
 use super::parts::{Icon, ManualLink};
-use super::plan_form::PlanView;
-use super::result::{LinkedView, ResultView};
+use super::plan_form::PlanFormView;
+use super::result::{LinkedRunView, RunResultView};
 use super::state::{
-    ColorScheme, CurrentRoute, Engine, ExperimentForm, Imports, Library, LibraryList, Notices,
-    PlanForm, Status, Theme, go,
+    CurrentRoute, EngineClient, EngineStatus, ExperimentFormState, ImportQueue, LibraryListState,
+    NoticeQueue, PlanFormState, RunLibrary, Theme, ThemeSetting, navigate_to,
 };
 use super::trend::TrendView;
 use super::watch::WatchView;
-use crate::browser::kept_focus::KeptFocus;
-use crate::browser::listener::Listener;
+use crate::browser::kept_focus::FocusKeeper;
+use crate::browser::listener::EventListener;
 use crate::browser::{document, prefs};
 use fwit_present::compared_runs::ComparedRuns;
-use fwit_present::route::{Prefill, Route, TrendOf};
+use fwit_present::route::{PlanPrefill, Route, TrendQuery};
 
 /// Replaces the frame of index.html with the page.
-pub fn mount() {
-    document::remove("start");
-    leptos::mount::mount_to_body(Page);
+pub fn mount_app() {
+    document::remove_element("start");
+    leptos::mount::mount_to_body(App);
 }
 
 #[component]
-fn Page() -> impl IntoView {
-    let (route, engine, library) = (CurrentRoute::new(), Engine::new(), Library::new());
+fn App() -> impl IntoView {
+    let (route, engine, library) = (CurrentRoute::new(), EngineClient::new(), RunLibrary::new());
     provide_context(route);
     provide_context(engine);
     provide_context(library);
-    provide_context(LibraryList::new());
-    let plan_form = PlanForm::new();
+    provide_context(LibraryListState::new());
+    let plan_form = PlanFormState::new();
     provide_context(plan_form);
-    provide_context(ExperimentForm::new(plan_form));
-    let notices = Notices::new();
+    provide_context(ExperimentFormState::new(plan_form));
+    let notices = NoticeQueue::new();
     provide_context(notices);
-    provide_context(Imports::new());
-    provide_context(ColorScheme::new());
-    provide_context(Actions::from_context());
-    super::automation::install();
-    let hashes = Listener::on_window("hashchange", move |_| route.follow_address());
-    let keys = Listener::on_window("keydown", move |event| keys(route, engine, notices, &event));
+    provide_context(ImportQueue::new());
+    provide_context(ThemeSetting::new());
+    provide_context(PageActions::from_context());
+    super::automation::install_window_api();
+    let hash_listener = EventListener::on_window("hashchange", move |_| route.sync_from_url());
+    let key_listener = EventListener::on_window("keydown", move |event| {
+        handle_shortcut(route, engine, notices, &event)
+    });
     // Kept as long as the page exists.
-    StoredValue::new_local((hashes, keys));
-    library.follow_other_tabs();
+    StoredValue::new_local((hash_listener, key_listener));
+    library.listen_to_other_tabs();
     leptos::task::spawn_local(crate::browser::worker_program::load_when_idle());
-    leptos::task::spawn_local(async move { library.refresh().await });
-    expect_context::<Actions>().recover_all();
-    let place = place();
-    follow_state(place);
+    leptos::task::spawn_local(async move { library.refresh_cards().await });
+    expect_context::<PageActions>().recover_interrupted_runs();
+    let view_title = current_view_title();
+    sync_document_with_state(view_title);
     // These views follow changes of their parameters in the address themselves.
     let view = Memo::new(move |_| match route.get() {
         Route::Library(_) => Route::LIBRARY,
         Route::Compare(_) => Route::Compare(ComparedRuns::default()),
-        Route::Trend(_) => Route::Trend(TrendOf::default()),
+        Route::Trend(_) => Route::Trend(TrendQuery::default()),
         other => other,
     });
     let main = NodeRef::<leptos::html::Main>::new();
     main.on_load(|main| {
         // Kept as long as the page exists.
-        StoredValue::new_local(KeptFocus::within(&main));
+        StoredValue::new_local(FocusKeeper::install(&main));
     });
     // Moves the focus to the new view, for keyboard users and screen readers.
     Effect::new(move |before: Option<()>| {
         view.track();
         if before.is_some() {
-            notices.view_changed();
-            document::focus_here("main");
+            notices.dismiss_stale_errors();
+            document::try_focus("main");
             document::scroll_to_top();
         }
     });
@@ -84,38 +86,38 @@ fn Page() -> impl IntoView {
             href="#main"
             on:click=move |event| {
                 event.prevent_default();
-                document::focus("main");
+                document::reveal_and_focus("main");
             }
         >
             "Skip to content"
         </a>
-        <Head />
-        <main id="main" tabindex="-1" aria-label=place node_ref=main>
+        <AppHeader />
+        <main id="main" tabindex="-1" aria-label=view_title node_ref=main>
             {move || match view.get() {
-                Route::Plan(prefill) => view! { <PlanView prefill /> }.into_any(),
+                Route::Plan(prefill) => view! { <PlanFormView prefill /> }.into_any(),
                 Route::Live => view! { <LiveView /> }.into_any(),
                 Route::Watch => view! { <WatchView /> }.into_any(),
                 Route::Library(_) => view! { <LibraryView /> }.into_any(),
-                Route::Result(id) => view! { <ResultView id /> }.into_any(),
-                Route::Linked(run) => view! { <LinkedView run /> }.into_any(),
-                Route::Experiment(None) => view! { <ExperimentView /> }.into_any(),
-                Route::Experiment(Some(id)) => view! { <ExperimentResult id /> }.into_any(),
+                Route::Result(id) => view! { <RunResultView id /> }.into_any(),
+                Route::Linked(run) => view! { <LinkedRunView run /> }.into_any(),
+                Route::Experiment(None) => view! { <ExperimentPage /> }.into_any(),
+                Route::Experiment(Some(id)) => view! { <ExperimentResultView id /> }.into_any(),
                 Route::Compare(_) => view! { <CompareView /> }.into_any(),
                 Route::Trend(_) => view! { <TrendView /> }.into_any(),
-                Route::Open { runs, titles } => view! { <OpenLinks runs titles /> }.into_any(),
-                Route::Unknown(hash) => view! { <Unknown hash /> }.into_any(),
+                Route::Open { runs, titles } => view! { <ImportLinksView runs titles /> }.into_any(),
+                Route::Unknown(hash) => view! { <NotFoundView hash /> }.into_any(),
             }}
         </main>
-        <Keys />
+        <HelpDialog />
         <DropZone />
-        <ImportProgress />
+        <ImportProgressBar />
         <NoticeList />
     }
 }
 
 /// The title of the current view.
-fn place() -> Memo<String> {
-    let (route, library) = (expect_context::<CurrentRoute>(), expect_context::<Library>());
+fn current_view_title() -> Memo<String> {
+    let (route, library) = (expect_context::<CurrentRoute>(), expect_context::<RunLibrary>());
     Memo::new(move |_| match route.get() {
         Route::Plan(_) => "New run".to_string(),
         Route::Live | Route::Watch => "Run under way".to_string(),
@@ -134,24 +136,29 @@ fn place() -> Memo<String> {
 }
 
 /// Updates the document's title, theme and `data-fwit` when the state changes.
-fn follow_state(place: Memo<String>) {
-    let (engine, ColorScheme(theme)) = (expect_context::<Engine>(), expect_context());
-    Effect::new(move |_| document::set_root_data("fwit", Some(engine.status.with(Status::name))));
+fn sync_document_with_state(view_title: Memo<String>) {
+    let (engine, ThemeSetting(theme)) = (expect_context::<EngineClient>(), expect_context());
     Effect::new(move |_| {
-        let theme = theme.get().name();
+        document::set_root_data(
+            "fwit",
+            Some(engine.status.with(EngineStatus::data_attribute_value)),
+        )
+    });
+    Effect::new(move |_| {
+        let theme = theme.get().attribute_value();
         document::set_root_data("theme", theme);
-        prefs::set("theme", theme);
+        prefs::set_preference("theme", theme);
     });
     let title = Memo::new(move |_| {
-        let place = place.get();
-        let running = engine.status.with(Status::is_busy);
-        if running { format!("▶ {place} · fwit") } else { format!("{place} · fwit") }
+        let view_title = view_title.get();
+        let running = engine.status.with(EngineStatus::is_busy);
+        if running { format!("▶ {view_title} · fwit") } else { format!("{view_title} · fwit") }
     });
     Effect::new(move |_| document::set_title(&title.get()));
 }
 
 /// Returns whether a route shows the library or an item of it.
-fn is_of_library(route: &Route) -> bool {
+fn is_library_route(route: &Route) -> bool {
     matches!(
         route,
         Route::Library(_)
@@ -163,12 +170,12 @@ fn is_of_library(route: &Route) -> bool {
 }
 
 #[component]
-fn Head() -> impl IntoView {
-    let (route, engine) = (expect_context::<CurrentRoute>(), expect_context::<Engine>());
-    let (library, ColorScheme(theme)) = (expect_context::<Library>(), expect_context());
-    let current = move |is: fn(&Route) -> bool| route.is(is).then_some("page");
+fn AppHeader() -> impl IntoView {
+    let (route, engine) = (expect_context::<CurrentRoute>(), expect_context::<EngineClient>());
+    let (library, ThemeSetting(theme)) = (expect_context::<RunLibrary>(), expect_context());
+    let current = move |is: fn(&Route) -> bool| route.matches(is).then_some("page");
     let count = move || library.cards.with(|c| c.as_ref().map(Vec::len)).filter(|n| *n > 0);
-    let busy = Memo::new(move |_| engine.status.with(Status::is_busy));
+    let busy = Memo::new(move |_| engine.status.with(EngineStatus::is_busy));
     let theme_icon = move || match theme.get() {
         Theme::System => view! { <Icon name="auto" /> },
         Theme::Light => view! { <Icon name="sun" /> },
@@ -203,7 +210,7 @@ fn Head() -> impl IntoView {
                 </Show>
                 <a
                     href="#/runs"
-                    aria-current=move || current(is_of_library)
+                    aria-current=move || current(is_library_route)
                 >
                     "Runs"
                     <span class="head-count">
@@ -216,7 +223,7 @@ fn Head() -> impl IntoView {
                 class="button-icon"
                 aria-label="Help"
                 title="Help and keys (?)"
-                on:click=move |_| toggle_keys()
+                on:click=move |_| show_help_dialog()
             >
                 "?"
             </button>
@@ -233,7 +240,7 @@ fn Head() -> impl IntoView {
     }
 }
 
-const MANUAL: [(&str, &str); 5] = [
+const MANUAL_LINKS: [(&str, &str); 5] = [
     ("tutorial.html", "Tutorial: from the first run to a decision"),
     ("your-cluster.html", "Test your own cluster"),
     ("troubleshooting.html", "Messages, and what to do"),
@@ -241,7 +248,7 @@ const MANUAL: [(&str, &str); 5] = [
     ("index.html", "All pages of the manual"),
 ];
 
-const KEYS: [(&str, &str); 10] = [
+const KEYBOARD_SHORTCUTS: [(&str, &str); 10] = [
     ("n", "New run"),
     ("e", "Experiment"),
     ("l", "Live view"),
@@ -254,66 +261,71 @@ const KEYS: [(&str, &str); 10] = [
     ("?", "This help"),
 ];
 
-fn keys(route: CurrentRoute, engine: Engine, notices: Notices, event: &web_sys::Event) {
+fn handle_shortcut(
+    route: CurrentRoute,
+    engine: EngineClient,
+    notices: NoticeQueue,
+    event: &web_sys::Event,
+) {
     use wasm_bindgen::JsCast as _;
     let Some(event) = event.dyn_ref::<web_sys::KeyboardEvent>() else { return };
-    if event.default_prevented() || document::is_typing() || document::has_dialog() {
+    if event.default_prevented() || document::is_typing() || document::has_open_dialog() {
         return;
     }
     if event.ctrl_key() || event.alt_key() || event.meta_key() {
         let undo = event.key() == "z" && !event.alt_key();
-        if undo && notices.undo() {
+        if undo && notices.run_latest_undo() {
             event.prevent_default();
         }
         return;
     }
     match event.key().as_str() {
-        "n" => go(&Route::Plan(Prefill::default())),
-        "e" => go(&Route::Experiment(None)),
-        "l" => go(&Route::Live),
-        "r" => go(&Route::LIBRARY),
+        "n" => navigate_to(&Route::Plan(PlanPrefill::default())),
+        "e" => navigate_to(&Route::Experiment(None)),
+        "l" => navigate_to(&Route::Live),
+        "r" => navigate_to(&Route::LIBRARY),
         "/" => {
             event.prevent_default();
-            search_runs(route);
+            focus_library_search(route);
         }
         "s" if route.get_untracked() == Route::Live => engine.stop(),
-        "?" => toggle_keys(),
+        "?" => show_help_dialog(),
         _ => {}
     }
 }
 
 /// Goes to the library's search field.
-fn search_runs(route: CurrentRoute) {
-    if !route.is_untracked(|r| matches!(r, Route::Library(_))) {
-        go(&Route::LIBRARY);
+fn focus_library_search(route: CurrentRoute) {
+    if !route.matches_untracked(|r| matches!(r, Route::Library(_))) {
+        navigate_to(&Route::LIBRARY);
     }
     // The view appears within the next frames.
-    document::focus_soon(super::library::SEARCH);
+    document::focus_when_rendered(super::library::SEARCH_FIELD_ID);
 }
 
-fn toggle_keys() {
+fn show_help_dialog() {
     crate::browser::document::show_dialog("keys");
 }
 
 #[component]
-fn Keys() -> impl IntoView {
+fn HelpDialog() -> impl IntoView {
     view! {
         <dialog id="keys" class="dialog" aria-labelledby="keys-title">
             <h2 id="keys-title">"Help"</h2>
             <ul class="help">
-                {MANUAL.map(|(page, text)| view! { <li><ManualLink page text /></li> })}
+                {MANUAL_LINKS.map(|(page, text)| view! { <li><ManualLink page text /></li> })}
             </ul>
             <h3>"Keys"</h3>
             <table class="table">
                 <tbody>
-                    {KEYS
-                        .map(|(key, what)| {
+                    {KEYBOARD_SHORTCUTS
+                        .map(|(key, description)| {
                             view! {
                                 <tr>
                                     <th scope="row">
                                         <kbd>{key}</kbd>
                                     </th>
-                                    <td>{what}</td>
+                                    <td>{description}</td>
                                 </tr>
                             }
                         })}
@@ -331,7 +343,7 @@ fn Keys() -> impl IntoView {
 }
 
 #[component]
-fn Unknown(hash: String) -> impl IntoView {
+fn NotFoundView(hash: String) -> impl IntoView {
     view! {
         <section class="empty">
             <h1>"There is nothing here"</h1>

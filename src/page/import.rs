@@ -2,32 +2,37 @@
 
 use leptos::prelude::*;
 
-use super::actions::Actions;
+use super::actions::PageActions;
 use super::parts::FilePicker;
-use super::state::{Imports, Progress};
-use fwit_present::figure::bytes;
+use super::state::{FileImportProgress, ImportQueue};
+use fwit_present::figure::format_bytes;
 
 /// A progress bar while files are being opened, with a button to cancel.
 #[component]
-pub fn ImportProgress() -> impl IntoView {
-    let imports = expect_context::<Imports>();
-    let shown = move || imports.under_way.with(Option::is_some);
+pub fn ImportProgressBar() -> impl IntoView {
+    let imports = expect_context::<ImportQueue>();
+    let is_importing = move || imports.progress.with(Option::is_some);
     let text = move || {
-        imports.under_way.with(|progress| {
+        imports.progress.with(|progress| {
             let Some(p) = progress else { return String::new() };
-            let place = match p.place {
+            let position = match p.position {
                 [_, 1] => String::new(),
-                [at, all] => format!(", file {at} of {all}"),
+                [current, total] => format!(", file {current} of {total}"),
             };
-            format!("Opening “{}”{place}: {} of {}", p.name, bytes(p.read), bytes(p.size))
+            format!(
+                "Opening “{}”{position}: {} of {}",
+                p.name,
+                format_bytes(p.bytes_read),
+                format_bytes(p.size)
+            )
         })
     };
-    let value_of = move |get: fn(&Progress) -> u64| {
-        move || imports.under_way.with(|p| p.as_ref().map_or(0, get)).to_string()
+    let value_of = move |get: fn(&FileImportProgress) -> u64| {
+        move || imports.progress.with(|p| p.as_ref().map_or(0, get)).to_string()
     };
-    let (read, size) = (value_of(|p| p.read), value_of(|p| p.size));
+    let (read, size) = (value_of(|p| p.bytes_read), value_of(|p| p.size));
     view! {
-        <Show when=shown>
+        <Show when=is_importing>
             <div class="importing" role="group" aria-label="Opening files">
                 <p>{text}</p>
                 <progress max=size value=read aria-label="Read so far"></progress>
@@ -41,11 +46,11 @@ pub fn ImportProgress() -> impl IntoView {
 
 /// Opens the files that the address names, and shows them.
 #[component]
-pub fn OpenLinks(runs: Vec<String>, titles: Vec<String>) -> impl IntoView {
-    let actions = expect_context::<Actions>();
+pub fn ImportLinksView(runs: Vec<String>, titles: Vec<String>) -> impl IntoView {
+    let actions = expect_context::<PageActions>();
     let lines = runs.clone();
     // Not cancelled with the view, so that downloaded files are kept.
-    leptos::task::spawn_local(async move { actions.import_links(&runs, &titles).await });
+    leptos::task::spawn_local(async move { actions.import_urls(&runs, &titles).await });
     view! {
         <section class="empty">
             <h1 class="busy">"Opening"</h1>
@@ -56,21 +61,21 @@ pub fn OpenLinks(runs: Vec<String>, titles: Vec<String>) -> impl IntoView {
 
 /// Buttons to open files or a folder.
 #[component]
-pub fn OpenFiles() -> impl IntoView {
-    let actions = expect_context::<Actions>();
+pub fn OpenFilesButtons() -> impl IntoView {
+    let actions = expect_context::<PageActions>();
     view! {
         <FilePicker
             label="Open files"
             multiple=true
             class="button"
-            on_files=move |files| actions.import(files)
+            on_files=move |files| actions.import_and_show(files)
         />
         <FilePicker
             label="Open a folder"
             multiple=true
             folder=true
             class="button"
-            on_files=move |files| actions.import(files)
+            on_files=move |files| actions.import_and_show(files)
         />
     }
 }

@@ -3,24 +3,28 @@
 use leptos::prelude::*;
 
 use super::parts::Icon;
-use super::state::{CurrentRoute, EditError, Library, go};
-use fwit_present::library::Card;
-use fwit_present::library_edit::Edit;
-use fwit_present::library_search::with_tag;
+use super::state::{CurrentRoute, LibraryEditError, RunLibrary, navigate_to};
+use fwit_present::library::LibraryCard;
+use fwit_present::library_edit::LibraryEdit;
+use fwit_present::library_search::add_tag_filter;
 use fwit_present::route::Route;
-use fwit_run::labels::{Labels, NOTE_CHARS_MAX, TAG_CHARS_MAX, TAGS_MAX};
+use fwit_run::labels::{MAX_NOTE_CHARS, MAX_TAG_CHARS, MAX_TAGS, UserLabels};
 
 /// Tags as buttons that search for them.
 #[component]
-pub fn Tags(#[prop(into)] tags: Signal<Vec<String>>) -> impl IntoView {
+pub fn TagButtons(#[prop(into)] tags: Signal<Vec<String>>) -> impl IntoView {
     let route = expect_context::<CurrentRoute>();
     move || {
         tags.get()
             .into_iter()
             .map(|tag| {
                 let searched = tag.clone();
-                let find =
-                    move |_| go(&Route::Library(with_tag(&untrack(|| route.search()), &searched)));
+                let find = move |_| {
+                    navigate_to(&Route::Library(add_tag_filter(
+                        &untrack(|| route.library_query()),
+                        &searched,
+                    )))
+                };
                 view! {
                     <button
                         type="button"
@@ -39,8 +43,8 @@ pub fn Tags(#[prop(into)] tags: Signal<Vec<String>>) -> impl IntoView {
 
 /// The saved tags and the note of an item in the library, and a button to edit them.
 #[component]
-pub fn LabelsLine(id: String) -> impl IntoView {
-    let library = expect_context::<Library>();
+pub fn TagsAndNoteLine(id: String) -> impl IntoView {
+    let library = expect_context::<RunLibrary>();
     let editing = RwSignal::new(None::<String>);
     let shown_id = id.clone();
     let labels = Memo::new(move |_| {
@@ -52,21 +56,21 @@ pub fn LabelsLine(id: String) -> impl IntoView {
     view! {
         <div class="labels">
             <p class="badges">
-                <Tags tags=Signal::derive(move || labels.with(|l| l.tags.clone())) />
+                <TagButtons tags=Signal::derive(move || labels.with(|l| l.tags.clone())) />
                 <button
                     type="button"
                     class="button-quiet"
                     on:click=move |_| editing.set(Some(id.clone()))
                 >
                     <Icon name="tag" />
-                    {move || if labels.with(Labels::is_empty) { "Add tags or a note" } else { "Tags and note" }}
+                    {move || if labels.with(UserLabels::is_empty) { "Add tags or a note" } else { "Tags and note" }}
                 </button>
             </p>
             {move || {
                 let note = labels.with(|l| l.note.clone());
                 (!note.is_empty()).then(|| view! { <p class="labels-note">{note}</p> })
             }}
-            <LabelsDialog editing />
+            <TagsAndNoteDialog editing />
         </div>
     }
 }
@@ -74,23 +78,23 @@ pub fn LabelsLine(id: String) -> impl IntoView {
 /// A dialog to edit the tags and the note of the item whose id is in `editing`; closed if it is
 /// `None`.
 #[component]
-pub fn LabelsDialog(editing: RwSignal<Option<String>>) -> impl IntoView {
-    let library = expect_context::<Library>();
+pub fn TagsAndNoteDialog(editing: RwSignal<Option<String>>) -> impl IntoView {
+    let library = expect_context::<RunLibrary>();
     let dialog = NodeRef::<leptos::html::Dialog>::new();
-    let (name, was) = (RwSignal::new(String::new()), RwSignal::new(Labels::default()));
+    let (name, original) = (RwSignal::new(String::new()), RwSignal::new(UserLabels::default()));
     let (tags, note) = (RwSignal::new(String::new()), RwSignal::new(String::new()));
     let problem = RwSignal::new(None::<String>);
     Effect::new(move |_| {
         let (Some(id), Some(dialog)) = (editing.get(), dialog.get()) else { return };
         let found = library.cards.with_untracked(|cards| {
             let card = cards.iter().flatten().find(|card| card.id == id);
-            card.map(|card: &Card| (card.name.clone(), card.labels.clone()))
+            card.map(|card: &LibraryCard| (card.name.clone(), card.labels.clone()))
         });
-        let Some((named, labels)) = found else { return };
-        name.set(named);
-        tags.set(labels.tag_text());
+        let Some((card_name, labels)) = found else { return };
+        name.set(card_name);
+        tags.set(labels.comma_separated_tags());
         note.set(labels.note.clone());
-        was.set(labels);
+        original.set(labels);
         problem.set(None);
         if !dialog.open() {
             let _ = dialog.show_modal();
@@ -98,27 +102,32 @@ pub fn LabelsDialog(editing: RwSignal<Option<String>>) -> impl IntoView {
     });
     let save = move || {
         let Some(id) = editing.get_untracked() else { return };
-        let labels = match Labels::typed(&tags.get_untracked(), &note.get_untracked()) {
+        let labels = match UserLabels::from_user_input(&tags.get_untracked(), &note.get_untracked())
+        {
             Ok(labels) => labels,
-            Err(wrong) => return problem.set(Some(wrong)),
+            Err(message) => return problem.set(Some(message)),
         };
-        let edit = Edit { name: None, labels: Some(labels), was: Some(was.get_untracked()) };
+        let edit = LibraryEdit {
+            name: None,
+            labels: Some(labels),
+            expected_labels: Some(original.get_untracked()),
+        };
         leptos::task::spawn_local(async move {
-            match library.edit(&id, edit).await {
+            match library.edit_item(&id, edit).await {
                 Ok(()) => {
                     // The view may no longer exist.
                     if let Some(dialog) = dialog.try_get_untracked().flatten() {
                         dialog.close();
                     }
                 }
-                Err(EditError::Changed(now)) => {
+                Err(LibraryEditError::Conflict(current)) => {
                     let text = format!(
                         "Another tab has changed them meanwhile: tags “{}”, note “{}”. Save again \
                          to replace that.",
-                        now.tag_text(),
-                        now.note
+                        current.comma_separated_tags(),
+                        current.note
                     );
-                    was.try_set(now);
+                    original.try_set(current);
                     problem.try_set(Some(text));
                 }
                 Err(error) => {
@@ -128,21 +137,21 @@ pub fn LabelsDialog(editing: RwSignal<Option<String>>) -> impl IntoView {
         });
     };
     // Tags of other runs that this item does not have.
-    let known = Memo::new(move |_| {
-        let here = Labels::typed(&tags.get(), "").unwrap_or_default();
+    let suggested_tags = Memo::new(move |_| {
+        let typed_labels = UserLabels::from_user_input(&tags.get(), "").unwrap_or_default();
         library.cards.with(|cards| {
             let all = cards.iter().flatten().flat_map(|card| card.labels.tags.iter().cloned());
-            let mut all: Vec<String> = all.filter(|tag| !here.tags.contains(tag)).collect();
+            let mut all: Vec<String> = all.filter(|tag| !typed_labels.tags.contains(tag)).collect();
             all.sort();
             all.dedup();
-            all.truncate(TAGS_MAX);
+            all.truncate(MAX_TAGS);
             all
         })
     });
     let add = move |tag: String| {
         tags.update(|text| {
-            let kept = text.trim().trim_end_matches(',').to_string();
-            *text = if kept.is_empty() { tag } else { format!("{kept}, {tag}") };
+            let existing = text.trim().trim_end_matches(',').to_string();
+            *text = if existing.is_empty() { tag } else { format!("{existing}, {tag}") };
         });
     };
     view! {
@@ -179,14 +188,14 @@ pub fn LabelsDialog(editing: RwSignal<Option<String>>) -> impl IntoView {
                     />
                     <p class="hint" id="labels-tags-hint">
                         {format!(
-                            "A comma between two; up to {TAGS_MAX} of {TAG_CHARS_MAX} characters.",
+                            "A comma between two; up to {MAX_TAGS} of {MAX_TAG_CHARS} characters.",
                         )}
                     </p>
                 </div>
-                <Show when=move || known.with(|known| !known.is_empty())>
+                <Show when=move || suggested_tags.with(|suggested_tags| !suggested_tags.is_empty())>
                     <p class="badges" role="group" aria-label="Tags of other runs">
                         {move || {
-                            known
+                            suggested_tags
                                 .get()
                                 .into_iter()
                                 .map(|tag| {
@@ -217,7 +226,7 @@ pub fn LabelsDialog(editing: RwSignal<Option<String>>) -> impl IntoView {
                     ></textarea>
                     <p class="hint" id="labels-note-hint">
                         {format!(
-                            "Up to {NOTE_CHARS_MAX} characters. Tags and note are in the run's file, \
+                            "Up to {MAX_NOTE_CHARS} characters. Tags and note are in the run's file, \
                              and go with it when it is saved or exported.",
                         )}
                     </p>

@@ -9,27 +9,27 @@ mod tools;
 
 use leptos::prelude::*;
 
-use self::chosen::{Chosen, CompareButton, TrendButton};
+use self::chosen::{BulkActionBar, CompareButton, TrendButton};
 use self::storage::StoragePanel;
-use self::table::RunTable;
-pub(super) use self::tools::SEARCH;
-use self::tools::{NothingFound, SearchTools};
-use super::import::OpenFiles;
-use super::labels::LabelsDialog;
-use super::published::Published;
-use super::state::{CurrentRoute, Library, LibraryList};
-use fwit_present::library_search::Search;
+use self::table::LibraryTable;
+pub(super) use self::tools::SEARCH_FIELD_ID;
+use self::tools::{LibrarySearchBar, NoSearchResults};
+use super::import::OpenFilesButtons;
+use super::labels::TagsAndNoteDialog;
+use super::published::PublishedRunsSection;
+use super::state::{CurrentRoute, LibraryListState, RunLibrary};
+use fwit_present::library_search::LibraryQuery;
 
 #[component]
 pub fn LibraryView() -> impl IntoView {
-    let (library, list) = (expect_context::<Library>(), expect_context::<LibraryList>());
+    let (library, list) = (expect_context::<RunLibrary>(), expect_context::<LibraryListState>());
     let route = expect_context::<CurrentRoute>();
-    let search = Memo::new(move |_| route.search());
+    let search = Memo::new(move |_| route.library_query());
     let shown = Memo::new(move |_| {
-        let search = Search::parse(&search.get());
+        let search = LibraryQuery::parse(&search.get());
         library.cards.with(|cards| {
-            let mut found: Vec<_> = cards.iter().flatten().filter(|c| search.finds(c)).collect();
-            list.order.get().sort(&mut found);
+            let mut found: Vec<_> = cards.iter().flatten().filter(|c| search.matches(c)).collect();
+            list.order.get().sort_cards(&mut found);
             found.into_iter().map(|card| card.id.clone()).collect::<Vec<_>>()
         })
     });
@@ -39,7 +39,7 @@ pub fn LibraryView() -> impl IntoView {
         library.cards.with(|cards| {
             if let Some(cards) = cards {
                 let all: Vec<&str> = cards.iter().map(|card| card.id.as_str()).collect();
-                list.choice.update(|choice| choice.retain(&all));
+                list.selection.update(|choice| choice.retain(&all));
             }
         });
     });
@@ -55,37 +55,37 @@ pub fn LibraryView() -> impl IntoView {
             <div class="row">
                 <CompareButton />
                 <TrendButton search />
-                <OpenFiles />
+                <OpenFilesButtons />
             </div>
         </div>
-        <Trouble />
+        <StorageWarnings />
         <Show
             when=move || count.get().is_some()
             fallback=|| view! { <p class="busy">"Reading the library…"</p> }
         >
-            <Show when=move || count.get() != Some(0) fallback=|| view! { <Empty /> }>
-                <SearchTools search shown count />
-                <Chosen shown />
+            <Show when=move || count.get() != Some(0) fallback=|| view! { <EmptyLibraryMessage /> }>
+                <LibrarySearchBar search shown count />
+                <BulkActionBar shown />
                 <Show
                     when=move || shown.with(|shown| !shown.is_empty())
-                    fallback=|| view! { <NothingFound /> }
+                    fallback=|| view! { <NoSearchResults /> }
                 >
-                    <RunTable shown labelling />
+                    <LibraryTable shown labelling />
                 </Show>
                 <StoragePanel />
             </Show>
         </Show>
-        <Published />
-        <LabelsDialog editing=labelling />
+        <PublishedRunsSection />
+        <TagsAndNoteDialog editing=labelling />
     }
 }
 
 /// Problems of the store, and runs that were deleted to free space.
 #[component]
-fn Trouble() -> impl IntoView {
-    let library = expect_context::<Library>();
-    let made_room = move || {
-        let names = library.made_room.get();
+fn StorageWarnings() -> impl IntoView {
+    let library = expect_context::<RunLibrary>();
+    let eviction_message = move || {
+        let names = library.evicted_names.get();
         (!names.is_empty()).then(|| {
             let names = names.join("”, “");
             format!("Deleted old recovered runs to free space: “{names}”.")
@@ -93,14 +93,14 @@ fn Trouble() -> impl IntoView {
     };
     view! {
         <div role="status">
-            {move || library.trouble.get().map(|text| view! { <p class="note note-warn">{text}</p> })}
-            {move || made_room().map(|text| view! { <p class="note note-warn">{text}</p> })}
+            {move || library.store_error.get().map(|text| view! { <p class="note note-warn">{text}</p> })}
+            {move || eviction_message().map(|text| view! { <p class="note note-warn">{text}</p> })}
         </div>
     }
 }
 
 #[component]
-fn Empty() -> impl IntoView {
+fn EmptyLibraryMessage() -> impl IntoView {
     view! {
         <section class="empty">
             <h2>"No runs yet"</h2>

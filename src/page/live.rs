@@ -2,63 +2,65 @@
 
 use leptos::prelude::*;
 
-use super::blocks::{Interaction, computed};
+use super::blocks::{DocumentInteraction, memo_without_eq};
 use super::live_controls::LiveControls;
-use super::live_controls::UsualFault;
-use super::parts::{Icon, failures};
+use super::live_controls::QuickFaultButton;
+use super::parts::{Icon, render_error_list};
 use super::sections::DocumentView;
-use super::state::{Engine, PlanForm, Status};
+use super::state::{EngineClient, EngineStatus, PlanFormState};
 use fwit_model::plan::PlanDraft;
-use fwit_present::document::Control;
-use fwit_present::document::live::document;
+use fwit_present::document::PageControl;
+use fwit_present::document::live::live_document;
 use fwit_present::figure;
 use fwit_present::sentence;
-use fwit_present::simulated::{self, Done};
-use fwit_present::view_state::Tab;
-use fwit_report::run::view::Phase;
+use fwit_present::simulated::{self, SimulationProgress};
+use fwit_present::view_state::ResultTab;
+use fwit_report::run::view::LiveRunPhase;
 
 /// The live view. Without a run, it shows what to do next.
 #[component]
 pub fn LiveView() -> impl IntoView {
-    let engine = expect_context::<Engine>();
-    let stage = Memo::new(move |_| Stage::of(engine.status.get()));
-    move || match stage.get() {
-        Stage::Nothing => view! { <Nothing /> }.into_any(),
-        Stage::Over(id) => {
+    let engine = expect_context::<EngineClient>();
+    let state = Memo::new(move |_| LiveViewState::from_status(engine.status.get()));
+    move || match state.get() {
+        LiveViewState::Idle => view! { <NoRunMessage /> }.into_any(),
+        LiveViewState::Finished(id) => {
             let what = if engine.experiment.with_untracked(Option::is_some) {
                 "experiment"
             } else {
                 "run"
             };
-            view! { <Over id what /> }.into_any()
+            view! { <RunFinishedMessage id what /> }.into_any()
         }
-        Stage::Failed(messages) => view! { <Failed messages /> }.into_any(),
-        Stage::Running => view! { <Running engine /> }.into_any(),
+        LiveViewState::Failed(messages) => view! { <RunFailedMessage messages /> }.into_any(),
+        LiveViewState::Running => view! { <RunningView engine /> }.into_any(),
     }
 }
 
 /// The state of the view. While a run is being stopped, its view does not change.
 #[derive(Clone, PartialEq)]
-enum Stage {
-    Nothing,
+enum LiveViewState {
+    Idle,
     Running,
-    Over(String),
+    Finished(String),
     Failed(Vec<String>),
 }
 
-impl Stage {
-    fn of(status: Status) -> Stage {
+impl LiveViewState {
+    fn from_status(status: EngineStatus) -> LiveViewState {
         match status {
-            Status::Idle => Stage::Nothing,
-            Status::Starting | Status::Running | Status::Stopping => Stage::Running,
-            Status::Done(id) => Stage::Over(id),
-            Status::Failed(messages) => Stage::Failed(messages),
+            EngineStatus::Idle => LiveViewState::Idle,
+            EngineStatus::Starting | EngineStatus::Running | EngineStatus::Stopping => {
+                LiveViewState::Running
+            }
+            EngineStatus::Done(id) => LiveViewState::Finished(id),
+            EngineStatus::Failed(messages) => LiveViewState::Failed(messages),
         }
     }
 }
 
 #[component]
-fn Nothing() -> impl IntoView {
+fn NoRunMessage() -> impl IntoView {
     view! {
         <section class="empty">
             <h1>"No run is under way"</h1>
@@ -73,7 +75,7 @@ fn Nothing() -> impl IntoView {
 }
 
 #[component]
-fn Over(id: String, what: &'static str) -> impl IntoView {
+fn RunFinishedMessage(id: String, what: &'static str) -> impl IntoView {
     view! {
         <section class="empty">
             <h1>{format!("The {what} is over")}</h1>
@@ -87,18 +89,18 @@ fn Over(id: String, what: &'static str) -> impl IntoView {
 }
 
 #[component]
-fn Failed(messages: Vec<String>) -> impl IntoView {
-    let (engine, form) = (expect_context::<Engine>(), expect_context::<PlanForm>());
+fn RunFailedMessage(messages: Vec<String>) -> impl IntoView {
+    let (engine, form) = (expect_context::<EngineClient>(), expect_context::<PlanFormState>());
     // The link leads to the form, which shows the report.
     let check = move |_| {
-        if let Ok(plan) = form.draft.with_untracked(PlanDraft::plan) {
-            engine.check(&plan, form.key());
+        if let Ok(plan) = form.draft.with_untracked(PlanDraft::to_plan) {
+            engine.check_connections(&plan, form.entered_api_key());
         }
     };
     view! {
         <section class="empty">
             <h1>"The run did not start, or broke off"</h1>
-            {failures(messages)}
+            {render_error_list(messages)}
             <p>
                 <a class="button button-main" href="#/" on:click=check>"Check connections"</a>
                 " "
@@ -110,9 +112,9 @@ fn Failed(messages: Vec<String>) -> impl IntoView {
 
 /// Warns if the worker sends nothing, and offers to end it.
 #[component]
-pub fn Silent(engine: Engine) -> impl IntoView {
+pub fn UnresponsiveWorkerWarning(engine: EngineClient) -> impl IntoView {
     move || {
-        engine.silent_s.get().map(|s| {
+        engine.unresponsive_s.get().map(|s| {
             view! {
                 <div class="note note-warn" role="alert">
                     <p>
@@ -121,7 +123,7 @@ pub fn Silent(engine: Engine) -> impl IntoView {
                              stopped it. What was kept until then is not lost.",
                         )}
                     </p>
-                    <button type="button" class="button" on:click=move |_| engine.give_up()>
+                    <button type="button" class="button" on:click=move |_| engine.force_stop()>
                         <Icon name="stop" />
                         "End it now"
                     </button>
@@ -132,82 +134,92 @@ pub fn Silent(engine: Engine) -> impl IntoView {
 }
 
 #[component]
-fn Running(engine: Engine) -> impl IntoView {
+fn RunningView(engine: EngineClient) -> impl IntoView {
     let name = move || engine.plan.with(|p| p.as_ref().map(|p| p.name.clone()).unwrap_or_default());
-    let about = move || engine.plan.with(|p| p.as_ref().map(sentence::plan).unwrap_or_default());
-    let total_s =
-        engine.plan.with_untracked(|p| p.as_ref().map_or(0.0, |p| p.load.total().as_secs()));
-    let tab = RwSignal::new(Tab::default());
-    let document =
-        computed(move || document(&engine.live.read(), &engine.history.read(), total_s, tab.get()));
+    let description =
+        move || engine.plan.with(|p| p.as_ref().map(sentence::describe_plan).unwrap_or_default());
+    let total_s = engine
+        .plan
+        .with_untracked(|p| p.as_ref().map_or(0.0, |p| p.load.total_duration().as_secs()));
+    let tab = RwSignal::new(ResultTab::default());
+    let document = memo_without_eq(move || {
+        live_document(&engine.live.read(), &engine.history.read(), total_s, tab.get())
+    });
     let can_change = !engine.is_simulated() && engine.experiment.with_untracked(Option::is_none);
     let control = move |control| {
-        (can_change && control == Control::Load)
+        (can_change && control == PageControl::Load)
             .then(|| view! { <LiveControls engine /> })
             .into_any()
     };
     let (control, cursor) = (Some(Callback::new(control)), Some(RwSignal::new(None)));
-    let with = Interaction { control, cursor, ..Interaction::default() };
+    let with = DocumentInteraction { control, cursor, ..DocumentInteraction::default() };
     view! {
-        <Silent engine />
+        <UnresponsiveWorkerWarning engine />
         <div class="view-head">
             <h1>{name}</h1>
-            <p class="lead">{about}</p>
+            <p class="lead">{description}</p>
         </div>
-        <Progress engine can_change />
+        <RunProgressBar engine can_change />
         <DocumentView document tab with />
     }
 }
 
 #[component]
-fn Progress(engine: Engine, can_change: bool) -> impl IntoView {
-    let stopping = Memo::new(move |_| engine.status.get() == Status::Stopping);
+fn RunProgressBar(engine: EngineClient, can_change: bool) -> impl IntoView {
+    let stopping = Memo::new(move |_| engine.status.get() == EngineStatus::Stopping);
     let phase = Memo::new(move |_| engine.live.with(|l| l.phase));
-    let doing = move || match phase.get() {
+    let phase_label = move || match phase.get() {
         _ if stopping.get() => "stopping",
-        phase => sentence::phase(phase, engine.live.with_untracked(|l| l.plan.verify)),
+        phase => sentence::phase_label(phase, engine.live.with_untracked(|l| l.plan.verify)),
     };
-    let takes = engine.plan.with_untracked(|p| p.as_ref().and_then(simulated::run_takes));
+    let expected_duration = engine
+        .plan
+        .with_untracked(|p| p.as_ref().and_then(simulated::describe_simulation_duration));
     // In a simulated experiment, the remaining time of a single period is not shown: it says little
     // about the whole.
-    let of_experiment = engine.experiment.with_untracked(Option::is_some);
-    let left = Memo::new(move |_| {
-        engine.live.with(|l| match (&takes, l.phase) {
-            (Some(_), _) if of_experiment => String::new(),
-            (Some(takes), _) => simulated::left(Done {
-                elapsed_us: l.elapsed_us,
-                total_us: l.total_us,
-                passed_s: engine.passed_s(),
-            })
-            .unwrap_or_else(|| takes.clone()),
-            (None, Phase::Starting) => String::new(),
-            (None, Phase::Draining) if l.plan.verify => "up to two minutes left".to_string(),
-            (None, Phase::Draining) => "a few seconds left".to_string(),
-            _ => format!("{} left", figure::clock(l.total_us.saturating_sub(l.elapsed_us))),
+    let is_experiment = engine.experiment.with_untracked(Option::is_some);
+    let time_left = Memo::new(move |_| {
+        engine.live.with(|l| match (&expected_duration, l.phase) {
+            (Some(_), _) if is_experiment => String::new(),
+            (Some(expected_duration), _) => {
+                simulated::describe_time_remaining(SimulationProgress {
+                    elapsed_us: l.elapsed_us,
+                    total_us: l.total_us,
+                    wall_time_s: engine.elapsed_s(),
+                })
+                .unwrap_or_else(|| expected_duration.clone())
+            }
+            (None, LiveRunPhase::Starting) => String::new(),
+            (None, LiveRunPhase::Draining) if l.plan.verify => "up to two minutes left".to_string(),
+            (None, LiveRunPhase::Draining) => "a few seconds left".to_string(),
+            _ => format!(
+                "{} left",
+                figure::format_clock_time(l.total_us.saturating_sub(l.elapsed_us))
+            ),
         })
     });
-    let share = Memo::new(move |_| {
+    let progress_permille = Memo::new(move |_| {
         engine.live.with(|l| {
             (1_000 * l.elapsed_us.min(l.total_us)).checked_div(l.total_us).unwrap_or(0) as u32
         })
     });
     // For screen readers: a sentence that changes after each tenth of the run.
-    let spoken = Memo::new(move |_| engine.live.with(sentence::progress));
+    let announcement = Memo::new(move |_| engine.live.with(sentence::accessible_progress_message));
     view! {
         <div class="progress">
             <progress
                 max="1000"
-                prop:value=move || share.get()
+                prop:value=move || progress_permille.get()
                 aria-label="Progress of the run"
             ></progress>
             <span
                 class="progress-phase"
                 data-phase=move || format!("{:?}", phase.get()).to_ascii_lowercase()
             >
-                {doing}
+                {phase_label}
             </span>
-            <span class="progress-left">{left}</span>
-            {can_change.then(|| view! { <UsualFault engine /> })}
+            <span class="progress-left">{time_left}</span>
+            {can_change.then(|| view! { <QuickFaultButton engine /> })}
             <button
                 type="button"
                 class="button button-stop"
@@ -218,7 +230,7 @@ fn Progress(engine: Engine, can_change: bool) -> impl IntoView {
                 <Icon name="stop" />
                 "Stop"
             </button>
-            <p class="visually-hidden" aria-live="polite">{spoken}</p>
+            <p class="visually-hidden" aria-live="polite">{announcement}</p>
         </div>
     }
 }

@@ -4,28 +4,28 @@
 use leptos::prelude::*;
 
 use super::parts::Icon;
-use super::state::Engine;
-use fwit_engine::controls::Control;
-use fwit_model::plan::{Model, Plan};
-use fwit_quantities::units::{decimal, three_digits};
+use super::state::EngineClient;
+use fwit_engine::controls::RunControl;
+use fwit_model::plan::{LoadModel, Plan};
+use fwit_quantities::units::{format_three_digits, parse_decimal};
 
 #[component]
-pub fn LiveControls(engine: Engine) -> impl IntoView {
+pub fn LiveControls(engine: EngineClient) -> impl IntoView {
     let plan = engine.plan.get_untracked();
-    let asked = Memo::new(move |_| engine.live.with(|l| l.asked.clone()));
+    let manual_steps = Memo::new(move |_| engine.live.with(|l| l.pending_user_actions.clone()));
     view! {
         {move || {
-            asked
+            manual_steps
                 .get()
                 .into_iter()
-                .map(|(place, words)| {
+                .map(|(index, instruction)| {
                     view! {
                         <div class="note note-warn" role="alert">
-                            <p>{format!("The plan asks you to do this now: {words}")}</p>
+                            <p>{format!("The plan asks you to do this now: {instruction}")}</p>
                             <button
                                 type="button"
                                 class="button"
-                                on:click=move |_| engine.control(Control::Done(place))
+                                on:click=move |_| engine.send_control(RunControl::ConfirmManualAction(index))
                             >
                                 "Done now"
                             </button>
@@ -37,10 +37,10 @@ pub fn LiveControls(engine: Engine) -> impl IntoView {
         <section aria-label="Change the running load">
             <div class="live-controls">
                 {plan.map(|plan| view! {
-                    <Level engine open=matches!(plan.load.model, Model::Open { .. }) />
-                    <Faults engine plan />
+                    <LoadLevelControl engine open=matches!(plan.load.model, LoadModel::Open { .. }) />
+                    <FaultInjectionForm engine plan />
                 })}
-                <Note engine />
+                <RunNoteForm engine />
             </div>
             </section>
     }
@@ -48,32 +48,32 @@ pub fn LiveControls(engine: Engine) -> impl IntoView {
 
 /// One button for the protocol's first fault that can be undone, at the leader.
 #[component]
-pub fn UsualFault(engine: Engine) -> impl IntoView {
+pub fn QuickFaultButton(engine: EngineClient) -> impl IntoView {
     let protocol = engine.plan.get_untracked()?.cluster.protocol;
     let fault = protocol.faults().iter().find(|fault| fault.has_undo() && !fault.at_leader);
-    let name = &fault.filter(|_| protocol.finds_leader())?.name;
-    let line = format!("{name} leader for 5s");
+    let name = &fault.filter(|_| protocol.supports_leader_discovery())?.name;
+    let command = format!("{name} leader for 5s");
     Some(view! {
-        <button type="button" class="button" on:click=move |_| engine.control(Control::Act(line.clone()))>
-            {format!("{} leader for 5 s", fwit_quantities::units::capital(name))}
+        <button type="button" class="button" on:click=move |_| engine.send_control(RunControl::InjectFault(command.clone()))>
+            {format!("{} leader for 5 s", fwit_quantities::units::capitalize(name))}
         </button>
     })
 }
 
 /// Changes the number of clients, or the rate, from now on.
 #[component]
-fn Level(engine: Engine, open: bool) -> impl IntoView {
+fn LoadLevelControl(engine: EngineClient, open: bool) -> impl IntoView {
     let text = RwSignal::new(String::new());
-    let now = Memo::new(move |_| {
-        engine.live.with(|l| match l.wanted {
+    let current_level = Memo::new(move |_| {
+        engine.live.with(|l| match l.target_load {
             whole if whole.fract() == 0.0 => whole.to_string(),
-            other => three_digits(other),
+            other => format_three_digits(other),
         })
     });
     let set = move || {
-        let level = text.with_untracked(|t| decimal(t.trim()));
+        let level = text.with_untracked(|t| parse_decimal(t.trim()));
         if let Some(level) = level.filter(|level| *level >= 0.0) {
-            engine.control(Control::Level(level));
+            engine.send_control(RunControl::SetLoad(level));
             text.set(String::new());
         }
     };
@@ -92,7 +92,7 @@ fn Level(engine: Engine, open: bool) -> impl IntoView {
                     id="live-level"
                     inputmode="decimal"
                     autocomplete="off"
-                    placeholder=move || format!("{} now", now.get())
+                    placeholder=move || format!("{} now", current_level.get())
                     prop:value=move || text.get()
                     on:input:target=move |event| text.set(event.target().value())
                 />
@@ -104,40 +104,40 @@ fn Level(engine: Engine, open: bool) -> impl IntoView {
 
 /// Causes a fault manually.
 #[component]
-fn Faults(engine: Engine, plan: Plan) -> impl IntoView {
+fn FaultInjectionForm(engine: EngineClient, plan: Plan) -> impl IntoView {
     let protocol = plan.cluster.protocol.clone();
     let names: Vec<(String, bool, bool)> =
         protocol.faults().iter().map(|f| (f.name.clone(), f.at_leader, f.has_undo())).collect();
     let first = names.first().map(|(name, ..)| name.clone());
     first.map(|first| {
         let fault = RwSignal::new(first);
-        let leads = protocol.finds_leader();
-        let places = leads.then_some(["leader", "follower"]).into_iter().flatten();
-        let places: Vec<String> = places
+        let finds_leader = protocol.supports_leader_discovery();
+        let targets = finds_leader.then_some(["leader", "follower"]).into_iter().flatten();
+        let targets: Vec<String> = targets
             .chain(["any"])
             .map(ToString::to_string)
             .chain(plan.cluster.nodes.iter().map(|node| node.name.clone()))
             .collect();
-        let place = RwSignal::new(places.first().cloned().unwrap_or_default());
+        let target = RwSignal::new(targets.first().cloned().unwrap_or_default());
         let seconds = RwSignal::new("5".to_string());
-        let known = StoredValue::new(names.clone());
+        let faults = StoredValue::new(names.clone());
         let flag_of = move |which: fn(&(String, bool, bool)) -> bool| {
             Memo::new(move |_| {
                 let name = fault.get();
-                known.with_value(|list| list.iter().any(|f| f.0 == name && which(f)))
+                faults.with_value(|list| list.iter().any(|f| f.0 == name && which(f)))
             })
         };
-        let (at_leader, undone) = (flag_of(|f| f.1), flag_of(|f| f.2));
-        let act = move || {
-            let mut line = fault.get_untracked();
+        let (at_leader, has_undo) = (flag_of(|f| f.1), flag_of(|f| f.2));
+        let inject = move || {
+            let mut command = fault.get_untracked();
             if !at_leader.get_untracked() {
-                line = format!("{line} {}", place.get_untracked());
+                command = format!("{command} {}", target.get_untracked());
             }
-            let lasts = seconds.get_untracked();
-            if undone.get_untracked() && !lasts.trim().is_empty() {
-                line = format!("{line} for {}s", lasts.trim());
+            let duration = seconds.get_untracked();
+            if has_undo.get_untracked() && !duration.trim().is_empty() {
+                command = format!("{command} for {}s", duration.trim());
             }
-            engine.control(Control::Act(line));
+            engine.send_control(RunControl::InjectFault(command));
         };
         let options = |list: Vec<String>| {
             list.into_iter().map(|o| view! { <option value=o>{o.clone()}</option> }).collect_view()
@@ -147,7 +147,7 @@ fn Faults(engine: Engine, plan: Plan) -> impl IntoView {
                 class="field"
                 on:submit=move |event| {
                     event.prevent_default();
-                    act();
+                    inject();
                 }
             >
                 <label for="live-fault">"Fault"</label>
@@ -161,16 +161,16 @@ fn Faults(engine: Engine, plan: Plan) -> impl IntoView {
                     <select
                         aria-label="Node"
                         disabled=move || at_leader.get()
-                        on:change:target=move |event| place.set(event.target().value())
+                        on:change:target=move |event| target.set(event.target().value())
                     >
-                        {options(places)}
+                        {options(targets)}
                     </select>
                     <input
                         class="live-seconds"
                         aria-label="Duration in seconds"
                         inputmode="decimal"
                         autocomplete="off"
-                        disabled=move || !undone.get()
+                        disabled=move || !has_undo.get()
                         prop:value=move || seconds.get()
                         on:input:target=move |event| seconds.set(event.target().value())
                     />
@@ -184,16 +184,16 @@ fn Faults(engine: Engine, plan: Plan) -> impl IntoView {
 
 /// Adds a note to the run.
 #[component]
-fn Note(engine: Engine) -> impl IntoView {
+fn RunNoteForm(engine: EngineClient) -> impl IntoView {
     let text = RwSignal::new(String::new());
     view! {
         <form
             class="field"
             on:submit=move |event| {
                 event.prevent_default();
-                let words = text.get_untracked();
-                if !words.trim().is_empty() {
-                    engine.control(Control::Note(words));
+                let note = text.get_untracked();
+                if !note.trim().is_empty() {
+                    engine.send_control(RunControl::Note(note));
                     text.set(String::new());
                 }
             }

@@ -8,7 +8,7 @@ use leptos::task::spawn_local;
 
 /// A resource whose work continues after the view no longer exists, because IndexedDB calls back
 /// even if the future was dropped.
-pub fn load<T: 'static, F: Future<Output = T> + 'static>(
+pub fn detached_resource<T: 'static, F: Future<Output = T> + 'static>(
     work: impl Fn() -> F + 'static,
 ) -> LocalResource<T> {
     LocalResource::new(move || {

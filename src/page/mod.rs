@@ -43,7 +43,7 @@ mod watch;
 /// Shows the page.
 #[cfg(not(feature = "split"))]
 pub fn start() {
-    frame::mount();
+    frame::mount_app();
 }
 
 /// Shows the result in a link, if there is one. The whole page follows when its code has arrived.
@@ -53,10 +53,10 @@ pub fn start() {
     /// Code that only this function reaches goes into the second file of the program.
     #[wasm_split_helpers::wasm_split(rest)]
     fn whole_page() {
-        frame::mount();
+        frame::mount_app();
     }
 
-    let preview = preview::show();
+    let preview = preview::mount_preview();
     wasm_bindgen_futures::spawn_local(async move {
         whole_page().await;
         drop(preview);

@@ -3,15 +3,15 @@
 use leptos::prelude::*;
 
 use super::parts::Icon;
-use super::state::{Notice, Notices, Tone};
+use super::state::{Notice, NoticeKind, NoticeQueue};
 
 #[component]
 pub fn NoticeList() -> impl IntoView {
-    let notices = expect_context::<Notices>();
+    let notices = expect_context::<NoticeQueue>();
     view! {
         <div class="notices" role="region" aria-label="Notices">
             <div aria-live="polite" aria-relevant="additions">
-                <For each=move || notices.all() key=|n| n.id let:notice>
+                <For each=move || notices.visible_notices() key=|n| n.id let:notice>
                     <NoticeCard notices notice />
                 </For>
             </div>
@@ -20,34 +20,34 @@ pub fn NoticeList() -> impl IntoView {
 }
 
 #[component]
-fn NoticeCard(notices: Notices, notice: Notice) -> impl IntoView {
+fn NoticeCard(notices: NoticeQueue, notice: Notice) -> impl IntoView {
     let id = notice.id;
-    let (class, role) = match notice.tone {
-        Tone::Done | Tone::News => ("notice", "status"),
-        Tone::Wrong => ("notice notice-wrong", "alert"),
-        Tone::Question => ("notice", "alert"),
+    let (class, role) = match notice.kind {
+        NoticeKind::Success | NoticeKind::Info => ("notice", "status"),
+        NoticeKind::Error => ("notice notice-wrong", "alert"),
+        NoticeKind::Question => ("notice", "alert"),
     };
     view! {
         <div
             class=class
             role=role
-            on:pointerenter=move |_| notices.point_at(Some(id))
-            on:pointerleave=move |_| notices.point_at(None)
-            on:focusin=move |_| notices.focus_at(Some(id))
-            on:focusout=move |_| notices.focus_at(None)
+            on:pointerenter=move |_| notices.set_hovered(Some(id))
+            on:pointerleave=move |_| notices.set_hovered(None)
+            on:focusin=move |_| notices.set_focused(Some(id))
+            on:focusout=move |_| notices.set_focused(None)
         >
             <p>{notice.text}</p>
             {notice
                 .actions
                 .into_iter()
-                .map(|(label, act)| {
+                .map(|(label, action)| {
                     view! {
                         <button
                             type="button"
                             class="button-quiet"
                             on:click=move |_| {
                                 notices.close(id);
-                                act.run(());
+                                action.run(());
                             }
                         >
                             {label}

@@ -7,41 +7,46 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
-use super::blocks::{Interaction, blocks, computed};
-use super::sections::byline;
+use super::blocks::{DocumentInteraction, memo_without_eq, render_blocks};
+use super::sections::render_byline;
 use crate::browser::document;
-use fwit_present::answer::NEAR_READS;
-use fwit_present::document::Control;
-use fwit_present::document::run::without_sections;
-use fwit_present::linked::left_out;
+use fwit_present::answer::NEAR_READS_BUTTON_LABEL;
+use fwit_present::document::PageControl;
+use fwit_present::document::run::lead_only_document;
+use fwit_present::linked::omitted_data_message;
 use fwit_present::route::Route;
-use fwit_present::view_state::ViewState;
-use fwit_report::run::link::from_link;
+use fwit_present::view_state::ResultViewState;
+use fwit_report::run::link::decode_run_link;
 use fwit_report::run::summary;
 
 /// Shows the run in the address until the returned value is dropped. Errors, and the numbers of a
 /// selection, are left to the whole page.
-pub fn show() -> Option<impl Sized> {
-    let hash = document::hash();
-    let (Route::Linked(link), state) = (Route::parse(&hash), ViewState::read(&hash)) else {
+pub fn mount_preview() -> Option<impl Sized> {
+    let hash = document::location_hash();
+    let (Route::Linked(link), state) = (Route::parse(&hash), ResultViewState::from_fragment(&hash))
+    else {
         return None;
     };
-    let run = summary::view(&from_link(&link).ok().filter(|_| state.selection.is_all())?);
-    let main = document::emptied("#start main")?;
+    let run = summary::build_run_view(
+        &decode_run_link(&link).ok().filter(|_| state.selection.is_whole_run())?,
+    );
+    let main = document::clear_element("#start main")?;
     Some(leptos::mount::mount_to(main, move || {
-        let lacks = left_out(&run.left_out);
-        let document = computed(move || without_sections(&run, None, state.measure));
+        let omissions = omitted_data_message(&run.left_out);
+        let document = memo_without_eq(move || lead_only_document(&run, None, state.measure));
         // The only control above the chart.
         let near_reads = |control| {
-            let button = || view! { <button type="button" class="button-link" disabled>{NEAR_READS}</button> };
-            (control == Control::NearReads).then(button).into_any()
+            let button = || view! { <button type="button" class="button-link" disabled>{NEAR_READS_BUTTON_LABEL}</button> };
+            (control == PageControl::NearReads).then(button).into_any()
         };
-        let with =
-            Interaction { control: Some(Callback::new(near_reads)), ..Interaction::default() };
+        let interaction = DocumentInteraction {
+            control: Some(Callback::new(near_reads)),
+            ..DocumentInteraction::default()
+        };
         view! {
             <article class="result">
                 <div class="note from-link">
-                    <p><strong>"From a link. "</strong>{lacks}</p>
+                    <p><strong>"From a link. "</strong>{omissions}</p>
                     <p class="row">
                         <button type="button" class="button button-main" disabled>"Keep it in your library"</button>
                     </p>
@@ -51,9 +56,9 @@ pub fn show() -> Option<impl Sized> {
                         <div class="name-line"><h1>{move || document.read().title.clone()}</h1></div>
                         <div class="row acts"><button type="button" class="button" disabled>"Loading…"</button></div>
                     </div>
-                    <div class="row byline">{byline(document)}</div>
+                    <div class="row byline">{render_byline(document)}</div>
                 </header>
-                <div class="first-screen">{blocks(Arc::new(move || document.read().lead.clone()), with)}</div>
+                <div class="first-screen">{render_blocks(Arc::new(move || document.read().lead.clone()), interaction)}</div>
             </article>
         }
     }))

@@ -2,35 +2,37 @@
 
 use leptos::prelude::*;
 
-use super::load::load;
-use super::state::Library;
+use super::load::detached_resource;
+use super::state::RunLibrary;
 use crate::browser::document;
-use crate::browser::environment::local_time;
+use crate::browser::environment::format_local_time;
 use crate::browser::links::fetch_text;
 use fwit_present::figure;
-use fwit_present::published::{BYTES_MAX, PublishedRun, PublishedRuns, side_by_side};
+use fwit_present::published::{
+    MAX_INDEX_BYTES, PublishedRun, PublishedRuns, runs_offered_for_comparison,
+};
 use fwit_present::route::Route;
-use fwit_present::source::has_time;
+use fwit_present::source::has_start_time;
 
-type Listed = Result<Vec<PublishedRun>, String>;
+type PublishedListResult = Result<Vec<PublishedRun>, String>;
 
 /// The list, and the folder of its files; `None` if the page has no list. `cargo xtask dist` adds
 /// the list's address to the page's head, so that other pages don't request it.
-fn list() -> Option<(LocalResource<Listed>, String)> {
-    let address = document::meta("fwit-runs")?;
-    let folder = address.rsplit_once('/').map_or_else(String::new, |(path, _)| format!("{path}/"));
-    let list = load(move || {
-        let address = address.clone();
+fn load_published_list() -> Option<(LocalResource<PublishedListResult>, String)> {
+    let url = document::meta_content("fwit-runs")?;
+    let folder = url.rsplit_once('/').map_or_else(String::new, |(path, _)| format!("{path}/"));
+    let list = detached_resource(move || {
+        let url = url.clone();
         async move {
-            let text = fetch_text(&address, BYTES_MAX).await?;
-            PublishedRuns::read(&text).map(|list| list.runs)
+            let text = fetch_text(&url, MAX_INDEX_BYTES).await?;
+            PublishedRuns::from_json(&text).map(|list| list.runs)
         }
     });
     Some((list, folder))
 }
 
 /// The address that opens the published runs.
-fn href<'a>(folder: &str, runs: impl IntoIterator<Item = &'a PublishedRun>) -> String {
+fn open_runs_href<'a>(folder: &str, runs: impl IntoIterator<Item = &'a PublishedRun>) -> String {
     let (runs, titles) =
         runs.into_iter().map(|run| (format!("{folder}{}", run.file), run.name.clone())).unzip();
     Route::Open { runs, titles }.to_string()
@@ -38,31 +40,32 @@ fn href<'a>(folder: &str, runs: impl IntoIterator<Item = &'a PublishedRun>) -> S
 
 /// Shows the published runs to visitors without runs.
 #[component]
-pub fn SeeOneFirst() -> impl IntoView {
-    let library = expect_context::<Library>();
-    let Some((list, folder)) = list() else { return ().into_any() };
-    let new = Memo::new(move |_| library.cards.with(|c| c.as_ref().is_some_and(Vec::is_empty)));
+pub fn SampleResultLinks() -> impl IntoView {
+    let library = expect_context::<RunLibrary>();
+    let Some((list, folder)) = load_published_list() else { return ().into_any() };
+    let is_library_empty =
+        Memo::new(move |_| library.cards.with(|c| c.as_ref().is_some_and(Vec::is_empty)));
     let links = move || {
         let runs = list.get().and_then(Result::ok).unwrap_or_default();
-        let both = side_by_side(&runs);
-        let both = (!both.is_empty()).then(|| {
+        let comparable = runs_offered_for_comparison(&runs);
+        let comparable = (!comparable.is_empty()).then(|| {
             view! {
-                <a class="button" href=href(&folder, both)>"Side by side"</a>
+                <a class="button" href=open_runs_href(&folder, comparable)>"Side by side"</a>
             }
         });
         let link = |run: &PublishedRun| {
             view! {
-                <a class="button" title=run.about.clone() href=href(&folder, [run])>
+                <a class="button" title=run.about.clone() href=open_runs_href(&folder, [run])>
                     {run.name.clone()}
                 </a>
             }
         };
-        (!runs.is_empty() && new.get()).then(|| {
+        (!runs.is_empty() && is_library_empty.get()).then(|| {
             view! {
                 <p class="row see-first">
                     <span>"Or see a result first:"</span>
                     {runs.iter().take(4).map(link).collect_view()}
-                    {both}
+                    {comparable}
                 </p>
             }
         })
@@ -72,26 +75,30 @@ pub fn SeeOneFirst() -> impl IntoView {
 
 /// The list as a section; nothing if the page has no list.
 #[component]
-pub fn Published() -> impl IntoView {
-    let Some((list, folder)) = list() else { return ().into_any() };
+pub fn PublishedRunsSection() -> impl IntoView {
+    let Some((list, folder)) = load_published_list() else { return ().into_any() };
     let line = move |run: PublishedRun| {
-        let href = href(&folder, [&run]);
-        let when =
-            if has_time(&run.started_at) { local_time(&run.started_at) } else { "–".into() };
+        let href = open_runs_href(&folder, [&run]);
+        let when = if has_start_time(&run.started_at) {
+            format_local_time(&run.started_at)
+        } else {
+            "–".into()
+        };
         let label = format!("Open {}", run.name);
         view! {
             <tr>
                 <th scope="row" class="wrap">{run.name.clone()}</th>
                 <td class="spare">{when}</td>
                 <td class="wrap spare">{run.about.clone()}</td>
-                <td class="number">{figure::bytes(run.bytes)}</td>
+                <td class="number">{figure::format_bytes(run.bytes)}</td>
                 <td>
                     <a class="button" href=href aria-label=label>"Open"</a>
                 </td>
             </tr>
         }
     };
-    let body = move || match list.get() {
+    let body = move || {
+        match list.get() {
         None => ().into_any(),
         Some(Ok(runs)) if runs.is_empty() => ().into_any(),
         Some(Ok(runs)) => view! {
@@ -121,12 +128,13 @@ pub fn Published() -> impl IntoView {
             </section>
         }
         .into_any(),
-        Some(Err(why)) => view! {
+        Some(Err(error)) => view! {
             <p class="note note-warn">
-                {format!("The list of the runs published with this page could not be read. {why}")}
+                {format!("The list of the runs published with this page could not be read. {error}")}
             </p>
         }
         .into_any(),
+    }
     };
     view! { {body} }.into_any()
 }

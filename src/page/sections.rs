@@ -4,21 +4,21 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
-use super::blocks::{Interaction, blocks};
+use super::blocks::{DocumentInteraction, render_blocks};
 use super::parts::{Icon, MethodLink};
-use super::state::Notices;
-use crate::browser::environment::local_time_and_zone;
+use super::state::NoticeQueue;
+use crate::browser::environment::format_local_time_with_zone;
 use crate::browser::files;
-use crate::browser::listener::Listener;
-use fwit_export::Form;
+use crate::browser::listener::EventListener;
+use fwit_export::ExportFormat;
 use fwit_present::document::{Document, Section};
-use fwit_present::view_state::Tab;
+use fwit_present::view_state::ResultTab;
 
 /// The facts below a title, with the start in local time.
-pub fn byline(document: Memo<Document>) -> impl IntoView {
+pub fn render_byline(document: Memo<Document>) -> impl IntoView {
     let text = move || {
         let document = document.read();
-        let start = document.started_at.as_deref().map(local_time_and_zone);
+        let start = document.started_at.as_deref().map(format_local_time_with_zone);
         document.facts.iter().cloned().chain(start).collect::<Vec<_>>().join(" · ")
     };
     view! { <p class="hint">{text}</p> }
@@ -29,19 +29,20 @@ pub fn byline(document: Memo<Document>) -> impl IntoView {
 #[component]
 pub fn DocumentView(
     document: Memo<Document>,
-    tab: RwSignal<Tab>,
-    with: Interaction,
+    tab: RwSignal<ResultTab>,
+    with: DocumentInteraction,
 ) -> impl IntoView {
     let tabs = Memo::new(move |_| {
-        let has =
-            |tab: &Tab| *tab == Tab::All || document.read().sections.iter().any(|s| s.tab == *tab);
-        Tab::ALL.into_iter().filter(has).collect::<Vec<_>>()
+        let has = |tab: &ResultTab| {
+            *tab == ResultTab::All || document.read().sections.iter().any(|s| s.tab == *tab)
+        };
+        ResultTab::ALL.into_iter().filter(has).collect::<Vec<_>>()
     });
     let open = Memo::new(move |_| {
         let tabs = tabs.read();
         tabs.iter().find(|known| **known == tab.get()).or(tabs.first()).copied()
     });
-    let button = move |value: Tab| {
+    let button = move |value: ResultTab| {
         let pressed = move || (open.get() == Some(value)).to_string();
         view! {
             <button type="button" class="tab" aria-pressed=pressed on:click=move |_| tab.set(value)>
@@ -50,17 +51,17 @@ pub fn DocumentView(
         }
     };
     let was_printed = RwSignal::new(false);
-    StoredValue::new_local(Listener::on_window("beforeprint", move |_| was_printed.set(true)));
-    let built = Memo::new(move |before: Option<&Vec<Tab>>| {
+    StoredValue::new_local(EventListener::on_window("beforeprint", move |_| was_printed.set(true)));
+    let built = Memo::new(move |before: Option<&Vec<ResultTab>>| {
         let mut built = before.cloned().unwrap_or_default();
-        let wanted = if was_printed.get() { Some(Tab::All) } else { open.get() };
-        built.extend(wanted.filter(|tab| !built.contains(tab)));
+        let needed = if was_printed.get() { Some(ResultTab::All) } else { open.get() };
+        built.extend(needed.filter(|tab| !built.contains(tab)));
         built
     });
     let outline = move || {
         let (built, document) = (built.read(), document.read());
         let is_built =
-            |section: &&Section| built.contains(&section.tab) || built.contains(&Tab::All);
+            |section: &&Section| built.contains(&section.tab) || built.contains(&ResultTab::All);
         let empty = |section: &Section| Section { blocks: Vec::new(), ..*section };
         document.sections.iter().filter(is_built).map(empty).collect::<Vec<_>>()
     };
@@ -71,16 +72,16 @@ pub fn DocumentView(
             section.map(|section| section.blocks.clone()).unwrap_or_default()
         };
         view! {
-            <div class:tab-off=move || ![Some(tab), Some(Tab::All)].contains(&open.get())>
+            <div class:tab-off=move || ![Some(tab), Some(ResultTab::All)].contains(&open.get())>
                 <section class="panel" class:of-run=ignores_selection id=id>
                     <h2>{heading} {method.map(|method| view! { <MethodLink method /> })}</h2>
-                    {blocks(Arc::new(content), with)}
+                    {render_blocks(Arc::new(content), with)}
                 </section>
             </div>
         }
     };
     view! {
-        <div class="first-screen">{blocks(Arc::new(move || document.read().lead.clone()), with)}</div>
+        <div class="first-screen">{render_blocks(Arc::new(move || document.read().lead.clone()), with)}</div>
         <nav class="tabs" aria-label="Parts of the result">
             {move || tabs.get().into_iter().map(button).collect_view()}
         </nav>
@@ -92,17 +93,23 @@ pub fn DocumentView(
 
 /// Buttons that save a document as a report and as Markdown, in files with this name.
 #[component]
-pub fn SaveButtons(document: Memo<Document>, name: &'static str) -> impl IntoView {
-    let notices = expect_context::<Notices>();
-    let button = move |label: &'static str, form: Form, write: fn(&Document) -> String| {
+pub fn SaveDocumentButtons(document: Memo<Document>, name: &'static str) -> impl IntoView {
+    let notices = expect_context::<NoticeQueue>();
+    let button = move |label: &'static str,
+                       format: ExportFormat,
+                       write: fn(&Document) -> String| {
         let save = move |_| {
-            let name = format!("{name}{}", form.ending());
-            notices.check(files::save(&name, form.mime(), &document.with_untracked(write)));
+            let name = format!("{name}{}", format.file_suffix());
+            notices.ok_or_show_error(files::download_text_file(
+                &name,
+                format.mime_type(),
+                &document.with_untracked(write),
+            ));
         };
         view! { <button type="button" class="button" on:click=save><Icon name="down" />{label}</button> }
     };
     [
-        button("Save report (HTML)", Form::Report, fwit_export::report),
-        button("Save Markdown", Form::Markdown, fwit_export::markdown),
+        button("Save report (HTML)", ExportFormat::HtmlReport, fwit_export::render_html_report),
+        button("Save Markdown", ExportFormat::Markdown, fwit_export::render_markdown),
     ]
 }

@@ -5,28 +5,28 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
-use super::blocks::plain;
-use super::state::{Library, ResultFilters};
-use fwit_messages::Opened;
-use fwit_present::document::{Block, Link, Table, pictures};
-use fwit_present::selection::{SelectionLine, about, lines};
+use super::blocks::render_plain_blocks;
+use super::state::{ResultFilters, RunLibrary};
+use fwit_messages::OpenedRun;
+use fwit_present::document::{Block, ChartSync, DocumentTable, charts_block};
+use fwit_present::selection::{SelectionTableRow, describe_selection, selection_table_rows};
 use fwit_present::slowest;
 use fwit_present::{charts, parts};
-use fwit_report::run::select::{Selected, Selection};
+use fwit_report::run::select::{RunSelection, SelectionView};
 use fwit_report::run::view::Measure;
 use fwit_report::run::view::RunView;
 
 #[component]
-pub fn SelectionPanel(run: Arc<Opened>, looked: ResultFilters) -> impl IntoView {
-    let library = expect_context::<Library>();
+pub fn SelectionPanel(run: Arc<OpenedRun>, looked: ResultFilters) -> impl IntoView {
+    let library = expect_context::<RunLibrary>();
     let ResultFilters { measure, ops, nodes, .. } = looked;
-    let wanted = Memo::new(move |_| looked.selection());
-    let found = RwSignal::new(None::<Result<Arc<Selected>, String>>);
+    let requested = Memo::new(move |_| looked.selection());
+    let computed = RwSignal::new(None::<Result<Arc<SelectionView>, String>>);
     let whole_run = run.clone();
     let busy = StoredValue::new(false);
     Effect::new(move |_| {
-        if wanted.with(Selection::is_all) {
-            found.set(None);
+        if requested.with(RunSelection::is_whole_run) {
+            computed.set(None);
             return;
         }
         // Only one part at a time is computed. The next one is the part that is selected then.
@@ -37,45 +37,48 @@ pub fn SelectionPanel(run: Arc<Opened>, looked: ResultFilters) -> impl IntoView 
         let run = whole_run.clone();
         leptos::task::spawn_local(async move {
             let mut last = None;
-            while let Some(selection) = wanted.try_get_untracked().filter(|s| !s.is_all())
+            while let Some(selection) = requested.try_get_untracked().filter(|s| !s.is_whole_run())
                 && last.as_ref() != Some(&selection)
             {
-                let result = library.analysis().select(&run, selection.clone()).await;
-                found.try_set(Some(result.map(Arc::new)));
+                let result =
+                    library.analysis_client().compute_selection(&run, selection.clone()).await;
+                computed.try_set(Some(result.map(Arc::new)));
                 last = Some(selection);
             }
             busy.try_set_value(false);
         });
     });
     // The numbers of an earlier selection are not shown for this one.
-    let shown = Memo::new(move |_| {
-        let is_current = |result: &Result<Arc<Selected>, String>| match result {
-            Ok(selected) => wanted.with(|wanted| selected.selection == *wanted),
+    let current = Memo::new(move |_| {
+        let is_current = |result: &Result<Arc<SelectionView>, String>| match result {
+            Ok(selected) => requested.with(|requested| selected.selection == *requested),
             Err(_) => true,
         };
-        found.get().filter(is_current)
+        computed.get().filter(is_current)
     });
     // The page's tiles and tables use them too.
-    Effect::new(move |_| looked.part.set(shown.get().and_then(Result::ok)));
-    let clear = move |_| looked.select_all();
+    Effect::new(move |_| looked.selection_metrics.set(current.get().and_then(Result::ok)));
+    let clear = move |_| looked.clear_selection();
     let names = |list: Vec<String>| if list.len() > 1 { list } else { Vec::new() };
     let all_ops = names(run.view.by_op.iter().filter_map(|r| r.op.clone()).collect());
     let all_nodes = names(run.view.nodes.iter().map(|n| n.name.clone()).collect());
-    let pointed = run.clone();
-    let slowest = move || slowest::of_second(&pointed.view, looked.cursor.get()?.max(0.0) as u32);
+    let cursor_run = run.clone();
+    let slowest = move || {
+        slowest::describe_slowest_in_second(&cursor_run.view, looked.cursor.get()?.max(0.0) as u32)
+    };
     view! {
-        <Show when=move || !wanted.with(Selection::is_all)>
+        <Show when=move || !requested.with(RunSelection::is_whole_run)>
             <p class="part-chip">
                 <button type="button" class="chip" aria-pressed="true" title="Show the whole run" on:click=clear>
-                    {move || wanted.with(fwit_present::selection::name)}
+                    {move || requested.with(fwit_present::selection::selection_label)}
                     " ✕"
                 </button>
             </p>
         </Show>
         <section class="selection" aria-label="Selection">
             <p class="row">
-                <span class="hint" role="status">{move || wanted.with(about)}</span>
-                <Show when=move || !wanted.with(Selection::is_all)>
+                <span class="hint" role="status">{move || requested.with(describe_selection)}</span>
+                <Show when=move || !requested.with(RunSelection::is_whole_run)>
                     <button type="button" class="button" on:click=clear>
                         "Show all"
                     </button>
@@ -87,18 +90,18 @@ pub fn SelectionPanel(run: Arc<Opened>, looked: ResultFilters) -> impl IntoView 
                     view! {
                         <details>
                             <summary>"Only some operations or nodes"</summary>
-                            <Choices label="Operations" names=all_ops chosen=ops />
-                            <Choices label="Nodes" names=all_nodes chosen=nodes />
+                            <FilterChips label="Operations" names=all_ops chosen=ops />
+                            <FilterChips label="Nodes" names=all_nodes chosen=nodes />
                         </details>
                     }
                 })}
-            {move || match shown.get() {
-                None if wanted.with(Selection::is_all) => ().into_any(),
+            {move || match current.get() {
+                None if requested.with(RunSelection::is_whole_run) => ().into_any(),
                 None => view! { <p class="busy">"Counting…"</p> }.into_any(),
                 Some(Err(error)) => view! { <p class="wrong" role="alert">{error}</p> }.into_any(),
                 Some(Ok(selected)) => {
                     let run = run.clone();
-                    plain(move || numbers(&run.view, &selected, measure.get()))
+                    render_plain_blocks(move || selection_blocks(&run.view, &selected, measure.get()))
                 }
             }}
         </section>
@@ -107,7 +110,7 @@ pub fn SelectionPanel(run: Arc<Opened>, looked: ResultFilters) -> impl IntoView 
 
 /// Names to select; none selected means all.
 #[component]
-fn Choices(
+fn FilterChips(
     label: &'static str,
     names: Vec<String>,
     chosen: RwSignal<Vec<String>>,
@@ -116,9 +119,9 @@ fn Choices(
         let chip = |name: String| {
             let (this_name, shown) = (name.clone(), name.clone());
             let on = Memo::new(move |_| chosen.with(|list| list.contains(&this_name)));
-            let turn = move |_| {
+            let toggle = move |_| {
                 chosen.update(|list| match list.iter().position(|n| *n == name) {
-                    Some(place) => drop(list.remove(place)),
+                    Some(index) => drop(list.remove(index)),
                     None => list.push(name.clone()),
                 });
             };
@@ -127,7 +130,7 @@ fn Choices(
                     type="button"
                     class="chip"
                     aria-pressed=move || on.get().to_string()
-                    on:click=turn
+                    on:click=toggle
                 >
                     {shown}
                 </button>
@@ -143,18 +146,26 @@ fn Choices(
 }
 
 /// The numbers of the part with those of the whole run, its distribution, and where its time went.
-fn numbers(run: &RunView, part: &Selected, measure: Measure) -> Vec<Block> {
-    let measure = charts::series_measure(measure);
-    let rows = lines(part, run, measure).into_iter().map(|line| (line.name, line.cells.into()));
-    let table = Table::of_figures(
+fn selection_blocks(run: &RunView, part: &SelectionView, measure: Measure) -> Vec<Block> {
+    let measure = charts::time_series_measure(measure);
+    let rows = selection_table_rows(part, run, measure)
+        .into_iter()
+        .map(|line| (line.name, line.cells.into()));
+    let table = DocumentTable::from_named_rows(
         "The selection in numbers",
         measure.label(),
-        &SelectionLine::HEADINGS,
+        &SelectionTableRow::HEADINGS,
         rows.collect(),
     );
-    let curves =
-        vec![charts::selected_percentiles(part, run, measure), charts::selected_spread(part)];
-    let bars = parts::run_bars([("selection".into(), &part.run), ("whole run".into(), run)]);
-    let bars = (bars.len() == 2).then_some(Block::Parts(bars));
-    [table.block(), pictures(260.0, Link::None, curves)].into_iter().chain(bars).collect()
+    let curves = vec![
+        charts::selection_percentile_chart(part, run, measure),
+        charts::selection_histogram(part),
+    ];
+    let bars =
+        parts::run_breakdown_bars([("selection".into(), &part.run), ("whole run".into(), run)]);
+    let bars = (bars.len() == 2).then_some(Block::LatencyBreakdown(bars));
+    [table.into_block(), charts_block(260.0, ChartSync::None, curves)]
+        .into_iter()
+        .chain(bars)
+        .collect()
 }

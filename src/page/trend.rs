@@ -3,51 +3,54 @@
 
 use leptos::prelude::*;
 
-use super::chart::Slot;
-use super::parts::{MethodLink, Simulated};
-use super::state::{CurrentRoute, Library, go};
-use crate::browser::environment::{local_seconds, local_time};
-use fwit_present::figure::{ms, percent};
-use fwit_present::library::Card;
-use fwit_present::library_search::Search;
+use super::chart::ChartOrPlaceholder;
+use super::parts::{MethodLink, SimulatedBadge};
+use super::state::{CurrentRoute, RunLibrary, navigate_to};
+use crate::browser::environment::{format_local_time, local_epoch_seconds};
+use fwit_present::figure::{format_ms, format_percent};
+use fwit_present::library::LibraryCard;
+use fwit_present::library_search::LibraryQuery;
 use fwit_present::method::SECTIONS;
-use fwit_present::route::{Route, TrendOf};
-use fwit_present::trend::{Moment, Trend, TrendRun};
-use fwit_quantities::units::three_digits;
+use fwit_present::route::{Route, TrendQuery};
+use fwit_present::trend::{LocalTime, RunTrend, TrendRun};
+use fwit_quantities::units::format_three_digits;
 
 /// The trend of the runs that the address lists, or that its search finds.
 #[component]
 pub fn TrendView() -> impl IntoView {
-    let (route, library) = (expect_context::<CurrentRoute>(), expect_context::<Library>());
-    let trend_of = Memo::new(move |_| route.trend());
+    let (route, library) = (expect_context::<CurrentRoute>(), expect_context::<RunLibrary>());
+    let trend_of = Memo::new(move |_| route.trend_selection());
     let trend = Memo::new(move |_| {
         let trend_of = trend_of.get();
-        let search = Search::parse(&trend_of.search);
-        let wanted = |card: &&Card| match trend_of.ids.as_slice() {
-            [] => search.finds(card),
+        let search = LibraryQuery::parse(&trend_of.search);
+        let is_included = |card: &&LibraryCard| match trend_of.ids.as_slice() {
+            [] => search.matches(card),
             ids => ids.contains(&card.id),
         };
-        let moment = |text: &str| Moment { words: local_time(text), seconds: local_seconds(text) };
+        let moment = |text: &str| LocalTime {
+            text: format_local_time(text),
+            seconds: local_epoch_seconds(text),
+        };
         library.cards.with(|cards| {
-            let cards: Vec<&Card> = cards.iter().flatten().filter(wanted).collect();
-            Trend::of(&cards, trend_of.by_time, moment)
+            let cards: Vec<&LibraryCard> = cards.iter().flatten().filter(is_included).collect();
+            RunTrend::from_cards(&cards, trend_of.by_time, moment)
         })
     });
-    let read = Memo::new(move |_| library.cards.with(Option::is_some));
+    let is_loaded = Memo::new(move |_| library.cards.with(Option::is_some));
     let count = Memo::new(move |_| trend.with(|trend| trend.runs.len()));
     view! {
         <article class="trend">
             <div class="view-head view-head-row">
                 <div>
                     <h1>"Trend"</h1>
-                    {move || trend_of.with(search_note).map(|text| view! { <p class="lead">{text}</p> })}
+                    {move || trend_of.with(describe_search).map(|text| view! { <p class="lead">{text}</p> })}
                 </div>
-                <Spread trend_of />
+                <RunSpacingSwitch trend_of />
             </div>
-            <Show when=move || read.get() fallback=|| view! { <p class="busy">"Reading the library…"</p> }>
-                <Show when=move || { count.get() > 0 } fallback=|| view! { <Nothing /> }>
-                    <Charts trend />
-                    <Runs trend />
+            <Show when=move || is_loaded.get() fallback=|| view! { <p class="busy">"Reading the library…"</p> }>
+                <Show when=move || { count.get() > 0 } fallback=|| view! { <EmptyTrendMessage /> }>
+                    <TrendCharts trend />
+                    <TrendTable trend />
                 </Show>
             </Show>
         </article>
@@ -55,14 +58,14 @@ pub fn TrendView() -> impl IntoView {
 }
 
 /// The search text, if the runs were found by a search.
-fn search_note(trend_of: &TrendOf) -> Option<String> {
+fn describe_search(trend_of: &TrendQuery) -> Option<String> {
     (trend_of.ids.is_empty() && !trend_of.search.is_empty())
         .then(|| format!("All runs that “{}” finds, also those to come.", trend_of.search))
 }
 
 /// Selects whether the runs are spaced evenly, or by their start times.
 #[component]
-fn Spread(trend_of: Memo<TrendOf>) -> impl IntoView {
+fn RunSpacingSwitch(trend_of: Memo<TrendQuery>) -> impl IntoView {
     let route = expect_context::<CurrentRoute>();
     let choice = move |by_time: bool, label: &'static str| {
         view! {
@@ -72,7 +75,7 @@ fn Spread(trend_of: Memo<TrendOf>) -> impl IntoView {
                     name="spread"
                     prop:checked=move || trend_of.with(|trend_of| trend_of.by_time == by_time)
                     on:change=move |_| {
-                        route.replace(Route::Trend(TrendOf { by_time, ..trend_of.get_untracked() }));
+                        route.replace(Route::Trend(TrendQuery { by_time, ..trend_of.get_untracked() }));
                     }
                 />
                 <span>{label}</span>
@@ -89,7 +92,7 @@ fn Spread(trend_of: Memo<TrendOf>) -> impl IntoView {
 }
 
 #[component]
-fn Nothing() -> impl IntoView {
+fn EmptyTrendMessage() -> impl IntoView {
     view! {
         <section class="empty">
             <h2>"No runs to show"</h2>
@@ -102,7 +105,7 @@ fn Nothing() -> impl IntoView {
 }
 
 #[component]
-fn Charts(trend: Memo<Trend>) -> impl IntoView {
+fn TrendCharts(trend: Memo<RunTrend>) -> impl IntoView {
     let (cursor, stretch) = (RwSignal::new(None), RwSignal::new(None));
     // With another spacing, the axis changes.
     Effect::new(move |_| {
@@ -113,36 +116,40 @@ fn Charts(trend: Memo<Trend>) -> impl IntoView {
     let open = Callback::new(move |run: usize| {
         let id = trend.with_untracked(|trend| trend.runs.get(run).map(|run| run.card.id.clone()));
         if let Some(id) = id {
-            go(&Route::Result(id));
+            navigate_to(&Route::Result(id));
         }
     });
-    let words = move || {
-        trend.with(Trend::words).into_iter().map(|text| view! { <p>{text}</p> }).collect_view()
+    let summary = move || {
+        trend
+            .with(RunTrend::describe_runs)
+            .into_iter()
+            .map(|text| view! { <p>{text}</p> })
+            .collect_view()
     };
     view! {
         <section class="panel">
             <h2>"From run to run"</h2>
-            {words}
+            {summary}
             <p class="hint">
                 "A click on a point opens its run, and so does Enter. Vertical bars are 95 % \
                  intervals of the noise within each run."
                 <MethodLink method=SECTIONS />
             </p>
             <div class="charts">
-                <Slot
-                    make=move || trend.with(Trend::throughput).map_err(|e| e.to_string())
+                <ChartOrPlaceholder
+                    make=move || trend.with(RunTrend::throughput_chart).map_err(|e| e.to_string())
                     cursor=Some(cursor)
                     stretch=Some(stretch)
                     on_pick=Some(open)
                 />
-                <Slot
-                    make=move || trend.with(Trend::latency).map_err(|e| e.to_string())
+                <ChartOrPlaceholder
+                    make=move || trend.with(RunTrend::latency_chart).map_err(|e| e.to_string())
                     cursor=Some(cursor)
                     stretch=Some(stretch)
                     on_pick=Some(open)
                 />
-                <Slot
-                    make=move || trend.with(Trend::errors).map_err(|e| e.to_string())
+                <ChartOrPlaceholder
+                    make=move || trend.with(RunTrend::error_share_chart).map_err(|e| e.to_string())
                     cursor=Some(cursor)
                     stretch=Some(stretch)
                     on_pick=Some(open)
@@ -154,11 +161,11 @@ fn Charts(trend: Memo<Trend>) -> impl IntoView {
 
 /// The table of the runs, the latest first.
 #[component]
-fn Runs(trend: Memo<Trend>) -> impl IntoView {
+fn TrendTable(trend: Memo<RunTrend>) -> impl IntoView {
     let rows = move || {
         trend.with(|trend| {
-            let before = std::iter::once(None).chain(trend.runs.iter().map(Some));
-            let rows: Vec<_> = trend.runs.iter().zip(before).map(row).collect();
+            let previous = std::iter::once(None).chain(trend.runs.iter().map(Some));
+            let rows: Vec<_> = trend.runs.iter().zip(previous).map(render_trend_row).collect();
             rows.into_iter().rev().collect_view()
         })
     };
@@ -188,11 +195,11 @@ fn Runs(trend: Memo<Trend>) -> impl IntoView {
     }
 }
 
-fn row((run, before): (&TrendRun, Option<&TrendRun>)) -> impl IntoView + use<> {
+fn render_trend_row((run, previous): (&TrendRun, Option<&TrendRun>)) -> impl IntoView + use<> {
     let card = &run.card;
-    let latency = |us: Option<u64>| us.map_or_else(|| "–".to_string(), |us| ms(us as f64));
-    let compare = before.map(|before| {
-        let ids = vec![before.card.id.clone(), card.id.clone()];
+    let latency = |us: Option<u64>| us.map_or_else(|| "–".to_string(), |us| format_ms(us as f64));
+    let compare = previous.map(|previous| {
+        let ids = vec![previous.card.id.clone(), card.id.clone()];
         view! {
             <a href=Route::Compare(ids.into()).to_string() title="Side by side with the run before">
                 "compare"
@@ -206,16 +213,16 @@ fn row((run, before): (&TrendRun, Option<&TrendRun>)) -> impl IntoView + use<> {
                     {card.name.clone()}
                 </a>
                 <small>
-                    {run.began.words.clone()} " "
-                    {card.simulated.then(|| view! { <Simulated /> })}
+                    {run.start_time.text.clone()} " "
+                    {card.simulated.then(|| view! { <SimulatedBadge /> })}
                 </small>
             </th>
-            <td class="number">{three_digits(card.rate_per_s)}</td>
+            <td class="number">{format_three_digits(card.rate_per_s)}</td>
             <td class="number">{latency(card.p50_us)}</td>
             <td class="number">{latency(card.p95_us)}</td>
             <td class="number">{latency(card.p99_us)}</td>
-            <td class="number">{percent(card.error_share)}</td>
-            <td class="wrap" title=run.changed.join("\n")>{run.plan.clone()} " " {run.changed_words()}</td>
+            <td class="number">{format_percent(card.error_share)}</td>
+            <td class="wrap" title=run.plan_changes.join("\n")>{run.plan_letter.clone()} " " {run.summarize_plan_changes()}</td>
             <td>{compare}</td>
         </tr>
     }

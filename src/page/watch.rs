@@ -3,56 +3,60 @@
 use gloo_timers::future::TimeoutFuture;
 use leptos::prelude::*;
 
-use super::blocks::plain;
+use super::blocks::render_plain_blocks;
 use crate::browser::links::fetch_text;
-use fwit_present::charts::{self, Marks};
-use fwit_present::document::{Block, Cell, Link, Table, Tile, Tone, number, pictures, words};
-use fwit_present::watch::{HEADS, cells, place, rows};
-use fwit_report::run::watch::Watched;
+use fwit_present::charts::{self, TimelineMarks};
+use fwit_present::document::{
+    Block, ChartSync, ColorTone, DocumentTable, MetricTile, TableCell, charts_block, number_column,
+    text_column,
+};
+use fwit_present::watch::{WATCH_HEADINGS, progress_cells, progress_label, watched_browser_rows};
+use fwit_report::run::watch::WatchedRun;
 
 /// The address of the state, and the time between two requests, ms.
-const ADDRESS: &str = "watch.json";
-const EVERY_MS: u32 = 1_000;
+const STATE_URL: &str = "watch.json";
+const POLL_INTERVAL_MS: u32 = 1_000;
 /// Maximum size of a response: an hour of seconds and some thousands of browsers.
-const BYTES_MAX: usize = 10_000_000;
+const MAX_RESPONSE_BYTES: usize = 10_000_000;
 
 /// Shows the current state until the program ends.
 #[component]
 pub fn WatchView() -> impl IntoView {
-    let (seen, silent) = (RwSignal::new(None::<Watched>), RwSignal::new(None::<String>));
+    let (state, fetch_error) = (RwSignal::new(None::<WatchedRun>), RwSignal::new(None::<String>));
     leptos::task::spawn_local(async move {
         loop {
-            let text = fetch_text(ADDRESS, BYTES_MAX).await;
-            let news = text.and_then(|text| {
-                fwit_model::json::read::<Watched>(text.as_bytes()).map_err(|e| e.to_string())
+            let text = fetch_text(STATE_URL, MAX_RESPONSE_BYTES).await;
+            let update = text.and_then(|text| {
+                fwit_model::json::parse_json::<WatchedRun>(text.as_bytes())
+                    .map_err(|e| e.to_string())
             });
             // `try_set` returns the value if the view no longer exists.
-            let is_over = match news {
-                Ok(news) => seen.try_set(Some(news)).is_some(),
+            let is_over = match update {
+                Ok(update) => state.try_set(Some(update)).is_some(),
                 Err(why) => {
-                    silent.try_set(Some(why));
+                    fetch_error.try_set(Some(why));
                     true
                 }
             };
             if is_over {
                 break;
             }
-            TimeoutFuture::new(EVERY_MS).await;
+            TimeoutFuture::new(POLL_INTERVAL_MS).await;
         }
     });
-    let is_known = Memo::new(move |_| seen.with(Option::is_some));
-    move || match (is_known.get(), silent.get()) {
+    let is_known = Memo::new(move |_| state.with(Option::is_some));
+    move || match (is_known.get(), fetch_error.get()) {
         (false, None) => view! { <p class="hint">"Looking for the run."</p> }.into_any(),
-        (false, Some(why)) => view! { <Nothing why /> }.into_any(),
-        (true, silent) => {
-            let watched = Signal::derive(move || seen.get().unwrap_or_default());
-            view! { <Under watched is_over=silent.is_some() /> }.into_any()
+        (false, Some(why)) => view! { <NoWatchedRunMessage why /> }.into_any(),
+        (true, fetch_error) => {
+            let watched = Signal::derive(move || state.get().unwrap_or_default());
+            view! { <WatchedRunView watched is_over=fetch_error.is_some() /> }.into_any()
         }
     }
 }
 
 #[component]
-fn Nothing(why: String) -> impl IntoView {
+fn NoWatchedRunMessage(why: String) -> impl IntoView {
     view! {
         <section class="empty">
             <h1>"No run in other browsers to show"</h1>
@@ -69,9 +73,9 @@ fn Nothing(why: String) -> impl IntoView {
 }
 
 #[component]
-fn Under(watched: Signal<Watched>, is_over: bool) -> impl IntoView {
-    let text_of = move |text: fn(&Watched) -> String| Signal::derive(move || watched.with(text));
-    let share = Memo::new(move |_| {
+fn WatchedRunView(watched: Signal<WatchedRun>, is_over: bool) -> impl IntoView {
+    let text_of = move |text: fn(&WatchedRun) -> String| Signal::derive(move || watched.with(text));
+    let progress_permille = Memo::new(move |_| {
         watched.with(|w| {
             (1_000 * w.now.elapsed.min(w.now.total).0).checked_div(w.now.total.0).unwrap_or(0)
         })
@@ -98,33 +102,46 @@ fn Under(watched: Signal<Watched>, is_over: bool) -> impl IntoView {
         <div class="progress">
             <progress
                 max="1000"
-                prop:value=move || share.get() as u32
+                prop:value=move || progress_permille.get() as u32
                 aria-label="Progress of the run"
             ></progress>
-            <span>{text_of(|w| place(&w.now))}</span>
+            <span>{text_of(|w| progress_label(&w.now))}</span>
         </div>
-        {plain(move || watched.with(numbers))}
+        {render_plain_blocks(move || watched.with(watched_run_blocks))}
     }
 }
 
-fn numbers(watched: &Watched) -> Vec<Block> {
-    let [answers, rate, errors, p50, p99, in_flight] = cells(&watched.now.sum);
-    let tile =
-        |name, value, unit| Tile { name, value, unit, note: String::new(), tone: Tone::Plain };
+fn watched_run_blocks(watched: &WatchedRun) -> Vec<Block> {
+    let [answers, rate, errors, p50, p99, in_flight] = progress_cells(&watched.now.sum);
+    let tile = |name, value, unit| MetricTile {
+        name,
+        value,
+        unit,
+        note: String::new(),
+        tone: ColorTone::Plain,
+    };
     let tiles = vec![
-        Tile { note: format!("{answers} answers"), ..tile("Throughput", rate, "/s") },
+        MetricTile { note: format!("{answers} answers"), ..tile("Throughput", rate, "/s") },
         tile("p50 latency", p50, "ms"),
         tile("p99 latency", p99, "ms"),
         tile("Errors", errors, ""),
         tile("In flight", in_flight, ""),
     ];
-    let charts = [charts::throughput, charts::concurrency]
-        .map(|chart| chart(&watched.seconds, Marks::default()));
-    let heads = ["browser", "state"].map(words).into_iter().chain(HEADS.map(number));
-    let rows = rows(&watched.now).into_iter().map(|browser| {
-        let state = Cell::toned(browser.says, if browser.doubt { Tone::Bad } else { Tone::Plain });
-        [browser.name.into(), state].into_iter().chain(browser.cells.map(Cell::from)).collect()
+    let charts = [charts::throughput_chart, charts::concurrency_chart]
+        .map(|chart| chart(&watched.seconds, TimelineMarks::default()));
+    let heads =
+        ["browser", "state"].map(text_column).into_iter().chain(WATCH_HEADINGS.map(number_column));
+    let rows = watched_browser_rows(&watched.now).into_iter().map(|browser| {
+        let state = TableCell::with_tone(
+            browser.status,
+            if browser.is_warning { ColorTone::Bad } else { ColorTone::Plain },
+        );
+        [browser.name.into(), state].into_iter().chain(browser.cells.map(TableCell::from)).collect()
     });
-    let table = Table::new("Browsers", heads.collect(), rows.collect());
-    vec![Block::Tiles(tiles), pictures(220.0, Link::None, charts.into()), table.block()]
+    let table = DocumentTable::new("Browsers", heads.collect(), rows.collect());
+    vec![
+        Block::Tiles(tiles),
+        charts_block(220.0, ChartSync::None, charts.into()),
+        table.into_block(),
+    ]
 }

@@ -11,9 +11,9 @@ use flate2::Compression;
 use flate2::write::GzEncoder;
 
 /// What a budget is for, its size in gzipped bytes, and the files that don't count for it.
-type Budget = (&'static str, usize, &'static [&'static str]);
+type SizeBudget = (&'static str, usize, &'static [&'static str]);
 
-const BUDGETS: [Budget; 3] = [
+const SIZE_BUDGETS: [SizeBudget; 3] = [
     ("until a link's first chart", 690_000, &["worker", "split_rest"]),
     ("until the form", 1_845_000, &["worker"]),
     ("all files", 3_525_000, &[]),
@@ -23,7 +23,7 @@ const BUDGETS: [Budget; 3] = [
 const MARGIN_PERCENT: usize = 5;
 
 #[derive(Debug, PartialEq, Eq)]
-struct File {
+struct FileSize {
     name: String,
     bytes: usize,
     gzipped: usize,
@@ -34,41 +34,41 @@ fn main() -> Result<()> {
         .nth(1)
         .map(PathBuf::from)
         .context("argument: the folder of the built page")?;
-    let files = measure(&dist)?;
+    let files = measure_file_sizes(&dist)?;
     ensure!(
         files.iter().any(|file| file.name.ends_with(".wasm")),
         "{} has no wasm file",
         dist.display()
     );
     eprintln!("{:>10} {:>10}", "bytes", "gzip 9");
-    for File { name, bytes, gzipped } in &files {
+    for FileSize { name, bytes, gzipped } in &files {
         eprintln!("{bytes:>10} {gzipped:>10} {name}");
     }
-    BUDGETS.into_iter().try_for_each(|budget| check(&files, budget))
+    SIZE_BUDGETS.into_iter().try_for_each(|budget| check_budget(&files, budget))
 }
 
 /// Prints the size of a budget's files, and fails if it exceeds the budget by more than the margin.
-fn check(files: &[File], (what, budget, without): Budget) -> Result<()> {
-    let counted = files.iter().filter(|file| !without.iter().any(|part| file.name.contains(part)));
+fn check_budget(files: &[FileSize], (label, budget, excluded): SizeBudget) -> Result<()> {
+    let counted = files.iter().filter(|file| !excluded.iter().any(|part| file.name.contains(part)));
     let gzipped: usize = counted.map(|file| file.gzipped).sum();
-    eprintln!("{gzipped:>21} {what}");
+    eprintln!("{gzipped:>21} {label}");
     ensure!(
         gzipped * 100 <= budget * (100 + MARGIN_PERCENT),
-        "{what}: {gzipped} bytes gzipped are {:.1} % more than the budget of {budget}: make the page \
+        "{label}: {gzipped} bytes gzipped are {:.1} % more than the budget of {budget}: make the page \
          smaller, or raise the budget in {}",
-        percent_more(gzipped, budget),
+        percent_over_budget(gzipped, budget),
         file!()
     );
     Ok(())
 }
 
 #[allow(clippy::cast_precision_loss, reason = "a page has far fewer than 2^52 bytes")]
-fn percent_more(size: usize, held: usize) -> f64 {
-    (size as f64 / held as f64 - 1.0) * 100.0
+fn percent_over_budget(size: usize, budget: usize) -> f64 {
+    (size as f64 / budget as f64 - 1.0) * 100.0
 }
 
 /// All files below a folder, largest first.
-fn measure(dist: &Path) -> Result<Vec<File>> {
+fn measure_file_sizes(dist: &Path) -> Result<Vec<FileSize>> {
     let mut files = Vec::new();
     let mut folders: Vec<PathBuf> = vec![dist.to_owned()];
     while let Some(folder) = folders.pop() {
@@ -87,7 +87,7 @@ fn measure(dist: &Path) -> Result<Vec<File>> {
                 fs::read(&path).with_context(|| format!("cannot read {}", path.display()))?;
             let mut gzip = GzEncoder::new(Vec::new(), Compression::best());
             gzip.write_all(&content)?;
-            files.push(File {
+            files.push(FileSize {
                 name: path.strip_prefix(dist).unwrap_or(&path).display().to_string(),
                 bytes: content.len(),
                 gzipped: gzip.finish()?.len(),
@@ -104,7 +104,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_fetched_is_held_against_the_figure() {
+    fn checks_gzipped_sizes_against_the_budget() {
         let dist = std::env::temp_dir().join(format!("fwit-xtask-size-{}", std::process::id()));
         fs::create_dir_all(dist.join("sub")).unwrap();
         // This file compresses well: its size is far over the budget, its gzipped size far under
@@ -117,12 +117,13 @@ mod tests {
             state.to_be_bytes()[0]
         });
         fs::write(dist.join("sub/a.wasm"), noise.take(10_000).collect::<Vec<u8>>()).unwrap();
-        let files = measure(&dist).unwrap();
+        let files = measure_file_sizes(&dist).unwrap();
         assert_eq!([&files[0].name, &files[1].name], ["sub/a.wasm", "index.html"]);
         let total = files[0].gzipped + files[1].gzipped;
-        check(&files, ("all", total * 100 / 105 + 1, &[])).unwrap();
-        check(&files, ("first", 1_000, &[".wasm"])).unwrap();
-        let message = check(&files, ("all", total * 100 / 105 - 1, &[])).unwrap_err().to_string();
+        check_budget(&files, ("all", total * 100 / 105 + 1, &[])).unwrap();
+        check_budget(&files, ("first", 1_000, &[".wasm"])).unwrap();
+        let message =
+            check_budget(&files, ("all", total * 100 / 105 - 1, &[])).unwrap_err().to_string();
         assert!(
             message.contains("5.0 % more than") && message.contains("raise the budget"),
             "{message}"

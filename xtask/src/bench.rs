@@ -3,7 +3,7 @@
 
 use anyhow::Result;
 
-use crate::tools::cargo;
+use crate::tools::cargo_command;
 use crate::{e2e, process};
 
 /// Options of `bench`.
@@ -19,17 +19,17 @@ pub struct BenchOptions {
 ///
 /// # Errors
 /// When something does not build, there is no browser, or a run fails.
-pub fn run(options: &BenchOptions) -> Result<()> {
-    process::stop_on_signals()?;
-    measure(options)
+pub fn run_bench_task(options: &BenchOptions) -> Result<()> {
+    process::install_signal_handler()?;
+    run_benchmarks(options)
 }
 
 /// Like [`run`], for a caller that already handles signals.
-pub fn measure(options: &BenchOptions) -> Result<()> {
+pub fn run_benchmarks(options: &BenchOptions) -> Result<()> {
     let settings = [(9, 0), (9, 1), (1, 0)].map(|(addresses, writes)| {
         [options.rounds, options.seconds, addresses, writes].map(|n| n.to_string()).to_vec()
     });
-    e2e::program("bench", &settings)?;
+    e2e::build_and_run_example("bench", &settings)?;
     let recorder = ["run", "--quiet", "--locked", "--release", "--package", "fwit-engine"];
-    process::must_run(cargo().args(recorder).args(["--example", "recorder"])).map(drop)
+    process::run_checked(cargo_command().args(recorder).args(["--example", "recorder"])).map(drop)
 }

@@ -9,77 +9,80 @@ use std::{env, fs};
 
 use anyhow::{Context as _, Result, bail};
 
-use crate::tools::{self, on_path};
+use crate::tools::{self, find_on_path};
 use crate::{need, process};
 
 /// A Chromium and its driver.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Browser {
+pub struct ChromeInstallation {
     /// The browser's program.
     pub chrome: PathBuf,
     /// The driver's program.
     pub driver: PathBuf,
 }
 
-impl Browser {
+impl ChromeInstallation {
     /// Finds both through CHROME, CHROMEDRIVER and PATH. Installs them if they are missing.
     ///
     /// # Errors
     /// When one is missing and can't be installed. The error says what to do.
-    pub fn ready() -> Result<Self> {
-        if let (Some(chrome), Some(driver)) = (chrome()?, driver()?) {
+    pub fn find_or_install() -> Result<Self> {
+        if let (Some(chrome), Some(driver)) = (find_chrome()?, find_chromedriver()?) {
             return Ok(Self { chrome, driver });
         }
-        install(
+        apt_install(
             &["chromium", "chromium-driver"],
             "install Chromium or Chrome and the chromedriver of the same version, and put both on \
              PATH or name them in CHROME and CHROMEDRIVER",
         )?;
-        let missing = |what| {
+        let missing = |name| {
             format!(
-                "{what} is still missing after the installation of chromium and chromium-driver"
+                "{name} is still missing after the installation of chromium and chromium-driver"
             )
         };
         Ok(Self {
-            chrome: chrome()?.with_context(|| missing("the browser"))?,
-            driver: driver()?.with_context(|| missing("chromedriver"))?,
+            chrome: find_chrome()?.with_context(|| missing("the browser"))?,
+            driver: find_chromedriver()?.with_context(|| missing("chromedriver"))?,
         })
     }
 }
 
 /// A Firefox and its driver, to run the same tests in another browser engine.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Firefox {
+pub struct FirefoxInstallation {
     /// The browser's program.
     pub program: PathBuf,
     /// The driver's program.
     pub driver: PathBuf,
 }
 
-impl Firefox {
+impl FirefoxInstallation {
     /// Finds both through FIREFOX, GECKODRIVER, PATH and the tools' cache. If one is missing,
     /// prints that and returns `None`. In CI, installs it instead.
-    pub fn found() -> Result<Option<Self>> {
-        let look = || -> Result<Option<PathBuf>> {
-            Ok(named("FIREFOX")?.or_else(|| on_path("firefox-esr")).or_else(|| on_path("firefox")))
+    pub fn find_or_skip() -> Result<Option<Self>> {
+        let find_firefox = || -> Result<Option<PathBuf>> {
+            Ok(executable_from_env("FIREFOX")?
+                .or_else(|| find_on_path("firefox-esr"))
+                .or_else(|| find_on_path("firefox")))
         };
-        if need::in_ci() && look()?.is_none() {
-            install(&["firefox-esr"], "install Firefox, or name it in FIREFOX")?;
+        if need::is_ci() && find_firefox()?.is_none() {
+            apt_install(&["firefox-esr"], "install Firefox, or name it in FIREFOX")?;
         }
-        let how = "apt-get install firefox-esr";
-        let Some(program) = need::found_or_left_out(look()?, "firefox", how)? else {
+        let install_hint = "apt-get install firefox-esr";
+        let Some(program) = need::require_in_ci_or_skip(find_firefox()?, "firefox", install_hint)?
+        else {
             return Ok(None);
         };
-        let driver = match named("GECKODRIVER")? {
+        let driver = match executable_from_env("GECKODRIVER")? {
             Some(driver) => Some(driver),
-            None => tools::geckodriver(need::in_ci())?,
+            None => tools::find_geckodriver(need::is_ci())?,
         };
-        let cache = tools::cache()?;
-        let how = format!(
+        let cache = tools::tools_cache_dir()?;
+        let install_hint = format!(
             "cargo install geckodriver --version 0.37.0 --locked --root {}",
             cache.display()
         );
-        Ok(need::found_or_left_out(driver, "geckodriver", &how)?
+        Ok(need::require_in_ci_or_skip(driver, "geckodriver", &install_hint)?
             .map(|driver| Self { program, driver }))
     }
 }
@@ -88,14 +91,15 @@ impl Firefox {
 ///
 /// # Errors
 /// When it does not work and can't be installed. The error says what to do.
-pub fn python_ready() -> Result<()> {
+pub fn ensure_python_venv() -> Result<()> {
     let works = || {
-        process::output_of(Command::new("python3").args(["-c", "import venv, ensurepip"])).is_some()
+        process::capture_stdout(Command::new("python3").args(["-c", "import venv, ensurepip"]))
+            .is_some()
     };
     if works() {
         return Ok(());
     }
-    install(
+    apt_install(
         &["python3-venv"],
         "install Python 3 with its modules venv and ensurepip, as `python3` on PATH",
     )?;
@@ -110,7 +114,7 @@ pub fn python_ready() -> Result<()> {
 
 /// In CI, installs the other programs that the tests use: etcd, Redis, webdis, nginx, Caddy, npm.
 /// Outside CI, the tests skip what needs a missing program.
-pub fn systems_ready() -> Result<()> {
+pub fn install_test_systems_in_ci() -> Result<()> {
     let packages = [
         ("etcd", "etcd-server"),
         ("etcdctl", "etcd-client"),
@@ -122,39 +126,39 @@ pub fn systems_ready() -> Result<()> {
     ];
     let missing: Vec<&str> = packages
         .into_iter()
-        .filter(|(program, _)| on_path(program).is_none())
+        .filter(|(program, _)| find_on_path(program).is_none())
         .map(|(_, package)| package)
         .collect();
-    if need::in_ci() && !missing.is_empty() {
-        install(&missing, "install them, and put them on PATH")?;
+    if need::is_ci() && !missing.is_empty() {
+        apt_install(&missing, "install them, and put them on PATH")?;
     }
     Ok(())
 }
 
-fn chrome() -> Result<Option<PathBuf>> {
-    if let Some(named) = named("CHROME")? {
-        return Ok(Some(named));
+fn find_chrome() -> Result<Option<PathBuf>> {
+    if let Some(from_env) = executable_from_env("CHROME")? {
+        return Ok(Some(from_env));
     }
     let names = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable", "chrome"];
-    let places = [
+    let app_paths = [
         "/Applications/Google Chrome.app/Contents/MacOS/Google Chrome",
         "/Applications/Chromium.app/Contents/MacOS/Chromium",
     ];
-    let place = || places.iter().map(PathBuf::from).find(|path| path.is_file());
-    Ok(names.iter().find_map(|name| on_path(name)).or_else(place))
+    let find_app = || app_paths.iter().map(PathBuf::from).find(|path| path.is_file());
+    Ok(names.iter().find_map(|name| find_on_path(name)).or_else(find_app))
 }
 
-fn driver() -> Result<Option<PathBuf>> {
-    if let Some(named) = named("CHROMEDRIVER")? {
-        return Ok(Some(named));
+fn find_chromedriver() -> Result<Option<PathBuf>> {
+    if let Some(from_env) = executable_from_env("CHROMEDRIVER")? {
+        return Ok(Some(from_env));
     }
     // Hosted CI machines name the driver's folder in this variable.
     let hosted =
         env::var_os("CHROMEWEBDRIVER").map(|folder| Path::new(&folder).join("chromedriver"));
-    Ok(hosted.filter(|path| path.is_file()).or_else(|| on_path("chromedriver")))
+    Ok(hosted.filter(|path| path.is_file()).or_else(|| find_on_path("chromedriver")))
 }
 
-fn named(variable: &str) -> Result<Option<PathBuf>> {
+fn executable_from_env(variable: &str) -> Result<Option<PathBuf>> {
     let Some(path) = env::var_os(variable).filter(|value| !value.is_empty()).map(PathBuf::from)
     else {
         return Ok(None);
@@ -167,24 +171,27 @@ fn named(variable: &str) -> Result<Option<PathBuf>> {
 
 /// Whether this program runs as root.
 pub fn is_root() -> bool {
-    process::output_of(Command::new("id").arg("-u")).as_deref() == Some("0")
+    process::capture_stdout(Command::new("id").arg("-u")).as_deref() == Some("0")
 }
 
-fn install(packages: &[&str], by_hand: &str) -> Result<()> {
-    let wanted = packages.join(" and ");
-    if fs::metadata("/etc/debian_version").is_err() || on_path("apt-get").is_none() {
-        bail!("{wanted}: not found, and this is no Debian to install from; {by_hand}");
+fn apt_install(packages: &[&str], manual_instructions: &str) -> Result<()> {
+    let package_names = packages.join(" and ");
+    if fs::metadata("/etc/debian_version").is_err() || find_on_path("apt-get").is_none() {
+        bail!(
+            "{package_names}: not found, and this is no Debian to install from; {manual_instructions}"
+        );
     }
     let root = is_root();
-    let sudo = !root && process::output_of(Command::new("sudo").args(["-n", "true"])).is_some();
+    let sudo =
+        !root && process::capture_stdout(Command::new("sudo").args(["-n", "true"])).is_some();
     if !root && !sudo {
         bail!(
-            "{wanted}: not found, and we may not install; run `sudo apt-get install {}`, or \
-             {by_hand}",
+            "{package_names}: not found, and we may not install; run `sudo apt-get install {}`, or \
+             {manual_instructions}",
             packages.join(" ")
         );
     }
-    let apt = |words: &[&str]| {
+    let apt = |args: &[&str]| {
         let mut command = if root { Command::new("env") } else { Command::new("sudo") };
         if sudo {
             command.args(["-n", "env"]);
@@ -192,10 +199,10 @@ fn install(packages: &[&str], by_hand: &str) -> Result<()> {
         // With this run level, Debian's install scripts start no service.
         command.args(["RUNLEVEL=1", "DEBIAN_FRONTEND=noninteractive"]);
         // On a new machine, another program often installs updates at first.
-        command.args(["apt-get", "-q", "-y", "-o", "DPkg::Lock::Timeout=600"]).args(words);
-        process::must_run(&mut command)
+        command.args(["apt-get", "-q", "-y", "-o", "DPkg::Lock::Timeout=600"]).args(args);
+        process::run_checked(&mut command)
     };
-    eprintln!("Installing Debian's {wanted}");
+    eprintln!("Installing Debian's {package_names}");
     apt(&["update"])?;
     apt(&[&["install", "--no-install-recommends"], packages].concat())?;
     Ok(())

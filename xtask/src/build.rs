@@ -4,64 +4,73 @@ use std::path::PathBuf;
 use std::process::Command;
 
 use anyhow::Result;
-use fwit_builder::{Profile, TARGET, compile, compile_bindgen, finish, has_target};
+use fwit_builder::{
+    PageBuildProfile, WASM_TARGET, bindgen_build_command, is_wasm_target_installed,
+    page_cargo_command, write_page_bundle,
+};
 
-use crate::tools::{cargo, on_path};
+use crate::tools::{cargo_command, find_on_path};
 use crate::{process, workspace};
 
 /// The target folder of the page's program. It is not the one of the native programs, so that both
 /// can be built at the same time.
-fn target() -> Result<PathBuf> {
-    Ok(workspace::target()?.join("page"))
+fn page_target_dir() -> Result<PathBuf> {
+    Ok(workspace::target_dir()?.join("page"))
 }
 
 /// The command that compiles the page's program. Installs the Rust target for it if it is missing
 /// and rustup is there.
-pub fn compile_page(profile: Profile) -> Result<Command> {
-    cargo_for_page("build", profile)
+pub fn page_compile_command(profile: PageBuildProfile) -> Result<Command> {
+    page_command_with_target_installed("build", profile)
 }
 
 /// The command that lints the page's and the workers' program.
-pub fn lint_page() -> Result<Command> {
-    let mut command = cargo_for_page("clippy", Profile::Page)?;
+pub fn page_lint_command() -> Result<Command> {
+    let mut command = page_command_with_target_installed("clippy", PageBuildProfile::Page)?;
     command.args(["--package", "fwit-worker"]);
     Ok(command)
 }
 
-fn cargo_for_page(subcommand: &str, profile: Profile) -> Result<Command> {
-    let root = workspace::root()?;
-    if !has_target(&root)? && on_path("rustup").is_some() {
-        eprintln!("Adding the Rust target {TARGET} (a download of some 20 MB)");
+fn page_command_with_target_installed(
+    subcommand: &str,
+    profile: PageBuildProfile,
+) -> Result<Command> {
+    let root = workspace::root_dir()?;
+    if !is_wasm_target_installed(&root)? && find_on_path("rustup").is_some() {
+        eprintln!("Adding the Rust target {WASM_TARGET} (a download of some 20 MB)");
         let mut add = Command::new("rustup");
-        process::must_run(add.args(["target", "add", TARGET]).current_dir(&root))?;
+        process::run_checked(add.args(["target", "add", WASM_TARGET]).current_dir(&root))?;
     }
-    compile(subcommand, &root, &target()?, profile)
+    page_cargo_command(subcommand, &root, &page_target_dir()?, profile)
 }
 
 /// Makes the page in `dist` from the compiled program. Returns that folder.
 ///
 /// # Errors
 /// When a file of the page is missing or can't be written.
-pub fn finish_page(profile: Profile) -> Result<PathBuf> {
-    let dist = workspace::dist()?;
-    finish(&workspace::root()?, &target()?, profile, &dist)?;
+pub fn assemble_page(profile: PageBuildProfile) -> Result<PathBuf> {
+    let dist = workspace::dist_dir()?;
+    write_page_bundle(&workspace::root_dir()?, &page_target_dir()?, profile, &dist)?;
     Ok(dist)
 }
 
 /// Builds the page into `dist`, with cargo's output. Returns that folder.
-pub fn page(profile: Profile) -> Result<PathBuf> {
-    process::must_run(&mut compile_page(profile)?)?;
-    finish_page(profile)
+pub fn build_page(profile: PageBuildProfile) -> Result<PathBuf> {
+    process::run_checked(&mut page_compile_command(profile)?)?;
+    assemble_page(profile)
 }
 
 /// The command that builds the cluster's program.
-pub fn cluster() -> Command {
-    let mut command = cargo();
+pub fn cluster_build_command() -> Command {
+    let mut command = cargo_command();
     command.args(["build", "--locked", "--package", "fwit-cluster"]);
     command
 }
 
 /// The commands that build the page's program and `fwit-bindgen`, which converts it for the web.
-pub fn page_in_parts(profile: Profile) -> Result<[Command; 2]> {
-    Ok([compile_page(profile)?, compile_bindgen(&workspace::root()?, &target()?, profile)])
+pub fn page_build_commands(profile: PageBuildProfile) -> Result<[Command; 2]> {
+    Ok([
+        page_compile_command(profile)?,
+        bindgen_build_command(&workspace::root_dir()?, &page_target_dir()?, profile),
+    ])
 }

@@ -9,9 +9,9 @@ use lexopt::prelude::*;
 use crate::bench::BenchOptions;
 use crate::dist::DistOptions;
 use crate::need;
-use crate::prove::{self, Proof};
+use crate::prove::{self, ValidationProof};
 use crate::publish::PublishOptions;
-use crate::test::Step;
+use crate::test::TestStep;
 
 /// What `--help` prints.
 pub const USAGE: &str = "\
@@ -69,11 +69,11 @@ pub enum Task {
     /// `demo`
     Demo(DemoOptions),
     /// `test`: the steps to run, in the order of the pipeline, never empty.
-    Test(Vec<Step>),
+    Test(Vec<TestStep>),
     /// `prove` without a name.
     ListProofs,
     /// `prove` with names.
-    Prove(Vec<&'static Proof>),
+    Prove(Vec<&'static ValidationProof>),
     /// `prove --subset ci`
     ProveSubset,
     /// `dist`
@@ -116,21 +116,21 @@ pub struct ScreenshotOptions {
 ///
 /// # Errors
 /// When an argument is unknown, missing or out of range. The error names the first one.
-pub fn parse(words: impl IntoIterator<Item = OsString>) -> Result<Task> {
-    let mut words = lexopt::Parser::from_args(words);
-    match words.next()? {
+pub fn parse_args(args: impl IntoIterator<Item = OsString>) -> Result<Task> {
+    let mut args = lexopt::Parser::from_args(args);
+    match args.next()? {
         None => bail!("a task is missing"),
         Some(Short('h') | Long("help")) => Ok(Task::Help),
         Some(Value(task)) => match task.to_string_lossy().as_ref() {
-            "demo" => demo(words),
-            "test" => test(words),
-            "dist" => dist(words),
-            "e2e" => e2e(words),
-            "package" => package(words),
-            "publish" => publish(words),
-            "prove" => prove(words),
-            "bench" => bench(words),
-            "screenshots" => screenshots(words),
+            "demo" => parse_demo_args(args),
+            "test" => parse_test_args(args),
+            "dist" => parse_dist_args(args),
+            "e2e" => parse_e2e_args(args),
+            "package" => parse_package_args(args),
+            "publish" => parse_publish_args(args),
+            "prove" => parse_prove_args(args),
+            "bench" => parse_bench_args(args),
+            "screenshots" => parse_screenshots_args(args),
             "help" => Ok(Task::Help),
             other => bail!("there is no task `{other}`"),
         },
@@ -138,7 +138,7 @@ pub fn parse(words: impl IntoIterator<Item = OsString>) -> Result<Task> {
     }
 }
 
-fn demo(mut words: lexopt::Parser) -> Result<Task> {
+fn parse_demo_args(mut args: lexopt::Parser) -> Result<Task> {
     let mut options = DemoOptions {
         port: 8080,
         nodes: 3,
@@ -148,19 +148,19 @@ fn demo(mut words: lexopt::Parser) -> Result<Task> {
     };
     loop {
         // Everything after `--` is for the cluster.
-        if let Some(raw) = words.try_raw_args()
-            && raw.peek().is_some_and(|word| word == "--")
+        if let Some(raw) = args.try_raw_args()
+            && raw.peek().is_some_and(|arg| arg == "--")
         {
             options.cluster_flags = raw.skip(1).collect();
             break;
         }
-        match words.next()? {
+        match args.next()? {
             None => break,
             Some(Short('h') | Long("help")) => return Ok(Task::Help),
-            Some(Long("port")) => options.port = words.value()?.parse().context("--port")?,
-            Some(Long("nodes")) => options.nodes = words.value()?.parse().context("--nodes")?,
+            Some(Long("port")) => options.port = args.value()?.parse().context("--port")?,
+            Some(Long("nodes")) => options.nodes = args.value()?.parse().context("--nodes")?,
             Some(Long("cluster-port")) => {
-                options.cluster_port = words.value()?.parse().context("--cluster-port")?;
+                options.cluster_port = args.value()?.parse().context("--cluster-port")?;
             }
             Some(Long("no-open")) => options.open = false,
             Some(other) => return Err(other.unexpected().into()),
@@ -186,15 +186,18 @@ fn demo(mut words: lexopt::Parser) -> Result<Task> {
     Ok(Task::Demo(options))
 }
 
-fn test(mut words: lexopt::Parser) -> Result<Task> {
+fn parse_test_args(mut args: lexopt::Parser) -> Result<Task> {
     let mut named = Vec::new();
-    while let Some(word) = words.next()? {
-        match word {
+    while let Some(arg) = args.next()? {
+        match arg {
             Short('h') | Long("help") => return Ok(Task::Help),
             Value(name) => {
                 let name = name.to_string_lossy();
-                let Some(step) = Step::ALL.into_iter().find(|step| step.name() == name) else {
-                    bail!("there is no step `{name}`; the steps are {}", Step::names());
+                let Some(step) = TestStep::ALL.into_iter().find(|step| step.name() == name) else {
+                    bail!(
+                        "there is no step `{name}`; the steps are {}",
+                        TestStep::comma_separated_names()
+                    );
                 };
                 named.push(step);
             }
@@ -202,27 +205,28 @@ fn test(mut words: lexopt::Parser) -> Result<Task> {
         }
     }
     if named.is_empty() {
-        let always = |step: &Step| *step != Step::Proofs || need::in_ci();
-        return Ok(Task::Test(Step::ALL.into_iter().filter(always).collect()));
+        let is_default = |step: &TestStep| *step != TestStep::Proofs || need::is_ci();
+        return Ok(Task::Test(TestStep::ALL.into_iter().filter(is_default).collect()));
     }
-    Ok(Task::Test(Step::ALL.into_iter().filter(|step| named.contains(step)).collect()))
+    Ok(Task::Test(TestStep::ALL.into_iter().filter(|step| named.contains(step)).collect()))
 }
 
-fn dist(mut words: lexopt::Parser) -> Result<Task> {
-    let mut options = DistOptions { out: None, at: fwit_builder::AT.to_owned() };
-    while let Some(word) = words.next()? {
-        match word {
+fn parse_dist_args(mut args: lexopt::Parser) -> Result<Task> {
+    let mut options =
+        DistOptions { out: None, path_segment: fwit_builder::DEFAULT_PATH_SEGMENT.to_owned() };
+    while let Some(arg) = args.next()? {
+        match arg {
             Short('h') | Long("help") => return Ok(Task::Help),
-            Long("out") => options.out = Some(words.value()?.into()),
-            Long("at") => options.at = words.value()?.string().context("--at")?,
+            Long("out") => options.out = Some(args.value()?.into()),
+            Long("at") => options.path_segment = args.value()?.string().context("--at")?,
             other => return Err(other.unexpected().into()),
         }
     }
     Ok(Task::Dist(options))
 }
 
-fn e2e(mut words: lexopt::Parser) -> Result<Task> {
-    match words.next()? {
+fn parse_e2e_args(mut args: lexopt::Parser) -> Result<Task> {
+    match args.next()? {
         None => bail!("e2e: a part of the tests' names is missing"),
         Some(Short('h') | Long("help")) => Ok(Task::Help),
         Some(Value(name)) => Ok(Task::E2e(name.string()?)),
@@ -230,20 +234,20 @@ fn e2e(mut words: lexopt::Parser) -> Result<Task> {
     }
 }
 
-fn package(mut words: lexopt::Parser) -> Result<Task> {
-    match words.next()? {
+fn parse_package_args(mut args: lexopt::Parser) -> Result<Task> {
+    match args.next()? {
         None => Ok(Task::Package),
         Some(Short('h') | Long("help")) => Ok(Task::Help),
         Some(other) => Err(other.unexpected().into()),
     }
 }
 
-fn publish(mut words: lexopt::Parser) -> Result<Task> {
+fn parse_publish_args(mut args: lexopt::Parser) -> Result<Task> {
     let mut options = PublishOptions { files: Vec::new(), dist: None };
-    while let Some(word) = words.next()? {
-        match word {
+    while let Some(arg) = args.next()? {
+        match arg {
             Short('h') | Long("help") => return Ok(Task::Help),
-            Long("dist") => options.dist = Some(words.value()?.into()),
+            Long("dist") => options.dist = Some(args.value()?.into()),
             Value(file) => options.files.push(file.into()),
             other => return Err(other.unexpected().into()),
         }
@@ -254,35 +258,35 @@ fn publish(mut words: lexopt::Parser) -> Result<Task> {
     Ok(Task::Publish(options))
 }
 
-fn prove(mut words: lexopt::Parser) -> Result<Task> {
+fn parse_prove_args(mut args: lexopt::Parser) -> Result<Task> {
     let mut proofs = Vec::new();
-    while let Some(word) = words.next()? {
-        match word {
+    while let Some(arg) = args.next()? {
+        match arg {
             Short('h') | Long("help") => return Ok(Task::Help),
             Long("subset") => {
-                let subset = words.value()?;
+                let subset = args.value()?;
                 if subset != "ci" || !proofs.is_empty() {
                     bail!("prove: --subset is `ci`, and allows no names");
                 }
-                return match words.next()? {
+                return match args.next()? {
                     None => Ok(Task::ProveSubset),
                     Some(other) => Err(other.unexpected().into()),
                 };
             }
-            Value(name) => proofs.push(prove::named(&name.to_string_lossy())?),
+            Value(name) => proofs.push(prove::find_proof(&name.to_string_lossy())?),
             other => return Err(other.unexpected().into()),
         }
     }
     Ok(if proofs.is_empty() { Task::ListProofs } else { Task::Prove(proofs) })
 }
 
-fn bench(mut words: lexopt::Parser) -> Result<Task> {
+fn parse_bench_args(mut args: lexopt::Parser) -> Result<Task> {
     let mut options = BenchOptions { rounds: 10, seconds: 8 };
-    while let Some(word) = words.next()? {
-        match word {
+    while let Some(arg) = args.next()? {
+        match arg {
             Short('h') | Long("help") => return Ok(Task::Help),
-            Long("rounds") => options.rounds = words.value()?.parse().context("--rounds")?,
-            Long("seconds") => options.seconds = words.value()?.parse().context("--seconds")?,
+            Long("rounds") => options.rounds = args.value()?.parse().context("--rounds")?,
+            Long("seconds") => options.seconds = args.value()?.parse().context("--seconds")?,
             other => return Err(other.unexpected().into()),
         }
     }
@@ -292,21 +296,21 @@ fn bench(mut words: lexopt::Parser) -> Result<Task> {
     Ok(Task::Bench(options))
 }
 
-fn screenshots(mut words: lexopt::Parser) -> Result<Task> {
-    let mut given = Vec::new();
-    while let Some(word) = words.next()? {
-        match word {
+fn parse_screenshots_args(mut args: lexopt::Parser) -> Result<Task> {
+    let mut positional = Vec::new();
+    while let Some(arg) = args.next()? {
+        match arg {
             Short('h') | Long("help") => return Ok(Task::Help),
-            Value(value) => given.push(value),
+            Value(value) => positional.push(value),
             other => return Err(other.unexpected().into()),
         }
     }
-    let mut given = given.into_iter();
-    let Some(folder) = given.next() else {
+    let mut positional = positional.into_iter();
+    let Some(folder) = positional.next() else {
         bail!("screenshots: the folder for the pictures is missing")
     };
     let mut routes = Vec::new();
-    for route in given {
+    for route in positional {
         let route = route.string()?;
         if !route.starts_with('#') && route != "manual" {
             bail!("a route starts with `#` (quote it in a shell): `{route}` does not");
@@ -323,17 +327,17 @@ fn screenshots(mut words: lexopt::Parser) -> Result<Task> {
 mod tests {
     use super::*;
 
-    fn read(line: &str) -> Result<Task> {
-        parse(line.split_whitespace().map(OsString::from))
+    fn parse_line(line: &str) -> Result<Task> {
+        parse_args(line.split_whitespace().map(OsString::from))
     }
 
-    fn wrong(line: &str) -> String {
-        format!("{:#}", read(line).unwrap_err())
+    fn parse_error_message(line: &str) -> String {
+        format!("{:#}", parse_line(line).unwrap_err())
     }
 
     #[test]
-    fn the_commands_of_the_manual_are_right() {
-        let root = crate::workspace::root().unwrap();
+    fn xtask_commands_in_the_docs_parse() {
+        let root = crate::workspace::root_dir().unwrap();
         let pages = std::fs::read_dir(root.join("docs")).unwrap().map(|page| page.unwrap().path());
         let others = ["README.md", "CONTRIBUTING.md"].map(|page| root.join(page));
         let pages = pages.chain(others).filter(|page| page.extension().is_some_and(|e| e == "md"));
@@ -343,7 +347,7 @@ mod tests {
             for block in text.split("```").skip(1).step_by(2).filter(|b| b.starts_with("sh\n")) {
                 for line in block.lines().filter_map(|line| line.strip_prefix("cargo xtask ")) {
                     let line = line.split(" #").next().unwrap_or_default();
-                    if let Err(error) = read(line) {
+                    if let Err(error) = parse_line(line) {
                         panic!("{}: cargo xtask {line}: {error:#}", page.display());
                     }
                     found += 1;
@@ -354,8 +358,9 @@ mod tests {
     }
 
     #[test]
-    fn demo_keeps_the_clusters_flags_apart() {
-        let Task::Demo(demo) = read("demo --nodes 5 --no-open -- --hop-ms 2 --port 1").unwrap()
+    fn demo_passes_flags_after_double_dash_to_the_cluster() {
+        let Task::Demo(demo) =
+            parse_line("demo --nodes 5 --no-open -- --hop-ms 2 --port 1").unwrap()
         else {
             panic!("not a demo");
         };
@@ -364,44 +369,44 @@ mod tests {
     }
 
     #[test]
-    fn a_bench_has_rounds() {
+    fn parses_bench_rounds_and_seconds() {
         for (line, rounds, seconds) in [("bench", 10, 8), ("bench --seconds 2 --rounds 1", 1, 2)] {
-            let Task::Bench(options) = read(line).unwrap() else { panic!("{line}") };
+            let Task::Bench(options) = parse_line(line).unwrap() else { panic!("{line}") };
             assert_eq!(options, BenchOptions { rounds, seconds });
         }
     }
 
     #[test]
-    fn a_page_goes_to_its_folder_and_runs_beside_it() {
-        let Task::Dist(options) = read("dist").unwrap() else { panic!("no dist") };
-        assert_eq!(options, DistOptions { out: None, at: "fwit".to_owned() });
-        let Task::Dist(options) = read("dist --out a --at load").unwrap() else { panic!() };
-        assert_eq!(options, DistOptions { out: Some("a".into()), at: "load".to_owned() });
-        let Task::Publish(options) = read("publish a.json --dist b c.gz").unwrap() else {
+    fn parses_dist_and_publish_options() {
+        let Task::Dist(options) = parse_line("dist").unwrap() else { panic!("no dist") };
+        assert_eq!(options, DistOptions { out: None, path_segment: "fwit".to_owned() });
+        let Task::Dist(options) = parse_line("dist --out a --at load").unwrap() else { panic!() };
+        assert_eq!(options, DistOptions { out: Some("a".into()), path_segment: "load".to_owned() });
+        let Task::Publish(options) = parse_line("publish a.json --dist b c.gz").unwrap() else {
             panic!("no publish");
         };
         let files = vec!["a.json".into(), "c.gz".into()];
         assert_eq!(options, PublishOptions { files, dist: Some("b".into()) });
-        assert!(wrong("publish --dist b").contains("files are missing"));
-        assert!(wrong("dist extra").contains("extra"));
+        assert!(parse_error_message("publish --dist b").contains("files are missing"));
+        assert!(parse_error_message("dist extra").contains("extra"));
     }
 
     #[test]
-    fn steps_run_in_the_order_of_the_pipeline() {
-        let steps = |line| match read(line).unwrap() {
+    fn test_steps_are_sorted_in_pipeline_order() {
+        let steps = |line| match parse_line(line).unwrap() {
             Task::Test(steps) => steps,
             other => panic!("{other:?}"),
         };
-        assert_eq!(steps("test e2e fmt"), [Step::Fmt, Step::E2e]);
-        assert_eq!(steps("test proofs"), [Step::Proofs]);
-        assert!(steps("test").contains(&Step::E2e));
+        assert_eq!(steps("test e2e fmt"), [TestStep::Fmt, TestStep::E2e]);
+        assert_eq!(steps("test proofs"), [TestStep::Proofs]);
+        assert!(steps("test").contains(&TestStep::E2e));
     }
 
     #[test]
-    fn proofs_are_named_or_listed() {
-        assert!(matches!(read("prove").unwrap(), Task::ListProofs));
-        assert!(matches!(read("prove --subset ci").unwrap(), Task::ProveSubset));
-        let Task::Prove(proofs) = read("prove verdicts groups").unwrap() else {
+    fn prove_runs_named_proofs_or_lists_all() {
+        assert!(matches!(parse_line("prove").unwrap(), Task::ListProofs));
+        assert!(matches!(parse_line("prove --subset ci").unwrap(), Task::ProveSubset));
+        let Task::Prove(proofs) = parse_line("prove verdicts groups").unwrap() else {
             panic!("no proofs")
         };
         assert_eq!(
@@ -411,28 +416,28 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_named() {
-        assert!(wrong("").contains("missing"));
-        assert!(wrong("dmo").contains("`dmo`"));
-        assert!(wrong("demo --nodes 9").contains("1 to 7"));
-        assert!(wrong("demo --nodes x").contains("--nodes"));
-        assert!(wrong("demo --port 99999").contains("--port"));
-        assert!(wrong("demo --port").contains("--port"));
-        assert!(wrong("demo --port 7102").contains("7101-7103"));
-        assert!(wrong("demo --cluster-port 65535").contains("no room"));
-        assert!(wrong("demo extra").contains("extra"));
-        assert!(wrong("test fmt nothing").contains("`nothing`"));
-        assert!(wrong("prove x").contains("`x`"));
-        assert!(wrong("prove --subset all").contains("`ci`"));
-        assert!(wrong("screenshots").contains("folder"));
-        assert!(wrong("bench --rounds 0").contains("--rounds"));
-        assert!(wrong("bench 3").contains('3'));
-        assert!(wrong("screenshots out library").contains("`library`"));
+    fn errors_name_the_invalid_argument() {
+        assert!(parse_error_message("").contains("missing"));
+        assert!(parse_error_message("dmo").contains("`dmo`"));
+        assert!(parse_error_message("demo --nodes 9").contains("1 to 7"));
+        assert!(parse_error_message("demo --nodes x").contains("--nodes"));
+        assert!(parse_error_message("demo --port 99999").contains("--port"));
+        assert!(parse_error_message("demo --port").contains("--port"));
+        assert!(parse_error_message("demo --port 7102").contains("7101-7103"));
+        assert!(parse_error_message("demo --cluster-port 65535").contains("no room"));
+        assert!(parse_error_message("demo extra").contains("extra"));
+        assert!(parse_error_message("test fmt nothing").contains("`nothing`"));
+        assert!(parse_error_message("prove x").contains("`x`"));
+        assert!(parse_error_message("prove --subset all").contains("`ci`"));
+        assert!(parse_error_message("screenshots").contains("folder"));
+        assert!(parse_error_message("bench --rounds 0").contains("--rounds"));
+        assert!(parse_error_message("bench 3").contains('3'));
+        assert!(parse_error_message("screenshots out library").contains("`library`"));
     }
 
     #[test]
     fn usage_names_every_step() {
-        for step in Step::ALL {
+        for step in TestStep::ALL {
             assert!(USAGE.contains(&format!("\n        {} ", step.name())), "{}", step.name());
         }
     }

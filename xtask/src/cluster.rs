@@ -8,11 +8,11 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
 
-use crate::service::Service;
+use crate::service::BackgroundProcess;
 
 /// A node that the cluster announced.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Node {
+pub struct ClusterNode {
     /// `n1`, `n2`, ...
     pub name: String,
     /// Base URL without a slash at the end.
@@ -25,43 +25,44 @@ pub struct Node {
 
 /// A cluster that runs until it is stopped or dropped.
 #[derive(Debug)]
-pub struct Cluster {
-    service: Service,
-    nodes: Vec<Node>,
+pub struct ClusterProcess {
+    service: BackgroundProcess,
+    nodes: Vec<ClusterNode>,
 }
 
-impl Cluster {
+impl ClusterProcess {
     /// Starts `program up FLAGS --exit-on-stdin-eof` and waits until the cluster is ready.
     ///
     /// # Errors
     /// As [`Service::start`], and when the cluster announces a line that can't be parsed, or no
     /// node.
-    pub fn start(program: &Path, flags: &[impl AsRef<OsStr>], patience: Duration) -> Result<Self> {
+    pub fn start(program: &Path, flags: &[impl AsRef<OsStr>], timeout: Duration) -> Result<Self> {
         let mut command = Command::new(program);
         command.arg("up").args(flags).arg("--exit-on-stdin-eof");
-        let mut announced = Announced::default();
-        let service =
-            Service::start("the cluster", &mut command, patience, |line| announced.read(line))?;
-        for node in &mut announced.nodes {
-            node.pid = announced.pids.get(&node.name).copied();
+        let mut announcements = StartupAnnouncements::default();
+        let service = BackgroundProcess::start("the cluster", &mut command, timeout, |line| {
+            announcements.parse_line(line)
+        })?;
+        for node in &mut announcements.nodes {
+            node.pid = announcements.pids.get(&node.name).copied();
         }
-        Ok(Self { service, nodes: announced.nodes })
+        Ok(Self { service, nodes: announcements.nodes })
     }
 
     /// The nodes in the order of their names.
-    pub fn nodes(&self) -> &[Node] {
+    pub fn nodes(&self) -> &[ClusterNode] {
         &self.nodes
     }
 
     /// Waits up to `patience` for the next line of the cluster's log. Returns false when the
     /// cluster has ended.
-    pub fn watch(&mut self, patience: Duration, on_line: impl FnOnce(&str)) -> bool {
-        self.service.watch(patience, on_line)
+    pub fn poll_log_line(&mut self, timeout: Duration, on_line: impl FnOnce(&str)) -> bool {
+        self.service.poll_log_line(timeout, on_line)
     }
 
     /// The last lines of the cluster's log.
-    pub fn log(&mut self) -> String {
-        self.service.log()
+    pub fn log_tail(&mut self) -> String {
+        self.service.log_tail()
     }
 
     /// Stops the cluster and waits for its end.
@@ -72,21 +73,26 @@ impl Cluster {
 
 /// What the cluster has announced so far.
 #[derive(Default)]
-struct Announced {
-    nodes: Vec<Node>,
+struct StartupAnnouncements {
+    nodes: Vec<ClusterNode>,
     pids: BTreeMap<String, u32>,
 }
 
-impl Announced {
+impl StartupAnnouncements {
     /// Reads one line. Returns whether the cluster is ready. Other lines than announcements are
     /// ignored: they are its log.
-    fn read(&mut self, line: &str) -> Result<bool> {
+    fn parse_line(&mut self, line: &str) -> Result<bool> {
         if let Some(rest) = line.strip_prefix("node: ") {
-            let [name, url, role] = words(rest)?;
+            let [name, url, role] = split_exact_words(rest)?;
             let url = url.trim_end_matches('/').to_owned();
-            self.nodes.push(Node { name: name.to_owned(), url, role: role.to_owned(), pid: None });
+            self.nodes.push(ClusterNode {
+                name: name.to_owned(),
+                url,
+                role: role.to_owned(),
+                pid: None,
+            });
         } else if let Some(rest) = line.strip_prefix("pid: ") {
-            let [name, pid] = words(rest)?;
+            let [name, pid] = split_exact_words(rest)?;
             self.pids.insert(name.to_owned(), pid.parse().context("this is no process id")?);
         } else if line == "ready" && self.nodes.is_empty() {
             bail!("it announced no node");
@@ -95,7 +101,7 @@ impl Announced {
     }
 }
 
-fn words<const N: usize>(text: &str) -> Result<[&str; N]> {
+fn split_exact_words<const N: usize>(text: &str) -> Result<[&str; N]> {
     let words: Vec<&str> = text.split_whitespace().collect();
     let found = words.len();
     words.try_into().map_err(|_| anyhow::anyhow!("expected {N} words, found {found}"))
@@ -110,10 +116,10 @@ mod tests {
 
     use super::*;
 
-    const PATIENCE: Duration = Duration::from_secs(60);
+    const READY_TIMEOUT: Duration = Duration::from_secs(60);
 
     /// A shell script instead of the cluster's program.
-    fn script(name: &str, body: &str) -> PathBuf {
+    fn write_fake_cluster_script(name: &str, body: &str) -> PathBuf {
         let folder = std::env::temp_dir().join(format!("fwit-xtask-{}-{name}", std::process::id()));
         fs::create_dir_all(&folder).unwrap();
         let path = folder.join("fwit-cluster");
@@ -122,20 +128,20 @@ mod tests {
         path
     }
 
-    fn start(name: &str, body: &str) -> Result<Cluster> {
-        let program = script(name, body);
-        let started = Cluster::start(&program, &[] as &[&str], PATIENCE);
+    fn start_fake_cluster(name: &str, body: &str) -> Result<ClusterProcess> {
+        let program = write_fake_cluster_script(name, body);
+        let started = ClusterProcess::start(&program, &[] as &[&str], READY_TIMEOUT);
         fs::remove_dir_all(program.parent().unwrap()).unwrap();
         started
     }
 
     #[test]
-    fn announcements_are_read_and_the_end_of_stdin_stops_it() {
+    fn parses_announcements_and_stops_on_stdin_eof() {
         let body = "echo 'starting'; echo 'node: n1 http://127.0.0.1:1/ leader'; echo 'pid: n1 \
                     42'; echo 'node: n2 http://127.0.0.1:2 follower'; echo ready; cat > \
                     /dev/null; echo bye";
-        let cluster = start("good", body).unwrap();
-        let node = |name: &str, url: &str, role: &str, pid| Node {
+        let cluster = start_fake_cluster("good", body).unwrap();
+        let node = |name: &str, url: &str, role: &str, pid| ClusterNode {
             name: name.to_owned(),
             url: url.to_owned(),
             role: role.to_owned(),
@@ -150,14 +156,16 @@ mod tests {
     }
 
     #[test]
-    fn an_early_end_is_told_in_the_clusters_words() {
-        let error = start("early", "echo 'port 7102 is taken' >&2; exit 1").unwrap_err();
+    fn early_exit_error_includes_the_cluster_output() {
+        let error =
+            start_fake_cluster("early", "echo 'port 7102 is taken' >&2; exit 1").unwrap_err();
         assert!(error.to_string().contains("port 7102 is taken"), "{error}");
     }
 
     #[test]
-    fn a_senseless_line_is_quoted() {
-        let error = start("senseless", "echo 'node: n1'; cat > /dev/null").unwrap_err();
+    fn malformed_announcement_is_quoted_in_the_error() {
+        let error =
+            start_fake_cluster("senseless", "echo 'node: n1'; cat > /dev/null").unwrap_err();
         assert!(
             format!("{error:#}").contains("`node: n1`: expected 3 words, found 1"),
             "{error:#}"
@@ -165,10 +173,10 @@ mod tests {
     }
 
     #[test]
-    fn a_cluster_that_is_never_ready_does_not_hang_us() {
-        let program = script("slow", "echo waiting; cat > /dev/null");
-        let error =
-            Cluster::start(&program, &[] as &[&str], Duration::from_millis(200)).unwrap_err();
+    fn start_times_out_if_the_cluster_is_never_ready() {
+        let program = write_fake_cluster_script("slow", "echo waiting; cat > /dev/null");
+        let error = ClusterProcess::start(&program, &[] as &[&str], Duration::from_millis(200))
+            .unwrap_err();
         fs::remove_dir_all(program.parent().unwrap()).unwrap();
         assert!(error.to_string().contains("was not ready"), "{error}");
     }

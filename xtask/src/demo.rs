@@ -4,71 +4,73 @@ use std::ffi::OsString;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail};
-use fwit_builder::Profile;
+use fwit_builder::PageBuildProfile;
 
 use crate::cli::DemoOptions;
-use crate::cluster::{Cluster, Node};
-use crate::page::Page;
-use crate::ports::check_free;
-use crate::progress::{self, Part};
-use crate::tools::yielding;
+use crate::cluster::{ClusterNode, ClusterProcess};
+use crate::page::PageServerProcess;
+use crate::ports::ensure_port_free;
+use crate::progress::{self, CargoBuild};
+use crate::tools::with_low_priority;
 use crate::{build, process, workspace};
 
-const PAGE: Part = Part { name: "page", crates: 210 };
-const BINDGEN: Part = Part { name: "wasm-bindgen", crates: 43 };
-const CLUSTER: Part = Part { name: "cluster", crates: 185 };
+const PAGE_BUILD: CargoBuild = CargoBuild { name: "page", expected_crates: 210 };
+const BINDGEN_BUILD: CargoBuild = CargoBuild { name: "wasm-bindgen", expected_crates: 43 };
+const CLUSTER_BUILD: CargoBuild = CargoBuild { name: "cluster", expected_crates: 185 };
 
 /// An incremental build takes a quarter longer the first time. That pays only for the views, which
 /// are the largest crate and change most often.
-const NOT_INCREMENTAL: [&str; 2] = ["--config", "profile.dev.incremental = false"];
+const DISABLE_INCREMENTAL_ARGS: [&str; 2] = ["--config", "profile.dev.incremental = false"];
 
 /// Round-trip time to the first node, which leads, in ms, unless the user sets the cluster's
 /// latency. It is like a leader on the other side of the world. So the browser can send the load of
 /// fifty clients although it shares the machine with the cluster, and stickiness makes a
 /// difference.
-const FAR_MS: &str = "400";
+const LEADER_RTT_MS: &str = "400";
 /// Round-trip time to the other nodes, in ms.
-const NEAR_MS: &str = "5";
+const FOLLOWER_RTT_MS: &str = "5";
 /// How long a cluster may take to elect its first leader.
-const PATIENCE: Duration = Duration::from_secs(60);
+const CLUSTER_READY_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Runs the demo until a signal comes or the cluster ends.
 ///
 /// # Errors
 /// A taken port, a failed build, a cluster that does not start or ends early.
-pub fn run(options: &DemoOptions) -> Result<()> {
-    process::stop_on_signals()?;
+pub fn run_demo(options: &DemoOptions) -> Result<()> {
+    process::install_signal_handler()?;
     let started = Instant::now();
     // Check the ports first, before minutes of building.
-    check_free(options.port).context("the page's port: choose another with --port")?;
+    ensure_port_free(options.port).context("the page's port: choose another with --port")?;
     for port in (options.cluster_port..=u16::MAX).take(options.nodes.into()) {
-        check_free(port).context("a node's port: choose others with --cluster-port")?;
+        ensure_port_free(port).context("a node's port: choose others with --cluster-port")?;
     }
-    step("build", || {
-        let [mut page, bindgen] = build::page_in_parts(Profile::Dev)?;
-        let mut cluster = build::cluster();
-        page.args(NOT_INCREMENTAL)
+    run_timed_step("build", || {
+        let [mut page, bindgen] = build::page_build_commands(PageBuildProfile::Dev)?;
+        let mut cluster = build::cluster_build_command();
+        page.args(DISABLE_INCREMENTAL_ARGS)
             .args(["--config", "profile.dev.package.fwit-page.incremental = true"]);
-        cluster.args(NOT_INCREMENTAL);
-        let finish = Box::new(|| build::finish_page(Profile::Dev).map(drop));
-        progress::build(vec![
-            (PAGE, page, Some(finish)),
-            (BINDGEN, yielding(bindgen), None),
-            (CLUSTER, yielding(cluster), None),
+        cluster.args(DISABLE_INCREMENTAL_ARGS);
+        let finish = Box::new(|| build::assemble_page(PageBuildProfile::Dev).map(drop));
+        progress::run_builds_with_progress(vec![
+            (PAGE_BUILD, page, Some(finish)),
+            (BINDGEN_BUILD, with_low_priority(bindgen), None),
+            (CLUSTER_BUILD, with_low_priority(cluster), None),
         ])
     })?;
-    let page = workspace::dist()?;
-    let program = workspace::program("fwit-cluster")?;
-    let server = Page::serve(&program, &page, options.port)?;
-    let mut cluster = step("start", || Cluster::start(&program, &flags(options), PATIENCE))?;
+    let page = workspace::dist_dir()?;
+    let program = workspace::debug_binary_path("fwit-cluster")?;
+    let server = PageServerProcess::serve(&program, &page, options.port)?;
+    let mut cluster = run_timed_step("start", || {
+        ClusterProcess::start(&program, &cluster_args(options), CLUSTER_READY_TIMEOUT)
+    })?;
 
     let page = page_url(server.origin(), cluster.nodes());
     for node in cluster.nodes() {
         println!("node: {} {} {}", node.name, node.url, node.role);
     }
     println!("page: {page}");
-    if !options.cluster_flags.iter().any(shapes) {
-        eprintln!("n1 is {FAR_MS} ms away on purpose, like a node on another continent.");
+    if !options.cluster_flags.iter().any(is_latency_flag) {
+        eprintln!("n1 is {LEADER_RTT_MS} ms away on purpose, like a node on another continent.");
     }
     println!(
         "Ready after {:.1} s. Ctrl-C stops the page and the cluster.",
@@ -79,12 +81,12 @@ pub fn run(options: &DemoOptions) -> Result<()> {
     {
         eprintln!("No browser could be opened ({error}): open the page by its URL.");
     }
-    while !process::stopped() {
-        if !cluster.watch(Duration::from_millis(200), |line| eprintln!("cluster: {line}"))
+    while !process::is_stop_requested() {
+        if !cluster.poll_log_line(Duration::from_millis(200), |line| eprintln!("cluster: {line}"))
             // A signal ends the cluster too, which is not an error.
-            && !process::stopped()
+            && !process::is_stop_requested()
         {
-            bail!("the cluster ended; its last lines:\n{}", cluster.log());
+            bail!("the cluster ended; its last lines:\n{}", cluster.log_tail());
         }
     }
     eprintln!("Stopping");
@@ -93,14 +95,14 @@ pub fn run(options: &DemoOptions) -> Result<()> {
 }
 
 /// Runs a step and prints its time.
-fn step<T>(name: &str, work: impl FnOnce() -> Result<T>) -> Result<T> {
+fn run_timed_step<T>(name: &str, work: impl FnOnce() -> Result<T>) -> Result<T> {
     let started = Instant::now();
     let outcome = work()?;
     eprintln!("{name}: {:.1} s", started.elapsed().as_secs_f64());
     Ok(outcome)
 }
 
-fn flags(options: &DemoOptions) -> Vec<OsString> {
+fn cluster_args(options: &DemoOptions) -> Vec<OsString> {
     let mut flags: Vec<OsString> = [
         ("--nodes", options.nodes.to_string()),
         ("--port", options.cluster_port.to_string()),
@@ -109,9 +111,10 @@ fn flags(options: &DemoOptions) -> Vec<OsString> {
     .into_iter()
     .flat_map(|(flag, value)| [flag.into(), value.into()])
     .collect();
-    if !options.cluster_flags.iter().any(shapes) {
-        let others = std::iter::repeat_n(NEAR_MS, usize::from(options.nodes).saturating_sub(1));
-        let list: Vec<&str> = std::iter::once(FAR_MS).chain(others).collect();
+    if !options.cluster_flags.iter().any(is_latency_flag) {
+        let others =
+            std::iter::repeat_n(FOLLOWER_RTT_MS, usize::from(options.nodes).saturating_sub(1));
+        let list: Vec<&str> = std::iter::once(LEADER_RTT_MS).chain(others).collect();
         flags.extend(["--client-ms".into(), list.join(",").into()]);
     }
     // Lets the page that the cluster serves cause faults. Other pages can't.
@@ -122,14 +125,14 @@ fn flags(options: &DemoOptions) -> Vec<OsString> {
 
 /// Whether a flag of the user sets the cluster's latency. The demo's own latencies are not used
 /// then.
-fn shapes(flag: &OsString) -> bool {
+fn is_latency_flag(flag: &OsString) -> bool {
     let flag = flag.to_string_lossy();
     let name = flag.split('=').next().unwrap_or_default();
     ["--client-ms", "--hop-ms", "--read-ms", "--write-ms", "--redirect-ms"].contains(&name)
 }
 
 /// The page's address with the nodes in it, so that its form is filled in.
-fn page_url(origin: &str, nodes: &[Node]) -> String {
+fn page_url(origin: &str, nodes: &[ClusterNode]) -> String {
     let nodes: Vec<String> =
         nodes.iter().map(|node| format!("{}={}", node.name, node.url)).collect();
     format!("{origin}/#/?nodes={}&dialect=insi", nodes.join(","))
@@ -140,8 +143,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_page_is_told_the_nodes() {
-        let node = |name: &str, port| Node {
+    fn page_url_lists_the_nodes() {
+        let node = |name: &str, port| ClusterNode {
             name: name.to_owned(),
             url: format!("http://127.0.0.1:{port}"),
             role: "follower".to_owned(),
@@ -155,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn the_users_flags_come_last() {
+    fn user_cluster_flags_come_last() {
         let cluster_flags = vec!["--hop-ms".into(), "2".into()];
         let options =
             DemoOptions { port: 80, nodes: 5, cluster_port: 7201, open: true, cluster_flags };
@@ -172,9 +175,9 @@ mod tests {
             "--hop-ms",
             "2",
         ];
-        assert_eq!(flags(&options), expected);
+        assert_eq!(cluster_args(&options), expected);
         let cluster_flags = vec!["--rate=50".into()];
-        let far = flags(&DemoOptions { nodes: 3, cluster_flags, ..options });
+        let far = cluster_args(&DemoOptions { nodes: 3, cluster_flags, ..options });
         assert_eq!(
             far[6..],
             ["--client-ms", "400,5,5", "--faults", "--restart-s", "3", "--rate=50"]

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use anyhow::Result;
-use fwit_builder::{Profile, host};
+use fwit_builder::{PageBuildProfile, write_hosted_page};
 
 use crate::{build, process, workspace};
 
@@ -14,26 +14,26 @@ pub struct DistOptions {
     pub out: Option<PathBuf>,
     /// The last part of the path that the page is served at. The page also works there without a
     /// slash at the end.
-    pub at: String,
+    pub path_segment: String,
 }
 
 /// Builds the page and makes the folder.
 ///
 /// # Errors
 /// When the page can't be built, or the folder has other content.
-pub fn run(options: &DistOptions) -> Result<()> {
-    process::stop_on_signals()?;
+pub fn build_hosted_page(options: &DistOptions) -> Result<()> {
+    process::install_signal_handler()?;
     let out = match &options.out {
         Some(out) => out.clone(),
-        None => default_folder()?,
+        None => default_hosted_dir()?,
     };
-    let page = build::page(Profile::Page)?;
-    let build = host(&page, &out, &options.at)?;
+    let page = build::build_page(PageBuildProfile::Page)?;
+    let build = write_hosted_page(&page, &out, &options.path_segment)?;
     println!("{} has the page, build {build}; docs/hosting.md says how to host it.", out.display());
     Ok(())
 }
 
 /// The folder of the page if the user names none.
-pub fn default_folder() -> Result<PathBuf> {
-    Ok(workspace::root()?.join("dist-hosted"))
+pub fn default_hosted_dir() -> Result<PathBuf> {
+    Ok(workspace::root_dir()?.join("dist-hosted"))
 }

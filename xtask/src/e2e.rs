@@ -4,25 +4,28 @@ use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Result, bail};
-use fwit_builder::Profile;
+use fwit_builder::PageBuildProfile;
 
-use crate::browser::{Browser, Firefox};
-use crate::tools::{cargo, workspace_cargo};
+use crate::browser::{ChromeInstallation, FirefoxInstallation};
+use crate::tools::{cargo_command, workspace_cargo_command};
 use crate::{build, process, workspace};
 
 /// Sets the environment variables that name the built programs, the page and the browsers.
 ///
 /// # Errors
 /// When the repository can't be found, or a browser is missing in CI.
-pub fn environment<'a>(command: &'a mut Command, browser: &Browser) -> Result<&'a mut Command> {
-    if let Some(firefox) = Firefox::found()? {
+pub fn set_e2e_env<'a>(
+    command: &'a mut Command,
+    browser: &ChromeInstallation,
+) -> Result<&'a mut Command> {
+    if let Some(firefox) = FirefoxInstallation::find_or_skip()? {
         command.env("FIREFOX", firefox.program).env("GECKODRIVER", firefox.driver);
     }
     Ok(command
-        .env("FWIT_CLUSTER_BIN", workspace::program("fwit-cluster")?)
-        .env("FWIT_GATEWAY_BIN", workspace::program("fwit-gateway")?)
-        .env("FWIT_BIN", workspace::program("fwit")?)
-        .env("FWIT_DIST", workspace::dist()?)
+        .env("FWIT_CLUSTER_BIN", workspace::debug_binary_path("fwit-cluster")?)
+        .env("FWIT_GATEWAY_BIN", workspace::debug_binary_path("fwit-gateway")?)
+        .env("FWIT_BIN", workspace::debug_binary_path("fwit")?)
+        .env("FWIT_DIST", workspace::dist_dir()?)
         .env("CHROME", &browser.chrome)
         .env("CHROMEDRIVER", &browser.driver))
 }
@@ -32,18 +35,19 @@ pub fn environment<'a>(command: &'a mut Command, browser: &Browser) -> Result<&'
 ///
 /// # Errors
 /// When something does not build, there is no browser, or the program fails.
-pub fn program(name: &str, runs: &[Vec<String>]) -> Result<()> {
-    build::page(Profile::Page)?;
-    process::must_run(&mut build::cluster())?;
-    let browser = Browser::ready()?;
+pub fn build_and_run_example(name: &str, runs: &[Vec<String>]) -> Result<()> {
+    build::build_page(PageBuildProfile::Page)?;
+    process::run_checked(&mut build::cluster_build_command())?;
+    let browser = ChromeInstallation::find_or_install()?;
     runs.iter().try_for_each(|arguments| {
-        process::must_run(environment(example(name).args(arguments), &browser)?).map(drop)
+        process::run_checked(set_e2e_env(example_command(name).args(arguments), &browser)?)
+            .map(drop)
     })
 }
 
 /// The command that runs a program in `tests/e2e/examples`. Further arguments go to the program.
-pub fn example(name: &str) -> Command {
-    let mut command = cargo();
+pub fn example_command(name: &str) -> Command {
+    let mut command = cargo_command();
     command.args(["run", "--quiet", "--locked", "--package", "fwit-e2e", "--example", name, "--"]);
     command
 }
@@ -53,45 +57,51 @@ pub fn example(name: &str) -> Command {
 ///
 /// # Errors
 /// When something does not build, there is no browser, or a test fails.
-pub fn test(name: &str, (variable, value): (&str, &str)) -> Result<()> {
-    build::page(Profile::Page)?;
-    tests(name, |command| command.env(variable, value))
+pub fn run_tests_with_env(name: &str, (variable, value): (&str, &str)) -> Result<()> {
+    build::build_page(PageBuildProfile::Page)?;
+    run_matching_tests(name, |command| command.env(variable, value))
 }
 
 /// Like [`test`], as a separate task and without a variable.
-pub fn run(name: &str) -> Result<()> {
-    process::stop_on_signals()?;
-    build::page(Profile::Page)?;
-    tests(name, |command| command)
+pub fn run_e2e_task(name: &str) -> Result<()> {
+    process::install_signal_handler()?;
+    build::build_page(PageBuildProfile::Page)?;
+    run_matching_tests(name, |command| command)
 }
 
 /// Runs the end-to-end tests whose name contains `name` with the page in this folder.
-pub fn with_page(page: &Path, name: &str) -> Result<()> {
-    tests(name, |command| command.env("FWIT_DIST", page))
+pub fn run_tests_against_page(page: &Path, name: &str) -> Result<()> {
+    run_matching_tests(name, |command| command.env("FWIT_DIST", page))
 }
 
-fn tests(name: &str, change: impl FnOnce(&mut Command) -> &mut Command) -> Result<()> {
-    process::show_and_run(&mut compile())?;
-    let found = process::output_of(command().args(["--", "--list", name]));
+fn run_matching_tests(
+    name: &str,
+    configure: impl FnOnce(&mut Command) -> &mut Command,
+) -> Result<()> {
+    process::echo_and_run(&mut compile_tests_command())?;
+    let found = process::capture_stdout(test_command().args(["--", "--list", name]));
     if !found.is_some_and(|list| list.contains(": test")) {
         bail!("no end-to-end test has `{name}` in its name");
     }
-    let mut command = command();
+    let mut command = test_command();
     command.args(["--", "--test-threads=1", "--nocapture", "--include-ignored", name]);
-    process::show_and_run(change(environment(&mut command, &Browser::ready()?)?))
+    process::echo_and_run(configure(set_e2e_env(
+        &mut command,
+        &ChromeInstallation::find_or_install()?,
+    )?))
 }
 
 /// The command that runs the end-to-end tests.
-pub fn command() -> Command {
-    let mut command = workspace_cargo("test");
+pub fn test_command() -> Command {
+    let mut command = workspace_cargo_command("test");
     command.args(["--test", "e2e"]);
     command
 }
 
 /// The command that compiles the end-to-end tests and the programs that they run. Cargo builds a
 /// package's programs with its tests.
-pub fn compile() -> Command {
-    let mut command = command();
+pub fn compile_tests_command() -> Command {
+    let mut command = test_command();
     command.args(["--test", "cluster", "--test", "gateway", "--test", "cli", "--no-run"]);
     command
 }

@@ -12,35 +12,35 @@ use crate::{process, workspace};
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// Where Debian and Fedora keep their certificates. The image has them at the first path.
-const CERTIFICATES: [&str; 2] =
+const CA_BUNDLE_PATHS: [&str; 2] =
     ["/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt"];
 
 /// Before version 2.34, glibc loads these to resolve host names. `ldd` does not list them.
-const RESOLVERS: [&str; 3] = ["libnss_files.so.2", "libnss_dns.so.2", "libresolv.so.2"];
+const RESOLVER_LIBRARIES: [&str; 3] = ["libnss_files.so.2", "libnss_dns.so.2", "libresolv.so.2"];
 
-const SETTINGS: [(&str, &str); 3] = [
+const ETC_FILES: [(&str, &str); 3] = [
     ("etc/passwd", "fwit:x:65532:65532:fwit:/tmp:/nonexistent\n"),
     ("etc/group", "fwit:x:65532:\n"),
     ("etc/nsswitch.conf", "hosts: files dns\n"),
 ];
 
 /// Writes the image of this program into a folder. Returns its path.
-pub fn write(program: &Path, folder: &Path) -> Result<PathBuf> {
+pub fn write_oci_image(program: &Path, folder: &Path) -> Result<PathBuf> {
     let work = folder.join("image");
     let (root, layout, file) = (work.join("root"), work.join("layout"), work.join("blob"));
-    fill(&root, program)?;
+    populate_rootfs(&root, program)?;
     fs::create_dir_all(layout.join("blobs/sha256"))?;
     // Moves a file into the layout, and returns the fields that refer to it.
     let blob = |file: &Path, kind: &str| {
-        let (digest, size) = (sha256(file)?, fs::metadata(file)?.len());
+        let (digest, size) = (file_sha256(file)?, fs::metadata(file)?.len());
         fs::rename(file, layout.join("blobs/sha256").join(&digest))?;
         anyhow::Ok(format!(
             r#""mediaType":"application/vnd.oci.image.{kind}","digest":"sha256:{digest}","size":{size}"#
         ))
     };
-    tar(&root, &file, &["."])?;
-    let unpacked = sha256(&file)?;
-    process::must_run(Command::new("gzip").arg("-n").arg(&file))?;
+    write_reproducible_tar(&root, &file, &["."])?;
+    let unpacked = file_sha256(&file)?;
+    process::run_checked(Command::new("gzip").arg("-n").arg(&file))?;
     let layer = blob(&file.with_extension("gz"), "layer.v1.tar+gzip")?;
     let architecture = match std::env::consts::ARCH {
         "x86_64" => "amd64",
@@ -67,12 +67,12 @@ pub fn write(program: &Path, folder: &Path) -> Result<PathBuf> {
     )?;
     fs::write(layout.join("oci-layout"), r#"{"imageLayoutVersion":"1.0.0"}"#)?;
     let archive = folder.join(format!("fwit-{VERSION}-{architecture}.oci.tar"));
-    tar(&layout, &archive, &["oci-layout", "index.json", "blobs"])?;
+    write_reproducible_tar(&layout, &archive, &["oci-layout", "index.json", "blobs"])?;
     fs::remove_dir_all(work)?;
     Ok(archive)
 }
 
-fn fill(root: &Path, program: &Path) -> Result<()> {
+fn populate_rootfs(root: &Path, program: &Path) -> Result<()> {
     let copy = |from: &Path, to: &Path| {
         let to = root.join(to.strip_prefix("/")?);
         fs::create_dir_all(to.parent().unwrap_or(root))?;
@@ -80,31 +80,36 @@ fn fill(root: &Path, program: &Path) -> Result<()> {
     };
     copy(program, "/usr/bin/fwit".as_ref())?;
     let libraries =
-        process::output_of(Command::new("ldd").arg(program)).context("cannot run ldd")?;
+        process::capture_stdout(Command::new("ldd").arg(program)).context("cannot run ldd")?;
     for library in libraries.split_whitespace().map(Path::new).filter(|word| word.is_absolute()) {
         copy(library, library)?;
-        for resolver in
-            RESOLVERS.map(|name| library.with_file_name(name)).iter().filter(|path| path.exists())
+        for resolver in RESOLVER_LIBRARIES
+            .map(|name| library.with_file_name(name))
+            .iter()
+            .filter(|path| path.exists())
         {
             copy(resolver, resolver)?;
         }
     }
-    let certificates = CERTIFICATES.iter().map(Path::new).find(|path| path.exists());
+    let certificates = CA_BUNDLE_PATHS.iter().map(Path::new).find(|path| path.exists());
     copy(
         certificates.context("there are no certificates: install ca-certificates")?,
-        CERTIFICATES[0].as_ref(),
+        CA_BUNDLE_PATHS[0].as_ref(),
     )?;
     for licence in ["LICENSE-MIT", "LICENSE-APACHE"] {
-        copy(&workspace::root()?.join(licence), &Path::new("/usr/share/doc/fwit").join(licence))?;
+        copy(
+            &workspace::root_dir()?.join(licence),
+            &Path::new("/usr/share/doc/fwit").join(licence),
+        )?;
     }
-    for (path, text) in SETTINGS {
+    for (path, text) in ETC_FILES {
         fs::write(root.join(path), text)?;
     }
-    process::must_run(Command::new("mkdir").args(["-m", "1777"]).arg(root.join("tmp"))).map(drop)
+    process::run_checked(Command::new("mkdir").args(["-m", "1777"]).arg(root.join("tmp"))).map(drop)
 }
 
 /// The same files give the same archive.
-fn tar(folder: &Path, archive: &Path, names: &[&str]) -> Result<()> {
+fn write_reproducible_tar(folder: &Path, archive: &Path, names: &[&str]) -> Result<()> {
     let mut tar = Command::new("tar");
     tar.args([
         "--owner=0",
@@ -115,11 +120,11 @@ fn tar(folder: &Path, archive: &Path, names: &[&str]) -> Result<()> {
         "--mode=a+rX",
         "-cf",
     ]);
-    process::must_run(tar.arg(archive).arg("-C").arg(folder).args(names)).map(drop)
+    process::run_checked(tar.arg(archive).arg("-C").arg(folder).args(names)).map(drop)
 }
 
-fn sha256(file: &Path) -> Result<String> {
-    let line =
-        process::output_of(Command::new("sha256sum").arg(file)).context("cannot run sha256sum")?;
+fn file_sha256(file: &Path) -> Result<String> {
+    let line = process::capture_stdout(Command::new("sha256sum").arg(file))
+        .context("cannot run sha256sum")?;
     Ok(line.chars().take(64).collect())
 }

@@ -1,27 +1,27 @@
 //! `cargo xtask screenshots`: takes pictures of the page in light and dark, wide and narrow.
 
 use anyhow::Result;
-use fwit_builder::Profile;
+use fwit_builder::PageBuildProfile;
 
-use crate::browser::Browser;
+use crate::browser::ChromeInstallation;
 use crate::cli::ScreenshotOptions;
-use crate::e2e::{environment, example};
+use crate::e2e::{example_command, set_e2e_env};
 use crate::{build, process, workspace};
 
 /// Saves the pictures. Builds the page first if it is missing.
 ///
 /// # Errors
 /// When the page does not build, there is no browser, or a picture can't be taken.
-pub fn run(options: &ScreenshotOptions) -> Result<()> {
-    process::stop_on_signals()?;
-    if !workspace::dist()?.join("index.html").is_file() {
-        build::page(Profile::Page)?;
+pub fn take_screenshots(options: &ScreenshotOptions) -> Result<()> {
+    process::install_signal_handler()?;
+    if !workspace::dist_dir()?.join("index.html").is_file() {
+        build::build_page(PageBuildProfile::Page)?;
     }
-    process::must_run(&mut build::cluster())?;
-    let browser = Browser::ready()?;
-    let mut command = example("screenshots");
+    process::run_checked(&mut build::cluster_build_command())?;
+    let browser = ChromeInstallation::find_or_install()?;
+    let mut command = example_command("screenshots");
     // Relative to the user's current folder, not to the repository's root.
     command.arg(std::path::absolute(&options.folder)?).args(&options.routes);
-    process::must_run(environment(&mut command, &browser)?)?;
+    process::run_checked(set_e2e_env(&mut command, &browser)?)?;
     Ok(())
 }

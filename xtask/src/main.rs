@@ -5,10 +5,10 @@ use std::process::ExitCode;
 use xtask::cli::{self, Task};
 
 fn main() -> ExitCode {
-    let task = match cli::parse(std::env::args_os().skip(1)) {
+    let task = match cli::parse_args(std::env::args_os().skip(1)) {
         Ok(task) => task,
-        Err(wrong) => {
-            eprintln!("xtask: {wrong:#}\n\n{}", cli::USAGE);
+        Err(error) => {
+            eprintln!("xtask: {error:#}\n\n{}", cli::USAGE);
             return ExitCode::from(2);
         }
     };
@@ -17,26 +17,26 @@ fn main() -> ExitCode {
             println!("{}", cli::USAGE);
             Ok(())
         }
-        Task::Demo(options) => xtask::demo::run(&options),
-        Task::Test(steps) => xtask::test::run(&steps),
+        Task::Demo(options) => xtask::demo::run_demo(&options),
+        Task::Test(steps) => xtask::test::run_test_steps(&steps),
         Task::ListProofs => {
-            println!("{}", xtask::prove::list());
+            println!("{}", xtask::prove::format_proof_list());
             Ok(())
         }
-        Task::Prove(proofs) => xtask::prove::run(&proofs),
-        Task::ProveSubset => xtask::prove::run_subset(),
-        Task::Bench(options) => xtask::bench::run(&options),
-        Task::Dist(options) => xtask::dist::run(&options),
-        Task::E2e(name) => xtask::e2e::run(&name),
-        Task::Package => xtask::package::run(),
-        Task::Publish(options) => xtask::publish::run(&options),
-        Task::Screenshots(options) => xtask::look::run(&options),
+        Task::Prove(proofs) => xtask::prove::run_proofs(&proofs),
+        Task::ProveSubset => xtask::prove::run_ci_subset_task(),
+        Task::Bench(options) => xtask::bench::run_bench_task(&options),
+        Task::Dist(options) => xtask::dist::build_hosted_page(&options),
+        Task::E2e(name) => xtask::e2e::run_e2e_task(&name),
+        Task::Package => xtask::package::run_package_task(),
+        Task::Publish(options) => xtask::publish::publish_runs(&options),
+        Task::Screenshots(options) => xtask::look::take_screenshots(&options),
     };
     match outcome {
         Ok(()) => ExitCode::SUCCESS,
-        Err(_) if xtask::process::stopped() => ExitCode::from(130),
-        Err(wrong) => {
-            eprintln!("xtask: {wrong:#}");
+        Err(_) if xtask::process::is_stop_requested() => ExitCode::from(130),
+        Err(error) => {
+            eprintln!("xtask: {error:#}");
             ExitCode::FAILURE
         }
     }

@@ -7,56 +7,63 @@ use std::process::Command;
 
 use anyhow::{Context as _, Result};
 
-use crate::tools::{self, cargo, on_path};
+use crate::tools::{self, cargo_command, find_on_path};
 use crate::{process, workspace};
 
 /// The versions of the tools that make the packages.
-const MATURIN: &str = "1.16.0";
-const CARGO_DEB: &str = "3.8.0";
+const MATURIN_VERSION: &str = "1.16.0";
+const CARGO_DEB_VERSION: &str = "3.8.0";
 
 /// Builds the program with the page in it, and makes the packages in `target/package`.
 ///
 /// # Errors
 /// When a tool cannot be installed, or something does not build.
-pub fn run() -> Result<()> {
-    process::stop_on_signals()?;
-    make().map(|folder| println!("{} has the packages", folder.display()))
+pub fn run_package_task() -> Result<()> {
+    process::install_signal_handler()?;
+    build_packages().map(|folder| println!("{} has the packages", folder.display()))
 }
 
 /// Like [`run`], for a caller that already handles signals. Returns the folder.
-pub fn make() -> Result<PathBuf> {
-    let folder = workspace::target()?.join("package");
+pub fn build_packages() -> Result<PathBuf> {
+    let folder = workspace::target_dir()?.join("package");
     // Otherwise packages of other versions would be left in the folder.
     let _ = fs::remove_dir_all(&folder);
     fs::create_dir_all(&folder)?;
-    process::show_and_run(cargo().args(["build", "--release", "--locked", "--package", "fwit"]))?;
-    archive(&folder)?;
+    process::echo_and_run(cargo_command().args([
+        "build",
+        "--release",
+        "--locked",
+        "--package",
+        "fwit",
+    ]))?;
+    write_release_archive(&folder)?;
     if cfg!(target_os = "linux") {
-        crate::image::write(&workspace::target()?.join("release/fwit"), &folder)?;
+        crate::image::write_oci_image(&workspace::target_dir()?.join("release/fwit"), &folder)?;
     }
-    let (maturin, deb) = (maturin()?, cargo_deb()?);
-    let root = workspace::root()?;
+    let (maturin, deb) = (find_or_install_maturin()?, find_or_install_cargo_deb()?);
+    let root = workspace::root_dir()?;
     let mut wheel = Command::new(maturin);
     wheel.current_dir(&root).args(["build", "--release", "--locked", "--manifest-path"]);
-    process::show_and_run(wheel.args(["cli/Cargo.toml", "--out"]).arg(&folder))?;
+    process::echo_and_run(wheel.args(["cli/Cargo.toml", "--out"]).arg(&folder))?;
     let mut package = Command::new(deb);
     package.current_dir(&root).args(["--package", "fwit", "--no-build", "--locked", "--output"]);
-    process::show_and_run(package.arg(&folder))?;
+    process::echo_and_run(package.arg(&folder))?;
     Ok(folder)
 }
 
 /// The archive in the layout that `cargo binstall` expects: a folder of the archive's own name.
-fn archive(folder: &Path) -> Result<()> {
-    let root = workspace::root()?;
-    let about = process::output_of(Command::new("rustc").arg("-vV")).context("cannot run rustc")?;
-    let host = about.lines().find_map(|line| line.strip_prefix("host: "));
+fn write_release_archive(folder: &Path) -> Result<()> {
+    let root = workspace::root_dir()?;
+    let rustc_info =
+        process::capture_stdout(Command::new("rustc").arg("-vV")).context("cannot run rustc")?;
+    let host = rustc_info.lines().find_map(|line| line.strip_prefix("host: "));
     let version = env!("CARGO_PKG_VERSION");
     let name = format!("fwit-{}-v{version}", host.context("rustc names no host")?);
-    let inside = folder.join(&name);
-    fs::create_dir_all(&inside)?;
-    let program = workspace::target()?.join("release").join("fwit");
+    let staging_dir = folder.join(&name);
+    fs::create_dir_all(&staging_dir)?;
+    let program = workspace::target_dir()?.join("release").join("fwit");
     for file in [program, root.join("LICENSE-MIT"), root.join("LICENSE-APACHE")] {
-        let to = inside.join(file.file_name().context("a file has a name")?);
+        let to = staging_dir.join(file.file_name().context("a file has a name")?);
         fs::copy(&file, to).with_context(|| format!("cannot copy {}", file.display()))?;
     }
     let mut tar = Command::new("tar");
@@ -67,36 +74,36 @@ fn archive(folder: &Path) -> Result<()> {
         &format!("{name}.tar.gz"),
         &name,
     ]);
-    process::show_and_run(&mut tar)?;
-    fs::remove_dir_all(inside).context("cannot remove the archive's folder")
+    process::echo_and_run(&mut tar)?;
+    fs::remove_dir_all(staging_dir).context("cannot remove the archive's folder")
 }
 
 /// The path of maturin, which makes wheels: on PATH, or installed from PyPI into the tools' cache.
-fn maturin() -> Result<PathBuf> {
-    if let Some(found) = on_path("maturin") {
+fn find_or_install_maturin() -> Result<PathBuf> {
+    if let Some(found) = find_on_path("maturin") {
         return Ok(found);
     }
-    let folder = tools::cache()?.join(format!("maturin-{MATURIN}"));
+    let folder = tools::tools_cache_dir()?.join(format!("maturin-{MATURIN_VERSION}"));
     let program = folder.join("bin/maturin");
     if !program.is_file() {
         fs::create_dir_all(&folder)?;
-        process::must_run(Command::new("python3").args(["-m", "venv"]).arg(&folder))?;
-        let wanted = format!("maturin=={MATURIN}");
+        process::run_checked(Command::new("python3").args(["-m", "venv"]).arg(&folder))?;
+        let requirement = format!("maturin=={MATURIN_VERSION}");
         let mut pip = Command::new(folder.join("bin/pip"));
-        process::must_run(pip.args(["install", "--quiet", &wanted]))?;
+        process::run_checked(pip.args(["install", "--quiet", &requirement]))?;
     }
     Ok(program)
 }
 
 /// The path of cargo-deb: on PATH, or built into the tools' cache.
-fn cargo_deb() -> Result<PathBuf> {
-    let cache = tools::cache()?;
+fn find_or_install_cargo_deb() -> Result<PathBuf> {
+    let cache = tools::tools_cache_dir()?;
     let program = cache.join("bin/cargo-deb");
-    if let Some(found) = on_path("cargo-deb") {
+    if let Some(found) = find_on_path("cargo-deb") {
         return Ok(found);
     }
     if !program.is_file() {
-        tools::install_crate(&["cargo-deb", "--version", CARGO_DEB])?;
+        tools::install_crate(&["cargo-deb", "--version", CARGO_DEB_VERSION])?;
     }
     Ok(program)
 }

@@ -6,19 +6,19 @@ use std::time::Duration;
 
 use anyhow::Result;
 
-use crate::service::Service;
+use crate::service::BackgroundProcess;
 
 /// How long the server may take to listen.
-const PATIENCE: Duration = Duration::from_secs(60);
+const READY_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The page's server. It runs until it is stopped or dropped.
 #[derive(Debug)]
-pub struct Page {
-    service: Service,
+pub struct PageServerProcess {
+    service: BackgroundProcess,
     origin: String,
 }
 
-impl Page {
+impl PageServerProcess {
     /// Starts `program page FOLDER`; port 0 takes a free one.
     ///
     /// # Errors
@@ -28,11 +28,12 @@ impl Page {
         let mut command = Command::new(program);
         command.arg("page").arg(folder).args(["--port", &port.to_string(), "--exit-on-stdin-eof"]);
         let mut origin = String::new();
-        let service = Service::start("the page's server", &mut command, PATIENCE, |line| {
-            let url = line.strip_prefix("page: ");
-            origin = url.unwrap_or_default().to_owned();
-            Ok(url.is_some())
-        })?;
+        let service =
+            BackgroundProcess::start("the page's server", &mut command, READY_TIMEOUT, |line| {
+                let url = line.strip_prefix("page: ");
+                origin = url.unwrap_or_default().to_owned();
+                Ok(url.is_some())
+            })?;
         Ok(Self { service, origin })
     }
 

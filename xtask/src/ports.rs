@@ -9,7 +9,7 @@ use anyhow::{Context as _, Result, bail};
 ///
 /// # Errors
 /// When it is not free. The error has the address that is taken, or the system's message.
-pub fn check_free(port: u16) -> Result<()> {
+pub fn ensure_port_free(port: u16) -> Result<()> {
     for address in [IpAddr::V4(Ipv4Addr::LOCALHOST), IpAddr::V6(Ipv6Addr::LOCALHOST)] {
         match TcpListener::bind((address, port)) {
             Ok(_) => {}
@@ -31,10 +31,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_taken_port_is_named() {
+    fn error_names_the_port_in_use() {
         let taken = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
         let port = taken.local_addr().unwrap().port();
-        let error = check_free(port).unwrap_err().to_string();
+        let error = ensure_port_free(port).unwrap_err().to_string();
         assert_eq!(error, format!("port {port} is taken by another program (on 127.0.0.1)"));
     }
 }

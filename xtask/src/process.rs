@@ -15,28 +15,28 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result, bail};
 
 /// How long a program may take to stop after it was asked to.
-pub const GRACE: Duration = Duration::from_secs(10);
+pub const STOP_GRACE_PERIOD: Duration = Duration::from_secs(10);
 
 /// The longest that a command may take. On two cores with empty caches, the longest one takes a
 /// third of it.
-const LIMIT: Duration = Duration::from_secs(30 * 60);
+const COMMAND_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 
 /// After a command has ended, how long to wait for more output if another process still holds the
 /// pipe.
-const SILENCE: Duration = Duration::from_secs(5);
+const OUTPUT_DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The longest time without a message while a command runs.
-const QUIET: Duration = Duration::from_secs(20);
+const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(20);
 
 /// Number of lines of a command's output that are kept for its error.
-const TAIL: usize = 40;
+const MAX_TAIL_LINES: usize = 40;
 
-static STOPPED: AtomicBool = AtomicBool::new(false);
-static GROUPS: Mutex<Vec<u32>> = Mutex::new(Vec::new());
+static STOP_REQUESTED: AtomicBool = AtomicBool::new(false);
+static PROCESS_GROUPS: Mutex<Vec<u32>> = Mutex::new(Vec::new());
 
 /// Whether a signal asked this program to stop.
-pub fn stopped() -> bool {
-    STOPPED.load(Ordering::SeqCst)
+pub fn is_stop_requested() -> bool {
+    STOP_REQUESTED.load(Ordering::SeqCst)
 }
 
 /// After this call, SIGINT, SIGTERM and SIGHUP stop the running commands, and then this program in
@@ -44,14 +44,14 @@ pub fn stopped() -> bool {
 ///
 /// # Errors
 /// When the system refuses the handler, or one was set before.
-pub fn stop_on_signals() -> Result<()> {
+pub fn install_signal_handler() -> Result<()> {
     ctrlc::set_handler(|| {
-        let again = STOPPED.swap(true, Ordering::SeqCst);
-        signal_all(again);
-        if !again {
+        let is_repeated = STOP_REQUESTED.swap(true, Ordering::SeqCst);
+        signal_all_groups(is_repeated);
+        if !is_repeated {
             thread::spawn(|| {
-                thread::sleep(GRACE);
-                signal_all(true);
+                thread::sleep(STOP_GRACE_PERIOD);
+                signal_all_groups(true);
             });
         }
     })
@@ -60,31 +60,31 @@ pub fn stop_on_signals() -> Result<()> {
 
 /// How a command ended.
 #[derive(Debug)]
-pub struct Ended {
+pub struct CommandOutcome {
     /// Whether it succeeded.
-    pub ok: bool,
+    pub success: bool,
     /// "exit status: 1" or the like.
     pub status: String,
     /// Wall time.
-    pub took: Duration,
+    pub elapsed: Duration,
     /// The last lines of standard output and standard error, in the order of their arrival.
     pub tail: VecDeque<String>,
 }
 
-impl Ended {
+impl CommandOutcome {
     /// The line that best explains why the command failed: its last error, otherwise its last line.
-    pub fn reason(&self) -> String {
-        let plain = |line: &String| without_colour(line).trim().to_owned();
+    pub fn failure_reason(&self) -> String {
+        let plain = |line: &String| strip_ansi_codes(line).trim().to_owned();
         let lines: Vec<String> =
             self.tail.iter().map(plain).filter(|line| !line.is_empty()).collect();
-        let says_why = |line: &&String| {
+        let is_error_line = |line: &&String| {
             line.starts_with("error:")
                 || line.starts_with("error[")
                 || line.contains("FAILED")
                 || line.starts_with("Error")
                 || line.contains("panicked at")
         };
-        let reason = lines.iter().rfind(says_why).or(lines.last());
+        let reason = lines.iter().rfind(is_error_line).or(lines.last());
         reason.map_or_else(|| self.status.clone(), |line| format!("{line} ({})", self.status))
     }
 }
@@ -95,20 +95,24 @@ impl Ended {
 /// # Errors
 /// When it can't be started, takes longer than 30 minutes, or a signal stopped this program. A
 /// command that fails is not an error, but an [`Ended`] that is not `ok`.
-pub fn run(command: &mut Command, watch: impl FnMut(Option<&str>)) -> Result<Ended> {
-    run_within(LIMIT, command, watch)
+pub fn run_command(
+    command: &mut Command,
+    on_line: impl FnMut(Option<&str>),
+) -> Result<CommandOutcome> {
+    run_with_timeout(COMMAND_TIMEOUT, command, on_line)
 }
 
-fn run_within(
-    limit: Duration,
+fn run_with_timeout(
+    timeout: Duration,
     command: &mut Command,
-    mut watch: impl FnMut(Option<&str>),
-) -> Result<Ended> {
-    let name = describe(command);
+    mut on_line: impl FnMut(Option<&str>),
+) -> Result<CommandOutcome> {
+    let name = format_command(command);
     let started = Instant::now();
-    let mut child =
-        spawn(command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()))
-            .with_context(|| format!("cannot start `{name}`"))?;
+    let mut child = spawn_in_process_group(
+        command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()),
+    )
+    .with_context(|| format!("cannot start `{name}`"))?;
     let (sender, lines) = mpsc::channel();
     if let Some(out) = child.stdout.take() {
         forward_lines(out, sender.clone());
@@ -118,91 +122,97 @@ fn run_within(
     }
     let mut tail = VecDeque::new();
     let mut ended_at = None;
-    let mut too_long = false;
+    let mut timed_out = false;
     loop {
         match lines.recv_timeout(Duration::from_secs(1)) {
             Ok(line) => {
-                watch(Some(&line));
-                keep(&mut tail, line);
+                on_line(Some(&line));
+                push_tail_line(&mut tail, line);
             }
             Err(RecvTimeoutError::Disconnected) => break,
-            Err(RecvTimeoutError::Timeout) => watch(None),
+            Err(RecvTimeoutError::Timeout) => on_line(None),
         }
-        if started.elapsed() > limit && !too_long {
-            too_long = true;
-            signal(child.id(), true);
+        if started.elapsed() > timeout && !timed_out {
+            timed_out = true;
+            signal_group(child.id(), true);
         }
         if ended_at.is_none() && !matches!(child.try_wait(), Ok(None)) {
             ended_at = Some(Instant::now());
         }
-        if ended_at.is_some_and(|ended: Instant| ended.elapsed() > SILENCE) {
+        if ended_at.is_some_and(|outcome: Instant| outcome.elapsed() > OUTPUT_DRAIN_TIMEOUT) {
             break;
         }
     }
-    let status = reap(&mut child).with_context(|| format!("lost sight of `{name}`"))?;
-    if stopped() {
+    let status =
+        wait_and_unregister(&mut child).with_context(|| format!("lost sight of `{name}`"))?;
+    if is_stop_requested() {
         bail!("stopped");
     }
-    if too_long {
+    if timed_out {
         bail!(
             "`{name}` was killed after {} s; its last line: {}",
-            limit.as_secs(),
+            timeout.as_secs(),
             tail.back().map_or("", |line| line)
         );
     }
-    Ok(Ended { ok: status.success(), status: status.to_string(), took: started.elapsed(), tail })
+    Ok(CommandOutcome {
+        success: status.success(),
+        status: status.to_string(),
+        elapsed: started.elapsed(),
+        tail,
+    })
 }
 
 /// Runs a command that must succeed. Shows its output, and a line now and then while there is none.
 ///
 /// # Errors
 /// As [`run`], and when the command fails. The error has the line that explains why.
-pub fn must_run(command: &mut Command) -> Result<Duration> {
-    let name = describe(command);
+pub fn run_checked(command: &mut Command) -> Result<Duration> {
+    let name = format_command(command);
     let started = Instant::now();
     let mut last_output = started;
-    let ended = run(command, |line| match line {
+    let outcome = run_command(command, |line| match line {
         Some(line) => {
             last_output = Instant::now();
             eprintln!("{line}");
         }
-        None if last_output.elapsed() >= QUIET => {
+        None if last_output.elapsed() >= HEARTBEAT_INTERVAL => {
             last_output = Instant::now();
-            eprintln!("... {} and `{name}` still runs", minutes(started.elapsed()));
+            eprintln!("... {} and `{name}` still runs", format_minutes(started.elapsed()));
         }
         None => {}
     })?;
-    if !ended.ok {
-        bail!("`{name}` failed: {}", ended.reason());
+    if !outcome.success {
+        bail!("`{name}` failed: {}", outcome.failure_reason());
     }
-    Ok(ended.took)
+    Ok(outcome.elapsed)
 }
 
 /// Like [`must_run`], and shows the command first.
-pub fn show_and_run(command: &mut Command) -> Result<()> {
-    eprintln!("$ {}", describe(command));
-    must_run(command).map(drop)
+pub fn echo_and_run(command: &mut Command) -> Result<()> {
+    eprintln!("$ {}", format_command(command));
+    run_checked(command).map(drop)
 }
 
 /// A time for people: 75 s are `1:15 min`.
-pub fn minutes(time: Duration) -> String {
+pub fn format_minutes(time: Duration) -> String {
     format!("{}:{:02} min", time.as_secs() / 60, time.as_secs() % 60)
 }
 
 /// The standard output of a short command; `None` if it is missing or fails.
-pub fn output_of(command: &mut Command) -> Option<String> {
+pub fn capture_stdout(command: &mut Command) -> Option<String> {
     let output = command.stdin(Stdio::null()).stderr(Stdio::null()).output().ok()?;
     output.status.success().then(|| String::from_utf8_lossy(&output.stdout).trim().to_owned())
 }
 
 /// Starts a command in its own process group, which a signal to this program ends too. End it with
 /// [`reap`].
-pub fn spawn(command: &mut Command) -> std::io::Result<Child> {
+pub fn spawn_in_process_group(command: &mut Command) -> std::io::Result<Child> {
     #[cfg(unix)]
     std::os::unix::process::CommandExt::process_group(command, 0);
     // Locked during the start, so that a signal finds either no process or a registered one.
-    let mut groups = groups();
-    if stopped() {
+    let mut groups = lock_process_groups();
+    if is_stop_requested() {
         return Err(std::io::Error::other("stopped"));
     }
     let child = command.spawn()?;
@@ -211,27 +221,27 @@ pub fn spawn(command: &mut Command) -> std::io::Result<Child> {
 }
 
 /// Waits for the end of a child of [`spawn`].
-pub fn reap(child: &mut Child) -> std::io::Result<ExitStatus> {
+pub fn wait_and_unregister(child: &mut Child) -> std::io::Result<ExitStatus> {
     let status = child.wait();
-    groups().retain(|group| *group != child.id());
+    lock_process_groups().retain(|group| *group != child.id());
     status
 }
 
 /// Waits for the end of a child of [`spawn`] that was asked to stop, and kills its group after
 /// `patience`. Returns whether it ended by itself.
-pub fn reap_or_kill(child: &mut Child, patience: Duration) -> bool {
-    let deadline = Instant::now() + patience;
-    let mut by_itself = true;
+pub fn wait_or_kill(child: &mut Child, timeout: Duration) -> bool {
+    let deadline = Instant::now() + timeout;
+    let mut exited = true;
     while matches!(child.try_wait(), Ok(None)) {
         if Instant::now() >= deadline {
-            by_itself = false;
-            signal(child.id(), true);
+            exited = false;
+            signal_group(child.id(), true);
             break;
         }
         thread::sleep(Duration::from_millis(10));
     }
-    let _ = reap(child);
-    by_itself
+    let _ = wait_and_unregister(child);
+    exited
 }
 
 /// Sends each line of a stream to a channel, from a thread that ends with the stream.
@@ -249,33 +259,33 @@ pub fn forward_lines(stream: impl Read + Send + 'static, lines: mpsc::Sender<Str
 }
 
 /// Appends a line, and drops the oldest if there are more than an error needs.
-pub fn keep(tail: &mut VecDeque<String>, line: String) {
-    if tail.len() == TAIL {
+pub fn push_tail_line(tail: &mut VecDeque<String>, line: String) {
+    if tail.len() == MAX_TAIL_LINES {
         tail.pop_front();
     }
     tail.push_back(line);
 }
 
 /// A command as a person would type it.
-pub fn describe(command: &Command) -> String {
+pub fn format_command(command: &Command) -> String {
     let program = std::path::Path::new(command.get_program());
-    let mut words = vec![program.file_name().unwrap_or_default().to_string_lossy().into_owned()];
-    words.extend(command.get_args().map(|word| word.to_string_lossy().into_owned()));
-    words.join(" ")
+    let mut parts = vec![program.file_name().unwrap_or_default().to_string_lossy().into_owned()];
+    parts.extend(command.get_args().map(|arg| arg.to_string_lossy().into_owned()));
+    parts.join(" ")
 }
 
-fn groups() -> MutexGuard<'static, Vec<u32>> {
-    GROUPS.lock().unwrap_or_else(PoisonError::into_inner)
+fn lock_process_groups() -> MutexGuard<'static, Vec<u32>> {
+    PROCESS_GROUPS.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-fn signal_all(kill: bool) {
-    for group in groups().iter() {
-        signal(*group, kill);
+fn signal_all_groups(kill: bool) {
+    for group in lock_process_groups().iter() {
+        signal_group(*group, kill);
     }
 }
 
 #[cfg(unix)]
-fn signal(group: u32, kill: bool) {
+fn signal_group(group: u32, kill: bool) {
     use nix::sys::signal::{Signal, killpg};
     if let Ok(group) = i32::try_from(group) {
         let signal = if kill { Signal::SIGKILL } else { Signal::SIGTERM };
@@ -286,9 +296,9 @@ fn signal(group: u32, kill: bool) {
 
 /// On other systems, the console sends Ctrl-C to the children itself.
 #[cfg(not(unix))]
-fn signal(_group: u32, _kill: bool) {}
+fn signal_group(_group: u32, _kill: bool) {}
 
-fn without_colour(line: &str) -> String {
+fn strip_ansi_codes(line: &str) -> String {
     let mut plain = String::with_capacity(line.len());
     let mut rest = line;
     while let Some((before, after)) = rest.split_once("\x1b[") {
@@ -303,17 +313,17 @@ fn without_colour(line: &str) -> String {
 mod tests {
     use super::*;
 
-    fn shell(script: &str) -> Command {
+    fn shell_command(script: &str) -> Command {
         let mut command = Command::new("sh");
         command.args(["-c", script]);
         command
     }
 
     #[test]
-    fn both_streams_arrive_and_the_error_is_the_reason() {
+    fn captures_both_streams_and_reports_the_error_line() {
         let mut seen = Vec::new();
-        let ended = run(
-            &mut shell(
+        let outcome = run_command(
+            &mut shell_command(
                 "echo one; printf '\\033[31merror: two\\033[0m\\n' >&2; sleep 0; echo \
                         three; exit 3",
             ),
@@ -321,62 +331,70 @@ mod tests {
         )
         .unwrap();
         assert_eq!(seen.len(), 3);
-        assert!(!ended.ok);
-        assert_eq!(ended.reason(), "error: two (exit status: 3)");
+        assert!(!outcome.success);
+        assert_eq!(outcome.failure_reason(), "error: two (exit status: 3)");
     }
 
     #[test]
-    fn a_silent_failure_has_its_status_as_reason() {
-        assert_eq!(run(&mut shell("exit 7"), |_| ()).unwrap().reason(), "exit status: 7");
+    fn failure_without_output_reports_the_exit_status() {
+        assert_eq!(
+            run_command(&mut shell_command("exit 7"), |_| ()).unwrap().failure_reason(),
+            "exit status: 7"
+        );
     }
 
     #[test]
-    fn a_command_that_hangs_is_killed() {
-        let error = run_within(Duration::ZERO, &mut shell("echo here; exec sleep 1000"), |_| ())
-            .unwrap_err();
+    fn hanging_command_is_killed_after_the_timeout() {
+        let error = run_with_timeout(
+            Duration::ZERO,
+            &mut shell_command("echo here; exec sleep 1000"),
+            |_| (),
+        )
+        .unwrap_err();
         assert!(error.to_string().contains("killed after 0 s"), "{error}");
     }
 
     #[test]
-    fn a_quiet_command_is_heard_of() {
+    fn callback_is_called_while_a_command_is_silent() {
         // The command ends only after `watch` was called without a line, because the callback
         // writes to the pipe.
         let fifo = std::env::temp_dir().join(format!("fwit-quiet-{}", std::process::id()));
         let created = Command::new("mkfifo").arg(&fifo).status().unwrap();
         assert!(created.success());
         let mut quiet = 0;
-        let ended = run(&mut shell(&format!("read line < {}", fifo.display())), |line| {
-            if line.is_none() && quiet == 0 {
-                quiet += 1;
-                std::fs::write(&fifo, "go\n").unwrap();
-            }
-        });
+        let outcome =
+            run_command(&mut shell_command(&format!("read line < {}", fifo.display())), |line| {
+                if line.is_none() && quiet == 0 {
+                    quiet += 1;
+                    std::fs::write(&fifo, "go\n").unwrap();
+                }
+            });
         std::fs::remove_file(&fifo).unwrap();
-        assert!(ended.unwrap().ok && quiet == 1);
+        assert!(outcome.unwrap().success && quiet == 1);
     }
 
     #[test]
-    fn what_a_command_leaves_behind_does_not_hold_us() {
+    fn does_not_wait_for_detached_grandchildren() {
         // In its own session, where signals to the group don't reach it.
         let script = "setsid sleep 30 & echo $!";
         let mut left = String::new();
-        let ended = run(&mut shell(script), |line| left.extend(line)).unwrap();
-        assert!(ended.ok && ended.took < Duration::from_secs(30));
+        let outcome = run_command(&mut shell_command(script), |line| left.extend(line)).unwrap();
+        assert!(outcome.success && outcome.elapsed < Duration::from_secs(30));
         let _ = Command::new("kill").arg(left).status();
     }
 
     #[test]
-    fn a_missing_program_is_named() {
-        let error = must_run(&mut Command::new("fwit-no-such-program")).unwrap_err();
+    fn error_names_the_missing_program() {
+        let error = run_checked(&mut Command::new("fwit-no-such-program")).unwrap_err();
         assert!(format!("{error:#}").contains("fwit-no-such-program"), "{error:#}");
     }
 
     #[test]
     fn a_program_that_does_not_stop_is_killed_with_its_children() {
-        let mut command = shell("sleep 1000 & wait");
-        let mut child = spawn(command.stdout(Stdio::piped())).unwrap();
+        let mut command = shell_command("sleep 1000 & wait");
+        let mut child = spawn_in_process_group(command.stdout(Stdio::piped())).unwrap();
         let mut out = child.stdout.take().unwrap();
-        assert!(!reap_or_kill(&mut child, Duration::ZERO));
+        assert!(!wait_or_kill(&mut child, Duration::ZERO));
         // The pipe is closed only when the grandchild has ended too.
         assert_eq!(out.read(&mut [0]).unwrap(), 0);
     }

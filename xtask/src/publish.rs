@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, ensure};
 
-use crate::tools::cargo;
+use crate::tools::cargo_command;
 use crate::{dist, process};
 
 /// Options of `publish`.
@@ -23,10 +23,10 @@ pub struct PublishOptions {
 ///
 /// # Errors
 /// When there is no page of `cargo xtask dist`, or a file is not a run of fwit.
-pub fn run(options: &PublishOptions) -> Result<()> {
+pub fn publish_runs(options: &PublishOptions) -> Result<()> {
     let folder = match &options.dist {
         Some(folder) => folder.clone(),
-        None => dist::default_folder()?,
+        None => dist::default_hosted_dir()?,
     };
     ensure!(
         fwit_builder::is_hosted_page(&folder),
@@ -34,15 +34,15 @@ pub fn run(options: &PublishOptions) -> Result<()> {
         folder.display()
     );
     let publish = ["run", "--quiet", "--locked", "--package", "fwit-present", "--example"];
-    let mut command = cargo();
-    command.args(publish).args(["publish", "--"]).arg(absolute(&folder)?);
+    let mut command = cargo_command();
+    command.args(publish).args(["publish", "--"]).arg(absolute_path(&folder)?);
     for file in &options.files {
-        command.arg(absolute(file)?);
+        command.arg(absolute_path(file)?);
     }
-    process::show_and_run(&mut command)
+    process::echo_and_run(&mut command)
 }
 
 /// Absolute, because cargo runs in the repository and not in the user's current folder.
-fn absolute(path: &Path) -> Result<PathBuf> {
+fn absolute_path(path: &Path) -> Result<PathBuf> {
     std::path::absolute(path).with_context(|| format!("{} is no usable path", path.display()))
 }

@@ -13,20 +13,20 @@ use anyhow::{Context as _, Result, bail};
 use crate::process;
 
 /// How often a wait checks whether a signal came.
-const TICK: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A program that runs until it is stopped or dropped.
 #[derive(Debug)]
-pub struct Service {
+pub struct BackgroundProcess {
     /// The program's name for messages: "the cluster".
-    what: &'static str,
+    label: &'static str,
     child: Child,
     stdin: Option<ChildStdin>,
     lines: Receiver<String>,
     tail: VecDeque<String>,
 }
 
-impl Service {
+impl BackgroundProcess {
     /// Starts a command and reads its lines until `on_line` returns that it is ready.
     ///
     /// # Errors
@@ -34,13 +34,13 @@ impl Service {
     /// within `patience`, prints a line that `on_line` refuses, or a signal stops this program. The
     /// started program is stopped then.
     pub fn start(
-        what: &'static str,
+        label: &'static str,
         command: &mut Command,
-        patience: Duration,
+        timeout: Duration,
         mut on_line: impl FnMut(&str) -> Result<bool>,
     ) -> Result<Self> {
-        let name = process::describe(command);
-        let mut child = process::spawn(
+        let name = process::format_command(command);
+        let mut child = process::spawn_in_process_group(
             command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()),
         )
         .with_context(|| format!("cannot start {}", command.get_program().to_string_lossy()))?;
@@ -52,26 +52,26 @@ impl Service {
         if let Some(err) = err {
             process::forward_lines(err, sender);
         }
-        let mut service = Self { what, child, stdin, lines, tail: VecDeque::new() };
-        let deadline = Instant::now() + patience;
+        let mut service = Self { label, child, stdin, lines, tail: VecDeque::new() };
+        let deadline = Instant::now() + timeout;
         loop {
-            let left = deadline.saturating_duration_since(Instant::now());
-            match service.lines.recv_timeout(left.min(TICK)) {
+            let remaining = deadline.saturating_duration_since(Instant::now());
+            match service.lines.recv_timeout(remaining.min(POLL_INTERVAL)) {
                 Ok(line) => {
-                    let ready = on_line(&line).with_context(|| format!("{what} said `{line}`"));
-                    process::keep(&mut service.tail, line);
+                    let ready = on_line(&line).with_context(|| format!("{label} said `{line}`"));
+                    process::push_tail_line(&mut service.tail, line);
                     if ready? {
                         return Ok(service);
                     }
                 }
-                Err(RecvTimeoutError::Timeout) if process::stopped() => bail!("stopped"),
-                Err(RecvTimeoutError::Timeout) if !left.is_zero() => {}
+                Err(RecvTimeoutError::Timeout) if process::is_stop_requested() => bail!("stopped"),
+                Err(RecvTimeoutError::Timeout) if !remaining.is_zero() => {}
                 Err(RecvTimeoutError::Timeout) => {
-                    let (seconds, log) = (patience.as_secs(), service.log());
+                    let (seconds, log) = (timeout.as_secs(), service.log_tail());
                     bail!("`{name}` was not ready after {seconds} s; it said:\n{log}");
                 }
                 Err(RecvTimeoutError::Disconnected) => {
-                    bail!("`{name}` ended before it was ready; it said:\n{}", service.log());
+                    bail!("`{name}` ended before it was ready; it said:\n{}", service.log_tail());
                 }
             }
         }
@@ -79,11 +79,11 @@ impl Service {
 
     /// Waits up to `patience` for the next line of the program's log. Returns false when the
     /// program has ended.
-    pub fn watch(&mut self, patience: Duration, on_line: impl FnOnce(&str)) -> bool {
-        match self.lines.recv_timeout(patience) {
+    pub fn poll_log_line(&mut self, timeout: Duration, on_line: impl FnOnce(&str)) -> bool {
+        match self.lines.recv_timeout(timeout) {
             Ok(line) => {
                 on_line(&line);
-                process::keep(&mut self.tail, line);
+                process::push_tail_line(&mut self.tail, line);
                 true
             }
             Err(RecvTimeoutError::Timeout) => true,
@@ -92,30 +92,30 @@ impl Service {
     }
 
     /// The last lines of the program's log.
-    pub fn log(&mut self) -> String {
+    pub fn log_tail(&mut self) -> String {
         while let Ok(line) = self.lines.try_recv() {
-            process::keep(&mut self.tail, line);
+            process::push_tail_line(&mut self.tail, line);
         }
         Vec::from(self.tail.clone()).join("\n")
     }
 
     /// Stops the program and waits for its end.
     pub fn stop(mut self) -> Result<()> {
-        if self.end() {
+        if self.close_stdin_and_wait() {
             return Ok(());
         }
-        let (what, seconds) = (self.what, process::GRACE.as_secs());
-        bail!("{what} did not stop within {seconds} s and was killed:\n{}", self.log())
+        let (label, seconds) = (self.label, process::STOP_GRACE_PERIOD.as_secs());
+        bail!("{label} did not stop within {seconds} s and was killed:\n{}", self.log_tail())
     }
 
-    fn end(&mut self) -> bool {
+    fn close_stdin_and_wait(&mut self) -> bool {
         drop(self.stdin.take());
-        process::reap_or_kill(&mut self.child, process::GRACE)
+        process::wait_or_kill(&mut self.child, process::STOP_GRACE_PERIOD)
     }
 }
 
-impl Drop for Service {
+impl Drop for BackgroundProcess {
     fn drop(&mut self) {
-        self.end();
+        self.close_stdin_and_wait();
     }
 }

@@ -10,12 +10,12 @@ use anyhow::{Context as _, Result, bail};
 use crate::{process, workspace};
 
 /// The version of Firefox's driver that the tests are written for.
-const GECKODRIVER: &str = "0.37.0";
+const GECKODRIVER_VERSION: &str = "0.37.0";
 
 /// The cargo that runs this program.
-pub fn cargo() -> Command {
+pub fn cargo_command() -> Command {
     let mut command = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-    command.current_dir(workspace::root().unwrap_or_default());
+    command.current_dir(workspace::root_dir().unwrap_or_default());
     if std::io::stderr().is_terminal() && env::var_os("NO_COLOR").is_none() {
         command.env("CARGO_TERM_COLOR", "always");
     }
@@ -24,35 +24,36 @@ pub fn cargo() -> Command {
 
 /// Cargo's arguments that make Clippy the compiler of this workspace's crates. One build then gives
 /// both the lints and the programs.
-pub const WITH_LINTS: [&str; 2] = ["--config", "build.rustc-workspace-wrapper = 'clippy-driver'"];
+pub const CLIPPY_WRAPPER_ARGS: [&str; 2] =
+    ["--config", "build.rustc-workspace-wrapper = 'clippy-driver'"];
 
 /// A command of cargo for all packages, in the one build that all tests share.
-pub fn workspace_cargo(subcommand: &str) -> Command {
-    let mut command = cargo();
-    command.args([subcommand, "--locked", "--workspace"]).args(WITH_LINTS);
+pub fn workspace_cargo_command(subcommand: &str) -> Command {
+    let mut command = cargo_command();
+    command.args([subcommand, "--locked", "--workspace"]).args(CLIPPY_WRAPPER_ARGS);
     command
 }
 
 /// The same command with a lower priority, where the system has `nice`. The page's build ends with
 /// a minute on one core. Other builds yield to it before, and use the other core then.
-pub fn yielding(command: Command) -> Command {
-    let Some(nice) = on_path("nice") else { return command };
-    let mut yielding = Command::new(nice);
-    yielding.args(["-n", "4"]).arg(command.get_program()).args(command.get_args());
+pub fn with_low_priority(command: Command) -> Command {
+    let Some(nice) = find_on_path("nice") else { return command };
+    let mut niced = Command::new(nice);
+    niced.args(["-n", "4"]).arg(command.get_program()).args(command.get_args());
     for (name, value) in command.get_envs() {
         match value {
-            Some(value) => yielding.env(name, value),
-            None => yielding.env_remove(name),
+            Some(value) => niced.env(name, value),
+            None => niced.env_remove(name),
         };
     }
     if let Some(folder) = command.get_current_dir() {
-        yielding.current_dir(folder);
+        niced.current_dir(folder);
     }
-    yielding
+    niced
 }
 
 /// The first program of this name on PATH.
-pub fn on_path(program: &str) -> Option<PathBuf> {
+pub fn find_on_path(program: &str) -> Option<PathBuf> {
     let file = format!("{program}{}", env::consts::EXE_SUFFIX);
     env::split_paths(&env::var_os("PATH")?)
         .map(|folder| folder.join(&file))
@@ -64,7 +65,7 @@ pub fn on_path(program: &str) -> Option<PathBuf> {
 ///
 /// # Errors
 /// When neither a variable nor a home folder names it.
-pub fn cache() -> Result<PathBuf> {
+pub fn tools_cache_dir() -> Result<PathBuf> {
     let folder = |name| env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
     let chosen = folder("FWIT_TOOLS")
         .or_else(|| folder("XDG_CACHE_HOME").map(|base| base.join("fwit/tools")))
@@ -76,51 +77,54 @@ pub fn cache() -> Result<PathBuf> {
 /// Firefox's driver: on PATH if it has the right version, otherwise in the cache. If it is missing
 /// and `install` is set, it is installed into the cache: with micromamba if that is there, which
 /// saves a minute, otherwise from its source.
-pub fn geckodriver(install: bool) -> Result<Option<PathBuf>> {
-    let cache = cache()?;
+pub fn find_geckodriver(install: bool) -> Result<Option<PathBuf>> {
+    let cache = tools_cache_dir()?;
     let program = format!("bin/geckodriver{}", env::consts::EXE_SUFFIX);
     let (built, packaged) = (cache.join(&program), cache.join("conda").join(&program));
-    let minor = GECKODRIVER.trim_end_matches(char::is_numeric);
-    let fits = |path: &PathBuf| {
-        let version = process::output_of(Command::new(path).arg("--version"));
+    let minor = GECKODRIVER_VERSION.trim_end_matches(char::is_numeric);
+    let has_right_version = |path: &PathBuf| {
+        let version = process::capture_stdout(Command::new(path).arg("--version"));
         version.is_some_and(|text| text.contains(minor))
     };
-    let places = [on_path("geckodriver"), Some(built.clone()), Some(packaged.clone())];
-    let found = places.into_iter().flatten().find(fits);
+    let candidates = [find_on_path("geckodriver"), Some(built.clone()), Some(packaged.clone())];
+    let found = candidates.into_iter().flatten().find(has_right_version);
     if found.is_some() || !install {
         return Ok(found);
     }
-    if let Some(micromamba) = on_path("micromamba") {
+    if let Some(micromamba) = find_on_path("micromamba") {
         let mut create = Command::new(micromamba);
         create.args(["create", "--yes", "--quiet", "--channel", "conda-forge", "--prefix"]);
         create.arg(cache.join("conda")).arg(format!("geckodriver={minor}*"));
-        if process::show_and_run(&mut create).is_ok() && fits(&packaged) {
+        if process::echo_and_run(&mut create).is_ok() && has_right_version(&packaged) {
             return Ok(Some(packaged));
         }
     }
-    install_crate(&["geckodriver", "--no-default-features", "--version", GECKODRIVER])?;
-    if !fits(&built) {
-        bail!("geckodriver {GECKODRIVER} was installed into {}, but does not run", cache.display());
+    install_crate(&["geckodriver", "--no-default-features", "--version", GECKODRIVER_VERSION])?;
+    if !has_right_version(&built) {
+        bail!(
+            "geckodriver {GECKODRIVER_VERSION} was installed into {}, but does not run",
+            cache.display()
+        );
     }
     Ok(Some(built))
 }
 
 /// Builds a crate's program into the cache. `words` are the crate and the options for `cargo
 /// install`.
-pub fn install_crate(words: &[&str]) -> Result<()> {
-    let cache = cache()?;
+pub fn install_crate(args: &[&str]) -> Result<()> {
+    let cache = tools_cache_dir()?;
     fs::create_dir_all(&cache).with_context(|| format!("cannot make {}", cache.display()))?;
-    eprintln!("Installing {} into {}, once", words.join(" "), cache.display());
+    eprintln!("Installing {} into {}, once", args.join(" "), cache.display());
     let build = cache.join("build");
-    let mut command = cargo();
+    let mut command = cargo_command();
     command.current_dir(&cache).args(["install", "--force", "--locked", "--root"]).arg(&cache);
     // Not optimized, because such a program runs only for seconds.
     command
-        .args(words)
+        .args(args)
         .env("CARGO_TARGET_DIR", &build)
         .env("CARGO_PROFILE_RELEASE_LTO", "off")
         .env("CARGO_PROFILE_RELEASE_OPT_LEVEL", "0");
-    process::must_run(&mut command)?;
+    process::run_checked(&mut command)?;
     // Hundreds of megabytes that are not needed again. If removing them fails, nothing breaks.
     let _ = fs::remove_dir_all(&build);
     Ok(())
@@ -132,12 +136,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_yielding_command_keeps_its_folder_and_variables() {
+    fn low_priority_command_keeps_its_directory_and_env() {
         let mut command = Command::new("sh");
         command.args(["-c", "echo $PWD $SET ${HOME-none}; nice"]);
         command.current_dir("/").env("SET", "yes").env_remove("HOME");
-        let plain = process::output_of(&mut command).unwrap();
-        let lower = process::output_of(&mut yielding(command)).unwrap();
+        let plain = process::capture_stdout(&mut command).unwrap();
+        let lower = process::capture_stdout(&mut with_low_priority(command)).unwrap();
         let niceness: i32 = plain.strip_prefix("/ yes none\n").unwrap().parse().unwrap();
         assert_eq!(lower, format!("/ yes none\n{}", (niceness + 4).min(19)));
     }

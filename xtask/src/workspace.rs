@@ -9,7 +9,7 @@ use anyhow::{Context as _, Result};
 ///
 /// # Errors
 /// When that folder is gone, for example because the repository was moved without a rebuild.
-pub fn root() -> Result<PathBuf> {
+pub fn root_dir() -> Result<PathBuf> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
     folder
         .canonicalize()
@@ -17,8 +17,8 @@ pub fn root() -> Result<PathBuf> {
 }
 
 /// Cargo's target folder: `CARGO_TARGET_DIR`, or `target` in the root.
-pub fn target() -> Result<PathBuf> {
-    let root = root()?;
+pub fn target_dir() -> Result<PathBuf> {
+    let root = root_dir()?;
     Ok(match env::var_os("CARGO_TARGET_DIR") {
         Some(folder) if !folder.is_empty() => root.join(folder),
         _ => root.join("target"),
@@ -26,12 +26,12 @@ pub fn target() -> Result<PathBuf> {
 }
 
 /// The built page: `dist` in the root, where Trunk puts it too.
-pub fn dist() -> Result<PathBuf> {
-    Ok(root()?.join("dist"))
+pub fn dist_dir() -> Result<PathBuf> {
+    Ok(root_dir()?.join("dist"))
 }
 
 /// The path of one of this workspace's programs, such as `fwit-cluster`, after `cargo build` or
 /// `cargo test`. `fwit` is built without the page.
-pub fn program(name: &str) -> Result<PathBuf> {
-    Ok(target()?.join("debug").join(format!("{name}{}", env::consts::EXE_SUFFIX)))
+pub fn debug_binary_path(name: &str) -> Result<PathBuf> {
+    Ok(target_dir()?.join("debug").join(format!("{name}{}", env::consts::EXE_SUFFIX)))
 }

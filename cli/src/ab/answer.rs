@@ -1,19 +1,19 @@
 //! What a comparison of two builds found, in one line.
 
-use fwit_present::checks::worst_problem;
-use fwit_present::experiment::value;
-use fwit_quantities::ratio::{is_multiple, ratio_words};
-use fwit_quantities::units::three_digits;
+use fwit_present::checks::describe_worst_problem;
+use fwit_present::experiment::format_metric_value;
+use fwit_quantities::ratio::{describe_ratio, is_shown_as_multiple};
+use fwit_quantities::units::format_three_digits;
 use fwit_report::checks::{Check, CheckKind, CheckStatus};
 use fwit_report::experiment::view::{
-    ComparisonFile, ExperimentView, MetricFile, MetricUnit, VerdictName,
+    ExperimentView, MetricComparison, MetricUnit, ReportedVerdict, VariantComparison,
 };
 
 /// The whole verdict: why the comparison ended early, the most serious problem that another check
 /// found, and the difference.
-pub fn last_line(view: &ExperimentView) -> String {
-    let mut parts = Vec::from_iter(view.trouble.as_deref().map(reason));
-    parts.extend(worst_problem(view.checks.iter().filter(|check| {
+pub fn summary_line(view: &ExperimentView) -> String {
+    let mut parts = Vec::from_iter(view.trouble.as_deref().map(condense_failure_message));
+    parts.extend(describe_worst_problem(view.checks.iter().filter(|check| {
         !matches!(
             check.kind,
             CheckKind::Comparison | CheckKind::BenchmarkNumbers | CheckKind::LoadCompleted
@@ -21,120 +21,140 @@ pub fn last_line(view: &ExperimentView) -> String {
     })));
     parts.push(match view.comparisons.first() {
         None => "No pair of periods counts, so there is no answer.".into(),
-        Some(c) if view.is_benchmark && benchmark_has_problem(view, c) => c.finding().into(),
-        Some(c) => answer(c, view.is_benchmark),
+        Some(c) if view.is_benchmark && benchmark_has_problem(view, c) => {
+            c.headline_without_warnings().into()
+        }
+        Some(c) => describe_comparison(c, view.is_benchmark),
     });
     parts.join(" ")
 }
 
 /// Whether the numbers of a benchmark are constant, or B fails in a way that no metric shows.
-fn benchmark_has_problem(view: &ExperimentView, comparison: &ComparisonFile) -> bool {
-    let has_worse_metric = comparison.primaries.iter().any(|m| is_relevant(m) && !m.improves);
+fn benchmark_has_problem(view: &ExperimentView, comparison: &VariantComparison) -> bool {
+    let has_worse_metric =
+        comparison.primaries.iter().any(|m| has_relevant_difference(m) && !m.improves);
     view.checks.iter().any(|check| match check.kind {
-        CheckKind::BenchmarkNumbers => check.is_problem(),
+        CheckKind::BenchmarkNumbers => check.is_failed_or_unchecked(),
         CheckKind::Comparison => check.status == CheckStatus::Failed && !has_worse_metric,
         _ => false,
     })
 }
 
-fn is_relevant(m: &MetricFile) -> bool {
-    matches!(m.verdict, VerdictName::Different | VerdictName::DifferentMarginOpen)
+fn has_relevant_difference(m: &MetricComparison) -> bool {
+    matches!(m.verdict, ReportedVerdict::Different | ReportedVerdict::DifferentMarginOpen)
 }
 
 /// The difference with its interval, the largest difference that is ruled out, or how many pairs
 /// are missing. With `names_metrics`, a result without a difference lists what was compared.
-fn answer(c: &ComparisonFile, names_metrics: bool) -> String {
+fn describe_comparison(c: &VariantComparison, list_metrics: bool) -> String {
     let found = c.primaries.iter().filter(|m| m.verdict.is_difference());
-    let (better, worse): (Vec<&MetricFile>, Vec<_>) = found.partition(|m| m.improves);
-    match (largest(worse), largest(better)) {
+    let (better, worse): (Vec<&MetricComparison>, Vec<_>) = found.partition(|m| m.improves);
+    match (most_changed_metric(worse), most_changed_metric(better)) {
         (Some(worse), Some(better)) => {
-            return format!("{} But {}.", difference(&c.b, worse), short(better));
+            return format!(
+                "{} But {}.",
+                describe_difference(&c.b, worse),
+                describe_difference_briefly(better)
+            );
         }
-        (Some(found), None) | (None, Some(found)) => return difference(&c.b, found),
+        (Some(found), None) | (None, Some(found)) => return describe_difference(&c.b, found),
         (None, None) => {}
     }
-    let open = c.primaries.iter().filter(|m| m.verdict == VerdictName::Inconclusive);
-    let missing = open.filter_map(|m| Some((m.more_pairs?, m))).max_by_key(|(pairs, _)| *pairs);
+    let inconclusive = c.primaries.iter().filter(|m| m.verdict == ReportedVerdict::Inconclusive);
+    let missing =
+        inconclusive.filter_map(|m| Some((m.more_pairs?, m))).max_by_key(|(pairs, _)| *pairs);
     if let Some((pairs, m)) = missing {
         return format!("Not enough pairs: about {pairs} more ({} needs them most).", m.name);
     }
-    let ends = c.primaries.iter().filter_map(|m| m.ci95).flatten();
-    let largest = ends.map(|end| (end - 1.0).abs()).fold(0.0, f64::max);
-    if largest == 0.0 || c.primaries.iter().any(|m| m.verdict == VerdictName::Inconclusive) {
+    let bounds = c.primaries.iter().filter_map(|m| m.ci95).flatten();
+    let largest = bounds.map(|bound| (bound - 1.0).abs()).fold(0.0, f64::max);
+    if largest == 0.0 || c.primaries.iter().any(|m| m.verdict == ReportedVerdict::Inconclusive) {
         return c.headline.clone();
     }
     let names: Vec<&str> = c.primaries.iter().map(|m| m.name.as_str()).collect();
-    let names = if names_metrics { format!(" in {}", names.join(", ")) } else { String::new() };
-    format!("No difference larger than {} %{names}.", three_digits(100.0 * largest))
+    let names = if list_metrics { format!(" in {}", names.join(", ")) } else { String::new() };
+    format!("No difference larger than {} %{names}.", format_three_digits(100.0 * largest))
 }
 
 /// Why a build ended, in one line: `B has ended (exit status: 3): no such disk.` The error's
 /// further lines are the end of the build's output.
-fn reason(trouble: &str) -> String {
-    let mut lines = trouble.trim().lines();
+fn condense_failure_message(error: &str) -> String {
+    let mut lines = error.trim().lines();
     let first = lines.next().unwrap_or_default();
     match lines.next_back() {
         Some(last) => {
-            let what = first.split(". ").next().unwrap_or(first);
-            format!("{what}: {}.", last.trim().trim_end_matches('.'))
+            let first_sentence = first.split(". ").next().unwrap_or(first);
+            format!("{first_sentence}: {}.", last.trim().trim_end_matches('.'))
         }
         None => format!("{}.", first.trim_end_matches('.')),
     }
 }
 
-fn largest(list: Vec<&MetricFile>) -> Option<&MetricFile> {
+fn most_changed_metric(list: Vec<&MetricComparison>) -> Option<&MetricComparison> {
     list.into_iter().max_by(|a, b| a.ratio.ln().abs().total_cmp(&b.ratio.ln().abs()))
 }
 
 /// `B is 8.2 % slower (+5.1 % to +11 %): read p50 is 41.0 ms instead of 38.0 ms.`
-fn difference(b: &str, m: &MetricFile) -> String {
+fn describe_difference(b: &str, m: &MetricComparison) -> String {
     if m.difference.is_some() {
-        return format!("{b} is {}: {}.", if m.improves { "better" } else { "worse" }, short(m));
+        return format!(
+            "{b} is {}: {}.",
+            if m.improves { "better" } else { "worse" },
+            describe_difference_briefly(m)
+        );
     }
-    let kind = m.unit.words();
-    let words = ratio_words(m.ratio, kind);
-    let what = match (m.unit == MetricUnit::Micros, is_multiple(m.ratio)) {
+    let kind = m.unit.ratio_wording();
+    let change = describe_ratio(m.ratio, kind);
+    let subject = match (m.unit == MetricUnit::Micros, is_shown_as_multiple(m.ratio)) {
         (true, true) => format!("{b} takes"),
         (true, false) => format!("{b} is"),
         (false, _) => format!("The {} of {b} is", m.name),
     };
     let name = if m.unit == MetricUnit::Micros { format!("{} is ", m.name) } else { String::new() };
-    let [now, before] = [m.b, m.a].map(|v| value(m.unit, v));
-    format!("{what} {words} ({}): {name}{now} instead of {before}.", range(m))
+    let [now, before] = [m.b, m.a].map(|v| format_metric_value(m.unit, v));
+    format!(
+        "{subject} {change} ({}): {name}{now} instead of {before}.",
+        format_confidence_interval(m)
+    )
 }
 
 /// `read p50 is 12 % faster`.
-fn short(m: &MetricFile) -> String {
+fn describe_difference_briefly(m: &MetricComparison) -> String {
     if let Some(difference) = m.difference {
-        let [now, before] = [m.b, m.a].map(|v| value(m.unit, v));
+        let [now, before] = [m.b, m.a].map(|v| format_metric_value(m.unit, v));
         let interval = difference.format_interval(m.unit);
         return format!("{} is {now} instead of {before} ({interval})", m.name);
     }
-    let kind = m.unit.words();
-    format!("{} is {} ({})", m.name, ratio_words(m.ratio, kind), range(m))
+    let kind = m.unit.ratio_wording();
+    format!("{} is {} ({})", m.name, describe_ratio(m.ratio, kind), format_confidence_interval(m))
 }
 
-fn range(m: &MetricFile) -> String {
-    m.ci95.map_or_else(|| "–".into(), |[low, high]| m.unit.words().range(low, high))
+fn format_confidence_interval(m: &MetricComparison) -> String {
+    m.ci95.map_or_else(
+        || "–".into(),
+        |[low, high]| m.unit.ratio_wording().describe_ratio_range(low, high),
+    )
 }
 
 /// The result for programs. docs/ab.md describes it.
-pub fn json(
+pub fn result_json(
     view: &ExperimentView,
-    answer: &str,
+    summary: &str,
     file: Option<&std::path::Path>,
 ) -> serde_json::Value {
-    let metrics: Vec<&MetricFile> = view.comparisons.iter().flat_map(|c| &c.primaries).collect();
+    let metrics: Vec<&MetricComparison> =
+        view.comparisons.iter().flat_map(|c| &c.primaries).collect();
     let fails_in_both = |check: &Check| {
         let is_same = |other: &&Check| (other.kind, &other.name) == (check.kind, &check.name);
         view.checks.iter().filter(is_same).filter(|c| c.status == CheckStatus::Failed).count() > 1
     };
     let counted = || view.checks.iter().filter(|check| check.waiver.is_none());
-    let is_worse = metrics.iter().any(|m| is_relevant(m) && !m.improves)
+    let is_worse = metrics.iter().any(|m| has_relevant_difference(m) && !m.improves)
         || counted().any(|check| check.status == CheckStatus::Failed && !fails_in_both(check));
-    let is_better = metrics.iter().any(|m| is_relevant(m) && m.improves);
+    let is_better = metrics.iter().any(|m| has_relevant_difference(m) && m.improves);
     let is_invalid = |check: &Check| {
-        matches!(check.kind, CheckKind::Fault | CheckKind::BenchmarkNumbers) && check.is_problem()
+        matches!(check.kind, CheckKind::Fault | CheckKind::BenchmarkNumbers)
+            && check.is_failed_or_unchecked()
     };
     let verdict = match (is_better, is_worse) {
         (true, true) => "mixed",
@@ -142,7 +162,7 @@ pub fn json(
         _ if counted().any(is_invalid) => "not_checked",
         (true, false) => "better",
         _ if metrics.is_empty()
-            || metrics.iter().any(|m| m.verdict == VerdictName::Inconclusive) =>
+            || metrics.iter().any(|m| m.verdict == ReportedVerdict::Inconclusive) =>
         {
             "inconclusive"
         }
@@ -151,7 +171,7 @@ pub fn json(
     let warnings = view.comparisons.iter().flat_map(|c| &c.warnings).chain(&view.notes);
     serde_json::json!({
         "verdict": verdict,
-        "answer": answer,
+        "answer": summary,
         "warnings": warnings.collect::<Vec<_>>(),
         "pairs": view.pairs_used,
         "metrics": metrics,
@@ -165,18 +185,18 @@ mod tests {
 
     use super::*;
 
-    fn metric(name: &str, ratio: f64, verdict: VerdictName) -> MetricFile {
-        MetricFile {
+    fn metric_with_ratio(name: &str, ratio: f64, verdict: ReportedVerdict) -> MetricComparison {
+        MetricComparison {
             a: 38_000.0,
             b: 38_000.0 * ratio,
             ci95: Some([ratio - 0.03, ratio + 0.03]),
-            ..sample::metric(name, ratio, verdict)
+            ..sample::sample_latency_metric(name, ratio, verdict)
         }
     }
 
-    fn says(primaries: Vec<MetricFile>) -> String {
-        answer(
-            &ComparisonFile {
+    fn summary_for_metrics(primaries: Vec<MetricComparison>) -> String {
+        describe_comparison(
+            &VariantComparison {
                 a: "A".into(),
                 b: "B".into(),
                 variant: 1,
@@ -194,35 +214,44 @@ mod tests {
     }
 
     #[test]
-    fn the_reason_is_one_line() {
+    fn condenses_failure_message_to_one_line() {
         let text =
             "B has ended (exit status: 3). Its output is in /b.log, and ends with:\none\ntwo.";
-        assert_eq!(reason(text), "B has ended (exit status: 3): two.");
-        assert_eq!(reason("B has ended. It printed nothing."), "B has ended. It printed nothing.");
+        assert_eq!(condense_failure_message(text), "B has ended (exit status: 3): two.");
+        assert_eq!(
+            condense_failure_message("B has ended. It printed nothing."),
+            "B has ended. It printed nothing."
+        );
     }
 
     #[test]
-    fn the_answer_is_one_line() {
-        use VerdictName::{Different, Inconclusive, NoRelevantDifference};
-        let slower = || metric("write p50", 1.08, Different);
+    fn summarizes_comparison_in_one_line() {
+        use ReportedVerdict::{Different, Inconclusive, NoRelevantDifference};
+        let slower = || metric_with_ratio("write p50", 1.08, Different);
         assert_eq!(
-            says(vec![metric("read p50", 1.01, Inconclusive), slower()]),
+            summary_for_metrics(vec![metric_with_ratio("read p50", 1.01, Inconclusive), slower()]),
             "B is 8.00 % slower (+5.0 % to +11 %): write p50 is 41.0 ms instead of 38.0 ms."
         );
         assert!(
-            says(vec![metric("read p50", 2.0, Different)]).starts_with("B takes 2.00 times as")
+            summary_for_metrics(vec![metric_with_ratio("read p50", 2.0, Different)])
+                .starts_with("B takes 2.00 times as")
         );
-        let both = says(vec![metric("read p50", 0.9, Different), slower()]);
+        let both =
+            summary_for_metrics(vec![metric_with_ratio("read p50", 0.9, Different), slower()]);
         assert!(
             both.ends_with("38.0 ms. But read p50 is 10.0 % faster (−13 % to −7.0 %)."),
             "{both}"
         );
-        let same = || metric("read p50", 1.0, NoRelevantDifference);
-        assert_eq!(says(vec![same()]), "No difference larger than 3.00 %.");
-        let open = || MetricFile { more_pairs: Some(12), ..metric("read p99", 1.0, Inconclusive) };
+        let same = || metric_with_ratio("read p50", 1.0, NoRelevantDifference);
+        assert_eq!(summary_for_metrics(vec![same()]), "No difference larger than 3.00 %.");
+        let inconclusive = || MetricComparison {
+            more_pairs: Some(12),
+            ..metric_with_ratio("read p99", 1.0, Inconclusive)
+        };
         assert!(
-            says(vec![same(), open()]).starts_with("Not enough pairs: about 12 more (read p99")
+            summary_for_metrics(vec![same(), inconclusive()])
+                .starts_with("Not enough pairs: about 12 more (read p99")
         );
-        assert_eq!(says(vec![]), "headline");
+        assert_eq!(summary_for_metrics(vec![]), "headline");
     }
 }

@@ -10,85 +10,93 @@ use anyhow::{Context as _, Result, anyhow, ensure};
 use tempfile::TempDir;
 
 use super::guard;
-use super::output::{OutputReader, PeriodOutput};
-use crate::interrupt::Interrupt;
+use super::output::{BenchmarkOutputParser, PeriodOutput};
+use crate::interrupt::InterruptFlag;
 use crate::terminal;
 
 /// Lines of output that an error shows, and the most bytes that are read for them.
-const LAST_LINES: usize = 15;
-const LAST_BYTES: u64 = 4_096;
+const TAIL_LINES: usize = 15;
+const MAX_TAIL_BYTES: u64 = 4_096;
 
 /// The most output of one command, bytes.
-const OUTPUT_MAX: u64 = 1 << 30;
+const MAX_OUTPUT_BYTES: u64 = 1 << 30;
 
-const BETWEEN_LOOKS: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The files that may have a command's numbers, in the order in which they are tried.
-const OUTPUTS: [&str; 3] = ["result", "out", "err"];
+const OUTPUT_FILES: [&str; 3] = ["result", "out", "err"];
 
 /// What a command wrote.
-pub struct Output(TempDir);
+pub struct CommandOutput(TempDir);
 
 /// Runs the command in this folder. Its processes end with it, or with this program.
-pub fn run(
+pub fn run_shell_command(
     command: &str,
     variables: &[(&str, String)],
     timeout: Duration,
-    interrupt: &Interrupt,
-) -> Result<Output> {
-    let output =
-        Output(TempDir::with_prefix("fwit-load-").context("cannot make a temporary folder")?);
-    let [result, out, err] = OUTPUTS.map(|name| output.0.path().join(name));
-    let mut guard = guard::command(command, &output.0.path().join("data"))?;
+    interrupt: &InterruptFlag,
+) -> Result<CommandOutput> {
+    let output = CommandOutput(
+        TempDir::with_prefix("fwit-load-").context("cannot make a temporary folder")?,
+    );
+    let [result, out, err] = OUTPUT_FILES.map(|name| output.0.path().join(name));
+    let mut guard = guard::guarded_command(command, &output.0.path().join("data"))?;
     guard.envs(variables.iter().cloned()).env("FWIT_RESULT", &result);
     let mut guard = guard.stdout(File::create(&out)?).stderr(File::create(&err)?).spawn()?;
-    let began = Instant::now();
+    let started = Instant::now();
     let mut wait = || loop {
         let status = guard.try_wait()?;
         let size: u64 =
             [&result, &out, &err].iter().flat_map(fs::metadata).map(|file| file.len()).sum();
-        ensure!(size <= OUTPUT_MAX, "it wrote more than 1 GB. Let it print a summary");
+        ensure!(size <= MAX_OUTPUT_BYTES, "it wrote more than 1 GB. Let it print a summary");
         if let Some(status) = status {
             ensure!(status.success(), "it ended with {status}");
             return Ok(());
         }
-        ensure!(!interrupt.is_asked(), "it was stopped");
-        ensure!(began.elapsed() < timeout, "it took more than {} s (--timeout)", timeout.as_secs());
-        thread::sleep(BETWEEN_LOOKS);
+        ensure!(!interrupt.is_interrupted(), "it was stopped");
+        ensure!(
+            started.elapsed() < timeout,
+            "it took more than {} s (--timeout)",
+            timeout.as_secs()
+        );
+        thread::sleep(POLL_INTERVAL);
     };
-    let ended = wait();
+    let outcome = wait();
     // This closes the guard's input, which ends the command.
     guard.wait()?;
-    ended.map_err(|error| output.explain(&error))?;
+    outcome.map_err(|error| output.append_tail_to_error(&error))?;
     Ok(output)
 }
 
-impl Output {
+impl CommandOutput {
     /// Reads the result file if the command wrote one. Otherwise it reads standard output, and then
     /// standard error.
-    pub fn read(&self, reader: &OutputReader) -> Result<PeriodOutput> {
+    pub fn parse_metrics(&self, reader: &BenchmarkOutputParser) -> Result<PeriodOutput> {
         let [result, out, err] =
-            OUTPUTS.map(|name| fs::read(self.0.path().join(name)).unwrap_or_default());
+            OUTPUT_FILES.map(|name| fs::read(self.0.path().join(name)).unwrap_or_default());
         let outputs: &[&[u8]] = if result.is_empty() { &[&out, &err] } else { &[&result] };
-        reader.read(outputs).map_err(|error| self.explain(&error))
+        reader.parse_streams(outputs).map_err(|error| self.append_tail_to_error(&error))
     }
 
     /// The reason in the first line, and the end of the output below it.
-    fn explain(&self, error: &anyhow::Error) -> anyhow::Error {
-        let ends: Vec<String> =
-            OUTPUTS[1..].iter().filter_map(|name| last_lines(&self.0.path().join(name))).collect();
-        match ends.as_slice() {
+    fn append_tail_to_error(&self, error: &anyhow::Error) -> anyhow::Error {
+        let tails: Vec<String> = OUTPUT_FILES[1..]
+            .iter()
+            .filter_map(|name| read_file_tail(&self.0.path().join(name)))
+            .collect();
+        match tails.as_slice() {
             [] => anyhow!("{error:#}\nIt printed nothing."),
-            ends => anyhow!("{error:#}\nIts output ends with:\n{}", ends.join("\n")),
+            tails => anyhow!("{error:#}\nIts output ends with:\n{}", tails.join("\n")),
         }
     }
 }
 
 /// The end of a file, for an error message. `None` if it is empty.
-pub fn last_lines(path: &Path) -> Option<String> {
+pub fn read_file_tail(path: &Path) -> Option<String> {
     let (mut file, mut bytes) = (File::open(path).ok()?, Vec::new());
-    file.seek(SeekFrom::Start(file.metadata().ok()?.len().saturating_sub(LAST_BYTES))).ok()?;
-    file.take(LAST_BYTES).read_to_end(&mut bytes).ok()?;
-    let lines: Vec<String> = String::from_utf8_lossy(&bytes).lines().map(terminal::clean).collect();
-    (!lines.is_empty()).then(|| lines[lines.len().saturating_sub(LAST_LINES)..].join("\n"))
+    file.seek(SeekFrom::Start(file.metadata().ok()?.len().saturating_sub(MAX_TAIL_BYTES))).ok()?;
+    file.take(MAX_TAIL_BYTES).read_to_end(&mut bytes).ok()?;
+    let lines: Vec<String> =
+        String::from_utf8_lossy(&bytes).lines().map(terminal::strip_control_chars).collect();
+    (!lines.is_empty()).then(|| lines[lines.len().saturating_sub(TAIL_LINES)..].join("\n"))
 }

@@ -6,156 +6,161 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
-use fwit_engine::environment::Faults as _;
-use fwit_model::plan::preset;
-use fwit_model::plan::{Cluster, Plan};
+use fwit_engine::environment::FaultInjector as _;
+use fwit_model::plan::preset_plan;
+use fwit_model::plan::{ClusterConfig, Plan};
 use fwit_report::experiment::view::ExperimentView;
-use fwit_report::experiment::wire::{DesignFile, ExperimentFile, VariantFile};
-use fwit_report::experiment::{Experiment, defaults};
+use fwit_report::experiment::wire::{ExperimentDesign, ExperimentFile, VariantFile};
+use fwit_report::experiment::{Experiment, default_experiment_file};
 use serde_json::json;
 
-use super::benchmark::{self, DecimalCommas};
-use super::bisect::NotStarted;
+use super::benchmark::{self, DecimalCommaResolver};
+use super::bisect::BuildStartError;
 use super::command;
-use super::output::OutputReader;
-use super::processes::{self, Processes};
+use super::output::BenchmarkOutputParser;
+use super::processes::{self, ProcessFaults};
 use super::ready;
-use super::side::{PORTS, Side};
-use crate::flags::LoadFlags;
-use crate::interrupt::Interrupt;
-use crate::native::{self, Means};
-use crate::progress::Progress;
+use super::side::{PORTS_PER_BUILD, VariantBuild};
+use crate::flags::BenchmarkFlags;
+use crate::interrupt::InterruptFlag;
+use crate::native::{self, NativeClientConfig};
+use crate::progress::ProgressReporter;
 use crate::{files, run};
 
 /// The share of a period that is not measured.
-const SETTLES: f64 = 0.2;
+const SETTLE_FRACTION: f64 = 0.2;
 
 /// Added to the problems of a plan's faults.
-const KNOWN: &str =
+const SUPPORTED_FAULTS_HINT: &str =
     "`fwit ab` pauses and kills nodes by itself, on Linux: “pause leader for 2s”, “kill any”";
 
 /// Number, length and order of the periods.
 #[derive(Clone, Copy, Debug)]
-pub struct Design {
+pub struct PeriodDesign {
     /// Pairs of periods.
     pub pairs: u32,
     /// Length of a period, s.
-    pub period: u32,
+    pub period_s: u32,
     /// Whether pairs may be added after a look.
     pub random_order: bool,
 }
 
 /// The builds, and what they are loaded with.
-pub struct Contest<'a> {
-    builds: RefCell<[Side; 2]>,
+pub struct AbRun<'a> {
+    builds: RefCell<[VariantBuild; 2]>,
     /// The cluster of each build.
-    clusters: Vec<Cluster>,
+    clusters: Vec<ClusterConfig>,
     /// Whether the plan pauses or kills nodes.
-    faults: bool,
+    has_process_faults: bool,
     one_at_a_time: bool,
-    load: &'a LoadFlags,
-    decimal_commas: RefCell<DecimalCommas>,
-    means: &'a Means,
-    interrupt: &'a Interrupt,
-    progress: &'a Progress,
+    load: &'a BenchmarkFlags,
+    decimal_commas: RefCell<DecimalCommaResolver>,
+    client_config: &'a NativeClientConfig,
+    interrupt: &'a InterruptFlag,
+    progress: &'a ProgressReporter,
 }
 
 /// Reads a plan, and checks that builds can be loaded with it.
 ///
 /// # Errors
 /// When it can't be read, is simulated, or has more nodes than a build has ports.
-pub fn plan(path: Option<&Path>, load: &LoadFlags) -> Result<Option<Plan>> {
+pub fn read_ab_plan(path: Option<&Path>, load: &BenchmarkFlags) -> Result<Option<Plan>> {
     // Wrong flags are reported before anything is built.
-    OutputReader::new(&load.number, &load.better)?;
+    BenchmarkOutputParser::new(&load.number, &load.better)?;
     let Some(path) = path else { return Ok(None) };
-    let plan = run::named_or_opened(path)?;
+    let plan = run::load_plan_or_preset(path)?;
     ensure!(plan.cluster.sim.is_none(), "a simulated cluster has no builds to compare");
     ensure!(
-        plan.cluster.nodes.len() <= usize::from(PORTS),
-        "a build has {PORTS} ports for its nodes"
+        plan.cluster.nodes.len() <= usize::from(PORTS_PER_BUILD),
+        "a build has {PORTS_PER_BUILD} ports for its nodes"
     );
     // A fault that nothing causes has the message of the engine, which names a flag of another
     // command.
-    let problems = plan.impossible_faults(|name| Processes.has_undo(name));
-    ensure!(problems.is_empty(), "{}\n{KNOWN}", files::mistakes("the plan", &problems));
+    let problems = plan.unsupported_fault_problems(|name| ProcessFaults.can_undo(name));
+    ensure!(
+        problems.is_empty(),
+        "{}\n{SUPPORTED_FAULTS_HINT}",
+        files::validation_error("the plan", &problems)
+    );
     Ok(Some(plan))
 }
 
 /// Whether the plan pauses or kills nodes with signals.
-pub fn signals_processes(plan: &Plan) -> bool {
-    !plan.impossible_faults(|_| None).is_empty()
+pub fn has_process_faults(plan: &Plan) -> bool {
+    !plan.unsupported_fault_problems(|_| None).is_empty()
 }
 
 /// The experiment that runs the plan's load on the nodes of each build. Without a plan, it has a
 /// benchmark.
-pub fn experiment(
+pub fn create_ab_experiment(
     plan: Option<&Plan>,
-    builds: &[Side; 2],
-    design: Design,
+    builds: &[VariantBuild; 2],
+    design: PeriodDesign,
 ) -> Result<ExperimentFile> {
     let placeholder = Plan {
         name: "Benchmark".into(),
         seed: getrandom::u32()?.into(),
-        ..preset("quick").context("there is no default plan")?
+        ..preset_plan("quick").context("there is no default plan")?
     };
     let base = plan.unwrap_or(&placeholder);
-    let mut file = defaults(
+    let mut file = default_experiment_file(
         base,
         &format!("{}: {} or {}", base.name, builds[0].name, builds[1].name),
         Vec::new(),
     );
     file.benchmark = plan.is_none().then(Default::default);
     let nodes = file.base.cluster.nodes.clone();
-    for side in builds {
+    for build in builds {
         let mut changes = BTreeMap::new();
         if plan.is_some() {
-            file.base.cluster.nodes = side.nodes(&nodes);
+            file.base.cluster.nodes = build.remap_plan_nodes(&nodes);
             changes.insert("cluster.nodes".into(), json!(file.base.cluster.nodes));
         }
-        file.variants.push(VariantFile { name: side.name.clone(), changes });
+        file.variants.push(VariantFile { name: build.name.clone(), changes });
     }
-    let period_s = f64::from(design.period);
-    file.design = DesignFile {
+    let period_s = f64::from(design.period_s);
+    file.design = ExperimentDesign {
         pairs: design.pairs,
         period_s,
-        settle_s: period_s * SETTLES,
+        settle_s: period_s * SETTLE_FRACTION,
         extendable: design.random_order,
-        ..DesignFile::default()
+        ..ExperimentDesign::default()
     };
     Ok(file)
 }
 
-impl<'a> Contest<'a> {
+impl<'a> AbRun<'a> {
     pub fn new(
-        mut builds: [Side; 2],
+        mut builds: [VariantBuild; 2],
         file: &ExperimentFile,
         one_at_a_time: bool,
-        load: &'a LoadFlags,
-        means: &'a Means,
-        interrupt: &'a Interrupt,
-        progress: &'a Progress,
-    ) -> Result<Contest<'a>> {
+        load: &'a BenchmarkFlags,
+        client_config: &'a NativeClientConfig,
+        interrupt: &'a InterruptFlag,
+        progress: &'a ProgressReporter,
+    ) -> Result<AbRun<'a>> {
         let experiment = Experiment::from_file(file);
-        let variants = experiment.map_err(|all| files::mistakes("the plan", &all))?.variants;
-        let faults = variants.iter().any(|variant| signals_processes(&variant.plan));
+        let variants =
+            experiment.map_err(|problems| files::validation_error("the plan", &problems))?.variants;
+        let has_faults = variants.iter().any(|variant| has_process_faults(&variant.plan));
         ensure!(
-            !faults || builds.iter().all(Side::is_build),
+            !has_faults || builds.iter().all(VariantBuild::is_managed),
             "`fwit ab` pauses and kills only the builds that it starts: use `fwit experiment --fault` for running clusters"
         );
-        let clusters: Vec<Cluster> =
+        let clusters: Vec<ClusterConfig> =
             variants.into_iter().map(|variant| variant.plan.cluster).collect();
-        for (side, cluster) in builds.iter_mut().zip(&clusters).filter(|_| load.load.is_none()) {
-            side.addresses = cluster.nodes.iter().map(|node| node.url.to_string()).collect();
+        for (build, cluster) in builds.iter_mut().zip(&clusters).filter(|_| load.load.is_none()) {
+            build.addresses = cluster.nodes.iter().map(|node| node.url.to_string()).collect();
         }
         let builds = RefCell::new(builds);
-        Ok(Contest {
+        Ok(AbRun {
             builds,
             clusters,
-            faults,
+            has_process_faults: has_faults,
             one_at_a_time,
             load,
             decimal_commas: RefCell::default(),
-            means,
+            client_config,
             interrupt,
             progress,
         })
@@ -163,54 +168,61 @@ impl<'a> Contest<'a> {
 
     /// Makes sure that the builds run, or with `one_at_a_time` only the `wanted` one. Called before
     /// each period.
-    pub fn start(&self, wanted: usize) -> Result<()> {
+    pub fn ensure_running(&self, active: usize) -> Result<()> {
         let mut builds = self.builds.borrow_mut();
-        for (i, (side, cluster)) in builds.iter_mut().zip(&self.clusters).enumerate() {
-            if self.one_at_a_time && i != wanted {
-                side.end();
+        for (i, (build, cluster)) in builds.iter_mut().zip(&self.clusters).enumerate() {
+            if self.one_at_a_time && i != active {
+                build.stop();
                 continue;
             }
-            if self.faults && !processes::listen(cluster) {
+            if self.has_process_faults && !processes::all_nodes_listening(cluster) {
                 // The plan has killed a node.
-                side.end();
+                build.stop();
             }
-            side.is_alive()?;
-            if side.start()? {
-                self.make_ready(side, cluster).with_context(|| NotStarted(side.name.clone()))?;
+            build.check_still_running()?;
+            if build.start_if_stopped()? {
+                self.await_ready_and_prepare(build, cluster)
+                    .with_context(|| BuildStartError(build.name.clone()))?;
             }
         }
         Ok(())
     }
 
     /// Waits until a build answers, and prepares it. A running cluster must answer at once.
-    fn make_ready(&self, side: &mut Side, cluster: &Cluster) -> Result<()> {
-        let (variables, host, port) = (side.variables(), side.host.clone(), side.port);
+    fn await_ready_and_prepare(
+        &self,
+        build: &mut VariantBuild,
+        cluster: &ClusterConfig,
+    ) -> Result<()> {
+        let (variables, host, port) = (build.env_vars(), build.host.clone(), build.port);
         let is_ready = || match (&self.load.ready, &self.load.load) {
-            (Some(ready), _) => command::run(ready, &variables, ready::TRY, self.interrupt)
-                .map(drop)
-                .context("--ready"),
-            (None, Some(_)) => ready::accepts(&host, port),
-            (None, None) => ready::answers(cluster, self.means),
+            (Some(ready), _) => {
+                command::run_shell_command(ready, &variables, ready::PROBE_TIMEOUT, self.interrupt)
+                    .map(drop)
+                    .context("--ready")
+            }
+            (None, Some(_)) => ready::check_port_accepts_connections(&host, port),
+            (None, None) => ready::check_cluster_ready(cluster, self.client_config),
         };
-        if side.is_build() || self.load.ready.is_some() {
-            self.progress.begin(&format!("{} starts", side.name));
+        if build.is_managed() || self.load.ready.is_some() {
+            self.progress.announce_step(&format!("{} starts", build.name));
             let is_alive = || {
-                ensure!(!self.interrupt.is_asked(), "stopped while {} started", side.name);
-                side.is_alive()
+                ensure!(!self.interrupt.is_interrupted(), "stopped while {} started", build.name);
+                build.check_still_running()
             };
-            ready::wait(is_alive, is_ready)?;
+            ready::wait_until_ready(is_alive, is_ready)?;
         } else {
             is_ready()?;
         }
         if let Some(prepare) = &self.load.prepare {
-            self.progress.begin(&format!("Preparing {}", side.name));
-            command::run(prepare, &variables, self.timeout(), self.interrupt)
+            self.progress.announce_step(&format!("Preparing {}", build.name));
+            command::run_shell_command(prepare, &variables, self.command_timeout(), self.interrupt)
                 .context("--prepare")?;
         }
         Ok(())
     }
 
-    fn timeout(&self) -> Duration {
+    fn command_timeout(&self) -> Duration {
         Duration::from_secs(self.load.timeout.into())
     }
 
@@ -218,27 +230,44 @@ impl<'a> Contest<'a> {
     ///
     /// # Errors
     /// When a build ends before its first period is over.
-    pub fn carry_out(&self, file: &ExperimentFile) -> Result<(ExperimentFile, ExperimentView)> {
-        let start = |wanted: usize| self.start(wanted);
+    pub fn run_remaining_periods(
+        &self,
+        file: &ExperimentFile,
+    ) -> Result<(ExperimentFile, ExperimentView)> {
+        let start = |active: usize| self.ensure_running(active);
         let Some(load) = &self.load.load else {
-            return native::experiment(file, self.means, &start, self.interrupt, self.progress);
+            return native::run_experiment_natively(
+                file,
+                self.client_config,
+                &start,
+                self.interrupt,
+                self.progress,
+            );
         };
-        let reader = OutputReader::new(&self.load.number, &self.load.better)?;
+        let reader = BenchmarkOutputParser::new(&self.load.number, &self.load.better)?;
         let measure = |variant: usize| {
-            let mut variables = self.builds.borrow()[variant].variables();
+            let mut variables = self.builds.borrow()[variant].env_vars();
             variables.push(("FWIT_PERIOD", file.design.period_s.to_string()));
-            command::run(load, &variables, self.timeout(), self.interrupt)?.read(&reader)
+            command::run_shell_command(load, &variables, self.command_timeout(), self.interrupt)?
+                .parse_metrics(&reader)
         };
         let commas = &mut self.decimal_commas.borrow_mut();
-        benchmark::carry_out(file.clone(), &start, &measure, commas, self.interrupt, self.progress)
+        benchmark::run_benchmark_periods(
+            file.clone(),
+            &start,
+            &measure,
+            commas,
+            self.interrupt,
+            self.progress,
+        )
     }
 
     /// Ends both builds. Their output is deleted if all went `well`.
-    pub fn end(&self, well: bool) {
-        for side in &mut *self.builds.borrow_mut() {
-            side.end();
-            if well {
-                side.forget_output();
+    pub fn stop_builds(&self, succeeded: bool) {
+        for build in &mut *self.builds.borrow_mut() {
+            build.stop();
+            if succeeded {
+                build.delete_logs();
             }
         }
     }

@@ -18,12 +18,12 @@ use rustix::process::{
 use crate::flags::GuardFlags;
 
 /// How long a build may take to end before it is killed.
-const PATIENCE: Duration = Duration::from_secs(5);
-const BETWEEN_LOOKS: Duration = Duration::from_millis(10);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The guard of a command. It has a process group of its own, so that Ctrl-C does not end it: this
 /// program does that, by closing its input.
-pub fn command(command: &str, data: &std::path::Path) -> Result<Command> {
+pub fn guarded_command(command: &str, data: &std::path::Path) -> Result<Command> {
     let mut guard = Command::new(std::env::current_exe()?);
     guard.arg("guard").arg("--data").arg(data).arg("--").arg(command);
     guard.process_group(0).stdin(Stdio::piped());
@@ -35,7 +35,7 @@ pub fn command(command: &str, data: &std::path::Path) -> Result<Command> {
 ///
 /// # Errors
 /// When the folder can't be made, or there is no shell.
-pub fn carry_out(flags: &GuardFlags) -> Result<i32> {
+pub fn run_guard(flags: &GuardFlags) -> Result<i32> {
     #[cfg(target_os = "linux")]
     rustix::process::set_child_subreaper(Some(getpid())).context("cannot watch processes")?;
     let _ = fs::remove_dir_all(&flags.data);
@@ -44,15 +44,15 @@ pub fn carry_out(flags: &GuardFlags) -> Result<i32> {
     command.arg("-c").arg(&flags.command).stdin(Stdio::null()).process_group(0);
     let mut child = command.spawn().context("cannot run sh")?;
     let group = Pid::from_child(&child);
-    let (over, ended) = mpsc::channel();
-    let closed = over.clone();
+    let (exit_sender, exit_receiver) = mpsc::channel();
+    let stdin_closed_sender = exit_sender.clone();
     thread::spawn(move || {
         let _ = io::copy(&mut io::stdin(), &mut io::sink());
-        closed.send(None)
+        stdin_closed_sender.send(None)
     });
-    thread::spawn(move || over.send(child.wait().ok().and_then(|status| status.code())));
-    let code = ended.recv().ok().flatten();
-    end(group);
+    thread::spawn(move || exit_sender.send(child.wait().ok().and_then(|status| status.code())));
+    let code = exit_receiver.recv().ok().flatten();
+    terminate_process_group(group);
     // Removed last, because a process that is still writing would leave data behind.
     let _ = fs::remove_dir_all(&flags.data);
     Ok(code.unwrap_or(1))
@@ -60,26 +60,30 @@ pub fn carry_out(flags: &GuardFlags) -> Result<i32> {
 
 /// Ends the group. On Linux also processes that have left it: when their parent ends, they become
 /// children of this process.
-fn end(group: Pid) {
-    let began = Instant::now();
-    for (signal, until) in [(Signal::TERM, PATIENCE), (Signal::KILL, 2 * PATIENCE)] {
-        if !is_there(group) {
+fn terminate_process_group(group: Pid) {
+    let started = Instant::now();
+    for (signal, timeout) in
+        [(Signal::TERM, SHUTDOWN_TIMEOUT), (Signal::KILL, 2 * SHUTDOWN_TIMEOUT)]
+    {
+        if !has_running_processes(group) {
             return;
         }
         let _ = kill_process_group(group, signal);
         let mut signalled = HashSet::new();
-        while is_there(group) && began.elapsed() < until {
-            for orphan in outside(group).into_iter().filter(|orphan| signalled.insert(*orphan)) {
+        while has_running_processes(group) && started.elapsed() < timeout {
+            for orphan in
+                children_outside_group(group).into_iter().filter(|orphan| signalled.insert(*orphan))
+            {
                 let _ = kill_process(orphan, signal);
             }
-            thread::sleep(BETWEEN_LOOKS);
+            thread::sleep(POLL_INTERVAL);
         }
     }
 }
 
 /// Whether a process is still running. Those that have ended stay in the system's list until their
 /// parent looks at them, and the first process of some containers never does.
-fn is_there(group: Pid) -> bool {
+fn has_running_processes(group: Pid) -> bool {
     loop {
         match wait(WaitOptions::NOHANG) {
             Ok(Some(_)) => {}
@@ -90,7 +94,7 @@ fn is_there(group: Pid) -> bool {
 }
 
 /// Children of this process in other groups. Only Linux has `/proc`.
-fn outside(group: Pid) -> Vec<Pid> {
+fn children_outside_group(group: Pid) -> Vec<Pid> {
     let ids = fs::read_dir("/proc").into_iter().flatten().flatten();
     let ids = ids.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
     let own_id = getpid().as_raw_pid();

@@ -23,134 +23,159 @@ use std::env;
 use std::path::Path;
 
 use anyhow::{Result, bail, ensure};
-use fwit_drive::Stop;
+use fwit_drive::BrowserStopHandle;
 use fwit_model::json;
-use fwit_present::library::file_name;
-use fwit_report::experiment::analyze;
+use fwit_present::library::run_file_name;
+use fwit_report::experiment::analyze_experiment;
 
-use self::contest::{Contest, Design};
-use self::processes::Processes;
-use self::side::Side;
-use self::worktree::Tree;
-use crate::exit::Exit;
+use self::contest::{AbRun, PeriodDesign};
+use self::processes::ProcessFaults;
+use self::side::VariantBuild;
+use self::worktree::Worktree;
+use crate::exit::ExitOutcome;
 use crate::flags::{AbFlags, BuildFlags, NativeFlags};
-use crate::interrupt::Interrupt;
-use crate::native::Means;
-use crate::progress::Progress;
-use crate::terminal::{self, Sheet, Tone};
+use crate::interrupt::InterruptFlag;
+use crate::native::NativeClientConfig;
+use crate::progress::ProgressReporter;
+use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
 use crate::{browsers, gate, run, show};
 
-pub use self::bisect::carry_out as bisect;
-pub use self::guard::carry_out as guard;
+pub use self::bisect::run_bisect as bisect;
+pub use self::guard::run_guard as guard;
 
 /// The two builds, with the working trees that they run in.
-struct Builds {
-    builds: [Side; 2],
+struct BuildPair {
+    builds: [VariantBuild; 2],
     /// Removed after the builds have ended.
-    _trees: Vec<Tree>,
+    _worktrees: Vec<Worktree>,
 }
 
 /// Compares two builds.
 ///
 /// # Errors
 /// When one does not build or start, or the result can't be saved.
-pub fn carry_out(flags: &AbFlags) -> Result<Exit> {
-    let plan = contest::plan(flags.plan.as_deref(), &flags.load)?;
+pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
+    let plan = contest::read_ab_plan(flags.plan.as_deref(), &flags.load)?;
     // Whatever can be refused is refused before the builds, which may take an hour.
     let in_browsers = flags.browsers.browsers.is_some() || flags.browsers.webdriver.is_some();
     ensure!(!in_browsers || plan.is_some(), "--load sends the load itself: leave --browsers out");
     ensure!(
-        !(in_browsers && plan.as_ref().is_some_and(contest::signals_processes)),
+        !(in_browsers && plan.as_ref().is_some_and(contest::has_process_faults)),
         "a page can't pause or kill a build: leave --browsers out"
     );
-    let means = Means::new(&NativeFlags::default(), &flags.browsers)?.with_faults(Processes);
-    run::check_json(flags.json, &flags.save)?;
-    run::check_writable(&flags.save, [&flags.verdict.junit, &flags.verdict.markdown])?;
-    let (progress, stop) = (Progress::with_metrics(&flags.metrics)?, Stop::default());
-    let ask = stop.clone();
-    let interrupt = Interrupt::listen(progress.voice(), move || ask.stop(), || {})?;
-    let Builds { builds, _trees } = builds(&flags.builds, &progress)?;
-    let design = Design { pairs: flags.pairs, period: flags.period, random_order: false };
-    let file = contest::experiment(plan.as_ref(), &builds, design)?;
-    let contest = Contest::new(
+    let client_config = NativeClientConfig::new(&NativeFlags::default(), &flags.browsers)?
+        .with_faults(ProcessFaults);
+    run::check_stdout_conflict(flags.json, &flags.save)?;
+    run::check_outputs_writable(&flags.save, [&flags.verdict.junit, &flags.verdict.markdown])?;
+    let (progress, stop) =
+        (ProgressReporter::with_metrics(&flags.metrics)?, BrowserStopHandle::default());
+    let stop_handle = stop.clone();
+    let interrupt = InterruptFlag::install_handler(
+        progress.line_printer(),
+        move || stop_handle.request_stop(),
+        || {},
+    )?;
+    let BuildPair { builds, _worktrees: _trees } = prepare_builds(&flags.builds, &progress)?;
+    let design = PeriodDesign { pairs: flags.pairs, period_s: flags.period, random_order: false };
+    let file = contest::create_ab_experiment(plan.as_ref(), &builds, design)?;
+    let ab_run = AbRun::new(
         builds,
         &file,
         flags.one_at_a_time,
         &flags.load,
-        &means,
+        &client_config,
         &interrupt,
         &progress,
     )?;
-    contest.start(0)?;
+    ab_run.ensure_running(0)?;
     let (file, mut view) = if in_browsers {
-        let outcome = browsers::experiment(&file, &flags.browsers, &stop, &progress)?;
-        let view = analyze(&outcome.file)?;
+        let outcome =
+            browsers::run_experiment_in_browsers(&file, &flags.browsers, &stop, &progress)?;
+        let view = analyze_experiment(&outcome.file)?;
         (outcome.file, view)
     } else {
-        contest.carry_out(&file)?
+        ab_run.run_remaining_periods(&file)?
     };
-    contest.end(view.trouble.is_none());
-    progress.end();
-    let saved = run::save(&flags.save, &file_name(&view.name, &view.id), &json::write(&file));
-    let exit = flags.verdict.apply(&mut view).unless_interrupted(interrupt.is_asked());
-    let mut sheet = Sheet::new(terminal::width());
-    show::experiment(&mut sheet, &view);
-    let saved = run::print(&flags.save, flags.json, sheet, saved);
-    let last = answer::last_line(&view);
-    say_last(&last, flags.json || flags.save.output.as_deref() == Some(Path::new("-")))?;
+    ab_run.stop_builds(view.trouble.is_none());
+    progress.finish_and_clear();
+    let saved = run::save_result(
+        &flags.save,
+        &run_file_name(&view.name, &view.id),
+        &json::to_compact_string(&file),
+    );
+    let exit =
+        flags.verdict.evaluate_experiment(&mut view).unless_interrupted(interrupt.is_interrupted());
+    let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
+    show::write_experiment(&mut sheet, &view);
+    let saved = run::print_result(&flags.save, flags.json, sheet, saved);
+    let summary = answer::summary_line(&view);
+    print_summary_line(
+        &summary,
+        flags.json || flags.save.output.as_deref() == Some(Path::new("-")),
+    )?;
     flags.verdict.write_reports(&view)?;
     let saved = saved?;
     if flags.json {
-        gate::print_json(answer::json(&view, &last, saved.as_deref()), &view.checks, exit)?;
+        gate::print_json(
+            answer::result_json(&view, &summary, saved.as_deref()),
+            &view.checks,
+            exit,
+        )?;
     }
     if !view.is_benchmark {
-        progress.metrics.periods(&file.variants, &file.periods);
+        progress.metrics.publish_periods(&file.variants, &file.periods);
     }
-    progress.metrics.wait();
+    progress.metrics.wait_for_final_scrape();
     Ok(exit)
 }
 
 /// Prints the text as one line, however long: scripts read the last line.
-fn say_last(text: &str, beside_a_file: bool) -> Result<()> {
-    let text = Tone::Strong.paint(&terminal::clean(text));
-    if beside_a_file {
-        terminal::tell(&text);
+fn print_summary_line(text: &str, use_stderr: bool) -> Result<()> {
+    let text = TerminalTone::Strong.paint(&terminal::strip_control_chars(text));
+    if use_stderr {
+        terminal::print_stderr_line(&text);
     } else {
-        terminal::print(&(text + "\n"))?;
+        terminal::print_stdout(&(text + "\n"))?;
     }
     Ok(())
 }
 
 /// The builds that the command line names, ready to start.
-fn builds(flags: &BuildFlags, progress: &Progress) -> Result<Builds> {
+fn prepare_builds(flags: &BuildFlags, progress: &ProgressReporter) -> Result<BuildPair> {
     if !flags.a_nodes.is_empty() {
-        let builds = [Side::running('a', &flags.a_nodes)?, Side::running('b', &flags.b_nodes)?];
-        return Ok(Builds { builds, _trees: Vec::new() });
+        let builds = [
+            VariantBuild::from_running_cluster('a', &flags.a_nodes)?,
+            VariantBuild::from_running_cluster('b', &flags.b_nodes)?,
+        ];
+        return Ok(BuildPair { builds, _worktrees: Vec::new() });
     }
     if let (Some(a), Some(b)) = (&flags.a, &flags.b) {
-        let here = env::current_dir()?;
-        let a = Side::new(('a', "A".into()), a.clone(), here.clone(), None)?;
-        let b = Side::new(('b', "B".into()), b.clone(), here, Some(&a))?;
-        return Ok(Builds { builds: [a, b], _trees: Vec::new() });
+        let current_dir = env::current_dir()?;
+        let a = VariantBuild::new(('a', "A".into()), a.clone(), current_dir.clone(), None)?;
+        let b = VariantBuild::new(('b', "B".into()), b.clone(), current_dir, Some(&a))?;
+        return Ok(BuildPair { builds: [a, b], _worktrees: Vec::new() });
     }
     let (Some(revisions), Some(run)) = (&flags.git, &flags.run) else {
         bail!("say which builds: --a and --b, or --git and --run");
     };
-    worktree::remove_left();
+    worktree::remove_stale_worktrees();
     let trees = match revisions.split_once("..") {
-        Some((a, b)) => [Tree::of(a, 'a')?, Tree::of(b, 'b')?],
-        None => [Tree::of(revisions, 'a')?, Tree::as_it_is()?],
+        Some((a, b)) => {
+            [Worktree::check_out_temporary(a, 'a')?, Worktree::check_out_temporary(b, 'b')?]
+        }
+        None => [Worktree::check_out_temporary(revisions, 'a')?, Worktree::working_copy()?],
     };
-    let named = |letter: char, tree: &Tree| {
+    let build_label = |letter: char, tree: &Worktree| {
         let commit = tree.commit.as_deref().unwrap_or("as it is");
         (letter, format!("{} ({commit})", letter.to_ascii_uppercase()))
     };
     let [first, second] = &trees;
-    let a = Side::new(named('a', first), run.clone(), first.folder.clone(), None)?;
-    let b = Side::new(named('b', second), run.clone(), second.folder.clone(), Some(&a))?;
+    let a = VariantBuild::new(build_label('a', first), run.clone(), first.folder.clone(), None)?;
+    let b =
+        VariantBuild::new(build_label('b', second), run.clone(), second.folder.clone(), Some(&a))?;
     let builds = [a, b];
     if let Some(command) = &flags.build {
-        builds.iter().try_for_each(|side| side.build(command, progress))?;
+        builds.iter().try_for_each(|build| build.run_build_command(command, progress))?;
     }
-    Ok(Builds { builds, _trees: trees.into() })
+    Ok(BuildPair { builds, _worktrees: trees.into() })
 }

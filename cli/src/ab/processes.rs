@@ -8,16 +8,16 @@ use std::fs;
 use std::net::{Ipv4Addr, TcpStream};
 use std::pin::Pin;
 
-use fwit_engine::environment::Faults;
-use fwit_model::plan::{Cluster, Node};
+use fwit_engine::environment::FaultInjector;
+use fwit_model::plan::{ClusterConfig, NodeConfig};
 use rustix::process::{Pid, Signal, kill_process};
 
 /// Pauses and kills nodes of the builds.
 #[derive(Debug)]
-pub struct Processes;
+pub struct ProcessFaults;
 
-impl Faults for Processes {
-    fn has_undo(&self, name: &str) -> Option<bool> {
+impl FaultInjector for ProcessFaults {
+    fn can_undo(&self, name: &str) -> Option<bool> {
         match name {
             // Only Linux says which process listens on a port.
             _ if !cfg!(target_os = "linux") => None,
@@ -28,10 +28,10 @@ impl Faults for Processes {
         }
     }
 
-    fn carry_out<'a>(
+    fn inject_or_undo<'a>(
         &'a self,
         name: &'a str,
-        node: &'a Node,
+        node: &'a NodeConfig,
         undo: bool,
     ) -> Pin<Box<dyn Future<Output = Result<(), String>> + 'a>> {
         let signal = match (name, undo) {
@@ -39,18 +39,19 @@ impl Faults for Processes {
             (_, false) => Signal::STOP,
             (_, true) => Signal::CONT,
         };
-        Box::pin(std::future::ready(send(signal, node.url.port())))
+        Box::pin(std::future::ready(signal_port_listeners(signal, node.url.port())))
     }
 }
 
 /// Whether something listens at each node of a build.
-pub fn listen(cluster: &Cluster) -> bool {
+pub fn all_nodes_listening(cluster: &ClusterConfig) -> bool {
     let listens = |port| TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_ok();
     cluster.nodes.iter().all(|node| listens(node.url.port()))
 }
 
-fn send(signal: Signal, port: u16) -> Result<(), String> {
-    let found: Vec<Pid> = listeners(port).into_iter().filter(|id| is_ours(*id)).collect();
+fn signal_port_listeners(signal: Signal, port: u16) -> Result<(), String> {
+    let found: Vec<Pid> =
+        pids_listening_on(port).into_iter().filter(|id| belongs_to_build(*id)).collect();
     if found.is_empty() {
         return Err(format!("no process of the build listens on port {port}"));
     }
@@ -58,10 +59,11 @@ fn send(signal: Signal, port: u16) -> Result<(), String> {
 }
 
 /// The processes that listen on a TCP port.
-fn listeners(port: u16) -> Vec<Pid> {
+fn pids_listening_on(port: u16) -> Vec<Pid> {
     let tables = ["/proc/net/tcp", "/proc/net/tcp6"].map(fs::read_to_string);
     let lines = tables.iter().flatten().flat_map(|table| table.lines().skip(1));
-    let sockets: BTreeSet<String> = lines.filter_map(|line| socket(line, port)).collect();
+    let sockets: BTreeSet<String> =
+        lines.filter_map(|line| listening_socket_link(line, port)).collect();
     let listens = |id: &Pid| {
         let open = fs::read_dir(format!("/proc/{}/fd", id.as_raw_nonzero())).into_iter().flatten();
         let mut links = open.flatten().filter_map(|file| fs::read_link(file.path()).ok());
@@ -73,7 +75,7 @@ fn listeners(port: u16) -> Vec<Pid> {
 }
 
 /// The socket of a line of `/proc/net/tcp`, as links to it are written, if it listens on the port.
-fn socket(line: &str, port: u16) -> Option<String> {
+fn listening_socket_link(line: &str, port: u16) -> Option<String> {
     let fields: Vec<&str> = line.split_whitespace().collect();
     let (_, local_port) = fields.get(1)?.rsplit_once(':')?;
     let listens = *fields.get(3)? == "0A" && u16::from_str_radix(local_port, 16) == Ok(port);
@@ -81,17 +83,17 @@ fn socket(line: &str, port: u16) -> Option<String> {
 }
 
 /// Whether a process belongs to a build.
-fn is_ours(id: Pid) -> bool {
+fn belongs_to_build(id: Pid) -> bool {
     let guard = || {
-        let (_, group) = family(id)?;
-        let (guard, _) = family(group)?;
-        Some(family(guard)?.0)
+        let (_, group) = parent_and_group_ids(id)?;
+        let (guard, _) = parent_and_group_ids(group)?;
+        Some(parent_and_group_ids(guard)?.0)
     };
     guard() == Pid::from_raw(std::process::id().try_into().unwrap_or_default())
 }
 
 /// Parent and group of a process.
-fn family(id: Pid) -> Option<(Pid, Pid)> {
+fn parent_and_group_ids(id: Pid) -> Option<(Pid, Pid)> {
     let text = fs::read_to_string(format!("/proc/{}/stat", id.as_raw_nonzero())).ok()?;
     // The program's name is in parentheses, and may contain anything.
     let mut fields = text.rsplit_once(')')?.1.split_whitespace().skip(1);
@@ -106,15 +108,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_process_that_ab_did_not_start_gets_no_signal() {
+    fn does_not_signal_foreign_processes() {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
         let port = listener.local_addr().unwrap().port();
         let own_id = Pid::from_raw(std::process::id().try_into().unwrap()).unwrap();
         // Another test may be starting a program, which has this test's sockets until it begins.
-        assert!(listeners(port).contains(&own_id));
-        let error = send(Signal::CONT, port).unwrap_err();
+        assert!(pids_listening_on(port).contains(&own_id));
+        let error = signal_port_listeners(Signal::CONT, port).unwrap_err();
         assert!(error.contains("no process of the build"), "{error}");
         drop(listener);
-        assert!(!listeners(port).contains(&own_id));
+        assert!(!pids_listening_on(port).contains(&own_id));
     }
 }

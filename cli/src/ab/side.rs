@@ -7,18 +7,18 @@ use std::process::{Child, Command, Stdio};
 
 use anyhow::{Context as _, Result, bail, ensure};
 use fwit_model::plan::BaseUrl;
-use fwit_model::plan::wire::NodeFile;
+use fwit_model::plan::wire::NodeEntry;
 
-use crate::progress::Progress;
+use crate::progress::ProgressReporter;
 
 /// Number of ports for each build.
-pub const PORTS: u16 = 20;
+pub const PORTS_PER_BUILD: u16 = 20;
 /// Where free ports are searched: below those that systems use for outgoing connections.
-const FIRST_PORTS: std::ops::Range<u16> = 10_000..32_000;
+const PORT_SEARCH_RANGE: std::ops::Range<u16> = 10_000..32_000;
 
 /// A build.
 #[derive(Debug)]
-pub struct Side {
+pub struct VariantBuild {
     /// `a` or `b`.
     letter: char,
     /// Its name in the result.
@@ -34,26 +34,26 @@ pub struct Side {
     pub port: u16,
     /// The file with the output of its processes.
     log: PathBuf,
-    data: PathBuf,
-    guard: Option<Child>,
+    data_folder: PathBuf,
+    guard_process: Option<Child>,
 }
 
-impl Side {
+impl VariantBuild {
     /// A build that is started by this command in a folder. It gets other ports than `other`.
     pub fn new(
         (letter, name): (char, String),
         command: String,
         folder: PathBuf,
-        other: Option<&Side>,
-    ) -> Result<Side> {
-        let port = free_ports(other.map(|side| side.port))?;
+        other: Option<&VariantBuild>,
+    ) -> Result<VariantBuild> {
+        let port = find_free_port_block(other.map(|build| build.port))?;
         // The folder stays after a failure, because messages refer to the log.
-        let private = tempfile::TempDir::with_prefix(format!("fwit-ab-{letter}-"));
-        let private = private.context("cannot make a temporary folder")?.keep();
-        let (log, data) = (private.join("output.log"), private.join("data"));
+        let temp_folder = tempfile::TempDir::with_prefix(format!("fwit-ab-{letter}-"));
+        let temp_folder = temp_folder.context("cannot make a temporary folder")?.keep();
+        let (log, data) = (temp_folder.join("output.log"), temp_folder.join("data"));
         File::create(&log).with_context(|| format!("cannot write {}", log.display()))?;
         let (host, addresses) = ("127.0.0.1".into(), vec![format!("http://127.0.0.1:{port}")]);
-        Ok(Side {
+        Ok(VariantBuild {
             letter,
             name,
             command: Some(command),
@@ -63,13 +63,13 @@ impl Side {
             folder,
             port,
             log,
-            data,
-            guard: None,
+            data_folder: data,
+            guard_process: None,
         })
     }
 
     /// A cluster that is already running. Its addresses may have any scheme, or none.
-    pub fn running(letter: char, addresses: &[String]) -> Result<Side> {
+    pub fn from_running_cluster(letter: char, addresses: &[String]) -> Result<VariantBuild> {
         let addresses: Vec<String> =
             addresses.iter().map(|address| address.trim().into()).collect();
         let first = addresses.first().map_or("", String::as_str);
@@ -77,8 +77,9 @@ impl Side {
             Some(("https", _)) | None => first,
             Some((_, rest)) => rest,
         };
-        let url = BaseUrl::parse(web).map_err(|why| anyhow::anyhow!("--{letter}-nodes: {why}"))?;
-        Ok(Side {
+        let url =
+            BaseUrl::parse(web).map_err(|error| anyhow::anyhow!("--{letter}-nodes: {error}"))?;
+        Ok(VariantBuild {
             letter,
             name: letter.to_ascii_uppercase().into(),
             command: None,
@@ -88,20 +89,20 @@ impl Side {
             is_started: false,
             folder: PathBuf::new(),
             log: PathBuf::new(),
-            data: PathBuf::new(),
-            guard: None,
+            data_folder: PathBuf::new(),
+            guard_process: None,
         })
     }
 
     /// Whether this program starts and ends it.
-    pub fn is_build(&self) -> bool {
+    pub fn is_managed(&self) -> bool {
         self.command.is_some()
     }
 
     /// The plan's nodes, with this build's ports.
-    pub fn nodes(&self, nodes: &[NodeFile]) -> Vec<NodeFile> {
-        if !self.is_build() {
-            let node = |(i, url): (usize, &String)| NodeFile {
+    pub fn remap_plan_nodes(&self, nodes: &[NodeEntry]) -> Vec<NodeEntry> {
+        if !self.is_managed() {
+            let node = |(i, url): (usize, &String)| NodeEntry {
                 name: nodes.get(i).map_or_else(|| format!("n{}", i + 1), |node| node.name.clone()),
                 url: url.clone(),
                 extra_addresses: Vec::new(),
@@ -121,39 +122,44 @@ impl Side {
     }
 
     /// Starts the build, unless it is running. Returns whether it has to be made ready.
-    pub fn start(&mut self) -> Result<bool> {
+    pub fn start_if_stopped(&mut self) -> Result<bool> {
         let Some(command) = &self.command else {
             return Ok(!std::mem::replace(&mut self.is_started, true));
         };
-        if self.guard.is_some() {
+        if self.guard_process.is_some() {
             return Ok(false);
         }
         let log = File::options().append(true).open(&self.log).context("the build's output")?;
-        let mut guard = super::guard::command(command, &self.data)?;
-        guard.current_dir(&self.folder).envs(self.variables()).stdout(log.try_clone()?).stderr(log);
-        self.guard = Some(guard.spawn().context("cannot start the build")?);
+        let mut guard = super::guard::guarded_command(command, &self.data_folder)?;
+        guard.current_dir(&self.folder).envs(self.env_vars()).stdout(log.try_clone()?).stderr(log);
+        self.guard_process = Some(guard.spawn().context("cannot start the build")?);
         Ok(true)
     }
 
-    pub fn variables(&self) -> Vec<(&'static str, String)> {
+    pub fn env_vars(&self) -> Vec<(&'static str, String)> {
         vec![
             ("FWIT_HOST", self.host.clone()),
             ("FWIT_NODES", self.addresses.join(",")),
             ("FWIT_PORT", self.port.to_string()),
-            ("FWIT_DATA", self.data.display().to_string()),
+            ("FWIT_DATA", self.data_folder.display().to_string()),
             ("FWIT_SIDE", self.letter.to_string()),
         ]
     }
 
     /// Runs a command in the build's folder and waits for its end.
-    pub fn build(&self, command: &str, progress: &Progress) -> Result<()> {
-        progress.voice()(&format!("Building {}", self.name));
+    pub fn run_build_command(&self, command: &str, progress: &ProgressReporter) -> Result<()> {
+        progress.line_printer()(&format!("Building {}", self.name));
         let log = File::options().append(true).open(&self.log).context("the build's output")?;
         let mut build = Command::new("sh");
-        build.arg("-c").arg(command).current_dir(&self.folder).envs(self.variables());
+        build.arg("-c").arg(command).current_dir(&self.folder).envs(self.env_vars());
         let status = build.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).status();
         let status = status.context("cannot run sh")?;
-        ensure!(status.success(), "{} does not build ({status}). {}", self.name, self.last_lines());
+        ensure!(
+            status.success(),
+            "{} does not build ({status}). {}",
+            self.name,
+            self.describe_log_tail()
+        );
         Ok(())
     }
 
@@ -161,26 +167,26 @@ impl Side {
     ///
     /// # Errors
     /// When it has ended, with the last lines of its output.
-    pub fn is_alive(&mut self) -> Result<()> {
-        if let Some(guard) = &mut self.guard
+    pub fn check_still_running(&mut self) -> Result<()> {
+        if let Some(guard) = &mut self.guard_process
             && let Some(status) = guard.try_wait()?
         {
-            self.guard = None;
-            bail!("{} has ended ({status}). {}", self.name, self.last_lines());
+            self.guard_process = None;
+            bail!("{} has ended ({status}). {}", self.name, self.describe_log_tail());
         }
         Ok(())
     }
 
     /// Ends all processes of the build, and waits until they have ended.
-    pub fn end(&mut self) {
-        if let Some(mut guard) = self.guard.take() {
+    pub fn stop(&mut self) {
+        if let Some(mut guard) = self.guard_process.take() {
             drop(guard.stdin.take());
             let _ = guard.wait();
         }
     }
 
-    fn last_lines(&self) -> String {
-        match super::command::last_lines(&self.log) {
+    fn describe_log_tail(&self) -> String {
+        match super::command::read_file_tail(&self.log) {
             Some(last) => {
                 format!("Its output is in {}, and ends with:\n{last}", self.log.display())
             }
@@ -189,26 +195,26 @@ impl Side {
     }
 
     /// Deletes the output: nobody needs it after a success.
-    pub fn forget_output(&self) {
-        if let Some(private) = self.log.parent().filter(|_| self.is_build()) {
-            let _ = fs::remove_dir_all(private);
+    pub fn delete_logs(&self) {
+        if let Some(temp_folder) = self.log.parent().filter(|_| self.is_managed()) {
+            let _ = fs::remove_dir_all(temp_folder);
         }
     }
 }
 
-impl Drop for Side {
+impl Drop for VariantBuild {
     fn drop(&mut self) {
-        self.end();
+        self.stop();
     }
 }
 
 /// The first of [`PORTS`] free ports in a row, other than the other build's.
-fn free_ports(taken: Option<u16>) -> Result<u16> {
-    let all: Vec<u16> = FIRST_PORTS.step_by(PORTS.into()).collect();
+fn find_free_port_block(taken: Option<u16>) -> Result<u16> {
+    let all: Vec<u16> = PORT_SEARCH_RANGE.step_by(PORTS_PER_BUILD.into()).collect();
     // Programs that search at the same time start at different places. Each takes two blocks.
     let first = 2 * std::process::id() as usize % all.len();
     let is_free = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok();
     let mut list = all.iter().cycle().skip(first).take(all.len()).copied();
-    list.find(|port| Some(*port) != taken && (*port..port + PORTS).all(is_free))
+    list.find(|port| Some(*port) != taken && (*port..port + PORTS_PER_BUILD).all(is_free))
         .context("there are no twenty free ports in a row")
 }

@@ -5,30 +5,30 @@ use std::io::{Read as _, Seek as _, SeekFrom};
 use std::process::{Command, ExitStatus, Stdio};
 use std::time::Duration;
 
-use fwit_engine::environment::FAULT_MAX;
+use fwit_engine::environment::EXTERNAL_FAULT_TIMEOUT;
 use tokio::process::Child;
 use tokio::time::timeout;
 
 use crate::terminal;
 
 /// Time limit of a command.
-const COMMAND_TIMEOUT: Duration = Duration::from_micros(FAULT_MAX.0);
+const COMMAND_TIMEOUT: Duration = Duration::from_micros(EXTERNAL_FAULT_TIMEOUT.0);
 /// How much of the end of the output is read, bytes.
-const END: i64 = 2_000;
+const TAIL_BYTES: i64 = 2_000;
 /// Most characters of the output that are shown.
-const WORDS_MAX: usize = 100;
+const MAX_MESSAGE_CHARS: usize = 100;
 
 /// The processes of a command. They are killed when this is dropped before the command has ended.
-struct Group(Option<u32>);
+struct ProcessGroupGuard(Option<u32>);
 
-impl Drop for Group {
+impl Drop for ProcessGroupGuard {
     fn drop(&mut self) {
-        self.0.into_iter().for_each(kill_group);
+        self.0.into_iter().for_each(kill_process_group);
     }
 }
 
 /// Kills the processes of the command with this id.
-pub fn kill_group(id: u32) {
+pub fn kill_process_group(id: u32) {
     #[cfg(unix)]
     if let Some(group) = i32::try_from(id).ok().and_then(rustix::process::Pid::from_raw) {
         // If it has ended in the meantime, there is nothing to kill.
@@ -37,7 +37,7 @@ pub fn kill_group(id: u32) {
 }
 
 /// The command, with a process group of its own, so that Ctrl-C does not end it.
-fn shell(text: &str) -> Command {
+fn shell_command(text: &str) -> Command {
     let mut command = Command::new("sh");
     command.arg("-c").arg(text).stdin(Stdio::null());
     #[cfg(unix)]
@@ -49,11 +49,11 @@ fn shell(text: &str) -> Command {
 /// node that it has started.
 pub struct RunningCommand {
     child: Child,
-    group: Group,
+    group: ProcessGroupGuard,
     output: File,
 }
 
-fn not_started(error: &std::io::Error) -> String {
+fn spawn_error_message(error: &std::io::Error) -> String {
     format!("the command can't be started: {error}")
 }
 
@@ -62,67 +62,68 @@ impl RunningCommand {
         let spawn = || {
             // A file, because a pipe would end with this program, and with it what writes to it.
             let output = tempfile::tempfile()?;
-            let mut command = shell(text);
+            let mut command = shell_command(text);
             command.stdout(output.try_clone()?).stderr(output.try_clone()?);
             let child = tokio::process::Command::from(command).spawn()?;
-            Ok(RunningCommand { group: Group(child.id()), child, output })
+            Ok(RunningCommand { group: ProcessGroupGuard(child.id()), child, output })
         };
-        spawn().map_err(|error| not_started(&error))
+        spawn().map_err(|error| spawn_error_message(&error))
     }
 
     /// The id of its process group.
-    pub fn id(&self) -> Option<u32> {
+    pub fn process_group_id(&self) -> Option<u32> {
         self.group.0
     }
 
     /// # Errors
     /// When it fails or takes too long, with the last line of its output.
     pub async fn wait(mut self) -> Result<(), String> {
-        let Ok(ended) = timeout(COMMAND_TIMEOUT, self.child.wait()).await else {
+        let Ok(result) = timeout(COMMAND_TIMEOUT, self.child.wait()).await else {
             drop(self.group);
             let _ = self.child.wait().await;
             return Err(format!("the command did not end within {} s", COMMAND_TIMEOUT.as_secs()));
         };
         self.group.0 = None;
-        match ended {
+        match result {
             Ok(status) if status.success() => Ok(()),
-            Ok(status) => Err(failed(status, &last_line(&mut self.output))),
-            Err(error) => Err(not_started(&error)),
+            Ok(status) => Err(failure_message(status, &read_last_line(&mut self.output))),
+            Err(error) => Err(spawn_error_message(&error)),
         }
     }
 }
 
 /// Starts a command whose end nobody waits for.
-pub fn start(text: &str) {
-    if let Err(error) = shell(text).stdout(Stdio::null()).stderr(Stdio::null()).spawn() {
-        terminal::tell(&format!("fwit: a fault stays: {error}"));
+pub fn spawn_detached(text: &str) {
+    if let Err(error) = shell_command(text).stdout(Stdio::null()).stderr(Stdio::null()).spawn() {
+        terminal::print_stderr_line(&format!("fwit: a fault stays: {error}"));
     }
 }
 
 /// Checks a command's syntax, without running it.
-pub fn check(text: &str) -> Result<(), String> {
+pub fn check_shell_syntax(text: &str) -> Result<(), String> {
     let output = Command::new("sh").arg("-n").arg("-c").arg(text).stdin(Stdio::null()).output();
     let output = output.map_err(|error| format!("sh can't be started: {error}"))?;
     if output.status.success() {
         return Ok(());
     }
-    Err(terminal::clean(String::from_utf8_lossy(&output.stderr).trim()))
+    Err(terminal::strip_control_chars(String::from_utf8_lossy(&output.stderr).trim()))
 }
 
-fn failed(status: ExitStatus, line: &str) -> String {
-    let how = status.code().map_or_else(|| status.to_string(), |code| format!("exit code {code}"));
+fn failure_message(status: ExitStatus, line: &str) -> String {
+    let cause =
+        status.code().map_or_else(|| status.to_string(), |code| format!("exit code {code}"));
     let colon = if line.is_empty() { "" } else { ": " };
-    format!("the command failed ({how}){colon}{line}")
+    format!("the command failed ({cause}){colon}{line}")
 }
 
-fn last_line(output: &mut File) -> String {
-    let mut end = Vec::new();
+fn read_last_line(output: &mut File) -> String {
+    let mut tail = Vec::new();
     let length = output.seek(SeekFrom::End(0)).unwrap_or_default();
-    let from = length.saturating_sub(END.unsigned_abs());
-    let _ = output.seek(SeekFrom::Start(from)).and_then(|_| output.read_to_end(&mut end));
-    let text = String::from_utf8_lossy(&end);
+    let from = length.saturating_sub(TAIL_BYTES.unsigned_abs());
+    let _ = output.seek(SeekFrom::Start(from)).and_then(|_| output.read_to_end(&mut tail));
+    let text = String::from_utf8_lossy(&tail);
     let line = text.lines().rfind(|line| !line.trim().is_empty()).unwrap_or_default();
-    terminal::clean(line.trim()).chars().take(WORDS_MAX).collect()
+    terminal::strip_control_chars(line.trim()).chars().take(MAX_MESSAGE_CHARS).collect()
 }
 
 #[cfg(test)]
@@ -130,15 +131,15 @@ mod tests {
     use std::time::Instant;
 
     use super::*;
-    use crate::native::here;
+    use crate::native::block_on_local;
 
-    async fn run(text: &str) -> Result<(), String> {
+    async fn run_to_completion(text: &str) -> Result<(), String> {
         RunningCommand::spawn(text)?.wait().await
     }
 
     #[test]
-    fn a_failure_has_the_code_and_the_last_line() {
-        let run = |text: &'static str| here(run(text)).unwrap();
+    fn failure_reports_exit_code_and_last_line() {
+        let run = |text: &'static str| block_on_local(run_to_completion(text)).unwrap();
         assert_eq!(run("echo fine"), Ok(()));
         let message =
             run("echo first; echo 'No such container: n1' >&2; echo; exit 3").unwrap_err();
@@ -149,20 +150,20 @@ mod tests {
     }
 
     #[test]
-    fn a_command_ends_with_the_run_and_what_it_left_in_the_background_goes_on() {
+    fn kills_unfinished_command_but_keeps_background_processes() {
         let folder = tempfile::TempDir::new().unwrap();
         let (begun, ended) = (folder.path().join("begun"), folder.path().join("ended"));
-        let until = |holds: &dyn Fn() -> bool| {
+        let wait_until = |condition: &dyn Fn() -> bool| {
             let deadline = Instant::now() + Duration::from_secs(30);
-            while !holds() {
+            while !condition() {
                 assert!(Instant::now() < deadline, "it takes too long");
                 std::thread::yield_now();
             }
         };
         // `exec`: the process that is looked for is the one that waits.
         let text = format!("echo $$ > {}; exec sleep 1000", begun.display());
-        here(async {
-            let task = tokio::spawn(async move { run(&text).await });
+        block_on_local(async {
+            let task = tokio::spawn(async move { run_to_completion(&text).await });
             while !std::fs::read_to_string(&begun).is_ok_and(|text| text.ends_with('\n')) {
                 tokio::time::sleep(Duration::from_millis(5)).await;
             }
@@ -170,15 +171,15 @@ mod tests {
         })
         .unwrap();
         let id: i32 = std::fs::read_to_string(&begun).unwrap().trim().parse().unwrap();
-        let is_there = || {
+        let is_running = || {
             let state = std::fs::read_to_string(format!("/proc/{id}/stat")).unwrap_or_default();
             !state.is_empty() && !state.contains(") Z ")
         };
-        until(&|| !is_there());
+        wait_until(&|| !is_running());
         let text =
             format!("(while ! [ -e {0}.go ]; do sleep 0.01; done; echo > {0}) &", ended.display());
-        here(run(&text)).unwrap().unwrap();
+        block_on_local(run_to_completion(&text)).unwrap().unwrap();
         std::fs::write(format!("{}.go", ended.display()), "").unwrap();
-        until(&|| ended.exists());
+        wait_until(&|| ended.exists());
     }
 }

@@ -12,101 +12,106 @@ use std::pin::Pin;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use anyhow::{Result, anyhow, ensure};
-use fwit_engine::environment::Faults;
-use fwit_model::plan::chaos::{Action, FaultId};
-use fwit_model::plan::{Node, Plan};
+use fwit_engine::environment::FaultInjector;
+use fwit_model::plan::chaos::{ChaosAction, FaultId};
+use fwit_model::plan::{NodeConfig, Plan};
 use fwit_model::protocol::check_fault_name;
 
 use self::command::RunningCommand;
 use crate::files;
 
 /// The place of the node's name in a command.
-const NODE: &str = "${node}";
+const NODE_PLACEHOLDER: &str = "${node}";
 
 /// The faults of the command line. Clones share their state.
 #[derive(Clone, Debug, Default)]
-pub struct Commands {
-    known: Arc<BTreeMap<String, Known>>,
-    state: Arc<Mutex<State>>,
+pub struct ShellFaults {
+    definitions: Arc<BTreeMap<String, FaultCommands>>,
+    state: Arc<Mutex<InjectionState>>,
 }
 
 /// The commands of a fault.
 #[derive(Debug)]
-struct Known {
-    cause: String,
+struct FaultCommands {
+    inject: String,
     undo: Option<String>,
 }
 
 #[derive(Debug, Default)]
-struct State {
+struct InjectionState {
     /// Faults that were caused and must be undone, as fault and node. The value says whether the
     /// command that undoes it is running.
-    open: BTreeMap<(String, String), bool>,
+    pending_undo: BTreeMap<(String, String), bool>,
     /// One command at a time runs for a node, so that a fault is undone after it was caused.
-    turns: BTreeMap<String, Arc<tokio::sync::Mutex<()>>>,
+    node_locks: BTreeMap<String, Arc<tokio::sync::Mutex<()>>>,
     /// The process groups of the commands that are injecting a fault, by node.
     injecting: BTreeMap<String, u32>,
     /// After the second Ctrl-C, no further command may start.
     is_exiting: bool,
 }
 
-impl Commands {
+impl ShellFaults {
     /// Reads the flags: `kill=docker kill ${node}`.
-    pub fn read(faults: &[String], undos: &[String]) -> Result<Commands> {
-        let mut known = BTreeMap::new();
+    pub fn from_flags(faults: &[String], undos: &[String]) -> Result<ShellFaults> {
+        let mut definitions = BTreeMap::new();
         for text in faults {
-            let (name, cause) = part("--fault", text)?;
-            check_fault_name(name).map_err(|wrong| anyhow!("--fault: {wrong}"))?;
-            let new = known.insert(name.to_owned(), Known { cause, undo: None }).is_none();
-            ensure!(new, "--fault {name} is there twice");
+            let (name, inject) = split_name_and_command("--fault", text)?;
+            check_fault_name(name).map_err(|error| anyhow!("--fault: {error}"))?;
+            let is_new =
+                definitions.insert(name.to_owned(), FaultCommands { inject, undo: None }).is_none();
+            ensure!(is_new, "--fault {name} is there twice");
         }
         for text in undos {
-            let (name, undo) = part("--undo", text)?;
-            let fault = known.get_mut(name);
+            let (name, undo) = split_name_and_command("--undo", text)?;
+            let fault = definitions.get_mut(name);
             let fault = fault.ok_or_else(|| anyhow!("--undo {name} has no --fault {name}"))?;
             ensure!(fault.undo.replace(undo).is_none(), "--undo {name} is there twice");
         }
-        Ok(Commands { known: Arc::new(known), state: Arc::default() })
+        Ok(ShellFaults { definitions: Arc::new(definitions), state: Arc::default() })
     }
 
     /// Checks that all faults of the plans can be caused, and that all commands are used.
     ///
     /// # Errors
     /// When not, or when a node's name could change the meaning of a command.
-    pub fn check<'a>(&self, plans: impl IntoIterator<Item = &'a Plan>) -> Result<()> {
+    pub fn validate_for_plans<'a>(&self, plans: impl IntoIterator<Item = &'a Plan>) -> Result<()> {
         let mut used = BTreeSet::new();
         for plan in plans {
-            let problems = plan.impossible_faults(|name| self.has_undo(name));
-            ensure!(problems.is_empty(), files::mistakes("the plan", &problems));
-            if self.known.is_empty() {
+            let problems = plan.unsupported_fault_problems(|name| self.can_undo(name));
+            ensure!(problems.is_empty(), files::validation_error("the plan", &problems));
+            if self.definitions.is_empty() {
                 continue;
             }
             ensure!(
                 plan.cluster.sim.is_none(),
                 "--fault is for real nodes, not for simulated ones"
             );
-            plan.cluster.nodes.iter().try_for_each(|node| safe(&node.name).map(drop))?;
+            plan.cluster
+                .nodes
+                .iter()
+                .try_for_each(|node| validate_shell_safe_name(&node.name).map(drop))?;
             // Otherwise a saved run would not show which of the two was caused.
             let taken =
                 |name: &&String| plan.cluster.protocol.faults().iter().any(|f| f.name == **name);
-            if let Some(name) = self.known.keys().find(taken) {
+            if let Some(name) = self.definitions.keys().find(taken) {
                 return Err(anyhow!(
                     "--fault {name}: the protocol has a fault of this name; use another"
                 ));
             }
             used.extend(plan.chaos.iter().filter_map(|line| match &line.action {
-                Action::Fault { fault: FaultId::Outside(name), .. } => Some(name.clone()),
+                ChaosAction::Fault { fault: FaultId::External(name), .. } => Some(name.clone()),
                 _ => None,
             }));
         }
-        for (name, fault) in &*self.known {
+        for (name, fault) in &*self.definitions {
             ensure!(
                 used.contains(name),
                 "--fault {name}: the plan does not use it. Add a line to its `chaos`, such as \
                  “at 10s: {name} any”"
             );
-            for text in std::iter::once(&fault.cause).chain(&fault.undo) {
-                command::check(text).map_err(|wrong| anyhow!("the command of {name}: {wrong}"))?;
+            for text in std::iter::once(&fault.inject).chain(&fault.undo) {
+                command::check_shell_syntax(text)
+                    .map_err(|error| anyhow!("the command of {name}: {error}"))?;
             }
         }
         Ok(())
@@ -114,108 +119,109 @@ impl Commands {
 
     /// Kills the commands that are still injecting a fault, so that none finishes after its undo.
     /// Then starts to undo all faults, and does not wait for that: the program ends now.
-    pub fn undo_at_once(&self) {
-        let mut state = self.state();
+    pub fn undo_all_detached(&self) {
+        let mut state = self.lock_state();
         state.is_exiting = true;
-        state.injecting.values().copied().for_each(command::kill_group);
-        for ((name, node), running) in std::mem::take(&mut state.open) {
-            let undo = self.known.get(&name).and_then(|known| known.undo.as_ref());
+        state.injecting.values().copied().for_each(command::kill_process_group);
+        for ((name, node), running) in std::mem::take(&mut state.pending_undo) {
+            let undo = self.definitions.get(&name).and_then(|commands| commands.undo.as_ref());
             if let Some(undo) = undo.filter(|_| !running) {
-                command::start(&undo.replace(NODE, &node));
+                command::spawn_detached(&undo.replace(NODE_PLACEHOLDER, &node));
             }
         }
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
+    fn lock_state(&self) -> MutexGuard<'_, InjectionState> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Runs the command that causes a fault, or the one that undoes it.
-    async fn run(self, name: String, node: String, undo: bool) -> Result<(), String> {
-        let turn = self.state().turns.entry(node.clone()).or_default().clone();
-        let _turn = turn.lock().await;
+    async fn run_fault_command(self, name: String, node: String, undo: bool) -> Result<(), String> {
+        let node_lock = self.lock_state().node_locks.entry(node.clone()).or_default().clone();
+        let _guard = node_lock.lock().await;
         let fault = (name, node);
-        let Some(command) = self.spawn(&fault, undo)? else { return Ok(()) };
-        let done = command.wait().await;
-        let mut state = self.state();
-        match (undo, &done) {
-            (true, Ok(())) => drop(state.open.remove(&fault)),
-            (true, Err(_)) => drop(state.open.insert(fault, false)),
+        let Some(command) = self.spawn_fault_command(&fault, undo)? else { return Ok(()) };
+        let outcome = command.wait().await;
+        let mut state = self.lock_state();
+        match (undo, &outcome) {
+            (true, Ok(())) => drop(state.pending_undo.remove(&fault)),
+            (true, Err(_)) => drop(state.pending_undo.insert(fault, false)),
             (false, _) => drop(state.injecting.remove(&fault.1)),
         }
-        done
+        outcome
     }
 
     /// Starts a command; `None` if there is nothing to do. The state stays locked meanwhile, so
     /// that [`Commands::undo_at_once`] knows every command that runs.
-    fn spawn(
+    fn spawn_fault_command(
         &self,
         fault: &(String, String),
         undo: bool,
     ) -> Result<Option<RunningCommand>, String> {
         let (name, node) = fault;
-        let mut state = self.state();
+        let mut state = self.lock_state();
         if state.is_exiting {
             return Err("fwit is exiting".into());
         }
-        let Some(known) = self.known.get(name) else { return Ok(None) };
+        let Some(commands) = self.definitions.get(name) else { return Ok(None) };
         if undo {
-            let (Some(text), Some(running)) = (&known.undo, state.open.get_mut(fault)) else {
+            let (Some(text), Some(running)) = (&commands.undo, state.pending_undo.get_mut(fault))
+            else {
                 return Ok(None);
             };
-            let command = RunningCommand::spawn(&text.replace(NODE, node))?;
+            let command = RunningCommand::spawn(&text.replace(NODE_PLACEHOLDER, node))?;
             *running = true;
             return Ok(Some(command));
         }
-        let command = RunningCommand::spawn(&known.cause.replace(NODE, node))?;
-        state.injecting.extend(command.id().map(|id| (node.clone(), id)));
-        state.open.extend(known.undo.as_ref().map(|_| (fault.clone(), false)));
+        let command = RunningCommand::spawn(&commands.inject.replace(NODE_PLACEHOLDER, node))?;
+        state.injecting.extend(command.process_group_id().map(|id| (node.clone(), id)));
+        state.pending_undo.extend(commands.undo.as_ref().map(|_| (fault.clone(), false)));
         Ok(Some(command))
     }
 }
 
-impl Faults for Commands {
-    fn has_undo(&self, name: &str) -> Option<bool> {
-        Some(self.known.get(name)?.undo.is_some())
+impl FaultInjector for ShellFaults {
+    fn can_undo(&self, name: &str) -> Option<bool> {
+        Some(self.definitions.get(name)?.undo.is_some())
     }
 
-    fn carry_out<'a>(
+    fn inject_or_undo<'a>(
         &'a self,
         name: &'a str,
-        node: &'a Node,
+        node: &'a NodeConfig,
         undo: bool,
     ) -> Pin<Box<dyn Future<Output = Result<(), String>> + 'a>> {
         Box::pin(async move {
-            let node = safe(&node.name).map_err(|wrong| wrong.to_string())?;
+            let node = validate_shell_safe_name(&node.name).map_err(|error| error.to_string())?;
             // In a task of its own: the end of the load does not cut off a command that is running.
-            let task = tokio::spawn(self.clone().run(name.into(), node.into(), undo));
+            let task = tokio::spawn(self.clone().run_fault_command(name.into(), node.into(), undo));
             task.await.unwrap_or_else(|_| Err("it was cut off".into()))
         })
     }
 }
 
 /// Name and command of a flag.
-fn part<'a>(flag: &str, text: &'a str) -> Result<(&'a str, String)> {
+fn split_name_and_command<'a>(flag: &str, text: &'a str) -> Result<(&'a str, String)> {
     let (name, command) = text.split_once('=').unwrap_or((text, ""));
     let name = name.trim();
     ensure!(
         !name.is_empty() && !command.trim().is_empty(),
-        "{flag} needs a name and a command: {flag} 'kill=docker kill {NODE}'"
+        "{flag} needs a name and a command: {flag} 'kill=docker kill {NODE_PLACEHOLDER}'"
     );
     ensure!(
-        command.contains(NODE),
-        "{flag} {name}: the command has no {NODE}. Put it in single quotes: between double quotes, \
-         the shell removes {NODE}"
+        command.contains(NODE_PLACEHOLDER),
+        "{flag} {name}: the command has no {NODE_PLACEHOLDER}. Put it in single quotes: between double quotes, \
+         the shell removes {NODE_PLACEHOLDER}"
     );
     Ok((name, command.to_owned()))
 }
 
 /// The name of a node, if a shell takes it as one word that is neither an option nor a path.
-fn safe(name: &str) -> Result<&str> {
-    let fits = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
-    let begins = !name.is_empty() && !name.starts_with(['-', '.']);
+fn validate_shell_safe_name(name: &str) -> Result<&str> {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
+    let has_valid_start = !name.is_empty() && !name.starts_with(['-', '.']);
     ensure!(
-        begins && name.chars().all(fits),
+        has_valid_start && name.chars().all(is_allowed),
         "with --fault, names of nodes have only letters, digits, “.”, “_” and “-”, and do not begin \
          with “-” or “.”: rename “{name}” in the plan"
     );
@@ -224,26 +230,26 @@ fn safe(name: &str) -> Result<&str> {
 
 #[cfg(test)]
 mod tests {
-    use fwit_model::plan::{chaos, preset};
+    use fwit_model::plan::{chaos, preset_plan};
 
     use super::*;
 
-    fn read(faults: &[&str], undos: &[&str]) -> Result<Commands, String> {
+    fn parse_fault_flags(faults: &[&str], undos: &[&str]) -> Result<ShellFaults, String> {
         let owned = |list: &[&str]| list.iter().map(ToString::to_string).collect::<Vec<_>>();
-        Commands::read(&owned(faults), &owned(undos)).map_err(|error| error.to_string())
+        ShellFaults::from_flags(&owned(faults), &owned(undos)).map_err(|error| error.to_string())
     }
 
-    fn plan(line: &str) -> Plan {
-        let mut plan = preset("quick").unwrap();
+    fn plan_with_fault_line(line: &str) -> Plan {
+        let mut plan = preset_plan("quick").unwrap();
         let names: Vec<String> = plan.cluster.nodes.iter().map(|n| n.name.clone()).collect();
-        plan.chaos = vec![chaos::parse(line, &plan.cluster.protocol, &names).unwrap()];
+        plan.chaos = vec![chaos::parse_chaos_rule(line, &plan.cluster.protocol, &names).unwrap()];
         plan
     }
 
     #[test]
-    fn wrong_flags_are_refused_with_what_to_write() {
+    fn rejects_invalid_flags_with_a_hint() {
         let kill = "kill=docker kill ${node}";
-        for (faults, undos, says) in [
+        for (faults, undos, expected) in [
             (&["kill"][..], &[][..], "needs a name and a command"),
             (&["=docker kill ${node}"], &[], "needs a name and a command"),
             (&["kill= "], &[], "needs a name and a command"),
@@ -254,52 +260,63 @@ mod tests {
             (&[kill], &["kil=docker start ${node}"], "--undo kil has no --fault kil"),
             (&[kill], &["kill=docker start"], "Put it in single quotes"),
         ] {
-            let error = read(faults, undos).unwrap_err();
-            assert!(error.contains(says), "{faults:?} {undos:?}: {error}");
+            let error = parse_fault_flags(faults, undos).unwrap_err();
+            assert!(error.contains(expected), "{faults:?} {undos:?}: {error}");
         }
         // Only the first “=” separates.
-        let commands = read(&["slow=tc a=b ${node}"], &["slow=tc a=c ${node}"]).unwrap();
-        assert_eq!(commands.known["slow"].cause, "tc a=b ${node}");
-        assert_eq!((commands.has_undo("slow"), commands.has_undo("kill")), (Some(true), None));
+        let commands =
+            parse_fault_flags(&["slow=tc a=b ${node}"], &["slow=tc a=c ${node}"]).unwrap();
+        assert_eq!(commands.definitions["slow"].inject, "tc a=b ${node}");
+        assert_eq!((commands.can_undo("slow"), commands.can_undo("kill")), (Some(true), None));
     }
 
     #[test]
-    fn plan_and_commands_must_fit() {
-        let kill = read(&["kill=true ${node}"], &[]).unwrap();
-        let wrong = |commands: &Commands, plan: &Plan| {
-            commands.check([plan]).map_err(|error| error.to_string()).unwrap_err()
+    fn rejects_mismatched_plan_and_commands() {
+        let kill = parse_fault_flags(&["kill=true ${node}"], &[]).unwrap();
+        let validation_error = |commands: &ShellFaults, plan: &Plan| {
+            commands.validate_for_plans([plan]).map_err(|error| error.to_string()).unwrap_err()
         };
-        kill.check([&plan("at 1s: kill leader")]).unwrap();
+        kill.validate_for_plans([&plan_with_fault_line("at 1s: kill leader")]).unwrap();
         // One of an experiment's variants may have no faults.
-        kill.check([&plan("at 1s: say no"), &plan("at 1s: kill leader")]).unwrap();
-        let error = wrong(&kill, &plan("at 1s: kill leader for 5s"));
+        kill.validate_for_plans([
+            &plan_with_fault_line("at 1s: say no"),
+            &plan_with_fault_line("at 1s: kill leader"),
+        ])
+        .unwrap();
+        let error = validation_error(&kill, &plan_with_fault_line("at 1s: kill leader for 5s"));
         assert!(error.contains("--undo 'kill=COMMAND ${node}'"), "{error}");
-        let error = wrong(&kill, &plan("at 1s: cut leader"));
+        let error = validation_error(&kill, &plan_with_fault_line("at 1s: cut leader"));
         assert!(error.contains("--fault 'cut=COMMAND ${node}'"), "{error}");
-        let error = wrong(&kill, &plan("at 1s: pause leader"));
+        let error = validation_error(&kill, &plan_with_fault_line("at 1s: pause leader"));
         assert!(error.contains("the plan does not use it"), "{error}");
-        let error = wrong(&read(&["pause=true ${node}"], &[]).unwrap(), &plan("at 1s: pause any"));
+        let error = validation_error(
+            &parse_fault_flags(&["pause=true ${node}"], &[]).unwrap(),
+            &plan_with_fault_line("at 1s: pause any"),
+        );
         assert!(error.contains("the protocol has a fault of this name"), "{error}");
-        let error = wrong(&read(&["kill=if ${node}"], &[]).unwrap(), &plan("at 1s: kill any"));
+        let error = validation_error(
+            &parse_fault_flags(&["kill=if ${node}"], &[]).unwrap(),
+            &plan_with_fault_line("at 1s: kill any"),
+        );
         assert!(error.contains("the command of kill"), "{error}");
         // Without the flags, any name will do.
-        let mut odd = plan("at 1s: pause any");
+        let mut odd = plan_with_fault_line("at 1s: pause any");
         odd.cluster.nodes[0].name = "Node 1 (Zürich)".into();
-        Commands::default().check([&odd]).unwrap();
+        ShellFaults::default().validate_for_plans([&odd]).unwrap();
     }
 
     #[test]
-    fn a_name_that_a_shell_could_misread_is_refused() {
+    fn rejects_shell_unsafe_node_names() {
         for name in ["n1", "node-1.example.org", "_x", "A_b-"] {
-            assert_eq!(safe(name).unwrap(), name);
+            assert_eq!(validate_shell_safe_name(name).unwrap(), name);
         }
-        let kill = read(&["kill=true ${node}"], &[]).unwrap();
+        let kill = parse_fault_flags(&["kill=true ${node}"], &[]).unwrap();
         let odd =
             ["$(touch x)", "a b", "-rf", "", ".", "..", "a/b", "a;b", "`a`", "a\nb", "é", "*", "~"];
         for name in odd {
-            let mut plan = plan("at 1s: kill any");
+            let mut plan = plan_with_fault_line("at 1s: kill any");
             plan.cluster.nodes[1].name = name.into();
-            let error = kill.check([&plan]).unwrap_err().to_string();
+            let error = kill.validate_for_plans([&plan]).unwrap_err().to_string();
             assert!(error.contains("rename"), "{name}: {error}");
         }
     }

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use super::{BrowserFlags, MetricsFlags, SaveFlags, VerdictFlags};
+use super::{BrowserFlags, ExperimentGateFlags, MetricsFlags, SaveFlags};
 
 #[derive(Debug, Args)]
 pub struct AbFlags {
@@ -33,12 +33,12 @@ pub struct AbFlags {
     #[command(flatten)]
     pub builds: BuildFlags,
     #[command(flatten)]
-    pub load: LoadFlags,
+    pub load: BenchmarkFlags,
     /// Browsers that send the load instead of this program.
     #[command(flatten)]
     pub browsers: BrowserFlags,
     #[command(flatten)]
-    pub verdict: VerdictFlags,
+    pub verdict: ExperimentGateFlags,
 }
 
 /// Two builds: two commands, two revisions, or two running clusters.
@@ -100,7 +100,7 @@ pub struct BisectFlags {
     #[arg(long)]
     pub strict: bool,
     #[command(flatten)]
-    pub load: LoadFlags,
+    pub load: BenchmarkFlags,
 }
 
 #[derive(Debug, Args)]
@@ -115,7 +115,7 @@ pub struct GuardFlags {
 /// A benchmark that sends the load in place of a plan, and what comes before any load.
 #[derive(Debug, Args, Hash)]
 #[command(next_help_heading = "Your own benchmark")]
-pub struct LoadFlags {
+pub struct BenchmarkFlags {
     /// Send the load of each period with this command for `sh -c`, and compare the numbers that it
     /// prints. It gets FWIT_HOST, FWIT_PORT, FWIT_NODES, FWIT_SIDE, FWIT_PERIOD and FWIT_RESULT
     #[arg(long, value_name = "COMMAND", conflicts_with = "plan")]

@@ -2,7 +2,7 @@
 
 mod ab;
 
-pub use ab::{AbFlags, BisectFlags, BuildFlags, GuardFlags, LoadFlags};
+pub use ab::{AbFlags, BenchmarkFlags, BisectFlags, BuildFlags, GuardFlags};
 
 use std::net::IpAddr;
 use std::path::PathBuf;
@@ -12,7 +12,7 @@ use clap_complete::Shell;
 use fwit_quantities::sample::Measure;
 
 /// Printed below the list of commands.
-const EXIT_CODES: &str = "\
+const EXIT_CODES_HELP: &str = "\
 Exit codes:
   0    done; no check failed, and none is missing
   99   a check failed
@@ -23,22 +23,22 @@ Exit codes:
 
 /// A load tester for replicated clusters, and the viewer of its results.
 #[derive(Debug, Parser)]
-#[command(name = "fwit", version, after_help = EXIT_CODES, max_term_width = 100)]
+#[command(name = "fwit", version, after_help = EXIT_CODES_HELP, max_term_width = 100)]
 pub struct Cli {
     #[command(subcommand)]
-    pub task: Task,
+    pub task: CliCommand,
 }
 
 #[derive(Debug, Subcommand)]
-pub enum Task {
+pub enum CliCommand {
     /// Serve the page on this machine
-    Serve(ServeTask),
+    Serve(ServeCommandFlags),
     /// Start a local cluster and the page that loads it
     Demo(DemoFlags),
     /// Open files of any tool in the page
     Open(OpenFlags),
     /// Serve the page, with a gateway to a cluster that a page can't reach by itself
-    Gateway(Box<fwit_gateway::flags::Flags>),
+    Gateway(Box<fwit_gateway::flags::GatewayFlags>),
     /// Print a plan to start from
     Plan(PlanFlags),
     /// Make a protocol from curl commands, a HAR file or an OpenAPI document
@@ -67,7 +67,7 @@ pub enum Task {
     Report(ReportFlags),
     /// Write a plan as another tool's script
     #[command(subcommand)]
-    Export(ExportTask),
+    Export(ExportCommand),
     /// Print shell completions
     Completions {
         /// The shell.
@@ -84,7 +84,7 @@ pub enum Task {
 
 /// Where the page is served.
 #[derive(Clone, Debug, Args)]
-pub struct ServeFlags {
+pub struct PageServerFlags {
     /// Port on 127.0.0.1 and [::1]; 0 takes a free one
     #[arg(long, default_value_t = 8080)]
     pub port: u16,
@@ -94,9 +94,9 @@ pub struct ServeFlags {
 }
 
 #[derive(Debug, Args)]
-pub struct ServeTask {
+pub struct ServeCommandFlags {
     #[command(flatten)]
-    pub serve: ServeFlags,
+    pub serve: PageServerFlags,
     /// Listen on this address of the machine instead of loopback, for browsers on other machines;
     /// 0.0.0.0 is all addresses
     #[arg(long, value_name = "IP")]
@@ -106,7 +106,7 @@ pub struct ServeTask {
 #[derive(Debug, Args)]
 pub struct DemoFlags {
     #[command(flatten)]
-    pub serve: ServeFlags,
+    pub serve: PageServerFlags,
     /// Nodes of the cluster
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=7))]
     pub nodes: u8,
@@ -159,7 +159,7 @@ pub struct ProtocolFlags {
 
 /// Whether the cluster is simulated, and where the result is saved.
 #[derive(Debug, Args)]
-pub struct WayFlags {
+pub struct SimAndSaveFlags {
     /// Simulate the cluster: no requests are sent, and a run of ten minutes takes a few seconds. If
     /// the plan is for real nodes, use the simulated cluster of this name [default: three regions]
     #[arg(long, value_name = "CLUSTER", num_args = 0..=1, require_equals = true, default_missing_value = "three regions")]
@@ -172,7 +172,7 @@ pub struct WayFlags {
 pub struct MetricsFlags {
     /// Serve live numbers to Prometheus at /metrics, on 127.0.0.1 unless an address is given. At
     /// the end, wait up to 30 s for a last scrape
-    #[arg(long, value_name = "[IP:]PORT", value_parser = crate::metrics::address)]
+    #[arg(long, value_name = "[IP:]PORT", value_parser = crate::metrics::parse_listen_address)]
     pub metrics: Option<std::net::SocketAddr>,
 }
 
@@ -234,7 +234,7 @@ pub struct NativeFlags {
     #[arg(long, value_name = "N", requires = "native", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     pub connections: Option<u32>,
     /// Threads that the load uses [default: one for each core; one on a machine with two]
-    #[arg(long, value_name = "N", requires = "native", value_parser = threads())]
+    #[arg(long, value_name = "N", requires = "native", value_parser = thread_count_parser())]
     pub threads: Option<usize>,
     /// A PEM file with a certificate to trust besides those of the system: an authority's, or a
     /// node's own. May be repeated
@@ -254,7 +254,7 @@ pub struct NativeFlags {
 
 /// How the results of checks count for the exit code.
 #[derive(Clone, Copy, Debug, Default, Args)]
-pub struct PolicyFlags {
+pub struct ExitPolicyFlags {
     /// Succeed even if `verify` found lost writes, wrong values, stale reads or lost events
     #[arg(long)]
     pub allow_findings: bool,
@@ -266,7 +266,7 @@ pub struct PolicyFlags {
 /// Checks of a run, and the files to write them to.
 #[derive(Clone, Debug, Default, Args)]
 #[command(next_help_heading = "For CI")]
-pub struct GateFlags {
+pub struct RunGateFlags {
     /// Fail if the run is worse than the baseline by more than this, and not just by noise:
     /// "get.cluster.p95 +5 %", "rate -10 %"
     #[arg(long, value_name = "RULE", requires = "baseline")]
@@ -275,7 +275,7 @@ pub struct GateFlags {
     #[arg(long, value_name = "FILE", requires = "fail_on")]
     pub baseline: Vec<PathBuf>,
     #[command(flatten)]
-    pub policy: PolicyFlags,
+    pub policy: ExitPolicyFlags,
     /// Print the checks as JSON, and everything else on standard error
     #[arg(long)]
     pub json: bool,
@@ -294,13 +294,13 @@ pub struct RunFlags {
     #[command(flatten)]
     pub metrics: MetricsFlags,
     #[command(flatten)]
-    pub way: WayFlags,
+    pub way: SimAndSaveFlags,
     #[command(flatten)]
     pub browsers: BrowserFlags,
     #[command(flatten)]
     pub native: NativeFlags,
     #[command(flatten)]
-    pub gate: GateFlags,
+    pub gate: RunGateFlags,
 }
 
 #[derive(Debug, Args)]
@@ -308,7 +308,7 @@ pub struct CapacityFlags {
     /// A plan's file, or the name of one that `fwit plan` prints
     pub plan: PathBuf,
     /// The limit, written as a threshold of a plan: a percentile or the share of errors
-    #[arg(long, value_name = "THRESHOLD", default_value = fwit_engine::capacity::LIMIT)]
+    #[arg(long, value_name = "THRESHOLD", default_value = fwit_engine::capacity::DEFAULT_CAPACITY_LIMIT)]
     pub limit: String,
     /// The highest rate to try, in requests per second [default: ten times the plan's rate; 10,000
     /// if the plan has clients and no rate]
@@ -322,16 +322,16 @@ pub struct CapacityFlags {
     pub json: bool,
 
     #[command(flatten)]
-    pub policy: PolicyFlags,
+    pub policy: ExitPolicyFlags,
     #[command(flatten)]
-    pub way: WayFlags,
+    pub way: SimAndSaveFlags,
     #[command(flatten)]
-    pub sent: SentFlags,
+    pub sent: ConnectionFlags,
 }
 
 /// How this program sends its load, and with which key.
 #[derive(Clone, Debug, Default, Args)]
-pub struct SentFlags {
+pub struct ConnectionFlags {
     /// The environment variable that holds the nodes' API key
     #[arg(long, value_name = "VARIABLE")]
     pub key_env: Option<String>,
@@ -346,10 +346,10 @@ pub struct SentFlags {
     pub insecure: bool,
 }
 
-impl SentFlags {
+impl ConnectionFlags {
     /// The same settings as flags of `run --native`.
-    pub fn native(self) -> (NativeFlags, BrowserFlags) {
-        let SentFlags { key_env, trust, ca, insecure } = self;
+    pub fn into_native_flags(self) -> (NativeFlags, BrowserFlags) {
+        let ConnectionFlags { key_env, trust, ca, insecure } = self;
         let native = NativeFlags { native: true, ca, insecure, ..NativeFlags::default() };
         (native, BrowserFlags { key_env, trust, ..BrowserFlags::default() })
     }
@@ -366,24 +366,24 @@ pub struct ExperimentFlags {
     #[command(flatten)]
     pub metrics: MetricsFlags,
     #[command(flatten)]
-    pub way: WayFlags,
+    pub way: SimAndSaveFlags,
     #[command(flatten)]
     pub browsers: BrowserFlags,
     #[command(flatten)]
     pub native: NativeFlags,
     #[command(flatten)]
-    pub verdict: VerdictFlags,
+    pub verdict: ExperimentGateFlags,
 }
 
 /// Checks of an experiment, and the files to write them to.
 #[derive(Clone, Debug, Default, Args)]
 #[command(next_help_heading = "For CI")]
-pub struct VerdictFlags {
+pub struct ExperimentGateFlags {
     /// Fail if a variant is worse than the first one in a metric, or fails a check of the plan
     #[arg(long)]
     pub fail_if_worse: bool,
     #[command(flatten)]
-    pub policy: PolicyFlags,
+    pub policy: ExitPolicyFlags,
     /// Write the checks as JUnit XML
     #[arg(long, value_name = "FILE")]
     pub junit: Option<PathBuf>,
@@ -398,7 +398,7 @@ pub struct ShowFlags {
     #[arg(required = true)]
     pub files: Vec<PathBuf>,
     #[command(flatten)]
-    pub read: ReadFlags,
+    pub read: ImportFlags,
 }
 
 #[derive(Debug, Args)]
@@ -417,15 +417,15 @@ pub struct CompareFlags {
     #[arg(long, num_args = 2, value_names = ["OTHER", "FIRST"])]
     pub pair: Vec<String>,
     #[command(flatten)]
-    pub read: ReadFlags,
+    pub read: ImportFlags,
 }
 
 /// How to read files of other tools.
 #[derive(Clone, Debug, Default, Args)]
-pub struct ReadFlags {
+pub struct ImportFlags {
     /// How to read what another tool's file leaves open: the unit of its times, the order of day
     /// and month, the decimal separator. May be repeated
-    #[arg(long, value_name = "READING", value_parser = readings())]
+    #[arg(long, value_name = "READING", value_parser = import_option_parser())]
     pub read_as: Vec<String>,
 }
 
@@ -434,7 +434,7 @@ pub struct CheckFlags {
     /// A run's file
     pub run: PathBuf,
     #[command(flatten)]
-    pub gate: GateFlags,
+    pub gate: RunGateFlags,
 }
 
 #[derive(Debug, Args)]
@@ -442,7 +442,7 @@ pub struct ConvertFlags {
     /// A file with runs; `-` is standard input
     pub file: PathBuf,
     /// The format [default: by the file extension of --output, otherwise fwit]
-    #[arg(long, value_name = "FORM", value_parser = forms())]
+    #[arg(long, value_name = "FORM", value_parser = export_format_parser())]
     pub to: Option<String>,
     /// Write to this file; in a folder, each run of the file gets its own [default: standard
     /// output]
@@ -452,10 +452,10 @@ pub struct ConvertFlags {
     #[arg(long)]
     pub op: Option<String>,
     /// For hgrm and hlog: which latency
-    #[arg(long, default_value = "cluster", value_parser = measures())]
+    #[arg(long, default_value = "cluster", value_parser = latency_measure_parser())]
     pub measure: String,
     #[command(flatten)]
-    pub read: ReadFlags,
+    pub read: ImportFlags,
 }
 
 #[derive(Debug, Args)]
@@ -470,13 +470,13 @@ pub struct ReportFlags {
 
 /// The tools that a plan can be exported to.
 #[derive(Debug, Subcommand)]
-pub enum ExportTask {
+pub enum ExportCommand {
     /// Write a script for k6, and list what it leaves out of the plan
-    K6(ScriptFlags),
+    K6(ScriptExportFlags),
 }
 
 #[derive(Debug, Args)]
-pub struct ScriptFlags {
+pub struct ScriptExportFlags {
     /// A plan's file, or the name of one that `fwit plan` prints
     pub plan: PathBuf,
     /// Write to this file [default: standard output]
@@ -484,21 +484,21 @@ pub struct ScriptFlags {
     pub output: Option<PathBuf>,
 }
 
-fn threads() -> impl clap::builder::TypedValueParser<Value = usize> {
+fn thread_count_parser() -> impl clap::builder::TypedValueParser<Value = usize> {
     use clap::builder::TypedValueParser as _;
     clap::value_parser!(u16).range(1..=256).map(usize::from)
 }
 
-fn forms() -> clap::builder::PossibleValuesParser {
-    let names = fwit_export::Form::ALL.into_iter().map(fwit_export::Form::name);
+fn export_format_parser() -> clap::builder::PossibleValuesParser {
+    let names = fwit_export::ExportFormat::ALL.into_iter().map(fwit_export::ExportFormat::name);
     ["fwit"].into_iter().chain(names).collect::<Vec<_>>().into()
 }
 
-fn readings() -> clap::builder::PossibleValuesParser {
-    fwit_import::Reading::ALL.map(|(name, _)| name).into()
+fn import_option_parser() -> clap::builder::PossibleValuesParser {
+    fwit_import::Interpretation::ALL.map(|(name, _)| name).into()
 }
 
-fn measures() -> clap::builder::PossibleValuesParser {
+fn latency_measure_parser() -> clap::builder::PossibleValuesParser {
     Measure::ALL.map(Measure::name).into()
 }
 
@@ -514,7 +514,7 @@ mod tests {
     }
 
     /// Commands in the manual, split as a shell splits them.
-    fn documented() -> Vec<(String, Vec<String>)> {
+    fn documented_commands() -> Vec<(String, Vec<String>)> {
         let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
         let pages = std::fs::read_dir(root.join("docs")).unwrap().map(|page| page.unwrap().path());
         let others = ["README.md", "gateway/README.md", "cluster/README.md"].map(|p| root.join(p));
@@ -529,29 +529,29 @@ mod tests {
                 if !line.starts_with("fwit ") || line.contains('…') {
                     continue;
                 }
-                let ends = |word: &String| !word.starts_with(['#', '>', '&', '|']);
-                let words = shell_words::split(line).unwrap().into_iter().take_while(ends);
-                found.push((format!("{}: {line}", page.display()), words.collect()));
+                let is_argument = |word: &String| !word.starts_with(['#', '>', '&', '|']);
+                let args = shell_words::split(line).unwrap().into_iter().take_while(is_argument);
+                found.push((format!("{}: {line}", page.display()), args.collect()));
             }
         }
         found
     }
 
     #[test]
-    fn the_commands_of_the_manual_are_right() {
-        let all = documented();
+    fn documented_commands_parse() {
+        let all = documented_commands();
         assert!(all.len() > 25, "{}", all.len());
-        for (line, words) in all {
-            if let Err(error) = Cli::try_parse_from(words) {
+        for (line, args) in all {
+            if let Err(error) = Cli::try_parse_from(args) {
                 panic!("{line}\n{error}");
             }
         }
     }
 
     #[test]
-    fn a_simulated_cluster_is_named_behind_an_equals_sign() {
-        let sim = |words: &[&str]| match Cli::parse_from(words).task {
-            Task::Run(flags) => flags.way.sim,
+    fn sim_flag_takes_its_value_after_an_equals_sign() {
+        let sim = |args: &[&str]| match Cli::parse_from(args).task {
+            CliCommand::Run(flags) => flags.way.sim,
             other => panic!("{other:?}"),
         };
         assert_eq!(sim(&["fwit", "run", "--sim", "p.json"]).as_deref(), Some("three regions"));

@@ -1,15 +1,15 @@
 //! Checks as JUnit XML, which every CI server shows.
 
-use fwit_present::checks::description;
+use fwit_present::checks::describe_check;
 use fwit_report::checks::{Check, CheckKind, CheckStatus};
 use quick_xml::escape::escape;
 
-use crate::flags::PolicyFlags;
-use crate::terminal::clean;
+use crate::flags::ExitPolicyFlags;
+use crate::terminal::strip_control_chars;
 
 /// The results that JUnit has.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum TestResult {
+enum JunitStatus {
     Passed,
     Skipped,
     Error,
@@ -17,32 +17,39 @@ enum TestResult {
 }
 
 /// Only a check that makes the exit code nonzero is an error or a failure.
-fn test_result(check: &Check, policy: PolicyFlags) -> TestResult {
+fn junit_status(check: &Check, policy: ExitPolicyFlags) -> JunitStatus {
     match check.status {
-        CheckStatus::Passed => TestResult::Passed,
-        _ if check.waiver.is_some() => TestResult::Skipped,
-        CheckStatus::Inconclusive if !policy.strict => TestResult::Skipped,
-        CheckStatus::Inconclusive | CheckStatus::NotChecked => TestResult::Error,
-        CheckStatus::Failed => TestResult::Failure,
+        CheckStatus::Passed => JunitStatus::Passed,
+        _ if check.waiver.is_some() => JunitStatus::Skipped,
+        CheckStatus::Inconclusive if !policy.strict => JunitStatus::Skipped,
+        CheckStatus::Inconclusive | CheckStatus::NotChecked => JunitStatus::Error,
+        CheckStatus::Failed => JunitStatus::Failure,
     }
 }
 
 /// A suite with one case per check. Without checks, it has an error.
-pub fn xml(name: &str, seconds: f64, checks: &[Check], policy: PolicyFlags) -> String {
+pub fn render_junit_xml(
+    name: &str,
+    seconds: f64,
+    checks: &[Check],
+    policy: ExitPolicyFlags,
+) -> String {
     let nothing = Check::new(CheckKind::Requests, "something was measured")
         .with_result(CheckStatus::NotChecked, "there was nothing to check");
     let checks = if checks.is_empty() { std::slice::from_ref(&nothing) } else { checks };
-    let count = |result| checks.iter().filter(|c| test_result(c, policy) == result).count();
-    let (failures, errors) = (count(TestResult::Failure), count(TestResult::Error));
-    let skipped = count(TestResult::Skipped);
+    let count = |result| checks.iter().filter(|c| junit_status(c, policy) == result).count();
+    let (failures, errors) = (count(JunitStatus::Failure), count(JunitStatus::Error));
+    let skipped = count(JunitStatus::Skipped);
     let totals = format!(
         "name=\"{}\" tests=\"{}\" failures=\"{failures}\" errors=\"{errors}\" skipped=\"{skipped}\" \
          time=\"{seconds:.3}\"",
-        text(name),
+        escape_xml(name),
         checks.len()
     );
-    let cases: String =
-        checks.iter().map(|check| case(name, check, test_result(check, policy))).collect();
+    let cases: String = checks
+        .iter()
+        .map(|check| render_test_case(name, check, junit_status(check, policy)))
+        .collect();
     format!(
         "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites {totals}>\n<testsuite \
          {totals}>\n{cases}</testsuite>\n</testsuites>\n"
@@ -51,25 +58,26 @@ pub fn xml(name: &str, seconds: f64, checks: &[Check], policy: PolicyFlags) -> S
 
 /// Some servers show a failure's attribute, others its text, so the words are in both. If names in
 /// a class are equal, some servers keep only the first case, so the class is the run's name.
-fn case(run: &str, check: &Check, result: TestResult) -> String {
-    let (name, detail) = (text(&check.full_name()), text(&check.detail));
-    let (status, message) = (check.status.label(), text(&description(check)));
-    let inside = match result {
-        TestResult::Passed => format!("<system-out>{detail}</system-out>"),
-        TestResult::Skipped => format!("<skipped message=\"{status}: {message}\"/>"),
-        TestResult::Error => {
+fn render_test_case(run: &str, check: &Check, result: JunitStatus) -> String {
+    let (name, detail) = (escape_xml(&check.full_name()), escape_xml(&check.detail));
+    let (status, message) = (check.status.label(), escape_xml(&describe_check(check)));
+    let body = match result {
+        JunitStatus::Passed => format!("<system-out>{detail}</system-out>"),
+        JunitStatus::Skipped => format!("<skipped message=\"{status}: {message}\"/>"),
+        JunitStatus::Error => {
             format!("<error message=\"{status}: {detail}\">{status}: {detail}</error>")
         }
-        TestResult::Failure => format!("<failure message=\"{message}\">{message}</failure>"),
+        JunitStatus::Failure => format!("<failure message=\"{message}\">{message}</failure>"),
     };
-    let class = Some(text(run)).filter(|run| !run.is_empty()).unwrap_or_else(|| "fwit".into());
-    format!("<testcase classname=\"{class}\" name=\"{name}\">{inside}</testcase>\n")
+    let class =
+        Some(escape_xml(run)).filter(|run| !run.is_empty()).unwrap_or_else(|| "fwit".into());
+    format!("<testcase classname=\"{class}\" name=\"{name}\">{body}</testcase>\n")
 }
 
 /// Escapes a text for XML, without the characters that XML does not allow.
-fn text(text: &str) -> String {
+fn escape_xml(text: &str) -> String {
     let allowed = |c: &char| !matches!(c, '\u{fffe}' | '\u{ffff}');
-    escape(clean(text).chars().filter(allowed).collect::<String>()).into_owned()
+    escape(strip_control_chars(text).chars().filter(allowed).collect::<String>()).into_owned()
 }
 
 #[cfg(test)]
@@ -77,11 +85,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_ci_server_can_read_it() {
+    fn writes_well_formed_junit_xml() {
         let check =
             |name: &str, status| Check::new(CheckKind::Threshold, name).with_result(status, "a\"b");
-        let policy = PolicyFlags::default();
-        let report = xml(
+        let policy = ExitPolicyFlags::default();
+        let report = render_junit_xml(
             "<run> \u{1}& co",
             20.0,
             &[
@@ -114,10 +122,19 @@ mod tests {
         );
         assert!(report.contains(">p95 &lt; 5ms: a&quot;b</failure>"), "{report}");
         assert!(report.contains("<testcase classname=\"&lt;run&gt;  &amp; co\""), "{report}");
-        assert!(xml("x", 0.0, &[], policy).contains("tests=\"1\" failures=\"0\" errors=\"1\""));
-        let open = [check("rule", CheckStatus::Inconclusive)];
-        assert!(xml("x", 0.0, &open, policy).contains("errors=\"0\" skipped=\"1\""));
-        let strict = PolicyFlags { strict: true, ..policy };
-        assert!(xml("x", 0.0, &open, strict).contains("errors=\"1\" skipped=\"0\""));
+        assert!(
+            render_junit_xml("x", 0.0, &[], policy)
+                .contains("tests=\"1\" failures=\"0\" errors=\"1\"")
+        );
+        let inconclusive = [check("rule", CheckStatus::Inconclusive)];
+        assert!(
+            render_junit_xml("x", 0.0, &inconclusive, policy)
+                .contains("errors=\"0\" skipped=\"1\"")
+        );
+        let strict = ExitPolicyFlags { strict: true, ..policy };
+        assert!(
+            render_junit_xml("x", 0.0, &inconclusive, strict)
+                .contains("errors=\"1\" skipped=\"0\"")
+        );
     }
 }

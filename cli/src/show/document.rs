@@ -1,94 +1,123 @@
 //! Writes a document for a terminal: its first screen, and its brief sections.
 
-use fwit_present::document::{self, Block, CheckStatus, Document, Style};
+use fwit_present::document::{self, Block, CheckStatus, Document, TextStyle};
 
-use crate::terminal::{Cell, Column, Sheet, Table, Tone};
+use crate::terminal::{
+    TerminalCell, TerminalColumn, TerminalTable, TerminalTextBuilder, TerminalTone,
+};
 
 /// The longest heading of a column, characters.
-const HEAD_MAX: usize = 16;
+const MAX_HEADER_CHARS: usize = 16;
 
 /// `chart` adds what the terminal shows in place of the main chart.
-pub fn write(sheet: &mut Sheet, document: &Document, chart: impl FnOnce(&mut Sheet)) {
-    sheet.say(Tone::Strong, &document.title);
-    sheet.say(Tone::Faint, &document.byline());
-    sheet.gap();
-    blocks(sheet, &document.lead);
+pub fn write_document(
+    sheet: &mut TerminalTextBuilder,
+    document: &Document,
+    chart: impl FnOnce(&mut TerminalTextBuilder),
+) {
+    sheet.add_paragraph(TerminalTone::Strong, &document.title);
+    sheet.add_paragraph(TerminalTone::Faint, &document.byline());
+    sheet.add_blank_line();
+    write_blocks(sheet, &document.lead);
     chart(sheet);
     for section in document.sections.iter().filter(|section| section.is_brief) {
-        sheet.gap();
-        sheet.say(Tone::Strong, section.heading);
-        blocks(sheet, &section.blocks);
+        sheet.add_blank_line();
+        sheet.add_paragraph(TerminalTone::Strong, section.heading);
+        write_blocks(sheet, &section.blocks);
     }
-    sheet.gap();
+    sheet.add_blank_line();
 }
 
-fn colour(tone: document::Tone) -> Tone {
+fn to_terminal_tone(tone: document::ColorTone) -> TerminalTone {
     match tone {
-        document::Tone::Plain => Tone::Plain,
-        document::Tone::Faint => Tone::Faint,
-        document::Tone::Good => Tone::Good,
-        document::Tone::Warn => Tone::Warn,
-        document::Tone::Bad => Tone::Bad,
+        document::ColorTone::Plain => TerminalTone::Plain,
+        document::ColorTone::Faint => TerminalTone::Faint,
+        document::ColorTone::Good => TerminalTone::Good,
+        document::ColorTone::Warn => TerminalTone::Warn,
+        document::ColorTone::Bad => TerminalTone::Bad,
     }
 }
 
-pub fn blocks(sheet: &mut Sheet, list: &[Block]) {
+pub fn write_blocks(sheet: &mut TerminalTextBuilder, list: &[Block]) {
     for block in list.iter().filter(|block| !block.is_empty()) {
         match block {
-            Block::Text(Style::Answer | Style::Heading, text) => sheet.say(Tone::Strong, text),
-            Block::Text(Style::Lead | Style::Plain, text) => sheet.say(Tone::Plain, text),
-            Block::Text(Style::Hint, text) => sheet.say(Tone::Faint, text),
-            Block::Text(Style::Wrong, text) => sheet.say(Tone::Bad, text),
-            Block::Check(CheckStatus::Passed, text) => sheet.item("✓", Tone::Good, text),
-            Block::Check(CheckStatus::Failed, text) => sheet.item("✗", Tone::Bad, text),
+            Block::Text(TextStyle::Verdict | TextStyle::Heading, text) => {
+                sheet.add_paragraph(TerminalTone::Strong, text)
+            }
+            Block::Text(TextStyle::Lead | TextStyle::Plain, text) => {
+                sheet.add_paragraph(TerminalTone::Plain, text)
+            }
+            Block::Text(TextStyle::Hint, text) => sheet.add_paragraph(TerminalTone::Faint, text),
+            Block::Text(TextStyle::Error, text) => sheet.add_paragraph(TerminalTone::Bad, text),
+            Block::Check(CheckStatus::Passed, text) => {
+                sheet.add_list_item("✓", TerminalTone::Good, text)
+            }
+            Block::Check(CheckStatus::Failed, text) => {
+                sheet.add_list_item("✗", TerminalTone::Bad, text)
+            }
             Block::Check(status, text) => {
-                sheet.item("?", Tone::Warn, &format!("{text} [{}]", status.label()));
+                sheet.add_list_item(
+                    "?",
+                    TerminalTone::Warn,
+                    &format!("{text} [{}]", status.label()),
+                );
             }
             Block::Note(note) => {
-                let tone = colour(note.tone);
-                let mark = if matches!(tone, Tone::Warn | Tone::Bad) { "!" } else { "-" };
-                sheet.gap();
-                sheet.item(mark, tone, format!("{} {}", note.word, note.line).trim_start());
-                blocks(sheet, &note.reasons);
-                sheet.gap();
+                let tone = to_terminal_tone(note.tone);
+                let mark =
+                    if matches!(tone, TerminalTone::Warn | TerminalTone::Bad) { "!" } else { "-" };
+                sheet.add_blank_line();
+                sheet.add_list_item(
+                    mark,
+                    tone,
+                    format!("{} {}", note.prefix, note.line).trim_start(),
+                );
+                write_blocks(sheet, &note.reasons);
+                sheet.add_blank_line();
             }
             Block::Tiles(_) | Block::Nodes(_) | Block::Facts(_) => {
-                sheet.gap();
-                for (name, text) in block.as_list() {
-                    sheet.item(" ", Tone::Plain, &format!("{name}: {text}"));
+                sheet.add_blank_line();
+                for (name, text) in block.to_label_value_pairs() {
+                    sheet.add_list_item(" ", TerminalTone::Plain, &format!("{name}: {text}"));
                 }
-                sheet.gap();
+                sheet.add_blank_line();
             }
-            Block::Table(content) => table(sheet, content),
-            Block::Choice(_, options) => {
-                options.iter().take(1).for_each(|option| blocks(sheet, &option.1));
+            Block::Table(content) => write_table(sheet, content),
+            Block::Alternatives(_, options) => {
+                options.iter().take(1).for_each(|option| write_blocks(sheet, &option.1));
             }
-            Block::Text(Style::Code, _)
-            | Block::Parts(_)
+            Block::Text(TextStyle::Code, _)
+            | Block::LatencyBreakdown(_)
             | Block::Charts(_)
-            | Block::Fold(..)
+            | Block::Collapsible(..)
             | Block::Control(_) => {}
         }
     }
 }
 
 /// A cell's change and interval are in lines below its value.
-fn table(sheet: &mut Sheet, content: &document::Table) {
-    let columns = content.heads.iter().map(|head| {
-        let text = crate::terminal::cut(&head.text, HEAD_MAX);
-        if head.is_number { Column::of_figures(&text) } else { Column::of_words(&text) }
-            .spare(head.spare)
+fn write_table(sheet: &mut TerminalTextBuilder, content: &document::DocumentTable) {
+    let columns = content.headers.iter().map(|head| {
+        let text = crate::terminal::truncate_to_width(&head.text, MAX_HEADER_CHARS);
+        if head.is_number {
+            TerminalColumn::right_aligned(&text)
+        } else {
+            TerminalColumn::left_aligned(&text)
+        }
+        .with_hide_priority(head.hide_priority)
     });
-    let mut table = Table::new(columns.collect());
-    let (rows, omitted) = content.brief();
+    let mut table = TerminalTable::new(columns.collect());
+    let (rows, omitted) = content.brief_rows();
     for row in rows.iter().chain(&content.total) {
-        for line in 0..row.iter().map(|cell| cell.lines().count()).max().unwrap_or(0) {
-            let texts = row.iter().map(|cell| cell.lines().nth(line).unwrap_or_default());
-            table.row(texts.map(|(tone, text)| Cell::new(text, colour(tone))).collect());
+        for line in 0..row.iter().map(|cell| cell.text_lines().count()).max().unwrap_or(0) {
+            let texts = row.iter().map(|cell| cell.text_lines().nth(line).unwrap_or_default());
+            table.add_row(
+                texts.map(|(tone, text)| TerminalCell::new(text, to_terminal_tone(tone))).collect(),
+            );
         }
     }
-    sheet.gap();
-    sheet.table(&table);
-    omitted.iter().for_each(|text| sheet.say(Tone::Faint, text));
-    sheet.gap();
+    sheet.add_blank_line();
+    sheet.add_table(&table);
+    omitted.iter().for_each(|text| sheet.add_paragraph(TerminalTone::Faint, text));
+    sheet.add_blank_line();
 }

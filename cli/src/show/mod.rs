@@ -9,60 +9,62 @@ use fwit_present::sentence;
 use fwit_report::experiment::view::ExperimentView;
 use fwit_report::run::view::RunView;
 
-use crate::files::Opened;
+use crate::files::OpenedItem;
 use crate::flags::ShowFlags;
-use crate::groups::Group;
-use crate::terminal::{self, Sheet, Tone};
+use crate::groups::FileGroup;
+use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
 
 /// Prints files, one after the other.
 ///
 /// # Errors
 /// When a file can't be opened. All others have been printed.
-pub fn carry_out(flags: &ShowFlags) -> Result<()> {
-    let mut failed = None;
-    for group in Group::of(&flags.files)? {
-        let mut sheet = Sheet::new(terminal::width());
-        let all = match group.open(&flags.read) {
-            Ok(all) => all,
+pub fn run_show(flags: &ShowFlags) -> Result<()> {
+    let mut last_error = None;
+    for group in FileGroup::from_paths(&flags.files)? {
+        let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
+        let items = match group.open(&flags.read) {
+            Ok(items) => items,
             Err(error) => {
                 // The last error becomes that of the command.
-                if let Some(error) = failed.replace(error) {
-                    terminal::tell(&format!("fwit: {error:#}"));
+                if let Some(error) = last_error.replace(error) {
+                    terminal::print_stderr_line(&format!("fwit: {error:#}"));
                 }
                 continue;
             }
         };
-        for opened in all {
-            sheet.gap();
+        for opened in items {
+            sheet.add_blank_line();
             match opened {
-                Opened::Run(one) => run(&mut sheet, &one.view),
-                Opened::Experiment(one) => experiment(&mut sheet, &one.1),
-                Opened::Plan(plan) => {
-                    sheet.say(Tone::Strong, &plan.name);
-                    sheet.say(Tone::Plain, &sentence::plan(&plan));
-                    sheet.say(Tone::Faint, "A plan: `fwit run` runs it.");
+                OpenedItem::Run(item) => write_run(&mut sheet, &item.view),
+                OpenedItem::Experiment(item) => write_experiment(&mut sheet, &item.1),
+                OpenedItem::Plan(plan) => {
+                    sheet.add_paragraph(TerminalTone::Strong, &plan.name);
+                    sheet.add_paragraph(TerminalTone::Plain, &sentence::describe_plan(&plan));
+                    sheet.add_paragraph(TerminalTone::Faint, "A plan: `fwit run` runs it.");
                 }
             }
         }
-        sheet.gap();
-        terminal::print(&sheet.text())?;
+        sheet.add_blank_line();
+        terminal::print_stdout(&sheet.into_text())?;
     }
-    failed.map_or(Ok(()), Err)
+    last_error.map_or(Ok(()), Err)
 }
 
-pub fn run(sheet: &mut Sheet, view: &RunView) {
-    let built = run::document(view, run::Filters::default());
-    document::write(sheet, &built, |sheet| histogram::of(sheet, view));
+pub fn write_run(sheet: &mut TerminalTextBuilder, view: &RunView) {
+    let built = run::run_document(view, run::RunFilters::default());
+    document::write_document(sheet, &built, |sheet| {
+        histogram::write_latency_histogram(sheet, view)
+    });
     if let Some(source) = view.source.as_ref().filter(|source| !source.readings.is_empty()) {
         let readings = source.readings.join(", ");
-        sheet.item(
+        sheet.add_list_item(
             "!",
-            Tone::Warn,
+            TerminalTone::Warn,
             &format!("Another reading can be chosen with --read-as: {readings}."),
         );
     }
 }
 
-pub fn experiment(sheet: &mut Sheet, view: &ExperimentView) {
-    document::write(sheet, &experiment::document(view), |_| ());
+pub fn write_experiment(sheet: &mut TerminalTextBuilder, view: &ExperimentView) {
+    document::write_document(sheet, &experiment::experiment_document(view), |_| ());
 }

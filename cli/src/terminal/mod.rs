@@ -11,20 +11,20 @@ mod tone;
 
 use std::io::{self, Write as _};
 
-pub use sheet::Sheet;
-pub use table::{Cell, Column, Table, cut};
-pub use tone::{Tone, clean};
+pub use sheet::TerminalTextBuilder;
+pub use table::{TerminalCell, TerminalColumn, TerminalTable, truncate_to_width};
+pub use tone::{TerminalTone, strip_control_chars};
 
 /// Maximum width of prose: longer lines are hard to read.
-const PROSE_MAX: usize = 100;
+const MAX_PROSE_WIDTH: usize = 100;
 
 /// Columns for prose, between 40 and 100; 80 without a terminal.
-pub fn width() -> usize {
-    textwrap::termwidth().clamp(40, PROSE_MAX)
+pub fn prose_width() -> usize {
+    textwrap::termwidth().clamp(40, MAX_PROSE_WIDTH)
 }
 
 /// Prints a text on standard output. A reader that went away (`| head`) is not an error.
-pub fn print(text: &str) -> io::Result<()> {
+pub fn print_stdout(text: &str) -> io::Result<()> {
     let mut out = anstream::stdout().lock();
     match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
@@ -33,7 +33,7 @@ pub fn print(text: &str) -> io::Result<()> {
 }
 
 /// Prints a line on standard error.
-pub fn tell(text: &str) {
+pub fn print_stderr_line(text: &str) {
     // There is no other place to report an error.
     let _ = writeln!(anstream::stderr().lock(), "{text}");
 }

@@ -2,59 +2,65 @@
 
 use textwrap::Options;
 
-use super::table::Table;
-use super::tone::{Tone, clean};
+use super::table::TerminalTable;
+use super::tone::{TerminalTone, strip_control_chars};
 
 /// A text for a terminal of a certain width.
 #[derive(Clone, Debug)]
-pub struct Sheet {
+pub struct TerminalTextBuilder {
     width: usize,
     text: String,
 }
 
-impl Sheet {
-    pub fn new(width: usize) -> Sheet {
-        Sheet { width, text: String::new() }
+impl TerminalTextBuilder {
+    pub fn new(width: usize) -> TerminalTextBuilder {
+        TerminalTextBuilder { width, text: String::new() }
     }
 
     /// Adds an empty line, unless the text is empty or already ends with one.
-    pub fn gap(&mut self) {
+    pub fn add_blank_line(&mut self) {
         if !self.text.is_empty() && !self.text.ends_with("\n\n") {
             self.text.push('\n');
         }
     }
 
     /// Adds one or more sentences.
-    pub fn say(&mut self, tone: Tone, text: &str) {
-        self.hang("", tone, text, tone);
+    pub fn add_paragraph(&mut self, tone: TerminalTone, text: &str) {
+        self.add_with_hanging_indent("", tone, text, tone);
     }
 
     /// Adds an item of a list: a short mark, and its text.
-    pub fn item(&mut self, mark: &str, tone: Tone, text: &str) {
-        self.hang(&format!("{mark} "), tone, text, Tone::Plain);
+    pub fn add_list_item(&mut self, mark: &str, tone: TerminalTone, text: &str) {
+        self.add_with_hanging_indent(&format!("{mark} "), tone, text, TerminalTone::Plain);
     }
 
-    fn hang(&mut self, mark: &str, mark_tone: Tone, text: &str, tone: Tone) {
+    fn add_with_hanging_indent(
+        &mut self,
+        mark: &str,
+        mark_tone: TerminalTone,
+        text: &str,
+        tone: TerminalTone,
+    ) {
         let indent = " ".repeat(textwrap::core::display_width(mark));
-        let room = self.width.saturating_sub(indent.len()).max(20);
+        let available_width = self.width.saturating_sub(indent.len()).max(20);
         // Lines break only at spaces, so that file names can be copied.
-        let options = Options::new(room)
+        let options = Options::new(available_width)
             .word_separator(textwrap::WordSeparator::AsciiSpace)
             .word_splitter(textwrap::WordSplitter::NoHyphenation);
-        for (i, line) in textwrap::wrap(&clean(text), options).iter().enumerate() {
+        for (i, line) in textwrap::wrap(&strip_control_chars(text), options).iter().enumerate() {
             let before = if i == 0 { mark_tone.paint(mark) } else { indent.clone() };
             self.text += &format!("{before}{}\n", tone.paint(line));
         }
     }
 
-    pub fn table(&mut self, table: &Table) {
-        for line in table.lines(self.width) {
+    pub fn add_table(&mut self, table: &TerminalTable) {
+        for line in table.render_lines(self.width) {
             self.text += &line;
             self.text.push('\n');
         }
     }
 
-    pub fn text(self) -> String {
+    pub fn into_text(self) -> String {
         self.text
     }
 }
@@ -64,15 +70,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn items_hang_beside_their_marks() {
-        let mut sheet = Sheet::new(24);
-        sheet.gap();
-        sheet.say(Tone::Plain, "A sentence that is longer than a line.");
-        sheet.gap();
-        sheet.gap();
-        sheet.item("-", Tone::Plain, "an item of more than one line");
+    fn wraps_list_items_with_hanging_indent() {
+        let mut sheet = TerminalTextBuilder::new(24);
+        sheet.add_blank_line();
+        sheet.add_paragraph(TerminalTone::Plain, "A sentence that is longer than a line.");
+        sheet.add_blank_line();
+        sheet.add_blank_line();
+        sheet.add_list_item("-", TerminalTone::Plain, "an item of more than one line");
         assert_eq!(
-            sheet.text(),
+            sheet.into_text(),
             "A sentence that is\nlonger than a line.\n\n- an item of more than\n  one line\n"
         );
     }

@@ -3,124 +3,135 @@
 
 use textwrap::core::display_width;
 
-use super::tone::{Tone, clean};
+use super::tone::{TerminalTone, strip_control_chars};
 
 /// Space between two columns.
-const GAP: usize = 2;
+const COLUMN_GAP: usize = 2;
 /// Minimum width of a shortened name.
-const NAME_MIN: usize = 8;
+const MIN_TRUNCATED_WIDTH: usize = 8;
 
 #[derive(Clone, Debug)]
-pub struct Column {
-    head: String,
-    left: bool,
-    spare: u8,
+pub struct TerminalColumn {
+    header: String,
+    is_left_aligned: bool,
+    hide_priority: u8,
 }
 
-impl Column {
+impl TerminalColumn {
     /// A column of figures, aligned right.
-    pub fn of_figures(head: &str) -> Column {
-        Column { head: clean(head), left: false, spare: 0 }
+    pub fn right_aligned(header: &str) -> TerminalColumn {
+        TerminalColumn {
+            header: strip_control_chars(header),
+            is_left_aligned: false,
+            hide_priority: 0,
+        }
     }
 
     /// A column of words, aligned left.
-    pub fn of_words(head: &str) -> Column {
-        Column { left: true, ..Column::of_figures(head) }
+    pub fn left_aligned(header: &str) -> TerminalColumn {
+        TerminalColumn { is_left_aligned: true, ..TerminalColumn::right_aligned(header) }
     }
 
     /// Sets when a narrow terminal drops the column: the highest number goes first, 0 never.
-    pub fn spare(self, spare: u8) -> Column {
-        Column { spare, ..self }
+    pub fn with_hide_priority(self, hide_priority: u8) -> TerminalColumn {
+        TerminalColumn { hide_priority, ..self }
     }
 }
 
 #[derive(Clone, Debug, Default)]
-pub struct Cell {
+pub struct TerminalCell {
     text: String,
-    tone: Tone,
+    tone: TerminalTone,
 }
 
-impl Cell {
-    pub fn new(text: &str, tone: Tone) -> Cell {
-        Cell { text: clean(text), tone }
+impl TerminalCell {
+    pub fn new(text: &str, tone: TerminalTone) -> TerminalCell {
+        TerminalCell { text: strip_control_chars(text), tone }
     }
 }
 
-impl From<&str> for Cell {
-    fn from(text: &str) -> Cell {
-        Cell::new(text, Tone::Plain)
+impl From<&str> for TerminalCell {
+    fn from(text: &str) -> TerminalCell {
+        TerminalCell::new(text, TerminalTone::Plain)
     }
 }
 
-impl From<String> for Cell {
-    fn from(text: String) -> Cell {
-        Cell::new(&text, Tone::Plain)
+impl From<String> for TerminalCell {
+    fn from(text: String) -> TerminalCell {
+        TerminalCell::new(&text, TerminalTone::Plain)
     }
 }
 
 #[derive(Clone, Debug)]
-pub struct Table {
-    columns: Vec<Column>,
-    rows: Vec<Vec<Cell>>,
+pub struct TerminalTable {
+    columns: Vec<TerminalColumn>,
+    rows: Vec<Vec<TerminalCell>>,
 }
 
-impl Table {
-    pub fn new(columns: Vec<Column>) -> Table {
-        Table { columns, rows: Vec::new() }
+impl TerminalTable {
+    pub fn new(columns: Vec<TerminalColumn>) -> TerminalTable {
+        TerminalTable { columns, rows: Vec::new() }
     }
 
     /// Adds a row with one cell per column.
-    pub fn row(&mut self, cells: Vec<Cell>) {
+    pub fn add_row(&mut self, cells: Vec<TerminalCell>) {
         self.rows.push(cells);
     }
 
     /// Its lines, no wider than `width` where that is possible.
-    pub fn lines(&self, width: usize) -> Vec<String> {
+    pub fn render_lines(&self, width: usize) -> Vec<String> {
         let width_of = |i: usize| {
             let cells = self.rows.iter().filter_map(|row| row.get(i));
-            let head = self.columns.get(i).map_or("", |c| c.head.as_str());
-            cells.map(|c| c.text.as_str()).chain([head]).map(display_width).max().unwrap_or(0)
+            let header = self.columns.get(i).map_or("", |c| c.header.as_str());
+            cells.map(|c| c.text.as_str()).chain([header]).map(display_width).max().unwrap_or(0)
         };
-        let mut shown: Vec<(usize, usize)> =
+        let mut visible: Vec<(usize, usize)> =
             (0..self.columns.len()).map(|i| (i, width_of(i))).collect();
-        let total = |shown: &[(usize, usize)]| {
-            shown.iter().map(|(_, w)| w + GAP).sum::<usize>().max(GAP) - GAP
+        let total = |visible: &[(usize, usize)]| {
+            visible.iter().map(|(_, w)| w + COLUMN_GAP).sum::<usize>().max(COLUMN_GAP) - COLUMN_GAP
         };
-        let spare = |i: usize| self.columns.get(i).map_or(0, |c| c.spare);
-        while total(&shown) > width {
-            let Some(least) = shown.iter().map(|(i, _)| spare(*i)).max().filter(|s| *s > 0) else {
+        let hide_priority = |i: usize| self.columns.get(i).map_or(0, |c| c.hide_priority);
+        while total(&visible) > width {
+            let Some(highest_priority) =
+                visible.iter().map(|(i, _)| hide_priority(*i)).max().filter(|s| *s > 0)
+            else {
                 break;
             };
-            shown.retain(|(i, _)| spare(*i) != least);
+            visible.retain(|(i, _)| hide_priority(*i) != highest_priority);
         }
         // If the table is still too wide, the widest column of words is shortened.
-        let over = total(&shown).saturating_sub(width);
-        let words = shown.iter_mut().filter(|(i, _)| self.columns.get(*i).is_some_and(|c| c.left));
-        if let Some((_, widest)) = words.max_by_key(|(_, w)| *w) {
-            *widest = widest.saturating_sub(over).max(NAME_MIN.min(*widest));
+        let excess = total(&visible).saturating_sub(width);
+        let text_columns = visible
+            .iter_mut()
+            .filter(|(i, _)| self.columns.get(*i).is_some_and(|c| c.is_left_aligned));
+        if let Some((_, widest)) = text_columns.max_by_key(|(_, w)| *w) {
+            *widest = widest.saturating_sub(excess).max(MIN_TRUNCATED_WIDTH.min(*widest));
         }
-        let heads: Vec<Cell> =
-            self.columns.iter().map(|c| Cell::new(&c.head, Tone::Faint)).collect();
-        let has_heads = self.columns.iter().any(|c| !c.head.is_empty());
+        let heads: Vec<TerminalCell> = self
+            .columns
+            .iter()
+            .map(|c| TerminalCell::new(&c.header, TerminalTone::Faint))
+            .collect();
+        let has_heads = self.columns.iter().any(|c| !c.header.is_empty());
         let rows = has_heads.then_some(&heads).into_iter().chain(&self.rows);
-        rows.map(|row| self.line(row, &shown)).collect()
+        rows.map(|row| self.render_row(row, &visible)).collect()
     }
 
-    fn line(&self, row: &[Cell], shown: &[(usize, usize)]) -> String {
+    fn render_row(&self, row: &[TerminalCell], visible: &[(usize, usize)]) -> String {
         let mut line = String::new();
-        for (place, (i, width)) in shown.iter().enumerate() {
-            let empty = Cell::default();
+        for (position, (i, width)) in visible.iter().enumerate() {
+            let empty = TerminalCell::default();
             let cell = row.get(*i).unwrap_or(&empty);
-            let text = cut(&cell.text, *width);
-            let room = " ".repeat(width.saturating_sub(display_width(&text)));
-            let gap = " ".repeat(if place == 0 { 0 } else { GAP });
+            let text = truncate_to_width(&cell.text, *width);
+            let padding = " ".repeat(width.saturating_sub(display_width(&text)));
+            let gap = " ".repeat(if position == 0 { 0 } else { COLUMN_GAP });
             let painted = cell.tone.paint(&text);
-            let left = self.columns.get(*i).is_some_and(|c| c.left);
-            let last = place + 1 == shown.len();
+            let left = self.columns.get(*i).is_some_and(|c| c.is_left_aligned);
+            let last = position + 1 == visible.len();
             line += &match (left, last) {
                 (true, true) => format!("{gap}{painted}"),
-                (true, false) => format!("{gap}{painted}{room}"),
-                (false, _) => format!("{gap}{room}{painted}"),
+                (true, false) => format!("{gap}{painted}{padding}"),
+                (false, _) => format!("{gap}{padding}{painted}"),
             };
         }
         line.trim_end().to_string()
@@ -128,7 +139,7 @@ impl Table {
 }
 
 /// Shortens a text to a width.
-pub fn cut(text: &str, width: usize) -> String {
+pub fn truncate_to_width(text: &str, width: usize) -> String {
     if display_width(text) <= width {
         return text.to_string();
     }
@@ -147,22 +158,25 @@ pub fn cut(text: &str, width: usize) -> String {
 mod tests {
     use super::*;
 
-    fn table() -> Table {
-        let mut table = Table::new(vec![
-            Column::of_words("op"),
-            Column::of_figures("p50"),
-            Column::of_figures("p99.9").spare(2),
-            Column::of_figures("max").spare(1),
+    fn sample_table() -> TerminalTable {
+        let mut table = TerminalTable::new(vec![
+            TerminalColumn::left_aligned("op"),
+            TerminalColumn::right_aligned("p50"),
+            TerminalColumn::right_aligned("p99.9").with_hide_priority(2),
+            TerminalColumn::right_aligned("max").with_hide_priority(1),
         ]);
-        table.row(vec!["a_long_operation".into(), "1.5".into(), "20".into(), "300".into()]);
-        table.row(vec!["日本".into(), "11.5".into()]);
+        table.add_row(vec!["a_long_operation".into(), "1.5".into(), "20".into(), "300".into()]);
+        table.add_row(vec!["日本".into(), "11.5".into()]);
         table
     }
 
     #[test]
-    fn figures_end_and_words_begin_under_each_other() {
-        let plain: Vec<String> =
-            table().lines(80).iter().map(|l| anstream::adapter::strip_str(l).to_string()).collect();
+    fn aligns_numbers_right_and_text_left() {
+        let plain: Vec<String> = sample_table()
+            .render_lines(80)
+            .iter()
+            .map(|l| anstream::adapter::strip_str(l).to_string())
+            .collect();
         assert_eq!(
             plain,
             [
@@ -174,10 +188,10 @@ mod tests {
     }
 
     #[test]
-    fn a_narrow_terminal_has_what_matters_most() {
+    fn narrow_terminal_hides_low_priority_columns() {
         let plain = |width| -> Vec<String> {
-            table()
-                .lines(width)
+            sample_table()
+                .render_lines(width)
                 .iter()
                 .map(|l| anstream::adapter::strip_str(l).to_string())
                 .collect()

@@ -4,7 +4,7 @@ use anstyle::{AnsiColor, Style};
 
 /// The meaning of a colour. The words next to it say the same.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Tone {
+pub enum TerminalTone {
     #[default]
     Plain,
     /// For headings.
@@ -16,16 +16,16 @@ pub enum Tone {
     Bad,
 }
 
-impl Tone {
+impl TerminalTone {
     /// A text in its colour.
     pub fn paint(self, text: &str) -> String {
         let style = match self {
-            Tone::Plain => return text.to_string(),
-            Tone::Strong => Style::new().bold(),
-            Tone::Faint => Style::new().dimmed(),
-            Tone::Good => AnsiColor::Green.on_default(),
-            Tone::Warn => AnsiColor::Yellow.on_default(),
-            Tone::Bad => AnsiColor::Red.on_default().bold(),
+            TerminalTone::Plain => return text.to_string(),
+            TerminalTone::Strong => Style::new().bold(),
+            TerminalTone::Faint => Style::new().dimmed(),
+            TerminalTone::Good => AnsiColor::Green.on_default(),
+            TerminalTone::Warn => AnsiColor::Yellow.on_default(),
+            TerminalTone::Bad => AnsiColor::Red.on_default().bold(),
         };
         format!("{style}{text}{style:#}")
     }
@@ -33,9 +33,12 @@ impl Tone {
 
 /// A text on one line, without control characters and without characters that change the writing
 /// direction.
-pub fn clean(text: &str) -> String {
-    let steers = |c: &char| matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
-    text.chars().filter(|c| !steers(c)).map(|c| if c.is_control() { ' ' } else { c }).collect()
+pub fn strip_control_chars(text: &str) -> String {
+    let is_bidi_control = |c: &char| matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+    text.chars()
+        .filter(|c| !is_bidi_control(c))
+        .map(|c| if c.is_control() { ' ' } else { c })
+        .collect()
 }
 
 #[cfg(test)]
@@ -43,9 +46,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nothing_of_a_file_steers_the_terminal() {
-        assert_eq!(clean("a\x1b[31mb\r\n\u{202e}c\u{9b}"), "a [31mb  c ");
-        assert_eq!(Tone::Bad.paint("no"), "\x1b[1m\x1b[31mno\x1b[0m");
-        assert_eq!(Tone::Plain.paint("yes"), "yes");
+    fn strips_control_and_bidi_characters() {
+        assert_eq!(strip_control_chars("a\x1b[31mb\r\n\u{202e}c\u{9b}"), "a [31mb  c ");
+        assert_eq!(TerminalTone::Bad.paint("no"), "\x1b[1m\x1b[31mno\x1b[0m");
+        assert_eq!(TerminalTone::Plain.paint("yes"), "yes");
     }
 }

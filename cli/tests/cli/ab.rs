@@ -12,10 +12,10 @@ use serde_json::json;
 use tempfile::TempDir;
 
 /// Starts one node, and saves its port and its data folder.
-const NODE: &str = "echo $FWIT_PORT $FWIT_DATA >> \"$SEEN\"; exec \"$FWIT\" node --id 1 --nodes 1 \
+const START_NODE_COMMAND: &str = "echo $FWIT_PORT $FWIT_DATA >> \"$SEEN\"; exec \"$FWIT\" node --id 1 --nodes 1 \
     --port $FWIT_PORT --peer-port $((FWIT_PORT+10)) --data \"$FWIT_DATA\"";
 
-fn ab(folder: &Path, words: &[&str]) -> Command {
+fn ab_command(folder: &Path, args: &[&str]) -> Command {
     let plan = json!({
         "format": "fwit-plan", "name": "ab",
         "cluster": { "dialect": "insi", "nodes": [{ "name": "n1", "url": "http://192.0.2.1:1" }] },
@@ -24,14 +24,14 @@ fn ab(folder: &Path, words: &[&str]) -> Command {
         "subscribers": 0,
     });
     fs::write(folder.join("plan.json"), plan.to_string()).unwrap();
-    let mut command = crate::fwit(folder, &["ab", "plan.json", "-o", "ab.fwit.json"]);
-    command.args(words).env("FWIT", env!("CARGO_BIN_EXE_fwit"));
+    let mut command = crate::fwit_command(folder, &["ab", "plan.json", "-o", "ab.fwit.json"]);
+    command.args(args).env("FWIT", env!("CARGO_BIN_EXE_fwit"));
     command.env("SEEN", folder.join("seen")).env("TMPDIR", folder);
     command
 }
 
 /// Ports and data folders of the builds that were started.
-fn seen(folder: &Path) -> Vec<(u16, String)> {
+fn started_builds(folder: &Path) -> Vec<(u16, String)> {
     let text = fs::read_to_string(folder.join("seen")).unwrap_or_default();
     let line = |line: &str| {
         let (port, data) = line.split_once(' ').unwrap();
@@ -41,48 +41,58 @@ fn seen(folder: &Path) -> Vec<(u16, String)> {
 }
 
 /// Waits until nothing listens on the ports, and the folders are gone.
-fn assert_gone(builds: &[(u16, String)]) {
-    let until = Instant::now() + Duration::from_secs(30);
+fn assert_builds_cleaned_up(builds: &[(u16, String)]) {
+    let deadline = Instant::now() + Duration::from_secs(30);
     for (port, data) in builds {
         let state =
             || [TcpStream::connect(("127.0.0.1", *port)).is_ok(), fs::exists(data).unwrap()];
         while state() != [false; 2] {
-            assert!(Instant::now() < until, "{port}, {data}: {:?}", state());
+            assert!(Instant::now() < deadline, "{port}, {data}: {:?}", state());
             std::thread::yield_now();
         }
     }
 }
 
 #[test]
-fn the_slower_build_is_named_and_nothing_stays() {
+fn reports_slower_build_and_cleans_up() {
     let folder = TempDir::new().unwrap();
-    let slow = format!("{NODE} --read-ms 30");
-    let words = ["--a", NODE, "--b", &slow, "--pairs", "6", "--period", "2", "--fail-if-worse"];
-    let output = ab(folder.path(), &words).output().unwrap();
+    let slow = format!("{START_NODE_COMMAND} --read-ms 30");
+    let args = [
+        "--a",
+        START_NODE_COMMAND,
+        "--b",
+        &slow,
+        "--pairs",
+        "6",
+        "--period",
+        "2",
+        "--fail-if-worse",
+    ];
+    let output = ab_command(folder.path(), &args).output().unwrap();
     let text = String::from_utf8(output.stdout).unwrap();
     let last = text.trim_end().lines().last().unwrap_or_default();
-    let wrong = String::from_utf8_lossy(&output.stderr);
-    assert!(last.contains("B ") && last.contains("read p50"), "{text}\n{wrong}");
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    assert!(last.contains("B ") && last.contains("read p50"), "{text}\n{stderr}");
     assert_eq!(output.status.code(), Some(99), "{text}");
-    let builds = seen(folder.path());
+    let builds = started_builds(folder.path());
     assert_eq!(builds.len(), 2, "{builds:?}");
-    assert_gone(&builds);
+    assert_builds_cleaned_up(&builds);
     // The file can be opened, and does not contain the commands.
     let saved = fs::read_to_string(folder.path().join("ab.fwit.json")).unwrap();
     assert!(!saved.contains("read-ms") && !saved.contains("192.0.2.1"));
-    fwit_report::experiment::open(saved.as_bytes()).unwrap();
+    fwit_report::experiment::open_experiment(saved.as_bytes()).unwrap();
 }
 
 #[test]
-fn a_build_that_ends_is_shown_with_its_output() {
+fn reports_output_of_build_that_exits() {
     let folder = TempDir::new().unwrap();
-    let words = ["--a", "echo no such disk; exit 3", "--b", NODE];
-    let output = ab(folder.path(), &words).output().unwrap();
-    let wrong = String::from_utf8(output.stderr).unwrap();
+    let args = ["--a", "echo no such disk; exit 3", "--b", START_NODE_COMMAND];
+    let output = ab_command(folder.path(), &args).output().unwrap();
+    let stderr = String::from_utf8(output.stderr).unwrap();
     assert_eq!(output.status.code(), Some(1));
     assert!(
-        wrong.contains("A has ended (exit status: 3)") && wrong.contains("no such disk"),
-        "{wrong}"
+        stderr.contains("A has ended (exit status: 3)") && stderr.contains("no such disk"),
+        "{stderr}"
     );
 }
 
@@ -92,10 +102,11 @@ fn nodes_are_paused_and_killed_without_a_command() {
     let folder = TempDir::new().unwrap();
     let nodes = "echo $FWIT_PORT $FWIT_DATA >> \"$SEEN\"; for i in 1 2 3; do \"$FWIT\" node --id $i \
         --nodes 3 --port $FWIT_PORT --peer-port $((FWIT_PORT+10)) --data \"$FWIT_DATA\" & done; wait";
-    let words = ["--a", nodes, "--b", nodes, "--pairs", "2", "--period", "4"];
-    let mut command = ab(folder.path(), &words);
+    let args = ["--a", nodes, "--b", nodes, "--pairs", "2", "--period", "4"];
+    let mut command = ab_command(folder.path(), &args);
     // The protocol's own faults would need requests to the nodes.
-    let mut protocol = fwit_model::protocol::built_in("insi").unwrap().file().clone();
+    let mut protocol =
+        fwit_model::protocol::built_in_protocol("insi").unwrap().source_file().clone();
     protocol.faults.clear();
     let node = |port: u16| json!({ "name": format!("n{port}"), "url": format!("http://192.0.2.1:{port}") });
     let mut plan: serde_json::Value =
@@ -107,87 +118,89 @@ fn nodes_are_paused_and_killed_without_a_command() {
     let output = command.output().unwrap();
     // 4: no pair counts, because this machine is busy.
     assert!(matches!(output.status.code(), Some(0 | 4)), "{output:?}");
-    let (file, _) =
-        fwit_report::experiment::open(&fs::read(folder.path().join("ab.fwit.json")).unwrap())
-            .unwrap();
+    let (file, _) = fwit_report::experiment::open_experiment(
+        &fs::read(folder.path().join("ab.fwit.json")).unwrap(),
+    )
+    .unwrap();
     for period in &file.periods {
-        let events: Vec<&str> = period.run.timeline.iter().map(|e| e.words.as_str()).collect();
+        let events: Vec<&str> =
+            period.run.timeline.iter().map(|e| e.description.as_str()).collect();
         assert_eq!(events, ["pause n2 for 1.00 s", "kill n3"]);
     }
     // A build with a killed node is started again before the next period.
-    assert_eq!(seen(folder.path()).len(), file.periods.len() + 1);
-    assert_gone(&seen(folder.path()));
+    assert_eq!(started_builds(folder.path()).len(), file.periods.len() + 1);
+    assert_builds_cleaned_up(&started_builds(folder.path()));
 
     plan["chaos"] = json!(["at 1s: cut n2"]);
     fs::write(folder.path().join("plan.json"), plan.to_string()).unwrap();
     let output = command.output().unwrap();
-    let wrong = String::from_utf8(output.stderr).unwrap();
-    assert!(wrong.contains("“cut” is no fault") && wrong.contains("“kill any”"), "{wrong}");
+    let stderr = String::from_utf8(output.stderr).unwrap();
+    assert!(stderr.contains("“cut” is no fault") && stderr.contains("“kill any”"), "{stderr}");
 }
 
 /// A repository with a commit for each text of the file `version`.
-fn repository(inside: &Path, versions: &[&str]) {
-    fs::create_dir(inside).unwrap();
-    git(inside, &["init", "--quiet"]);
+fn create_repository(repo: &Path, versions: &[&str]) {
+    fs::create_dir(repo).unwrap();
+    run_git(repo, &["init", "--quiet"]);
     for version in versions {
-        fs::write(inside.join("version"), version).unwrap();
-        git(inside, &["add", "."]);
-        git(inside, &["commit", "--quiet", "--allow-empty", "-m", version]);
+        fs::write(repo.join("version"), version).unwrap();
+        run_git(repo, &["add", "."]);
+        run_git(repo, &["commit", "--quiet", "--allow-empty", "-m", version]);
     }
 }
 
-fn git(inside: &Path, words: &[&str]) -> String {
+fn run_git(repo: &Path, args: &[&str]) -> String {
     let settings = ["-c", "user.name=a", "-c", "user.email=a@example.org"];
-    let output =
-        Command::new("git").args(settings).args(words).current_dir(inside).output().unwrap();
+    let output = Command::new("git").args(settings).args(args).current_dir(repo).output().unwrap();
     assert!(output.status.success(), "{output:?}");
     String::from_utf8(output.stdout).unwrap()
 }
 
 #[test]
 #[ignore = "takes two minutes: `cargo xtask prove ab` runs it"]
-fn the_slow_commit_is_found_and_a_stopped_search_goes_on() {
+fn the_slow_commit_is_found_and_an_interrupted_bisect_resumes() {
     let folder = TempDir::new().unwrap();
-    let inside = folder.path().join("repository");
-    repository(
-        &inside,
+    let repo = folder.path().join("repository");
+    create_repository(
+        &repo,
         &["0", "0 second", "broken", "0 fourth", "20 guilty", "20 later", "20 last"],
     );
-    let run = format!("{NODE} --read-ms $(cut -d' ' -f1 version)");
+    let run = format!("{START_NODE_COMMAND} --read-ms $(cut -d' ' -f1 version)");
     let bisect = || {
         // `ab` also writes the plan.
-        let mut command = ab(&inside, &[]);
+        let mut command = ab_command(&repo, &[]);
         let seen = folder.path().join("seen");
         command
             .env("SEEN", &seen)
             .env("XDG_CACHE_HOME", folder.path())
             .env("TMPDIR", folder.path());
-        let mut program = crate::fwit(&inside, &["bisect", "plan.json", "--good", "HEAD~6"]);
-        program.envs(command.get_envs().filter_map(|(name, value)| Some((name, value?))));
-        program.args(["--build", "! grep broken version", "--run", &run, "--period", "2"]);
-        program
+        let mut bisect_command =
+            crate::fwit_command(&repo, &["bisect", "plan.json", "--good", "HEAD~6"]);
+        bisect_command.envs(command.get_envs().filter_map(|(name, value)| Some((name, value?))));
+        bisect_command.args(["--build", "! grep broken version", "--run", &run, "--period", "2"]);
+        bisect_command
     };
     let output = bisect().output().unwrap();
     let text = String::from_utf8_lossy(&output.stdout);
-    let wrong = String::from_utf8_lossy(&output.stderr);
+    let stderr = String::from_utf8_lossy(&output.stderr);
     assert!(
         output.status.success() && text.contains("“20 guilty”. Against the commit before: "),
-        "{text}\n{wrong}"
+        "{text}\n{stderr}"
     );
-    assert_gone(&seen(folder.path()));
+    assert_builds_cleaned_up(&started_builds(folder.path()));
     // All commits are judged, so nothing starts.
-    let before = seen(folder.path()).len();
+    let before = started_builds(folder.path()).len();
     assert_eq!(String::from_utf8_lossy(&bisect().output().unwrap().stdout), text);
-    assert_eq!(seen(folder.path()).len(), before);
+    assert_eq!(started_builds(folder.path()).len(), before);
 }
 
 #[test]
 fn revisions_run_one_at_a_time_and_a_killed_comparison_leaves_nothing() {
     let folder = TempDir::new().unwrap();
-    let inside = folder.path().join("repository");
-    repository(&inside, &["one", "two"]);
-    let run = format!("cat version built >> \"$SEEN.versions\"; {NODE}");
-    let words = [
+    let repo = folder.path().join("repository");
+    create_repository(&repo, &["one", "two"]);
+    let run = format!("cat version built >> \"$SEEN.versions\"; {START_NODE_COMMAND}");
+    let args = [
         "--git",
         "HEAD~1..HEAD",
         "--build",
@@ -201,7 +214,7 @@ fn revisions_run_one_at_a_time_and_a_killed_comparison_leaves_nothing() {
         "2",
     ];
     let command = || {
-        let mut command = ab(&inside, &words);
+        let mut command = ab_command(&repo, &args);
         command.env("SEEN", folder.path().join("seen")).env("TMPDIR", folder.path());
         command
     };
@@ -213,11 +226,11 @@ fn revisions_run_one_at_a_time_and_a_killed_comparison_leaves_nothing() {
         (versions.matches("onebuilt").count(), versions.matches("twobuilt").count()),
         (2, 2)
     );
-    assert_eq!(git(&inside, &["worktree", "list"]).lines().count(), 1);
+    assert_eq!(run_git(&repo, &["worktree", "list"]).lines().count(), 1);
 
     // If `fwit ab` is killed while a build runs, its guard ends the build, and the next `fwit ab`
     // removes the working trees.
-    let before = seen(folder.path()).len();
+    let before = started_builds(folder.path()).len();
     let mut child = command().stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
     let mut lines = BufReader::new(child.stderr.take().unwrap());
     let mut line = String::new();
@@ -229,54 +242,54 @@ fn revisions_run_one_at_a_time_and_a_killed_comparison_leaves_nothing() {
     child.wait().unwrap();
     // Only the killed program held the pipe, so reading ends here.
     lines.read_to_string(&mut line).unwrap();
-    assert!(seen(folder.path()).len() > before);
-    assert_gone(&seen(folder.path()));
-    assert_eq!(git(&inside, &["worktree", "list"]).lines().count(), 3);
-    let output = ab(&inside, &["--git", "no-such", "--run", "true"]).output().unwrap();
-    let wrong = String::from_utf8_lossy(&output.stderr);
-    assert!(wrong.contains("no revision “no-such”"), "{wrong}");
-    assert_eq!(git(&inside, &["worktree", "list"]).lines().count(), 1);
+    assert!(started_builds(folder.path()).len() > before);
+    assert_builds_cleaned_up(&started_builds(folder.path()));
+    assert_eq!(run_git(&repo, &["worktree", "list"]).lines().count(), 3);
+    let output = ab_command(&repo, &["--git", "no-such", "--run", "true"]).output().unwrap();
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    assert!(stderr.contains("no revision “no-such”"), "{stderr}");
+    assert_eq!(run_git(&repo, &["worktree", "list"]).lines().count(), 1);
 }
 
 /// Runs `fwit ab` for a revision, with a build that prints its files and ends.
-fn printed(inside: &Path, revision: &str, more: &[(&str, &str)]) -> String {
+fn ab_stderr_for_revision(repo: &Path, revision: &str, extra_env: &[(&str, &str)]) -> String {
     let run = "cat version library/version; exit 3";
-    let mut command = ab(inside, &["--git", revision, "--run", run]);
-    command.env("TMPDIR", inside.parent().unwrap()).env("GIT_ALLOW_PROTOCOL", "file");
-    let output = command.envs(more.iter().copied()).output().unwrap();
+    let mut command = ab_command(repo, &["--git", revision, "--run", run]);
+    command.env("TMPDIR", repo.parent().unwrap()).env("GIT_ALLOW_PROTOCOL", "file");
+    let output = command.envs(extra_env.iter().copied()).output().unwrap();
     assert_eq!(output.status.code(), Some(1));
     String::from_utf8(output.stderr).unwrap()
 }
 
 /// GitHub and GitLab fetch only the last commit of the job's own branch.
 #[test]
-fn a_jobs_default_checkout_knows_the_main_branch_and_its_submodules() {
+fn fetches_main_branch_and_submodules_in_shallow_ci_clone() {
     let folder = TempDir::new().unwrap();
-    let at = |name: &str| folder.path().join(name);
+    let path_of = |name: &str| folder.path().join(name);
     let allow = ["-c", "protocol.file.allow=always"];
-    repository(&at("library"), &["the library"]);
-    repository(&at("origin"), &["the main branch"]);
-    let library = format!("file://{}", at("library").display());
-    git(&at("origin"), &[&allow[..], &["submodule", "add", "--quiet", &library]].concat());
-    git(&at("origin"), &["commit", "--quiet", "-m", "library"]);
-    git(&at("origin"), &["branch", "-M", "main"]);
-    git(&at("origin"), &["checkout", "--quiet", "-b", "change"]);
-    fs::write(at("origin").join("version"), "the change").unwrap();
-    git(&at("origin"), &["commit", "--quiet", "--all", "-m", "change"]);
-    fs::create_dir(at("job")).unwrap();
-    let origin = format!("file://{}", at("origin").display());
-    git(&at("job"), &["init", "--quiet"]);
-    git(&at("job"), &["remote", "add", "origin", &origin]);
+    create_repository(&path_of("library"), &["the library"]);
+    create_repository(&path_of("origin"), &["the main branch"]);
+    let library = format!("file://{}", path_of("library").display());
+    run_git(&path_of("origin"), &[&allow[..], &["submodule", "add", "--quiet", &library]].concat());
+    run_git(&path_of("origin"), &["commit", "--quiet", "-m", "library"]);
+    run_git(&path_of("origin"), &["branch", "-M", "main"]);
+    run_git(&path_of("origin"), &["checkout", "--quiet", "-b", "change"]);
+    fs::write(path_of("origin").join("version"), "the change").unwrap();
+    run_git(&path_of("origin"), &["commit", "--quiet", "--all", "-m", "change"]);
+    fs::create_dir(path_of("job")).unwrap();
+    let origin = format!("file://{}", path_of("origin").display());
+    run_git(&path_of("job"), &["init", "--quiet"]);
+    run_git(&path_of("job"), &["remote", "add", "origin", &origin]);
     let refs = "+refs/heads/change:refs/remotes/pull/1/merge";
-    git(&at("job"), &["fetch", "--quiet", "--no-tags", "--depth=1", "origin", refs]);
-    git(&at("job"), &["checkout", "--quiet", "refs/remotes/pull/1/merge"]);
-    git(&at("job"), &[&allow[..], &["submodule", "update", "--quiet", "--init"]].concat());
+    run_git(&path_of("job"), &["fetch", "--quiet", "--no-tags", "--depth=1", "origin", refs]);
+    run_git(&path_of("job"), &["checkout", "--quiet", "refs/remotes/pull/1/merge"]);
+    run_git(&path_of("job"), &[&allow[..], &["submodule", "update", "--quiet", "--init"]].concat());
 
-    let text = printed(&at("job"), "origin/main", &[]);
+    let text = ab_stderr_for_revision(&path_of("job"), "origin/main", &[]);
     assert!(text.contains("the main branch") && text.contains("the library"), "{text}");
     // A search that is resumed fetches the submodules that it could not fetch before.
     let bisect = |protocols: &str| {
-        let words = [
+        let args = [
             "bisect",
             "--good",
             "HEAD~1",
@@ -285,41 +298,46 @@ fn a_jobs_default_checkout_knows_the_main_branch_and_its_submodules() {
             "--load",
             "true",
         ];
-        let mut command = crate::fwit(at("origin"), &words);
-        command.env("XDG_CACHE_HOME", at("cache")).env("GIT_ALLOW_PROTOCOL", protocols);
+        let mut command = crate::fwit_command(path_of("origin"), &args);
+        command.env("XDG_CACHE_HOME", path_of("cache")).env("GIT_ALLOW_PROTOCOL", protocols);
         String::from_utf8(command.output().unwrap().stderr).unwrap()
     };
     assert!(!bisect("https").contains("the library"));
     assert!(bisect("file").contains("the library"), "{}", bisect("file"));
-    let text = printed(&at("job"), "origin/nothing", &[]);
+    let text = ab_stderr_for_revision(&path_of("job"), "origin/nothing", &[]);
     assert!(text.contains("find remote ref") && text.contains("fetch-depth: 0"), "{text}");
-    let text = printed(&at("job"), "v1", &[]);
+    let text = ab_stderr_for_revision(&path_of("job"), "v1", &[]);
     assert!(text.contains("no revision “v1”") && text.contains("GIT_DEPTH: 0"), "{text}");
     // As in a container whose user does not own the files.
-    let text = printed(&at("job"), "HEAD", &[("GIT_TEST_ASSUME_DIFFERENT_OWNER", "1")]);
+    let text = ab_stderr_for_revision(
+        &path_of("job"),
+        "HEAD",
+        &[("GIT_TEST_ASSUME_DIFFERENT_OWNER", "1")],
+    );
     assert!(text.contains("dubious ownership") && text.contains("safe.directory"), "{text}");
 }
 
 #[cfg(target_os = "linux")]
 #[test]
-fn a_process_that_left_its_build_ends_with_it() {
+fn terminates_daemonized_process_with_its_build() {
     let folder = TempDir::new().unwrap();
     let daemon = "setsid sh -c 'echo $$ > \"$SEEN.id\"; exec sleep 7000' & \
                   until [ -s \"$SEEN.id\" ]; do sleep 0.01; done; exit 3";
-    let output = ab(folder.path(), &["--a", daemon, "--b", NODE]).output().unwrap();
+    let output =
+        ab_command(folder.path(), &["--a", daemon, "--b", START_NODE_COMMAND]).output().unwrap();
     assert_eq!(output.status.code(), Some(1));
     let id = fs::read_to_string(folder.path().join("seen.id")).unwrap();
     assert!(!fs::exists(format!("/proc/{}", id.trim())).unwrap(), "it still runs");
 }
 
 #[test]
-fn the_last_line_says_why_a_build_died() {
+fn summary_line_reports_why_a_build_exited() {
     let folder = TempDir::new().unwrap();
     let dies = format!(
-        "({NODE}) & until [ -e \"$SEEN.stop\" ]; do sleep 0.1; done; echo no such disk; exit 3"
+        "({START_NODE_COMMAND}) & until [ -e \"$SEEN.stop\" ]; do sleep 0.1; done; echo no such disk; exit 3"
     );
-    let words = ["--a", NODE, "--b", &dies, "--pairs", "10", "--period", "2"];
-    let mut command = ab(folder.path(), &words);
+    let args = ["--a", START_NODE_COMMAND, "--b", &dies, "--pairs", "10", "--period", "2"];
+    let mut command = ab_command(folder.path(), &args);
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     let mut lines = BufReader::new(child.stderr.take().unwrap()).lines().map_while(Result::ok);
     assert!(lines.any(|line| line.contains(" of ")), "no period began");
@@ -332,14 +350,14 @@ fn the_last_line_says_why_a_build_died() {
 }
 
 #[test]
-fn flags_that_conflict_are_refused_before_the_builds() {
+fn rejects_conflicting_flags_before_building() {
     let folder = TempDir::new().unwrap();
-    let inside = folder.path().join("repository");
-    repository(&inside, &["one", "two"]);
+    let repo = folder.path().join("repository");
+    create_repository(&repo, &["one", "two"]);
     let built = folder.path().join("built");
     let build = format!("touch {}", built.display());
-    let words = ["ab", "--git", "HEAD~1", "--build", &build, "--run", "true", "--load", "true"];
-    let output = crate::fwit(&inside, &words).args(["--browsers", "2"]).output().unwrap();
+    let args = ["ab", "--git", "HEAD~1", "--build", &build, "--run", "true", "--load", "true"];
+    let output = crate::fwit_command(&repo, &args).args(["--browsers", "2"]).output().unwrap();
     assert!(String::from_utf8_lossy(&output.stderr).contains("--browsers"), "{output:?}");
     assert!(!built.exists());
 }

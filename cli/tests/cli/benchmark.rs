@@ -9,15 +9,15 @@ use std::process::Stdio;
 use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::fwit;
+use crate::fwit_command;
 
 /// Compares two running clusters. In `load`, `$n` is the number of the period, from 1. Returns the
 /// exit code, the JSON and standard error.
-fn ab(folder: &TempDir, load: &str, more: &[&str]) -> (i32, Value, String) {
+fn run_ab_benchmark(folder: &TempDir, load: &str, extra_args: &[&str]) -> (i32, Value, String) {
     let ports = [(); 2].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
     let [a, b] = ports.each_ref().map(|port| format!("redis://{}", port.local_addr().unwrap()));
     let load = format!("echo $FWIT_SIDE >> calls; n=$(wc -l < calls); {load}");
-    let words = [
+    let args = [
         "ab",
         "--a-nodes",
         &a,
@@ -31,7 +31,7 @@ fn ab(folder: &TempDir, load: &str, more: &[&str]) -> (i32, Value, String) {
         "-o",
         "ab.json",
     ];
-    let output = fwit(folder, &words).args(more).output().unwrap();
+    let output = fwit_command(folder, &args).args(extra_args).output().unwrap();
     let json = serde_json::from_slice(&output.stdout).unwrap_or_default();
     (output.status.code().unwrap(), json, String::from_utf8(output.stderr).unwrap())
 }
@@ -41,34 +41,35 @@ fn a_lower_rate_fails_the_gate_and_the_file_opens() {
     let folder = TempDir::new().unwrap();
     let prepare = "[ $FWIT_SIDE = a ] && echo 1000 > $FWIT_PORT || echo 800 > $FWIT_PORT";
     let load = "echo put: $(($(cat $FWIT_PORT) + n)) ops/s # secret";
-    let (code, json, text) = ab(&folder, load, &["--prepare", prepare, "--fail-if-worse"]);
+    let (code, json, text) =
+        run_ab_benchmark(&folder, load, &["--prepare", prepare, "--fail-if-worse"]);
     assert_eq!((code, json["verdict"].as_str()), (99, Some("worse")), "{text}");
     assert!((json["metrics"][0]["ratio"].as_f64().unwrap() - 0.8).abs() < 0.01);
     assert!(!fs::read_to_string(folder.path().join("ab.json")).unwrap().contains("secret"));
-    let shown = fwit(&folder, &["show", "ab.json"]).output().unwrap().stdout;
+    let shown = fwit_command(&folder, &["show", "ab.json"]).output().unwrap().stdout;
     assert!(String::from_utf8(shown).unwrap().contains("B is worse: put is 19."));
     assert_eq!(
-        fwit(&folder, &["experiment", "ab.json", "--sim"]).output().unwrap().status.code(),
+        fwit_command(&folder, &["experiment", "ab.json", "--sim"]).output().unwrap().status.code(),
         Some(1)
     );
 }
 
 #[test]
-fn a_period_without_a_number_is_not_a_zero() {
+fn period_without_metrics_is_not_counted_as_zero() {
     let load = "[ $n -eq 5 ] && echo no leader || echo p99: $((1000 + n)) ms > $FWIT_RESULT";
-    let (code, json, text) = ab(&TempDir::new().unwrap(), load, &[]);
+    let (code, json, text) = run_ab_benchmark(&TempDir::new().unwrap(), load, &[]);
     assert_eq!((code, json["pairs"].as_u64()), (4, Some(7)), "{text}");
     assert!(text.contains("Its output ends with:\nno leader"), "{text}");
     assert!(["a", "b"].iter().all(|build| json["metrics"][0][build].as_f64().unwrap() > 1e6));
 }
 
 /// A load that prints one text for A and one for B. `$v` is 1000 to 1006, by pair.
-fn printing(a: &str, b: &str) -> String {
+fn load_command_per_build(a: &str, b: &str) -> String {
     format!("v=$((1000 + (n - 1) / 2 % 7)); if [ $FWIT_SIDE = a ]; then {a}; else {b}; fi")
 }
 
 #[test]
-fn the_gate_follows_the_numbers_that_matter() {
+fn exit_code_follows_relevant_benchmark_metrics() {
     let fixture =
         |name| format!("cat {}/tests/fixtures/benchmarks/{name}.txt", env!("CARGO_MANIFEST_DIR"));
     let pgbench =
@@ -93,9 +94,12 @@ fn the_gate_follows_the_numbers_that_matter() {
     for (a, b, code, named) in cases {
         // The order of the builds is random, so repetitions cover both first periods.
         for _ in 0..4 {
-            let (found, json, text) =
-                ab(&TempDir::new().unwrap(), &printing(a, b), &["--fail-if-worse"]);
-            assert_eq!(found, *code, "{a} | {b}: {text}");
+            let (exit_code, json, text) = run_ab_benchmark(
+                &TempDir::new().unwrap(),
+                &load_command_per_build(a, b),
+                &["--fail-if-worse"],
+            );
+            assert_eq!(exit_code, *code, "{a} | {b}: {text}");
             assert!(json["answer"].as_str().unwrap().contains(named), "{a} | {b}: {json}");
         }
     }
@@ -104,7 +108,7 @@ fn the_gate_follows_the_numbers_that_matter() {
 #[test]
 fn the_compared_and_the_ignored_lines_are_printed_once() {
     let load = "echo put: $((100 + n)) ms; echo keys: 9";
-    let (_, _, text) = ab(&TempDir::new().unwrap(), load, &[]);
+    let (_, _, text) = run_ab_benchmark(&TempDir::new().unwrap(), load, &[]);
     assert_eq!(text.matches("put (lower is better)").count(), 1, "{text}");
     assert!(text.contains("Ignoring these lines") && text.contains("keys: 9"), "{text}");
 }
@@ -112,31 +116,33 @@ fn the_compared_and_the_ignored_lines_are_printed_once() {
 #[test]
 fn strict_turns_an_inconclusive_comparison_into_exit_code_4() {
     // Each pair has a ratio of 2 or 1/2, in turns.
-    let load = printing(
+    let load = load_command_per_build(
         "echo put: $((100 + (n - 1) / 2 % 2 * 100)) ms",
         "echo put: $((200 - (n - 1) / 2 % 2 * 100)) ms",
     );
     for (flags, code) in [(&["--fail-if-worse"][..], 0), (&["--fail-if-worse", "--strict"], 4)] {
-        let (found, json, text) = ab(&TempDir::new().unwrap(), &load, flags);
-        assert_eq!((found, json["status"].as_str()), (code, Some("inconclusive")), "{text}");
+        let (exit_code, json, text) = run_ab_benchmark(&TempDir::new().unwrap(), &load, flags);
+        assert_eq!((exit_code, json["status"].as_str()), (code, Some("inconclusive")), "{text}");
     }
 }
 
 #[test]
 fn a_command_that_fails_or_hangs_at_once_is_an_error() {
-    for (load, timeout, wanted) in [
+    for (load, timeout, expected) in [
         ("echo refused >&2; exit 3", "60", "3\nIts output ends with:\nrefused"),
         ("sleep 600", "1", "(--timeout)"),
     ] {
-        let (code, _, text) = ab(&TempDir::new().unwrap(), load, &["--timeout", timeout]);
-        assert!(code == 1 && text.contains(wanted), "{text}");
+        let (code, _, text) =
+            run_ab_benchmark(&TempDir::new().unwrap(), load, &["--timeout", timeout]);
+        assert!(code == 1 && text.contains(expected), "{text}");
     }
 }
 
 #[test]
-fn the_last_scrape_has_the_numbers_of_the_file() {
+fn final_scrape_matches_saved_run() {
     let folder = TempDir::new().unwrap();
-    let mut run = fwit(&folder, &["run", "quick", "--sim", "--metrics", "0", "-o", "run.json"]);
+    let mut run =
+        fwit_command(&folder, &["run", "quick", "--sim", "--metrics", "0", "-o", "run.json"]);
     let mut run = run.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
     let mut lines = BufReader::new(run.stderr.take().unwrap()).lines().map(Result::unwrap);
     let address = lines.next().unwrap().split('/').nth(2).unwrap().to_owned();
@@ -145,7 +151,8 @@ fn the_last_scrape_has_the_numbers_of_the_file() {
     stream.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").unwrap();
     stream.read_to_string(&mut scraped).unwrap();
     assert!(run.wait().unwrap().success());
-    let saved = fwit(&folder, &["convert", "run.json", "--to", "openmetrics"]).output().unwrap();
+    let saved =
+        fwit_command(&folder, &["convert", "run.json", "--to", "openmetrics"]).output().unwrap();
     let saved = String::from_utf8(saved.stdout).unwrap();
     let is_sample = |line: &&str| line.starts_with("fwit_");
     let without_times =

@@ -7,22 +7,24 @@ use std::sync::{Arc, Mutex};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use fwit_engine::environment::{Call, Clock, EventStream, NoAnswer, Reply, StreamItem, Transport};
+use fwit_engine::environment::{
+    Clock, EventStream, StreamItem, Transport, TransportError, TransportRequest, TransportResponse,
+};
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_model::plan::BaseUrl;
-use fwit_model::protocol::Stream;
-use fwit_quantities::sample::WireTiming;
+use fwit_model::protocol::EventSubscription;
+use fwit_quantities::sample::NetworkTiming;
 use fwit_quantities::units::Micros;
 use serde_json::{Value, json};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Defect {
+pub enum ServerDefect {
     #[default]
     None,
     /// Responses take 50 ms.
     Slow,
     /// Responds with 503 while more than four requests are in progress.
-    Small,
+    LowCapacity,
     /// Responds with 500 to `n` of 10 writes.
     WritesFail(u32),
     PublishFails,
@@ -49,7 +51,7 @@ pub enum Defect {
 }
 
 /// The protocol of this server.
-pub fn protocol() -> Value {
+pub fn server_protocol_json() -> Value {
     let request = |method: &str, path: &str| json!({ "method": method, "path": path });
     let write = |path: &str| json!({ "method": "PUT", "path": path, "body": "${value}" });
     json!({
@@ -69,11 +71,11 @@ pub fn protocol() -> Value {
 }
 
 /// Interval at which a stream looks for new events.
-const STREAM_POLL: Micros = Micros(5_000);
+const STREAM_POLL_INTERVAL: Micros = Micros(5_000);
 
 #[derive(Default)]
-struct State {
-    defect: Defect,
+struct ServerState {
+    defect: ServerDefect,
     /// All values of each key, the oldest first.
     items: HashMap<String, Vec<String>>,
     /// `None` for an event that was dropped.
@@ -83,18 +85,18 @@ struct State {
 }
 
 #[derive(Clone, Default)]
-pub struct Server(Arc<Mutex<State>>);
+pub struct BrokenServer(Arc<Mutex<ServerState>>);
 
-impl Server {
-    pub fn new(defect: Defect) -> Server {
-        Server(Arc::new(Mutex::new(State { defect, ..State::default() })))
+impl BrokenServer {
+    pub fn new(defect: ServerDefect) -> BrokenServer {
+        BrokenServer(Arc::new(Mutex::new(ServerState { defect, ..ServerState::default() })))
     }
 
     /// Begins a request, and returns how long it takes.
-    fn begin(&self) -> Micros {
+    fn begin_request(&self) -> Micros {
         let mut state = self.0.lock().unwrap();
         state.in_progress += 1;
-        Micros(if state.defect == Defect::Slow { 50_000 } else { 2_000 })
+        Micros(if state.defect == ServerDefect::Slow { 50_000 } else { 2_000 })
     }
 
     /// Ends a request to a node, and returns its status and body.
@@ -105,34 +107,36 @@ impl Server {
         let (route, key) = path[1..].split_once('/').unwrap_or((&path[1..], ""));
         let (error, second) = ((500, "broken".to_owned()), now.0 / 1_000_000);
         let body = match (route, state.defect) {
-            (_, Defect::Small) if state.in_progress >= 4 => return (503, "busy".into()),
-            ("cut", Defect::FaultFails)
-            | ("undo", Defect::UndoFails)
-            | ("publish", Defect::PublishFails) => return error,
+            (_, ServerDefect::LowCapacity) if state.in_progress >= 4 => {
+                return (503, "busy".into());
+            }
+            ("cut", ServerDefect::FaultFails)
+            | ("undo", ServerDefect::UndoFails)
+            | ("publish", ServerDefect::PublishFails) => return error,
             ("status", _) => json!({ "leads": (second >= 10) == (node == 1) }).to_string(),
             ("publish", defect) => {
                 let number = state.events.len() as u32 + 1;
                 let is_dropped =
-                    matches!(defect, Defect::DropsEvents(n) if number.is_multiple_of(n));
+                    matches!(defect, ServerDefect::DropsEvents(n) if number.is_multiple_of(n));
                 state.events.push((!is_dropped).then(|| body.to_owned()));
                 "{}".into()
             }
             ("items", defect) if !body.is_empty() => {
                 state.writes += 1;
                 match defect {
-                    Defect::WritesFail(n) if state.writes % 10 < n => return error,
-                    Defect::WritesConflict => return (409, "{}".into()),
-                    Defect::LosesWrites if state.writes.is_multiple_of(3) => {}
+                    ServerDefect::WritesFail(n) if state.writes % 10 < n => return error,
+                    ServerDefect::WritesConflict => return (409, "{}".into()),
+                    ServerDefect::LosesWrites if state.writes.is_multiple_of(3) => {}
                     _ => state.items.entry(key.into()).or_default().push(body.into()),
                 }
                 "{}".into()
             }
             ("items", defect) => match (state.items.get(key), defect) {
-                (_, Defect::UnreadableKeys) if key.ends_with('7') => return error,
-                (None, _) | (_, Defect::ReadsFindNothing) => return (404, "{}".into()),
-                (_, Defect::WrongValuesAtFirst) if second == 0 => "corrupted".into(),
-                (_, Defect::WrongValues) => "a value that nobody wrote".into(),
-                (Some(values), Defect::StaleAtSecondLeader(from, to))
+                (_, ServerDefect::UnreadableKeys) if key.ends_with('7') => return error,
+                (None, _) | (_, ServerDefect::ReadsFindNothing) => return (404, "{}".into()),
+                (_, ServerDefect::WrongValuesAtFirst) if second == 0 => "corrupted".into(),
+                (_, ServerDefect::WrongValues) => "a value that nobody wrote".into(),
+                (Some(values), ServerDefect::StaleAtSecondLeader(from, to))
                     if node == 1 && (from..to).contains(&second) =>
                 {
                     values[0].clone()
@@ -146,14 +150,15 @@ impl Server {
 
     fn subscribe(&self, path: &str) -> Option<Subscription> {
         let state = self.0.lock().unwrap();
-        let from = path.split_once("from=").filter(|_| state.defect != Defect::IgnoresResume);
+        let from = path.split_once("from=").filter(|_| state.defect != ServerDefect::IgnoresResume);
         let next = from.and_then(|(_, n)| n.split('&').next()?.parse().ok());
-        let closes = matches!(state.defect, Defect::ClosesStreams | Defect::IgnoresResume);
-        (state.defect != Defect::RefusesSubscribers).then(|| Subscription {
+        let closes =
+            matches!(state.defect, ServerDefect::ClosesStreams | ServerDefect::IgnoresResume);
+        (state.defect != ServerDefect::RefusesSubscribers).then(|| Subscription {
             server: self.clone(),
             next: next.unwrap_or(state.events.len()),
             // A stream that catches up stays open, so that it can reach the end.
-            left: if closes && next.is_none() { 5 } else { usize::MAX },
+            remaining_events: if closes && next.is_none() { 5 } else { usize::MAX },
         })
     }
 
@@ -164,14 +169,14 @@ impl Server {
         thread::spawn(move || {
             for stream in listener.incoming().flatten() {
                 let server = self.clone();
-                thread::spawn(move || server.serve(&stream, start));
+                thread::spawn(move || server.serve_connection(&stream, start));
             }
         });
         url
     }
 
     /// Serves a connection, until either side closes it.
-    fn serve(&self, mut stream: &TcpStream, start: Instant) -> Option<()> {
+    fn serve_connection(&self, mut stream: &TcpStream, start: Instant) -> Option<()> {
         let mut reader = BufReader::new(stream);
         loop {
             let lines = reader.by_ref().lines().map_while(Result::ok);
@@ -185,7 +190,7 @@ impl Server {
             if path.starts_with("/events") {
                 return self.subscribe(path)?.write_to(stream);
             }
-            thread::sleep(Duration::from_micros(self.begin().0));
+            thread::sleep(Duration::from_micros(self.begin_request().0));
             let (status, body) =
                 self.respond(0, Micros(start.elapsed().as_micros() as u64), path, &body);
             let response =
@@ -196,28 +201,28 @@ impl Server {
 }
 
 struct Subscription {
-    server: Server,
+    server: BrokenServer,
     /// Index of the next event.
     next: usize,
     /// Events until the server closes the stream.
-    left: usize,
+    remaining_events: usize,
 }
 
 impl Subscription {
     /// The next message, if there is one yet.
-    fn poll(&mut self) -> Option<String> {
+    fn next_message(&mut self) -> Option<String> {
         let state = self.server.0.lock().unwrap();
         let mut rest = state.events.iter().enumerate().skip(self.next);
         let (index, event) = rest.find_map(|(index, event)| Some((index, event.as_ref()?)))?;
-        (self.next, self.left) = (index + 1, self.left - 1);
+        (self.next, self.remaining_events) = (index + 1, self.remaining_events - 1);
         Some(format!("{{\"n\":{index},\"data\":{event}}}\n"))
     }
 
     fn write_to(mut self, mut stream: &TcpStream) -> Option<()> {
         stream.write_all(b"HTTP/1.1 200 S\r\nConnection: close\r\n\r\n").ok()?;
-        stream.set_read_timeout(Some(Duration::from_micros(STREAM_POLL.0))).ok()?;
-        while self.left > 0 {
-            match self.poll() {
+        stream.set_read_timeout(Some(Duration::from_micros(STREAM_POLL_INTERVAL.0))).ok()?;
+        while self.remaining_events > 0 {
+            match self.next_message() {
                 Some(message) => stream.write_all(message.as_bytes()).ok()?,
                 // The read waits for the interval, unless the client has closed the connection.
                 None if matches!(stream.read(&mut [0]), Ok(0)) => return None,
@@ -230,51 +235,56 @@ impl Subscription {
 
 /// The server in virtual time. A node's URL ends with its index.
 #[derive(Clone)]
-pub struct VirtualServer(pub Server, pub VirtualClock);
+pub struct VirtualServer(pub BrokenServer, pub VirtualClock);
 
 impl Transport for VirtualServer {
-    type Events = VirtualStream;
+    type Events = VirtualEventStream;
 
-    async fn send(&self, call: &Call<'_>) -> Result<Reply, NoAnswer> {
+    async fn send(&self, call: &TransportRequest<'_>) -> Result<TransportResponse, TransportError> {
         let VirtualServer(server, clock) = self;
-        clock.sleep_until(clock.now() + server.begin()).await;
+        clock.sleep_until(clock.now() + server.begin_request()).await;
         let (node, request) = (usize::from(call.base.ends_with('1')), call.request);
         let (status, text) = server.respond(node, clock.now(), &request.path, &request.body);
-        Ok(Reply { status, bytes: text.len() as u64, text: Some(text), ..Reply::default() })
+        Ok(TransportResponse {
+            status,
+            bytes: text.len() as u64,
+            text: Some(text),
+            ..TransportResponse::default()
+        })
     }
 
-    fn take_wire(&self) -> Vec<(u64, Option<WireTiming>)> {
+    fn drain_resource_timings(&self) -> Vec<(u64, Option<NetworkTiming>)> {
         Vec::new()
     }
 
-    fn subscribe(&self, _: &BaseUrl, stream: &Stream) -> VirtualStream {
+    fn subscribe(&self, _: &BaseUrl, stream: &EventSubscription) -> VirtualEventStream {
         let subscription = self.0.subscribe(&stream.path);
-        VirtualStream { subscription, clock: self.1.clone(), is_open: false }
+        VirtualEventStream { subscription, clock: self.1.clone(), is_open: false }
     }
 
-    fn room(&self) -> fwit_engine::environment::Room {
-        fwit_engine::environment::Room::UNBOUNDED
+    fn concurrency_limits(&self) -> fwit_engine::environment::ConcurrencyLimits {
+        fwit_engine::environment::ConcurrencyLimits::UNBOUNDED
     }
 }
 
-pub struct VirtualStream {
+pub struct VirtualEventStream {
     subscription: Option<Subscription>,
     clock: VirtualClock,
     is_open: bool,
 }
 
-impl EventStream for VirtualStream {
-    async fn next(&mut self) -> Result<StreamItem, NoAnswer> {
-        let subscription = self.subscription.as_mut().filter(|open| open.left > 0);
-        let subscription = subscription.ok_or_else(|| NoAnswer("closed".into()))?;
+impl EventStream for VirtualEventStream {
+    async fn next(&mut self) -> Result<StreamItem, TransportError> {
+        let subscription = self.subscription.as_mut().filter(|open| open.remaining_events > 0);
+        let subscription = subscription.ok_or_else(|| TransportError("closed".into()))?;
         if !std::mem::replace(&mut self.is_open, true) {
             return Ok(StreamItem::Open);
         }
         loop {
-            if let Some(message) = subscription.poll() {
+            if let Some(message) = subscription.next_message() {
                 return Ok(StreamItem::Message(message, self.clock.now()));
             }
-            self.clock.sleep_until(self.clock.now() + STREAM_POLL).await;
+            self.clock.sleep_until(self.clock.now() + STREAM_POLL_INTERVAL).await;
         }
     }
 }

@@ -7,8 +7,8 @@ use std::fs;
 use std::rc::Rc;
 use std::thread;
 
-use fwit_engine::capacity::Question;
-use fwit_engine::live_run::{LiveRun, Stop};
+use fwit_engine::capacity::CapacityOptions;
+use fwit_engine::live_run::{LiveRun, StopHandle};
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_model::plan::{Plan, wire};
 use fwit_quantities::units::Micros;
@@ -17,22 +17,22 @@ use fwit_report::checks::CheckKind::{
     ValuesMatch, WritesKept,
 };
 use fwit_report::checks::CheckStatus::{Failed, NotChecked, Passed};
-use fwit_report::checks::{Check, CheckKind, CheckStatus, verdict};
+use fwit_report::checks::{Check, CheckKind, CheckStatus, overall_status};
 use fwit_report::experiment::{self, Experiment};
 use fwit_report::run::{self, link, summary};
 use fwit_run::wire::RunFile;
-use fwit_runner::experiment::{ExperimentEnvironment, carry_out};
-use fwit_runner::report::{About, RunReport};
+use fwit_runner::experiment::{ExperimentEnvironment, run_experiment};
+use fwit_runner::report::{RunMetadata, RunReport};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::broken_server::{Defect, Server, VirtualServer, protocol};
+use crate::broken_server::{BrokenServer, ServerDefect, VirtualServer, server_protocol_json};
 
 /// A server, fields that replace those of the plan, the check that shows the defect with its
 /// status, and the verdict.
-type Case = (Defect, &'static str, CheckKind, CheckStatus, CheckStatus);
+type DefectCase = (ServerDefect, &'static str, CheckKind, CheckStatus, CheckStatus);
 
-const CUT: &str = r#""chaos": ["at 0.3s: cut n1 for 0.3s"]"#;
+const CUT_FAULT_FIELDS: &str = r#""chaos": ["at 0.3s: cut n1 for 0.3s"]"#;
 const GET_ERRORS: &str =
     r#""thresholds": ["get.errors < 1%"], "mix": {"put": 4, "get": 1}, "verify": false"#;
 const ANY_ERRORS: &str = r#""thresholds": ["errors < 90%"], "verify": false"#;
@@ -41,45 +41,47 @@ const ONLY_READS: &str = r#""mix": {"get": 1}"#;
 const NO_LOST_EVENTS: &str = r#""thresholds": ["events.lost < 1"], "verify": false"#;
 
 #[rustfmt::skip]
-const CASES: &[Case] = &[
-    (Defect::None, "", EventsDelivered, Passed, Passed),
-    (Defect::None, CUT, Fault, Passed, Passed),
-    (Defect::None, NO_LOST_EVENTS, Threshold, Passed, Passed),
-    (Defect::Small, "", WritesKept, Passed, Passed),
-    (Defect::ClosesStreams, "", EventsDelivered, Passed, Passed),
-    (Defect::WritesFail(1), "", WritesKept, Passed, Passed),
-    (Defect::PublishFails, PUBLISH_ERRORS, Operations, Passed, Passed),
-    (Defect::Slow, r#""thresholds": ["cluster.p50 < 40ms"]"#, Threshold, Failed, Failed),
-    (Defect::WritesFail(9), GET_ERRORS, Requests, Failed, Failed),
-    (Defect::PublishFails, ANY_ERRORS, Operations, Failed, Failed),
-    (Defect::LosesWrites, "", WritesKept, Failed, Failed),
-    (Defect::WrongValues, "", ValuesMatch, Failed, Failed),
-    (Defect::ReadsFindNothing, "", ValuesMatch, NotChecked, Failed),
-    (Defect::ReadsFindNothing, ONLY_READS, ReadsReturnValues, NotChecked, NotChecked),
-    (Defect::UnreadableKeys, "", WritesKept, NotChecked, NotChecked),
-    (Defect::DropsEvents(1), "", EventsDelivered, Failed, Failed),
-    (Defect::DropsEvents(10), "", EventsDelivered, Failed, Failed),
-    (Defect::DropsEvents(10), NO_LOST_EVENTS, Threshold, Failed, Failed),
-    (Defect::IgnoresResume, "", EventsDelivered, Failed, Failed),
-    (Defect::RefusesSubscribers, "", EventsDelivered, NotChecked, NotChecked),
-    (Defect::RefusesSubscribers, NO_LOST_EVENTS, Threshold, NotChecked, NotChecked),
-    (Defect::FaultFails, CUT, Fault, NotChecked, NotChecked),
-    (Defect::UndoFails, CUT, Fault, NotChecked, NotChecked),
+const CASES: &[DefectCase] = &[
+    (ServerDefect::None, "", EventsDelivered, Passed, Passed),
+    (ServerDefect::None, CUT_FAULT_FIELDS, Fault, Passed, Passed),
+    (ServerDefect::None, NO_LOST_EVENTS, Threshold, Passed, Passed),
+    (ServerDefect::LowCapacity, "", WritesKept, Passed, Passed),
+    (ServerDefect::ClosesStreams, "", EventsDelivered, Passed, Passed),
+    (ServerDefect::WritesFail(1), "", WritesKept, Passed, Passed),
+    (ServerDefect::PublishFails, PUBLISH_ERRORS, Operations, Passed, Passed),
+    (ServerDefect::Slow, r#""thresholds": ["cluster.p50 < 40ms"]"#, Threshold, Failed, Failed),
+    (ServerDefect::WritesFail(9), GET_ERRORS, Requests, Failed, Failed),
+    (ServerDefect::PublishFails, ANY_ERRORS, Operations, Failed, Failed),
+    (ServerDefect::LosesWrites, "", WritesKept, Failed, Failed),
+    (ServerDefect::WrongValues, "", ValuesMatch, Failed, Failed),
+    (ServerDefect::ReadsFindNothing, "", ValuesMatch, NotChecked, Failed),
+    (ServerDefect::ReadsFindNothing, ONLY_READS, ReadsReturnValues, NotChecked, NotChecked),
+    (ServerDefect::UnreadableKeys, "", WritesKept, NotChecked, NotChecked),
+    (ServerDefect::DropsEvents(1), "", EventsDelivered, Failed, Failed),
+    (ServerDefect::DropsEvents(10), "", EventsDelivered, Failed, Failed),
+    (ServerDefect::DropsEvents(10), NO_LOST_EVENTS, Threshold, Failed, Failed),
+    (ServerDefect::IgnoresResume, "", EventsDelivered, Failed, Failed),
+    (ServerDefect::RefusesSubscribers, "", EventsDelivered, NotChecked, NotChecked),
+    (ServerDefect::RefusesSubscribers, NO_LOST_EVENTS, Threshold, NotChecked, NotChecked),
+    (ServerDefect::FaultFails, CUT_FAULT_FIELDS, Fault, NotChecked, NotChecked),
+    (ServerDefect::UndoFails, CUT_FAULT_FIELDS, Fault, NotChecked, NotChecked),
 ];
 
 /// Returns the checks of a plan on a server.
-type InProcess = fn(&Value, Defect) -> Vec<Check>;
+type InProcessCommand = fn(&Value, ServerDefect) -> Vec<Check>;
 
-const IN_PROCESS: &[(&str, InProcess)] = &[
-    ("run", |plan, defect| summary::view(&run_plan(read(plan), defect, None)).run.checks),
-    ("saved run", saved_run),
-    ("link", linked_run),
-    ("experiment", |plan, defect| run_experiment(plan, [Defect::None, defect])),
-    ("capacity", capacity),
+const IN_PROCESS_COMMANDS: &[(&str, InProcessCommand)] = &[
+    ("run", |plan, defect| {
+        summary::build_run_view(&run_plan(parse_plan(plan), defect, None)).run.checks
+    }),
+    ("saved run", checks_of_saved_run),
+    ("link", checks_of_linked_run),
+    ("experiment", |plan, defect| checks_of_experiment(plan, [ServerDefect::None, defect])),
+    ("capacity", checks_of_capacity_search),
 ];
 
 /// Command lines, in which `HEALTHY` and `BROKEN` are URLs. `check` reads the result of `run`.
-const COMMANDS: &[&[&str]] = &[
+const CLI_COMMANDS: &[&[&str]] = &[
     &["run plan.json --native -o run.json", "check run.json"],
     &["experiment experiment.json --native --no-save --fail-if-worse"],
     &[
@@ -87,10 +89,10 @@ const COMMANDS: &[&[&str]] = &[
     ],
 ];
 
-fn plan(url: &str, fields: &str) -> Value {
+fn plan_json(url: &str, fields: &str) -> Value {
     let mut plan = json!({
         "format": "fwit-plan", "name": "checks",
-        "cluster": { "dialect": "custom", "custom": protocol(), "nodes": [{ "name": "n1", "url": url }] },
+        "cluster": { "dialect": "custom", "custom": server_protocol_json(), "nodes": [{ "name": "n1", "url": url }] },
         "load": { "entities": 3, "think_ms": 20, "think_jitter_ms": 0, "warmup_s": 0, "duration_s": 3,
                   "timeout_ms": 3000 },
         "keys": { "space": 30 }, "mix": { "put": 1, "get": 1, "publish": 1 },
@@ -101,58 +103,65 @@ fn plan(url: &str, fields: &str) -> Value {
     plan
 }
 
-fn read(plan: &Value) -> Plan {
-    wire::read(&plan.to_string()).unwrap()
+fn parse_plan(plan: &Value) -> Plan {
+    wire::parse_plan(&plan.to_string()).unwrap()
 }
 
-fn run_plan(plan: Plan, defect: Defect, question: Option<Question>) -> RunFile {
+fn run_plan(
+    plan: Plan,
+    defect: ServerDefect,
+    capacity_request: Option<CapacityOptions>,
+) -> RunFile {
     let clock = VirtualClock::default();
-    let (plan, search) = match question {
-        Some(question) => question.set_up(plan).map(|(plan, s)| (plan, Some(Rc::new(s)))).unwrap(),
+    let (plan, search) = match capacity_request {
+        Some(capacity_request) => {
+            capacity_request.prepare_search(plan).map(|(plan, s)| (plan, Some(Rc::new(s)))).unwrap()
+        }
         None => (plan, None),
     };
-    let server = VirtualServer(Server::new(defect), clock.clone());
-    let run = LiveRun::new(plan, server, clock.clone(), "r1".into(), None, Stop::default());
+    let server = VirtualServer(BrokenServer::new(defect), clock.clone());
+    let run = LiveRun::new(plan, server, clock.clone(), "r1".into(), None, StopHandle::default());
     run.capacity.replace(search);
-    let ended = clock.run(run.carry_out(|_| ())).unwrap().unwrap();
-    RunReport::of(&run).file(ended, &About::default())
+    let ended = clock.block_on(run.execute(|_| ())).unwrap().unwrap();
+    RunReport::new(&run).to_run_file(ended, &RunMetadata::default())
 }
 
-fn saved_run(plan: &Value, defect: Defect) -> Vec<Check> {
-    run::open(&serde_json::to_vec(&run_plan(read(plan), defect, None)).unwrap())
+fn checks_of_saved_run(plan: &Value, defect: ServerDefect) -> Vec<Check> {
+    run::open_run(&serde_json::to_vec(&run_plan(parse_plan(plan), defect, None)).unwrap())
         .unwrap()
         .1
         .run
         .checks
 }
 
-fn linked_run(plan: &Value, defect: Defect) -> Vec<Check> {
-    let link = link::to_link(&run_plan(read(plan), defect, None)).unwrap();
-    summary::view(&link::from_link(&link).unwrap()).run.checks
+fn checks_of_linked_run(plan: &Value, defect: ServerDefect) -> Vec<Check> {
+    let link = link::encode_run_link(&run_plan(parse_plan(plan), defect, None)).unwrap();
+    summary::build_run_view(&link::decode_run_link(&link).unwrap()).run.checks
 }
 
 /// A check that the search skips has to be named. Its limit replaces the default check of errors.
-fn capacity(plan: &Value, defect: Defect) -> Vec<Check> {
+fn checks_of_capacity_search(plan: &Value, defect: ServerDefect) -> Vec<Check> {
     let length = Micros::from_secs(30.0);
-    let question = Question { limit: "cluster.p99 < 1s".into(), at_most: Some(100.0), length };
-    let file = run_plan(read(plan), defect, Some(question));
+    let capacity_request =
+        CapacityOptions { limit: "cluster.p99 < 1s".into(), at_most: Some(100.0), length };
+    let file = run_plan(parse_plan(plan), defect, Some(capacity_request));
     let (checks, skipped) =
-        (summary::view(&file).run.checks, file.capacity.unwrap().skipped_checks);
-    let planned = fwit_report::checks::planned_checks(&read(plan)).into_iter();
+        (summary::build_run_view(&file).run.checks, file.capacity.unwrap().skipped_checks);
+    let planned = fwit_report::checks::planned_checks(&parse_plan(plan)).into_iter();
     let missing = planned.filter(|check| checks.iter().all(|known| known.name != check.name));
     let missing: Vec<Check> = missing.collect();
     assert!(
         missing.iter().all(|c| c.kind == Requests || skipped.contains(&c.name)),
         "{missing:?} {skipped:?}"
     );
-    let as_skipped = |check: Check| check.with_result(CheckStatus::Inconclusive, SKIPPED);
+    let as_skipped = |check: Check| check.with_result(CheckStatus::Inconclusive, SKIPPED_DETAIL);
     let checks = checks.into_iter().filter(|check| check.kind != CheckKind::CapacityLimit);
     checks.chain(missing.into_iter().map(as_skipped)).collect()
 }
 
-const SKIPPED: &str = "skipped by this command";
+const SKIPPED_DETAIL: &str = "skipped by this command";
 
-fn experiment_file(plan: &Value, second_url: &str) -> Value {
+fn experiment_json(plan: &Value, second_url: &str) -> Value {
     let second = json!({ "cluster.nodes": [{ "name": "n1", "url": second_url }] });
     json!({
         "format": "fwit-experiment", "version": 3, "name": "checks", "seed": 1, "base": plan,
@@ -161,25 +170,28 @@ fn experiment_file(plan: &Value, second_url: &str) -> Value {
     })
 }
 
-fn run_experiment(plan: &Value, defects: [Defect; 2]) -> Vec<Check> {
-    let text = experiment_file(plan, "http://b.test:80").to_string();
-    let (mut file, _) = experiment::read(text.as_bytes()).unwrap();
-    let (clock, servers) = (VirtualClock::default(), defects.map(Server::new));
+fn checks_of_experiment(plan: &Value, defects: [ServerDefect; 2]) -> Vec<Check> {
+    let text = experiment_json(plan, "http://b.test:80").to_string();
+    let (mut file, _) = experiment::read_experiment(text.as_bytes()).unwrap();
+    let (clock, servers) = (VirtualClock::default(), defects.map(BrokenServer::new));
     let environment = ExperimentEnvironment {
         transport: &|variant| VirtualServer(servers[variant].clone(), clock.clone()),
         clock: clock.clone(),
         api_key: None,
-        stop: Stop::default(),
+        stop: StopHandle::default(),
         id: "x1".into(),
         calibration: None,
-        watch: &|_, _| {},
-        before: Vec::new(),
+        on_tick: &|_, _| {},
+        finished_periods: Vec::new(),
         since_start: Micros::ZERO,
     };
     let experiment = Experiment::from_file(&file).unwrap();
-    let result = clock.run(carry_out(&experiment, environment, &|_| ())).unwrap().unwrap();
-    (file.periods, file.ended, file.trouble) = (result.periods, Some(result.ended), result.trouble);
-    without_comparisons(experiment::open(&serde_json::to_vec(&file).unwrap()).unwrap().1.checks)
+    let result =
+        clock.block_on(run_experiment(&experiment, environment, &|_| ())).unwrap().unwrap();
+    (file.periods, file.ended, file.trouble) = (result.periods, Some(result.ended), result.error);
+    without_comparisons(
+        experiment::open_experiment(&serde_json::to_vec(&file).unwrap()).unwrap().1.checks,
+    )
 }
 
 /// Two pairs are enough for the plan's checks, but not for comparing speed.
@@ -188,14 +200,15 @@ fn without_comparisons(checks: Vec<Check>) -> Vec<Check> {
 }
 
 /// Describes how the checks differ from what the case expects.
-fn mismatch(command: &str, case: &Case, checks: &[Check]) -> Option<String> {
+fn describe_mismatch(command: &str, case: &DefectCase, checks: &[Check]) -> Option<String> {
     let (_, _, kind, status, overall) = *case;
     let check = checks.iter().find(|c| c.kind == kind && c.variant.as_deref() != Some("A"));
-    if check.is_some_and(|check| check.detail == SKIPPED) {
+    if check.is_some_and(|check| check.detail == SKIPPED_DETAIL) {
         return None;
     }
-    let counted = checks.iter().filter(|check| check.detail != SKIPPED);
-    let is_right = check.map(|check| check.status) == Some(status) && verdict(counted) == overall;
+    let counted = checks.iter().filter(|check| check.detail != SKIPPED_DETAIL);
+    let is_right =
+        check.map(|check| check.status) == Some(status) && overall_status(counted) == overall;
     let lines =
         checks.iter().map(|c| format!("\n  {} {:?}: {}", c.full_name(), c.status, c.detail));
     (!is_right).then(|| format!("{command}, {case:?}{}", lines.collect::<String>()))
@@ -203,25 +216,30 @@ fn mismatch(command: &str, case: &Case, checks: &[Check]) -> Option<String> {
 
 #[test]
 fn each_defect_is_found_in_process() {
-    let mut wrong = Vec::new();
-    for (name, command) in IN_PROCESS {
+    let mut mismatches = Vec::new();
+    for (name, command) in IN_PROCESS_COMMANDS {
         for case in CASES {
-            wrong.extend(mismatch(name, case, &command(&plan("http://a.test:80", case.1), case.0)));
+            mismatches.extend(describe_mismatch(
+                name,
+                case,
+                &command(&plan_json("http://a.test:80", case.1), case.0),
+            ));
         }
     }
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
 }
 
 /// Runs command lines in a new folder, and compares all their outputs with the case.
-fn mismatches_of_program(lines: &[&str], case: &Case) -> Vec<String> {
+fn run_cli_and_collect_mismatches(lines: &[&str], case: &DefectCase) -> Vec<String> {
     let folder = TempDir::new().unwrap();
-    let [healthy, broken] = [Defect::None, case.0].map(|defect| Server::new(defect).listen());
-    let experiment = experiment_file(&plan(&healthy, case.1), &broken);
-    fs::write(folder.path().join("plan.json"), plan(&broken, case.1).to_string()).unwrap();
+    let [healthy, broken] =
+        [ServerDefect::None, case.0].map(|defect| BrokenServer::new(defect).listen());
+    let experiment = experiment_json(&plan_json(&healthy, case.1), &broken);
+    fs::write(folder.path().join("plan.json"), plan_json(&broken, case.1).to_string()).unwrap();
     fs::write(folder.path().join("experiment.json"), experiment.to_string()).unwrap();
     let run_line = |line: &&str| {
-        let words = line.replace("HEALTHY", &healthy).replace("BROKEN", &broken);
-        let mut command = crate::fwit(&folder, &words.split(' ').collect::<Vec<_>>());
+        let args = line.replace("HEALTHY", &healthy).replace("BROKEN", &broken);
+        let mut command = crate::fwit_command(&folder, &args.split(' ').collect::<Vec<_>>());
         let output = command
             .args(["--json", "--junit", "junit.xml", "--markdown", "result.md"])
             .output()
@@ -229,7 +247,7 @@ fn mismatches_of_program(lines: &[&str], case: &Case) -> Vec<String> {
         let json: Value =
             serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"));
         let checks: Vec<Check> = serde_json::from_value(json["checks"].clone()).unwrap();
-        let code = match verdict(&checks) {
+        let code = match overall_status(&checks) {
             Failed => 99,
             NotChecked => 4,
             _ => 0,
@@ -247,15 +265,19 @@ fn mismatches_of_program(lines: &[&str], case: &Case) -> Vec<String> {
             |text: &str| text.chars().filter(char::is_ascii_alphabetic).collect::<String>();
         let terminal = String::from_utf8_lossy(&output.stderr);
         let checks = without_comparisons(checks);
-        let answer = json["answer"].as_str().unwrap();
-        let names_problem = answer.starts_with("Failed: ") || answer.starts_with("Not checked: ");
-        assert_eq!(names_problem, checks.iter().any(Check::is_problem), "{line}: {answer}");
-        for problem in checks.iter().filter(|check| check.is_problem()) {
+        let summary = json["answer"].as_str().unwrap();
+        let names_problem = summary.starts_with("Failed: ") || summary.starts_with("Not checked: ");
+        assert_eq!(
+            names_problem,
+            checks.iter().any(Check::is_failed_or_unchecked),
+            "{line}: {summary}"
+        );
+        for problem in checks.iter().filter(|check| check.is_failed_or_unchecked()) {
             for text in [&*terminal, &markdown] {
                 assert!(letters(text).contains(&letters(&problem.detail)), "{problem:?} in {text}");
             }
         }
-        mismatch(line, case, &checks)
+        describe_mismatch(line, case, &checks)
     };
     lines.iter().filter_map(run_line).collect()
 }
@@ -264,46 +286,51 @@ fn mismatches_of_program(lines: &[&str], case: &Case) -> Vec<String> {
 #[test]
 fn each_command_reports_a_defect_in_all_its_outputs() {
     let is_first =
-        |case: &&Case| CASES.iter().find(|c| (c.2, c.3) == (case.2, case.3)) == Some(*case);
-    let mut wrong = Vec::new();
-    for lines in COMMANDS {
+        |case: &&DefectCase| CASES.iter().find(|c| (c.2, c.3) == (case.2, case.3)) == Some(*case);
+    let mut mismatches = Vec::new();
+    for lines in CLI_COMMANDS {
         thread::scope(|scope| {
-            let start = |case| scope.spawn(move || mismatches_of_program(lines, case));
+            let start = |case| scope.spawn(move || run_cli_and_collect_mismatches(lines, case));
             let threads: Vec<_> = CASES.iter().filter(is_first).map(start).collect();
-            wrong.extend(threads.into_iter().flat_map(|thread| thread.join().unwrap()));
+            mismatches.extend(threads.into_iter().flat_map(|thread| thread.join().unwrap()));
         });
     }
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
 }
 
 #[test]
 fn allow_findings_waives_correctness_and_events_but_not_faults() {
     for (defect, fields, code) in [
-        (Defect::LosesWrites, "", 0),
-        (Defect::DropsEvents(1), "", 0),
-        (Defect::FaultFails, CUT, 4),
+        (ServerDefect::LosesWrites, "", 0),
+        (ServerDefect::DropsEvents(1), "", 0),
+        (ServerDefect::FaultFails, CUT_FAULT_FIELDS, 4),
     ] {
         let folder = TempDir::new().unwrap();
-        let file = run_plan(read(&plan("http://a.test:80", fields)), defect, None);
+        let file = run_plan(parse_plan(&plan_json("http://a.test:80", fields)), defect, None);
         fs::write(folder.path().join("run.json"), serde_json::to_vec(&file).unwrap()).unwrap();
-        let output = crate::fwit(&folder, &["check", "run.json", "--allow-findings"]).output();
+        let output =
+            crate::fwit_command(&folder, &["check", "run.json", "--allow-findings"]).output();
         assert_eq!(output.unwrap().status.code(), Some(code), "{defect:?}");
     }
 }
 
 #[test]
 fn a_failure_of_the_first_variant_is_reported_but_does_not_count() {
-    let checks = run_experiment(&plan("http://a.test:80", ""), [Defect::LosesWrites, Defect::None]);
+    let checks = checks_of_experiment(
+        &plan_json("http://a.test:80", ""),
+        [ServerDefect::LosesWrites, ServerDefect::None],
+    );
     assert!(checks.iter().any(|check| check.kind == WritesKept && check.status == Failed));
-    assert_eq!(verdict(&checks), Passed);
+    assert_eq!(overall_status(&checks), Passed);
 }
 
 #[test]
 fn responses_that_may_be_legitimate_are_inconclusive() {
-    for (defect, kind) in
-        [(Defect::WrongValuesAtFirst, ValuesMatch), (Defect::WritesConflict, Operations)]
-    {
-        let checks = saved_run(&plan("http://a.test:80", ""), defect);
+    for (defect, kind) in [
+        (ServerDefect::WrongValuesAtFirst, ValuesMatch),
+        (ServerDefect::WritesConflict, Operations),
+    ] {
+        let checks = checks_of_saved_run(&plan_json("http://a.test:80", ""), defect);
         let check = checks.iter().find(|check| check.kind == kind).unwrap();
         assert_eq!(check.status, CheckStatus::Inconclusive, "{check:?}");
     }
@@ -311,9 +338,10 @@ fn responses_that_may_be_legitimate_are_inconclusive() {
 
 #[test]
 fn the_read_back_does_not_overload_a_small_server() {
-    let mut plan = plan("http://a.test:80", r#""keys": {"space": 2000}, "mix": {"put": 1}"#);
+    let mut plan = plan_json("http://a.test:80", r#""keys": {"space": 2000}, "mix": {"put": 1}"#);
     plan["load"]["duration_s"] = json!(30);
-    let verification = run_plan(read(&plan), Defect::Small, None).verification.unwrap();
+    let verification =
+        run_plan(parse_plan(&plan), ServerDefect::LowCapacity, None).verification.unwrap();
     assert!(verification.present > 1_000 && verification.unchecked == 0, "{verification:?}");
 }
 
@@ -322,7 +350,7 @@ fn a_stale_read_at_a_new_leader_fails_only_linearizable_operations() {
     for (from, is_linearizable, status) in
         [(12, false, Passed), (12, true, Failed), (17, false, Failed)]
     {
-        let mut plan = plan("http://a.test:80", r#""mix": {"put": 1, "get": 1}"#);
+        let mut plan = plan_json("http://a.test:80", r#""mix": {"put": 1, "get": 1}"#);
         plan["load"]["duration_s"] = json!(22);
         let cluster = &mut plan["cluster"];
         cluster["nodes"]
@@ -333,17 +361,18 @@ fn a_stale_read_at_a_new_leader_fails_only_linearizable_operations() {
         cluster["custom"]["leader"] = json!({
             "request": { "method": "GET", "path": "/status" }, "leads": { "pointer": "/leads", "is": true },
         });
-        let file = run_plan(read(&plan), Defect::StaleAtSecondLeader(from, from + 1), None);
-        assert!(file.verification.as_ref().unwrap().stale() > 0);
-        let checks = summary::view(&file).run.checks;
+        let file =
+            run_plan(parse_plan(&plan), ServerDefect::StaleAtSecondLeader(from, from + 1), None);
+        assert!(file.verification.as_ref().unwrap().stale_read_count() > 0);
+        let checks = summary::build_run_view(&file).run.checks;
         let fresh = checks.iter().find(|check| check.kind == ReadsAreFresh).unwrap();
-        assert_eq!((fresh.status, verdict(&checks)), (status, status), "{checks:#?}");
+        assert_eq!((fresh.status, overall_status(&checks)), (status, status), "{checks:#?}");
     }
 }
 
 #[test]
 fn a_finding_names_the_key_the_write_the_node_and_the_time() {
-    let checks = saved_run(&plan("http://a.test:80", ""), Defect::LosesWrites);
+    let checks = checks_of_saved_run(&plan_json("http://a.test:80", ""), ServerDefect::LosesWrites);
     let detail = &checks.iter().find(|check| check.kind == WritesKept).unwrap().detail;
     let parts = ["For example ", "read from n1 at ", "put", "acknowledged"];
     assert!(parts.iter().all(|part| detail.contains(part)), "{detail}");

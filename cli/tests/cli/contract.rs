@@ -13,7 +13,7 @@ use std::{env, fs};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-const CONTRACT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/contract.txt");
+const CONTRACT_PATH: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/contract.txt");
 
 /// The name of an output, and a shell command that prints it. Later commands read earlier files.
 const JSON_OUTPUTS: &[(&str, &str)] = &[
@@ -39,13 +39,13 @@ const JSON_OUTPUTS: &[(&str, &str)] = &[
     ),
 ];
 
-struct Program {
+struct BinaryUnderTest {
     path: PathBuf,
     folder: TempDir,
 }
 
-impl Program {
-    fn output(&self, script: &str) -> String {
+impl BinaryUnderTest {
+    fn run_script(&self, script: &str) -> String {
         let mut command = Command::new("sh");
         command.args(["-c", script]).current_dir(&self.folder).stdin(Stdio::null());
         command.env("FWIT", &self.path).env("HOME", self.folder.path());
@@ -56,7 +56,7 @@ impl Program {
     }
 
     fn write_inputs(&self) {
-        let mut plan: Value = serde_json::from_str(&self.output("$FWIT plan quick")).unwrap();
+        let mut plan: Value = serde_json::from_str(&self.run_script("$FWIT plan quick")).unwrap();
         plan["load"]["duration_s"] = json!(60);
         plan["load"]["entities"] = json!(3);
         let experiment = json!({
@@ -72,12 +72,12 @@ impl Program {
         write("other.json", &plan).unwrap();
     }
 
-    fn flags(&self, command: &str, names: &mut BTreeSet<String>) {
-        let help = self.output(&format!("$FWIT {command} --help"));
-        let words = help
+    fn collect_flag_names(&self, command: &str, names: &mut BTreeSet<String>) {
+        let help = self.run_script(&format!("$FWIT {command} --help"));
+        let flag_lines = help
             .lines()
             .filter(|line| line.trim_start().starts_with('-') || line.contains("alias"));
-        for word in words.flat_map(|line| line.split([' ', ',', '[', ']', '='])) {
+        for word in flag_lines.flat_map(|line| line.split([' ', ',', '[', ']', '='])) {
             let name = word.trim_start_matches('-');
             if name.len() < word.len()
                 && !name.is_empty()
@@ -91,33 +91,33 @@ impl Program {
         {
             let name = line.split_whitespace().next().unwrap();
             if name != "help" {
-                self.flags(&format!("{command} {name}"), names);
+                self.collect_flag_names(&format!("{command} {name}"), names);
             }
         }
     }
 
-    fn names(&self) -> BTreeSet<String> {
+    fn collect_public_names(&self) -> BTreeSet<String> {
         let mut names = BTreeSet::new();
-        self.flags("", &mut names);
+        self.collect_flag_names("", &mut names);
         self.write_inputs();
         for (output, script) in JSON_OUTPUTS {
-            let json = serde_json::from_str(&self.output(script)).unwrap();
-            add_fields(&format!("{output}: "), &json, &mut names);
+            let json = serde_json::from_str(&self.run_script(script)).unwrap();
+            collect_json_field_paths(&format!("{output}: "), &json, &mut names);
         }
         let rule = "$FWIT check run.json --baseline other-run.json --fail-on 'rate -10 %' --junit check.xml";
-        self.output(rule);
+        self.run_script(rule);
         for file in ["run.xml", "check.xml", "experiment.xml", "ab.xml"] {
-            for case in self.output(&format!("cat {file}")).split("<testcase ").skip(1) {
+            for case in self.run_script(&format!("cat {file}")).split("<testcase ").skip(1) {
                 let name = case.split(" name=\"").nth(1).unwrap().split('"').next().unwrap();
                 names.insert(format!("junit {file}: {name}"));
             }
         }
         for format in ["seconds-csv", "summary-csv"] {
-            let text = self.output(&format!("$FWIT convert run.json --to {format}"));
+            let text = self.run_script(&format!("$FWIT convert run.json --to {format}"));
             let columns = text.lines().next().unwrap().split(',').enumerate();
             names.extend(columns.map(|(index, name)| format!("{format}: {index:02} {name}")));
         }
-        let metrics = self.output("$FWIT convert run.json --to openmetrics");
+        let metrics = self.run_script("$FWIT convert run.json --to openmetrics");
         let types = metrics.lines().filter_map(|line| line.strip_prefix("# TYPE "));
         names.extend(types.map(|metric| format!("openmetrics: {metric}")));
         names
@@ -125,7 +125,7 @@ impl Program {
 }
 
 /// Adds the path of each field, and the name of each metric.
-fn add_fields(path: &str, json: &Value, names: &mut BTreeSet<String>) {
+fn collect_json_field_paths(path: &str, json: &Value, names: &mut BTreeSet<String>) {
     let is_in = |fields: &[&str]| fields.iter().any(|field| path.ends_with(field));
     match json {
         // Runs and plans inside other outputs have the fields of `run` and `plan`.
@@ -134,12 +134,14 @@ fn add_fields(path: &str, json: &Value, names: &mut BTreeSet<String>) {
             for (name, value) in fields {
                 let has_operations = is_in(&["totals", ".ops", ".mix"]);
                 let path = format!("{path}.{}", if has_operations { "*" } else { name });
-                add_fields(&path, value, names);
+                collect_json_field_paths(&path, value, names);
                 names.insert(path);
             }
         }
         Value::Array(items) => {
-            items.iter().for_each(|item| add_fields(&format!("{path}[]"), item, names));
+            items
+                .iter()
+                .for_each(|item| collect_json_field_paths(&format!("{path}[]"), item, names));
         }
         Value::String(name)
             if is_in(&["metrics[].name", "primaries[].name", "secondaries[].name"]) =>
@@ -150,21 +152,22 @@ fn add_fields(path: &str, json: &Value, names: &mut BTreeSet<String>) {
     }
 }
 
-fn names_of(program: impl AsRef<Path>) -> BTreeSet<String> {
-    Program { path: program.as_ref().into(), folder: TempDir::new().unwrap() }.names()
+fn public_names_of_binary(binary: impl AsRef<Path>) -> BTreeSet<String> {
+    BinaryUnderTest { path: binary.as_ref().into(), folder: TempDir::new().unwrap() }
+        .collect_public_names()
 }
 
 #[test]
 fn no_released_name_disappears() {
     let mut released: BTreeSet<String> =
-        fs::read_to_string(CONTRACT).unwrap().lines().map(Into::into).collect();
+        fs::read_to_string(CONTRACT_PATH).unwrap().lines().map(Into::into).collect();
     if let Some(release) = env::var_os("FWIT_RELEASE") {
-        released.extend(names_of(release));
-        fs::write(CONTRACT, released.iter().flat_map(|name| [name, "\n"]).collect::<String>())
+        released.extend(public_names_of_binary(release));
+        fs::write(CONTRACT_PATH, released.iter().flat_map(|name| [name, "\n"]).collect::<String>())
             .unwrap();
     }
     assert!(released.len() > 500, "the list is incomplete");
-    let current = names_of(env!("CARGO_BIN_EXE_fwit"));
+    let current = public_names_of_binary(env!("CARGO_BIN_EXE_fwit"));
     let missing: Vec<&String> = released.difference(&current).collect();
     assert!(missing.is_empty(), "these names are gone: {missing:#?}");
 }

@@ -13,32 +13,32 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 /// Commands that stop and continue a node, and write that down.
-const FAULT: &str = "halt=kill -STOP $(cat ${node}.pid) && echo halted ${node} >> log";
-const UNDO: &str = "halt=kill -CONT $(cat ${node}.pid) && echo continued ${node} >> log";
+const HALT_FAULT: &str = "halt=kill -STOP $(cat ${node}.pid) && echo halted ${node} >> log";
+const HALT_UNDO: &str = "halt=kill -CONT $(cat ${node}.pid) && echo continued ${node} >> log";
 
 /// A node of the local cluster, in a folder with its process id and a plan for it.
-struct Node {
+struct TestNode {
     folder: TempDir,
     child: Child,
 }
 
-impl Drop for Node {
+impl Drop for TestNode {
     fn drop(&mut self) {
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
 }
 
-fn until(what: &str, holds: impl Fn() -> bool) {
+fn wait_until(description: &str, condition: impl Fn() -> bool) {
     let deadline = Instant::now() + Duration::from_secs(60);
-    while !holds() {
-        assert!(Instant::now() < deadline, "{what} takes too long");
+    while !condition() {
+        assert!(Instant::now() < deadline, "{description} takes too long");
         std::thread::sleep(Duration::from_millis(5));
     }
 }
 
-impl Node {
-    fn start(name: &str, seconds: u32, chaos: &[&str]) -> Node {
+impl TestNode {
+    fn start(name: &str, seconds: u32, chaos: &[&str]) -> TestNode {
         let folder = TempDir::new().unwrap();
         let free = || TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
         let ports = [free(), free()].map(|listener| listener.local_addr().unwrap().port());
@@ -47,7 +47,7 @@ impl Node {
         node.args(["node", "--id", "1", "--nodes", "1", "--port", &port, "--peer-port", &peer]);
         node.arg("--data").arg(folder.path().join("data")).stdin(Stdio::null());
         let child = node.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
-        until("a node", || TcpStream::connect((Ipv4Addr::LOCALHOST, ports[0])).is_ok());
+        wait_until("a node", || TcpStream::connect((Ipv4Addr::LOCALHOST, ports[0])).is_ok());
         fs::write(folder.path().join("n1.pid"), child.id().to_string()).unwrap();
         let plan = json!({
             "format": "fwit-plan", "name": "faults",
@@ -60,57 +60,58 @@ impl Node {
             "chaos": chaos,
         });
         fs::write(folder.path().join("plan.json"), plan.to_string()).unwrap();
-        Node { folder, child }
+        TestNode { folder, child }
     }
 
-    fn path(&self) -> &Path {
+    fn folder_path(&self) -> &Path {
         self.folder.path()
     }
 
-    fn fwit(&self, words: &[&str]) -> Command {
-        let mut command = crate::fwit(self.path(), words);
+    fn fwit_command(&self, args: &[&str]) -> Command {
+        let mut command = crate::fwit_command(self.folder_path(), args);
         command.stdout(Stdio::null()).stderr(Stdio::piped());
         command
     }
 
-    fn run(&self, more: &[&str]) -> Command {
-        let words = ["run", "plan.json", "--native", "-o", "run.json"];
-        self.fwit(&[&words[..], more].concat())
+    fn native_run_command(&self, extra_args: &[&str]) -> Command {
+        let args = ["run", "plan.json", "--native", "-o", "run.json"];
+        self.fwit_command(&[&args[..], extra_args].concat())
     }
 
-    fn log(&self) -> String {
-        fs::read_to_string(self.path().join("log")).unwrap_or_default()
+    fn read_fault_log(&self) -> String {
+        fs::read_to_string(self.folder_path().join("log")).unwrap_or_default()
     }
 
-    fn saved(&self, name: &str) -> (String, Value) {
-        let text = fs::read_to_string(self.path().join(name)).unwrap();
+    fn read_saved_json(&self, name: &str) -> (String, Value) {
+        let text = fs::read_to_string(self.folder_path().join(name)).unwrap();
         (text.clone(), serde_json::from_str(&text).unwrap())
     }
 }
 
-fn interrupt(child: &Child) {
+fn send_sigint(child: &Child) {
     kill_process(Pid::from_child(child), Signal::INT).unwrap();
 }
 
 #[test]
-fn a_command_causes_an_outage_that_the_run_sees_and_it_is_undone() {
+fn injected_fault_causes_recorded_outage_and_is_undone() {
     let lines = ["at 1s: broken any", "at 2s: halt leader for 2s", "at 6s: halt n1"];
-    let node = Node::start("n1", 7, &lines);
+    let node = TestNode::start("n1", 7, &lines);
     let broken = "broken=echo no such node: ${node} >&2; exit 3";
-    let mended = "broken=echo mended ${node} >> log";
-    let more = ["--fault", FAULT, "--undo", UNDO, "--fault", broken, "--undo", mended];
-    let output = node.run(&more).stdout(Stdio::piped()).output().unwrap();
+    let undo_broken = "broken=echo mended ${node} >> log";
+    let extra_args =
+        ["--fault", HALT_FAULT, "--undo", HALT_UNDO, "--fault", broken, "--undo", undo_broken];
+    let output = node.native_run_command(&extra_args).stdout(Stdio::piped()).output().unwrap();
     assert_eq!(output.status.code(), Some(4), "{output:?}");
     let printed = String::from_utf8_lossy(&output.stdout);
     let position = |text| printed.find(text).unwrap_or_else(|| panic!("{printed}"));
     assert!(position("could not be injected") < position("halt n1 for 2.00 s"), "{printed}");
     // A command that failed may have done a part of its work, so it is undone too.
-    let log = node.log();
+    let log = node.read_fault_log();
     let mut last: Vec<&str> = log.lines().skip(2).collect();
     last.sort_unstable();
     assert!(log.starts_with("halted n1\ncontinued n1\n"), "{log}");
     assert_eq!(last, ["continued n1", "halted n1", "mended n1"]);
-    let (text, run) = node.saved("run.json");
+    let (text, run) = node.read_saved_json("run.json");
     let events: Vec<&str> =
         run["timeline"].as_array().unwrap().iter().map(|e| e["words"].as_str().unwrap()).collect();
     let failed = "broken n1: the command failed (exit code 3): no such node: n1";
@@ -121,81 +122,85 @@ fn a_command_causes_an_outage_that_the_run_sees_and_it_is_undone() {
     assert!(run["leadership"]["gaps"].as_array().is_some_and(|gaps| !gaps.is_empty()), "{gaps}");
 
     // Without the flags, the saved run still opens, and can't be repeated.
-    assert!(node.fwit(&["show", "run.json"]).status().unwrap().success());
-    for words in
+    assert!(node.fwit_command(&["show", "run.json"]).status().unwrap().success());
+    for args in
         [&["run", "run.json", "--native"][..], &["run", "run.json"], &["experiment", "plan.json"]]
     {
-        let output = node.fwit(words).output().unwrap();
-        let wrong = String::from_utf8(output.stderr).unwrap();
-        assert_eq!(output.status.code(), Some(1), "{wrong}");
-        assert!(wrong.contains("--fault 'halt=COMMAND ${node}'"), "{wrong}");
+        let output = node.fwit_command(args).output().unwrap();
+        let stderr = String::from_utf8(output.stderr).unwrap();
+        assert_eq!(output.status.code(), Some(1), "{stderr}");
+        assert!(stderr.contains("--fault 'halt=COMMAND ${node}'"), "{stderr}");
     }
 }
 
 #[test]
 fn ctrl_c_undoes_faults_once_or_twice() {
     for twice in [false, true] {
-        let node = Node::start("n1", 600, &["at 0s: halt n1"]);
-        let mut child = node.run(&["--fault", FAULT, "--undo", UNDO]).spawn().unwrap();
-        until("the fault", || node.log() == "halted n1\n");
-        interrupt(&child);
+        let node = TestNode::start("n1", 600, &["at 0s: halt n1"]);
+        let mut child =
+            node.native_run_command(&["--fault", HALT_FAULT, "--undo", HALT_UNDO]).spawn().unwrap();
+        wait_until("the fault", || node.read_fault_log() == "halted n1\n");
+        send_sigint(&child);
         if twice {
             let lines = BufReader::new(child.stderr.take().unwrap()).lines();
             assert!(lines.map(Result::unwrap).any(|line| line.starts_with("Stopping")));
-            interrupt(&child);
+            send_sigint(&child);
         }
         assert_eq!(child.wait().unwrap().code(), Some(130));
-        until("undoing", || node.log().contains("continued"));
-        assert_eq!(node.log(), "halted n1\ncontinued n1\n");
-        assert_eq!(node.path().join("run.json").exists(), !twice);
+        wait_until("undoing", || node.read_fault_log().contains("continued"));
+        assert_eq!(node.read_fault_log(), "halted n1\ncontinued n1\n");
+        assert_eq!(node.folder_path().join("run.json").exists(), !twice);
     }
 }
 
 #[test]
 fn a_second_ctrl_c_kills_a_running_fault_command_before_the_undo() {
-    let node = Node::start("n1", 600, &["at 0s: halt n1"]);
+    let node = TestNode::start("n1", 600, &["at 0s: halt n1"]);
     // The subshell stands for a process that the command started. The undo notes if it still runs.
     let fault = "halt=(sleep 600; echo ${node}) & echo $! > child.pid; echo started >> log; wait";
     let undo = "halt=echo undo ${node} $(grep -s sleeping /proc/$(cat child.pid)/status) >> log";
-    let mut child = node.run(&["--fault", fault, "--undo", undo]).spawn().unwrap();
-    until("the fault", || node.log() == "started\n");
-    interrupt(&child);
+    let mut child = node.native_run_command(&["--fault", fault, "--undo", undo]).spawn().unwrap();
+    wait_until("the fault", || node.read_fault_log() == "started\n");
+    send_sigint(&child);
     let mut lines = BufReader::new(child.stderr.take().unwrap()).lines().map(Result::unwrap);
     assert!(lines.any(|line| line.starts_with("Stopping")));
-    interrupt(&child);
+    send_sigint(&child);
     assert_eq!(child.wait().unwrap().code(), Some(130));
-    until("undoing", || node.log().contains("undo"));
-    assert_eq!(node.log(), "started\nundo n1\n");
+    wait_until("undoing", || node.read_fault_log().contains("undo"));
+    assert_eq!(node.read_fault_log(), "started\nundo n1\n");
 }
 
 #[test]
 fn each_period_of_an_experiment_undoes_its_faults() {
-    let node = Node::start("n1", 5, &["at 1s: halt leader"]);
-    let plan = fs::read_to_string(node.path().join("plan.json")).unwrap();
+    let node = TestNode::start("n1", 5, &["at 1s: halt leader"]);
+    let plan = fs::read_to_string(node.folder_path().join("plan.json")).unwrap();
     let file = json!({
         "format": "fwit-experiment", "version": 3, "name": "faults", "seed": 1,
         "base": serde_json::from_str::<Value>(&plan).unwrap(),
         "arms": [{ "name": "a", "changes": {} }, { "name": "b", "changes": { "load.entities": 5 } }],
         "design": { "pairs": 2, "period_s": 3, "settle_s": 0 },
     });
-    fs::write(node.path().join("experiment.json"), file.to_string()).unwrap();
-    let words = ["experiment", "experiment.json", "--native", "-o", "done.json"];
-    let words = [&words[..], &["--fault", FAULT, "--undo", UNDO]].concat();
-    let output = node.fwit(&words).output().unwrap();
+    fs::write(node.folder_path().join("experiment.json"), file.to_string()).unwrap();
+    let args = ["experiment", "experiment.json", "--native", "-o", "done.json"];
+    let args = [&args[..], &["--fault", HALT_FAULT, "--undo", HALT_UNDO]].concat();
+    let output = node.fwit_command(&args).output().unwrap();
     assert_eq!(output.status.code(), Some(0), "{output:?}");
-    assert_eq!(node.saved("done.json").1["periods"].as_array().unwrap().len(), 4);
-    assert_eq!(node.log(), "halted n1\ncontinued n1\n".repeat(4));
-    assert!(node.fwit(&["show", "done.json"]).status().unwrap().success());
+    assert_eq!(node.read_saved_json("done.json").1["periods"].as_array().unwrap().len(), 4);
+    assert_eq!(node.read_fault_log(), "halted n1\ncontinued n1\n".repeat(4));
+    assert!(node.fwit_command(&["show", "done.json"]).status().unwrap().success());
 }
 
 #[test]
-fn names_that_a_shell_could_misread_are_refused() {
+fn rejects_shell_unsafe_node_names() {
     for name in ["$(touch x)", "a b", "-rf"] {
-        let node = Node::start(name, 1, &["at 0s: halt any"]);
-        let output = node.run(&["--fault", FAULT, "--undo", UNDO]).output().unwrap();
-        let wrong = String::from_utf8(output.stderr).unwrap();
-        assert_eq!(output.status.code(), Some(1), "{wrong}");
-        assert!(wrong.contains(&format!("rename “{name}”")), "{wrong}");
-        assert!(!node.path().join("x").exists() && node.log().is_empty());
+        let node = TestNode::start(name, 1, &["at 0s: halt any"]);
+        let output = node
+            .native_run_command(&["--fault", HALT_FAULT, "--undo", HALT_UNDO])
+            .output()
+            .unwrap();
+        let stderr = String::from_utf8(output.stderr).unwrap();
+        assert_eq!(output.status.code(), Some(1), "{stderr}");
+        assert!(stderr.contains(&format!("rename “{name}”")), "{stderr}");
+        assert!(!node.folder_path().join("x").exists() && node.read_fault_log().is_empty());
     }
 }

@@ -19,9 +19,9 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 /// The program with these arguments, in this folder.
-fn fwit(folder: impl AsRef<Path>, words: &[&str]) -> Command {
+fn fwit_command(folder: impl AsRef<Path>, args: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_fwit"));
     // Tests that run on GitHub must not write a summary there.
-    command.args(words).current_dir(folder).env_remove("GITHUB_STEP_SUMMARY").stdin(Stdio::null());
+    command.args(args).current_dir(folder).env_remove("GITHUB_STEP_SUMMARY").stdin(Stdio::null());
     command
 }

@@ -9,68 +9,70 @@ use serde::Serialize;
 use super::cors;
 use crate::raft::batch::SubmitError;
 
-const TEXT: HeaderValue = HeaderValue::from_static("text/plain; charset=utf-8");
-const JSON: HeaderValue = HeaderValue::from_static("application/json");
-const SNIFF: (HeaderName, HeaderValue) =
+const TEXT_CONTENT_TYPE: HeaderValue = HeaderValue::from_static("text/plain; charset=utf-8");
+const JSON_CONTENT_TYPE: HeaderValue = HeaderValue::from_static("application/json");
+const NOSNIFF_HEADER: (HeaderName, HeaderValue) =
     (HeaderName::from_static("x-content-type-options"), HeaderValue::from_static("nosniff"));
 
 /// A line of text. All errors have this form, except for `ping`'s 401.
-pub fn text(code: StatusCode, message: impl Into<String>) -> Response {
+pub fn text_response(code: StatusCode, message: impl Into<String>) -> Response {
     let mut line: String = message.into();
     line.push('\n');
-    (code, [(CONTENT_TYPE, TEXT), SNIFF], line).into_response()
+    (code, [(CONTENT_TYPE, TEXT_CONTENT_TYPE), NOSNIFF_HEADER], line).into_response()
 }
 
 /// 400 with a line of text.
-pub fn bad(message: impl Into<String>) -> Response {
-    text(StatusCode::BAD_REQUEST, message)
+pub fn bad_request(message: impl Into<String>) -> Response {
+    text_response(StatusCode::BAD_REQUEST, message)
 }
 
 /// JSON and a line end.
-pub fn json(code: StatusCode, value: &impl Serialize) -> Response {
+pub fn json_response(code: StatusCode, value: &impl Serialize) -> Response {
     match serde_json::to_string(value) {
         Ok(mut body) => {
             body.push('\n');
-            (code, [(CONTENT_TYPE, JSON)], body).into_response()
+            (code, [(CONTENT_TYPE, JSON_CONTENT_TYPE)], body).into_response()
         }
-        Err(error) => {
-            text(StatusCode::INTERNAL_SERVER_ERROR, format!("the answer does not encode: {error}"))
-        }
+        Err(error) => text_response(
+            StatusCode::INTERNAL_SERVER_ERROR,
+            format!("the answer does not encode: {error}"),
+        ),
     }
 }
 
 /// An empty response.
-pub fn empty(code: StatusCode) -> Response {
+pub fn empty_response(code: StatusCode) -> Response {
     (code, Body::empty()).into_response()
 }
 
 /// 204 with the permissions for a page, from the headers of its preflight.
-pub fn preflight(asked: &HeaderMap) -> Response {
-    let mut response = empty(StatusCode::NO_CONTENT);
-    cors::preflight(asked, response.headers_mut());
+pub fn preflight_response(request_headers: &HeaderMap) -> Response {
+    let mut response = empty_response(StatusCode::NO_CONTENT);
+    cors::add_preflight_headers(request_headers, response.headers_mut());
     response
 }
 
 /// 404, with the text of Go's default handler.
-pub async fn not_found() -> Response {
-    absent()
+pub async fn handle_unknown_route() -> Response {
+    not_found_response()
 }
 
 /// 404 for a missing key.
-pub fn absent() -> Response {
-    text(StatusCode::NOT_FOUND, "404 page not found")
+pub fn not_found_response() -> Response {
+    text_response(StatusCode::NOT_FOUND, "404 page not found")
 }
 
 /// The response to a write that was not acknowledged.
-pub fn not_acknowledged(error: &SubmitError) -> Response {
+pub fn submit_error_response(error: &SubmitError) -> Response {
     match error {
-        SubmitError::NotLeader => text(
+        SubmitError::NotLeader => text_response(
             StatusCode::SERVICE_UNAVAILABLE,
             "Failed to determine cluster leader for forwarding: leadership has moved; the write \
              may still be applied",
         ),
-        SubmitError::TimedOut | SubmitError::Stopped(_) => {
-            text(StatusCode::INTERNAL_SERVER_ERROR, format!("Internal Server Error: {error}"))
-        }
+        SubmitError::TimedOut | SubmitError::Stopped(_) => text_response(
+            StatusCode::INTERNAL_SERVER_ERROR,
+            format!("Internal Server Error: {error}"),
+        ),
     }
 }

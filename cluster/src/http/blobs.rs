@@ -11,50 +11,59 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
 
 use super::texts::{self, KeyQuery, PrefixQuery};
-use super::{VALUE_BYTES, answer};
-use crate::node::Node;
-use crate::raft::state::{Command, Outcome};
+use super::{MAX_VALUE_BYTES, answer};
+use crate::node::ClusterNode;
+use crate::raft::state::{CommandOutcome, WriteCommand};
 
-const ALREADY: &str = "x-blob-already-exists";
-const TOMBSTONE: &str = "x-blob-tombstone-exists";
+const BLOB_EXISTS_HEADER: &str = "x-blob-already-exists";
+const TOMBSTONE_EXISTS_HEADER: &str = "x-blob-tombstone-exists";
 
 /// Stores the multipart file `blob` under the field `key`.
-pub async fn set(
-    State(node): State<Node>,
+pub async fn handle_set(
+    State(node): State<ClusterNode>,
     form: Result<Multipart, axum::extract::multipart::MultipartRejection>,
 ) -> Response {
     let form = match form {
         Ok(form) => form,
-        Err(error) => return answer::bad(format!("Invalid multipart form: {error}")),
+        Err(error) => return answer::bad_request(format!("Invalid multipart form: {error}")),
     };
-    let (key, blob) = match parts(form).await {
+    let (key, blob) = match read_key_and_blob_fields(form).await {
         Ok(parts) => parts,
         Err(error) => {
-            return answer::text(error.status(), format!("Invalid multipart form: {error}"));
+            return answer::text_response(
+                error.status(),
+                format!("Invalid multipart form: {error}"),
+            );
         }
     };
     let key = match key {
         Some(key) if !key.is_empty() => key,
-        _ => return answer::bad("Missing key in form"),
+        _ => return answer::bad_request("Missing key in form"),
     };
-    let Some(blob) = blob else { return answer::bad("Missing blob in form") };
-    if key.len() > VALUE_BYTES {
-        return answer::bad("Key is too large");
+    let Some(blob) = blob else { return answer::bad_request("Missing blob in form") };
+    if key.len() > MAX_VALUE_BYTES {
+        return answer::bad_request("Key is too large");
     }
-    if blob.len() > VALUE_BYTES {
-        return answer::bad("Value is too large");
+    if blob.len() > MAX_VALUE_BYTES {
+        return answer::bad_request("Value is too large");
     }
-    match node.submitter.submit(Command::BlobSet { key: key.into(), blob }).await {
-        Ok(Outcome::Exists) => {
-            ([(ALREADY, "true")], answer::bad("Blob already exists")).into_response()
+    match node.submitter.submit(WriteCommand::BlobSet { key: key.into(), blob }).await {
+        Ok(CommandOutcome::Exists) => {
+            ([(BLOB_EXISTS_HEADER, "true")], answer::bad_request("Blob already exists"))
+                .into_response()
         }
-        Ok(_) => ([(ALREADY, "false"), (TOMBSTONE, "false")], answer::empty(StatusCode::OK))
+        Ok(_) => (
+            [(BLOB_EXISTS_HEADER, "false"), (TOMBSTONE_EXISTS_HEADER, "false")],
+            answer::empty_response(StatusCode::OK),
+        )
             .into_response(),
-        Err(error) => answer::not_acknowledged(&error),
+        Err(error) => answer::submit_error_response(&error),
     }
 }
 
-async fn parts(mut form: Multipart) -> Result<(Option<String>, Option<Bytes>), MultipartError> {
+async fn read_key_and_blob_fields(
+    mut form: Multipart,
+) -> Result<(Option<String>, Option<Bytes>), MultipartError> {
     let (mut key, mut blob) = (None, None);
     while let Some(field) = form.next_field().await? {
         match field.name() {
@@ -67,21 +76,21 @@ async fn parts(mut form: Multipart) -> Result<(Option<String>, Option<Bytes>), M
 }
 
 /// Returns the raw bytes, or the requested range of them.
-pub async fn get(
-    State(node): State<Node>,
+pub async fn handle_get(
+    State(node): State<ClusterNode>,
     Query(query): Query<KeyQuery>,
     headers: HeaderMap,
 ) -> Response {
     if query.key.is_empty() {
-        return answer::bad("Missing key parameter");
+        return answer::bad_request("Missing key parameter");
     }
-    let Some(blob) = node.machine.with_state(|state| state.blob(&query.key)) else {
-        return answer::absent();
+    let Some(blob) = node.machine.with_state(|state| state.get_blob(&query.key)) else {
+        return answer::not_found_response();
     };
     let common = [(CONTENT_TYPE, "application/octet-stream"), (ACCEPT_RANGES, "bytes")];
     let length = blob.len();
     let range = headers.get(RANGE).and_then(|range| range.to_str().ok());
-    match range.and_then(|range| one_range(range, length)) {
+    match range.and_then(|range| parse_byte_range(range, length)) {
         None => (common, Body::from(blob)).into_response(),
         Some(Some((first, last))) => {
             let part = blob.slice(first..=last);
@@ -90,16 +99,18 @@ pub async fn get(
         }
         Some(None) => {
             let range = [(CONTENT_RANGE, format!("bytes */{length}"))];
-            let refusal =
-                answer::text(StatusCode::RANGE_NOT_SATISFIABLE, "invalid range: failed to overlap");
-            (range, refusal).into_response()
+            let rejection = answer::text_response(
+                StatusCode::RANGE_NOT_SATISFIABLE,
+                "invalid range: failed to overlap",
+            );
+            (range, rejection).into_response()
         }
     }
 }
 
 /// The range of a `Range` header (RFC 9110, 14.2). `None` means that the whole blob is sent,
 /// `Some(None)` that the range can't be satisfied.
-fn one_range(text: &str, length: usize) -> Option<Option<(usize, usize)>> {
+fn parse_byte_range(text: &str, length: usize) -> Option<Option<(usize, usize)>> {
     let (first, last) = text.strip_prefix("bytes=")?.split_once('-')?;
     let end = length.checked_sub(1);
     let range = match (first, last) {
@@ -123,39 +134,43 @@ fn one_range(text: &str, length: usize) -> Option<Option<(usize, usize)>> {
 }
 
 /// Removes a blob.
-pub async fn delete(State(node): State<Node>, bytes: Bytes) -> Response {
-    let key = match texts::body("delete", &bytes) {
+pub async fn handle_delete(State(node): State<ClusterNode>, bytes: Bytes) -> Response {
+    let key = match texts::parse_write_body("delete", &bytes) {
         Ok(body) => body.key,
-        Err(answer) => return *answer,
+        Err(response) => return *response,
     };
-    match node.submitter.submit(Command::BlobDelete { key: key.into() }).await {
-        Ok(Outcome::Missing) => answer::absent(),
-        Ok(_) => answer::empty(StatusCode::ACCEPTED),
-        Err(error) => answer::not_acknowledged(&error),
+    match node.submitter.submit(WriteCommand::BlobDelete { key: key.into() }).await {
+        Ok(CommandOutcome::Missing) => answer::not_found_response(),
+        Ok(_) => answer::empty_response(StatusCode::ACCEPTED),
+        Err(error) => answer::submit_error_response(&error),
     }
 }
 
 /// Lists keys: `{"data":[…]}`, also when there are none.
-pub async fn iterate(State(node): State<Node>, Query(query): Query<PrefixQuery>) -> Response {
-    let page = query.lenient();
-    let keys =
-        node.machine.with_state(|state| state.blob_keys(&page.prefix, page.offset, page.limit));
-    texts::listed(&keys, false)
+pub async fn handle_list_keys(
+    State(node): State<ClusterNode>,
+    Query(query): Query<PrefixQuery>,
+) -> Response {
+    let page = query.into_page_with_defaults();
+    let keys = node
+        .machine
+        .with_state(|state| state.list_blob_keys(&page.prefix, page.offset, page.limit));
+    texts::key_list_response(&keys, false)
 }
 
 #[cfg(test)]
 mod tests {
-    use super::one_range;
+    use super::parse_byte_range;
 
     #[test]
-    fn ranges() {
-        assert_eq!(one_range("bytes=2-4", 10), Some(Some((2, 4))));
-        assert_eq!(one_range("bytes=2-", 10), Some(Some((2, 9))));
-        assert_eq!(one_range("bytes=-3", 10), Some(Some((7, 9))));
-        assert_eq!(one_range("bytes=5-99", 10), Some(Some((5, 9))));
-        assert_eq!(one_range("bytes=10-", 10), Some(None));
-        assert_eq!(one_range("bytes=0-0", 0), Some(None));
-        assert_eq!(one_range("bytes=1-2,4-5", 10), None);
-        assert_eq!(one_range("lines=1-2", 10), None);
+    fn parses_byte_ranges() {
+        assert_eq!(parse_byte_range("bytes=2-4", 10), Some(Some((2, 4))));
+        assert_eq!(parse_byte_range("bytes=2-", 10), Some(Some((2, 9))));
+        assert_eq!(parse_byte_range("bytes=-3", 10), Some(Some((7, 9))));
+        assert_eq!(parse_byte_range("bytes=5-99", 10), Some(Some((5, 9))));
+        assert_eq!(parse_byte_range("bytes=10-", 10), Some(None));
+        assert_eq!(parse_byte_range("bytes=0-0", 0), Some(None));
+        assert_eq!(parse_byte_range("bytes=1-2,4-5", 10), None);
+        assert_eq!(parse_byte_range("lines=1-2", 10), None);
     }
 }

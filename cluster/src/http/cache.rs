@@ -7,44 +7,51 @@ use axum::response::Response;
 
 use super::answer;
 use super::texts::{self, KeyQuery, PrefixQuery};
-use crate::node::Node;
-use crate::raft::state::Space;
+use crate::node::ClusterNode;
+use crate::raft::state::Keyspace;
 
 /// Sets a key.
-pub async fn set(State(node): State<Node>, bytes: Bytes) -> Response {
-    texts::set(&node, Space::Cache, &bytes).await
+pub async fn handle_set(State(node): State<ClusterNode>, bytes: Bytes) -> Response {
+    texts::handle_set(&node, Keyspace::Cache, &bytes).await
 }
 
 /// Removes a key.
-pub async fn delete(State(node): State<Node>, bytes: Bytes) -> Response {
-    texts::delete(&node, Space::Cache, &bytes).await
+pub async fn handle_delete(State(node): State<ClusterNode>, bytes: Bytes) -> Response {
+    texts::handle_delete(&node, Keyspace::Cache, &bytes).await
 }
 
 /// Sets a key only if it does not exist.
-pub async fn setnx(State(node): State<Node>, bytes: Bytes) -> Response {
-    texts::setnx(&node, Space::Cache, &bytes).await
+pub async fn handle_setnx(State(node): State<ClusterNode>, bytes: Bytes) -> Response {
+    texts::handle_setnx(&node, Keyspace::Cache, &bytes).await
 }
 
 /// Replaces the value if it is the expected one.
-pub async fn cas(State(node): State<Node>, bytes: Bytes) -> Response {
-    texts::cas(&node, Space::Cache, &bytes).await
+pub async fn handle_cas(State(node): State<ClusterNode>, bytes: Bytes) -> Response {
+    texts::handle_cas(&node, Keyspace::Cache, &bytes).await
 }
 
 /// Reads a key. Unlike `get` of values, returns empty values too.
-pub async fn get(State(node): State<Node>, Query(query): Query<KeyQuery>) -> Response {
+pub async fn handle_get(
+    State(node): State<ClusterNode>,
+    Query(query): Query<KeyQuery>,
+) -> Response {
     if query.key.is_empty() {
-        return answer::bad("Missing key parameter");
+        return answer::bad_request("Missing key parameter");
     }
-    match node.machine.with_state(|state| state.get(Space::Cache, &query.key)) {
-        Some(value) => texts::found(&value),
-        None => answer::absent(),
+    match node.machine.with_state(|state| state.get(Keyspace::Cache, &query.key)) {
+        Some(value) => texts::value_response(&value),
+        None => answer::not_found_response(),
     }
 }
 
 /// Lists keys as a plain array, or `null` if there are none.
-pub async fn iterate(State(node): State<Node>, Query(query): Query<PrefixQuery>) -> Response {
-    let page = query.lenient();
-    let keys =
-        node.machine.with_state(|s| s.keys(Space::Cache, &page.prefix, page.offset, page.limit));
-    answer::json(StatusCode::OK, &(!keys.is_empty()).then_some(keys))
+pub async fn handle_list_keys(
+    State(node): State<ClusterNode>,
+    Query(query): Query<PrefixQuery>,
+) -> Response {
+    let page = query.into_page_with_defaults();
+    let keys = node
+        .machine
+        .with_state(|s| s.list_keys(Keyspace::Cache, &page.prefix, page.offset, page.limit));
+    answer::json_response(StatusCode::OK, &(!keys.is_empty()).then_some(keys))
 }

@@ -12,198 +12,242 @@ use axum::response::{IntoResponse, Response};
 use governor::clock::{Clock, DefaultClock};
 use serde::Deserialize;
 
-use super::leading::{self, Way};
-use super::route::{Kind, Route};
-use super::{BODY_BYTES, answer, cors, fault};
-use crate::metrics::Via;
-use crate::node::Node;
+use super::leading::{self, RequestDispatch};
+use super::route::{DataRouteKind, PublicRoute};
+use super::{MAX_BODY_BYTES, answer, cors, fault};
+use crate::metrics::RequestSource;
+use crate::node::ClusterNode;
 use crate::secret;
 
 /// Time limit for receiving the body of a request.
-const BODY: Duration = Duration::from_secs(30);
+const BODY_READ_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The outermost layer of the public port.
-pub async fn public(State(node): State<Node>, request: Request, next: Next) -> Response {
-    let route = Route::from_path(request.uri().path());
-    let method = method_name(request.method());
+pub async fn public_middleware(
+    State(node): State<ClusterNode>,
+    request: Request,
+    next: Next,
+) -> Response {
+    let route = PublicRoute::from_path(request.uri().path());
+    let method = method_metric_label(request.method());
     let origin = request.headers().get(ORIGIN).cloned();
-    node.metrics.start(route, Via::client);
-    let travels = !matches!(route, Route::Fault | Route::Metrics);
-    if route != Route::Fault {
-        node.peers.gate.open().await;
+    node.metrics.record_request(route, RequestSource::client);
+    let has_client_delay = !matches!(route, PublicRoute::Fault | PublicRoute::Metrics);
+    if route != PublicRoute::Fault {
+        node.peers.pause_gate.wait_until_open().await;
     }
-    if travels {
-        node.timer.wait(node.client_half).await;
+    if has_client_delay {
+        node.timer.sleep(node.client_one_way_delay).await;
     }
     let began = Instant::now();
-    let mut response = admit(&node, route, request, next).await;
+    let mut response = check_and_dispatch(&node, route, request, next).await;
     let took = began.elapsed();
-    if route != Route::Fault {
+    if route != PublicRoute::Fault {
         // A pause that began during the request also delays the response.
-        node.peers.gate.open().await;
-        cors::open(response.headers_mut());
-    } else if let Some(origin) = origin.filter(|origin| fault::is_page(&node, origin)) {
-        cors::open_to(response.headers_mut(), &origin);
+        node.peers.pause_gate.wait_until_open().await;
+        cors::allow_any_origin(response.headers_mut());
+    } else if let Some(origin) =
+        origin.filter(|origin| fault::is_allowed_page_origin(&node, origin))
+    {
+        cors::allow_origin(response.headers_mut(), &origin);
     }
-    cors::timed(response.headers_mut(), &node.name_header, took);
-    node.metrics.answer(route, method, response.status().as_u16(), Via::client, took);
-    if travels {
-        node.timer.wait(node.client_half).await;
+    cors::add_served_by_and_timing(response.headers_mut(), &node.name_header, took);
+    node.metrics.record_response(
+        route,
+        method,
+        response.status().as_u16(),
+        RequestSource::client,
+        took,
+    );
+    if has_client_delay {
+        node.timer.sleep(node.client_one_way_delay).await;
     }
     response
 }
 
 /// The layer around data routes on the peer port: requests that other nodes forwarded.
-pub async fn forwarded(State(node): State<Node>, request: Request, next: Next) -> Response {
-    let route = Route::from_path(request.uri().path());
-    let method = method_name(request.method());
-    node.metrics.start(route, Via::peer);
+pub async fn forwarded_middleware(
+    State(node): State<ClusterNode>,
+    request: Request,
+    next: Next,
+) -> Response {
+    let route = PublicRoute::from_path(request.uri().path());
+    let method = method_metric_label(request.method());
+    node.metrics.record_request(route, RequestSource::peer);
     let began = Instant::now();
-    let refusal = match route {
-        Route::Data(_, kind) => leading::refuse_forwarded(&node, kind),
+    let rejection = match route {
+        PublicRoute::Data(_, kind) => leading::reject_unservable_forwarded(&node, kind),
         _ => None,
     };
-    let mut response = match refusal {
-        Some(refusal) => refusal,
-        None => serve(&node, route, request, next).await,
+    let mut response = match rejection {
+        Some(rejection) => rejection,
+        None => serve_after_queueing(&node, route, request, next).await,
     };
     let took = began.elapsed();
-    cors::timed(response.headers_mut(), &node.name_header, took);
-    node.metrics.answer(route, method, response.status().as_u16(), Via::peer, took);
+    cors::add_served_by_and_timing(response.headers_mut(), &node.name_header, took);
+    node.metrics.record_response(
+        route,
+        method,
+        response.status().as_u16(),
+        RequestSource::peer,
+        took,
+    );
     response
 }
 
-async fn admit(node: &Node, route: Route, request: Request, next: Next) -> Response {
-    let early = refuse(node, route, &request);
+async fn check_and_dispatch(
+    node: &ClusterNode,
+    route: PublicRoute,
+    request: Request,
+    next: Next,
+) -> Response {
+    let early = reject_or_preflight(node, route, &request);
     // The body is read even if it is not used, so that the connection can be reused.
-    let request = match (early, whole(request, BODY).await) {
+    let request = match (early, buffer_body(request, BODY_READ_TIMEOUT).await) {
         (None, Ok(request)) => request,
-        (Some(answer), _) | (None, Err(answer)) => return answer,
+        (Some(response), _) | (None, Err(response)) => return response,
     };
-    let Route::Data(_, kind) = route else { return next.run(request).await };
-    match leading::way(node, kind, &request) {
-        Way::Here => {
-            if kind == Kind::Read
-                && let Err(answer) = leading::may_read(node).await
+    let PublicRoute::Data(_, kind) = route else { return next.run(request).await };
+    match leading::route_request(node, kind, &request) {
+        RequestDispatch::Local => {
+            if kind == DataRouteKind::Read
+                && let Err(response) = leading::wait_for_fresh_read(node).await
             {
-                return answer;
+                return response;
             }
-            serve(node, route, request, next).await
+            serve_after_queueing(node, route, request, next).await
         }
-        Way::Answer(answer) => {
-            if answer.status() == StatusCode::TEMPORARY_REDIRECT {
-                node.timer.wait(node.redirect).await;
+        RequestDispatch::Respond(response) => {
+            if response.status() == StatusCode::TEMPORARY_REDIRECT {
+                node.timer.sleep(node.redirect_delay).await;
             }
-            *answer
+            *response
         }
-        Way::Forward(leader) => leading::forward(node, leader, request).await,
+        RequestDispatch::Forward(leader) => leading::forward_to_leader(node, leader, request).await,
     }
 }
 
 /// Reads the whole body of a request. The error is the response to one that is too large or too
 /// slow.
-async fn whole(request: Request, within: Duration) -> Result<Request, Response> {
+async fn buffer_body(request: Request, time_limit: Duration) -> Result<Request, Response> {
     let (parts, body) = request.into_parts();
-    match tokio::time::timeout(within, axum::body::to_bytes(body, BODY_BYTES)).await {
+    match tokio::time::timeout(time_limit, axum::body::to_bytes(body, MAX_BODY_BYTES)).await {
         Ok(Ok(bytes)) => Ok(Request::from_parts(parts, Body::from(bytes))),
-        Ok(Err(_)) => {
-            Err(answer::text(StatusCode::PAYLOAD_TOO_LARGE, "The body is too large, or broke off"))
-        }
+        Ok(Err(_)) => Err(answer::text_response(
+            StatusCode::PAYLOAD_TOO_LARGE,
+            "The body is too large, or broke off",
+        )),
         Err(_) => {
-            let message = format!("The body did not come within {} s", within.as_secs());
-            Err(answer::text(StatusCode::REQUEST_TIMEOUT, message))
+            let message = format!("The body did not come within {} s", time_limit.as_secs());
+            Err(answer::text_response(StatusCode::REQUEST_TIMEOUT, message))
         }
     }
 }
 
 /// Waits in the queue of the node's server, and for the service time. Then processes the request.
-async fn serve(node: &Node, route: Route, request: Request, next: Next) -> Response {
-    if let Route::Data(_, kind) = route {
-        let service = if kind == Kind::Read { node.read } else { node.write };
-        if let Some(departs) = node.server.turn(Instant::now(), service) {
-            node.timer.wait_until(departs).await;
+async fn serve_after_queueing(
+    node: &ClusterNode,
+    route: PublicRoute,
+    request: Request,
+    next: Next,
+) -> Response {
+    if let PublicRoute::Data(_, kind) = route {
+        let service = if kind == DataRouteKind::Read {
+            node.read_service_time
+        } else {
+            node.write_service_time
+        };
+        if let Some(finishes_at) = node.service_queue.enqueue(Instant::now(), service) {
+            node.timer.sleep_until(finishes_at).await;
         }
     }
     next.run(request).await
 }
 
 /// The response to a request that is refused, or is a preflight. `None` if it is to be processed.
-fn refuse(node: &Node, route: Route, request: &Request) -> Option<Response> {
+fn reject_or_preflight(
+    node: &ClusterNode,
+    route: PublicRoute,
+    request: &Request,
+) -> Option<Response> {
     let headers = request.headers();
-    let host = cors::host(headers);
-    if !cors::may_call(cors::host_name(host), &node.flags.allow_host) {
-        node.metrics.reject("host");
+    let host = cors::host_header(headers);
+    if !cors::is_allowed_host(cors::host_without_port(host), &node.flags.allow_host) {
+        node.metrics.record_rejection("host");
         let message = format!(
             "{host:?} is not a name of this node; use localhost, or start it with --allow-host"
         );
-        return Some(answer::text(StatusCode::MISDIRECTED_REQUEST, message));
+        return Some(answer::text_response(StatusCode::MISDIRECTED_REQUEST, message));
     }
-    if route == Route::Fault {
-        return fault::refuse(node, request);
+    if route == PublicRoute::Fault {
+        return fault::reject_or_preflight(node, request);
     }
     if request.method() == Method::OPTIONS {
-        return Some(answer::preflight(headers));
+        return Some(answer::preflight_response(headers));
     }
-    if !matches!(route, Route::Metrics | Route::Other)
-        && !has_key(node, route, headers, request.uri())
+    if !matches!(route, PublicRoute::Metrics | PublicRoute::Other)
+        && !is_authorized(node, route, headers, request.uri())
     {
-        node.metrics.reject("unauthorized");
-        return Some(unauthorized(route));
+        node.metrics.record_rejection("unauthorized");
+        return Some(unauthorized_response(route));
     }
-    let Route::Data(_, kind) = route else { return None };
-    let limit = if kind == Kind::Event { &node.event_limit } else { &node.data_limit };
+    let PublicRoute::Data(_, kind) = route else { return None };
+    let limit = if kind == DataRouteKind::Event { &node.event_limit } else { &node.data_limit };
     let wait = limit.as_ref()?.check().err()?.wait_time_from(DefaultClock::default().now());
-    node.metrics.reject("ratelimited");
+    node.metrics.record_rejection("ratelimited");
     let seconds = HeaderValue::from(wait.as_secs_f64().ceil().max(1.0) as u64);
-    let refusal = answer::text(StatusCode::TOO_MANY_REQUESTS, "Too Many Requests");
-    Some(([(RETRY_AFTER, seconds)], refusal).into_response())
+    let rejection = answer::text_response(StatusCode::TOO_MANY_REQUESTS, "Too Many Requests");
+    Some(([(RETRY_AFTER, seconds)], rejection).into_response())
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct KeyInQuery {
+struct ApiKeyQuery {
     key: String,
     token: String,
 }
 
-fn has_key(node: &Node, route: Route, headers: &HeaderMap, uri: &Uri) -> bool {
+fn is_authorized(node: &ClusterNode, route: PublicRoute, headers: &HeaderMap, uri: &Uri) -> bool {
     let Some(key) = node.flags.api_key.as_deref() else { return true };
-    let is = |given: &str| secret::same(given.as_bytes(), key.as_bytes());
-    if let Some(given) = headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok()) {
-        return is(given.strip_prefix("Bearer ").unwrap_or(given));
+    let matches_key =
+        |provided: &str| secret::constant_time_eq(provided.as_bytes(), key.as_bytes());
+    if let Some(provided) = headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok()) {
+        return matches_key(provided.strip_prefix("Bearer ").unwrap_or(provided));
     }
-    if route != Route::Subscribe {
+    if route != PublicRoute::Subscribe {
         return false;
     }
     // Browsers cannot set headers on a WebSocket. The key is accepted encoded or raw, because
     // decoding replaces the `+` of base64 keys by a space.
-    let decoded = Query::<KeyInQuery>::try_from_uri(uri).map(|query| query.0).unwrap_or_default();
+    let decoded = Query::<ApiKeyQuery>::try_from_uri(uri).map(|query| query.0).unwrap_or_default();
     let raw = |name: &str| {
         uri.query()
             .unwrap_or("")
             .split('&')
             .filter_map(|pair| pair.split_once('='))
-            .any(|(field, given)| field == name && is(given))
+            .any(|(field, provided)| field == name && matches_key(provided))
     };
-    is(&decoded.key) || is(&decoded.token) || raw("key") || raw("token")
+    matches_key(&decoded.key) || matches_key(&decoded.token) || raw("key") || raw("token")
 }
 
-fn unauthorized(route: Route) -> Response {
+fn unauthorized_response(route: PublicRoute) -> Response {
     match route {
-        Route::Ping => answer::json(
+        PublicRoute::Ping => answer::json_response(
             StatusCode::UNAUTHORIZED,
             &serde_json::json!({
                 "error_type": "AUTHENTICATION_FAILED",
                 "message": "Authentication failed. Invalid or missing API key."
             }),
         ),
-        Route::Subscribe => answer::text(StatusCode::UNAUTHORIZED, "Invalid or missing token"),
-        _ => answer::text(StatusCode::UNAUTHORIZED, "Unauthorized"),
+        PublicRoute::Subscribe => {
+            answer::text_response(StatusCode::UNAUTHORIZED, "Invalid or missing token")
+        }
+        _ => answer::text_response(StatusCode::UNAUTHORIZED, "Unauthorized"),
     }
 }
 
 /// The method as a label. Unknown methods share one label, so that they can't add time series.
-fn method_name(method: &Method) -> &'static str {
+fn method_metric_label(method: &Method) -> &'static str {
     match method.as_str() {
         "GET" => "GET",
         "POST" => "POST",
@@ -223,18 +267,18 @@ mod tests {
 
     use super::*;
 
-    type Piece = Result<Bytes, std::io::Error>;
+    type BodyChunk = Result<Bytes, std::io::Error>;
 
     #[tokio::test]
-    async fn a_body_comes_whole_or_is_refused() {
-        let read = async |body: Body, within| {
-            let reading = whole(Request::new(body), within);
-            tokio::time::timeout(BODY, reading).await.expect("it comes to an end")
+    async fn buffers_complete_bodies_and_rejects_slow_or_large_ones() {
+        let read = async |body: Body, time_limit| {
+            let reading = buffer_body(Request::new(body), time_limit);
+            tokio::time::timeout(BODY_READ_TIMEOUT, reading).await.expect("it comes to an end")
         };
-        let first = || stream::once(async { Piece::Ok(Bytes::from_static(b"ab")) });
+        let first = || stream::once(async { BodyChunk::Ok(Bytes::from_static(b"ab")) });
 
-        let whole = read(Body::from_stream(first()), BODY).await.unwrap();
-        let bytes = axum::body::to_bytes(whole.into_body(), BODY_BYTES).await.unwrap();
+        let buffered = read(Body::from_stream(first()), BODY_READ_TIMEOUT).await.unwrap();
+        let bytes = axum::body::to_bytes(buffered.into_body(), MAX_BODY_BYTES).await.unwrap();
         assert_eq!(bytes, "ab");
 
         let stalled = first().chain(stream::pending());
@@ -243,15 +287,16 @@ mod tests {
         // The limit also applies if a piece arrives now and then.
         let trickle = stream::repeat(()).then(|()| async {
             tokio::time::sleep(Duration::from_millis(1)).await;
-            Piece::Ok(Bytes::from_static(b"a"))
+            BodyChunk::Ok(Bytes::from_static(b"a"))
         });
-        let within = Duration::from_millis(50);
-        let slow = read(Body::from_stream(trickle), within).await.unwrap_err();
+        let time_limit = Duration::from_millis(50);
+        let slow = read(Body::from_stream(trickle), time_limit).await.unwrap_err();
         assert_eq!(slow.status(), StatusCode::REQUEST_TIMEOUT);
 
-        let large = read(Body::from(vec![0; BODY_BYTES + 1]), BODY).await.unwrap_err();
+        let large =
+            read(Body::from(vec![0; MAX_BODY_BYTES + 1]), BODY_READ_TIMEOUT).await.unwrap_err();
         assert_eq!(large.status(), StatusCode::PAYLOAD_TOO_LARGE);
         let broken = first().chain(stream::once(async { Err(std::io::Error::other("gone")) }));
-        assert!(read(Body::from_stream(broken), BODY).await.is_err());
+        assert!(read(Body::from_stream(broken), BODY_READ_TIMEOUT).await.is_err());
     }
 }

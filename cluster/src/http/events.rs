@@ -17,18 +17,18 @@ use serde_json::value::RawValue;
 use tokio::sync::broadcast::Receiver;
 use tokio::sync::broadcast::error::RecvError;
 
-use super::texts::SCOPE;
-use super::{VALUE_BYTES, answer, leading};
-use crate::node::Node;
-use crate::raft::machine::Event;
-use crate::raft::state::Command;
+use super::texts::KEY_SCOPE;
+use super::{MAX_VALUE_BYTES, answer, leading};
+use crate::node::ClusterNode;
+use crate::raft::machine::PublishedEvent;
+use crate::raft::state::WriteCommand;
 
 /// As in insi, the server sends pings, and accepts only short messages.
-const PING: Duration = Duration::from_secs(54);
-const CLIENT_MESSAGE: usize = 512;
+const PING_INTERVAL: Duration = Duration::from_secs(54);
+const MAX_CLIENT_MESSAGE_BYTES: usize = 512;
 
 #[derive(Deserialize)]
-struct Publication<'a> {
+struct PublishRequest<'a> {
     #[serde(default)]
     topic: String,
     #[serde(borrow)]
@@ -36,90 +36,105 @@ struct Publication<'a> {
 }
 
 /// Publishes an event. This is the only data route that checks the method.
-pub async fn publish(State(node): State<Node>, method: Method, bytes: Bytes) -> Response {
+pub async fn handle_publish(
+    State(node): State<ClusterNode>,
+    method: Method,
+    bytes: Bytes,
+) -> Response {
     if method != Method::POST {
-        return answer::text(StatusCode::METHOD_NOT_ALLOWED, "Method not allowed");
+        return answer::text_response(StatusCode::METHOD_NOT_ALLOWED, "Method not allowed");
     }
-    let publication: Publication = match serde_json::from_slice(&bytes) {
+    let publication: PublishRequest = match serde_json::from_slice(&bytes) {
         Ok(publication) => publication,
-        Err(error) => return answer::bad(format!("Invalid JSON payload for events: {error}")),
+        Err(error) => {
+            return answer::bad_request(format!("Invalid JSON payload for events: {error}"));
+        }
     };
     if publication.topic.is_empty() {
-        return answer::bad("Missing topic in events request payload");
+        return answer::bad_request("Missing topic in events request payload");
     }
     let data = publication.data.map_or("null", RawValue::get);
-    if publication.topic.len() > VALUE_BYTES || data.len() > VALUE_BYTES {
-        return answer::bad("Value is too large");
+    if publication.topic.len() > MAX_VALUE_BYTES || data.len() > MAX_VALUE_BYTES {
+        return answer::bad_request("Value is too large");
     }
-    let command = Command::Publish { topic: publication.topic.into(), data: data.into() };
+    let command = WriteCommand::Publish { topic: publication.topic.into(), data: data.into() };
     match node.submitter.submit(command).await {
-        Ok(_) => answer::empty(StatusCode::OK),
-        Err(error) => answer::not_acknowledged(&error),
+        Ok(_) => answer::empty_response(StatusCode::OK),
+        Err(error) => answer::submit_error_response(&error),
     }
 }
 
 /// `?topic=`.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
-pub struct Topic {
+pub struct TopicQuery {
     topic: String,
 }
 
 /// Opens a stream of a topic's events from now on. After a start, a node first applies old and
 /// missed entries. It refuses subscribers until then, so that they don't get old events.
-pub async fn subscribe(
-    State(node): State<Node>,
-    Query(query): Query<Topic>,
+pub async fn handle_subscribe(
+    State(node): State<ClusterNode>,
+    Query(query): Query<TopicQuery>,
     upgrade: Result<WebSocketUpgrade, WebSocketUpgradeRejection>,
 ) -> Response {
     if query.topic.is_empty() {
-        return answer::bad("Missing topic");
+        return answer::bad_request("Missing topic");
     }
     let upgrade = match upgrade {
         Ok(upgrade) => upgrade,
         Err(error) => {
-            return answer::text(error.status(), format!("Not a WebSocket handshake: {error}"));
+            return answer::text_response(
+                error.status(),
+                format!("Not a WebSocket handshake: {error}"),
+            );
         }
     };
-    if let Some(refusal) = leading::refuse_subscriber(&node) {
-        return refusal;
+    if let Some(rejection) = leading::reject_subscriber_if_not_ready(&node) {
+        return rejection;
     }
     // Subscribe before the response to the handshake, so that no event after it is missed.
     let events = node.events.subscribe();
-    upgrade.max_message_size(CLIENT_MESSAGE).on_upgrade(move |socket| async move {
+    upgrade.max_message_size(MAX_CLIENT_MESSAGE_BYTES).on_upgrade(move |socket| async move {
         node.metrics.subscribers.inc();
-        stream(&node, socket, events, &query.topic).await;
+        stream_events(&node, socket, events, &query.topic).await;
         node.metrics.subscribers.dec();
     })
 }
 
-async fn stream(node: &Node, mut socket: WebSocket, mut events: Receiver<Event>, topic: &str) {
-    let mut ping = tokio::time::interval_at(tokio::time::Instant::now() + PING, PING);
+async fn stream_events(
+    node: &ClusterNode,
+    mut socket: WebSocket,
+    mut events: Receiver<PublishedEvent>,
+    topic: &str,
+) {
+    let mut ping =
+        tokio::time::interval_at(tokio::time::Instant::now() + PING_INTERVAL, PING_INTERVAL);
     let mut leader = node.leader.clone();
     let stopped = async move { leader.wait_for(|view| view.stopped).await.map(drop) };
     tokio::pin!(stopped);
     loop {
         let message = tokio::select! {
             event = events.recv() => match event {
-                Ok(event) if &*event.topic == topic => Message::Text(text_of(&event)),
+                Ok(event) if &*event.topic == topic => Message::Text(format_event_json(&event)),
                 Ok(_) => continue,
                 Err(RecvError::Lagged(missed)) => {
-                    return close(socket, 1013, format!("too slow: {missed} events missed")).await;
+                    return close_socket(socket, 1013, format!("too slow: {missed} events missed")).await;
                 }
                 Err(RecvError::Closed) => return,
             },
             // There would never be another event.
             _ = &mut stopped => {
-                return close(socket, 1011, "this node's consensus has stopped".to_owned()).await;
+                return close_socket(socket, 1011, "this node's consensus has stopped".to_owned()).await;
             }
             _ = ping.tick() => Message::Ping(Bytes::new()),
-            heard = socket.recv() => match heard {
+            received = socket.recv() => match received {
                 // Messages of clients are ignored. The library handles pings and pongs.
                 Some(Ok(_)) => continue,
                 _ => return,
             },
         };
-        node.peers.gate.open().await;
+        node.peers.pause_gate.wait_until_open().await;
         let is_event = matches!(message, Message::Text(_));
         if socket.send(message).await.is_err() {
             return;
@@ -130,14 +145,14 @@ async fn stream(node: &Node, mut socket: WebSocket, mut events: Receiver<Event>,
     }
 }
 
-async fn close(mut socket: WebSocket, code: u16, reason: String) {
+async fn close_socket(mut socket: WebSocket, code: u16, reason: String) {
     // Sending fails if the client has already disconnected.
     let _ = socket.send(Message::Close(Some(CloseFrame { code, reason: reason.into() }))).await;
 }
 
-fn text_of(event: &Event) -> Utf8Bytes {
-    let topic = serde_json::Value::from(format!("{SCOPE}:{}", event.topic));
-    let at = event.at.to_rfc3339_opts(chrono::SecondsFormat::Nanos, true);
+fn format_event_json(event: &PublishedEvent) -> Utf8Bytes {
+    let topic = serde_json::Value::from(format!("{KEY_SCOPE}:{}", event.topic));
+    let at = event.dispatched_at.to_rfc3339_opts(chrono::SecondsFormat::Nanos, true);
     format!(r#"{{"topic":{topic},"data":{},"emitted_at":"{at}"}}"#, event.data).into()
 }
 
@@ -148,8 +163,9 @@ mod tests {
     #[test]
     fn events_are_json_with_nanoseconds() {
         let at = "2026-11-21T00:14:00.5Z".parse().unwrap();
-        let event = Event { topic: "a\"b".into(), data: "{\"n\":1}".into(), at };
-        let text = text_of(&event);
+        let event =
+            PublishedEvent { topic: "a\"b".into(), data: "{\"n\":1}".into(), dispatched_at: at };
+        let text = format_event_json(&event);
         let value: serde_json::Value = serde_json::from_str(&text).unwrap();
         assert_eq!(value["topic"], "fwit:a\"b");
         assert_eq!(value["data"]["n"], 1);

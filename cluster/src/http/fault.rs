@@ -9,65 +9,76 @@ use axum::http::{Method, StatusCode};
 use axum::response::Response;
 
 use super::answer;
-use crate::node::Node;
+use crate::node::ClusterNode;
 
 /// Time limit for `step-down`. After that, the response is 504.
-const MOVE: Duration = Duration::from_secs(5);
+const STEP_DOWN_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Whether an origin is the one that was allowed.
-pub fn is_page(node: &Node, origin: &HeaderValue) -> bool {
+pub fn is_allowed_page_origin(node: &ClusterNode, origin: &HeaderValue) -> bool {
     node.flags.page_origin.as_deref().is_some_and(|page| page.as_bytes() == origin.as_bytes())
 }
 
 /// The response to a request that is refused, or is a preflight.
-pub fn refuse(node: &Node, request: &Request) -> Option<Response> {
+pub fn reject_or_preflight(node: &ClusterNode, request: &Request) -> Option<Response> {
     if !node.flags.faults {
-        return Some(answer::text(StatusCode::NOT_FOUND, "This node was started without --faults"));
+        return Some(answer::text_response(
+            StatusCode::NOT_FOUND,
+            "This node was started without --faults",
+        ));
     }
-    if request.headers().get(ORIGIN).is_some_and(|origin| !is_page(node, origin)) {
-        node.metrics.reject("origin");
-        return Some(answer::text(
+    if request.headers().get(ORIGIN).is_some_and(|origin| !is_allowed_page_origin(node, origin)) {
+        node.metrics.record_rejection("origin");
+        return Some(answer::text_response(
             StatusCode::FORBIDDEN,
             "Pages of this origin may not use /fault",
         ));
     }
     if request.method() == Method::OPTIONS {
-        return Some(answer::preflight(request.headers()));
+        return Some(answer::preflight_response(request.headers()));
     }
     (request.method() != Method::POST)
-        .then(|| answer::text(StatusCode::METHOD_NOT_ALLOWED, "Use POST"))
+        .then(|| answer::text_response(StatusCode::METHOD_NOT_ALLOWED, "Use POST"))
 }
 
 /// Injects a fault.
-pub async fn fault(State(node): State<Node>, Path(what): Path<String>) -> Response {
-    match what.as_str() {
+pub async fn handle_fault(
+    State(node): State<ClusterNode>,
+    Path(fault_name): Path<String>,
+) -> Response {
+    match fault_name.as_str() {
         "pause" => {
-            node.pause(true);
-            answer::empty(StatusCode::OK)
+            node.set_paused(true);
+            answer::empty_response(StatusCode::OK)
         }
         "resume" => {
-            node.pause(false);
-            answer::empty(StatusCode::OK)
+            node.set_paused(false);
+            answer::empty_response(StatusCode::OK)
         }
         "step-down" => step_down(&node).await,
         "crash" => std::process::abort(),
-        _ => answer::text(StatusCode::NOT_FOUND, "Faults are pause, resume, step-down and crash"),
+        _ => answer::text_response(
+            StatusCode::NOT_FOUND,
+            "Faults are pause, resume, step-down and crash",
+        ),
     }
 }
 
-async fn step_down(node: &Node) -> Response {
-    if !node.leads() {
-        return answer::text(StatusCode::CONFLICT, "This node does not lead");
+async fn step_down(node: &ClusterNode) -> Response {
+    if !node.is_active_leader() {
+        return answer::text_response(StatusCode::CONFLICT, "This node does not lead");
     }
     if node.flags.nodes == 1 {
-        return answer::text(StatusCode::CONFLICT, "There is no other node to lead");
+        return answer::text_response(StatusCode::CONFLICT, "There is no other node to lead");
     }
-    match tokio::time::timeout(MOVE, node.hand_over()).await {
-        Ok(()) => answer::empty(StatusCode::OK),
+    match tokio::time::timeout(STEP_DOWN_TIMEOUT, node.transfer_leadership()).await {
+        Ok(()) => answer::empty_response(StatusCode::OK),
         Err(_) => {
-            let message =
-                format!("Leadership did not move within {} s; this node leads on", MOVE.as_secs());
-            answer::text(StatusCode::GATEWAY_TIMEOUT, message)
+            let message = format!(
+                "Leadership did not move within {} s; this node leads on",
+                STEP_DOWN_TIMEOUT.as_secs()
+            );
+            answer::text_response(StatusCode::GATEWAY_TIMEOUT, message)
         }
     }
 }

@@ -9,34 +9,34 @@ use axum::http::header::{
 use axum::http::{HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
 
-use super::route::Kind;
-use super::{BODY_BYTES, answer, cors};
-use crate::flags::{Reads, Writes};
-use crate::node::Node;
+use super::route::DataRouteKind;
+use super::{MAX_BODY_BYTES, answer, cors};
+use crate::flags::{FollowerReadMode, FollowerWriteMode};
+use crate::node::ClusterNode;
 use crate::raft::NodeId;
-use crate::raft::leader::View;
+use crate::raft::leader::LeadershipView;
 
 /// Where a request goes.
 #[derive(Debug)]
-pub enum Way {
+pub enum RequestDispatch {
     /// It is processed by this node.
-    Here,
+    Local,
     /// It gets this response, and is not processed.
-    Answer(Box<Response>),
+    Respond(Box<Response>),
     /// It is forwarded to the leader.
     Forward(NodeId),
 }
 
-const NOSNIFF: HeaderName = HeaderName::from_static("x-content-type-options");
-const ALREADY: HeaderName = HeaderName::from_static("x-blob-already-exists");
-const TOMBSTONE: HeaderName = HeaderName::from_static("x-blob-tombstone-exists");
+const CONTENT_TYPE_OPTIONS_HEADER: HeaderName = HeaderName::from_static("x-content-type-options");
+const BLOB_EXISTS_HEADER: HeaderName = HeaderName::from_static("x-blob-already-exists");
+const TOMBSTONE_EXISTS_HEADER: HeaderName = HeaderName::from_static("x-blob-tombstone-exists");
 const FORWARDED_BY: HeaderName = HeaderName::from_static("x-forwarded-by");
 
 /// Where a request can be processed, as far as this node knows the leader.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Choice {
+enum RoutingTarget {
     /// This node can process the request.
-    Here,
+    Local,
     /// The leader can. It is never this node.
     Leader(NodeId),
     /// This node's consensus has stopped.
@@ -49,165 +49,196 @@ enum Choice {
     LeaderGone,
 }
 
-fn choose(view: View, hands_over: bool, kind: Kind, reads: Reads) -> Choice {
+fn choose_target(
+    view: LeadershipView,
+    is_transferring: bool,
+    kind: DataRouteKind,
+    reads: FollowerReadMode,
+) -> RoutingTarget {
     if view.stopped {
-        return Choice::Stopped;
+        return RoutingTarget::Stopped;
     }
-    if kind == Kind::Read && (reads != Reads::Forward || view.leading && !hands_over) {
-        return Choice::Here;
+    if kind == DataRouteKind::Read
+        && (reads != FollowerReadMode::Forward || view.leading && !is_transferring)
+    {
+        return RoutingTarget::Local;
     }
     match view.leader {
-        None => Choice::NoLeader,
-        Some(_) if view.leading && hands_over => Choice::NoLeader,
-        Some(_) if view.leading && !view.followed => Choice::NoMajority,
-        Some(_) if view.leading => Choice::Here,
-        Some(_) if !view.alive => Choice::LeaderGone,
-        Some(leader) => Choice::Leader(leader),
+        None => RoutingTarget::NoLeader,
+        Some(_) if view.leading && is_transferring => RoutingTarget::NoLeader,
+        Some(_) if view.leading && !view.has_quorum => RoutingTarget::NoMajority,
+        Some(_) if view.leading => RoutingTarget::Local,
+        Some(_) if !view.leader_alive => RoutingTarget::LeaderGone,
+        Some(leader) => RoutingTarget::Leader(leader),
     }
 }
 
-fn chosen(node: &Node, kind: Kind, reads: Reads) -> Choice {
-    choose(*node.leader.borrow(), node.hands_over(), kind, reads)
+fn current_target(
+    node: &ClusterNode,
+    kind: DataRouteKind,
+    reads: FollowerReadMode,
+) -> RoutingTarget {
+    choose_target(*node.leader.borrow(), node.is_transferring_leadership(), kind, reads)
 }
 
 /// Decides where a request of `kind` goes.
-pub fn way(node: &Node, kind: Kind, request: &Request) -> Way {
-    let refusal = match chosen(node, kind, node.flags.reads) {
-        Choice::Here if kind == Kind::Read && !node.is_caught_up() => catching_up(node),
-        Choice::Here => return Way::Here,
-        Choice::Leader(id) if kind == Kind::Read || node.flags.writes == Writes::Forward => {
-            return Way::Forward(id);
+pub fn route_request(
+    node: &ClusterNode,
+    kind: DataRouteKind,
+    request: &Request,
+) -> RequestDispatch {
+    let rejection = match current_target(node, kind, node.flags.reads) {
+        RoutingTarget::Local if kind == DataRouteKind::Read && !node.is_caught_up() => {
+            catching_up_response(node)
         }
-        Choice::Leader(id) => redirect(node, id, request),
-        Choice::Stopped => stopped(node),
-        Choice::NoMajority => no_majority(node),
-        Choice::NoLeader => no_leader(node),
-        Choice::LeaderGone => {
-            node.metrics.reject("leader_dead");
-            unreachable()
+        RoutingTarget::Local => return RequestDispatch::Local,
+        RoutingTarget::Leader(id)
+            if kind == DataRouteKind::Read || node.flags.writes == FollowerWriteMode::Forward =>
+        {
+            return RequestDispatch::Forward(id);
+        }
+        RoutingTarget::Leader(id) => redirect_to_leader(node, id, request),
+        RoutingTarget::Stopped => consensus_stopped_response(node),
+        RoutingTarget::NoMajority => no_majority_response(node),
+        RoutingTarget::NoLeader => no_leader_response(node),
+        RoutingTarget::LeaderGone => {
+            node.metrics.record_rejection("leader_dead");
+            leader_unreachable_response()
         }
     };
-    Way::Answer(Box::new(refusal))
+    RequestDispatch::Respond(Box::new(rejection))
 }
 
 /// With `--reads newest`, waits until this node has the newest values.
-pub async fn may_read(node: &Node) -> Result<(), Response> {
-    if node.flags.reads != Reads::Newest || node.has_newest().await {
+pub async fn wait_for_fresh_read(node: &ClusterNode) -> Result<(), Response> {
+    if node.flags.reads != FollowerReadMode::Newest || node.wait_until_up_to_date().await {
         return Ok(());
     }
-    Err(no_leader(node))
+    Err(no_leader_response(node))
 }
 
 /// The refusal of a request that another node forwarded, if this node can't process it. Such a
 /// request is not forwarded again.
-pub fn refuse_forwarded(node: &Node, kind: Kind) -> Option<Response> {
-    match chosen(node, kind, Reads::Forward) {
-        Choice::Here => None,
-        Choice::Stopped => Some(stopped(node)),
-        Choice::NoMajority => Some(no_majority(node)),
-        Choice::Leader(_) | Choice::NoLeader | Choice::LeaderGone => Some(no_leader(node)),
+pub fn reject_unservable_forwarded(node: &ClusterNode, kind: DataRouteKind) -> Option<Response> {
+    match current_target(node, kind, FollowerReadMode::Forward) {
+        RoutingTarget::Local => None,
+        RoutingTarget::Stopped => Some(consensus_stopped_response(node)),
+        RoutingTarget::NoMajority => Some(no_majority_response(node)),
+        RoutingTarget::Leader(_) | RoutingTarget::NoLeader | RoutingTarget::LeaderGone => {
+            Some(no_leader_response(node))
+        }
     }
 }
 
 /// The refusal of a subscriber who would get old events, or none at all.
-pub fn refuse_subscriber(node: &Node) -> Option<Response> {
+pub fn reject_subscriber_if_not_ready(node: &ClusterNode) -> Option<Response> {
     if node.leader.borrow().stopped {
-        return Some(stopped(node));
+        return Some(consensus_stopped_response(node));
     }
-    (!node.is_caught_up()).then(|| catching_up(node))
+    (!node.is_caught_up()).then(|| catching_up_response(node))
 }
 
 /// 307 to the leader, with the host name that the client used. Pages use several host names to get
 /// more connections, so a redirect must keep the name.
-fn redirect(node: &Node, leader: NodeId, request: &Request) -> Response {
+fn redirect_to_leader(node: &ClusterNode, leader: NodeId, request: &Request) -> Response {
     let host =
         request.headers().get(HOST).and_then(|host| host.to_str().ok()).unwrap_or("127.0.0.1");
     let path = request.uri().path_and_query().map_or("/", |path| path.as_str());
-    let location =
-        format!("http://{}:{}{path}", cors::host_name(host), node.flags.public_port(leader));
+    let location = format!(
+        "http://{}:{}{path}",
+        cors::host_without_port(host),
+        node.flags.public_port(leader)
+    );
     match HeaderValue::try_from(location) {
         Ok(location) => {
-            ([(LOCATION, location)], answer::empty(StatusCode::TEMPORARY_REDIRECT)).into_response()
+            ([(LOCATION, location)], answer::empty_response(StatusCode::TEMPORARY_REDIRECT))
+                .into_response()
         }
-        Err(_) => answer::bad("The path cannot be put into a Location header"),
+        Err(_) => answer::bad_request("The path cannot be put into a Location header"),
     }
 }
 
 /// 503: no node leads.
-fn no_leader(node: &Node) -> Response {
-    node.metrics.reject("no_leader");
+fn no_leader_response(node: &ClusterNode) -> Response {
+    node.metrics.record_rejection("no_leader");
     let message = "Failed to determine cluster leader for forwarding: no current leader";
-    answer::text(StatusCode::SERVICE_UNAVAILABLE, message)
+    answer::text_response(StatusCode::SERVICE_UNAVAILABLE, message)
 }
 
 /// 503: this node leads, but can't reach a majority.
-fn no_majority(node: &Node) -> Response {
-    node.metrics.reject("no_majority");
-    answer::text(
+fn no_majority_response(node: &ClusterNode) -> Response {
+    node.metrics.record_rejection("no_majority");
+    answer::text_response(
         StatusCode::SERVICE_UNAVAILABLE,
         "This node leads, but no majority of the nodes answers it; nothing was changed",
     )
 }
 
 /// 503: this node no longer processes requests, and does not know the leader.
-fn stopped(node: &Node) -> Response {
-    node.metrics.reject("stopped");
-    let why = node.why_stopped().unwrap_or_default();
-    answer::text(
+fn consensus_stopped_response(node: &ClusterNode) -> Response {
+    node.metrics.record_rejection("stopped");
+    let reason = node.consensus_stop_reason().unwrap_or_default();
+    answer::text_response(
         StatusCode::SERVICE_UNAVAILABLE,
-        format!("This node's consensus has stopped ({why}); mend the cause and start it again"),
+        format!("This node's consensus has stopped ({reason}); mend the cause and start it again"),
     )
 }
 
 /// 503: this node has just started, and has not yet applied everything that was acknowledged.
-fn catching_up(node: &Node) -> Response {
-    node.metrics.reject("catching_up");
-    answer::text(
+fn catching_up_response(node: &ClusterNode) -> Response {
+    node.metrics.record_rejection("catching_up");
+    answer::text_response(
         StatusCode::SERVICE_UNAVAILABLE,
         "This node is catching up with the cluster; try again",
     )
 }
 
-fn unreachable() -> Response {
-    answer::text(StatusCode::BAD_GATEWAY, "Failed to forward request to leader")
+fn leader_unreachable_response() -> Response {
+    answer::text_response(StatusCode::BAD_GATEWAY, "Failed to forward request to leader")
 }
 
 /// Forwards a request to the leader's peer port, and returns the response. A failed request is not
 /// repeated, because the leader may have processed it.
-pub async fn forward(node: &Node, leader: NodeId, request: Request) -> Response {
+pub async fn forward_to_leader(node: &ClusterNode, leader: NodeId, request: Request) -> Response {
     let (parts, body) = request.into_parts();
-    let Ok(body) = axum::body::to_bytes(body, BODY_BYTES).await else {
-        return answer::text(StatusCode::PAYLOAD_TOO_LARGE, "The body is too large");
+    let Ok(body) = axum::body::to_bytes(body, MAX_BODY_BYTES).await else {
+        return answer::text_response(StatusCode::PAYLOAD_TOO_LARGE, "The body is too large");
     };
     let path = parts.uri.path_and_query().map_or("/", |path| path.as_str());
-    let url = format!("http://{}{path}", node.peers.address(leader));
+    let url = format!("http://{}{path}", node.peers.peer_address(leader));
     let mut call = node.peers.client.request(parts.method, url).body(body);
     for name in [CONTENT_TYPE, RANGE] {
         if let Some(value) = parts.headers.get(&name) {
             call = call.header(name, value);
         }
     }
-    let answered = async {
-        node.timer.wait(node.peers.hop).await;
-        let answer = call.send().await?;
-        let (status, headers) = (answer.status(), answer.headers().clone());
-        let body = answer.bytes().await?;
-        node.timer.wait(node.peers.hop).await;
+    let exchange = async {
+        node.timer.sleep(node.peers.hop_delay).await;
+        let leader_response = call.send().await?;
+        let (status, headers) = (leader_response.status(), leader_response.headers().clone());
+        let body = leader_response.bytes().await?;
+        node.timer.sleep(node.peers.hop_delay).await;
         Ok::<_, reqwest::Error>((status, headers, body))
     };
     let mut view = node.leader.clone();
-    let moved = view.wait_for(|view| view.leader != Some(leader) || !view.alive);
+    let leader_changed = view.wait_for(|view| view.leader != Some(leader) || !view.leader_alive);
     let (status, headers, body) = tokio::select! {
-        answered = answered => match answered {
-            Ok(answered) => answered,
-            Err(_) => return unreachable(),
+        exchange = exchange => match exchange {
+            Ok(exchange) => exchange,
+            Err(_) => return leader_unreachable_response(),
         },
-        _ = moved => return unreachable(),
+        _ = leader_changed => return leader_unreachable_response(),
     };
     let mut response = (status, Body::from(body)).into_response();
-    for name in
-        [CONTENT_TYPE, ACCEPT_RANGES, CONTENT_RANGE, cors::SERVED_BY, NOSNIFF, ALREADY, TOMBSTONE]
-    {
+    for name in [
+        CONTENT_TYPE,
+        ACCEPT_RANGES,
+        CONTENT_RANGE,
+        cors::SERVED_BY,
+        CONTENT_TYPE_OPTIONS_HEADER,
+        BLOB_EXISTS_HEADER,
+        TOMBSTONE_EXISTS_HEADER,
+    ] {
         if let Some(value) = headers.get(&name) {
             response.headers_mut().insert(name, value.clone());
         }
@@ -220,52 +251,88 @@ pub async fn forward(node: &Node, leader: NodeId, request: Request) -> Response 
 mod tests {
     use super::*;
 
-    const ME: NodeId = 1;
+    const OWN_ID: NodeId = 1;
 
-    fn leading() -> View {
-        View { leader: Some(ME), alive: true, leading: true, followed: true, ..View::default() }
-    }
-
-    fn following() -> View {
-        View { leader: Some(2), alive: true, ..View::default() }
-    }
-
-    #[test]
-    fn writes_go_to_the_leader_or_are_refused_with_the_reason() {
-        let write = |view| choose(view, false, Kind::Write, Reads::Local);
-        assert_eq!(write(leading()), Choice::Here);
-        assert_eq!(write(View { followed: false, ..leading() }), Choice::NoMajority);
-        assert_eq!(choose(leading(), true, Kind::Write, Reads::Local), Choice::NoLeader);
-        assert_eq!(write(following()), Choice::Leader(2));
-        assert_eq!(write(View { alive: false, ..following() }), Choice::LeaderGone);
-        assert_eq!(write(View::default()), Choice::NoLeader);
-        assert_eq!(write(View { stopped: true, ..View::default() }), Choice::Stopped);
-    }
-
-    #[test]
-    fn reads_are_answered_here_unless_they_are_to_be_forwarded() {
-        let read = |view, reads| choose(view, false, Kind::Read, reads);
-        for view in [leading(), following(), View { followed: false, ..leading() }] {
-            assert_eq!(read(view, Reads::Local), Choice::Here, "{view:?}");
+    fn view_as_leader() -> LeadershipView {
+        LeadershipView {
+            leader: Some(OWN_ID),
+            leader_alive: true,
+            leading: true,
+            has_quorum: true,
+            ..LeadershipView::default()
         }
-        assert_eq!(read(leading(), Reads::Forward), Choice::Here);
-        assert_eq!(read(View { followed: false, ..leading() }, Reads::Forward), Choice::Here);
-        assert_eq!(read(following(), Reads::Forward), Choice::Leader(2));
-        let stopped = View { stopped: true, ..View::default() };
-        assert_eq!(read(stopped, Reads::Local), Choice::Stopped, "it would be stale for ever");
+    }
+
+    fn view_as_follower() -> LeadershipView {
+        LeadershipView { leader: Some(2), leader_alive: true, ..LeadershipView::default() }
     }
 
     #[test]
-    fn no_state_sends_a_request_back_to_its_node() {
+    fn writes_go_to_the_leader_or_are_rejected_with_a_reason() {
+        let write =
+            |view| choose_target(view, false, DataRouteKind::Write, FollowerReadMode::Local);
+        assert_eq!(write(view_as_leader()), RoutingTarget::Local);
+        assert_eq!(
+            write(LeadershipView { has_quorum: false, ..view_as_leader() }),
+            RoutingTarget::NoMajority
+        );
+        assert_eq!(
+            choose_target(view_as_leader(), true, DataRouteKind::Write, FollowerReadMode::Local),
+            RoutingTarget::NoLeader
+        );
+        assert_eq!(write(view_as_follower()), RoutingTarget::Leader(2));
+        assert_eq!(
+            write(LeadershipView { leader_alive: false, ..view_as_follower() }),
+            RoutingTarget::LeaderGone
+        );
+        assert_eq!(write(LeadershipView::default()), RoutingTarget::NoLeader);
+        assert_eq!(
+            write(LeadershipView { stopped: true, ..LeadershipView::default() }),
+            RoutingTarget::Stopped
+        );
+    }
+
+    #[test]
+    fn reads_are_served_locally_unless_forwarding_is_on() {
+        let read = |view, reads| choose_target(view, false, DataRouteKind::Read, reads);
+        for view in [
+            view_as_leader(),
+            view_as_follower(),
+            LeadershipView { has_quorum: false, ..view_as_leader() },
+        ] {
+            assert_eq!(read(view, FollowerReadMode::Local), RoutingTarget::Local, "{view:?}");
+        }
+        assert_eq!(read(view_as_leader(), FollowerReadMode::Forward), RoutingTarget::Local);
+        assert_eq!(
+            read(
+                LeadershipView { has_quorum: false, ..view_as_leader() },
+                FollowerReadMode::Forward
+            ),
+            RoutingTarget::Local
+        );
+        assert_eq!(read(view_as_follower(), FollowerReadMode::Forward), RoutingTarget::Leader(2));
+        let stopped = LeadershipView { stopped: true, ..LeadershipView::default() };
+        assert_eq!(
+            read(stopped, FollowerReadMode::Local),
+            RoutingTarget::Stopped,
+            "it would be stale for ever"
+        );
+    }
+
+    #[test]
+    fn leader_never_forwards_to_itself() {
         let both = [false, true];
-        for (hands_over, followed, stopped) in
+        for (is_transferring, followed, stopped) in
             both.iter().flat_map(|a| both.iter().flat_map(move |b| both.map(|c| (*a, *b, c))))
         {
-            let view = View { followed, stopped, ..leading() };
-            for kind in [Kind::Read, Kind::Write, Kind::Event] {
-                for reads in [Reads::Local, Reads::Forward] {
-                    let choice = choose(view, hands_over, kind, reads);
-                    assert!(!matches!(choice, Choice::Leader(_)), "{view:?} {kind:?}: {choice:?}");
+            let view = LeadershipView { has_quorum: followed, stopped, ..view_as_leader() };
+            for kind in [DataRouteKind::Read, DataRouteKind::Write, DataRouteKind::Event] {
+                for reads in [FollowerReadMode::Local, FollowerReadMode::Forward] {
+                    let choice = choose_target(view, is_transferring, kind, reads);
+                    assert!(
+                        !matches!(choice, RoutingTarget::Leader(_)),
+                        "{view:?} {kind:?}: {choice:?}"
+                    );
                 }
             }
         }

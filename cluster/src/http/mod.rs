@@ -24,60 +24,61 @@ use axum::extract::DefaultBodyLimit;
 use axum::middleware;
 use axum::routing::any;
 
-use crate::node::Node;
+use crate::node::ClusterNode;
 
 /// Largest body in bytes: enough for 1 MiB of value with every byte escaped, and the rest.
-pub const BODY_BYTES: usize = 8 << 20;
+pub const MAX_BODY_BYTES: usize = 8 << 20;
 /// Largest key, value or blob, in bytes.
-pub const VALUE_BYTES: usize = 1 << 20;
+pub const MAX_VALUE_BYTES: usize = 1 << 20;
 
 /// The data routes, without middleware. Both ports serve them. As in insi, the method is not
 /// checked, except for `events`.
-fn data(node: &Node) -> Router {
-    let at = |path: &str| format!("/db/api/v1/{path}");
+fn data_routes(node: &ClusterNode) -> Router {
+    let api_path = |path: &str| format!("/db/api/v1/{path}");
     Router::new()
-        .route(&at("set"), any(values::set))
-        .route(&at("get"), any(values::get))
-        .route(&at("delete"), any(values::delete))
-        .route(&at("setnx"), any(values::setnx))
-        .route(&at("cas"), any(values::cas))
-        .route(&at("bump"), any(values::bump))
-        .route(&at("iterate/prefix"), any(values::iterate))
-        .route(&at("cache/set"), any(cache::set))
-        .route(&at("cache/get"), any(cache::get))
-        .route(&at("cache/delete"), any(cache::delete))
-        .route(&at("cache/setnx"), any(cache::setnx))
-        .route(&at("cache/cas"), any(cache::cas))
-        .route(&at("cache/iterate/prefix"), any(cache::iterate))
-        .route(&at("blob/set"), any(blobs::set))
-        .route(&at("blob/get"), any(blobs::get))
-        .route(&at("blob/delete"), any(blobs::delete))
-        .route(&at("blob/iterate/prefix"), any(blobs::iterate))
-        .route(&at("events"), any(events::publish))
-        .layer(DefaultBodyLimit::max(BODY_BYTES))
+        .route(&api_path("set"), any(values::handle_set))
+        .route(&api_path("get"), any(values::handle_get))
+        .route(&api_path("delete"), any(values::handle_delete))
+        .route(&api_path("setnx"), any(values::handle_setnx))
+        .route(&api_path("cas"), any(values::handle_cas))
+        .route(&api_path("bump"), any(values::handle_increment))
+        .route(&api_path("iterate/prefix"), any(values::handle_list_keys))
+        .route(&api_path("cache/set"), any(cache::handle_set))
+        .route(&api_path("cache/get"), any(cache::handle_get))
+        .route(&api_path("cache/delete"), any(cache::handle_delete))
+        .route(&api_path("cache/setnx"), any(cache::handle_setnx))
+        .route(&api_path("cache/cas"), any(cache::handle_cas))
+        .route(&api_path("cache/iterate/prefix"), any(cache::handle_list_keys))
+        .route(&api_path("blob/set"), any(blobs::handle_set))
+        .route(&api_path("blob/get"), any(blobs::handle_get))
+        .route(&api_path("blob/delete"), any(blobs::handle_delete))
+        .route(&api_path("blob/iterate/prefix"), any(blobs::handle_list_keys))
+        .route(&api_path("events"), any(events::handle_publish))
+        .layer(DefaultBodyLimit::max(MAX_BODY_BYTES))
         .with_state(node.clone())
 }
 
 /// The public port.
-pub fn public(node: &Node) -> Router {
+pub fn public_router(node: &ClusterNode) -> Router {
     let node_routes = Router::new()
-        .route("/db/api/v1/events/subscribe", any(events::subscribe))
-        .route("/db/api/v1/ping", any(status::ping))
-        .route("/ping", any(status::ping))
-        .route("/db/api/v1/limits", any(status::limits))
-        .route("/metrics", any(status::metrics))
-        .route("/fault/{what}", any(fault::fault))
+        .route("/db/api/v1/events/subscribe", any(events::handle_subscribe))
+        .route("/db/api/v1/ping", any(status::handle_ping))
+        .route("/ping", any(status::handle_ping))
+        .route("/db/api/v1/limits", any(status::handle_limits))
+        .route("/metrics", any(status::handle_metrics))
+        .route("/fault/{what}", any(fault::handle_fault))
         .with_state(node.clone());
-    data(node)
+    data_routes(node)
         .merge(node_routes)
-        .fallback(answer::not_found)
-        .layer(middleware::from_fn_with_state(node.clone(), edge::public))
+        .fallback(answer::handle_unknown_route)
+        .layer(middleware::from_fn_with_state(node.clone(), edge::public_middleware))
 }
 
 /// The peer port: for nodes of this cluster only. No CORS, no key.
-pub fn peers(node: &Node) -> Router {
-    let forwarded = data(node).layer(middleware::from_fn_with_state(node.clone(), edge::forwarded));
-    peer::routes(node)
+pub fn peer_router(node: &ClusterNode) -> Router {
+    let forwarded = data_routes(node)
+        .layer(middleware::from_fn_with_state(node.clone(), edge::forwarded_middleware));
+    peer::raft_routes(node)
         .merge(forwarded)
-        .layer(middleware::from_fn_with_state(node.clone(), peer::admit))
+        .layer(middleware::from_fn_with_state(node.clone(), peer::peer_access_middleware))
 }

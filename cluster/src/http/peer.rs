@@ -11,68 +11,72 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::{answer, cors};
-use crate::node::Node;
-use crate::raft::network::{APPEND, ELECT, READ_INDEX, SNAPSHOT, VOTE};
+use crate::node::ClusterNode;
+use crate::raft::network::{APPEND_PATH, ELECT_PATH, READ_INDEX_PATH, SNAPSHOT_PATH, VOTE_PATH};
 
 /// Largest message of Raft, in bytes: more than a full read of the log, or a piece of a snapshot.
-const MESSAGE_BYTES: usize = 64 << 20;
+const MAX_RAFT_MESSAGE_BYTES: usize = 64 << 20;
 
 /// Raft's routes.
-pub fn routes(node: &Node) -> Router {
+pub fn raft_routes(node: &ClusterNode) -> Router {
     Router::new()
-        .route(APPEND, post(append))
-        .route(VOTE, post(vote))
-        .route(SNAPSHOT, post(snapshot))
-        .route(ELECT, post(elect))
-        .route(READ_INDEX, get(read_index))
-        .layer(DefaultBodyLimit::max(MESSAGE_BYTES))
+        .route(APPEND_PATH, post(handle_append_entries))
+        .route(VOTE_PATH, post(handle_vote))
+        .route(SNAPSHOT_PATH, post(handle_install_snapshot))
+        .route(ELECT_PATH, post(handle_start_election))
+        .route(READ_INDEX_PATH, get(handle_read_index))
+        .layer(DefaultBodyLimit::max(MAX_RAFT_MESSAGE_BYTES))
         .with_state(node.clone())
 }
 
 /// Delays all requests while the node is paused, and refuses those that don't come from a node of
 /// the cluster. Any web page can send requests to this port, and they would be processed.
-pub async fn admit(State(node): State<Node>, request: Request, next: Next) -> Response {
-    node.peers.gate.open().await;
-    let response = match refuse(&node, request.headers()) {
-        Some(refusal) => refusal,
+pub async fn peer_access_middleware(
+    State(node): State<ClusterNode>,
+    request: Request,
+    next: Next,
+) -> Response {
+    node.peers.pause_gate.wait_until_open().await;
+    let response = match reject_unless_peer(&node, request.headers()) {
+        Some(rejection) => rejection,
         None => next.run(request).await,
     };
-    node.peers.gate.open().await;
+    node.peers.pause_gate.wait_until_open().await;
     response
 }
 
-fn refuse(node: &Node, headers: &HeaderMap) -> Option<Response> {
-    if !cors::may_call(cors::host_name(cors::host(headers)), &[]) {
-        node.metrics.reject("host");
+fn reject_unless_peer(node: &ClusterNode, headers: &HeaderMap) -> Option<Response> {
+    if !cors::is_allowed_host(cors::host_without_port(cors::host_header(headers)), &[]) {
+        node.metrics.record_rejection("host");
         let message = "The peer port is called by a loopback address only";
-        return Some(answer::text(StatusCode::MISDIRECTED_REQUEST, message));
+        return Some(answer::text_response(StatusCode::MISDIRECTED_REQUEST, message));
     }
-    if !node.secret.is_in(headers) {
-        node.metrics.reject("secret");
+    if !node.secret.matches_headers(headers) {
+        node.metrics.record_rejection("secret");
         let message = "The peer port is for the nodes of this cluster only";
-        return Some(answer::text(StatusCode::FORBIDDEN, message));
+        return Some(answer::text_response(StatusCode::FORBIDDEN, message));
     }
     None
 }
 
-async fn append(State(node): State<Node>, body: Bytes) -> Response {
-    reply(&body, |message| node.raft.append_entries(message)).await
+async fn handle_append_entries(State(node): State<ClusterNode>, body: Bytes) -> Response {
+    handle_postcard_rpc(&body, |message| node.raft.append_entries(message)).await
 }
 
-async fn vote(State(node): State<Node>, body: Bytes) -> Response {
-    reply(&body, |message| node.raft.vote(message)).await
+async fn handle_vote(State(node): State<ClusterNode>, body: Bytes) -> Response {
+    handle_postcard_rpc(&body, |message| node.raft.vote(message)).await
 }
 
-async fn snapshot(State(node): State<Node>, body: Bytes) -> Response {
-    reply(&body, |message| node.raft.install_snapshot(message)).await
+async fn handle_install_snapshot(State(node): State<ClusterNode>, body: Bytes) -> Response {
+    handle_postcard_rpc(&body, |message| node.raft.install_snapshot(message)).await
 }
 
-async fn reply<M: DeserializeOwned, T: Serialize, F: Future<Output = T>>(
+async fn handle_postcard_rpc<M: DeserializeOwned, T: Serialize, F: Future<Output = T>>(
     body: &[u8],
-    take: impl FnOnce(M) -> F,
+    handler: impl FnOnce(M) -> F,
 ) -> Response {
     match postcard::from_bytes(body) {
-        Ok(message) => match postcard::to_stdvec(&take(message).await) {
+        Ok(message) => match postcard::to_stdvec(&handler(message).await) {
             Ok(bytes) => bytes.into_response(),
             Err(error) => (StatusCode::INTERNAL_SERVER_ERROR, error.to_string()).into_response(),
         },
@@ -80,8 +84,8 @@ async fn reply<M: DeserializeOwned, T: Serialize, F: Future<Output = T>>(
     }
 }
 
-async fn elect(State(node): State<Node>) -> Response {
-    if node.leads() {
+async fn handle_start_election(State(node): State<ClusterNode>) -> Response {
+    if node.is_active_leader() {
         return StatusCode::OK.into_response();
     }
     match node.raft.trigger().elect().await {
@@ -90,7 +94,7 @@ async fn elect(State(node): State<Node>) -> Response {
     }
 }
 
-async fn read_index(State(node): State<Node>) -> Response {
+async fn handle_read_index(State(node): State<ClusterNode>) -> Response {
     match node.raft.get_read_log_id().await {
         Ok((read, _)) => read.map_or(0, |id| id.index).to_string().into_response(),
         Err(error) => (StatusCode::SERVICE_UNAVAILABLE, error.to_string()).into_response(),

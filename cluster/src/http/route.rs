@@ -2,9 +2,9 @@
 
 /// The routes of the public port.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Route {
+pub enum PublicRoute {
     /// A data route: its name and kind.
-    Data(&'static str, Kind),
+    Data(&'static str, DataRouteKind),
     /// `events/subscribe`.
     Subscribe,
     /// `ping`.
@@ -21,7 +21,7 @@ pub enum Route {
 
 /// What a data route does.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Kind {
+pub enum DataRouteKind {
     /// Reads the state.
     Read,
     /// Changes the state.
@@ -30,33 +30,33 @@ pub enum Kind {
     Event,
 }
 
-const PREFIX: &str = "/db/api/v1/";
+const API_PREFIX: &str = "/db/api/v1/";
 
-const DATA: [(&str, &str, Kind); 18] = [
-    ("set", "set", Kind::Write),
-    ("get", "get", Kind::Read),
-    ("delete", "delete", Kind::Write),
-    ("setnx", "setnx", Kind::Write),
-    ("cas", "cas", Kind::Write),
-    ("bump", "bump", Kind::Write),
-    ("iterate/prefix", "iterate", Kind::Read),
-    ("cache/set", "cache_set", Kind::Write),
-    ("cache/get", "cache_get", Kind::Read),
-    ("cache/delete", "cache_delete", Kind::Write),
-    ("cache/setnx", "cache_setnx", Kind::Write),
-    ("cache/cas", "cache_cas", Kind::Write),
-    ("cache/iterate/prefix", "cache_iterate", Kind::Read),
-    ("blob/set", "blob_set", Kind::Write),
-    ("blob/get", "blob_get", Kind::Read),
-    ("blob/delete", "blob_delete", Kind::Write),
-    ("blob/iterate/prefix", "blob_iterate", Kind::Read),
-    ("events", "publish", Kind::Event),
+const DATA_ROUTES: [(&str, &str, DataRouteKind); 18] = [
+    ("set", "set", DataRouteKind::Write),
+    ("get", "get", DataRouteKind::Read),
+    ("delete", "delete", DataRouteKind::Write),
+    ("setnx", "setnx", DataRouteKind::Write),
+    ("cas", "cas", DataRouteKind::Write),
+    ("bump", "bump", DataRouteKind::Write),
+    ("iterate/prefix", "iterate", DataRouteKind::Read),
+    ("cache/set", "cache_set", DataRouteKind::Write),
+    ("cache/get", "cache_get", DataRouteKind::Read),
+    ("cache/delete", "cache_delete", DataRouteKind::Write),
+    ("cache/setnx", "cache_setnx", DataRouteKind::Write),
+    ("cache/cas", "cache_cas", DataRouteKind::Write),
+    ("cache/iterate/prefix", "cache_iterate", DataRouteKind::Read),
+    ("blob/set", "blob_set", DataRouteKind::Write),
+    ("blob/get", "blob_get", DataRouteKind::Read),
+    ("blob/delete", "blob_delete", DataRouteKind::Write),
+    ("blob/iterate/prefix", "blob_iterate", DataRouteKind::Read),
+    ("events", "publish", DataRouteKind::Event),
 ];
 
-impl Route {
+impl PublicRoute {
     /// The route of a path.
     pub fn from_path(path: &str) -> Self {
-        let Some(rest) = path.strip_prefix(PREFIX) else {
+        let Some(rest) = path.strip_prefix(API_PREFIX) else {
             return match path {
                 "/metrics" => Self::Metrics,
                 "/ping" => Self::Ping,
@@ -68,7 +68,7 @@ impl Route {
             "events/subscribe" => Self::Subscribe,
             "ping" => Self::Ping,
             "limits" => Self::Limits,
-            _ => DATA
+            _ => DATA_ROUTES
                 .iter()
                 .find(|(path, ..)| *path == rest)
                 .map_or(Self::Other, |(_, name, kind)| Self::Data(name, *kind)),
@@ -76,7 +76,7 @@ impl Route {
     }
 
     /// The name in the metrics.
-    pub fn name(self) -> &'static str {
+    pub fn metric_label(self) -> &'static str {
         match self {
             Self::Data(name, _) => name,
             Self::Subscribe => "subscribe",
@@ -94,13 +94,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn paths_find_their_routes() {
-        assert_eq!(Route::from_path("/db/api/v1/set"), Route::Data("set", Kind::Write));
-        assert_eq!(Route::from_path("/db/api/v1/cache/get"), Route::Data("cache_get", Kind::Read));
-        assert_eq!(Route::from_path("/db/api/v1/events"), Route::Data("publish", Kind::Event));
-        assert_eq!(Route::from_path("/db/api/v1/events/subscribe"), Route::Subscribe);
-        assert_eq!(Route::from_path("/fault/crash"), Route::Fault);
-        assert_eq!(Route::from_path("/set"), Route::Other);
-        assert_eq!(Route::from_path("/db/api/v1/set/"), Route::Other);
+    fn maps_paths_to_routes() {
+        assert_eq!(
+            PublicRoute::from_path("/db/api/v1/set"),
+            PublicRoute::Data("set", DataRouteKind::Write)
+        );
+        assert_eq!(
+            PublicRoute::from_path("/db/api/v1/cache/get"),
+            PublicRoute::Data("cache_get", DataRouteKind::Read)
+        );
+        assert_eq!(
+            PublicRoute::from_path("/db/api/v1/events"),
+            PublicRoute::Data("publish", DataRouteKind::Event)
+        );
+        assert_eq!(PublicRoute::from_path("/db/api/v1/events/subscribe"), PublicRoute::Subscribe);
+        assert_eq!(PublicRoute::from_path("/fault/crash"), PublicRoute::Fault);
+        assert_eq!(PublicRoute::from_path("/set"), PublicRoute::Other);
+        assert_eq!(PublicRoute::from_path("/db/api/v1/set/"), PublicRoute::Other);
     }
 }

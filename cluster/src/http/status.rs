@@ -7,38 +7,38 @@ use axum::response::{IntoResponse, Response};
 use serde_json::json;
 
 use super::answer;
-use crate::node::Node;
+use crate::node::ClusterNode;
 
 /// The node's name and state, and its leader. `leader` is the leader's peer address, as in insi.
 /// The fields from `leader_url` on are not in insi. `leader`, `leader_url` and `leader_node` are
 /// empty while no leader is known, or its process is gone.
-pub async fn ping(State(node): State<Node>) -> Response {
+pub async fn handle_ping(State(node): State<ClusterNode>) -> Response {
     let view = *node.leader.borrow();
-    let leader = view.reachable();
-    let status = match node.why_stopped() {
-        Some(why) => format!("stopped: {why}"),
-        None if view.leading && !view.followed => "no majority".to_owned(),
+    let leader = view.reachable_leader();
+    let status = match node.consensus_stop_reason() {
+        Some(reason) => format!("stopped: {reason}"),
+        None if view.leading && !view.has_quorum => "no majority".to_owned(),
         None => "ok".to_owned(),
     };
     let body = json!({
         "entity": "root",
-        "leader": leader.map_or_else(String::new, |id| node.peers.address(id).to_string()),
+        "leader": leader.map_or_else(String::new, |id| node.peers.peer_address(id).to_string()),
         "node-badge-id": format!("00000000-0000-4000-8000-{:012}", node.id),
         "status": status,
         "uptime": format!("{:.2}s", node.started.elapsed().as_secs_f64()),
-        "leader_url": leader.map_or_else(String::new, |id| node.flags.url(id)),
+        "leader_url": leader.map_or_else(String::new, |id| node.flags.public_url(id)),
         "leader_node": leader.map_or_else(String::new, |id| format!("n{id}")),
-        "role": view.role(),
+        "role": view.role_name(),
         "node": node.name,
         "term": view.term,
         "caught_up": node.is_caught_up(),
     });
-    answer::json(StatusCode::OK, &body)
+    answer::json_response(StatusCode::OK, &body)
 }
 
 /// Usage and limits. 0 means no limit; only the rates can have one.
-pub async fn limits(State(node): State<Node>) -> Response {
-    let usage = node.machine.state().usage();
+pub async fn handle_limits(State(node): State<ClusterNode>) -> Response {
+    let usage = node.machine.clone_state().storage_usage();
     let body = json!({
         "usage": {
             "bytes_on_disk": usage.bytes_on_disk,
@@ -55,18 +55,18 @@ pub async fn limits(State(node): State<Node>) -> Response {
             "rate_per_second_event_limit": node.flags.event_rate,
         },
     });
-    answer::json(StatusCode::OK, &body)
+    answer::json_response(StatusCode::OK, &body)
 }
 
 /// Prometheus text (OpenMetrics 1.0).
-pub async fn metrics(State(node): State<Node>) -> Response {
+pub async fn handle_metrics(State(node): State<ClusterNode>) -> Response {
     let applied = node.raft.metrics().borrow().last_applied.map_or(0, |id| id.index);
-    match node.metrics.text(*node.leader.borrow(), applied) {
+    match node.metrics.encode_text(*node.leader.borrow(), applied) {
         Ok(text) => {
             ([(CONTENT_TYPE, "application/openmetrics-text; version=1.0.0; charset=utf-8")], text)
                 .into_response()
         }
-        Err(error) => answer::text(
+        Err(error) => answer::text_response(
             StatusCode::INTERNAL_SERVER_ERROR,
             format!("metrics do not encode: {error}"),
         ),

@@ -5,63 +5,74 @@ use axum::extract::{Query, State};
 use axum::response::Response;
 
 use super::answer;
-use super::texts::{self, Body, KeyQuery, PrefixQuery};
-use crate::node::Node;
-use crate::raft::state::{Command, Space};
+use super::texts::{self, KeyQuery, PrefixQuery, WriteRequestBody};
+use crate::node::ClusterNode;
+use crate::raft::state::{Keyspace, WriteCommand};
 
 /// Sets a key.
-pub async fn set(State(node): State<Node>, bytes: Bytes) -> Response {
-    texts::set(&node, Space::Values, &bytes).await
+pub async fn handle_set(State(node): State<ClusterNode>, bytes: Bytes) -> Response {
+    texts::handle_set(&node, Keyspace::Values, &bytes).await
 }
 
 /// Removes a key.
-pub async fn delete(State(node): State<Node>, bytes: Bytes) -> Response {
-    texts::delete(&node, Space::Values, &bytes).await
+pub async fn handle_delete(State(node): State<ClusterNode>, bytes: Bytes) -> Response {
+    texts::handle_delete(&node, Keyspace::Values, &bytes).await
 }
 
 /// Sets a key only if it does not exist.
-pub async fn setnx(State(node): State<Node>, bytes: Bytes) -> Response {
-    texts::setnx(&node, Space::Values, &bytes).await
+pub async fn handle_setnx(State(node): State<ClusterNode>, bytes: Bytes) -> Response {
+    texts::handle_setnx(&node, Keyspace::Values, &bytes).await
 }
 
 /// Replaces the value if it is the expected one.
-pub async fn cas(State(node): State<Node>, bytes: Bytes) -> Response {
-    texts::cas(&node, Space::Values, &bytes).await
+pub async fn handle_cas(State(node): State<ClusterNode>, bytes: Bytes) -> Response {
+    texts::handle_cas(&node, Keyspace::Values, &bytes).await
 }
 
 /// Reads a key. As in insi, the response for an empty value is 404.
-pub async fn get(State(node): State<Node>, Query(query): Query<KeyQuery>) -> Response {
+pub async fn handle_get(
+    State(node): State<ClusterNode>,
+    Query(query): Query<KeyQuery>,
+) -> Response {
     if query.key.is_empty() {
-        return answer::bad("Missing key parameter");
+        return answer::bad_request("Missing key parameter");
     }
-    match node.machine.with_state(|state| state.get(Space::Values, &query.key)) {
-        Some(value) if !value.is_empty() => texts::found(&value),
-        _ => answer::absent(),
+    match node.machine.with_state(|state| state.get(Keyspace::Values, &query.key)) {
+        Some(value) if !value.is_empty() => texts::value_response(&value),
+        _ => answer::not_found_response(),
     }
 }
 
 /// Adds to a number.
-pub async fn bump(State(node): State<Node>, bytes: Bytes) -> Response {
-    match texts::body("bump", &bytes) {
-        Ok(Body { key, value, .. }) => match value.parse() {
+pub async fn handle_increment(State(node): State<ClusterNode>, bytes: Bytes) -> Response {
+    match texts::parse_write_body("bump", &bytes) {
+        Ok(WriteRequestBody { key, value, .. }) => match value.parse() {
             Ok(by) => {
-                texts::write(&node, &key, Command::Bump { key: key.as_str().into(), by }).await
+                texts::submit_write(
+                    &node,
+                    &key,
+                    WriteCommand::Bump { key: key.as_str().into(), by },
+                )
+                .await
             }
-            Err(_) => answer::bad("The value to bump by must be a valid integer."),
+            Err(_) => answer::bad_request("The value to bump by must be a valid integer."),
         },
-        Err(answer) => *answer,
+        Err(response) => *response,
     }
 }
 
 /// Lists keys. Offset and limit are required.
-pub async fn iterate(State(node): State<Node>, Query(query): Query<PrefixQuery>) -> Response {
-    match query.strict() {
+pub async fn handle_list_keys(
+    State(node): State<ClusterNode>,
+    Query(query): Query<PrefixQuery>,
+) -> Response {
+    match query.try_into_page() {
         Ok(page) => {
-            let keys = node
-                .machine
-                .with_state(|s| s.keys(Space::Values, &page.prefix, page.offset, page.limit));
-            texts::listed(&keys, true)
+            let keys = node.machine.with_state(|s| {
+                s.list_keys(Keyspace::Values, &page.prefix, page.offset, page.limit)
+            });
+            texts::key_list_response(&keys, true)
         }
-        Err(answer) => *answer,
+        Err(response) => *response,
     }
 }

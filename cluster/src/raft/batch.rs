@@ -12,17 +12,17 @@ use openraft::error::ClientWriteError;
 use openraft::raft::ClientWriteResponse;
 use tokio::sync::{Semaphore, mpsc, oneshot};
 
-use super::state::{Command, Outcome};
-use super::{Batch, Raft, TypeConfig};
+use super::state::{CommandOutcome, WriteCommand};
+use super::{CommandBatch, Raft, TypeConfig};
 
 /// Most commands in one entry.
-const BATCH_COMMANDS: usize = 256;
+const MAX_BATCH_COMMANDS: usize = 256;
 /// Most bytes in one entry, unless a single command is larger.
-const BATCH_BYTES: usize = 1 << 20;
+const MAX_BATCH_BYTES: usize = 1 << 20;
 /// Entries in progress at a time: one that is being written to the log, and the next one.
-const IN_FLIGHT: usize = 2;
+const MAX_ENTRIES_IN_FLIGHT: usize = 2;
 /// Length of the queue. If it is full, submitters wait.
-const QUEUE: usize = 4096;
+const QUEUE_CAPACITY: usize = 4096;
 
 /// Why a command was not acknowledged.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -39,20 +39,20 @@ pub enum SubmitError {
     Stopped(String),
 }
 
-type Reply = oneshot::Sender<Result<Outcome, SubmitError>>;
+type OutcomeSender = oneshot::Sender<Result<CommandOutcome, SubmitError>>;
 
 /// Submits commands and returns their outcomes. Clones share the queue.
 #[derive(Debug, Clone)]
-pub struct Submitter {
-    queue: mpsc::Sender<(Command, Reply)>,
+pub struct CommandSubmitter {
+    queue: mpsc::Sender<(WriteCommand, OutcomeSender)>,
     timeout: Duration,
 }
 
-impl Submitter {
+impl CommandSubmitter {
     /// Starts the task that makes batches for `raft`.
     pub fn start(raft: Raft, timeout: Duration) -> Self {
-        let (queue, inbox) = mpsc::channel(QUEUE);
-        tokio::spawn(run(raft, inbox));
+        let (queue, inbox) = mpsc::channel(QUEUE_CAPACITY);
+        tokio::spawn(run_batching_loop(raft, inbox));
         Self { queue, timeout }
     }
 
@@ -60,7 +60,7 @@ impl Submitter {
     ///
     /// # Errors
     /// See [`SubmitError`]. After each of them, the command may still be applied.
-    pub async fn submit(&self, command: Command) -> Result<Outcome, SubmitError> {
+    pub async fn submit(&self, command: WriteCommand) -> Result<CommandOutcome, SubmitError> {
         let (reply, outcome) = oneshot::channel();
         let stopped = || SubmitError::Stopped("the queue is closed".to_owned());
         let wait = async {
@@ -71,8 +71,8 @@ impl Submitter {
     }
 }
 
-async fn run(raft: Raft, mut inbox: mpsc::Receiver<(Command, Reply)>) {
-    let permits = Arc::new(Semaphore::new(IN_FLIGHT));
+async fn run_batching_loop(raft: Raft, mut inbox: mpsc::Receiver<(WriteCommand, OutcomeSender)>) {
+    let permits = Arc::new(Semaphore::new(MAX_ENTRIES_IN_FLIGHT));
     // A command from the queue that did not fit into the previous batch.
     let mut next = None;
     loop {
@@ -85,12 +85,12 @@ async fn run(raft: Raft, mut inbox: mpsc::Receiver<(Command, Reply)>) {
         };
         // Commands that arrive during this wait join the batch.
         let Ok(permit) = permits.clone().acquire_owned().await else { return };
-        let mut bytes = first.0.weight();
+        let mut bytes = first.0.approximate_bytes();
         let (mut commands, mut replies) = (vec![first.0], vec![first.1]);
-        while commands.len() < BATCH_COMMANDS {
+        while commands.len() < MAX_BATCH_COMMANDS {
             let Ok((command, reply)) = inbox.try_recv() else { break };
-            bytes += command.weight();
-            if bytes > BATCH_BYTES {
+            bytes += command.approximate_bytes();
+            if bytes > MAX_BATCH_BYTES {
                 next = Some((command, reply));
                 break;
             }
@@ -98,11 +98,11 @@ async fn run(raft: Raft, mut inbox: mpsc::Receiver<(Command, Reply)>) {
             replies.push(reply);
         }
         // Submit here, to keep the order, but wait in a separate task.
-        let receiver = raft.client_write_ff(Batch(commands)).await;
+        let receiver = raft.client_write_ff(CommandBatch(commands)).await;
         tokio::spawn(async move {
             let written = match receiver {
                 Ok(receiver) => match receiver.await {
-                    Ok(result) => outcomes(result),
+                    Ok(result) => outcomes_from_write_result(result),
                     Err(_) => Err(SubmitError::Stopped("no answer".to_owned())),
                 },
                 Err(fatal) => Err(SubmitError::Stopped(fatal.to_string())),
@@ -124,9 +124,9 @@ async fn run(raft: Raft, mut inbox: mpsc::Receiver<(Command, Reply)>) {
     }
 }
 
-fn outcomes(
+fn outcomes_from_write_result(
     written: Result<ClientWriteResponse<TypeConfig>, ClientWriteFailure>,
-) -> Result<Vec<Outcome>, SubmitError> {
+) -> Result<Vec<CommandOutcome>, SubmitError> {
     match written {
         Ok(response) => Ok(response.data.0),
         Err(ClientWriteError::ForwardToLeader(_)) => Err(SubmitError::NotLeader),

@@ -16,19 +16,19 @@ use tokio::sync::watch;
 use super::{NodeId, Raft, RaftMetrics};
 
 /// How often a leader that refuses connections is tried again.
-const RETRY: Duration = Duration::from_millis(50);
+const RECONNECT_INTERVAL: Duration = Duration::from_millis(50);
 
 /// A node's view of the cluster's leadership.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub struct View {
+pub struct LeadershipView {
     /// The leader of the current term, if it is known. It is this node only while this node leads.
     pub leader: Option<NodeId>,
     /// False if the leader's process is known to be gone.
-    pub alive: bool,
+    pub leader_alive: bool,
     /// This node leads.
     pub leading: bool,
     /// This node leads, and a majority follows.
-    pub followed: bool,
+    pub has_quorum: bool,
     /// This node asks for votes.
     pub candidate: bool,
     /// This node's consensus has stopped, because its storage failed or the node is stopping.
@@ -37,9 +37,9 @@ pub struct View {
     pub term: u64,
 }
 
-impl View {
+impl LeadershipView {
     /// `leader`, `follower`, `candidate` or `stopped`.
-    pub fn role(&self) -> &'static str {
+    pub fn role_name(&self) -> &'static str {
         match self {
             Self { stopped: true, .. } => "stopped",
             Self { leading: true, .. } => "leader",
@@ -49,8 +49,8 @@ impl View {
     }
 
     /// The leader, if it is known and its process is running.
-    pub fn reachable(&self) -> Option<NodeId> {
-        self.leader.filter(|_| self.alive)
+    pub fn reachable_leader(&self) -> Option<NodeId> {
+        self.leader.filter(|_| self.leader_alive)
     }
 
     /// `alive`: whether the leader's process is running. `silence`: if this node leads, the time
@@ -59,20 +59,20 @@ impl View {
     fn from_metrics(
         metrics: &RaftMetrics,
         alive: bool,
-        silence: Duration,
-        patience: Duration,
+        since_quorum_ack: Duration,
+        quorum_timeout: Duration,
     ) -> Self {
         if metrics.running_state.is_err() {
-            return Self::stopped(metrics.current_term);
+            return Self::stopped_in_term(metrics.current_term);
         }
-        let leading = leads(metrics);
+        let leading = is_leader(metrics);
         Self {
             // openraft returns the node that has this node's vote. That can be this node itself,
             // long after it led.
             leader: metrics.current_leader.filter(|id| leading || *id != metrics.id),
-            alive: alive || leading,
+            leader_alive: alive || leading,
             leading,
-            followed: leading && silence <= patience,
+            has_quorum: leading && since_quorum_ack <= quorum_timeout,
             candidate: metrics.state == ServerState::Candidate,
             stopped: false,
             term: metrics.current_term,
@@ -80,24 +80,24 @@ impl View {
     }
 
     /// The view of a node whose consensus stopped in `term`. It no longer learns who leads.
-    fn stopped(term: u64) -> Self {
+    fn stopped_in_term(term: u64) -> Self {
         Self { stopped: true, term, ..Self::default() }
     }
 }
 
-fn leads(metrics: &RaftMetrics) -> bool {
+fn is_leader(metrics: &RaftMetrics) -> bool {
     metrics.state == ServerState::Leader && metrics.current_leader == Some(metrics.id)
 }
 
 /// The term in which this node leads, and when it began to lead.
 #[derive(Debug, Default)]
-struct Reign(Option<(u64, Instant)>);
+struct LeadershipTenure(Option<(u64, Instant)>);
 
-impl Reign {
+impl LeadershipTenure {
     /// How long ago a majority last answered, at `now`. Without an answer, the time since this node
     /// began to lead. Zero if it does not lead.
-    fn silence(&mut self, metrics: &RaftMetrics, now: Instant) -> Duration {
-        if !leads(metrics) {
+    fn time_since_quorum_ack(&mut self, metrics: &RaftMetrics, now: Instant) -> Duration {
+        if !is_leader(metrics) {
             self.0 = None;
             return Duration::ZERO;
         }
@@ -113,37 +113,43 @@ impl Reign {
 /// `peer_of` returns the peer address of a node. `changed` is called at each change of leader.
 pub fn watch_leader(
     raft: &Raft,
-    peer_of: impl Fn(NodeId) -> SocketAddr + Send + Sync + 'static,
-    changed: impl Fn(View) + Send + 'static,
-) -> watch::Receiver<View> {
-    let patience = Duration::from_millis(2 * raft.config().election_timeout_max);
-    let (sender, receiver) = watch::channel(View::default());
-    tokio::spawn(follow(raft.metrics(), patience, sender, Arc::new(peer_of), changed));
+    peer_address: impl Fn(NodeId) -> SocketAddr + Send + Sync + 'static,
+    on_leader_change: impl Fn(LeadershipView) + Send + 'static,
+) -> watch::Receiver<LeadershipView> {
+    let quorum_timeout = Duration::from_millis(2 * raft.config().election_timeout_max);
+    let (sender, receiver) = watch::channel(LeadershipView::default());
+    tokio::spawn(track_leadership(
+        raft.metrics(),
+        quorum_timeout,
+        sender,
+        Arc::new(peer_address),
+        on_leader_change,
+    ));
     receiver
 }
 
-async fn follow(
+async fn track_leadership(
     mut metrics: watch::Receiver<RaftMetrics>,
-    patience: Duration,
-    sender: watch::Sender<View>,
-    peer_of: Arc<impl Fn(NodeId) -> SocketAddr + Send + Sync + 'static>,
-    changed: impl Fn(View),
+    quorum_timeout: Duration,
+    sender: watch::Sender<LeadershipView>,
+    peer_address: Arc<impl Fn(NodeId) -> SocketAddr + Send + Sync + 'static>,
+    on_leader_change: impl Fn(LeadershipView),
 ) {
     let (alive_sender, mut alive) = watch::channel(true);
     let alive_sender = Arc::new(alive_sender);
     let mut watched: Option<NodeId> = None;
     let mut probe: Option<tokio::task::JoinHandle<()>> = None;
-    let mut reign = Reign::default();
+    let mut tenure = LeadershipTenure::default();
     let mut ended = false;
     loop {
         let mut view = {
             let metrics = metrics.borrow_and_update();
             let now_alive = *alive.borrow_and_update();
-            let silence = reign.silence(&metrics, Instant::now());
+            let since_quorum_ack = tenure.time_since_quorum_ack(&metrics, Instant::now());
             if ended {
-                View::stopped(metrics.current_term)
+                LeadershipView::stopped_in_term(metrics.current_term)
             } else {
-                View::from_metrics(&metrics, now_alive, silence, patience)
+                LeadershipView::from_metrics(&metrics, now_alive, since_quorum_ack, quorum_timeout)
             }
         };
         let target = view.leader.filter(|_| !view.leading);
@@ -153,16 +159,19 @@ async fn follow(
                 old.abort();
             }
             alive_sender.send_replace(true);
-            view.alive = true;
+            view.leader_alive = true;
             if let Some(leader) = target {
-                probe = Some(tokio::spawn(hold(peer_of(leader), alive_sender.clone())));
+                probe = Some(tokio::spawn(probe_leader_liveness(
+                    peer_address(leader),
+                    alive_sender.clone(),
+                )));
             }
         }
         let before = *sender.borrow();
         if before != view {
             sender.send_replace(view);
             if before.leader != view.leader {
-                changed(view);
+                on_leader_change(view);
             }
         }
         if ended {
@@ -177,18 +186,18 @@ async fn follow(
 }
 
 /// Keeps a connection to the leader open, and sets `alive` to whether that is possible.
-async fn hold(peer: SocketAddr, alive: Arc<watch::Sender<bool>>) {
+async fn probe_leader_liveness(peer: SocketAddr, alive: Arc<watch::Sender<bool>>) {
     loop {
         match TcpStream::connect(peer).await {
             Ok(mut stream) => {
-                alive.send_if_modified(|held| !std::mem::replace(held, true));
+                alive.send_if_modified(|is_alive| !std::mem::replace(is_alive, true));
                 // Nothing is ever sent. The read returns when the process ends, or when the leader
                 // closes the idle connection.
                 let _ = stream.read(&mut [0; 1]).await;
             }
             Err(_) => {
-                alive.send_if_modified(|held| std::mem::replace(held, false));
-                tokio::time::sleep(RETRY).await;
+                alive.send_if_modified(|is_alive| std::mem::replace(is_alive, false));
+                tokio::time::sleep(RECONNECT_INTERVAL).await;
             }
         }
     }
@@ -200,27 +209,27 @@ mod tests {
 
     use super::*;
 
-    const PATIENCE: Duration = Duration::from_secs(1);
+    const QUORUM_TIMEOUT: Duration = Duration::from_secs(1);
 
     /// Metrics of node 1 in term 3, which has voted for `leader`.
-    fn metrics(state: ServerState, leader: Option<NodeId>) -> RaftMetrics {
+    fn node_1_metrics(state: ServerState, leader: Option<NodeId>) -> RaftMetrics {
         let mut metrics = RaftMetrics::new_initial(1);
         (metrics.state, metrics.current_leader, metrics.current_term) = (state, leader, 3);
         metrics
     }
 
-    fn view(metrics: &RaftMetrics) -> View {
-        View::from_metrics(metrics, true, Duration::ZERO, PATIENCE)
+    fn view_from_metrics(metrics: &RaftMetrics) -> LeadershipView {
+        LeadershipView::from_metrics(metrics, true, Duration::ZERO, QUORUM_TIMEOUT)
     }
 
     #[test]
-    fn a_node_names_itself_only_while_it_leads() {
+    fn node_reports_itself_as_leader_only_while_leading() {
         use ServerState::{Candidate, Follower, Leader, Learner, Shutdown};
         for state in [Candidate, Follower, Leader, Learner, Shutdown] {
-            let itself = view(&metrics(state, Some(1)));
+            let itself = view_from_metrics(&node_1_metrics(state, Some(1)));
             assert_eq!(itself.leader, (state == Leader).then_some(1), "{state:?}");
             assert_eq!(itself.leading, state == Leader);
-            let other = view(&metrics(state, Some(2)));
+            let other = view_from_metrics(&node_1_metrics(state, Some(2)));
             assert_eq!(other.leader, Some(2), "{state:?}");
             assert!(!other.leading);
         }
@@ -229,45 +238,49 @@ mod tests {
     #[test]
     fn stopped_consensus_has_no_leader() {
         for (state, leader) in [(ServerState::Shutdown, 1), (ServerState::Leader, 1)] {
-            let mut metrics = metrics(state, Some(leader));
+            let mut metrics = node_1_metrics(state, Some(leader));
             metrics.running_state = Err(Fatal::Panicked);
-            let view = view(&metrics);
-            assert_eq!(view, View { stopped: true, term: 3, ..View::default() });
-            assert_eq!((view.role(), view.reachable()), ("stopped", None));
+            let view = view_from_metrics(&metrics);
+            assert_eq!(
+                view,
+                LeadershipView { stopped: true, term: 3, ..LeadershipView::default() }
+            );
+            assert_eq!((view.role_name(), view.reachable_leader()), ("stopped", None));
         }
     }
 
     #[test]
-    fn a_leader_is_followed_until_a_majority_is_silent_for_too_long() {
-        let mut leading = metrics(ServerState::Leader, Some(1));
-        let (mut reign, start) = (Reign::default(), Instant::now());
-        let mut followed = |metrics: &RaftMetrics, after: Duration| {
-            let silence = reign.silence(metrics, start + after);
-            View::from_metrics(metrics, true, silence, PATIENCE).followed
+    fn leader_loses_quorum_after_the_timeout() {
+        let mut leading = node_1_metrics(ServerState::Leader, Some(1));
+        let (mut tenure, start) = (LeadershipTenure::default(), Instant::now());
+        let mut has_quorum = |metrics: &RaftMetrics, after: Duration| {
+            let since_quorum_ack = tenure.time_since_quorum_ack(metrics, start + after);
+            LeadershipView::from_metrics(metrics, true, since_quorum_ack, QUORUM_TIMEOUT).has_quorum
         };
         // No majority has answered yet, so the time since the election counts.
-        assert!(followed(&leading, Duration::ZERO));
-        assert!(followed(&leading, PATIENCE));
-        assert!(!followed(&leading, PATIENCE * 2));
+        assert!(has_quorum(&leading, Duration::ZERO));
+        assert!(has_quorum(&leading, QUORUM_TIMEOUT));
+        assert!(!has_quorum(&leading, QUORUM_TIMEOUT * 2));
         leading.millis_since_quorum_ack = Some(1000);
-        assert!(followed(&leading, PATIENCE * 3));
+        assert!(has_quorum(&leading, QUORUM_TIMEOUT * 3));
         leading.millis_since_quorum_ack = Some(1001);
-        assert!(!followed(&leading, PATIENCE * 3));
+        assert!(!has_quorum(&leading, QUORUM_TIMEOUT * 3));
         // After another election, the time starts again.
         (leading.millis_since_quorum_ack, leading.current_term) = (None, 4);
-        assert!(followed(&leading, PATIENCE * 4));
-        assert!(!followed(&metrics(ServerState::Follower, Some(2)), PATIENCE * 4));
+        assert!(has_quorum(&leading, QUORUM_TIMEOUT * 4));
+        assert!(!has_quorum(&node_1_metrics(ServerState::Follower, Some(2)), QUORUM_TIMEOUT * 4));
     }
 
     /// A panic in consensus is not reported in its metrics.
     #[tokio::test]
-    async fn consensus_that_ends_without_a_word_has_stopped() {
-        let (word, metrics) = watch::channel(metrics(ServerState::Leader, Some(1)));
-        let (sender, mut views) = watch::channel(View::default());
+    async fn closed_metrics_channel_means_consensus_stopped() {
+        let (metrics_sender, metrics) =
+            watch::channel(node_1_metrics(ServerState::Leader, Some(1)));
+        let (sender, mut views) = watch::channel(LeadershipView::default());
         let nowhere = Arc::new(|_| SocketAddr::from(([127, 0, 0, 1], 0)));
-        tokio::spawn(follow(metrics, PATIENCE, sender, nowhere, |_| {}));
+        tokio::spawn(track_leadership(metrics, QUORUM_TIMEOUT, sender, nowhere, |_| {}));
         views.wait_for(|view| view.leading).await.unwrap();
-        drop(word);
+        drop(metrics_sender);
         views.wait_for(|view| view.stopped && view.leader.is_none()).await.unwrap();
     }
 }

@@ -16,16 +16,16 @@ use redb::{Database, ReadableDatabase, ReadableTable, TableDefinition};
 
 use super::{NodeId, TypeConfig};
 
-const ENTRIES: TableDefinition<u64, &[u8]> = TableDefinition::new("entries");
-const FACTS: TableDefinition<&str, &[u8]> = TableDefinition::new("facts");
-const VOTE: &str = "vote";
-const PURGED: &str = "purged";
+const ENTRIES_TABLE: TableDefinition<u64, &[u8]> = TableDefinition::new("entries");
+const METADATA_TABLE: TableDefinition<&str, &[u8]> = TableDefinition::new("facts");
+const VOTE_KEY: &str = "vote";
+const LAST_PURGED_KEY: &str = "purged";
 
 /// Most bytes of entries in one read, unless a single entry is larger. This limits the size of
 /// replication messages.
-const READ_BYTES: usize = 8 << 20;
+const MAX_READ_BYTES: usize = 8 << 20;
 
-type Stored<T> = Result<T, StorageError<NodeId>>;
+type StorageResult<T> = Result<T, StorageError<NodeId>>;
 
 /// Why the log could not be opened, read or written.
 #[derive(Debug, thiserror::Error)]
@@ -41,12 +41,12 @@ pub enum LogError {
     Writer(#[from] tokio::task::JoinError),
 }
 
-macro_rules! store_error {
+macro_rules! impl_from_redb_errors {
     ($($kind:ident),*) => { $(impl From<redb::$kind> for LogError {
         fn from(error: redb::$kind) -> Self { Self::Store(error.into()) }
     })* };
 }
-store_error!(DatabaseError, TransactionError, TableError, StorageError, CommitError);
+impl_from_redb_errors!(DatabaseError, TransactionError, TableError, StorageError, CommitError);
 
 /// The log store of one node; clones share the file.
 #[derive(Debug, Clone)]
@@ -62,14 +62,14 @@ impl LogStore {
     pub fn open(path: &Path) -> Result<Self, LogError> {
         let database = Database::create(path)?;
         let write = database.begin_write()?;
-        write.open_table(ENTRIES)?;
-        write.open_table(FACTS)?;
+        write.open_table(ENTRIES_TABLE)?;
+        write.open_table(METADATA_TABLE)?;
         write.commit()?;
         Ok(Self { database: Arc::new(database) })
     }
 
     /// Runs `work` in one durable transaction, off the async threads.
-    async fn write(
+    async fn run_write_transaction(
         &self,
         work: impl FnOnce(&redb::WriteTransaction) -> Result<(), LogError> + Send + 'static,
     ) -> Result<(), LogError> {
@@ -83,14 +83,20 @@ impl LogStore {
         .await?
     }
 
-    fn fact<T: serde::de::DeserializeOwned>(&self, name: &str) -> Result<Option<T>, LogError> {
-        let table = self.database.begin_read()?.open_table(FACTS)?;
+    fn read_metadata<T: serde::de::DeserializeOwned>(
+        &self,
+        name: &str,
+    ) -> Result<Option<T>, LogError> {
+        let table = self.database.begin_read()?.open_table(METADATA_TABLE)?;
         let Some(bytes) = table.get(name)? else { return Ok(None) };
         Ok(Some(postcard::from_bytes(bytes.value())?))
     }
 
-    fn read(&self, range: (Bound<u64>, Bound<u64>)) -> Result<Vec<Entry<TypeConfig>>, LogError> {
-        let table = self.database.begin_read()?.open_table(ENTRIES)?;
+    fn read_entries(
+        &self,
+        range: (Bound<u64>, Bound<u64>),
+    ) -> Result<Vec<Entry<TypeConfig>>, LogError> {
+        let table = self.database.begin_read()?.open_table(ENTRIES_TABLE)?;
         let mut entries = Vec::new();
         for item in table.range::<u64>(range)? {
             let (_, bytes) = item?;
@@ -99,13 +105,17 @@ impl LogStore {
         Ok(entries)
     }
 
-    fn read_bounded(&self, start: u64, end: u64) -> Result<Vec<Entry<TypeConfig>>, LogError> {
-        let table = self.database.begin_read()?.open_table(ENTRIES)?;
+    fn read_entries_size_limited(
+        &self,
+        start: u64,
+        end: u64,
+    ) -> Result<Vec<Entry<TypeConfig>>, LogError> {
+        let table = self.database.begin_read()?.open_table(ENTRIES_TABLE)?;
         let (mut entries, mut bytes_read) = (Vec::new(), 0);
         for item in table.range(start..end)? {
             let (_, bytes) = item?;
             bytes_read += bytes.value().len();
-            if bytes_read > READ_BYTES && !entries.is_empty() {
+            if bytes_read > MAX_READ_BYTES && !entries.is_empty() {
                 break;
             }
             entries.push(postcard::from_bytes(bytes.value())?);
@@ -114,7 +124,7 @@ impl LogStore {
     }
 
     fn last_entry(&self) -> Result<Option<Entry<TypeConfig>>, LogError> {
-        let table = self.database.begin_read()?.open_table(ENTRIES)?;
+        let table = self.database.begin_read()?.open_table(ENTRIES_TABLE)?;
         let Some((_, bytes)) = table.last()? else { return Ok(None) };
         Ok(Some(postcard::from_bytes(bytes.value())?))
     }
@@ -124,8 +134,8 @@ impl RaftLogReader<TypeConfig> for LogStore {
     async fn try_get_log_entries<RB: RangeBounds<u64> + Clone + Debug + OptionalSend>(
         &mut self,
         range: RB,
-    ) -> Stored<Vec<Entry<TypeConfig>>> {
-        self.read((range.start_bound().cloned(), range.end_bound().cloned()))
+    ) -> StorageResult<Vec<Entry<TypeConfig>>> {
+        self.read_entries((range.start_bound().cloned(), range.end_bound().cloned()))
             .map_err(|e| StorageIOError::read_logs(AnyError::new(&e)).into())
     }
 
@@ -133,8 +143,8 @@ impl RaftLogReader<TypeConfig> for LogStore {
         &mut self,
         start: u64,
         end: u64,
-    ) -> Stored<Vec<Entry<TypeConfig>>> {
-        self.read_bounded(start, end)
+    ) -> StorageResult<Vec<Entry<TypeConfig>>> {
+        self.read_entries_size_limited(start, end)
             .map_err(|e| StorageIOError::read_logs(AnyError::new(&e)).into())
     }
 }
@@ -142,9 +152,9 @@ impl RaftLogReader<TypeConfig> for LogStore {
 impl RaftLogStorage<TypeConfig> for LogStore {
     type LogReader = Self;
 
-    async fn get_log_state(&mut self) -> Stored<LogState<TypeConfig>> {
+    async fn get_log_state(&mut self) -> StorageResult<LogState<TypeConfig>> {
         let fail = |e: LogError| StorageError::from(StorageIOError::read_logs(AnyError::new(&e)));
-        let purged: Option<LogId<NodeId>> = self.fact(PURGED).map_err(fail)?;
+        let purged: Option<LogId<NodeId>> = self.read_metadata(LAST_PURGED_KEY).map_err(fail)?;
         let last = self.last_entry().map_err(fail)?.map(|entry| entry.log_id);
         Ok(LogState { last_purged_log_id: purged, last_log_id: last.or(purged) })
     }
@@ -153,22 +163,23 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         self.clone()
     }
 
-    async fn save_vote(&mut self, vote: &Vote<NodeId>) -> Stored<()> {
+    async fn save_vote(&mut self, vote: &Vote<NodeId>) -> StorageResult<()> {
         let fail = |e: LogError| StorageError::from(StorageIOError::write_vote(AnyError::new(&e)));
         let bytes = postcard::to_stdvec(vote).map_err(|e| fail(e.into()))?;
-        self.write(move |write| {
-            write.open_table(FACTS)?.insert(VOTE, bytes.as_slice())?;
+        self.run_write_transaction(move |write| {
+            write.open_table(METADATA_TABLE)?.insert(VOTE_KEY, bytes.as_slice())?;
             Ok(())
         })
         .await
         .map_err(fail)
     }
 
-    async fn read_vote(&mut self) -> Stored<Option<Vote<NodeId>>> {
-        self.fact(VOTE).map_err(|e| StorageIOError::read_vote(AnyError::new(&e)).into())
+    async fn read_vote(&mut self) -> StorageResult<Option<Vote<NodeId>>> {
+        self.read_metadata(VOTE_KEY)
+            .map_err(|e| StorageIOError::read_vote(AnyError::new(&e)).into())
     }
 
-    async fn append<I>(&mut self, entries: I, callback: LogFlushed<TypeConfig>) -> Stored<()>
+    async fn append<I>(&mut self, entries: I, callback: LogFlushed<TypeConfig>) -> StorageResult<()>
     where
         I: IntoIterator<Item = Entry<TypeConfig>> + OptionalSend,
         I::IntoIter: OptionalSend,
@@ -181,8 +192,8 @@ impl RaftLogStorage<TypeConfig> for LogStore {
                 postcard::to_stdvec(&entry).map_err(|e| fail(e.into()))?,
             ));
         }
-        self.write(move |write| {
-            let mut table = write.open_table(ENTRIES)?;
+        self.run_write_transaction(move |write| {
+            let mut table = write.open_table(ENTRIES_TABLE)?;
             for (index, bytes) in &records {
                 table.insert(index, bytes.as_slice())?;
             }
@@ -194,21 +205,21 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         Ok(())
     }
 
-    async fn truncate(&mut self, log_id: LogId<NodeId>) -> Stored<()> {
-        self.write(move |write| {
-            write.open_table(ENTRIES)?.retain_in(log_id.index.., |_, _| false)?;
+    async fn truncate(&mut self, log_id: LogId<NodeId>) -> StorageResult<()> {
+        self.run_write_transaction(move |write| {
+            write.open_table(ENTRIES_TABLE)?.retain_in(log_id.index.., |_, _| false)?;
             Ok(())
         })
         .await
         .map_err(|e| StorageIOError::write_logs(AnyError::new(&e)).into())
     }
 
-    async fn purge(&mut self, log_id: LogId<NodeId>) -> Stored<()> {
+    async fn purge(&mut self, log_id: LogId<NodeId>) -> StorageResult<()> {
         let fail = |e: LogError| StorageError::from(StorageIOError::write_logs(AnyError::new(&e)));
         let bytes = postcard::to_stdvec(&log_id).map_err(|e| fail(e.into()))?;
-        self.write(move |write| {
-            write.open_table(FACTS)?.insert(PURGED, bytes.as_slice())?;
-            write.open_table(ENTRIES)?.retain_in(..=log_id.index, |_, _| false)?;
+        self.run_write_transaction(move |write| {
+            write.open_table(METADATA_TABLE)?.insert(LAST_PURGED_KEY, bytes.as_slice())?;
+            write.open_table(ENTRIES_TABLE)?.retain_in(..=log_id.index, |_, _| false)?;
             Ok(())
         })
         .await
@@ -220,16 +231,16 @@ impl RaftLogStorage<TypeConfig> for LogStore {
 mod tests {
     use openraft::testing::StoreBuilder;
 
-    use super::super::machine::Machine;
+    use super::super::machine::StateMachine;
     use super::*;
 
-    struct Builder;
+    struct TempStoreBuilder;
 
-    impl StoreBuilder<TypeConfig, LogStore, Machine, tempfile::TempDir> for Builder {
-        async fn build(&self) -> Stored<(tempfile::TempDir, LogStore, Machine)> {
+    impl StoreBuilder<TypeConfig, LogStore, StateMachine, tempfile::TempDir> for TempStoreBuilder {
+        async fn build(&self) -> StorageResult<(tempfile::TempDir, LogStore, StateMachine)> {
             let folder = tempfile::tempdir().unwrap();
             let log = LogStore::open(&folder.path().join("log.redb")).unwrap();
-            let (machine, _) = Machine::open(folder.path()).unwrap();
+            let (machine, _) = StateMachine::open(folder.path()).unwrap();
             Ok((folder, log, machine))
         }
     }
@@ -237,6 +248,6 @@ mod tests {
     /// openraft's own conformance suite for stores.
     #[test]
     fn the_store_passes_openrafts_suite() {
-        openraft::testing::Suite::test_all(Builder).unwrap();
+        openraft::testing::Suite::test_all(TempStoreBuilder).unwrap();
     }
 }

@@ -15,18 +15,18 @@ use openraft::{
 use serde::{Deserialize, Serialize};
 use tokio::sync::broadcast;
 
-use super::state::{Command, State};
-use super::{NodeId, Outcomes, TypeConfig};
+use super::state::{ReplicatedState, WriteCommand};
+use super::{BatchOutcomes, NodeId, TypeConfig};
 
 /// How many events a slow subscriber may be behind before it is disconnected.
-const EVENTS_KEPT: usize = 16_384;
-const SNAPSHOT: &str = "snapshot";
+const MAX_SUBSCRIBER_LAG_EVENTS: usize = 16_384;
+const SNAPSHOT_FILE_NAME: &str = "snapshot";
 
-type Stored<T> = Result<T, StorageError<NodeId>>;
+type StorageResult<T> = Result<T, StorageError<NodeId>>;
 
 /// Why a snapshot could not be read or written.
 #[derive(Debug, thiserror::Error)]
-pub enum MachineError {
+pub enum SnapshotError {
     /// The file system refused.
     #[error("snapshot {path}: {source}")]
     File { path: PathBuf, source: io::Error },
@@ -40,32 +40,32 @@ pub enum MachineError {
 
 /// An event as subscribers of this node get it.
 #[derive(Debug, Clone)]
-pub struct Event {
+pub struct PublishedEvent {
     /// The topic under which it was published.
     pub topic: Arc<str>,
     /// Its data: JSON text.
     pub data: Arc<str>,
     /// When this node dispatched it.
-    pub at: chrono::DateTime<chrono::Utc>,
+    pub dispatched_at: chrono::DateTime<chrono::Utc>,
 }
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
-struct Applied {
+struct AppliedState {
     last: Option<LogId<NodeId>>,
     membership: StoredMembership<NodeId, BasicNode>,
-    state: State,
+    state: ReplicatedState,
 }
 
 #[derive(Debug, Default)]
-struct Held {
-    applied: Applied,
+struct StateMachineData {
+    applied: AppliedState,
     /// Bytes and entries applied since the last snapshot.
-    unsaved: Unsaved,
+    backlog: ReplayBacklog,
 }
 
 /// What was applied since the last snapshot. A restart has to replay it.
 #[derive(Debug, Clone, Copy, Default)]
-pub struct Unsaved {
+pub struct ReplayBacklog {
     /// Log entries.
     pub entries: u64,
     /// Approximate size of their commands, in bytes.
@@ -74,29 +74,29 @@ pub struct Unsaved {
 
 /// The state machine of one node; clones share the state.
 #[derive(Debug, Clone)]
-pub struct Machine {
-    held: Arc<RwLock<Held>>,
+pub struct StateMachine {
+    data: Arc<RwLock<StateMachineData>>,
     folder: PathBuf,
-    events: broadcast::Sender<Event>,
+    events: broadcast::Sender<PublishedEvent>,
 }
 
-impl Machine {
+impl StateMachine {
     /// Opens the last snapshot in `folder`, or starts with an empty state. Also returns the stream
     /// of events.
     ///
     /// # Errors
     /// When there is a snapshot that cannot be read or does not decode.
-    pub fn open(folder: &Path) -> Result<(Self, broadcast::Sender<Event>), MachineError> {
-        let path = folder.join(SNAPSHOT);
+    pub fn open(folder: &Path) -> Result<(Self, broadcast::Sender<PublishedEvent>), SnapshotError> {
+        let path = folder.join(SNAPSHOT_FILE_NAME);
         let applied = match std::fs::read(&path) {
             Ok(bytes) => postcard::from_bytes(&bytes)?,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Applied::default(),
-            Err(source) => return Err(MachineError::File { path, source }),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => AppliedState::default(),
+            Err(source) => return Err(SnapshotError::File { path, source }),
         };
-        let (events, _) = broadcast::channel(EVENTS_KEPT);
-        let held = Held { applied, unsaved: Unsaved::default() };
+        let (events, _) = broadcast::channel(MAX_SUBSCRIBER_LAG_EVENTS);
+        let inner = StateMachineData { applied, backlog: ReplayBacklog::default() };
         let machine = Self {
-            held: Arc::new(RwLock::new(held)),
+            data: Arc::new(RwLock::new(inner)),
             folder: folder.to_path_buf(),
             events: events.clone(),
         };
@@ -104,61 +104,74 @@ impl Machine {
     }
 
     /// The state as this node has applied it, O(1).
-    pub fn state(&self) -> State {
-        self.read().applied.state.clone()
+    pub fn clone_state(&self) -> ReplicatedState {
+        self.read_lock().applied.state.clone()
     }
 
     /// Reads from the state without copying it. `look` must be short: writes wait for it.
-    pub fn with_state<T>(&self, look: impl FnOnce(&State) -> T) -> T {
-        look(&self.read().applied.state)
+    pub fn with_state<T>(&self, read_state: impl FnOnce(&ReplicatedState) -> T) -> T {
+        read_state(&self.read_lock().applied.state)
     }
 
     /// What a restart would have to replay without a new snapshot.
-    pub fn unsaved(&self) -> Unsaved {
-        self.read().unsaved
+    pub fn replay_backlog(&self) -> ReplayBacklog {
+        self.read_lock().backlog
     }
 
     // A poisoned lock means a panic while entries were applied, so the state may contain half a
     // batch. But openraft has stopped then, so nothing more is acknowledged from this state.
-    fn read(&self) -> RwLockReadGuard<'_, Held> {
-        self.held.read().unwrap_or_else(std::sync::PoisonError::into_inner)
+    fn read_lock(&self) -> RwLockReadGuard<'_, StateMachineData> {
+        self.data.read().unwrap_or_else(std::sync::PoisonError::into_inner)
     }
 
-    fn write(&self) -> RwLockWriteGuard<'_, Held> {
-        self.held.write().unwrap_or_else(std::sync::PoisonError::into_inner)
+    fn write_lock(&self) -> RwLockWriteGuard<'_, StateMachineData> {
+        self.data.write().unwrap_or_else(std::sync::PoisonError::into_inner)
     }
 
-    fn apply_one(&self, held: &mut Held, entry: Entry<TypeConfig>) -> Outcomes {
-        held.applied.last = Some(entry.log_id);
-        held.unsaved.entries += 1;
+    fn apply_entry(&self, inner: &mut StateMachineData, entry: Entry<TypeConfig>) -> BatchOutcomes {
+        inner.applied.last = Some(entry.log_id);
+        inner.backlog.entries += 1;
         match entry.payload {
-            EntryPayload::Blank => Outcomes(Vec::new()),
+            EntryPayload::Blank => BatchOutcomes(Vec::new()),
             EntryPayload::Membership(membership) => {
-                held.applied.membership = StoredMembership::new(Some(entry.log_id), membership);
-                Outcomes(Vec::new())
+                inner.applied.membership = StoredMembership::new(Some(entry.log_id), membership);
+                BatchOutcomes(Vec::new())
             }
             EntryPayload::Normal(batch) => {
-                held.unsaved.bytes += batch.0.iter().map(Command::weight).sum::<usize>();
-                Outcomes(batch.0.iter().map(|command| self.apply_command(held, command)).collect())
+                inner.backlog.bytes +=
+                    batch.0.iter().map(WriteCommand::approximate_bytes).sum::<usize>();
+                BatchOutcomes(
+                    batch.0.iter().map(|command| self.apply_command(inner, command)).collect(),
+                )
             }
         }
     }
 
-    fn apply_command(&self, held: &mut Held, command: &Command) -> super::state::Outcome {
-        if let Command::Publish { topic, data } = command {
+    fn apply_command(
+        &self,
+        inner: &mut StateMachineData,
+        command: &WriteCommand,
+    ) -> super::state::CommandOutcome {
+        if let WriteCommand::Publish { topic, data } = command {
             // Sending fails if this node has no subscribers.
-            let event = Event { topic: topic.clone(), data: data.clone(), at: chrono::Utc::now() };
+            let event = PublishedEvent {
+                topic: topic.clone(),
+                data: data.clone(),
+                dispatched_at: chrono::Utc::now(),
+            };
             let _ = self.events.send(event);
         }
-        held.applied.state.apply(command)
+        inner.applied.state.apply(command)
     }
 
-    async fn save(&self, applied: Applied) -> Result<Vec<u8>, MachineError> {
+    async fn save_snapshot(&self, applied: AppliedState) -> Result<Vec<u8>, SnapshotError> {
         let folder = self.folder.clone();
         tokio::task::spawn_blocking(move || {
             let bytes = postcard::to_stdvec(&applied)?;
-            write_whole(&folder, &bytes)
-                .map_err(|source| MachineError::File { path: folder.join(SNAPSHOT), source })?;
+            write_snapshot_atomically(&folder, &bytes).map_err(|source| SnapshotError::File {
+                path: folder.join(SNAPSHOT_FILE_NAME),
+                source,
+            })?;
             Ok(bytes)
         })
         .await?
@@ -166,15 +179,15 @@ impl Machine {
 }
 
 /// Writes the snapshot to a temporary file, forces it to disk, and then replaces the old one.
-fn write_whole(folder: &Path, bytes: &[u8]) -> io::Result<()> {
+fn write_snapshot_atomically(folder: &Path, bytes: &[u8]) -> io::Result<()> {
     let mut file = tempfile::NamedTempFile::new_in(folder)?;
     file.write_all(bytes)?;
     file.as_file().sync_all()?;
-    file.persist(folder.join(SNAPSHOT)).map_err(|e| e.error)?;
+    file.persist(folder.join(SNAPSHOT_FILE_NAME)).map_err(|e| e.error)?;
     std::fs::File::open(folder)?.sync_all()
 }
 
-fn meta_of(applied: &Applied) -> SnapshotMeta<NodeId, BasicNode> {
+fn snapshot_meta(applied: &AppliedState) -> SnapshotMeta<NodeId, BasicNode> {
     let snapshot_id = applied
         .last
         .map_or_else(|| "empty".to_owned(), |id| format!("{}-{}", id.leader_id, id.index));
@@ -185,49 +198,49 @@ fn meta_of(applied: &Applied) -> SnapshotMeta<NodeId, BasicNode> {
     }
 }
 
-fn failed(error: &MachineError) -> StorageError<NodeId> {
+fn to_storage_error(error: &SnapshotError) -> StorageError<NodeId> {
     StorageIOError::write_snapshot(None, AnyError::new(error)).into()
 }
 
-impl RaftSnapshotBuilder<TypeConfig> for Machine {
-    async fn build_snapshot(&mut self) -> Stored<Snapshot<TypeConfig>> {
+impl RaftSnapshotBuilder<TypeConfig> for StateMachine {
+    async fn build_snapshot(&mut self) -> StorageResult<Snapshot<TypeConfig>> {
         let (applied, covered) = {
-            let held = self.read();
-            (held.applied.clone(), held.unsaved)
+            let inner = self.read_lock();
+            (inner.applied.clone(), inner.backlog)
         };
-        let meta = meta_of(&applied);
-        let bytes = self.save(applied).await.map_err(|e| failed(&e))?;
-        let mut held = self.write();
-        held.unsaved.entries = held.unsaved.entries.saturating_sub(covered.entries);
-        held.unsaved.bytes = held.unsaved.bytes.saturating_sub(covered.bytes);
+        let meta = snapshot_meta(&applied);
+        let bytes = self.save_snapshot(applied).await.map_err(|e| to_storage_error(&e))?;
+        let mut inner = self.write_lock();
+        inner.backlog.entries = inner.backlog.entries.saturating_sub(covered.entries);
+        inner.backlog.bytes = inner.backlog.bytes.saturating_sub(covered.bytes);
         Ok(Snapshot { meta, snapshot: Box::new(Cursor::new(bytes)) })
     }
 }
 
-impl RaftStateMachine<TypeConfig> for Machine {
+impl RaftStateMachine<TypeConfig> for StateMachine {
     type SnapshotBuilder = Self;
 
     async fn applied_state(
         &mut self,
-    ) -> Stored<(Option<LogId<NodeId>>, StoredMembership<NodeId, BasicNode>)> {
-        let held = self.read();
-        Ok((held.applied.last, held.applied.membership.clone()))
+    ) -> StorageResult<(Option<LogId<NodeId>>, StoredMembership<NodeId, BasicNode>)> {
+        let inner = self.read_lock();
+        Ok((inner.applied.last, inner.applied.membership.clone()))
     }
 
-    async fn apply<I>(&mut self, entries: I) -> Stored<Vec<Outcomes>>
+    async fn apply<I>(&mut self, entries: I) -> StorageResult<Vec<BatchOutcomes>>
     where
         I: IntoIterator<Item = Entry<TypeConfig>> + OptionalSend,
         I::IntoIter: OptionalSend,
     {
-        let mut held = self.write();
-        Ok(entries.into_iter().map(|entry| self.apply_one(&mut held, entry)).collect())
+        let mut inner = self.write_lock();
+        Ok(entries.into_iter().map(|entry| self.apply_entry(&mut inner, entry)).collect())
     }
 
     async fn get_snapshot_builder(&mut self) -> Self::SnapshotBuilder {
         self.clone()
     }
 
-    async fn begin_receiving_snapshot(&mut self) -> Stored<Box<Cursor<Vec<u8>>>> {
+    async fn begin_receiving_snapshot(&mut self) -> StorageResult<Box<Cursor<Vec<u8>>>> {
         Ok(Box::new(Cursor::new(Vec::new())))
     }
 
@@ -235,24 +248,25 @@ impl RaftStateMachine<TypeConfig> for Machine {
         &mut self,
         meta: &SnapshotMeta<NodeId, BasicNode>,
         snapshot: Box<Cursor<Vec<u8>>>,
-    ) -> Stored<()> {
-        let mut applied: Applied =
-            postcard::from_bytes(snapshot.get_ref()).map_err(|e| failed(&e.into()))?;
+    ) -> StorageResult<()> {
+        let mut applied: AppliedState =
+            postcard::from_bytes(snapshot.get_ref()).map_err(|e| to_storage_error(&e.into()))?;
         applied.last = meta.last_log_id;
         applied.membership = meta.last_membership.clone();
-        self.save(applied.clone()).await.map_err(|e| failed(&e))?;
-        *self.write() = Held { applied, unsaved: Unsaved::default() };
+        self.save_snapshot(applied.clone()).await.map_err(|e| to_storage_error(&e))?;
+        *self.write_lock() = StateMachineData { applied, backlog: ReplayBacklog::default() };
         Ok(())
     }
 
-    async fn get_current_snapshot(&mut self) -> Stored<Option<Snapshot<TypeConfig>>> {
-        let path = self.folder.join(SNAPSHOT);
+    async fn get_current_snapshot(&mut self) -> StorageResult<Option<Snapshot<TypeConfig>>> {
+        let path = self.folder.join(SNAPSHOT_FILE_NAME);
         let bytes = match tokio::fs::read(&path).await {
             Ok(bytes) => bytes,
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-            Err(source) => return Err(failed(&MachineError::File { path, source })),
+            Err(source) => return Err(to_storage_error(&SnapshotError::File { path, source })),
         };
-        let applied: Applied = postcard::from_bytes(&bytes).map_err(|e| failed(&e.into()))?;
-        Ok(Some(Snapshot { meta: meta_of(&applied), snapshot: Box::new(Cursor::new(bytes)) }))
+        let applied: AppliedState =
+            postcard::from_bytes(&bytes).map_err(|e| to_storage_error(&e.into()))?;
+        Ok(Some(Snapshot { meta: snapshot_meta(&applied), snapshot: Box::new(Cursor::new(bytes)) }))
     }
 }

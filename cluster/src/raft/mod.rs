@@ -11,25 +11,25 @@ pub mod machine;
 pub mod network;
 pub mod state;
 
-use self::state::{Command, Outcome};
+use self::state::{CommandOutcome, WriteCommand};
 
 /// A node's number, from 1.
 pub type NodeId = u64;
 
 /// The batch of commands in one log entry; see [`batch`].
 #[derive(Debug, Clone, PartialEq, serde::Serialize, serde::Deserialize)]
-pub struct Batch(pub Vec<Command>);
+pub struct CommandBatch(pub Vec<WriteCommand>);
 
 /// The outcome of each command of a [`Batch`], in the same order. Empty for entries without
 /// commands.
 #[derive(Debug, Clone, PartialEq, serde::Serialize, serde::Deserialize)]
-pub struct Outcomes(pub Vec<Outcome>);
+pub struct BatchOutcomes(pub Vec<CommandOutcome>);
 
 openraft::declare_raft_types!(
     /// The types with which openraft is used.
     pub TypeConfig:
-        D = Batch,
-        R = Outcomes,
+        D = CommandBatch,
+        R = BatchOutcomes,
         NodeId = NodeId,
         Node = openraft::BasicNode,
         SnapshotData = std::io::Cursor<Vec<u8>>,

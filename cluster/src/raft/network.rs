@@ -19,40 +19,40 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::{NodeId, TypeConfig};
-use crate::shape::{Gate, Timer};
+use crate::shape::{PreciseTimer, TrafficGate};
 
 /// Paths of the peer port that Raft's messages go to.
-pub const APPEND: &str = "/raft/append";
+pub const APPEND_PATH: &str = "/raft/append";
 /// See [`APPEND`].
-pub const VOTE: &str = "/raft/vote";
+pub const VOTE_PATH: &str = "/raft/vote";
 /// See [`APPEND`].
-pub const SNAPSHOT: &str = "/raft/snapshot";
+pub const SNAPSHOT_PATH: &str = "/raft/snapshot";
 /// The path that asks a node to start an election.
-pub const ELECT: &str = "/raft/elect";
+pub const ELECT_PATH: &str = "/raft/elect";
 /// The path that returns a log index. A node that has applied the log up to it has everything that
 /// is acknowledged. Nodes that don't lead answer 503.
-pub const READ_INDEX: &str = "/raft/read-index";
+pub const READ_INDEX_PATH: &str = "/raft/read-index";
 
 /// The connections to all nodes. Clones share them.
 #[derive(Debug, Clone)]
-pub struct Peers {
+pub struct PeerNetwork {
     /// The HTTP client. It sends the cluster's secret with each request.
     pub client: reqwest::Client,
     /// One-way delay between two nodes.
-    pub hop: Duration,
+    pub hop_delay: Duration,
     /// Waits with sub-millisecond precision.
-    pub timer: Timer,
+    pub timer: PreciseTimer,
     /// Closed while the node is paused.
-    pub gate: Gate,
+    pub pause_gate: TrafficGate,
     /// Closed while the node transfers its leadership. It then sends no entries.
-    pub quiet: Gate,
+    pub replication_gate: TrafficGate,
     /// Peer addresses, node 1 first.
     pub addresses: Arc<[SocketAddr]>,
 }
 
-impl Peers {
+impl PeerNetwork {
     /// The peer address of a node. For an unknown number, an address that refuses connections.
-    pub fn address(&self, node: NodeId) -> SocketAddr {
+    pub fn peer_address(&self, node: NodeId) -> SocketAddr {
         usize::try_from(node)
             .ok()
             .and_then(|number| self.addresses.get(number.checked_sub(1)?))
@@ -61,78 +61,91 @@ impl Peers {
     }
 }
 
-impl RaftNetworkFactory<TypeConfig> for Peers {
-    type Network = Connection;
+impl RaftNetworkFactory<TypeConfig> for PeerNetwork {
+    type Network = PeerConnection;
 
-    async fn new_client(&mut self, target: NodeId, _: &BasicNode) -> Connection {
-        Connection { target, peers: self.clone() }
+    async fn new_client(&mut self, target: NodeId, _: &BasicNode) -> PeerConnection {
+        PeerConnection { target, peers: self.clone() }
     }
 }
 
 /// The connection to one other node.
 #[derive(Debug)]
-pub struct Connection {
+pub struct PeerConnection {
     target: NodeId,
-    peers: Peers,
+    peers: PeerNetwork,
 }
 
-type Sent<T, E> = Result<T, RPCError<NodeId, BasicNode, E>>;
+type RpcResult<T, E> = Result<T, RPCError<NodeId, BasicNode, E>>;
 
-impl Connection {
-    async fn call<T, E>(&self, path: &str, message: &impl Serialize, within: Duration) -> Sent<T, E>
+impl PeerConnection {
+    async fn send_rpc<T, E>(
+        &self,
+        path: &str,
+        message: &impl Serialize,
+        timeout: Duration,
+    ) -> RpcResult<T, E>
     where
         T: DeserializeOwned,
         E: std::error::Error + DeserializeOwned + Debug + 'static,
     {
-        self.peers.gate.open().await;
-        let body = postcard::to_stdvec(message).map_err(|e| network(&e))?;
-        self.peers.timer.wait(self.peers.hop).await;
-        let url = format!("http://{}{path}", self.peers.address(self.target));
-        let answer = self.peers.client.post(url).timeout(within).body(body).send().await;
-        let answer = answer.map_err(|e| {
-            if e.is_connect() { RPCError::Unreachable(Unreachable::new(&e)) } else { network(&e) }
+        self.peers.pause_gate.wait_until_open().await;
+        let body = postcard::to_stdvec(message).map_err(|e| to_network_error(&e))?;
+        self.peers.timer.sleep(self.peers.hop_delay).await;
+        let url = format!("http://{}{path}", self.peers.peer_address(self.target));
+        let response = self.peers.client.post(url).timeout(timeout).body(body).send().await;
+        let response = response.map_err(|e| {
+            if e.is_connect() {
+                RPCError::Unreachable(Unreachable::new(&e))
+            } else {
+                to_network_error(&e)
+            }
         })?;
-        if !answer.status().is_success() {
-            return Err(network(&AnyError::error(format!("peer answered {}", answer.status()))));
+        if !response.status().is_success() {
+            return Err(to_network_error(&AnyError::error(format!(
+                "peer answered {}",
+                response.status()
+            ))));
         }
-        let bytes = answer.bytes().await.map_err(|e| network(&e))?;
-        self.peers.timer.wait(self.peers.hop).await;
-        self.peers.gate.open().await;
-        let result: Result<T, E> = postcard::from_bytes(&bytes).map_err(|e| network(&e))?;
+        let bytes = response.bytes().await.map_err(|e| to_network_error(&e))?;
+        self.peers.timer.sleep(self.peers.hop_delay).await;
+        self.peers.pause_gate.wait_until_open().await;
+        let result: Result<T, E> =
+            postcard::from_bytes(&bytes).map_err(|e| to_network_error(&e))?;
         result.map_err(|e| RPCError::RemoteError(RemoteError::new(self.target, e)))
     }
 }
 
-fn network<E: std::error::Error>(
+fn to_network_error<E: std::error::Error>(
     error: &(impl std::error::Error + 'static),
 ) -> RPCError<NodeId, BasicNode, E> {
     RPCError::Network(NetworkError::new(error))
 }
 
-impl RaftNetwork<TypeConfig> for Connection {
+impl RaftNetwork<TypeConfig> for PeerConnection {
     async fn append_entries(
         &mut self,
         message: AppendEntriesRequest<TypeConfig>,
         option: RPCOption,
-    ) -> Sent<AppendEntriesResponse<NodeId>, RaftError<NodeId>> {
-        self.peers.quiet.open().await;
-        self.call(APPEND, &message, option.hard_ttl()).await
+    ) -> RpcResult<AppendEntriesResponse<NodeId>, RaftError<NodeId>> {
+        self.peers.replication_gate.wait_until_open().await;
+        self.send_rpc(APPEND_PATH, &message, option.hard_ttl()).await
     }
 
     async fn install_snapshot(
         &mut self,
         message: InstallSnapshotRequest<TypeConfig>,
         option: RPCOption,
-    ) -> Sent<InstallSnapshotResponse<NodeId>, RaftError<NodeId, InstallSnapshotError>> {
-        self.call(SNAPSHOT, &message, option.hard_ttl()).await
+    ) -> RpcResult<InstallSnapshotResponse<NodeId>, RaftError<NodeId, InstallSnapshotError>> {
+        self.send_rpc(SNAPSHOT_PATH, &message, option.hard_ttl()).await
     }
 
     async fn vote(
         &mut self,
         message: VoteRequest<NodeId>,
         option: RPCOption,
-    ) -> Sent<VoteResponse<NodeId>, RaftError<NodeId>> {
-        self.call(VOTE, &message, option.hard_ttl()).await
+    ) -> RpcResult<VoteResponse<NodeId>, RaftError<NodeId>> {
+        self.send_rpc(VOTE_PATH, &message, option.hard_ttl()).await
     }
 
     fn backoff(&self) -> Backoff {

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 /// Which of the two text maps a command uses. Both are replicated in the same way.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Space {
+pub enum Keyspace {
     /// `/db/api/v1/…`: the values.
     Values,
     /// `/db/api/v1/cache/…`: a separate map.
@@ -20,15 +20,15 @@ pub enum Space {
 
 /// One write, as it is stored in the Raft log.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Command {
+pub enum WriteCommand {
     /// Sets a key.
-    Set { space: Space, key: Arc<str>, value: Arc<str> },
+    Set { space: Keyspace, key: Arc<str>, value: Arc<str> },
     /// Removes a key. A missing key is not an error.
-    Delete { space: Space, key: Arc<str> },
+    Delete { space: Keyspace, key: Arc<str> },
     /// Sets a key only if it does not exist.
-    SetNx { space: Space, key: Arc<str>, value: Arc<str> },
+    SetNx { space: Keyspace, key: Arc<str>, value: Arc<str> },
     /// Sets a key only if its value is `old`.
-    Cas { space: Space, key: Arc<str>, old: Arc<str>, new: Arc<str> },
+    Cas { space: Keyspace, key: Arc<str>, old: Arc<str>, new: Arc<str> },
     /// Adds `by` to an integer value. A missing value counts as 0, and a negative result becomes 0.
     Bump { key: Arc<str>, by: i64 },
     /// Stores a blob if the key does not exist.
@@ -40,9 +40,9 @@ pub enum Command {
     Publish { topic: Arc<str>, data: Arc<str> },
 }
 
-impl Command {
+impl WriteCommand {
     /// Approximate size in bytes. Limits on batches and on the log use it.
-    pub fn weight(&self) -> usize {
+    pub fn approximate_bytes(&self) -> usize {
         32 + match self {
             Self::Set { key, value, .. } | Self::SetNx { key, value, .. } => {
                 key.len() + value.len()
@@ -59,7 +59,7 @@ impl Command {
 
 /// The result of a command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Outcome {
+pub enum CommandOutcome {
     /// The command was applied.
     Done,
     /// The key of a `setnx` or a blob exists already.
@@ -74,7 +74,7 @@ pub enum Outcome {
 
 /// The whole replicated state. Cloning is O(1): the maps share their trees.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-pub struct State {
+pub struct ReplicatedState {
     values: OrdMap<Arc<str>, Arc<str>>,
     cache: OrdMap<Arc<str>, Arc<str>>,
     blobs: OrdMap<Arc<str>, Bytes>,
@@ -82,119 +82,125 @@ pub struct State {
     events: u64,
 }
 
-impl State {
+impl ReplicatedState {
     /// Applies one command. Events are only counted here; `machine` sends them to subscribers.
-    pub fn apply(&mut self, command: &Command) -> Outcome {
+    pub fn apply(&mut self, command: &WriteCommand) -> CommandOutcome {
         match command {
-            Command::Set { space, key, value } => {
-                self.map_mut(*space).insert(key.clone(), value.clone());
-                Outcome::Done
+            WriteCommand::Set { space, key, value } => {
+                self.keyspace_map_mut(*space).insert(key.clone(), value.clone());
+                CommandOutcome::Done
             }
-            Command::Delete { space, key } => {
-                self.map_mut(*space).remove(key);
-                Outcome::Done
+            WriteCommand::Delete { space, key } => {
+                self.keyspace_map_mut(*space).remove(key);
+                CommandOutcome::Done
             }
-            Command::SetNx { space, key, value } => {
-                let map = self.map_mut(*space);
+            WriteCommand::SetNx { space, key, value } => {
+                let map = self.keyspace_map_mut(*space);
                 if map.contains_key(key) {
-                    return Outcome::Exists;
+                    return CommandOutcome::Exists;
                 }
                 map.insert(key.clone(), value.clone());
-                Outcome::Done
+                CommandOutcome::Done
             }
-            Command::Cas { space, key, old, new } => {
-                let map = self.map_mut(*space);
+            WriteCommand::Cas { space, key, old, new } => {
+                let map = self.keyspace_map_mut(*space);
                 match map.get(key) {
-                    None => Outcome::Missing,
-                    Some(held) if held != old => Outcome::Changed,
+                    None => CommandOutcome::Missing,
+                    Some(current) if current != old => CommandOutcome::Changed,
                     Some(_) => {
                         map.insert(key.clone(), new.clone());
-                        Outcome::Done
+                        CommandOutcome::Done
                     }
                 }
             }
-            Command::Bump { key, by } => self.bump(key, *by),
-            Command::BlobSet { key, blob } => {
+            WriteCommand::Bump { key, by } => self.increment(key, *by),
+            WriteCommand::BlobSet { key, blob } => {
                 if self.blobs.contains_key(key) {
-                    return Outcome::Exists;
+                    return CommandOutcome::Exists;
                 }
                 self.blobs.insert(key.clone(), blob.clone());
-                Outcome::Done
+                CommandOutcome::Done
             }
-            Command::BlobDelete { key } => match self.blobs.remove(key) {
-                Some(_) => Outcome::Done,
-                None => Outcome::Missing,
+            WriteCommand::BlobDelete { key } => match self.blobs.remove(key) {
+                Some(_) => CommandOutcome::Done,
+                None => CommandOutcome::Missing,
             },
-            Command::Publish { .. } => {
+            WriteCommand::Publish { .. } => {
                 self.events += 1;
-                Outcome::Done
+                CommandOutcome::Done
             }
         }
     }
 
     /// The text under a key.
-    pub fn get(&self, space: Space, key: &str) -> Option<Arc<str>> {
-        self.map(space).get(key).cloned()
+    pub fn get(&self, space: Keyspace, key: &str) -> Option<Arc<str>> {
+        self.keyspace_map(space).get(key).cloned()
     }
 
     /// The blob under a key.
-    pub fn blob(&self, key: &str) -> Option<Bytes> {
+    pub fn get_blob(&self, key: &str) -> Option<Bytes> {
         self.blobs.get(key).cloned()
     }
 
     /// Keys of a text map that start with `prefix`, in order, `limit` of them after the first
     /// `offset`.
-    pub fn keys(&self, space: Space, prefix: &str, offset: usize, limit: usize) -> Vec<Arc<str>> {
-        keys_of(self.map(space), prefix, offset, limit)
+    pub fn list_keys(
+        &self,
+        space: Keyspace,
+        prefix: &str,
+        offset: usize,
+        limit: usize,
+    ) -> Vec<Arc<str>> {
+        page_of_keys(self.keyspace_map(space), prefix, offset, limit)
     }
 
     /// Keys of blobs that start with `prefix`, in order, `limit` of them after the first `offset`.
-    pub fn blob_keys(&self, prefix: &str, offset: usize, limit: usize) -> Vec<Arc<str>> {
-        keys_of(&self.blobs, prefix, offset, limit)
+    pub fn list_blob_keys(&self, prefix: &str, offset: usize, limit: usize) -> Vec<Arc<str>> {
+        page_of_keys(&self.blobs, prefix, offset, limit)
     }
 
     /// The size of the state, in bytes and counts. Takes O(keys).
-    pub fn usage(&self) -> Usage {
+    pub fn storage_usage(&self) -> StorageUsage {
         let text = |map: &OrdMap<Arc<str>, Arc<str>>| {
             map.iter().map(|(k, v)| k.len() + v.len()).sum::<usize>()
         };
         let blobs = self.blobs.iter().map(|(k, v)| k.len() + v.len()).sum::<usize>();
-        Usage {
+        StorageUsage {
             bytes_on_disk: text(&self.values) + blobs,
             bytes_in_memory: text(&self.cache),
             events_emitted: self.events,
         }
     }
 
-    fn map(&self, space: Space) -> &OrdMap<Arc<str>, Arc<str>> {
+    fn keyspace_map(&self, space: Keyspace) -> &OrdMap<Arc<str>, Arc<str>> {
         match space {
-            Space::Values => &self.values,
-            Space::Cache => &self.cache,
+            Keyspace::Values => &self.values,
+            Keyspace::Cache => &self.cache,
         }
     }
 
-    fn map_mut(&mut self, space: Space) -> &mut OrdMap<Arc<str>, Arc<str>> {
+    fn keyspace_map_mut(&mut self, space: Keyspace) -> &mut OrdMap<Arc<str>, Arc<str>> {
         match space {
-            Space::Values => &mut self.values,
-            Space::Cache => &mut self.cache,
+            Keyspace::Values => &mut self.values,
+            Keyspace::Cache => &mut self.cache,
         }
     }
 
-    fn bump(&mut self, key: &Arc<str>, by: i64) -> Outcome {
-        let held = match self.values.get(key).map(|text| text.parse::<i64>()) {
+    fn increment(&mut self, key: &Arc<str>, by: i64) -> CommandOutcome {
+        let current = match self.values.get(key).map(|text| text.parse::<i64>()) {
             None => 0,
             Some(Ok(number)) => number,
-            Some(Err(_)) => return Outcome::NotAnInteger,
+            Some(Err(_)) => return CommandOutcome::NotAnInteger,
         };
-        let sum = held.saturating_add(by).max(0);
+        let sum = current.saturating_add(by).max(0);
         self.values.insert(key.clone(), sum.to_string().into());
-        Outcome::Done
+        CommandOutcome::Done
     }
 }
 
 /// The size of the state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Usage {
+pub struct StorageUsage {
     /// Keys and contents of values and blobs, in bytes.
     pub bytes_on_disk: usize,
     /// Keys and contents of the cache, in bytes.
@@ -203,7 +209,7 @@ pub struct Usage {
     pub events_emitted: u64,
 }
 
-fn keys_of<V: Clone>(
+fn page_of_keys<V: Clone>(
     map: &OrdMap<Arc<str>, V>,
     prefix: &str,
     offset: usize,
@@ -223,75 +229,82 @@ fn keys_of<V: Clone>(
 mod tests {
     use super::*;
 
-    fn set(key: &str, value: &str) -> Command {
-        Command::Set { space: Space::Values, key: key.into(), value: value.into() }
+    fn set_command(key: &str, value: &str) -> WriteCommand {
+        WriteCommand::Set { space: Keyspace::Values, key: key.into(), value: value.into() }
     }
 
     #[test]
-    fn values_and_cache_are_apart() {
-        let mut state = State::default();
-        state.apply(&set("k", "v"));
-        assert_eq!(state.get(Space::Values, "k").as_deref(), Some("v"));
-        assert_eq!(state.get(Space::Cache, "k"), None);
+    fn values_and_cache_are_separate_keyspaces() {
+        let mut state = ReplicatedState::default();
+        state.apply(&set_command("k", "v"));
+        assert_eq!(state.get(Keyspace::Values, "k").as_deref(), Some("v"));
+        assert_eq!(state.get(Keyspace::Cache, "k"), None);
     }
 
     #[test]
-    fn cas_tells_missing_from_changed() {
-        let mut state = State::default();
-        let cas = Command::Cas {
-            space: Space::Values,
+    fn cas_distinguishes_missing_from_changed() {
+        let mut state = ReplicatedState::default();
+        let cas = WriteCommand::Cas {
+            space: Keyspace::Values,
             key: "k".into(),
             old: "a".into(),
             new: "b".into(),
         };
-        assert_eq!(state.apply(&cas), Outcome::Missing);
-        state.apply(&set("k", "a"));
-        assert_eq!(state.apply(&cas), Outcome::Done);
-        assert_eq!(state.apply(&cas), Outcome::Changed);
-        assert_eq!(state.get(Space::Values, "k").as_deref(), Some("b"));
+        assert_eq!(state.apply(&cas), CommandOutcome::Missing);
+        state.apply(&set_command("k", "a"));
+        assert_eq!(state.apply(&cas), CommandOutcome::Done);
+        assert_eq!(state.apply(&cas), CommandOutcome::Changed);
+        assert_eq!(state.get(Keyspace::Values, "k").as_deref(), Some("b"));
     }
 
     #[test]
     fn bump_floors_at_zero_saturates_and_refuses_text() {
-        let mut state = State::default();
-        let bump = |by| Command::Bump { key: "n".into(), by };
-        assert_eq!(state.apply(&bump(-5)), Outcome::Done);
-        assert_eq!(state.get(Space::Values, "n").as_deref(), Some("0"));
+        let mut state = ReplicatedState::default();
+        let bump = |by| WriteCommand::Bump { key: "n".into(), by };
+        assert_eq!(state.apply(&bump(-5)), CommandOutcome::Done);
+        assert_eq!(state.get(Keyspace::Values, "n").as_deref(), Some("0"));
         state.apply(&bump(i64::MAX));
         state.apply(&bump(i64::MAX));
-        assert_eq!(state.get(Space::Values, "n").as_deref(), Some("9223372036854775807"));
-        state.apply(&set("n", "x"));
-        assert_eq!(state.apply(&bump(1)), Outcome::NotAnInteger);
+        assert_eq!(state.get(Keyspace::Values, "n").as_deref(), Some("9223372036854775807"));
+        state.apply(&set_command("n", "x"));
+        assert_eq!(state.apply(&bump(1)), CommandOutcome::NotAnInteger);
     }
 
     #[test]
-    fn a_deleted_blob_may_be_set_again_a_present_one_not() {
-        let mut state = State::default();
-        let put = Command::BlobSet { key: "b".into(), blob: Bytes::from_static(b"1") };
-        assert_eq!(state.apply(&put), Outcome::Done);
-        assert_eq!(state.apply(&put), Outcome::Exists);
-        assert_eq!(state.apply(&Command::BlobDelete { key: "b".into() }), Outcome::Done);
-        assert_eq!(state.apply(&Command::BlobDelete { key: "b".into() }), Outcome::Missing);
-        assert_eq!(state.apply(&put), Outcome::Done);
+    fn blob_can_be_set_again_only_after_deletion() {
+        let mut state = ReplicatedState::default();
+        let put = WriteCommand::BlobSet { key: "b".into(), blob: Bytes::from_static(b"1") };
+        assert_eq!(state.apply(&put), CommandOutcome::Done);
+        assert_eq!(state.apply(&put), CommandOutcome::Exists);
+        assert_eq!(
+            state.apply(&WriteCommand::BlobDelete { key: "b".into() }),
+            CommandOutcome::Done
+        );
+        assert_eq!(
+            state.apply(&WriteCommand::BlobDelete { key: "b".into() }),
+            CommandOutcome::Missing
+        );
+        assert_eq!(state.apply(&put), CommandOutcome::Done);
     }
 
     #[test]
-    fn keys_page_within_their_prefix() {
-        let mut state = State::default();
+    fn key_listing_pages_within_the_prefix() {
+        let mut state = ReplicatedState::default();
         for key in ["a", "p1", "p2", "p3", "q"] {
-            state.apply(&set(key, "v"));
+            state.apply(&set_command(key, "v"));
         }
         let page: Vec<_> =
-            state.keys(Space::Values, "p", 1, 5).iter().map(ToString::to_string).collect();
+            state.list_keys(Keyspace::Values, "p", 1, 5).iter().map(ToString::to_string).collect();
         assert_eq!(page, ["p2", "p3"]);
     }
 
     #[test]
-    fn a_snapshot_opens_to_the_same_state() {
-        let mut state = State::default();
-        state.apply(&set("k", "v"));
-        state.apply(&Command::BlobSet { key: "b".into(), blob: Bytes::from_static(&[0, 255]) });
+    fn state_round_trips_through_a_snapshot() {
+        let mut state = ReplicatedState::default();
+        state.apply(&set_command("k", "v"));
+        state
+            .apply(&WriteCommand::BlobSet { key: "b".into(), blob: Bytes::from_static(&[0, 255]) });
         let bytes = postcard::to_stdvec(&state).unwrap();
-        assert_eq!(postcard::from_bytes::<State>(&bytes).unwrap(), state);
+        assert_eq!(postcard::from_bytes::<ReplicatedState>(&bytes).unwrap(), state);
     }
 }

@@ -6,23 +6,25 @@ use futures_util::StreamExt;
 use serde_json::{Value, json};
 use tokio_tungstenite::tungstenite::Message;
 
-use crate::harness::{Cluster, eventually};
+use crate::harness::{TestCluster, poll_until};
 
-pub type Socket =
+pub type EventSocket =
     tokio_tungstenite::WebSocketStream<tokio_tungstenite::MaybeTlsStream<tokio::net::TcpStream>>;
 
 /// A stream of events, or the status of the refusal. 0 means that the connection failed.
-pub async fn subscribe(c: &Cluster, index: usize, query: &str) -> Result<Socket, u16> {
-    let url = c.api(index, &format!("events/subscribe?{query}")).replace("http://", "ws://");
+pub async fn subscribe(c: &TestCluster, index: usize, query: &str) -> Result<EventSocket, u16> {
+    let url = c.api_url(index, &format!("events/subscribe?{query}")).replace("http://", "ws://");
     match tokio_tungstenite::connect_async(url).await {
         Ok((socket, _)) => Ok(socket),
-        Err(tokio_tungstenite::tungstenite::Error::Http(answer)) => Err(answer.status().as_u16()),
+        Err(tokio_tungstenite::tungstenite::Error::Http(response)) => {
+            Err(response.status().as_u16())
+        }
         Err(tokio_tungstenite::tungstenite::Error::Io(_)) => Err(0),
         Err(error) => panic!("{error}"),
     }
 }
 
-async fn next(socket: &mut Socket) -> Value {
+async fn next_event(socket: &mut EventSocket) -> Value {
     loop {
         let message = tokio::time::timeout(Duration::from_secs(20), socket.next()).await;
         match message.expect("an event").expect("an open stream").unwrap() {
@@ -35,7 +37,7 @@ async fn next(socket: &mut Socket) -> Value {
 
 #[tokio::test]
 async fn events_reach_every_subscriber_once_and_in_order() {
-    let c = Cluster::start(&["--writes=forward"]);
+    let c = TestCluster::start(&["--writes=forward"]);
     let mut sockets = Vec::new();
     for index in 0..3 {
         sockets.push(subscribe(&c, index, "topic=t").await.unwrap());
@@ -59,7 +61,7 @@ async fn events_reach_every_subscriber_once_and_in_order() {
     for socket in &mut sockets {
         let (mut counts, mut order) = (vec![0; publishers], Vec::new());
         loop {
-            let event = next(socket).await;
+            let event = next_event(socket).await;
             assert_eq!(event["topic"], "fwit:t");
             let at = event["emitted_at"].as_str().unwrap();
             assert_eq!(at.len(), "2026-11-21T00:14:00.496738334Z".len(), "nanoseconds: {at}");
@@ -75,13 +77,13 @@ async fn events_reach_every_subscriber_once_and_in_order() {
         orders.push(order);
     }
     assert!(orders.iter().all(|order| *order == orders[0]), "the same order at every node");
-    assert_eq!(next(&mut elsewhere).await["data"], Value::Null, "only its own topic");
+    assert_eq!(next_event(&mut elsewhere).await["data"], Value::Null, "only its own topic");
 }
 
 #[tokio::test]
 async fn browsers_may_give_the_key_in_the_query() {
     let key = "insi_ab+c/d==";
-    let c = Cluster::start(&["--nodes=1", &format!("--api-key={key}")]);
+    let c = TestCluster::start(&["--nodes=1", &format!("--api-key={key}")]);
     for query in ["topic=t", "topic=t&key=wrong", "topic=t&token="] {
         assert_eq!(subscribe(&c, 0, query).await.err(), Some(401), "{query}");
     }
@@ -93,11 +95,11 @@ async fn browsers_may_give_the_key_in_the_query() {
 }
 
 /// Subscribes at a starting node as soon as it accepts subscribers.
-async fn subscribe_at_once(c: &Cluster, index: usize) -> Socket {
+async fn subscribe_when_ready(c: &TestCluster, index: usize) -> EventSocket {
     let mut socket = None;
-    eventually(&format!("{} takes a subscriber", c.nodes[index].name), async || {
+    poll_until(&format!("{} takes a subscriber", c.nodes[index].name), async || {
         match subscribe(c, index, "topic=t").await {
-            Ok(taken) => socket = Some(taken),
+            Ok(accepted) => socket = Some(accepted),
             Err(code) => assert!([0, 503].contains(&code), "{code}"),
         }
         socket.is_some()
@@ -106,70 +108,70 @@ async fn subscribe_at_once(c: &Cluster, index: usize) -> Socket {
     socket.unwrap()
 }
 
-async fn publish(c: &Cluster, data: &str) {
-    let leader = c.leader().await;
-    let answer = c.post(leader, "events", &json!({"topic":"t","data":data})).await;
-    assert_eq!(answer.status(), 200, "{data}");
+async fn publish_at_leader(c: &TestCluster, data: &str) {
+    let leader = c.wait_for_leader().await;
+    let response = c.post(leader, "events", &json!({"topic":"t","data":data})).await;
+    assert_eq!(response.status(), 200, "{data}");
 }
 
 #[tokio::test]
-async fn a_node_that_comes_back_sends_no_old_events() {
-    let mut c = Cluster::start(&[]);
-    let leader = c.leader().await;
-    let away = c.follower().await;
-    let asks = (0..100).map(|n| {
+async fn restarted_node_sends_no_old_events() {
+    let mut c = TestCluster::start(&[]);
+    let leader = c.wait_for_leader().await;
+    let restarted = c.find_follower().await;
+    let requests = (0..100).map(|n| {
         let (c, body) = (&c, json!({"topic":"t","data":n}));
         async move { c.post(leader, "events", &body).await.status() }
     });
-    for status in futures_util::future::join_all(asks).await {
+    for status in futures_util::future::join_all(requests).await {
         assert_eq!(status, 200);
     }
 
-    c.kill(away);
-    c.start_node(away);
-    let mut socket = subscribe_at_once(&c, away).await;
-    publish(&c, "first").await;
-    assert_eq!(next(&mut socket).await["data"], "first", "neither replayed nor caught up");
-    publish(&c, "second").await;
-    assert_eq!(next(&mut socket).await["data"], "second");
+    c.kill_node(restarted);
+    c.restart_node(restarted);
+    let mut socket = subscribe_when_ready(&c, restarted).await;
+    publish_at_leader(&c, "first").await;
+    assert_eq!(next_event(&mut socket).await["data"], "first", "neither replayed nor caught up");
+    publish_at_leader(&c, "second").await;
+    assert_eq!(next_event(&mut socket).await["data"], "second");
 
     // A single node can't know what it has missed.
     for index in 0..3 {
-        c.kill(index);
+        c.kill_node(index);
     }
-    c.start_node(away);
+    c.restart_node(restarted);
     let mut refusal = 0;
-    eventually("the node answers", async || {
-        refusal = subscribe(&c, away, "topic=t").await.expect_err("it is not caught up");
+    poll_until("the node answers", async || {
+        refusal = subscribe(&c, restarted, "topic=t").await.expect_err("it is not caught up");
         refusal != 0
     })
     .await;
     assert_eq!(refusal, 503);
-    for index in (0..3).filter(|index| *index != away) {
-        c.start_node(index);
+    for index in (0..3).filter(|index| *index != restarted) {
+        c.restart_node(index);
     }
-    let mut socket = subscribe_at_once(&c, away).await;
-    publish(&c, "third").await;
-    assert_eq!(next(&mut socket).await["data"], "third");
+    let mut socket = subscribe_when_ready(&c, restarted).await;
+    publish_at_leader(&c, "third").await;
+    assert_eq!(next_event(&mut socket).await["data"], "third");
 }
 
 #[tokio::test]
-async fn a_node_that_was_only_paused_delivers_what_came_meanwhile() {
-    let c = Cluster::start(&["--faults"]);
-    let leader = c.leader().await;
-    let paused = c.follower().await;
+async fn resumed_node_delivers_events_published_during_the_pause() {
+    let c = TestCluster::start(&["--faults"]);
+    let leader = c.wait_for_leader().await;
+    let paused = c.find_follower().await;
     let mut socket = subscribe(&c, paused, "topic=t").await.unwrap();
-    let fault = async |what: &str| {
-        let url = c.url(paused, &format!("/fault/{what}"));
+    let fault = async |fault_name: &str| {
+        let url = c.public_url(paused, &format!("/fault/{fault_name}"));
         assert_eq!(c.client.post(url).send().await.unwrap().status(), 200);
     };
     fault("pause").await;
     for n in 0..100 {
-        let answer = c.post(leader, "events", &json!({"topic":"t","data":n})).await;
-        assert_eq!(answer.status(), 200);
+        let response = c.post(leader, "events", &json!({"topic":"t","data":n})).await;
+        assert_eq!(response.status(), 200);
     }
     fault("resume").await;
     for n in 0..100 {
-        assert_eq!(next(&mut socket).await["data"], n);
+        assert_eq!(next_event(&mut socket).await["data"], n);
     }
 }

@@ -11,19 +11,20 @@ use std::time::{Duration, Instant};
 use reqwest::{Client, Method, Response};
 use serde_json::Value;
 
-pub const BIN: &str = env!("CARGO_BIN_EXE_fwit-cluster");
+pub const CLUSTER_BINARY: &str = env!("CARGO_BIN_EXE_fwit-cluster");
 /// Number of ports for one cluster. Public ports begin at offset 0, peer ports at offset 10.
-const BLOCK: u16 = 20;
+const PORTS_PER_CLUSTER: u16 = 20;
 
-static NEXT: AtomicU16 = AtomicU16::new(0);
+static NEXT_PORT_BLOCK: AtomicU16 = AtomicU16::new(0);
 
 /// The first port of a free block, below the ephemeral range. Each test process has its own range.
-pub fn free_port() -> u16 {
+pub fn find_free_port_block() -> u16 {
     let start = 10_000 + u16::try_from(std::process::id() % 40).unwrap() * 500;
     for _ in 0..100 {
-        let port = start + (NEXT.fetch_add(1, Ordering::Relaxed) % 25) * BLOCK;
+        let port =
+            start + (NEXT_PORT_BLOCK.fetch_add(1, Ordering::Relaxed) % 25) * PORTS_PER_CLUSTER;
         let free = |port| TcpListener::bind(("127.0.0.1", port)).is_ok();
-        if (0..BLOCK).all(|offset| free(port + offset)) {
+        if (0..PORTS_PER_CLUSTER).all(|offset| free(port + offset)) {
             return port;
         }
     }
@@ -31,52 +32,52 @@ pub fn free_port() -> u16 {
 }
 
 #[derive(Debug, Clone)]
-pub struct NodeLine {
+pub struct TestNode {
     pub name: String,
     pub url: String,
     pub role: String,
     pub pid: i32,
 }
 
-pub struct Cluster {
+pub struct TestCluster {
     pub up: Child,
     pub stdin: Option<ChildStdin>,
-    pub nodes: Vec<NodeLine>,
+    pub nodes: Vec<TestNode>,
     pub port: u16,
     pub flags: Vec<String>,
     pub data: PathBuf,
     pub client: Client,
-    extra: Vec<(Child, Option<ChildStdin>)>,
+    restarted_nodes: Vec<(Child, Option<ChildStdin>)>,
     _folder: Option<tempfile::TempDir>,
 }
 
-impl Cluster {
+impl TestCluster {
     /// Starts three nodes with `flags` and waits for `ready`.
     pub fn start(flags: &[&str]) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let data = folder.path().to_path_buf();
-        let mut cluster = Self::start_at(free_port(), &data, flags);
+        let mut cluster = Self::start_with_port_and_data(find_free_port_block(), &data, flags);
         cluster._folder = Some(folder);
         cluster
     }
 
-    pub fn start_at(port: u16, data: &Path, flags: &[&str]) -> Self {
-        Self::launch(Command::new(BIN), port, data, flags)
+    pub fn start_with_port_and_data(port: u16, data: &Path, flags: &[&str]) -> Self {
+        Self::launch(Command::new(CLUSTER_BINARY), port, data, flags)
     }
 
     /// Like [`Self::start_at`], but no file of the nodes can grow beyond `blocks` of 512 bytes, as
     /// if the disk were full.
-    pub fn start_limited(blocks: u32, port: u16, data: &Path, flags: &[&str]) -> Self {
+    pub fn start_with_file_size_limit(blocks: u32, port: u16, data: &Path, flags: &[&str]) -> Self {
         let mut shell = Command::new("sh");
         // By default, SIGXFSZ would end a process that writes more. If it is ignored, the write
         // fails.
         let limit = "trap '' XFSZ; ulimit -f \"$0\" && exec \"$@\"";
-        shell.args(["-c", limit, &blocks.to_string(), BIN]);
+        shell.args(["-c", limit, &blocks.to_string(), CLUSTER_BINARY]);
         Self::launch(shell, port, data, flags)
     }
 
     fn launch(mut command: Command, port: u16, data: &Path, flags: &[&str]) -> Self {
-        await_free((port..port + 3).chain(port + 10..port + 13));
+        wait_for_free_ports((port..port + 3).chain(port + 10..port + 13));
         let mut all_flags: Vec<String> =
             vec![format!("--port={port}"), format!("--peer-port={}", port + 10)];
         all_flags.extend(flags.iter().map(ToString::to_string));
@@ -96,14 +97,14 @@ impl Cluster {
         let mut ready = false;
         for line in BufReader::new(up.stdout.take().unwrap()).lines() {
             let line = line.unwrap();
-            let words: Vec<&str> = line.split(' ').collect();
-            match words.as_slice() {
+            let fields: Vec<&str> = line.split(' ').collect();
+            match fields.as_slice() {
                 ["pid:", name, pid] => pids.push(((*name).to_owned(), pid.parse().unwrap())),
                 ["node:", name, url, role] => {
                     let pid = pids.iter().find(|(n, _)| n == name).expect("pid lines come first").1;
                     let (name, url, role) =
                         ((*name).to_owned(), (*url).to_owned(), (*role).to_owned());
-                    nodes.push(NodeLine { name, url, role, pid });
+                    nodes.push(TestNode { name, url, role, pid });
                 }
                 ["ready"] => {
                     ready = true;
@@ -129,28 +130,28 @@ impl Cluster {
             flags: all_flags,
             data: data.to_path_buf(),
             client,
-            extra: Vec::new(),
+            restarted_nodes: Vec::new(),
             _folder: None,
         }
     }
 
     /// Starts a single node, as a user would restart a killed one.
-    pub fn start_node(&mut self, index: usize) {
+    pub fn restart_node(&mut self, index: usize) {
         let mut command = self.node_command(index, &self.data);
-        self.run_node(index, &mut command);
+        self.spawn_node(index, &mut command);
     }
 
     /// Starts a single node with another data folder, and returns the first line of its errors.
-    pub async fn start_node_in(&mut self, index: usize, data: &Path) -> String {
+    pub async fn start_node_expecting_error(&mut self, index: usize, data: &Path) -> String {
         let mut command = self.node_command(index, data);
-        let errors = self.run_node(index, command.stderr(Stdio::piped())).stderr.take().unwrap();
+        let errors = self.spawn_node(index, command.stderr(Stdio::piped())).stderr.take().unwrap();
         let line = tokio::task::spawn_blocking(|| BufReader::new(errors).lines().next());
         let line = tokio::time::timeout(Duration::from_secs(40), line).await.expect("it complains");
         line.unwrap().expect("it complains").unwrap()
     }
 
     fn node_command(&self, index: usize, data: &Path) -> Command {
-        let mut command = Command::new(BIN);
+        let mut command = Command::new(CLUSTER_BINARY);
         command
             .arg("node")
             .arg(format!("--id={}", index + 1))
@@ -162,41 +163,41 @@ impl Cluster {
         command
     }
 
-    fn run_node(&mut self, index: usize, command: &mut Command) -> &mut Child {
+    fn spawn_node(&mut self, index: usize, command: &mut Command) -> &mut Child {
         let port = self.port + u16::try_from(index).unwrap();
-        await_free([port, port + 10].into_iter());
+        wait_for_free_ports([port, port + 10].into_iter());
         let mut child = command.spawn().unwrap();
         let stdin = child.stdin.take();
         self.nodes[index].pid = i32::try_from(child.id()).unwrap();
-        self.extra.push((child, stdin));
-        &mut self.extra.last_mut().unwrap().0
+        self.restarted_nodes.push((child, stdin));
+        &mut self.restarted_nodes.last_mut().unwrap().0
     }
 
     /// SIGKILL.
-    pub fn kill(&self, index: usize) {
+    pub fn kill_node(&self, index: usize) {
         let pid = rustix::process::Pid::from_raw(self.nodes[index].pid).unwrap();
         rustix::process::kill_process(pid, rustix::process::Signal::KILL).unwrap();
     }
 
-    pub fn url(&self, index: usize, path: &str) -> String {
+    pub fn public_url(&self, index: usize, path: &str) -> String {
         format!("{}{path}", self.nodes[index].url)
     }
 
-    pub fn api(&self, index: usize, path: &str) -> String {
+    pub fn api_url(&self, index: usize, path: &str) -> String {
         format!("{}/db/api/v1/{path}", self.nodes[index].url)
     }
 
     /// A URL of the peer port.
-    pub fn peer(&self, index: usize, path: &str) -> String {
+    pub fn peer_url(&self, index: usize, path: &str) -> String {
         format!("http://127.0.0.1:{}{path}", self.port + 10 + u16::try_from(index).unwrap())
     }
 
     pub async fn post(&self, index: usize, path: &str, body: &Value) -> Response {
-        self.client.post(self.api(index, path)).body(body.to_string()).send().await.unwrap()
+        self.client.post(self.api_url(index, path)).body(body.to_string()).send().await.unwrap()
     }
 
     pub async fn get(&self, index: usize, path: &str) -> Response {
-        self.client.get(self.api(index, path)).send().await.unwrap()
+        self.client.get(self.api_url(index, path)).send().await.unwrap()
     }
 
     /// Stores a blob with a multipart form, as a page does.
@@ -209,7 +210,7 @@ impl Cluster {
         .into_bytes();
         body.extend_from_slice(bytes);
         body.extend_from_slice(b"\r\n--edge--\r\n");
-        let request = self.client.post(self.api(index, "blob/set"));
+        let request = self.client.post(self.api_url(index, "blob/set"));
         request
             .header("content-type", "multipart/form-data; boundary=edge")
             .body(body)
@@ -218,21 +219,21 @@ impl Cluster {
             .unwrap()
     }
 
-    pub async fn options(&self, url: String) -> Response {
+    pub async fn send_options(&self, url: String) -> Response {
         self.client.request(Method::OPTIONS, url).send().await.unwrap()
     }
 
     pub async fn ping(&self, index: usize) -> Option<Value> {
-        let request = self.client.get(self.api(index, "ping")).timeout(Duration::from_secs(1));
+        let request = self.client.get(self.api_url(index, "ping")).timeout(Duration::from_secs(1));
         request.send().await.ok()?.json().await.ok()
     }
 
     /// Waits until the `wanted` nodes agree on a leader among them, and returns its index.
-    pub async fn leader_of(&self, wanted: &[usize]) -> usize {
+    pub async fn wait_for_leader_among(&self, candidates: &[usize]) -> usize {
         let mut leader = None;
-        eventually("the nodes agree on a leader", async || {
+        poll_until("the nodes agree on a leader", async || {
             let mut urls = Vec::new();
-            for index in wanted {
+            for index in candidates {
                 let Some(ping) = self.ping(*index).await else { return false };
                 if ping["caught_up"] != true {
                     return false;
@@ -243,29 +244,29 @@ impl Cluster {
                 .nodes
                 .iter()
                 .position(|node| node.url == urls[0])
-                .filter(|i| wanted.contains(i));
+                .filter(|i| candidates.contains(i));
             leader.is_some() && urls.iter().all(|url| *url == urls[0])
         })
         .await;
         leader.unwrap()
     }
 
-    pub async fn leader(&self) -> usize {
-        self.leader_of(&(0..self.nodes.len()).collect::<Vec<_>>()).await
+    pub async fn wait_for_leader(&self) -> usize {
+        self.wait_for_leader_among(&(0..self.nodes.len()).collect::<Vec<_>>()).await
     }
 
     /// A node that does not lead.
-    pub async fn follower(&self) -> usize {
-        let leader = self.leader().await;
+    pub async fn find_follower(&self) -> usize {
+        let leader = self.wait_for_leader().await;
         (0..self.nodes.len()).find(|index| *index != leader).unwrap()
     }
 
     /// Waits until a node answers a get of `key` with `value`.
-    pub async fn reads(&self, index: usize, key: &str, value: &str) {
-        let wanted = serde_json::json!({ "data": value });
-        eventually(&format!("{} holds {key}", self.nodes[index].name), async || {
-            match self.client.get(self.api(index, &format!("get?key={key}"))).send().await {
-                Ok(answer) => answer.json::<Value>().await.is_ok_and(|body| body == wanted),
+    pub async fn wait_for_value(&self, index: usize, key: &str, value: &str) {
+        let expected = serde_json::json!({ "data": value });
+        poll_until(&format!("{} holds {key}", self.nodes[index].name), async || {
+            match self.client.get(self.api_url(index, &format!("get?key={key}"))).send().await {
+                Ok(response) => response.json::<Value>().await.is_ok_and(|body| body == expected),
                 Err(_) => false,
             }
         })
@@ -274,17 +275,20 @@ impl Cluster {
 
     /// Reads `key` from a starting node until it answers, and checks that it never returns an old
     /// value.
-    pub async fn never_stale(&self, index: usize, key: &str, value: &str) {
-        eventually(&format!("{} answers", self.nodes[index].name), async || {
-            let Ok(answer) =
-                self.client.get(self.api(index, &format!("get?key={key}"))).send().await
+    pub async fn assert_first_read_is_fresh(&self, index: usize, key: &str, value: &str) {
+        poll_until(&format!("{} answers", self.nodes[index].name), async || {
+            let Ok(response) =
+                self.client.get(self.api_url(index, &format!("get?key={key}"))).send().await
             else {
                 return false;
             };
-            match answer.status().as_u16() {
+            match response.status().as_u16() {
                 503 => false,
                 200 => {
-                    assert_eq!(answer.text().await.unwrap(), format!("{{\"data\":\"{value}\"}}\n"));
+                    assert_eq!(
+                        response.text().await.unwrap(),
+                        format!("{{\"data\":\"{value}\"}}\n")
+                    );
                     true
                 }
                 code => panic!("{code}: the node serves before it holds what was acknowledged"),
@@ -294,10 +298,10 @@ impl Cluster {
     }
 
     /// The value of the metric whose line begins with `line`, or 0 without such a line.
-    pub async fn metric(&self, index: usize, line: &str) -> f64 {
+    pub async fn fetch_metric_value(&self, index: usize, line: &str) -> f64 {
         let text = self
             .client
-            .get(self.url(index, "/metrics"))
+            .get(self.public_url(index, "/metrics"))
             .send()
             .await
             .unwrap()
@@ -310,19 +314,19 @@ impl Cluster {
     }
 }
 
-impl Drop for Cluster {
+impl Drop for TestCluster {
     fn drop(&mut self) {
         drop(self.stdin.take());
-        for (mut child, stdin) in self.extra.drain(..) {
+        for (mut child, stdin) in self.restarted_nodes.drain(..) {
             drop(stdin);
-            end(&mut child);
+            wait_or_kill(&mut child);
         }
-        end(&mut self.up);
+        wait_or_kill(&mut self.up);
     }
 }
 
 /// Waits until ports are free. The kernel may need a moment to release those of killed nodes.
-fn await_free(ports: impl Iterator<Item = u16>) {
+fn wait_for_free_ports(ports: impl Iterator<Item = u16>) {
     let start = Instant::now();
     for port in ports {
         while TcpListener::bind(("127.0.0.1", port)).is_err() {
@@ -333,7 +337,7 @@ fn await_free(ports: impl Iterator<Item = u16>) {
 }
 
 /// Waits for a child that should stop, and kills it if it does not.
-pub fn end(child: &mut Child) {
+pub fn wait_or_kill(child: &mut Child) {
     for _ in 0..400 {
         if let Ok(Some(_)) = child.try_wait() {
             return;
@@ -345,21 +349,21 @@ pub fn end(child: &mut Child) {
 }
 
 /// Polls until `holds` returns true. The limit is long enough for a busy machine.
-pub async fn eventually(what: &str, mut holds: impl AsyncFnMut() -> bool) {
+pub async fn poll_until(description: &str, mut condition: impl AsyncFnMut() -> bool) {
     let start = Instant::now();
-    while !holds().await {
-        assert!(start.elapsed() < Duration::from_secs(40), "never happened: {what}");
+    while !condition().await {
+        assert!(start.elapsed() < Duration::from_secs(40), "never happened: {description}");
         tokio::time::sleep(Duration::from_millis(25)).await;
     }
 }
 
-pub fn header<'a>(answer: &'a Response, name: &str) -> &'a str {
-    answer.headers().get(name).map_or("", |value| value.to_str().unwrap())
+pub fn header_value<'a>(response: &'a Response, name: &str) -> &'a str {
+    response.headers().get(name).map_or("", |value| value.to_str().unwrap())
 }
 
 /// The time that the node reports in `Server-Timing`, in milliseconds.
-pub fn handler_ms(answer: &Response) -> f64 {
-    let text = header(answer, "server-timing");
+pub fn server_timing_ms(response: &Response) -> f64 {
+    let text = header_value(response, "server-timing");
     text.strip_prefix("handler;dur=")
         .unwrap_or_else(|| panic!("no Server-Timing: {text:?}"))
         .parse()

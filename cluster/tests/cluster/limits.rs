@@ -2,20 +2,20 @@
 
 use serde_json::json;
 
-use crate::harness::{Cluster, header};
+use crate::harness::{TestCluster, header_value};
 
 #[tokio::test]
-async fn rates_limit_data_and_events_apart() {
-    let c = Cluster::start(&["--nodes=1", "--rate=20", "--event-rate=5"]);
+async fn data_and_events_have_separate_rate_limits() {
+    let c = TestCluster::start(&["--nodes=1", "--rate=20", "--event-rate=5"]);
     let (mut passed, mut refused) = (0, 0);
     for _ in 0..60 {
-        let answer = c.get(0, "get?key=k").await;
-        match answer.status().as_u16() {
+        let response = c.get(0, "get?key=k").await;
+        match response.status().as_u16() {
             404 => passed += 1,
             429 => {
                 refused += 1;
-                assert_eq!(header(&answer, "retry-after"), "1");
-                assert_eq!(answer.text().await.unwrap(), "Too Many Requests\n");
+                assert_eq!(header_value(&response, "retry-after"), "1");
+                assert_eq!(response.text().await.unwrap(), "Too Many Requests\n");
             }
             other => panic!("{other}"),
         }
@@ -29,7 +29,10 @@ async fn rates_limit_data_and_events_apart() {
         codes.push(publish().await);
     }
     assert_eq!(codes, [200; 5], "events have a budget of their own");
-    assert!(c.metric(0, "fwit_rejected_total{reason=\"ratelimited\"}").await >= f64::from(refused));
+    assert!(
+        c.fetch_metric_value(0, "fwit_rejected_total{reason=\"ratelimited\"}").await
+            >= f64::from(refused)
+    );
     let limits = c.get(0, "limits").await.json::<serde_json::Value>().await.unwrap();
     assert_eq!(limits["max_limits"]["rate_per_second_data_limit"], 20);
     assert_eq!(limits["max_limits"]["rate_per_second_event_limit"], 5);

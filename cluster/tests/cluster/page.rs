@@ -5,17 +5,17 @@ use std::net::TcpStream;
 use std::process::{Child, ChildStdin, Command, Stdio};
 use std::time::Duration;
 
-use crate::harness::{BIN, end, header};
+use crate::harness::{CLUSTER_BINARY, header_value, wait_or_kill};
 
 /// A served folder, removed on drop.
-struct Site {
+struct TestPageServer {
     folder: tempfile::TempDir,
     child: Child,
     stdin: Option<ChildStdin>,
     origin: String,
 }
 
-impl Site {
+impl TestPageServer {
     fn start() -> Self {
         let folder = tempfile::tempdir().unwrap();
         let dist = folder.path().join("dist");
@@ -24,7 +24,7 @@ impl Site {
         std::fs::write(dist.join("index.html"), "<!DOCTYPE html>").unwrap();
         std::fs::write(dist.join("fwit_bg.wasm"), b"\0asm").unwrap();
         std::fs::write(dist.join("sub/a b.js"), "1").unwrap();
-        let mut child = Command::new(BIN)
+        let mut child = Command::new(CLUSTER_BINARY)
             .arg("page")
             .arg(&dist)
             .args(["--port=0", "--exit-on-stdin-eof"])
@@ -50,25 +50,25 @@ impl Site {
     }
 
     /// The whole response to a request line, which is sent unchanged.
-    fn raw(&self, line: &str) -> String {
+    fn send_raw_request(&self, line: &str) -> String {
         let mut stream = self.connect();
         write!(stream, "{line} HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n").unwrap();
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer).unwrap();
-        answer
+        let mut response = String::new();
+        stream.read_to_string(&mut response).unwrap();
+        response
     }
 }
 
-impl Drop for Site {
+impl Drop for TestPageServer {
     fn drop(&mut self) {
         drop(self.stdin.take());
-        end(&mut self.child);
+        wait_or_kill(&mut self.child);
     }
 }
 
 #[tokio::test]
-async fn files_have_their_types_and_the_headers_a_measuring_page_needs() {
-    let site = Site::start();
+async fn serves_files_with_content_types_and_isolation_headers() {
+    let site = TestPageServer::start();
     let client = reqwest::Client::builder().no_proxy().build().unwrap();
     for (path, kind, body) in [
         ("/", "text/html", "<!DOCTYPE html>"),
@@ -77,20 +77,20 @@ async fn files_have_their_types_and_the_headers_a_measuring_page_needs() {
         ("/sub/a%20b.js", "text/javascript", "1"),
         ("/null", "text/plain; charset=utf-8", "null\n"),
     ] {
-        let answer = client.get(format!("{}{path}", site.origin)).send().await.unwrap();
+        let response = client.get(format!("{}{path}", site.origin)).send().await.unwrap();
         assert_eq!(
-            (answer.status().as_u16(), header(&answer, "content-type")),
+            (response.status().as_u16(), header_value(&response, "content-type")),
             (200, kind),
             "{path}"
         );
-        assert_eq!(header(&answer, "cache-control"), "no-cache");
-        assert_eq!(header(&answer, "timing-allow-origin"), "*");
-        assert_eq!(header(&answer, "cross-origin-opener-policy"), "same-origin");
-        assert_eq!(header(&answer, "cross-origin-embedder-policy"), "credentialless");
-        assert_eq!(answer.text().await.unwrap(), body, "{path}");
+        assert_eq!(header_value(&response, "cache-control"), "no-cache");
+        assert_eq!(header_value(&response, "timing-allow-origin"), "*");
+        assert_eq!(header_value(&response, "cross-origin-opener-policy"), "same-origin");
+        assert_eq!(header_value(&response, "cross-origin-embedder-policy"), "credentialless");
+        assert_eq!(response.text().await.unwrap(), body, "{path}");
     }
     let head = client.head(format!("{}/fwit_bg.wasm", site.origin)).send().await.unwrap();
-    assert_eq!((head.status().as_u16(), header(&head, "content-length")), (200, "4"));
+    assert_eq!((head.status().as_u16(), header_value(&head, "content-length")), (200, "4"));
     let posted = client.post(format!("{}/null", site.origin)).body("hello").send().await.unwrap();
     assert_eq!(posted.status(), 200);
     let deleted = client.delete(format!("{}/index.html", site.origin)).send().await.unwrap();
@@ -101,7 +101,7 @@ async fn files_have_their_types_and_the_headers_a_measuring_page_needs() {
 
 #[test]
 fn nothing_outside_the_folder_is_served() {
-    let site = Site::start();
+    let site = TestPageServer::start();
     for path in [
         "/../secret.txt",
         "/%2e%2e/secret.txt",
@@ -112,15 +112,15 @@ fn nothing_outside_the_folder_is_served() {
         "/sub/",
         "/nothing",
     ] {
-        let answer = site.raw(&format!("GET {path}"));
-        assert!(answer.starts_with("HTTP/1.1 404 "), "{path}: {answer}");
-        assert!(!answer.contains("secret"), "{path}: {answer}");
+        let response = site.send_raw_request(&format!("GET {path}"));
+        assert!(response.starts_with("HTTP/1.1 404 "), "{path}: {response}");
+        assert!(!response.contains("secret"), "{path}: {response}");
     }
 }
 
 #[test]
-fn every_connection_is_answered_while_the_others_stay_open() {
-    let site = Site::start();
+fn serves_many_open_connections_concurrently() {
+    let site = TestPageServer::start();
     let mut connections: Vec<TcpStream> = (0..200).map(|_| site.connect()).collect();
     for _ in 0..2 {
         for connection in &mut connections {
@@ -135,12 +135,17 @@ fn every_connection_is_answered_while_the_others_stay_open() {
 }
 
 #[test]
-fn it_ends_with_its_standard_input_and_gives_its_port_back() {
-    let mut site = Site::start();
+fn exits_on_stdin_eof_and_releases_its_port() {
+    let mut site = TestPageServer::start();
     let address = site.address().to_owned();
     let port = address.rsplit_once(':').unwrap().1;
     let dist = site.folder.path().join("dist");
-    let second = Command::new(BIN).arg("page").arg(&dist).args(["--port", port]).output().unwrap();
+    let second = Command::new(CLUSTER_BINARY)
+        .arg("page")
+        .arg(&dist)
+        .args(["--port", port])
+        .output()
+        .unwrap();
     let error = String::from_utf8(second.stderr).unwrap();
     assert!(
         !second.status.success() && error.contains(&format!("port {port} is taken")),
@@ -154,7 +159,12 @@ fn it_ends_with_its_standard_input_and_gives_its_port_back() {
 #[test]
 fn a_folder_without_a_page_is_refused() {
     let folder = tempfile::tempdir().unwrap();
-    let done = Command::new(BIN).arg("page").arg(folder.path()).arg("--port=0").output().unwrap();
-    let error = String::from_utf8(done.stderr).unwrap();
-    assert!(!done.status.success() && error.contains("has no index.html"), "{error}");
+    let output = Command::new(CLUSTER_BINARY)
+        .arg("page")
+        .arg(folder.path())
+        .arg("--port=0")
+        .output()
+        .unwrap();
+    let error = String::from_utf8(output.stderr).unwrap();
+    assert!(!output.status.success() && error.contains("has no index.html"), "{error}");
 }

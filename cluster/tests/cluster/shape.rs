@@ -5,18 +5,18 @@ use std::time::{Duration, Instant};
 
 use serde_json::json;
 
-use crate::harness::{Cluster, handler_ms};
+use crate::harness::{TestCluster, server_timing_ms};
 
 #[tokio::test]
-async fn reads_queue_for_the_one_server_of_their_node() {
-    let c = Cluster::start(&["--nodes=1", "--read-ms=20"]);
+async fn reads_are_served_one_at_a_time_per_node() {
+    let c = TestCluster::start(&["--nodes=1", "--read-ms=20"]);
     c.get(0, "get?key=k").await;
     let start = Instant::now();
-    let asks = (0..20).map(|_| async {
-        let answer = c.get(0, "get?key=k").await;
-        (handler_ms(&answer), start.elapsed())
+    let requests = (0..20).map(|_| async {
+        let response = c.get(0, "get?key=k").await;
+        (server_timing_ms(&response), start.elapsed())
     });
-    let mut seen = futures_util::future::join_all(asks).await;
+    let mut seen = futures_util::future::join_all(requests).await;
     let all = start.elapsed();
     assert!(all >= Duration::from_millis(400), "20 turns of 20 ms do not overlap: {all:?}");
     seen.sort_by(|a, b| a.0.total_cmp(&b.0));
@@ -28,45 +28,46 @@ async fn reads_queue_for_the_one_server_of_their_node() {
     // disk can be busy during one.
     let mut writes = Vec::new();
     for _ in 0..5 {
-        writes.push(handler_ms(&c.post(0, "cache/set", &json!({"key":"k","value":"v"})).await));
+        writes
+            .push(server_timing_ms(&c.post(0, "cache/set", &json!({"key":"k","value":"v"})).await));
     }
     writes.sort_by(f64::total_cmp);
     assert!(writes[0] < times[19], "{writes:?} {times:?}");
 }
 
 #[tokio::test]
-async fn distance_is_felt_by_clients_but_not_counted_by_the_node() {
-    let c = Cluster::start(&["--client-ms=0,80", "--redirect-ms=40"]);
-    let ask = async |index: usize| {
+async fn client_rtt_adds_latency_but_not_server_timing() {
+    let c = TestCluster::start(&["--client-ms=0,80", "--redirect-ms=40"]);
+    let timed_get = async |index: usize| {
         let start = Instant::now();
-        let answer = c.get(index, "get?key=k").await;
-        (start.elapsed(), handler_ms(&answer))
+        let response = c.get(index, "get?key=k").await;
+        (start.elapsed(), server_timing_ms(&response))
     };
-    let (far, inside) = ask(1).await;
+    let (far, server_ms) = timed_get(1).await;
     assert!(far >= Duration::from_millis(80), "{far:?}");
     assert!(
-        inside < far.as_secs_f64() * 500.0,
-        "the node counts its own time: {inside} ms of {far:?}"
+        server_ms < far.as_secs_f64() * 500.0,
+        "the node counts its own time: {server_ms} ms of {far:?}"
     );
-    let (near, _) = ask(0).await;
+    let (near, _) = timed_get(0).await;
     assert!(near < far, "{near:?} {far:?}");
-    let leader = c.leader().await;
+    let leader = c.wait_for_leader().await;
     let follower = (0..3).find(|index| *index != leader).unwrap();
-    let moved = c.post(follower, "set", &json!({"key":"k","value":"v"})).await;
-    assert_eq!(moved.status(), 307);
-    assert!(handler_ms(&moved) >= 40.0);
+    let redirected = c.post(follower, "set", &json!({"key":"k","value":"v"})).await;
+    assert_eq!(redirected.status(), 307);
+    assert!(server_timing_ms(&redirected) >= 40.0);
 }
 
 #[tokio::test]
-async fn hops_are_paid_by_consensus_and_by_forwarding() {
-    let c = Cluster::start(&["--hop-ms=20", "--writes=forward", "--reads=forward"]);
-    let leader = c.leader().await;
-    let follower = c.follower().await;
+async fn hop_delay_applies_to_consensus_and_forwarding() {
+    let c = TestCluster::start(&["--hop-ms=20", "--writes=forward", "--reads=forward"]);
+    let leader = c.wait_for_leader().await;
+    let follower = c.find_follower().await;
     let body = json!({"key":"k","value":"v"});
-    let at_leader = handler_ms(&c.post(leader, "set", &body).await);
+    let at_leader = server_timing_ms(&c.post(leader, "set", &body).await);
     assert!(at_leader >= 40.0, "a majority is one round trip away: {at_leader}");
-    let forwarded = handler_ms(&c.post(follower, "set", &body).await);
+    let forwarded = server_timing_ms(&c.post(follower, "set", &body).await);
     assert!(forwarded >= 80.0, "and the leader another: {forwarded}");
-    let read = handler_ms(&c.get(follower, "get?key=k").await);
+    let read = server_timing_ms(&c.get(follower, "get?key=k").await);
     assert!(read >= 40.0, "{read}");
 }

@@ -6,13 +6,13 @@ use futures_util::StreamExt;
 use serde_json::{Value, json};
 use tokio_tungstenite::tungstenite::Message;
 
-use crate::events::{Socket, subscribe};
-use crate::harness::{Cluster, free_port, header};
+use crate::events::{EventSocket, subscribe};
+use crate::harness::{TestCluster, find_free_port_block, header_value};
 
 /// 8 MiB: enough for an empty log, and full after a few dozen large values.
-const BLOCKS: u32 = 16_384;
+const FILE_SIZE_LIMIT_BLOCKS: u32 = 16_384;
 
-async fn pings(c: &Cluster) -> Vec<Value> {
+async fn ping_all_nodes(c: &TestCluster) -> Vec<Value> {
     let mut pings = Vec::new();
     for index in 0..3 {
         pings.push(c.get(index, "ping").await.json().await.unwrap());
@@ -21,7 +21,7 @@ async fn pings(c: &Cluster) -> Vec<Value> {
 }
 
 /// The code with which the server closes a stream.
-async fn closed_with(socket: &mut Socket) -> u16 {
+async fn wait_for_close_code(socket: &mut EventSocket) -> u16 {
     let message = tokio::time::timeout(Duration::from_secs(20), socket.next()).await;
     match message.expect("it ends").expect("it ends with a reason").unwrap() {
         Message::Close(Some(frame)) => frame.code.into(),
@@ -30,12 +30,17 @@ async fn closed_with(socket: &mut Socket) -> u16 {
 }
 
 #[tokio::test]
-async fn a_node_whose_disk_is_full_says_so_and_nothing_acknowledged_is_lost() {
+async fn full_disk_is_reported_and_no_acknowledged_write_is_lost() {
     let folder = tempfile::tempdir().unwrap();
-    let port = free_port();
+    let port = find_free_port_block();
     let mut acknowledged = Vec::new();
     {
-        let c = Cluster::start_limited(BLOCKS, port, folder.path(), &["--write-timeout-ms=1000"]);
+        let c = TestCluster::start_with_file_size_limit(
+            FILE_SIZE_LIMIT_BLOCKS,
+            port,
+            folder.path(),
+            &["--write-timeout-ms=1000"],
+        );
         let value = "x".repeat(200_000);
         let mut sockets = Vec::new();
         for index in 0..3 {
@@ -44,20 +49,23 @@ async fn a_node_whose_disk_is_full_says_so_and_nothing_acknowledged_is_lost() {
         let (mut number, mut stopped) = (0, Vec::new());
         while stopped.is_empty() {
             assert!(number < 2000, "the disk never gets full");
-            let before = pings(&c).await;
+            let before = ping_all_nodes(&c).await;
             for index in 0..3 {
                 let key = format!("k{number}");
                 number += 1;
-                let answer = c.post(index, "set", &json!({"key":key,"value":value})).await;
+                let response = c.post(index, "set", &json!({"key":key,"value":value})).await;
                 let own_port = format!(":{}/", c.port + u16::try_from(index).unwrap());
-                assert!(!header(&answer, "location").contains(&own_port), "to itself: {before:?}");
-                match answer.status().as_u16() {
+                assert!(
+                    !header_value(&response, "location").contains(&own_port),
+                    "to itself: {before:?}"
+                );
+                match response.status().as_u16() {
                     200 => acknowledged.push(key),
                     307 | 500 | 502 | 503 => {}
                     code => panic!("{code}"),
                 }
             }
-            stopped = pings(&c).await;
+            stopped = ping_all_nodes(&c).await;
             for (index, ping) in stopped.iter_mut().enumerate() {
                 ping["index"] = index.into();
             }
@@ -74,27 +82,27 @@ async fn a_node_whose_disk_is_full_says_so_and_nothing_acknowledged_is_lost() {
             }
             let body = json!({"key":"k","value":"v","topic":"t"});
             for path in ["set", "cache/set", "events", "bump", "blob/delete"] {
-                let answer = c.post(index, path, &body).await;
-                assert_eq!(answer.status(), 503, "{path}");
-                let text = answer.text().await.unwrap();
+                let response = c.post(index, path, &body).await;
+                assert_eq!(response.status(), 503, "{path}");
+                let text = response.text().await.unwrap();
                 assert!(text.contains("consensus has stopped (") && text.len() > 80, "{text}");
             }
             let read = c.get(index, &format!("get?key={}", acknowledged[0])).await;
             assert_eq!(read.status(), 503, "its state would be old for ever");
-            assert_eq!(closed_with(&mut sockets[index]).await, 1011);
+            assert_eq!(wait_for_close_code(&mut sockets[index]).await, 1011);
             assert_eq!(subscribe(&c, index, "topic=t").await.err(), Some(503));
-            assert_eq!(c.metric(index, "fwit_role{role=\"stopped\"}").await, 1.0);
-            assert_eq!(c.metric(index, "fwit_role{role=\"leader\"}").await, 0.0);
+            assert_eq!(c.fetch_metric_value(index, "fwit_role{role=\"stopped\"}").await, 1.0);
+            assert_eq!(c.fetch_metric_value(index, "fwit_role{role=\"leader\"}").await, 0.0);
         }
     }
     assert!(!acknowledged.is_empty());
     // With free space, the nodes continue with their data.
-    let c = Cluster::start_at(port, folder.path(), &[]);
-    let leader = c.leader().await;
+    let c = TestCluster::start_with_port_and_data(port, folder.path(), &[]);
+    let leader = c.wait_for_leader().await;
     for key in &acknowledged {
-        let answer = c.get(leader, &format!("get?key={key}")).await;
-        assert_eq!(answer.status(), 200, "{key} was acknowledged");
-        assert_eq!(answer.bytes().await.unwrap().len(), 200_000 + 12);
+        let response = c.get(leader, &format!("get?key={key}")).await;
+        assert_eq!(response.status(), 200, "{key} was acknowledged");
+        assert_eq!(response.bytes().await.unwrap().len(), 200_000 + 12);
     }
     assert_eq!(c.post(leader, "set", &json!({"key":"k","value":"v"})).await.status(), 200);
 }

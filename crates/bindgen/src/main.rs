@@ -13,7 +13,7 @@ fn main() -> Result<()> {
     let mut next = |name| paths.next().with_context(|| format!("{name} is missing"));
     let (program, out, name) = (next("PROGRAM")?, next("OUT")?, next("NAME")?);
     #[cfg(feature = "split")]
-    let program = if paths.next().is_some() { split(&program, &out)? } else { program };
+    let program = if paths.next().is_some() { split_wasm_module(&program, &out)? } else { program };
     let mut output = Bindgen::new()
         .input_path(&program)
         .out_name(&name.to_string_lossy())
@@ -34,7 +34,7 @@ fn main() -> Result<()> {
 
 /// Writes the second file of the program to `out`. Returns the path of the first.
 #[cfg(feature = "split")]
-fn split(program: &std::path::Path, out: &std::path::Path) -> Result<PathBuf> {
+fn split_wasm_module(program: &std::path::Path, out: &std::path::Path) -> Result<PathBuf> {
     let (bytes, first) = (std::fs::read(program)?, out.with_extension("wasm"));
     let mut options = wasm_split_cli_support::Options::new(&bytes);
     (options.output_dir, options.main_out_path) = (out, &first);

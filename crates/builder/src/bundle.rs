@@ -8,22 +8,25 @@ use std::fmt::Write as _;
 use anyhow::{Context as _, Result, bail, ensure};
 
 /// How the loader imports the glue code, and how it gets it in the single file.
-const IMPORT: &str = "const { default: start } = await import(glue);";
-const OWN: &str = "const start = __wbg_init;";
+const GLUE_IMPORT: &str = "const { default: start } = await import(glue);";
+const BUNDLED_GLUE_BINDING: &str = "const start = __wbg_init;";
 
 /// Joins the worker's `loader`, wasm-bindgen's `glue` code and the modules that the glue code
 /// imports. `module` returns the text of such a module by the address in the import.
-pub fn one_file<'a>(
+pub fn bundle_worker_script<'a>(
     loader: &str,
     glue: &str,
     module: impl Fn(&str) -> Option<&'a str>,
 ) -> Result<String> {
-    ensure!(loader.matches(IMPORT).count() == 1, "the worker's loader has not one `{IMPORT}`");
-    Ok(with_imports(glue, module)? + &loader.replace(IMPORT, OWN))
+    ensure!(
+        loader.matches(GLUE_IMPORT).count() == 1,
+        "the worker's loader has not one `{GLUE_IMPORT}`"
+    );
+    Ok(inline_imports(glue, module)? + &loader.replace(GLUE_IMPORT, BUNDLED_GLUE_BINDING))
 }
 
 /// The glue code with the modules that it imports, so that a browser needs only one request.
-pub fn with_imports<'a>(glue: &str, module: impl Fn(&str) -> Option<&'a str>) -> Result<String> {
+pub fn inline_imports<'a>(glue: &str, module: impl Fn(&str) -> Option<&'a str>) -> Result<String> {
     ensure!(glue.contains("__wbg_init as default"), "the glue code does not export its start");
     let (mut out, mut rest) = (String::new(), String::new());
     for line in glue.lines() {
@@ -31,23 +34,27 @@ pub fn with_imports<'a>(glue: &str, module: impl Fn(&str) -> Option<&'a str>) ->
             writeln!(rest, "{line}")?;
             continue;
         };
-        let (names, address) =
+        let (names, specifier) =
             import.trim_end_matches(';').split_once(" from ").context("an import of no form")?;
-        let address = address.trim_matches(['\'', '"']);
-        let text = module(address).with_context(|| format!("there is no {address}"))?;
+        let specifier = specifier.trim_matches(['\'', '"']);
+        let text = module(specifier).with_context(|| format!("there is no {specifier}"))?;
         let names = names.strip_prefix("* as ").unwrap_or(names);
         ensure!(!names.contains(" as "), "an import with another name: {line}");
-        writeln!(out, "const {names} = (() => {{\n{}}})();", in_a_function(address, text)?)?;
+        writeln!(
+            out,
+            "const {names} = (() => {{\n{}}})();",
+            module_to_function_body(specifier, text)?
+        )?;
     }
     Ok(out + &rest)
 }
 
 /// Turns a module's text into the body of a function that returns the module's exports.
-fn in_a_function(address: &str, text: &str) -> Result<String> {
+fn module_to_function_body(specifier: &str, text: &str) -> Result<String> {
     let (mut body, mut names) = (String::new(), Vec::new());
     for line in text.lines() {
         if line.starts_with("import ") {
-            bail!("{address} imports something: {line}");
+            bail!("{specifier} imports something: {line}");
         }
         let exported = line.strip_prefix("export ");
         if let Some(declared) = exported {
@@ -55,7 +62,7 @@ fn in_a_function(address: &str, text: &str) -> Result<String> {
                 .into_iter()
                 .find_map(|kind| declared.strip_prefix(kind))
                 .with_context(|| {
-                    format!("{address} exports in a form that is not known: {line}")
+                    format!("{specifier} exports in a form that is not known: {line}")
                 })?;
             names.push(name.split([' ', '(']).next().unwrap_or_default());
         }
@@ -69,12 +76,12 @@ fn in_a_function(address: &str, text: &str) -> Result<String> {
 mod tests {
     use super::*;
 
-    const LOADER: &str = include_str!("../../../crates/worker/src/worker_loader.js");
-    const GLUE: &str = "import { B } from './b.js';\nimport * as import1 from \"./f.js\"\n\
+    const WORKER_LOADER_SOURCE: &str = include_str!("../../../crates/worker/src/worker_loader.js");
+    const FAKE_GLUE_SOURCE: &str = "import { B } from './b.js';\nimport * as import1 from \"./f.js\"\n\
                         export { __wbg_init as default };\n";
 
-    fn bundled(glue: &str, b: &str) -> Result<String> {
-        one_file(LOADER, glue, |address| match address {
+    fn bundle_with_fake_modules(glue: &str, b: &str) -> Result<String> {
+        bundle_worker_script(WORKER_LOADER_SOURCE, glue, |specifier| match specifier {
             "./b.js" => Some(b),
             "./f.js" => Some("export async function f(x) {}\nexport function g() {}\n"),
             _ => None,
@@ -82,21 +89,27 @@ mod tests {
     }
 
     #[test]
-    fn all_is_in_one_file() {
-        let file = bundled(GLUE, "const A = 1;\nexport class B {\n}\n").unwrap();
+    fn bundle_inlines_all_imports() {
+        let file =
+            bundle_with_fake_modules(FAKE_GLUE_SOURCE, "const A = 1;\nexport class B {\n}\n")
+                .unwrap();
         assert!(file.contains("const { B } = (() => {\nconst A = 1;\nclass B {\n}\nreturn { B };"));
         assert!(file.contains("const import1 = (() => {\nasync function f(x) {}\nfunction g() {}"));
-        assert!(file.contains("return { f, g };") && file.contains(OWN));
+        assert!(file.contains("return { f, g };") && file.contains(BUNDLED_GLUE_BINDING));
         assert!(!file.contains("import(") && !file.contains("\nimport "), "{file}");
     }
 
     #[test]
-    fn what_is_not_known_is_an_error() {
-        let wrong = |glue: &str, b: &str| format!("{:#}", bundled(glue, b).unwrap_err());
-        assert!(wrong(GLUE, "export const x = 1;").contains("not known"));
-        assert!(wrong(GLUE, "import './c.js';").contains("imports something"));
-        assert!(wrong(&GLUE.replace("./b", "./c"), "").contains("no ./c.js"));
-        assert!(wrong(&GLUE.replace("{ B }", "{ B as C }"), "").contains("another name"));
-        assert!(wrong("", "").contains("export its start"));
+    fn rejects_unsupported_imports_and_exports() {
+        let error_for =
+            |glue: &str, b: &str| format!("{:#}", bundle_with_fake_modules(glue, b).unwrap_err());
+        assert!(error_for(FAKE_GLUE_SOURCE, "export const x = 1;").contains("not known"));
+        assert!(error_for(FAKE_GLUE_SOURCE, "import './c.js';").contains("imports something"));
+        assert!(error_for(&FAKE_GLUE_SOURCE.replace("./b", "./c"), "").contains("no ./c.js"));
+        assert!(
+            error_for(&FAKE_GLUE_SOURCE.replace("{ B }", "{ B as C }"), "")
+                .contains("another name")
+        );
+        assert!(error_for("", "").contains("export its start"));
     }
 }

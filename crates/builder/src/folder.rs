@@ -5,22 +5,22 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result};
 
-use crate::Files;
+use crate::FileMap;
 
 /// All files below a folder.
-pub fn read(folder: &Path) -> Result<Files> {
-    let mut files = Files::new();
-    read_into(folder, "", &mut files)
+pub fn read_tree(folder: &Path) -> Result<FileMap> {
+    let mut files = FileMap::new();
+    collect_files(folder, "", &mut files)
         .with_context(|| format!("cannot read {}", folder.display()))?;
     Ok(files)
 }
 
-fn read_into(folder: &Path, prefix: &str, files: &mut Files) -> Result<()> {
+fn collect_files(folder: &Path, prefix: &str, files: &mut FileMap) -> Result<()> {
     for entry in fs::read_dir(folder)? {
         let path = entry?.path();
         let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
         if path.is_dir() {
-            read_into(&path, &format!("{prefix}{name}/"), files)?;
+            collect_files(&path, &format!("{prefix}{name}/"), files)?;
         } else {
             files.insert(format!("{prefix}{name}"), fs::read(&path)?);
         }
@@ -29,7 +29,7 @@ fn read_into(folder: &Path, prefix: &str, files: &mut Files) -> Result<()> {
 }
 
 /// Writes files below a folder, which is made if it is missing.
-pub fn write(out: &Path, files: &Files) -> Result<()> {
+pub fn write_tree(out: &Path, files: &FileMap) -> Result<()> {
     for (path, bytes) in files {
         let path = out.join(path);
         fs::create_dir_all(path.parent().unwrap_or(out))?;

@@ -6,35 +6,35 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};
 
-use crate::{Files, HOSTED, build_of, folder, is_build};
+use crate::{FileMap, HOSTED_SCRIPTS, folder, is_build_name, read_build_name};
 
 /// The policy of the hosted page. It refuses everything that it does not name. Connections may go
 /// anywhere, because the cluster may be anywhere. `wasm-unsafe-eval` allows compiling WebAssembly,
 /// but not evaluating scripts.
-pub const POLICY: &str = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; worker-src \
+pub const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; worker-src \
                           'self'; style-src 'self'; img-src 'self'; connect-src * data:; \
                           base-uri 'none'; form-action 'none'";
 
 /// The last part of the path that the page is served at, unless another is named.
-pub const AT: &str = "fwit";
+pub const DEFAULT_PATH_SEGMENT: &str = "fwit";
 
-pub(crate) const SLASH: &str = include_str!("../files/slash.js");
-pub(crate) const SERVICE_WORKER: &str = include_str!("../files/sw.js");
+pub(crate) const TRAILING_SLASH_SCRIPT: &str = include_str!("../files/slash.js");
+pub(crate) const SERVICE_WORKER_TEMPLATE: &str = include_str!("../files/sw.js");
 
 /// Where the page finds the list of published runs.
-const RUNS: &str = "runs/index.json";
+const RUNS_INDEX_PATH: &str = "runs/index.json";
 
 /// Runs of the local cluster that each new page has, and their list, which
 /// `crates/present/src/published.rs` reads. `tests/e2e/examples/samples.rs` made them.
-const SAMPLES: [(&str, &[u8]); 4] = [
-    (RUNS, include_bytes!("../runs/index.json")),
+const SAMPLE_RUNS: [(&str, &[u8]); 4] = [
+    (RUNS_INDEX_PATH, include_bytes!("../runs/index.json")),
     ("runs/sticky.json.gz", include_bytes!("../runs/sticky.json.gz")),
     ("runs/not-sticky.json.gz", include_bytes!("../runs/not-sticky.json.gz")),
     ("runs/sticky-or-not.json.gz", include_bytes!("../runs/sticky-or-not.json.gz")),
 ];
 
 /// The files and folders, besides builds, that a new page replaces.
-const NAMED: [&str; 4] = ["index.html", "sw.js", "slash.js", "docs"];
+const REPLACED_ENTRIES: [&str; 4] = ["index.html", "sw.js", "slash.js", "docs"];
 
 /// Makes the hosted page in `out` from the `page` that [`crate::finish`] wrote. `at` is the last
 /// part of the path that it may be served at without a slash. Published runs in `out` are kept, and
@@ -42,32 +42,36 @@ const NAMED: [&str; 4] = ["index.html", "sw.js", "slash.js", "docs"];
 ///
 /// # Errors
 /// When `page` was not made by this builder, or `out` has something other than a hosted page.
-pub fn host(page: &Path, out: &Path, at: &str) -> Result<String> {
+pub fn write_hosted_page(page: &Path, out: &Path, path_segment: &str) -> Result<String> {
     ensure!(
-        !at.is_empty() && at.bytes().all(|b| b.is_ascii_alphanumeric() || b"-_".contains(&b)),
-        "`{at}` is no part of a path: letters, digits, - and _"
+        !path_segment.is_empty()
+            && path_segment.bytes().all(|b| b.is_ascii_alphanumeric() || b"-_".contains(&b)),
+        "`{path_segment}` is no part of a path: letters, digits, - and _"
     );
-    ensure!(!["docs", "runs"].contains(&at), "`{at}` is a folder of the page itself");
+    ensure!(
+        !["docs", "runs"].contains(&path_segment),
+        "`{path_segment}` is a folder of the page itself"
+    );
     let is_empty = !fs::read_dir(out).is_ok_and(|mut entries| entries.next().is_some());
     ensure!(
         is_empty || is_hosted_page(out),
         "{} holds something else than a page of `cargo xtask dist`",
         out.display()
     );
-    let build = build_of(page)?;
-    let mut files = folder::read(page)?;
+    let build = read_build_name(page)?;
+    let mut files = folder::read_tree(page)?;
     let html = files.remove("index.html").context("there is no index.html")?;
     let html = String::from_utf8(html).context("index.html is not UTF-8")?;
-    let slash = SLASH.replace("@AT@", at);
-    files.insert("index.html".into(), with_head(&html, &build, at)?.into());
-    files.insert("sw.js".into(), service_worker(&files, &build, at).into());
+    let slash = TRAILING_SLASH_SCRIPT.replace("@AT@", path_segment);
+    files.insert("index.html".into(), add_hosted_head_tags(&html, &build, path_segment)?.into());
+    files.insert("sw.js".into(), render_service_worker(&files, &build, path_segment).into());
     files.insert("slash.js".into(), slash.clone().into());
-    files.insert(format!("{at}/slash.js"), slash.into());
-    if !out.join(RUNS).exists() {
-        files.extend(SAMPLES.map(|(path, bytes)| (path.to_owned(), bytes.to_vec())));
+    files.insert(format!("{path_segment}/slash.js"), slash.into());
+    if !out.join(RUNS_INDEX_PATH).exists() {
+        files.extend(SAMPLE_RUNS.map(|(path, bytes)| (path.to_owned(), bytes.to_vec())));
     }
-    clear(out)?;
-    folder::write(out, &files)?;
+    remove_previous_page(out)?;
+    folder::write_tree(out, &files)?;
     Ok(build)
 }
 
@@ -79,46 +83,46 @@ pub fn is_hosted_page(folder: &Path) -> bool {
 
 /// The page with the parts that only hosted pages need. The policy is the first of them, because it
 /// applies only to what follows it.
-fn with_head(html: &str, build: &str, at: &str) -> Result<String> {
+fn add_hosted_head_tags(html: &str, build: &str, path_segment: &str) -> Result<String> {
     let charset = "<meta charset=\"utf-8\" />";
     let (before, after) = html.split_once(charset).context("index.html names no charset")?;
-    let [(register, _), _] = HOSTED;
+    let [(register, _), _] = HOSTED_SCRIPTS;
     Ok(format!(
         "{before}{charset}
-    <meta http-equiv=\"Content-Security-Policy\" content=\"{POLICY}\" />
-    <meta name=\"fwit-runs\" content=\"./{RUNS}\" />
-    <script src=\"./{at}/slash.js\"></script>
+    <meta http-equiv=\"Content-Security-Policy\" content=\"{CONTENT_SECURITY_POLICY}\" />
+    <meta name=\"fwit-runs\" content=\"./{RUNS_INDEX_PATH}\" />
+    <script src=\"./{path_segment}/slash.js\"></script>
     <script type=\"module\" src=\"./{build}/{register}\"></script>{after}"
     ))
 }
 
 /// The service worker that caches this build. The worker's own second script is not in its cache.
-fn service_worker(files: &Files, build: &str, at: &str) -> String {
-    let [_, (workers, _)] = HOSTED;
+fn render_service_worker(files: &FileMap, build: &str, path_segment: &str) -> String {
+    let [_, (workers, _)] = HOSTED_SCRIPTS;
     let inside = files.keys().filter_map(|path| path.strip_prefix(build)?.strip_prefix('/'));
     let list = |paths: &mut dyn Iterator<Item = &str>| {
         let list: Vec<String> = paths.map(|path| format!("{path:?}")).collect();
         format!("[\n  {},\n]", list.join(",\n  "))
     };
     let mut manual = files.keys().map(String::as_str).filter(|path| path.starts_with("docs/"));
-    SERVICE_WORKER
+    SERVICE_WORKER_TEMPLATE
         .replace("@BUILD@", build)
-        .replace("@AT@", at)
+        .replace("@AT@", path_segment)
         .replace("@FILES@", &list(&mut inside.filter(|path| *path != workers)))
         .replace("@MANUAL@", &list(&mut manual))
 }
 
 /// Removes the page, and all builds except the last one.
-fn clear(out: &Path) -> Result<()> {
+fn remove_previous_page(out: &Path) -> Result<()> {
     let Ok(entries) = fs::read_dir(out) else { return Ok(()) };
-    let last = build_of(out).unwrap_or_default();
+    let last = read_build_name(out).unwrap_or_default();
     for entry in entries {
         let path = entry?.path();
         let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
         let slash = fs::read_to_string(path.join("slash.js")).unwrap_or_default();
-        let of_a_path = slash == SLASH.replace("@AT@", &name);
-        let old = is_build(&name) && name != last;
-        if !(NAMED.contains(&name.as_str()) || old || of_a_path) {
+        let is_slash_folder = slash == TRAILING_SLASH_SCRIPT.replace("@AT@", &name);
+        let is_old_build = is_build_name(&name) && name != last;
+        if !(REPLACED_ENTRIES.contains(&name.as_str()) || is_old_build || is_slash_folder) {
             continue;
         }
         let removed =
@@ -134,45 +138,45 @@ mod tests {
 
     use super::*;
 
-    const BUILDS: [&str; 3] =
+    const BUILD_NAMES: [&str; 3] =
         ["fwit-000000000000000a", "fwit-000000000000000b", "fwit-000000000000000c"];
 
     /// A folder for one test, with a built page.
-    struct Folder(PathBuf);
+    struct TempPageDir(PathBuf);
 
-    impl Folder {
-        fn new(name: &str) -> Folder {
+    impl TempPageDir {
+        fn new(name: &str) -> TempPageDir {
             let folder = std::env::temp_dir().join(format!("fwit-{name}-{}", std::process::id()));
             let _ = fs::remove_dir_all(&folder);
-            let folder = Folder(folder);
-            folder.build(BUILDS[0]);
+            let folder = TempPageDir(folder);
+            folder.write_fake_build(BUILD_NAMES[0]);
             folder
         }
 
-        fn build(&self, build: &str) {
+        fn write_fake_build(&self, build: &str) {
             let _ = fs::remove_dir_all(self.0.join("page"));
             let html = format!(
                 "<head><meta charset=\"utf-8\" /><script src=\"./{build}/first.js\"></script></head>"
             );
-            let [(register, _), (workers, _)] = HOSTED;
+            let [(register, _), (workers, _)] = HOSTED_SCRIPTS;
             let names = ["first.js", "page_bg.wasm", register, workers, "snippets/a/f.js"];
-            let mut files: Files =
+            let mut files: FileMap =
                 names.map(|name| (format!("{build}/{name}"), name.as_bytes().to_vec())).into();
             files.insert("index.html".into(), html.into());
             files.insert("docs/statistics.md".into(), "# S".into());
-            folder::write(&self.0.join("page"), &files).unwrap();
+            folder::write_tree(&self.0.join("page"), &files).unwrap();
         }
 
-        fn host(&self) -> String {
-            host(&self.0.join("page"), &self.0.join("out"), "fwit").unwrap()
+        fn write_hosted(&self) -> String {
+            write_hosted_page(&self.0.join("page"), &self.0.join("out"), "fwit").unwrap()
         }
 
-        fn files(&self) -> Vec<String> {
-            folder::read(&self.0.join("out")).unwrap().into_keys().collect()
+        fn hosted_file_paths(&self) -> Vec<String> {
+            folder::read_tree(&self.0.join("out")).unwrap().into_keys().collect()
         }
     }
 
-    impl Drop for Folder {
+    impl Drop for TempPageDir {
         fn drop(&mut self) {
             let _ = fs::remove_dir_all(&self.0);
         }
@@ -180,11 +184,11 @@ mod tests {
 
     #[test]
     fn the_service_worker_lists_the_files_of_the_build() {
-        let folder = Folder::new("dist");
-        let build = folder.host();
+        let folder = TempPageDir::new("dist");
+        let build = folder.write_hosted();
         let inside = ["first.js", "page_bg.wasm", "register.js", "snippets/a/f.js"];
         let mut all: Vec<String> = inside.iter().map(|path| format!("{build}/{path}")).collect();
-        let beside = [
+        let others = [
             "docs/statistics.md",
             "fwit/slash.js",
             "index.html",
@@ -195,10 +199,10 @@ mod tests {
             "slash.js",
             "sw.js",
         ];
-        all.extend(beside.map(str::to_owned));
+        all.extend(others.map(str::to_owned));
         all.push(format!("{build}/workers.js"));
         all.sort();
-        assert_eq!(folder.files(), all);
+        assert_eq!(folder.hosted_file_paths(), all);
         let worker = fs::read_to_string(folder.0.join("out/sw.js")).unwrap();
         let (_, list) = worker.split_once("FILES = [").unwrap();
         let (list, _) = list.split_once(']').unwrap();
@@ -206,27 +210,31 @@ mod tests {
         assert_eq!(listed, inside);
         assert!(worker.contains(&format!("BUILD = \"{build}\"")) && !worker.contains("@FILES@"));
         let html = fs::read_to_string(folder.0.join("out/index.html")).unwrap();
-        let place = |text: &str| html.find(text).unwrap();
-        assert!(place("Content-Security-Policy") < place("<script"));
-        assert!(!POLICY.contains("'unsafe-inline'") && !POLICY.contains("'unsafe-eval'"));
+        let position = |text: &str| html.find(text).unwrap();
+        assert!(position("Content-Security-Policy") < position("<script"));
+        assert!(
+            !CONTENT_SECURITY_POLICY.contains("'unsafe-inline'")
+                && !CONTENT_SECURITY_POLICY.contains("'unsafe-eval'")
+        );
     }
 
     #[test]
-    fn a_new_build_takes_the_place_of_the_old_one_and_keeps_the_runs() {
-        let folder = Folder::new("dist-again");
-        let has = |build: &str| folder.files().iter().any(|path| path.starts_with(build));
-        folder.host();
+    fn redeploy_keeps_the_previous_build_and_published_runs() {
+        let folder = TempPageDir::new("dist-again");
+        let has =
+            |build: &str| folder.hosted_file_paths().iter().any(|path| path.starts_with(build));
+        folder.write_hosted();
         fs::write(folder.0.join("out/runs/a.json"), "{}").unwrap();
         fs::write(folder.0.join("out/runs/index.json"), "a list").unwrap();
         fs::write(folder.0.join("out/CNAME"), "host").unwrap();
-        folder.build(BUILDS[1]);
-        folder.host();
+        folder.write_fake_build(BUILD_NAMES[1]);
+        folder.write_hosted();
         // Pages that are open now still request the files of the last build.
-        assert_eq!(BUILDS.map(has), [true, true, false]);
-        folder.build(BUILDS[2]);
-        folder.host();
-        assert_eq!(BUILDS.map(has), [false, true, true]);
-        let files = folder.files();
+        assert_eq!(BUILD_NAMES.map(has), [true, true, false]);
+        folder.write_fake_build(BUILD_NAMES[2]);
+        folder.write_hosted();
+        assert_eq!(BUILD_NAMES.map(has), [false, true, true]);
+        let files = folder.hosted_file_paths();
         for kept in ["runs/a.json", "CNAME"] {
             assert!(files.iter().any(|path| path == kept), "{kept}");
         }
@@ -234,20 +242,24 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_hosted_is_an_error() {
-        let folder = Folder::new("dist-wrong");
+    fn rejects_invalid_pages_paths_and_output_folders() {
+        let folder = TempPageDir::new("dist-wrong");
         let page = folder.0.join("page");
-        let wrong =
-            |out: &str, at| format!("{:#}", host(&page, &folder.0.join(out), at).unwrap_err());
+        let error_for = |out: &str, path_segment| {
+            format!(
+                "{:#}",
+                write_hosted_page(&page, &folder.0.join(out), path_segment).unwrap_err()
+            )
+        };
         fs::create_dir_all(folder.0.join("other")).unwrap();
         fs::write(folder.0.join("other/letter.txt"), "dear").unwrap();
-        assert!(wrong("other", "fwit").contains("something else"));
-        assert!(wrong("out", "a/b").contains("no part of a path"));
-        assert!(wrong("out", "runs").contains("folder of the page"));
-        fs::remove_dir_all(page.join(BUILDS[0])).unwrap();
-        assert!(wrong("out", "fwit").contains("which is missing"));
+        assert!(error_for("other", "fwit").contains("something else"));
+        assert!(error_for("out", "a/b").contains("no part of a path"));
+        assert!(error_for("out", "runs").contains("folder of the page"));
+        fs::remove_dir_all(page.join(BUILD_NAMES[0])).unwrap();
+        assert!(error_for("out", "fwit").contains("which is missing"));
         fs::write(page.join("index.html"), "<html>").unwrap();
-        assert!(wrong("out", "fwit").contains("no page of this builder"));
+        assert!(error_for("out", "fwit").contains("no page of this builder"));
         assert!(!folder.0.join("out").exists(), "nothing is written before all is known");
     }
 }

@@ -26,39 +26,44 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use sha2::{Digest as _, Sha384};
 
-pub use hosted::{AT, POLICY, host, is_hosted_page};
-pub use manual::write as write_manual;
-pub use program::{Profile, TARGET, compile, compile_bindgen, has_target};
+pub use hosted::{
+    CONTENT_SECURITY_POLICY, DEFAULT_PATH_SEGMENT, is_hosted_page, write_hosted_page,
+};
+pub use manual::write_manual_files as write_manual;
+pub use program::{
+    PageBuildProfile, WASM_TARGET, bindgen_build_command, is_wasm_target_installed,
+    page_cargo_command,
+};
 
-use assets::Assets;
+use assets::PageAssets;
 
 /// A built page's files by their path.
-type Files = BTreeMap<String, Vec<u8>>;
+type FileMap = BTreeMap<String, Vec<u8>>;
 
 /// Loads the program, and shows the progress.
-const LOAD: &str = include_str!("../files/load.js");
+const LOADER_SCRIPT: &str = include_str!("../files/load.js");
 
 /// The scripts that only hosted pages use. They are in every build, so that its name covers them.
-const HOSTED: [(&str, &str); 2] = [
+const HOSTED_SCRIPTS: [(&str, &str); 2] = [
     ("register.js", include_str!("../files/register.js")),
     ("workers.js", include_str!("../files/workers.js")),
 ];
 
 /// The files of the program, as wasm-bindgen writes them. The page's script begins with the first.
-const GLUE: &str = "page.js";
-const PROGRAM: &str = "page_bg.wasm";
+const PAGE_GLUE_FILE: &str = "page.js";
+const PAGE_WASM_FILE: &str = "page_bg.wasm";
 /// The second file of a split program, and the script that loads it. `files/rest.js` replaces the
 /// script, because it must report its progress, and accept any content type.
-const REST: &str = "split_rest.wasm";
-const REST_LOADER: &str = "__wasm_split.js";
-const WORKER_GLUE: &str = "fwit-worker.js";
-const WORKER_PROGRAM: &str = "fwit-worker_bg.wasm";
+const SPLIT_WASM_FILE: &str = "split_rest.wasm";
+const SPLIT_LOADER_FILE: &str = "__wasm_split.js";
+const WORKER_GLUE_FILE: &str = "fwit-worker.js";
+const WORKER_WASM_FILE: &str = "fwit-worker_bg.wasm";
 
 /// Shows the start page while the program is loaded: Trunk's *initializer*.
-const START: &str = "start.js";
+const INITIALIZER_FILE: &str = "start.js";
 
 /// The file that a worker starts with.
-const WORKER: &str = "worker_loader.js";
+const WORKER_LOADER_FILE: &str = "worker_loader.js";
 
 /// Makes the page in `out` after [`compile`] has run: `index.html`, `docs/` and the build's folder.
 /// Returns that folder's name. An earlier page of this builder or of Trunk is replaced.
@@ -66,81 +71,92 @@ const WORKER: &str = "worker_loader.js";
 /// # Errors
 /// When the program was not compiled, `index.html` names a file that is missing, or `out` has
 /// something other than a page.
-pub fn finish(root: &Path, target: &Path, profile: Profile, out: &Path) -> Result<String> {
+pub fn write_page_bundle(
+    root: &Path,
+    target: &Path,
+    profile: PageBuildProfile,
+    out: &Path,
+) -> Result<String> {
     let earlier = fs::read_to_string(out.join("index.html")).unwrap_or_default();
-    let replaces = earlier.contains("TrunkApplicationStarted") || build_of(out).is_ok();
+    let replaces = earlier.contains("TrunkApplicationStarted") || read_build_name(out).is_ok();
     let is_empty = !fs::read_dir(out).is_ok_and(|mut entries| entries.next().is_some());
     ensure!(is_empty || replaces, "{} holds something else than a page of fwit", out.display());
     let index = root.join("index.html");
     let html =
         fs::read_to_string(&index).with_context(|| format!("cannot read {}", index.display()))?;
-    let assets = Assets::read(&html, root)?;
-    let files_of = |names| program::files(root, target, profile, names);
+    let assets = PageAssets::from_index_html(&html, root)?;
+    let files_of = |names| program::generate_bindings(root, target, profile, names);
     let (page, workers) = std::thread::scope(|scope| {
         let workers = scope.spawn(|| files_of(["fwit-worker"; 2]));
         (files_of(["fwit-page", "page"]), workers.join())
     });
     let (mut files, mut workers) = (page?, workers.ok().context("wasm-bindgen has failed")??);
-    let module = |address: &str| text(&workers, address.trim_start_matches("./")).ok();
-    let worker = bundle::one_file(assets.file(WORKER)?, text(&workers, WORKER_GLUE)?, module)
-        .context("cannot make the worker one file")?;
-    files.extend(workers.remove_entry(WORKER_PROGRAM));
-    let script = script(&files, assets.file(START)?)?;
+    let module = |specifier: &str| file_text(&workers, specifier.trim_start_matches("./")).ok();
+    let worker = bundle::bundle_worker_script(
+        assets.copied_file_text(WORKER_LOADER_FILE)?,
+        file_text(&workers, WORKER_GLUE_FILE)?,
+        module,
+    )
+    .context("cannot make the worker one file")?;
+    files.extend(workers.remove_entry(WORKER_WASM_FILE));
+    let script = bundle_page_script(&files, assets.copied_file_text(INITIALIZER_FILE)?)?;
     files.retain(|name, _| name.ends_with(".wasm"));
-    files.insert(GLUE.into(), script.into());
+    files.insert(PAGE_GLUE_FILE.into(), script.into());
     files.insert("style.css".into(), assets.styles.clone().into());
-    for (name, text) in HOSTED {
+    for (name, text) in HOSTED_SCRIPTS {
         files.insert(name.into(), text.into());
     }
-    let (docs, top_level): (Files, Files) =
+    let (docs, top_level): (FileMap, FileMap) =
         assets.copied.clone().into_iter().partition(|(path, _)| path.contains('/'));
     files.extend(top_level);
-    files.insert(WORKER.into(), worker.into());
-    files.remove(START);
+    files.insert(WORKER_LOADER_FILE.into(), worker.into());
+    files.remove(INITIALIZER_FILE);
 
-    let build = name(&files, &assets.html);
-    let html = assets.html_with(&build, &head(&build, &files)?);
+    let build = hashed_build_name(&files, &assets.html);
+    let html = assets.html_with_build_links(&build, &asset_link_tags(&build, &files)?);
     let mut all = docs;
-    all.extend(manual::files(root)?);
+    all.extend(manual::render_manual(root)?);
     all.insert("index.html".into(), html.into());
     all.extend(files.into_iter().map(|(path, bytes)| (format!("{build}/{path}"), bytes)));
     if replaces {
         fs::remove_dir_all(out).with_context(|| format!("cannot remove {}", out.display()))?;
     }
-    folder::write(out, &all)?;
+    folder::write_tree(out, &all)?;
     Ok(build)
 }
 
 /// The page's script. It is one file, so that one digest covers all of it.
-fn script(files: &Files, hooks: &str) -> Result<String> {
-    let module = |address: &str| match address.trim_start_matches("./") {
-        REST_LOADER => Some(include_str!("../files/rest.js")),
-        name => text(files, name).ok(),
+fn bundle_page_script(files: &FileMap, hooks: &str) -> Result<String> {
+    let module = |specifier: &str| match specifier.trim_start_matches("./") {
+        SPLIT_LOADER_FILE => Some(include_str!("../files/rest.js")),
+        name => file_text(files, name).ok(),
     };
-    let glue = bundle::with_imports(text(files, GLUE)?, module)?;
-    let [first, rest] = [PROGRAM, REST].map(|name| files.get(name).map_or(0, Vec::len));
-    let load =
-        LOAD.replace("@BYTES@", &(first + rest).to_string()).replace("@REST@", &rest.to_string());
+    let glue = bundle::inline_imports(file_text(files, PAGE_GLUE_FILE)?, module)?;
+    let [first, rest] =
+        [PAGE_WASM_FILE, SPLIT_WASM_FILE].map(|name| files.get(name).map_or(0, Vec::len));
+    let load = LOADER_SCRIPT
+        .replace("@BYTES@", &(first + rest).to_string())
+        .replace("@REST@", &rest.to_string());
     Ok(glue + &hooks.replace("export default", "const hooks =") + &load)
 }
 
-fn text<'a>(files: &'a Files, name: &str) -> Result<&'a str> {
+fn file_text<'a>(files: &'a FileMap, name: &str) -> Result<&'a str> {
     Ok(std::str::from_utf8(files.get(name).with_context(|| format!("there is no {name}"))?)?)
 }
 
 /// The lines of the page's head that load its files. Each has a digest, so that the browser refuses
 /// files of another build. The page finds its worker in the folder of the preloaded module.
-fn head(build: &str, files: &Files) -> Result<String> {
+fn asset_link_tags(build: &str, files: &FileMap) -> Result<String> {
     let mut head = String::new();
     for (name, link) in [
         ("style.css", "<link rel=\"stylesheet\" href="),
-        (GLUE, "<link rel=\"modulepreload\" href="),
+        (PAGE_GLUE_FILE, "<link rel=\"modulepreload\" href="),
         (
-            PROGRAM,
+            PAGE_WASM_FILE,
             "<link rel=\"preload\" as=\"fetch\" type=\"application/wasm\" crossorigin=\"anonymous\" \
              href=",
         ),
-        (GLUE, "<script type=\"module\" src="),
+        (PAGE_GLUE_FILE, "<script type=\"module\" src="),
     ] {
         let bytes = files.get(name).with_context(|| format!("there is no {name}"))?;
         let digest = BASE64.encode(Sha384::digest(bytes));
@@ -151,9 +167,15 @@ fn head(build: &str, files: &Files) -> Result<String> {
 }
 
 /// The name of a build: a hash of everything that it is made of.
-fn name(files: &Files, html: &str) -> String {
+fn hashed_build_name(files: &FileMap, html: &str) -> String {
     let mut digest = Sha384::new();
-    let fixed = [html, hosted::SERVICE_WORKER, hosted::SLASH, POLICY].map(str::as_bytes);
+    let fixed = [
+        html,
+        hosted::SERVICE_WORKER_TEMPLATE,
+        hosted::TRAILING_SLASH_SCRIPT,
+        CONTENT_SECURITY_POLICY,
+    ]
+    .map(str::as_bytes);
     let parts = files.iter().flat_map(|(path, bytes)| [path.as_bytes(), bytes.as_slice()]);
     for part in fixed.into_iter().chain(parts) {
         // The length first, so that different lists of parts never give the same bytes.
@@ -165,17 +187,18 @@ fn name(files: &Files, html: &str) -> String {
 }
 
 /// Whether this is the name of a build's folder.
-fn is_build(name: &str) -> bool {
+fn is_build_name(name: &str) -> bool {
     let digits = name.strip_prefix("fwit-").unwrap_or_default();
     digits.len() == 16 && digits.bytes().all(|b| b.is_ascii_hexdigit())
 }
 
 /// The build's name in a page that [`finish`] or [`host`] made.
-pub fn build_of(page: &Path) -> Result<String> {
+pub fn read_build_name(page: &Path) -> Result<String> {
     let index = page.join("index.html");
     let html =
         fs::read_to_string(&index).with_context(|| format!("cannot read {}", index.display()))?;
-    let name = html.split("\"./").filter_map(|rest| rest.split('/').next()).find(|n| is_build(n));
+    let name =
+        html.split("\"./").filter_map(|rest| rest.split('/').next()).find(|n| is_build_name(n));
     let name = name.with_context(|| format!("{} is no page of this builder", index.display()))?;
     ensure!(page.join(name).is_dir(), "{} names {name}, which is missing", index.display());
     Ok(name.to_owned())
@@ -186,12 +209,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_name_follows_the_content() {
-        let files = Files::from([("a.js".to_owned(), b"1".to_vec())]);
-        let first = name(&files, "<html>");
-        assert!(is_build(&first) && !is_build("fwit-1") && !is_build("runs"), "{first}");
-        assert_eq!(first, name(&files, "<html>"));
-        assert_ne!(first, name(&files, "<html >"));
-        assert_ne!(first, name(&Files::from([("a.js1".to_owned(), Vec::new())]), "<html>"));
+    fn build_name_depends_on_the_content() {
+        let files = FileMap::from([("a.js".to_owned(), b"1".to_vec())]);
+        let first = hashed_build_name(&files, "<html>");
+        assert!(
+            is_build_name(&first) && !is_build_name("fwit-1") && !is_build_name("runs"),
+            "{first}"
+        );
+        assert_eq!(first, hashed_build_name(&files, "<html>"));
+        assert_ne!(first, hashed_build_name(&files, "<html >"));
+        assert_ne!(
+            first,
+            hashed_build_name(&FileMap::from([("a.js1".to_owned(), Vec::new())]), "<html>")
+        );
     }
 }

@@ -8,10 +8,13 @@ use std::env;
 use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, ensure};
-use fwit_builder::{AT, Profile, compile, compile_bindgen, finish, host, write_manual};
+use fwit_builder::{
+    DEFAULT_PATH_SEGMENT, PageBuildProfile, bindgen_build_command, page_cargo_command,
+    write_hosted_page, write_manual, write_page_bundle,
+};
 
 fn main() -> Result<()> {
-    if env::args_os().nth(1).is_some_and(|word| word == "manual") {
+    if env::args_os().nth(1).is_some_and(|arg| arg == "manual") {
         // Without the manual, `trunk serve` still works.
         let Some(page) = env::var_os("TRUNK_STAGING_DIR") else { return Ok(()) };
         let root = env::var_os("TRUNK_SOURCE_DIR").unwrap_or_else(|| ".".into());
@@ -20,13 +23,14 @@ fn main() -> Result<()> {
     let mut paths = env::args_os().skip(1).map(PathBuf::from);
     let mut next = |name| paths.next().with_context(|| format!("{name} is missing"));
     let (root, target, out) = (next("ROOT")?, next("TARGET")?, next("OUT")?);
-    let mut page =
-        compile("build", &root, &target, Profile::Page)?.spawn().context("cannot run cargo")?;
+    let mut page = page_cargo_command("build", &root, &target, PageBuildProfile::Page)?
+        .spawn()
+        .context("cannot run cargo")?;
     // At the same time, because linking uses only one core. `finish` reports an error.
-    let _ = compile_bindgen(&root, &target, Profile::Page).status();
+    let _ = bindgen_build_command(&root, &target, PageBuildProfile::Page).status();
     let status = page.wait()?;
     ensure!(status.success(), "the page does not build: {status}");
     let built = target.join("built");
-    finish(&root, &target, Profile::Page, &built)?;
-    host(&built, &out, AT).map(drop)
+    write_page_bundle(&root, &target, PageBuildProfile::Page, &built)?;
+    write_hosted_page(&built, &out, DEFAULT_PATH_SEGMENT).map(drop)
 }

@@ -7,83 +7,84 @@ use std::path::{Component, Path, PathBuf};
 use anyhow::{Context as _, Result};
 use pulldown_cmark::{CowStr, Event, Options, Parser, Tag, TagEnd, html};
 
-use crate::{Files, folder};
+use crate::{FileMap, folder};
 
 /// The manual's folder in the page's folder.
-pub const FOLDER: &str = "docs";
+pub const MANUAL_DIR: &str = "docs";
 /// Pages that are not in `docs/`.
-const OTHERS: [(&str, &str); 2] =
+const EXTRA_PAGES: [(&str, &str); 2] =
     [("gateway/README.md", "gateway.html"), ("cluster/README.md", "cluster.html")];
-const STYLE: &str = include_str!("../files/manual.css");
+const MANUAL_CSS: &str = include_str!("../files/manual.css");
 
 /// The pages of the manual, their pictures and their style, by their path in the built page.
-pub fn files(root: &Path) -> Result<Files> {
-    let mut sources = BTreeMap::from(OTHERS.map(|(path, name)| (PathBuf::from(path), name.into())));
-    let folder = root.join(FOLDER);
+pub fn render_manual(root: &Path) -> Result<FileMap> {
+    let mut sources =
+        BTreeMap::from(EXTRA_PAGES.map(|(path, name)| (PathBuf::from(path), name.into())));
+    let folder = root.join(MANUAL_DIR);
     let entries = fs::read_dir(&folder).with_context(|| format!("no {}", folder.display()))?;
     for entry in entries {
         let name = entry?.file_name().to_string_lossy().into_owned();
         if let Some(stem) = name.strip_suffix(".md") {
             let page = if stem == "README" { "index.html".into() } else { format!("{stem}.html") };
-            sources.insert(Path::new(FOLDER).join(&name), page);
+            sources.insert(Path::new(MANUAL_DIR).join(&name), page);
         }
     }
     let read = |path: &Path| {
         fs::read(root.join(path)).with_context(|| format!("cannot read {}", path.display()))
     };
     let tokens = read(Path::new("style/tokens.css"))?;
-    let mut files = Files::new();
-    files.insert("manual.css".into(), [&tokens, STYLE.as_bytes()].concat());
+    let mut files = FileMap::new();
+    files.insert("manual.css".into(), [&tokens, MANUAL_CSS.as_bytes()].concat());
     for (path, name) in &sources {
         let text = String::from_utf8(read(path)?)
             .with_context(|| format!("{} is not UTF-8", path.display()))?;
-        let mut page = Page { path, pages: &sources, pictures: BTreeSet::new() };
-        let html = page.html(&text);
+        let mut page = MarkdownPage { path, pages: &sources, images: BTreeSet::new() };
+        let html = page.to_html(&text);
         files.insert(name.clone(), html.into_bytes());
-        for picture in page.pictures {
+        for picture in page.images {
             let name = picture.file_name().unwrap_or_default().to_string_lossy().into_owned();
             files.insert(name, read(&picture)?);
         }
     }
-    Ok(files.into_iter().map(|(name, bytes)| (format!("{FOLDER}/{name}"), bytes)).collect())
+    Ok(files.into_iter().map(|(name, bytes)| (format!("{MANUAL_DIR}/{name}"), bytes)).collect())
 }
 
 /// Writes the manual into a page that Trunk builds.
-pub fn write(root: &Path, page: &Path) -> Result<()> {
-    folder::write(page, &files(root)?)
+pub fn write_manual_files(root: &Path, page: &Path) -> Result<()> {
+    folder::write_tree(page, &render_manual(root)?)
 }
 
 /// A page that is being converted.
-struct Page<'a> {
+struct MarkdownPage<'a> {
     path: &'a Path,
     /// Source path and name of each page.
     pages: &'a BTreeMap<PathBuf, String>,
     /// The pictures that the page shows.
-    pictures: BTreeSet<PathBuf>,
+    images: BTreeSet<PathBuf>,
 }
 
-impl Page<'_> {
-    fn html(&mut self, text: &str) -> String {
+impl MarkdownPage<'_> {
+    fn to_html(&mut self, text: &str) -> String {
         let mut events: Vec<Event<'_>> = Parser::new_ext(text, Options::ENABLE_TABLES).collect();
-        let title = name_headings(&mut events);
-        let mut left_out = Vec::new();
+        let title = assign_heading_ids(&mut events);
+        let mut dropped_links = Vec::new();
         let events = events.into_iter().filter_map(|event| match event {
             Event::Html(text) if text.starts_with("<!--") => None,
             // Other HTML in the source becomes text.
             Event::Html(text) | Event::InlineHtml(text) => Some(Event::Text(text)),
             Event::Start(Tag::Link { link_type, dest_url, title, id }) => {
-                let to = self.address(&dest_url);
-                left_out.push(to.is_none());
+                let to = self.resolve_link(&dest_url);
+                dropped_links.push(to.is_none());
                 let dest_url = CowStr::from(to?);
                 Some(Event::Start(Tag::Link { link_type, dest_url, title, id }))
             }
             Event::End(TagEnd::Link) => {
-                (!left_out.pop().unwrap_or_default()).then_some(Event::End(TagEnd::Link))
+                (!dropped_links.pop().unwrap_or_default()).then_some(Event::End(TagEnd::Link))
             }
             Event::Start(Tag::Image { link_type, dest_url, title, id }) => {
-                let path = self.beside(&dest_url);
+                let path = self.resolve_relative_path(&dest_url);
                 let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-                self.pictures.insert(path);
+                self.images.insert(path);
                 let dest_url = CowStr::from(name);
                 Some(Event::Start(Tag::Image { link_type, dest_url, title, id }))
             }
@@ -114,18 +115,18 @@ impl Page<'_> {
     }
 
     /// The address of a link in the manual; `None` if the manual has no such page.
-    fn address(&self, to: &str) -> Option<String> {
-        let is_web = ["https://", "http://"].iter().any(|start| to.starts_with(start));
-        if is_web || to.starts_with('#') {
-            return Some(to.to_owned());
+    fn resolve_link(&self, target: &str) -> Option<String> {
+        let is_web = ["https://", "http://"].iter().any(|start| target.starts_with(start));
+        if is_web || target.starts_with('#') {
+            return Some(target.to_owned());
         }
-        let (path, heading) = to.split_once('#').unwrap_or((to, ""));
-        let page = self.pages.get(&self.beside(path))?;
+        let (path, heading) = target.split_once('#').unwrap_or((target, ""));
+        let page = self.pages.get(&self.resolve_relative_path(path))?;
         Some(if heading.is_empty() { page.clone() } else { format!("{page}#{heading}") })
     }
 
     /// The path of a link in this page, relative to the repository's root.
-    fn beside(&self, to: &str) -> PathBuf {
+    fn resolve_relative_path(&self, to: &str) -> PathBuf {
         let mut path = self.path.parent().unwrap_or(Path::new("")).to_owned();
         for part in Path::new(to).components() {
             match part {
@@ -139,14 +140,14 @@ impl Page<'_> {
 }
 
 /// Gives each heading the same id as GitHub. Returns the text of the first heading.
-fn name_headings(events: &mut [Event<'_>]) -> String {
+fn assign_heading_ids(events: &mut [Event<'_>]) -> String {
     let mut first = String::new();
-    let mut known: BTreeMap<String, usize> = BTreeMap::new();
+    let mut id_counts: BTreeMap<String, usize> = BTreeMap::new();
     let starts = |event: &Event<'_>| matches!(event, Event::Start(Tag::Heading { .. }));
-    let places: Vec<usize> =
+    let heading_indexes: Vec<usize> =
         events.iter().enumerate().filter(|(_, event)| starts(event)).map(|(i, _)| i).collect();
-    for place in places {
-        let inside = events.iter().skip(place + 1);
+    for index in heading_indexes {
+        let inside = events.iter().skip(index + 1);
         let inside = inside.take_while(|event| !matches!(event, Event::End(TagEnd::Heading(_))));
         let text: String = inside
             .filter_map(|event| match event {
@@ -157,13 +158,13 @@ fn name_headings(events: &mut [Event<'_>]) -> String {
         let name = text.trim().to_lowercase().replace(' ', "-");
         let name: String =
             name.chars().filter(|c| c.is_alphanumeric() || matches!(c, '-' | '_')).collect();
-        let times = known.entry(name.clone()).or_default();
+        let times = id_counts.entry(name.clone()).or_default();
         let name = if *times == 0 { name } else { format!("{name}-{times}") };
         *times += 1;
         if first.is_empty() {
             first = text;
         }
-        if let Some(Event::Start(Tag::Heading { id, .. })) = events.get_mut(place) {
+        if let Some(Event::Start(Tag::Heading { id, .. })) = events.get_mut(index) {
             *id = Some(name.into());
         }
     }
@@ -174,7 +175,7 @@ fn name_headings(events: &mut [Event<'_>]) -> String {
 mod tests {
     use super::*;
 
-    fn html(text: &str) -> (String, Vec<PathBuf>) {
+    fn render_test_page(text: &str) -> (String, Vec<PathBuf>) {
         let pages = [
             ("docs/a.md", "a.html"),
             ("docs/README.md", "index.html"),
@@ -183,17 +184,17 @@ mod tests {
         let pages =
             BTreeMap::from(pages.map(|(path, name)| (PathBuf::from(path), name.to_owned())));
         let mut page =
-            Page { path: Path::new("docs/a.md"), pages: &pages, pictures: BTreeSet::new() };
-        (page.html(text), page.pictures.into_iter().collect())
+            MarkdownPage { path: Path::new("docs/a.md"), pages: &pages, images: BTreeSet::new() };
+        (page.to_html(text), page.images.into_iter().collect())
     }
 
     #[test]
-    fn links_lead_to_pages_and_headings_have_githubs_names() {
-        let (text, pictures) = html(
+    fn rewrites_links_and_assigns_github_heading_ids() {
+        let (text, pictures) = render_test_page(
             "# What `fwit` does: it, works\n\n[b](README.md) [c](../gateway/README.md#keys) [d](#x) \
              [e](https://e.example) [f](dev/f.md)\n\n## Twice\n\n## Twice\n\n![p](pictures/p.png)\n",
         );
-        for wanted in [
+        for expected in [
             "<title>What fwit does: it, works – fwit</title>",
             "<h1 id=\"what-fwit-does-it-works\">",
             "<a href=\"index.html\">b</a>",
@@ -204,23 +205,24 @@ mod tests {
             "<h2 id=\"twice-1\">",
             "<img src=\"p.png\" alt=\"p\" />",
         ] {
-            assert!(text.contains(wanted), "{wanted} is not in {text}");
+            assert!(text.contains(expected), "{expected} is not in {text}");
         }
         assert_eq!(pictures, [Path::new("docs/pictures/p.png")]);
     }
 
     #[test]
-    fn html_in_a_page_stays_text() {
-        let (text, _) = html("# a <b>\n\n<script>x</script>\n\n[a](javascript:x) <i>b</i>\n");
+    fn escapes_raw_html() {
+        let (text, _) =
+            render_test_page("# a <b>\n\n<script>x</script>\n\n[a](javascript:x) <i>b</i>\n");
         assert!(text.contains("&lt;script&gt;") && text.contains("&lt;i&gt;"), "{text}");
         assert!(!text.contains("<script") && !text.contains("javascript"), "{text}");
     }
 
     /// Checks the manual of this repository: each link leads to a page and a heading that exist.
     #[test]
-    fn no_link_leads_nowhere() {
+    fn manual_has_no_broken_links() {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-        let files = files(&root).unwrap();
+        let files = render_manual(&root).unwrap();
         let text = |name: &str| files.get(name).map(|bytes| String::from_utf8_lossy(bytes));
         let mut links = 0;
         for name in files.keys().filter(|name| name.ends_with(".html")) {
@@ -230,10 +232,11 @@ mod tests {
                     continue;
                 }
                 let (path, heading) = to.split_once('#').unwrap_or((to, ""));
-                let path = if path.is_empty() { name.clone() } else { format!("{FOLDER}/{path}") };
-                let there = text(&path).unwrap_or_else(|| panic!("{name}: there is no {to}"));
+                let path =
+                    if path.is_empty() { name.clone() } else { format!("{MANUAL_DIR}/{path}") };
+                let target_page = text(&path).unwrap_or_else(|| panic!("{name}: there is no {to}"));
                 let id = format!("id=\"{heading}\"");
-                assert!(heading.is_empty() || there.contains(&id), "{name}: no heading {to}");
+                assert!(heading.is_empty() || target_page.contains(&id), "{name}: no heading {to}");
                 links += 1;
             }
         }

@@ -8,26 +8,26 @@ use std::{env, fs};
 
 use anyhow::{Context as _, Result, bail, ensure};
 
-use crate::{Files, folder};
+use crate::{FileMap, folder};
 
 /// The folder for compiling `fwit-bindgen`, in the page's target folder.
-const BINDGEN: &str = "bindgen";
+const BINDGEN_TARGET_DIR: &str = "bindgen";
 
 /// The Rust target of the page's program.
-pub const TARGET: &str = "wasm32-unknown-unknown";
+pub const WASM_TARGET: &str = "wasm32-unknown-unknown";
 
 /// The profile in Cargo.toml that the program is built with.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Profile {
+pub enum PageBuildProfile {
     /// Fast to build after a change.
     Dev,
     /// Small and fast, for hosted pages. The program has two files: see `src/page/preview.rs`.
     Page,
 }
 
-impl Profile {
+impl PageBuildProfile {
     /// The profile's name for cargo, and the name of its folder.
-    fn names(self) -> [&'static str; 2] {
+    fn cargo_name_and_dir(self) -> [&'static str; 2] {
         match self {
             Self::Dev => ["dev", "debug"],
             Self::Page => ["page", "page"],
@@ -40,20 +40,31 @@ impl Profile {
 ///
 /// # Errors
 /// When this Rust can't compile for WebAssembly. The error has the command that adds the target.
-pub fn compile(subcommand: &str, root: &Path, target: &Path, profile: Profile) -> Result<Command> {
-    if !has_target(root)? {
+pub fn page_cargo_command(
+    subcommand: &str,
+    root: &Path,
+    target: &Path,
+    profile: PageBuildProfile,
+) -> Result<Command> {
+    if !is_wasm_target_installed(root)? {
         bail!(
-            "this Rust cannot compile for {TARGET}. Add it with `rustup target add {TARGET}`, or \
-             install your system's {TARGET} standard library for Rust"
+            "this Rust cannot compile for {WASM_TARGET}. Add it with `rustup target add {WASM_TARGET}`, or \
+             install your system's {WASM_TARGET} standard library for Rust"
         );
     }
-    let mut command = cargo(root);
+    let mut command = cargo_command(root);
     command
         .args([subcommand, "--locked", "--package", "fwit-page"])
-        .args(["--profile", profile.names()[0], "--target", TARGET, "--target-dir"])
+        .args([
+            "--profile",
+            profile.cargo_name_and_dir()[0],
+            "--target",
+            WASM_TARGET,
+            "--target-dir",
+        ])
         .arg(target);
-    if profile == Profile::Page {
-        let relocations = format!("target.{TARGET}.rustflags = ['-Clink-arg=--emit-relocs']");
+    if profile == PageBuildProfile::Page {
+        let relocations = format!("target.{WASM_TARGET}.rustflags = ['-Clink-arg=--emit-relocs']");
         command.args(["--features", "split", "--config", &relocations]);
     }
     Ok(command)
@@ -61,16 +72,16 @@ pub fn compile(subcommand: &str, root: &Path, target: &Path, profile: Profile) -
 
 /// The command that compiles the program `fwit-bindgen`, which [`files`] runs. It uses a separate
 /// target folder, so that it can compile at the same time as the page.
-pub fn compile_bindgen(root: &Path, target: &Path, profile: Profile) -> Command {
-    let mut command = cargo(root);
+pub fn bindgen_build_command(root: &Path, target: &Path, profile: PageBuildProfile) -> Command {
+    let mut command = cargo_command(root);
     command.args(["build", "--locked", "--package", "fwit-bindgen", "--target-dir"]);
-    command.arg(target.join(BINDGEN));
-    command.args((profile == Profile::Page).then_some("--features=split"));
+    command.arg(target.join(BINDGEN_TARGET_DIR));
+    command.args((profile == PageBuildProfile::Page).then_some("--features=split"));
     command
 }
 
-fn cargo(root: &Path) -> Command {
-    let mut command = Command::new(tool("CARGO", "cargo"));
+fn cargo_command(root: &Path) -> Command {
+    let mut command = Command::new(tool_from_env_or_path("CARGO", "cargo"));
     command.current_dir(root);
     // Cargo sets these for build scripts, and they would override the flags of .cargo/config.toml.
     for variable in ["RUSTFLAGS", "CARGO_ENCODED_RUSTFLAGS", "CARGO_BUILD_TARGET"] {
@@ -83,14 +94,14 @@ fn cargo(root: &Path) -> Command {
 ///
 /// # Errors
 /// When it was not compiled, or wasm-bindgen refuses it.
-pub fn files(
+pub fn generate_bindings(
     root: &Path,
     target: &Path,
-    profile: Profile,
+    profile: PageBuildProfile,
     [package, name]: [&str; 2],
-) -> Result<Files> {
-    let [_, folder] = profile.names();
-    let compiled = target.join(TARGET).join(folder).join(package).with_extension("wasm");
+) -> Result<FileMap> {
+    let [_, folder] = profile.cargo_name_and_dir();
+    let compiled = target.join(WASM_TARGET).join(folder).join(package).with_extension("wasm");
     let out = target.join(format!("bindgen-{folder}-{name}"));
     // Otherwise files of another version would be included.
     let _ = fs::remove_dir_all(&out);
@@ -99,18 +110,19 @@ pub fn files(
         ensure!(status.success(), "{command:?} failed: {status}");
         Ok(())
     };
-    run(compile_bindgen(root, target, profile).arg("--quiet"))?;
-    let bindgen = target.join(BINDGEN).join("debug/fwit-bindgen").with_extension(EXE_EXTENSION);
-    let split = (profile == Profile::Page && package == "fwit-page").then_some("split");
+    run(bindgen_build_command(root, target, profile).arg("--quiet"))?;
+    let bindgen =
+        target.join(BINDGEN_TARGET_DIR).join("debug/fwit-bindgen").with_extension(EXE_EXTENSION);
+    let split = (profile == PageBuildProfile::Page && package == "fwit-page").then_some("split");
     run(Command::new(bindgen).args([&compiled, &out]).arg(name).args(split))?;
-    folder::read(&out)
+    folder::read_tree(&out)
 }
 
 /// Whether this Rust can compile for [`TARGET`].
-pub fn has_target(root: &Path) -> Result<bool> {
-    let rustc = tool("RUSTC", "rustc");
+pub fn is_wasm_target_installed(root: &Path) -> Result<bool> {
+    let rustc = tool_from_env_or_path("RUSTC", "rustc");
     let output = Command::new(&rustc)
-        .args(["--print", "target-libdir", "--target", TARGET])
+        .args(["--print", "target-libdir", "--target", WASM_TARGET])
         .current_dir(root)
         .output()
         .with_context(|| format!("cannot run {}", PathBuf::from(rustc).display()))?;
@@ -118,6 +130,6 @@ pub fn has_target(root: &Path) -> Result<bool> {
 }
 
 /// The tool that cargo names, or the one on PATH.
-fn tool(variable: &str, name: &str) -> OsString {
+fn tool_from_env_or_path(variable: &str, name: &str) -> OsString {
     env::var_os(variable).filter(|tool| !tool.is_empty()).unwrap_or_else(|| name.into())
 }

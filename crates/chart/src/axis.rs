@@ -2,38 +2,39 @@
 //! selection.
 
 use super::colour::{ColourName, Fill};
-use super::number::Quantity;
-use super::scale::{Frame, Kind, Scale};
+use super::number::AxisQuantity;
+use super::scale::{AxisScale, PlotFrame, ScaleKind};
 use super::scene::{
-    Anchor, Baseline, Item, Label, Measure, Point, Rect, Size, Stroke, TextSize, rough_width,
+    ChartSize, MeasureText, PixelPoint, Rect, SceneItem, Stroke, TextAnchor, TextBaseline,
+    TextLabel, TextSize, estimate_text_width,
 };
-use super::ticks::{self, Along, Ticks};
+use super::ticks::{self, AxisOrientation, AxisTicks};
 use super::viewport::Viewport;
 
 /// What an axis shows.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Axis {
+pub struct ChartAxis {
     /// What the numbers measure: `latency`, `requests`.
     pub title: String,
     /// Their kind and unit.
-    pub quantity: Quantity,
+    pub quantity: AxisQuantity,
     /// The scale.
-    pub kind: Kind,
+    pub kind: ScaleKind,
 }
 
-impl Axis {
+impl ChartAxis {
     /// A linear axis.
-    pub fn linear(title: &str, quantity: Quantity) -> Self {
-        Self { title: title.to_owned(), quantity, kind: Kind::Linear }
+    pub fn linear(title: &str, quantity: AxisQuantity) -> Self {
+        Self { title: title.to_owned(), quantity, kind: ScaleKind::Linear }
     }
 
     /// A logarithmic axis.
-    pub fn log(title: &str, quantity: Quantity) -> Self {
-        Self { title: title.to_owned(), quantity, kind: Kind::Log }
+    pub fn log(title: &str, quantity: AxisQuantity) -> Self {
+        Self { title: title.to_owned(), quantity, kind: ScaleKind::Log }
     }
 
     /// The title with the unit: `latency, ms`.
-    fn heading(&self, unit: &str) -> String {
+    fn title_with_unit(&self, unit: &str) -> String {
         match (self.title.is_empty(), unit.is_empty()) {
             (_, true) => self.title.clone(),
             (true, false) => unit.to_owned(),
@@ -42,50 +43,57 @@ impl Axis {
     }
 
     /// The title for a table's header. The cells have the unit.
-    pub fn header(&self) -> &str {
+    pub fn column_header(&self) -> &str {
         &self.title
     }
 
     /// Widens a domain of values to whole steps. Their number depends on the height.
-    pub fn widened(&self, domain: [f64; 2], height: f64) -> [f64; 2] {
+    pub fn nice_domain(&self, domain: [f64; 2], height: f64) -> [f64; 2] {
         match self.kind {
-            Kind::Linear => ticks::widened(self.quantity, domain, (height / 45.0).clamp(2.0, 8.0)),
-            Kind::Log => ticks::widened_log(domain),
-            Kind::Percentile => domain,
+            ScaleKind::Linear => {
+                ticks::nice_linear_domain(self.quantity, domain, (height / 45.0).clamp(2.0, 8.0))
+            }
+            ScaleKind::Log => ticks::nice_log_domain(domain),
+            ScaleKind::Percentile => domain,
         }
     }
 }
 
-const TOP: f64 = 22.0;
-const TOP_BARE: f64 = 10.0;
-pub(crate) const BOTTOM: f64 = 40.0;
-const RIGHT: f64 = 14.0;
-const TICK: f64 = 4.0;
+const TOP_MARGIN_PX: f64 = 22.0;
+const UNTITLED_TOP_MARGIN_PX: f64 = 10.0;
+pub(crate) const BOTTOM_MARGIN_PX: f64 = 40.0;
+const RIGHT_MARGIN_PX: f64 = 14.0;
+const TICK_LENGTH_PX: f64 = 4.0;
 /// Left edge of a plot whose row names are above the rows. If names are beside the plot, it begins
 /// further right.
-const STACKED_LEFT: f64 = 8.0;
+const STACKED_LEFT_MARGIN_PX: f64 = 8.0;
 
 /// A line of text as an item.
-pub fn text(
-    at: Point,
+pub fn text_item(
+    position: PixelPoint,
     text: String,
-    anchor: Anchor,
-    baseline: Baseline,
+    anchor: TextAnchor,
+    baseline: TextBaseline,
     colour: ColourName,
-) -> Item {
-    Item::Text(Label { at, text, anchor, baseline, size: TextSize::Small, colour })
+) -> SceneItem {
+    SceneItem::Text(TextLabel { position, text, anchor, baseline, size: TextSize::Small, colour })
 }
 
 /// Shortens the text with an ellipsis if it is wider than `room` pixels.
-pub fn shortened(text: &str, size: TextSize, room: f64, measure: Measure<'_>) -> String {
-    if measure(text, size) <= room {
+pub fn truncate_to_width(
+    text: &str,
+    size: TextSize,
+    max_width: f64,
+    measure: MeasureText<'_>,
+) -> String {
+    if measure(text, size) <= max_width {
         return text.to_owned();
     }
     // No letter is narrower than a pixel, so more letters of a very long name need not be measured.
-    let mut chars: Vec<char> = text.chars().take(room.max(0.0) as usize + 1).collect();
+    let mut chars: Vec<char> = text.chars().take(max_width.max(0.0) as usize + 1).collect();
     while chars.pop().is_some() {
         let cut: String = chars.iter().collect::<String>().trim_end().to_owned() + "…";
-        if measure(&cut, size) <= room {
+        if measure(&cut, size) <= max_width {
             return if chars.is_empty() { String::new() } else { cut };
         }
     }
@@ -94,163 +102,211 @@ pub fn shortened(text: &str, size: TextSize, room: f64, measure: Measure<'_>) ->
 
 /// Height of the plot that [`xy`] makes in a picture of this size. Needed to choose a domain of
 /// values.
-pub fn plot_height(size: Size, y: &Axis) -> f64 {
-    let top = if y.title.is_empty() { TOP_BARE } else { TOP };
-    (size.height - top - BOTTOM).max(1.0)
+pub fn plot_height(size: ChartSize, y: &ChartAxis) -> f64 {
+    let top = if y.title.is_empty() { UNTITLED_TOP_MARGIN_PX } else { TOP_MARGIN_PX };
+    (size.height - top - BOTTOM_MARGIN_PX).max(1.0)
 }
 
 /// A frame with a value axis on the left and one below, and the items of both (grid, ticks, labels,
 /// titles).
-pub fn xy(
-    size: Size,
-    x: &Axis,
+pub fn layout_xy_axes(
+    size: ChartSize,
+    x: &ChartAxis,
     x_domain: [f64; 2],
-    y: &Axis,
+    y: &ChartAxis,
     y_domain: [f64; 2],
-    measure: Measure<'_>,
-) -> (Frame, Vec<Item>) {
-    let top = if y.title.is_empty() { TOP_BARE } else { TOP };
+    measure: MeasureText<'_>,
+) -> (PlotFrame, Vec<SceneItem>) {
+    let top = if y.title.is_empty() { UNTITLED_TOP_MARGIN_PX } else { TOP_MARGIN_PX };
     let bottom = top + plot_height(size, y);
-    let sy = Scale::new(y.kind, y_domain, [bottom, top]);
-    let yt = ticks::fit(&sy, y.quantity, Along::Height([top - 8.0, bottom + 8.0]), measure);
-    let left = (yt.widest + TICK + 6.0).min(size.width * 0.5).ceil();
-    let plot = Rect::new(left, top, (size.width - left - RIGHT).max(1.0), bottom - top);
-    let sx = Scale::new(x.kind, x_domain, [plot.x, plot.right()]);
-    let frame = Frame { plot, x: sx, y: sy };
+    let sy = AxisScale::new(y.kind, y_domain, [bottom, top]);
+    let yt = ticks::fit_ticks(
+        &sy,
+        y.quantity,
+        AxisOrientation::Vertical([top - 8.0, bottom + 8.0]),
+        measure,
+    );
+    let left = (yt.max_label_width + TICK_LENGTH_PX + 6.0).min(size.width * 0.5).ceil();
+    let plot = Rect::new(left, top, (size.width - left - RIGHT_MARGIN_PX).max(1.0), bottom - top);
+    let sx = AxisScale::new(x.kind, x_domain, [plot.x, plot.right()]);
+    let frame = PlotFrame { plot, x: sx, y: sy };
     let mut items = Vec::new();
-    upright(&frame, y, &yt, size, measure, &mut items);
-    level(&frame, x, size, measure, &mut items);
+    draw_y_axis(&frame, y, &yt, size, measure, &mut items);
+    draw_x_axis(&frame, x, size, measure, &mut items);
     (frame, items)
 }
 
 /// Adds the axis below the plot: grid lines, ticks, labels, title.
-pub fn level(frame: &Frame, axis: &Axis, size: Size, measure: Measure<'_>, items: &mut Vec<Item>) {
+pub fn draw_x_axis(
+    frame: &PlotFrame,
+    axis: &ChartAxis,
+    size: ChartSize,
+    measure: MeasureText<'_>,
+    items: &mut Vec<SceneItem>,
+) {
     let plot = frame.plot;
-    let ticks = ticks::fit(&frame.x, axis.quantity, Along::Width([0.0, size.width]), measure);
+    let ticks = ticks::fit_ticks(
+        &frame.x,
+        axis.quantity,
+        AxisOrientation::Horizontal([0.0, size.width]),
+        measure,
+    );
     let (top, bottom) = (plot.y, plot.bottom());
-    let up = |px: f64, a: f64, b: f64| [Point::new(px, a), Point::new(px, b)];
-    grid(items, ticks.major.iter().map(|t| up(t.px, top, bottom)).collect());
-    let mut marks: Vec<_> = ticks.major.iter().map(|t| up(t.px, bottom, bottom + TICK)).collect();
+    let up = |px: f64, a: f64, b: f64| [PixelPoint::new(px, a), PixelPoint::new(px, b)];
+    draw_grid_lines(items, ticks.major.iter().map(|t| up(t.px, top, bottom)).collect());
+    let mut marks: Vec<_> =
+        ticks.major.iter().map(|t| up(t.px, bottom, bottom + TICK_LENGTH_PX)).collect();
     marks.extend(ticks.minor.iter().map(|px| up(*px, bottom, bottom + 2.0)));
-    marks.push([Point::new(plot.x, bottom), Point::new(plot.right(), bottom)]);
-    items.push(Item::Segments { ends: marks, stroke: Stroke::hair(ColourName::Axis) });
+    marks.push([PixelPoint::new(plot.x, bottom), PixelPoint::new(plot.right(), bottom)]);
+    items.push(SceneItem::Segments { ends: marks, stroke: Stroke::hairline(ColourName::Axis) });
     for t in &ticks.major {
-        let at = Point::new(t.label_px, bottom + TICK + 3.0);
-        items.push(text(at, t.label.clone(), Anchor::Middle, Baseline::Top, ColourName::Muted));
+        let at = PixelPoint::new(t.label_px, bottom + TICK_LENGTH_PX + 3.0);
+        items.push(text_item(
+            at,
+            t.label.clone(),
+            TextAnchor::Middle,
+            TextBaseline::Top,
+            ColourName::Muted,
+        ));
     }
-    let title = shortened(&axis.heading(ticks.unit), TextSize::Small, size.width, measure);
-    if !title.is_empty() && size.height > BOTTOM {
+    let title =
+        truncate_to_width(&axis.title_with_unit(ticks.unit), TextSize::Small, size.width, measure);
+    if !title.is_empty() && size.height > BOTTOM_MARGIN_PX {
         let half = measure(&title, TextSize::Small) / 2.0;
         let x = (plot.x + plot.w / 2.0).min(size.width - half).max(half);
-        let at = Point::new(x, bottom + TICK + 19.0);
-        items.push(text(at, title, Anchor::Middle, Baseline::Top, ColourName::Muted));
+        let at = PixelPoint::new(x, bottom + TICK_LENGTH_PX + 19.0);
+        items.push(text_item(at, title, TextAnchor::Middle, TextBaseline::Top, ColourName::Muted));
     }
 }
 
-fn upright(
-    frame: &Frame,
-    axis: &Axis,
-    ticks: &Ticks,
-    size: Size,
-    measure: Measure<'_>,
-    items: &mut Vec<Item>,
+fn draw_y_axis(
+    frame: &PlotFrame,
+    axis: &ChartAxis,
+    ticks: &AxisTicks,
+    size: ChartSize,
+    measure: MeasureText<'_>,
+    items: &mut Vec<SceneItem>,
 ) {
     let plot = frame.plot;
-    let across = |px: f64, a: f64, b: f64| [Point::new(a, px), Point::new(b, px)];
-    grid(items, ticks.major.iter().map(|t| across(t.px, plot.x, plot.right())).collect());
+    let across = |px: f64, a: f64, b: f64| [PixelPoint::new(a, px), PixelPoint::new(b, px)];
+    draw_grid_lines(
+        items,
+        ticks.major.iter().map(|t| across(t.px, plot.x, plot.right())).collect(),
+    );
     let mut marks: Vec<_> =
-        ticks.major.iter().map(|t| across(t.px, plot.x - TICK, plot.x)).collect();
+        ticks.major.iter().map(|t| across(t.px, plot.x - TICK_LENGTH_PX, plot.x)).collect();
     marks.extend(ticks.minor.iter().map(|px| across(*px, plot.x - 2.0, plot.x)));
-    marks.push([Point::new(plot.x, plot.y), Point::new(plot.x, plot.bottom())]);
-    items.push(Item::Segments { ends: marks, stroke: Stroke::hair(ColourName::Axis) });
+    marks.push([PixelPoint::new(plot.x, plot.y), PixelPoint::new(plot.x, plot.bottom())]);
+    items.push(SceneItem::Segments { ends: marks, stroke: Stroke::hairline(ColourName::Axis) });
     for t in &ticks.major {
-        let at = Point::new(plot.x - TICK - 3.0, t.label_px);
-        items.push(text(at, t.label.clone(), Anchor::End, Baseline::Middle, ColourName::Muted));
+        let at = PixelPoint::new(plot.x - TICK_LENGTH_PX - 3.0, t.label_px);
+        items.push(text_item(
+            at,
+            t.label.clone(),
+            TextAnchor::End,
+            TextBaseline::Middle,
+            ColourName::Muted,
+        ));
     }
-    let title = shortened(&axis.heading(ticks.unit), TextSize::Small, size.width - 2.0, measure);
+    let title = truncate_to_width(
+        &axis.title_with_unit(ticks.unit),
+        TextSize::Small,
+        size.width - 2.0,
+        measure,
+    );
     if !title.is_empty() {
-        items.push(text(
-            Point::new(1.0, 2.0),
+        items.push(text_item(
+            PixelPoint::new(1.0, 2.0),
             title,
-            Anchor::Start,
-            Baseline::Top,
+            TextAnchor::Start,
+            TextBaseline::Top,
             ColourName::Muted,
         ));
     }
 }
 
-fn grid(items: &mut Vec<Item>, ends: Vec<[Point; 2]>) {
+fn draw_grid_lines(items: &mut Vec<SceneItem>, ends: Vec<[PixelPoint; 2]>) {
     if !ends.is_empty() {
-        items.push(Item::Segments { ends, stroke: Stroke::hair(ColourName::Grid) });
+        items.push(SceneItem::Segments { ends, stroke: Stroke::hairline(ColourName::Grid) });
     }
 }
 
 /// A frame of named rows above one value axis.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Rows {
+pub struct RowLayout {
     /// Where the data is. `y` counts rows downwards: row `i` is between `i` and `i + 1`.
-    pub frame: Frame,
+    pub frame: PlotFrame,
     /// Axis, grid, names.
-    pub items: Vec<Item>,
+    pub items: Vec<SceneItem>,
     /// Position of the data within a row: 0.5, or lower if the name is above it.
     pub middle: f64,
     /// Height available for the data of a row, in pixels.
-    pub room: f64,
+    pub data_height: f64,
     /// Whether names are above their rows.
     pub stacked: bool,
 }
 
 /// Position of the data within a row of such a frame (0 top, 1 bottom), and the height available
 /// for it, in pixels.
-pub fn row_middle(frame: &Frame) -> (f64, f64) {
+pub fn row_center_and_height(frame: &PlotFrame) -> (f64, f64) {
     let pitch = (frame.plot.h / frame.y.domain()[1].max(1.0)).max(1.0);
-    let over = if frame.plot.x <= STACKED_LEFT { 15.0f64.min(pitch * 0.6) } else { 0.0 };
+    let over = if frame.plot.x <= STACKED_LEFT_MARGIN_PX { 15.0f64.min(pitch * 0.6) } else { 0.0 };
     (0.5 + over / pitch / 2.0, (pitch - over).max(1.0))
 }
 
 /// Named rows. The names are beside the plot if there is room and `beside` allows it, otherwise
 /// above each row. `right`: width to keep free on the right.
-pub fn rows(
-    size: Size,
-    x: &Axis,
+pub fn layout_rows(
+    size: ChartSize,
+    x: &ChartAxis,
     x_domain: [f64; 2],
     names: &[&str],
-    right: f64,
-    beside: bool,
-    measure: Measure<'_>,
-) -> Rows {
+    right_margin: f64,
+    allow_names_beside: bool,
+    measure: MeasureText<'_>,
+) -> RowLayout {
     let widest = names.iter().map(|n| measure(n, TextSize::Normal)).fold(0.0, f64::max);
-    let stacked = !beside || widest + 16.0 > size.width * 0.3;
-    let left = if stacked { STACKED_LEFT } else { (widest + 14.0).ceil() };
-    let bottom = (size.height - BOTTOM).max(TOP_BARE + 1.0);
-    let plot =
-        Rect::new(left, TOP_BARE, (size.width - left - RIGHT - right).max(1.0), bottom - TOP_BARE);
+    let stacked = !allow_names_beside || widest + 16.0 > size.width * 0.3;
+    let left = if stacked { STACKED_LEFT_MARGIN_PX } else { (widest + 14.0).ceil() };
+    let bottom = (size.height - BOTTOM_MARGIN_PX).max(UNTITLED_TOP_MARGIN_PX + 1.0);
+    let plot = Rect::new(
+        left,
+        UNTITLED_TOP_MARGIN_PX,
+        (size.width - left - RIGHT_MARGIN_PX - right_margin).max(1.0),
+        bottom - UNTITLED_TOP_MARGIN_PX,
+    );
     let n = names.len().max(1) as f64;
-    let frame = Frame {
+    let frame = PlotFrame {
         plot,
-        x: Scale::new(x.kind, x_domain, [plot.x, plot.right()]),
-        y: Scale::new(Kind::Linear, [0.0, n], [plot.y, plot.bottom()]),
+        x: AxisScale::new(x.kind, x_domain, [plot.x, plot.right()]),
+        y: AxisScale::new(ScaleKind::Linear, [0.0, n], [plot.y, plot.bottom()]),
     };
     let pitch = plot.h / n;
-    let (middle, room) = row_middle(&frame);
+    let (middle, available_px) = row_center_and_height(&frame);
     let mut items = Vec::new();
-    level(&frame, x, size, measure, &mut items);
+    draw_x_axis(&frame, x, size, measure, &mut items);
     let lines = (1..names.len())
-        .map(|i| frame.y.px(i as f64))
+        .map(|i| frame.y.to_px(i as f64))
         .map(|y| {
-            [Point::new(if stacked { plot.x } else { 0.0 }, y), Point::new(plot.right() + right, y)]
+            [
+                PixelPoint::new(if stacked { plot.x } else { 0.0 }, y),
+                PixelPoint::new(plot.right() + right_margin, y),
+            ]
         })
         .collect();
-    grid(&mut items, lines);
+    draw_grid_lines(&mut items, lines);
     for (i, name) in names.iter().enumerate() {
-        let room = if stacked { plot.w } else { left - 10.0 };
-        let y = frame.y.px(i as f64) + if stacked { 2.0 } else { pitch / 2.0 };
-        let at = Point::new(if stacked { plot.x + 2.0 } else { left - 8.0 }, y);
-        let (anchor, baseline) =
-            if stacked { (Anchor::Start, Baseline::Top) } else { (Anchor::End, Baseline::Middle) };
-        let text = shortened(name, TextSize::Normal, room, measure);
-        items.push(Item::Text(Label {
-            at,
+        let available_px = if stacked { plot.w } else { left - 10.0 };
+        let y = frame.y.to_px(i as f64) + if stacked { 2.0 } else { pitch / 2.0 };
+        let at = PixelPoint::new(if stacked { plot.x + 2.0 } else { left - 8.0 }, y);
+        let (anchor, baseline) = if stacked {
+            (TextAnchor::Start, TextBaseline::Top)
+        } else {
+            (TextAnchor::End, TextBaseline::Middle)
+        };
+        let text = truncate_to_width(name, TextSize::Normal, available_px, measure);
+        items.push(SceneItem::Text(TextLabel {
+            position: at,
             text,
             anchor,
             baseline,
@@ -258,78 +314,93 @@ pub fn rows(
             colour: ColourName::Text,
         }));
     }
-    Rows { frame, items, middle, room, stacked }
+    RowLayout { frame, items, middle, data_height: available_px, stacked }
 }
 
 /// The area in which a chart's data may be drawn: the plot, and a margin for markers on its edge.
 /// At the left and right there is no margin if the chart is zoomed.
-pub fn clip(frame: &Frame, view: &Viewport) -> Rect {
+pub fn data_clip_rect(frame: &PlotFrame, view: &Viewport) -> Rect {
     let (plot, over) = (frame.plot, 6.0);
-    let side = if view.x.is_some() { 0.0 } else { over };
+    let side = if view.x_range.is_some() { 0.0 } else { over };
     Rect::new(plot.x - side, plot.y - over, plot.w + 2.0 * side, plot.h + 2.0 * over)
 }
 
 /// The selection as a band over the plot.
-pub fn selection(view: &Viewport, frame: &Frame, items: &mut Vec<Item>) {
+pub fn draw_selection(view: &Viewport, frame: &PlotFrame, items: &mut Vec<SceneItem>) {
     let Some(s) = view.selection else { return };
-    let [a, b] = s.span().map(|v| frame.x.px(v).clamp(frame.plot.x, frame.plot.right()));
+    let [a, b] = s.sorted_range().map(|v| frame.x.to_px(v).clamp(frame.plot.x, frame.plot.right()));
     let plot = frame.plot;
-    let rect = Rect::between(a, plot.y, b, plot.bottom());
-    items.push(Item::Rects { rects: vec![rect], fill: Fill::faded(ColourName::Accent, 0.18) });
-    let edge = |x| [Point::new(x, plot.y), Point::new(x, plot.bottom())];
-    items.push(Item::Segments {
+    let rect = Rect::from_corners(a, plot.y, b, plot.bottom());
+    items.push(SceneItem::Rects {
+        rects: vec![rect],
+        fill: Fill::translucent(ColourName::Accent, 0.18),
+    });
+    let edge = |x| [PixelPoint::new(x, plot.y), PixelPoint::new(x, plot.bottom())];
+    items.push(SceneItem::Segments {
         ends: vec![edge(a), edge(b)],
-        stroke: Stroke::hair(ColourName::Accent),
+        stroke: Stroke::hairline(ColourName::Accent),
     });
 }
 
 /// A vertical line at the cursor, with its position on the axis below.
-pub fn crosshair(
+pub fn draw_crosshair(
     view: &Viewport,
-    frame: &Frame,
-    at: &str,
-    size: Size,
-    measure: Measure<'_>,
-    items: &mut Vec<Item>,
+    frame: &PlotFrame,
+    position_label: &str,
+    size: ChartSize,
+    measure: MeasureText<'_>,
+    items: &mut Vec<SceneItem>,
 ) {
     let Some(c) = view.cursor else { return };
     if !frame.x.contains(c.x) {
         return;
     }
-    let (plot, x) = (frame.plot, frame.x.px(c.x));
-    let ends = vec![[Point::new(x, plot.y), Point::new(x, plot.bottom())]];
-    items.push(Item::Segments { ends, stroke: Stroke::hair(ColourName::Accent) });
-    chip(Point::new(x, plot.bottom() + 2.0), at, size, measure, items);
+    let (plot, x) = (frame.plot, frame.x.to_px(c.x));
+    let ends = vec![[PixelPoint::new(x, plot.y), PixelPoint::new(x, plot.bottom())]];
+    items.push(SceneItem::Segments { ends, stroke: Stroke::hairline(ColourName::Accent) });
+    draw_badge(PixelPoint::new(x, plot.bottom() + 2.0), position_label, size, measure, items);
 }
 
 /// A small label with a background. Its top centre is at `at`, but it is moved to stay inside the
 /// picture.
-pub fn chip(at: Point, label: &str, size: Size, measure: Measure<'_>, items: &mut Vec<Item>) {
-    let label = shortened(label, TextSize::Small, size.width - 8.0, measure);
+pub fn draw_badge(
+    position: PixelPoint,
+    label: &str,
+    size: ChartSize,
+    measure: MeasureText<'_>,
+    items: &mut Vec<SceneItem>,
+) {
+    let label = truncate_to_width(label, TextSize::Small, size.width - 8.0, measure);
     if label.is_empty() {
         return;
     }
     let w = measure(&label, TextSize::Small) + 8.0;
-    let x = (at.x - w / 2.0).min(size.width - w).max(0.0);
-    let rect = Rect::new(x, at.y, w, 17.0);
-    items.push(Item::Rects { rects: vec![rect], fill: Fill::solid(ColourName::Accent) });
-    let middle = Point::new(x + w / 2.0, at.y + 8.5);
-    items.push(text(middle, label, Anchor::Middle, Baseline::Middle, ColourName::Surface));
+    let x = (position.x - w / 2.0).min(size.width - w).max(0.0);
+    let rect = Rect::new(x, position.y, w, 17.0);
+    items.push(SceneItem::Rects { rects: vec![rect], fill: Fill::solid(ColourName::Accent) });
+    let middle = PixelPoint::new(x + w / 2.0, position.y + 8.5);
+    items.push(text_item(
+        middle,
+        label,
+        TextAnchor::Middle,
+        TextBaseline::Middle,
+        ColourName::Surface,
+    ));
 }
 
 /// Approximate bounds of a label in pixels: left, top, right, bottom. For the tests of all charts.
-pub fn rough_bounds(l: &Label) -> [f64; 4] {
-    let w = rough_width(&l.text, l.size);
+pub fn estimate_label_bounds(l: &TextLabel) -> [f64; 4] {
+    let w = estimate_text_width(&l.text, l.size);
     let x = match l.anchor {
-        Anchor::Start => l.at.x,
-        Anchor::Middle => l.at.x - w / 2.0,
-        Anchor::End => l.at.x - w,
+        TextAnchor::Start => l.position.x,
+        TextAnchor::Middle => l.position.x - w / 2.0,
+        TextAnchor::End => l.position.x - w,
     };
-    let h = l.size.px();
+    let h = l.size.font_size_px();
     let y = match l.baseline {
-        Baseline::Top => l.at.y,
-        Baseline::Middle => l.at.y - h / 2.0,
-        Baseline::Bottom => l.at.y - h,
+        TextBaseline::Top => l.position.y,
+        TextBaseline::Middle => l.position.y - h / 2.0,
+        TextBaseline::Bottom => l.position.y - h,
     };
     [x, y, x + w, y + h]
 }
@@ -339,19 +410,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn labels_stay_in_the_picture_at_any_size() {
-        let x = Axis::linear("time since start", Quantity::Elapsed);
-        let y = Axis::log("latency of a request", Quantity::Micros);
+    fn labels_stay_inside_the_chart_at_any_size() {
+        let x = ChartAxis::linear("time since start", AxisQuantity::Elapsed);
+        let y = ChartAxis::log("latency of a request", AxisQuantity::Micros);
         for (w, h) in [(1280.0, 400.0), (400.0, 240.0), (120.0, 100.0), (1.0, 1.0)] {
-            let size = Size::new(w, h);
-            let (frame, items) = xy(size, &x, [0.0, 600.0], &y, [100.0, 2e6], &rough_width);
+            let size = ChartSize::new(w, h);
+            let (frame, items) =
+                layout_xy_axes(size, &x, [0.0, 600.0], &y, [100.0, 2e6], &estimate_text_width);
             assert!(frame.plot.w >= 1.0 && frame.plot.h >= 1.0);
             if w < 200.0 {
                 continue;
             }
             for item in &items {
-                if let Item::Text(l) = item {
-                    let [a, t, b, u] = rough_bounds(l);
+                if let SceneItem::Text(l) = item {
+                    let [a, t, b, u] = estimate_label_bounds(l);
                     assert!(
                         a >= -0.01 && b <= w + 0.01 && t >= -0.01 && u <= h,
                         "{} at {w}: {a} {b}",
@@ -364,31 +436,50 @@ mod tests {
 
     #[test]
     fn a_narrow_screen_puts_names_above_their_rows() {
-        let x = Axis::log("latency", Quantity::Micros);
+        let x = ChartAxis::log("latency", AxisQuantity::Micros);
         let names = ["get", "blob delete of a long name"];
-        let wide = rows(Size::new(900.0, 300.0), &x, [1.0, 10.0], &names, 0.0, true, &rough_width);
-        let narrow =
-            rows(Size::new(300.0, 300.0), &x, [1.0, 10.0], &names, 0.0, true, &rough_width);
+        let wide = layout_rows(
+            ChartSize::new(900.0, 300.0),
+            &x,
+            [1.0, 10.0],
+            &names,
+            0.0,
+            true,
+            &estimate_text_width,
+        );
+        let narrow = layout_rows(
+            ChartSize::new(300.0, 300.0),
+            &x,
+            [1.0, 10.0],
+            &names,
+            0.0,
+            true,
+            &estimate_text_width,
+        );
         assert!(wide.middle == 0.5 && narrow.middle > 0.5 && narrow.frame.plot.x < 20.0);
     }
 
     #[test]
-    fn a_text_is_cut_to_its_room() {
-        let cut = shortened("latency of a request", TextSize::Small, 60.0, &rough_width);
-        assert!(cut.ends_with('…') && rough_width(&cut, TextSize::Small) <= 60.0);
-        assert_eq!(shortened("latency", TextSize::Small, 1.0, &rough_width), "");
+    fn truncates_text_to_max_width() {
+        let cut =
+            truncate_to_width("latency of a request", TextSize::Small, 60.0, &estimate_text_width);
+        assert!(cut.ends_with('…') && estimate_text_width(&cut, TextSize::Small) <= 60.0);
+        assert_eq!(truncate_to_width("latency", TextSize::Small, 1.0, &estimate_text_width), "");
         let measured = std::cell::Cell::new(0);
         let counting = |text: &str, size| {
             measured.set(measured.get() + text.len());
-            rough_width(text, size)
+            estimate_text_width(text, size)
         };
-        let long = shortened(&"i".repeat(100_000), TextSize::Small, 60.0, &counting);
+        let long = truncate_to_width(&"i".repeat(100_000), TextSize::Small, 60.0, &counting);
         assert!(long.ends_with('…') && measured.get() < 110_000, "{}", measured.get());
     }
 
     #[test]
-    fn headings_carry_the_unit() {
-        assert_eq!(Axis::linear("latency", Quantity::Micros).heading("ms"), "latency, ms");
-        assert_eq!(Axis::linear("", Quantity::Micros).heading("ms"), "ms");
+    fn axis_title_includes_unit() {
+        assert_eq!(
+            ChartAxis::linear("latency", AxisQuantity::Micros).title_with_unit("ms"),
+            "latency, ms"
+        );
+        assert_eq!(ChartAxis::linear("", AxisQuantity::Micros).title_with_unit("ms"), "ms");
     }
 }

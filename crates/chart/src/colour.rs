@@ -1,6 +1,6 @@
 //! Names of colours, and palettes that define them. In pages, the same names are CSS properties.
 
-use super::ramp::{Color, Ramp};
+use super::ramp::{ColorRamp, RgbColor};
 
 /// The name of a colour. In pages it is a CSS custom property, in exports it comes from a
 /// [`Palette`].
@@ -38,7 +38,7 @@ pub enum ColourName {
 }
 
 /// Number of different series colours.
-pub const SERIES: usize = 12;
+pub const SERIES_COLOUR_COUNT: usize = 12;
 
 impl ColourName {
     /// every colour once, in the order of a palette's table.
@@ -72,23 +72,23 @@ impl ColourName {
     ];
 
     /// The colour of the n-th series, from 0.
-    pub const fn series(n: usize) -> Self {
-        Self::Series((n % SERIES) as u8)
+    pub const fn for_series(n: usize) -> Self {
+        Self::Series((n % SERIES_COLOUR_COUNT) as u8)
     }
 
     /// The number that determines the marker and the dashes of a series: that of its colour, so
     /// that they always go together. `i` if the colour is not that of a series.
-    pub const fn number(self, i: usize) -> usize {
+    pub const fn series_index_or(self, fallback: usize) -> usize {
         match self {
             Self::Series(n) => n as usize,
-            _ => i,
+            _ => fallback,
         }
     }
 
     /// Its index in [`ColourName::ALL`].
     pub const fn index(self) -> usize {
         match self {
-            Self::Series(n) => n as usize % SERIES,
+            Self::Series(n) => n as usize % SERIES_COLOUR_COUNT,
             Self::Axis => 12,
             Self::Grid => 13,
             Self::Text => 14,
@@ -107,8 +107,8 @@ impl ColourName {
     }
 
     /// Its CSS custom property.
-    pub const fn property(self) -> &'static str {
-        const NAMES: [&str; 26] = [
+    pub const fn css_property(self) -> &'static str {
+        const CSS_PROPERTIES: [&str; 26] = [
             "--series-1",
             "--series-2",
             "--series-3",
@@ -136,7 +136,7 @@ impl ColourName {
             "--ramp-mid",
             "--ramp-high",
         ];
-        NAMES[self.index()]
+        CSS_PROPERTIES[self.index()]
     }
 }
 
@@ -156,7 +156,7 @@ impl Fill {
     }
 
     /// A transparent fill.
-    pub const fn faded(colour: ColourName, alpha: f64) -> Self {
+    pub const fn translucent(colour: ColourName, alpha: f64) -> Self {
         Self { colour, alpha }
     }
 }
@@ -164,43 +164,46 @@ impl Fill {
 /// The values of all colours, and the ramp made from three of them.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Palette {
-    colors: [Color; ColourName::ALL.len()],
-    ramp: Ramp,
+    colors: [RgbColor; ColourName::ALL.len()],
+    ramp: ColorRamp,
 }
 
 impl Palette {
     /// The palette of these colours, in the order of [`ColourName::ALL`].
-    pub fn new(colors: [Color; ColourName::ALL.len()]) -> Self {
-        let at = |colour: ColourName| colors[colour.index()];
-        let ramp =
-            Ramp::new(at(ColourName::RampLow), at(ColourName::RampMid), at(ColourName::RampHigh));
+    pub fn new(colors: [RgbColor; ColourName::ALL.len()]) -> Self {
+        let lookup = |colour: ColourName| colors[colour.index()];
+        let ramp = ColorRamp::new(
+            lookup(ColourName::RampLow),
+            lookup(ColourName::RampMid),
+            lookup(ColourName::RampHigh),
+        );
         Self { colors, ramp }
     }
 
     /// The palette for a light background. `style/tokens.css` has the same values.
     pub fn light() -> Self {
-        Self::new(LIGHT.map(Color::hex))
+        Self::new(LIGHT_COLOURS.map(RgbColor::from_hex))
     }
 
     /// The palette for a dark background. `style/tokens.css` has the same values.
     pub fn dark() -> Self {
-        Self::new(DARK.map(Color::hex))
+        Self::new(DARK_COLOURS.map(RgbColor::from_hex))
     }
 
     /// The value of a colour.
-    pub fn color(&self, colour: ColourName) -> Color {
+    pub fn color(&self, colour: ColourName) -> RgbColor {
         self.colors[colour.index()]
     }
 
     /// The colours for the levels of a raster.
-    pub fn ramp(&self) -> &Ramp {
+    pub fn ramp(&self) -> &ColorRamp {
         &self.ramp
     }
 }
 
 /// Light: Okabe and Ito's eight colours and Tol's "muted" ones, darkened to a contrast of at least
 /// 3:1 on white.
-const LIGHT: [u32; ColourName::ALL.len()] = [
+const LIGHT_COLOURS: [u32; ColourName::ALL.len()] = [
     0x0066b0, 0xc24d00, 0x007f5f, 0xb03a86, 0x8a6a00, 0x2b8cc4, 0x882255, 0x4a4a9e, 0x5b7f1c,
     0xd1455b, 0x6b4b2a, 0x4f5b66, // series
     0x6b7280, 0xe3e6ea, 0x1b1f24, 0x5c6470, 0xffffff, 0x1f5fd0, 0x9a5b00, 0xb42318, 0x187634,
@@ -209,7 +212,7 @@ const LIGHT: [u32; ColourName::ALL.len()] = [
 ];
 
 /// Dark: the same hues, lightened to a contrast of at least 3:1 on the dark surface.
-const DARK: [u32; ColourName::ALL.len()] = [
+const DARK_COLOURS: [u32; ColourName::ALL.len()] = [
     0x4da6ff, 0xff934d, 0x2fc297, 0xf082c0, 0xe0bb3f, 0x7fcbf2, 0xb8607f, 0xa3a3f5, 0xa8cf5a,
     0xff8594, 0xc9a27a, 0xb3bec9, // series
     0x8b94a1, 0x2b313a, 0xe9ecf0, 0xa3abb8, 0x14181d, 0x6aa9ff, 0xf0b44a, 0xff7b72, 0x56d364,
@@ -222,24 +225,27 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_colour_has_a_place_and_a_property_of_its_own() {
+    fn each_colour_has_a_unique_index_and_css_property() {
         for (i, colour) in ColourName::ALL.into_iter().enumerate() {
             assert_eq!(colour.index(), i);
             assert_eq!(
-                ColourName::ALL.iter().filter(|o| o.property() == colour.property()).count(),
+                ColourName::ALL
+                    .iter()
+                    .filter(|o| o.css_property() == colour.css_property())
+                    .count(),
                 1
             );
         }
-        assert_eq!(ColourName::series(12).property(), "--series-1");
+        assert_eq!(ColourName::for_series(12).css_property(), "--series-1");
         assert_eq!(ColourName::Series(200).index(), 200 % 12);
     }
 
     #[test]
-    fn colours_stand_out_on_their_ground() {
+    fn colours_have_enough_contrast_with_the_background() {
         for (name, p) in [("light", Palette::light()), ("dark", Palette::dark())] {
-            let ground = p.color(ColourName::Surface);
+            let background = p.color(ColourName::Surface);
             for colour in ColourName::ALL {
-                let least = match colour {
+                let min_contrast = match colour {
                     ColourName::Text
                     | ColourName::Muted
                     | ColourName::Accent
@@ -249,19 +255,23 @@ mod tests {
                     ColourName::Series(_) | ColourName::Axis => 3.0,
                     _ => continue,
                 };
-                let contrast = p.color(colour).contrast(ground);
-                assert!(contrast >= least, "{name} {}: {contrast:.2} < {least}", colour.property());
+                let contrast = p.color(colour).contrast_ratio(background);
+                assert!(
+                    contrast >= min_contrast,
+                    "{name} {}: {contrast:.2} < {min_contrast}",
+                    colour.css_property()
+                );
             }
         }
     }
 
     #[test]
-    fn the_page_has_the_colours_of_the_built_in_palettes() {
+    fn css_tokens_match_built_in_palettes() {
         let css = include_str!("../../../style/tokens.css");
         let (light, dark) = (Palette::light(), Palette::dark());
         for colour in ColourName::ALL {
-            let [light, dark] = [&light, &dark].map(|palette| palette.color(colour).css());
-            let line = format!("  {}: light-dark({light}, {dark});\n", colour.property());
+            let [light, dark] = [&light, &dark].map(|palette| palette.color(colour).to_css_hex());
+            let line = format!("  {}: light-dark({light}, {dark});\n", colour.css_property());
             assert!(css.contains(&line), "there is no line `{}`", line.trim());
         }
     }
@@ -269,10 +279,11 @@ mod tests {
     #[test]
     fn series_colours_differ_visibly() {
         for p in [Palette::light(), Palette::dark()] {
-            for i in 0..SERIES {
+            for i in 0..SERIES_COLOUR_COUNT {
                 for j in 0..i {
-                    let d =
-                        p.color(ColourName::series(i)).difference(p.color(ColourName::series(j)));
+                    let d = p
+                        .color(ColourName::for_series(i))
+                        .perceptual_distance(p.color(ColourName::for_series(j)));
                     assert!(d > 0.05, "series {} and {}: {d:.3}", i + 1, j + 1);
                 }
             }

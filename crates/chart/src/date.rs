@@ -2,13 +2,13 @@
 
 use std::fmt::Write as _;
 
-const DAY: f64 = 86_400.0;
+const SECONDS_PER_DAY: f64 = 86_400.0;
 
-const MONTHS: [&str; 12] =
+const MONTH_ABBREVIATIONS: [&str; 12] =
     ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
 
 /// Year, month (from 1) and day, from days since 1970 (Howard Hinnant's `civil_from_days`).
-fn civil(days: i64) -> (i64, usize, i64) {
+fn civil_from_days(days: i64) -> (i64, usize, i64) {
     let z = days + 719_468;
     let era = z.div_euclid(146_097);
     let day_of_era = z.rem_euclid(146_097);
@@ -22,30 +22,31 @@ fn civil(days: i64) -> (i64, usize, i64) {
 }
 
 /// Hour and minute.
-fn clock(seconds: f64) -> (i64, i64) {
-    let minutes = (seconds.rem_euclid(DAY) / 60.0).floor() as i64;
+fn hour_and_minute(seconds: f64) -> (i64, i64) {
+    let minutes = (seconds.rem_euclid(SECONDS_PER_DAY) / 60.0).floor() as i64;
     (minutes / 60, minutes % 60)
 }
 
 /// Date and time to the minute: `2026-12-18 14:03`.
-pub(super) fn text(seconds: f64) -> String {
-    let (year, month, day) = civil((seconds / DAY).floor() as i64);
-    let (hour, minute) = clock(seconds);
+pub(super) fn format_date_time(seconds: f64) -> String {
+    let (year, month, day) = civil_from_days((seconds / SECONDS_PER_DAY).floor() as i64);
+    let (hour, minute) = hour_and_minute(seconds);
     format!("{year}-{month:02}-{day:02} {hour:02}:{minute:02}")
 }
 
 /// The label of a tick: `18 Dec`. It has the year if the axis is long, and the time if ticks are
 /// less than a day apart.
-pub(super) fn tick(seconds: f64, time: bool, year: bool) -> String {
-    let (y, month, day) = civil((seconds / DAY).floor() as i64);
-    let name = month.checked_sub(1).and_then(|m| MONTHS.get(m)).copied().unwrap_or_default();
+pub(super) fn format_date_tick(seconds: f64, with_time: bool, with_year: bool) -> String {
+    let (y, month, day) = civil_from_days((seconds / SECONDS_PER_DAY).floor() as i64);
+    let name =
+        month.checked_sub(1).and_then(|m| MONTH_ABBREVIATIONS.get(m)).copied().unwrap_or_default();
     let mut out = format!("{day} {name}");
     // `write!` to a String never fails.
-    if year {
+    if with_year {
         let _ = write!(out, " {y}");
     }
-    if time {
-        let (hour, minute) = clock(seconds);
+    if with_time {
+        let (hour, minute) = hour_and_minute(seconds);
         let _ = write!(out, " {hour}:{minute:02}");
     }
     out
@@ -56,17 +57,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn moments_are_those_of_the_calendar() {
-        for (seconds, words) in [
+    fn formats_timestamps_as_calendar_dates() {
+        for (seconds, expected) in [
             (0.0, "1970-01-01 00:00"),
             (951_782_399.0, "2000-02-28 23:59"),
             (951_782_400.0, "2000-02-29 00:00"),
             (1_797_602_580.0, "2026-12-18 14:03"),
             (-60.0, "1969-12-31 23:59"),
         ] {
-            assert_eq!(text(seconds), words);
+            assert_eq!(format_date_time(seconds), expected);
         }
-        assert_eq!(tick(1_797_602_580.0, true, false), "18 Dec 14:03");
-        assert_eq!(tick(1_797_552_000.0, false, true), "18 Dec 2026");
+        assert_eq!(format_date_tick(1_797_602_580.0, true, false), "18 Dec 14:03");
+        assert_eq!(format_date_tick(1_797_552_000.0, false, true), "18 Dec 2026");
     }
 }

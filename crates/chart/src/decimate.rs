@@ -1,8 +1,8 @@
 //! Reduces the points of a line without changing the picture: keeps the first, smallest, largest
 //! and last value of each pixel column.
 
-use super::scale::{Kind, Scale};
-use super::scene::Point;
+use super::scale::{AxisScale, ScaleKind};
+use super::scene::PixelPoint;
 
 /// Appends the line through `(x[i], y[i])` to `out`, with at most four points per pixel column of
 /// `sx`. NaN in `y` makes a gap, of which there is at most one per column. `x` must rise. Of the
@@ -11,7 +11,13 @@ use super::scene::Point;
 ///
 /// Keeps the first, smallest, largest and last point of each column in order (M4: Jugel et al.
 /// 2014), which draws the same pixels as the whole line.
-pub fn line(x: &[f64], y: &[f64], sx: &Scale, sy: &Scale, out: &mut Vec<Point>) {
+pub fn decimate_line(
+    x: &[f64],
+    y: &[f64],
+    sx: &AxisScale,
+    sy: &AxisScale,
+    out: &mut Vec<PixelPoint>,
+) {
     let n = x.len().min(y.len());
     let (x, y) = (&x[..n], &y[..n]);
     let [lo, hi] = sx.domain();
@@ -20,97 +26,94 @@ pub fn line(x: &[f64], y: &[f64], sx: &Scale, sy: &Scale, out: &mut Vec<Point>) 
     if from >= to {
         return;
     }
-    let columns = sx.length().max(1.0);
+    let columns = sx.length_px().max(1.0);
     if ((to - from) as f64) <= columns * 2.0 {
         for i in from..to {
-            push(out, point(sx, sy, x[i], y[i]));
+            push_point(out, project_point(sx, sy, x[i], y[i]));
         }
         return;
     }
-    let mut column = Column::EMPTY;
+    let mut column = PixelColumn::EMPTY;
     for i in from..to {
-        let p = point(sx, sy, x[i], y[i]);
-        if !p.is_drawn() {
-            column.gap = true;
+        let p = project_point(sx, sy, x[i], y[i]);
+        if !p.is_drawable() {
+            column.has_gap = true;
             continue;
         }
-        let at = p.x.floor() as i64;
-        if at != column.at {
+        let pixel_x = p.x.floor() as i64;
+        if pixel_x != column.pixel_x {
             column.flush(out);
-            column.at = at;
+            column.pixel_x = pixel_x;
         }
-        if column.gap && column.n == 0 {
-            push(out, Point::BREAK);
-            column.gap = false;
+        if column.has_gap && column.count == 0 {
+            push_point(out, PixelPoint::BREAK);
+            column.has_gap = false;
         }
-        column.take(p);
+        column.add_point(p);
     }
     column.flush(out);
 }
 
-fn point(sx: &Scale, sy: &Scale, x: f64, y: f64) -> Point {
+fn project_point(sx: &AxisScale, sy: &AxisScale, x: f64, y: f64) -> PixelPoint {
     // A log axis can't show zero and negative values, so they are a gap.
-    if y.is_nan() || (sy.kind() == Kind::Log && y <= 0.0) {
-        return Point::BREAK;
+    if y.is_nan() || (sy.kind() == ScaleKind::Log && y <= 0.0) {
+        return PixelPoint::BREAK;
     }
-    Point::new(sx.px(x), sy.px(y))
+    PixelPoint::new(sx.to_px(x), sy.to_px(y))
 }
 
 /// Adds a point; several breaks in a row become one.
-fn push(out: &mut Vec<Point>, p: Point) {
-    if p.is_drawn() || out.last().is_some_and(|l| l.is_drawn()) {
+fn push_point(out: &mut Vec<PixelPoint>, p: PixelPoint) {
+    if p.is_drawable() || out.last().is_some_and(|l| l.is_drawable()) {
         out.push(p);
     }
 }
 
-struct Column {
-    at: i64,
-    n: u32,
+struct PixelColumn {
+    pixel_x: i64,
+    count: u32,
     /// Whether a value is missing in or after this column. One break is drawn for all of them.
-    gap: bool,
-    first: Point,
-    last: Point,
-    least: (u32, Point),
-    most: (u32, Point),
+    has_gap: bool,
+    first: PixelPoint,
+    last: PixelPoint,
+    min: (u32, PixelPoint),
+    max: (u32, PixelPoint),
 }
 
-impl Column {
+impl PixelColumn {
     const EMPTY: Self = Self {
-        at: i64::MIN,
-        n: 0,
-        gap: false,
-        first: Point::BREAK,
-        last: Point::BREAK,
-        least: (0, Point::BREAK),
-        most: (0, Point::BREAK),
+        pixel_x: i64::MIN,
+        count: 0,
+        has_gap: false,
+        first: PixelPoint::BREAK,
+        last: PixelPoint::BREAK,
+        min: (0, PixelPoint::BREAK),
+        max: (0, PixelPoint::BREAK),
     };
 
-    fn take(&mut self, p: Point) {
-        if self.n == 0 {
-            (self.first, self.least, self.most) = (p, (0, p), (0, p));
+    fn add_point(&mut self, p: PixelPoint) {
+        if self.count == 0 {
+            (self.first, self.min, self.max) = (p, (0, p), (0, p));
         } else {
-            if p.y < self.least.1.y {
-                self.least = (self.n, p);
+            if p.y < self.min.1.y {
+                self.min = (self.count, p);
             }
-            if p.y > self.most.1.y {
-                self.most = (self.n, p);
+            if p.y > self.max.1.y {
+                self.max = (self.count, p);
             }
         }
         self.last = p;
-        self.n += 1;
+        self.count += 1;
     }
 
-    fn flush(&mut self, out: &mut Vec<Point>) {
-        if self.n == 0 {
+    fn flush(&mut self, out: &mut Vec<PixelPoint>) {
+        if self.count == 0 {
             return;
         }
         out.push(self.first);
-        let (a, b) = if self.least.0 <= self.most.0 {
-            (self.least, self.most)
-        } else {
-            (self.most, self.least)
-        };
-        let last = self.n - 1;
+        let (a, b) =
+            if self.min.0 <= self.max.0 { (self.min, self.max) } else { (self.max, self.min) };
+        let last = self.count - 1;
         for (i, p) in [a, b] {
             if i != 0 && i != last && out.last() != Some(&p) {
                 out.push(p);
@@ -119,22 +122,22 @@ impl Column {
         if last > 0 {
             out.push(self.last);
         }
-        if std::mem::take(&mut self.gap) {
-            push(out, Point::BREAK);
+        if std::mem::take(&mut self.has_gap) {
+            push_point(out, PixelPoint::BREAK);
         }
-        self.n = 0;
+        self.count = 0;
     }
 }
 
 /// Smallest and largest finite value of `y` where `x` is in `domain`. `above_zero`: only positive
 /// values.
-pub fn extent(x: &[f64], y: &[f64], [lo, hi]: [f64; 2], above_zero: bool) -> Option<[f64; 2]> {
+pub fn y_extent(x: &[f64], y: &[f64], [lo, hi]: [f64; 2], positive_only: bool) -> Option<[f64; 2]> {
     let n = x.len().min(y.len());
     let from = x[..n].partition_point(|v| *v < lo);
     let to = x[..n].partition_point(|v| *v <= hi);
     let mut found: Option<[f64; 2]> = None;
     for &v in y.get(from..to).unwrap_or_default() {
-        if v.is_finite() && (!above_zero || v > 0.0) {
+        if v.is_finite() && (!positive_only || v > 0.0) {
             found = Some(found.map_or([v, v], |[a, b]| [a.min(v), b.max(v)]));
         }
     }
@@ -143,14 +146,14 @@ pub fn extent(x: &[f64], y: &[f64], [lo, hi]: [f64; 2], above_zero: bool) -> Opt
 
 /// Index of the value in `x` that is nearest to `at`. If two are equally near, the first one. `x`
 /// must rise.
-pub fn nearest(x: &[f64], at: f64) -> Option<usize> {
-    if x.is_empty() || at.is_nan() {
+pub fn nearest_index(x: &[f64], target: f64) -> Option<usize> {
+    if x.is_empty() || target.is_nan() {
         return None;
     }
-    let i = x.partition_point(|v| *v < at);
+    let i = x.partition_point(|v| *v < target);
     Some(if i == 0 {
         0
-    } else if i == x.len() || at - x[i - 1] <= x[i] - at {
+    } else if i == x.len() || target - x[i - 1] <= x[i] - target {
         i - 1
     } else {
         i
@@ -162,20 +165,20 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    fn scales(n: usize) -> (Scale, Scale) {
-        let x = Scale::new(Kind::Linear, [0.0, (n - 1) as f64], [0.0, 100.0]);
-        (x, Scale::new(Kind::Linear, [-1000.0, 1000.0], [2000.0, 0.0]))
+    fn test_scales(n: usize) -> (AxisScale, AxisScale) {
+        let x = AxisScale::new(ScaleKind::Linear, [0.0, (n - 1) as f64], [0.0, 100.0]);
+        (x, AxisScale::new(ScaleKind::Linear, [-1000.0, 1000.0], [2000.0, 0.0]))
     }
 
     #[test]
-    fn a_gap_stays_a_gap_and_gaps_in_a_row_are_one() {
+    fn consecutive_gaps_merge_into_one_break() {
         let x: Vec<f64> = (0..6).map(f64::from).collect();
         let y = [1.0, 2.0, f64::NAN, f64::NAN, 5.0, 6.0];
-        let (sx, sy) = scales(6);
+        let (sx, sy) = test_scales(6);
         let mut out = Vec::new();
-        line(&x, &y, &sx, &sy, &mut out);
+        decimate_line(&x, &y, &sx, &sy, &mut out);
         assert_eq!(
-            out.iter().map(|p| p.is_drawn()).collect::<Vec<_>>(),
+            out.iter().map(|p| p.is_drawable()).collect::<Vec<_>>(),
             [true, true, false, true, true]
         );
     }
@@ -185,44 +188,44 @@ mod tests {
         let x: Vec<f64> = (0..5000).map(f64::from).collect();
         let y: Vec<f64> =
             x.iter().map(|v| if *v == 2500.0 { f64::NAN } else { *v % 7.0 }).collect();
-        let (sx, sy) = scales(5000);
+        let (sx, sy) = test_scales(5000);
         let mut out = Vec::new();
-        line(&x, &y, &sx, &sy, &mut out);
-        assert_eq!(out.iter().filter(|p| !p.is_drawn()).count(), 1);
+        decimate_line(&x, &y, &sx, &sy, &mut out);
+        assert_eq!(out.iter().filter(|p| !p.is_drawable()).count(), 1);
     }
 
     #[test]
-    fn the_line_runs_to_the_edge_of_a_zoom() {
+    fn zoomed_line_extends_to_the_plot_edges() {
         let x: Vec<f64> = (0..10).map(f64::from).collect();
-        let sx = Scale::new(Kind::Linear, [3.5, 5.5], [0.0, 100.0]);
+        let sx = AxisScale::new(ScaleKind::Linear, [3.5, 5.5], [0.0, 100.0]);
         let mut out = Vec::new();
-        line(&x, &x, &sx, &scales(10).1, &mut out);
+        decimate_line(&x, &x, &sx, &test_scales(10).1, &mut out);
         assert_eq!(out.len(), 4, "3, 4, 5 and 6");
         assert!(out[0].x < 0.0 && out[3].x > 100.0);
     }
 
     #[test]
-    fn empty_and_uneven_input_draws_nothing_or_less() {
-        let (sx, sy) = scales(10);
+    fn handles_empty_input_and_mismatched_lengths() {
+        let (sx, sy) = test_scales(10);
         let mut out = Vec::new();
-        line(&[], &[], &sx, &sy, &mut out);
-        line(&[0.0, 1.0], &[1.0], &sx, &sy, &mut out);
+        decimate_line(&[], &[], &sx, &sy, &mut out);
+        decimate_line(&[0.0, 1.0], &[1.0], &sx, &sy, &mut out);
         assert_eq!(out.len(), 1);
-        assert_eq!(nearest(&[], 1.0), None);
+        assert_eq!(nearest_index(&[], 1.0), None);
     }
 
     proptest! {
         #[test]
         fn extremes_of_each_column_are_kept(y in prop::collection::vec(-900.0..900.0f64, 300..3000)) {
             let x: Vec<f64> = (0..y.len()).map(|i| i as f64).collect();
-            let (sx, sy) = scales(y.len());
+            let (sx, sy) = test_scales(y.len());
             let mut out = Vec::new();
-            line(&x, &y, &sx, &sy, &mut out);
+            decimate_line(&x, &y, &sx, &sy, &mut out);
             prop_assert!(out.len() <= 4 * 101);
             prop_assert!(out.windows(2).all(|w| w[0].x <= w[1].x));
             for column in 0..100i64 {
-                let all = || y.iter().enumerate().filter(|(i, _)| sx.px(*i as f64).floor() as i64 == column)
-                    .map(|(_, v)| sy.px(*v));
+                let all = || y.iter().enumerate().filter(|(i, _)| sx.to_px(*i as f64).floor() as i64 == column)
+                    .map(|(_, v)| sy.to_px(*v));
                 let kept = || out.iter().filter(|p| p.x.floor() as i64 == column).map(|p| p.y);
                 prop_assert_eq!(all().fold(f64::MAX, f64::min), kept().fold(f64::MAX, f64::min));
                 prop_assert_eq!(all().fold(f64::MIN, f64::max), kept().fold(f64::MIN, f64::max));
@@ -232,13 +235,13 @@ mod tests {
         }
 
         #[test]
-        fn lookup_is_a_linear_search(
+        fn nearest_index_matches_linear_search(
             mut x in prop::collection::vec(-100.0..100.0f64, 1..50), at in -150.0..150.0f64,
         ) {
             x.sort_by(f64::total_cmp);
             x.dedup();
             let slow = (0..x.len()).min_by(|a, b| (x[*a] - at).abs().total_cmp(&(x[*b] - at).abs()));
-            prop_assert_eq!(nearest(&x, at).map(|i| (x[i] - at).abs()), slow.map(|i| (x[i] - at).abs()));
+            prop_assert_eq!(nearest_index(&x, at).map(|i| (x[i] - at).abs()), slow.map(|i| (x[i] - at).abs()));
         }
     }
 }

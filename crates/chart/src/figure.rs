@@ -3,16 +3,16 @@
 
 use super::axis;
 use super::colour::ColourName;
-use super::scale::Frame;
-use super::scene::{Dash, Measure, Scene, Shape, Size};
-use super::viewport::{Cursor, Navigate, Step, Viewport};
+use super::scale::PlotFrame;
+use super::scene::{ChartSize, DashPattern, MarkerShape, MeasureText, Scene};
+use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 
 /// Why a chart can't be made from the data.
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
 pub enum ChartError {
     /// Two lists that belong together differ in length.
     #[error("“{what}” has {found} values where {expected} are needed: give one value for each")]
-    Length {
+    LengthMismatch {
         /// Which list.
         what: String,
         /// How long it is.
@@ -32,7 +32,7 @@ pub enum ChartError {
     },
     /// A value that can't be shown in the chart.
     #[error("“{what}” must be {needed}, but is {value}")]
-    Value {
+    InvalidValue {
         /// Which value.
         what: String,
         /// The condition that it must meet.
@@ -42,7 +42,7 @@ pub enum ChartError {
 }
 
 /// Returns an error unless all values are finite and rising.
-pub fn check_rising(what: &str, values: &[f64]) -> Result<(), ChartError> {
+pub fn check_ascending(what: &str, values: &[f64]) -> Result<(), ChartError> {
     let mut last = f64::NEG_INFINITY;
     for (index, &value) in values.iter().enumerate() {
         if !value.is_finite() || value <= last {
@@ -58,25 +58,25 @@ pub fn check_length(what: &str, found: usize, expected: usize) -> Result<(), Cha
     if found == expected {
         return Ok(());
     }
-    Err(ChartError::Length { what: what.to_owned(), found, expected })
+    Err(ChartError::LengthMismatch { what: what.to_owned(), found, expected })
 }
 
 /// A picture, and the position of the data in it.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Figure {
+pub struct DrawnChart {
     /// What to draw.
     pub scene: Scene,
     /// The plot and its scales.
-    pub frame: Frame,
+    pub frame: PlotFrame,
 }
 
 /// The sign of a series in a legend.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Sign {
-    Line(Dash),
+pub enum LegendSymbol {
+    Line(DashPattern),
     /// A line with markers.
-    Marked(Dash, Shape),
-    Marker(Shape),
+    LineWithMarker(DashPattern, MarkerShape),
+    Marker(MarkerShape),
     /// A patch of colour.
     Patch,
     /// Slanted lines.
@@ -85,19 +85,19 @@ pub enum Sign {
 
 /// One entry of a legend.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Entry {
+pub struct LegendEntry {
     /// Its name.
     pub label: String,
     /// Its colour.
     pub colour: ColourName,
-    pub sign: Sign,
+    pub symbol: LegendSymbol,
     /// The series that it shows and hides; `None` if it is only an explanation.
     pub series: Option<usize>,
 }
 
 /// A value at the cursor.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Reading {
+pub struct ReadoutValue {
     /// The series it belongs to; `None` if it belongs to none.
     pub series: Option<usize>,
     /// What it measures.
@@ -108,40 +108,40 @@ pub struct Reading {
 
 /// All values at the cursor.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Readout {
+pub struct CursorReadout {
     /// The cursor's position, in words.
-    pub at: String,
+    pub position_label: String,
     /// The values at this position.
-    pub values: Vec<Reading>,
+    pub values: Vec<ReadoutValue>,
 }
 
-impl Readout {
+impl CursorReadout {
     /// As a sentence for screen readers. Empty if there is no cursor.
-    pub fn spoken(&self) -> String {
+    pub fn screen_reader_text(&self) -> String {
         if self.values.is_empty() {
-            return self.at.clone();
+            return self.position_label.clone();
         }
         let values: Vec<String> =
             self.values.iter().map(|v| format!("{} {}", v.label, v.value)).collect();
-        format!("{}: {}", self.at, values.join(", "))
+        format!("{}: {}", self.position_label, values.join(", "))
     }
 
     /// The value of a series.
-    pub fn of(&self, series: usize) -> Option<&str> {
+    pub fn value_for_series(&self, series: usize) -> Option<&str> {
         self.values.iter().find(|v| v.series == Some(series)).map(|v| v.value.as_str())
     }
 }
 
 /// The data of a chart as a table, whose rows are made only when they are shown.
-pub struct Table<'a> {
+pub struct ChartTable<'a> {
     /// Names of the columns, units included.
     pub headers: Vec<String>,
     /// How many rows there are.
     pub len: usize,
-    row: Box<dyn Fn(usize) -> Vec<String> + 'a>,
+    build_row: Box<dyn Fn(usize) -> Vec<String> + 'a>,
 }
 
-impl std::fmt::Debug for Table<'_> {
+impl std::fmt::Debug for ChartTable<'_> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Table")
             .field("headers", &self.headers)
@@ -150,49 +150,55 @@ impl std::fmt::Debug for Table<'_> {
     }
 }
 
-impl<'a> Table<'a> {
+impl<'a> ChartTable<'a> {
     /// A table with `len` rows. `row` is called for `0..len` only.
     pub fn new(headers: Vec<String>, len: usize, row: impl Fn(usize) -> Vec<String> + 'a) -> Self {
-        Self { headers, len, row: Box::new(row) }
+        Self { headers, len, build_row: Box::new(row) }
     }
 
     /// The rows from `start`, at most `count`. Each has as many cells as there are headers.
     pub fn rows(&self, start: usize, count: usize) -> impl Iterator<Item = Vec<String>> + '_ {
         let from = start.min(self.len);
-        (from..from.saturating_add(count).min(self.len)).map(|i| (self.row)(i))
+        (from..from.saturating_add(count).min(self.len)).map(|i| (self.build_row)(i))
     }
 }
 
 /// A chart: data with its meaning, drawn by pure functions.
-pub trait Chart: Navigate + Send + Sync {
+pub trait Chart: CursorNavigation + Send + Sync {
     /// A short description.
     fn title(&self) -> &str;
 
     /// A summary of the picture, in one or two sentences.
-    fn sentence(&self) -> String;
+    fn summary_text(&self) -> String;
 
     /// Its legend; empty if all names are in the picture.
-    fn legend(&self) -> Vec<Entry>;
+    fn legend(&self) -> Vec<LegendEntry>;
 
     /// The index of the item under the cursor, if the chart has items that can be selected.
-    fn picked(&self, _view: &Viewport, _frame: &Frame) -> Option<usize> {
+    fn item_index_at_cursor(&self, _view: &Viewport, _frame: &PlotFrame) -> Option<usize> {
         None
     }
 
     /// The picture of the data.
-    fn draw(&self, view: &Viewport, size: Size, measure: Measure<'_>) -> Figure;
+    fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart;
 
     /// The values at the cursor; empty if there is none.
-    fn readout(&self, view: &Viewport, frame: &Frame) -> Readout;
+    fn readout(&self, view: &Viewport, frame: &PlotFrame) -> CursorReadout;
 
     /// The overlay: cursor, its values, selection. `frame` is that of the picture below.
-    fn overlay(&self, view: &Viewport, frame: &Frame, size: Size, measure: Measure<'_>) -> Scene {
+    fn draw_overlay(
+        &self,
+        view: &Viewport,
+        frame: &PlotFrame,
+        size: ChartSize,
+        measure: MeasureText<'_>,
+    ) -> Scene {
         let mut scene = Scene::new(size);
-        axis::selection(view, frame, &mut scene.items);
-        axis::crosshair(
+        axis::draw_selection(view, frame, &mut scene.items);
+        axis::draw_crosshair(
             view,
             frame,
-            &self.readout(view, frame).at,
+            &self.readout(view, frame).position_label,
             size,
             measure,
             &mut scene.items,
@@ -201,25 +207,32 @@ pub trait Chart: Navigate + Send + Sync {
     }
 
     /// The data as a table.
-    fn table(&self) -> Table<'_>;
+    fn data_table(&self) -> ChartTable<'_>;
 }
 
 /// Moves the cursor through the rising positions `x`. Steps to an end go to the first or last
 /// position that is visible.
-pub fn step_through(x: &[f64], view: &Viewport, frame: &Frame, step: Step) -> Option<Cursor> {
+pub fn step_cursor_through(
+    x: &[f64],
+    view: &Viewport,
+    frame: &PlotFrame,
+    step: CursorStep,
+) -> Option<ChartCursor> {
     let [lo, hi] = frame.x.domain();
     let last = x.len().checked_sub(1)?;
-    let shown_first = x.partition_point(|v| *v < lo).min(last);
-    let shown_last = x.partition_point(|v| *v <= hi).saturating_sub(1).max(shown_first);
-    let at = view.cursor.and_then(|c| super::decimate::nearest(x, c.x));
-    let i = match (step, at) {
-        (Step::First, _) | (Step::On | Step::Up | Step::Down, None) => shown_first,
-        (Step::Last, _) | (Step::Back, None) => shown_last,
-        (Step::Back, Some(i)) => i.saturating_sub(1),
-        (Step::On, Some(i)) => (i + 1).min(last),
-        (Step::Up | Step::Down, Some(i)) => i,
+    let first_visible = x.partition_point(|v| *v < lo).min(last);
+    let last_visible = x.partition_point(|v| *v <= hi).saturating_sub(1).max(first_visible);
+    let current = view.cursor.and_then(|c| super::decimate::nearest_index(x, c.x));
+    let i = match (step, current) {
+        (CursorStep::First, _) | (CursorStep::Next | CursorStep::Up | CursorStep::Down, None) => {
+            first_visible
+        }
+        (CursorStep::Last, _) | (CursorStep::Previous, None) => last_visible,
+        (CursorStep::Previous, Some(i)) => i.saturating_sub(1),
+        (CursorStep::Next, Some(i)) => (i + 1).min(last),
+        (CursorStep::Up | CursorStep::Down, Some(i)) => i,
     };
-    Some(Cursor { x: x[i], y: None })
+    Some(ChartCursor { x: x[i], y: None })
 }
 
 #[cfg(test)]
@@ -227,24 +240,24 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_readout_is_spoken_as_one_sentence() {
-        let reading = |series, label: &str, value: &str| Reading {
+    fn formats_readout_for_screen_readers() {
+        let reading = |series, label: &str, value: &str| ReadoutValue {
             series: Some(series),
             label: label.into(),
             value: value.into(),
         };
-        let r = Readout {
-            at: "12 s".into(),
+        let r = CursorReadout {
+            position_label: "12 s".into(),
             values: vec![reading(0, "get", "3 ms"), reading(4, "set", "5 ms")],
         };
-        assert_eq!(r.spoken(), "12 s: get 3 ms, set 5 ms");
-        assert_eq!((r.of(4), r.of(1)), (Some("5 ms"), None));
-        assert_eq!(Readout::default().spoken(), "");
+        assert_eq!(r.screen_reader_text(), "12 s: get 3 ms, set 5 ms");
+        assert_eq!((r.value_for_series(4), r.value_for_series(1)), (Some("5 ms"), None));
+        assert_eq!(CursorReadout::default().screen_reader_text(), "");
     }
 
     #[test]
-    fn a_table_is_asked_only_for_rows_it_has() {
-        let t = Table::new(vec!["n".into()], 5, |i| {
+    fn table_builds_only_rows_in_range() {
+        let t = ChartTable::new(vec!["n".into()], 5, |i| {
             assert!(i < 5);
             vec![i.to_string()]
         });
@@ -255,12 +268,12 @@ mod tests {
 
     #[test]
     fn errors_say_what_is_wrong_and_where() {
-        let e = check_rising("time", &[0.0, 1.0, 1.0]).unwrap_err();
+        let e = check_ascending("time", &[0.0, 1.0, 1.0]).unwrap_err();
         assert_eq!(
             e.to_string(),
             "“time” must rise, but value 2 (1) does not: sort them and drop repeats"
         );
-        assert!(check_rising("time", &[0.0, f64::NAN]).is_err());
+        assert!(check_ascending("time", &[0.0, f64::NAN]).is_err());
         assert!(check_length("get", 3, 4).unwrap_err().to_string().contains("3 values where 4"));
     }
 }

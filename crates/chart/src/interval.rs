@@ -1,18 +1,22 @@
 //! Estimates with their intervals, one per row, with a line for no effect, and margins within which
 //! values count as equal.
 
-use super::axis::{self, Axis};
+use super::axis::{self, ChartAxis};
 use super::colour::{ColourName, Fill};
-use super::figure::{Chart, ChartError, Entry, Figure, Reading, Readout, Sign, Table};
-use super::scale::{Frame, Scale};
-use super::scene::{
-    Anchor, Baseline, Dash, Item, Measure, Point, Rect, Scene, Shape, Size, Stroke, TextSize,
+use super::figure::{
+    Chart, ChartError, ChartTable, CursorReadout, DrawnChart, LegendEntry, LegendSymbol,
+    ReadoutValue,
 };
-use super::viewport::{Cursor, Navigate, Step, Viewport};
+use super::scale::{AxisScale, PlotFrame};
+use super::scene::{
+    ChartSize, DashPattern, MarkerShape, MeasureText, PixelPoint, Rect, Scene, SceneItem, Stroke,
+    TextAnchor, TextBaseline, TextSize,
+};
+use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 
 /// One row.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Estimate {
+pub struct EstimateRow {
     /// What was estimated.
     pub label: String,
     /// The estimate, in the unit of the axis.
@@ -22,17 +26,17 @@ pub struct Estimate {
     /// The colour of its verdict.
     pub colour: ColourName,
     /// The sign of its verdict, so that it is not shown by colour alone.
-    pub shape: Shape,
+    pub shape: MarkerShape,
     /// Its verdict in words, or empty.
-    pub note: String,
+    pub verdict_label: String,
 }
 
 /// A forest plot.
 #[derive(Clone, Debug)]
 pub struct IntervalChart {
     title: String,
-    axis: Axis,
-    rows: Vec<Estimate>,
+    axis: ChartAxis,
+    rows: Vec<EstimateRow>,
     reference: f64,
     margins: Option<[f64; 2]>,
 }
@@ -46,8 +50,8 @@ impl IntervalChart {
     /// estimate.
     pub fn new(
         title: &str,
-        axis: Axis,
-        rows: Vec<Estimate>,
+        axis: ChartAxis,
+        rows: Vec<EstimateRow>,
         reference: f64,
         margins: Option<[f64; 2]>,
     ) -> Result<Self, ChartError> {
@@ -55,12 +59,16 @@ impl IntervalChart {
             let [lo, hi] = r.interval;
             if !(lo.is_finite() && hi.is_finite() && lo <= r.value && r.value <= hi) {
                 let needed = "inside a finite interval";
-                return Err(ChartError::Value { what: r.label.clone(), needed, value: r.value });
+                return Err(ChartError::InvalidValue {
+                    what: r.label.clone(),
+                    needed,
+                    value: r.value,
+                });
             }
         }
         let ends = margins.into_iter().flatten().chain([reference]);
         if let Some(value) = ends.into_iter().find(|v| !v.is_finite()) {
-            return Err(ChartError::Value {
+            return Err(ChartError::InvalidValue {
                 what: "reference or margin".into(),
                 needed: "finite",
                 value,
@@ -69,36 +77,49 @@ impl IntervalChart {
         Ok(Self { title: title.to_owned(), axis, rows, reference, margins })
     }
 
-    fn text(&self, r: &Estimate) -> String {
+    fn format_estimate(&self, r: &EstimateRow) -> String {
         let q = self.axis.quantity;
-        format!("{} ({} to {})", q.text(r.value), q.text(r.interval[0]), q.text(r.interval[1]))
+        format!(
+            "{} ({} to {})",
+            q.format_value(r.value),
+            q.format_value(r.interval[0]),
+            q.format_value(r.interval[1])
+        )
     }
 
-    fn row_at(&self, view: &Viewport) -> Option<usize> {
+    fn row_at_cursor(&self, view: &Viewport) -> Option<usize> {
         let y = view.cursor?.y?;
         Some((y.floor().max(0.0) as usize).min(self.rows.len().checked_sub(1)?))
     }
 }
 
-impl Navigate for IntervalChart {
-    fn domain(&self) -> [f64; 2] {
+impl CursorNavigation for IntervalChart {
+    fn x_domain(&self) -> [f64; 2] {
         let ends = self.rows.iter().flat_map(|r| r.interval).chain([self.reference]);
         let ends = ends.chain(self.margins.into_iter().flatten());
         let (lo, hi) =
             ends.fold((f64::INFINITY, f64::NEG_INFINITY), |(a, b), v| (a.min(v), b.max(v)));
-        let s = Scale::new(self.axis.kind, [lo, hi], [0.0, 1.0]);
-        [s.value(-0.06), s.value(1.06)]
+        let s = AxisScale::new(self.axis.kind, [lo, hi], [0.0, 1.0]);
+        [s.to_value(-0.06), s.to_value(1.06)]
     }
 
-    fn step(&self, view: &Viewport, frame: &Frame, step: Step) -> Option<Cursor> {
+    fn step_cursor(
+        &self,
+        view: &Viewport,
+        frame: &PlotFrame,
+        step: CursorStep,
+    ) -> Option<ChartCursor> {
         let last = self.rows.len().checked_sub(1)?;
-        let i = match (step, self.row_at(view)) {
-            (Step::First, _) | (Step::On | Step::Down, None) => 0,
-            (Step::Last, _) | (Step::Back | Step::Up, None) => last,
-            (Step::Back | Step::Up, Some(i)) => i.saturating_sub(1),
-            (Step::On | Step::Down, Some(i)) => (i + 1).min(last),
+        let i = match (step, self.row_at_cursor(view)) {
+            (CursorStep::First, _) | (CursorStep::Next | CursorStep::Down, None) => 0,
+            (CursorStep::Last, _) | (CursorStep::Previous | CursorStep::Up, None) => last,
+            (CursorStep::Previous | CursorStep::Up, Some(i)) => i.saturating_sub(1),
+            (CursorStep::Next | CursorStep::Down, Some(i)) => (i + 1).min(last),
         };
-        Some(Cursor { x: self.rows[i].value, y: Some(i as f64 + axis::row_middle(frame).0) })
+        Some(ChartCursor {
+            x: self.rows[i].value,
+            y: Some(i as f64 + axis::row_center_and_height(frame).0),
+        })
     }
 }
 
@@ -107,40 +128,48 @@ impl Chart for IntervalChart {
         &self.title
     }
 
-    fn sentence(&self) -> String {
+    fn summary_text(&self) -> String {
         let mut out = format!("{}.", self.title);
         if let Some([lo, hi]) = self.margins {
             let q = self.axis.quantity;
-            out += &format!(" Between {} and {} counts as equal.", q.text(lo), q.text(hi));
+            out += &format!(
+                " Between {} and {} counts as equal.",
+                q.format_value(lo),
+                q.format_value(hi)
+            );
         }
         for r in &self.rows {
-            let note = if r.note.is_empty() { String::new() } else { format!(", {}", r.note) };
-            out += &format!(" {}: {}{note}.", r.label, self.text(r));
+            let note = if r.verdict_label.is_empty() {
+                String::new()
+            } else {
+                format!(", {}", r.verdict_label)
+            };
+            out += &format!(" {}: {}{note}.", r.label, self.format_estimate(r));
         }
         out
     }
 
-    fn legend(&self) -> Vec<Entry> {
-        let margin = self.margins.map(|_| Entry {
+    fn legend(&self) -> Vec<LegendEntry> {
+        let margin = self.margins.map(|_| LegendEntry {
             label: "counts as equal".to_owned(),
             colour: ColourName::Band,
-            sign: Sign::Patch,
+            symbol: LegendSymbol::Patch,
             series: None,
         });
-        let line = Entry {
+        let line = LegendEntry {
             label: "no difference".to_owned(),
             colour: ColourName::Text,
-            sign: Sign::Line(Dash::Dashed),
+            symbol: LegendSymbol::Line(DashPattern::Dashed),
             series: None,
         };
-        let mut verdicts: Vec<Entry> = Vec::new();
-        for r in self.rows.iter().filter(|r| !r.note.is_empty()) {
-            if verdicts.iter().all(|entry| entry.label != r.note) {
-                let sign = Sign::Marker(r.shape);
-                verdicts.push(Entry {
-                    label: r.note.clone(),
+        let mut verdicts: Vec<LegendEntry> = Vec::new();
+        for r in self.rows.iter().filter(|r| !r.verdict_label.is_empty()) {
+            if verdicts.iter().all(|entry| entry.label != r.verdict_label) {
+                let sign = LegendSymbol::Marker(r.shape);
+                verdicts.push(LegendEntry {
+                    label: r.verdict_label.clone(),
                     colour: r.colour,
-                    sign,
+                    symbol: sign,
                     series: None,
                 });
             }
@@ -148,16 +177,16 @@ impl Chart for IntervalChart {
         margin.into_iter().chain([line]).chain(verdicts).collect()
     }
 
-    fn draw(&self, view: &Viewport, size: Size, measure: Measure<'_>) -> Figure {
+    fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
         let names: Vec<&str> = self.rows.iter().map(|r| r.label.as_str()).collect();
-        let texts: Vec<String> = self.rows.iter().map(|r| self.text(r)).collect();
+        let texts: Vec<String> = self.rows.iter().map(|r| self.format_estimate(r)).collect();
         let widest = texts.iter().map(|t| measure(t, TextSize::Small)).fold(0.0, f64::max);
         let beside = size.width >= 480.0 && widest + 16.0 <= size.width * 0.4;
         let right = if beside { widest + 12.0 } else { 0.0 };
-        let rows = axis::rows(
+        let rows = axis::layout_rows(
             size,
             &self.axis,
-            view.domain(self.domain()),
+            view.visible_domain(self.x_domain()),
             &names,
             right,
             beside,
@@ -166,48 +195,65 @@ impl Chart for IntervalChart {
         let (frame, plot) = (rows.frame, rows.frame.plot);
         let mut data = Vec::new();
         if let Some([lo, hi]) = self.margins {
-            let rect = Rect::between(frame.x.px(lo), plot.y, frame.x.px(hi), plot.bottom());
-            data.push(Item::Rects { rects: vec![rect], fill: Fill::faded(ColourName::Band, 0.35) });
+            let rect =
+                Rect::from_corners(frame.x.to_px(lo), plot.y, frame.x.to_px(hi), plot.bottom());
+            data.push(SceneItem::Rects {
+                rects: vec![rect],
+                fill: Fill::translucent(ColourName::Band, 0.35),
+            });
         }
-        let x = frame.x.px(self.reference);
+        let x = frame.x.to_px(self.reference);
         // The line leaves out names that are above their rows.
-        let bottoms = (1..=self.rows.len()).map(|i| frame.y.px(i as f64));
-        let ends = bottoms.map(|y| [Point::new(x, y - rows.room), Point::new(x, y)]).collect();
-        data.push(Item::Segments {
+        let bottoms = (1..=self.rows.len()).map(|i| frame.y.to_px(i as f64));
+        let ends = bottoms
+            .map(|y| [PixelPoint::new(x, y - rows.data_height), PixelPoint::new(x, y)])
+            .collect();
+        data.push(SceneItem::Segments {
             ends,
-            stroke: Stroke::px(ColourName::Text, 1.0).dashed(Dash::Dashed),
+            stroke: Stroke::solid(ColourName::Text, 1.0).with_dash(DashPattern::Dashed),
         });
-        let mut over = Vec::new();
+        let mut value_labels = Vec::new();
         for (i, r) in self.rows.iter().enumerate() {
-            let y = frame.y.px(i as f64 + rows.middle);
-            let [a, b] = r.interval.map(|v| frame.x.px(v));
+            let y = frame.y.to_px(i as f64 + rows.middle);
+            let [a, b] = r.interval.map(|v| frame.x.to_px(v));
             let cap = 4.0;
-            let up = |x: f64| [Point::new(x, y - cap), Point::new(x, y + cap)];
-            let ends = vec![[Point::new(a, y), Point::new(b, y)], up(a), up(b)];
-            data.push(Item::Segments { ends, stroke: Stroke::px(r.colour, 2.0) });
-            let points = vec![frame.at(r.value, i as f64 + rows.middle)];
+            let up = |x: f64| [PixelPoint::new(x, y - cap), PixelPoint::new(x, y + cap)];
+            let ends = vec![[PixelPoint::new(a, y), PixelPoint::new(b, y)], up(a), up(b)];
+            data.push(SceneItem::Segments { ends, stroke: Stroke::solid(r.colour, 2.0) });
+            let points = vec![frame.to_point(r.value, i as f64 + rows.middle)];
             let fill = Fill::solid(r.colour);
-            data.push(Item::Markers { points, shape: r.shape, radius: 4.5, fill, hollow: false });
+            data.push(SceneItem::Markers {
+                points,
+                shape: r.shape,
+                radius: 4.5,
+                fill,
+                hollow: false,
+            });
             let name = measure(&r.label, TextSize::Normal);
             let fits = rows.stacked && name + measure(&texts[i], TextSize::Small) + 16.0 <= plot.w;
             let at = if beside {
-                Some((Point::new(size.width - 4.0, y), Baseline::Middle))
+                Some((PixelPoint::new(size.width - 4.0, y), TextBaseline::Middle))
             } else {
-                fits.then(|| (Point::new(plot.right(), frame.y.px(i as f64) + 3.0), Baseline::Top))
+                fits.then(|| {
+                    (
+                        PixelPoint::new(plot.right(), frame.y.to_px(i as f64) + 3.0),
+                        TextBaseline::Top,
+                    )
+                })
             };
             if let Some((at, baseline)) = at {
                 if !beside {
                     let w = measure(&texts[i], TextSize::Small) + 6.0;
-                    let ground = Rect::new(at.x - w, at.y - 1.0, w + 2.0, 13.0);
-                    over.push(Item::Rects {
-                        rects: vec![ground],
+                    let background = Rect::new(at.x - w, at.y - 1.0, w + 2.0, 13.0);
+                    value_labels.push(SceneItem::Rects {
+                        rects: vec![background],
                         fill: Fill::solid(ColourName::Surface),
                     });
                 }
-                over.push(axis::text(
+                value_labels.push(axis::text_item(
                     at,
                     texts[i].clone(),
-                    Anchor::End,
+                    TextAnchor::End,
                     baseline,
                     ColourName::Text,
                 ));
@@ -215,25 +261,33 @@ impl Chart for IntervalChart {
         }
         let mut scene = Scene::new(size);
         scene.items = rows.items;
-        scene.items.push(Item::Clip { rect: axis::clip(&frame, view), items: data });
-        scene.items.extend(over);
-        Figure { scene, frame }
+        scene.items.push(SceneItem::Clip { rect: axis::data_clip_rect(&frame, view), items: data });
+        scene.items.extend(value_labels);
+        DrawnChart { scene, frame }
     }
 
-    fn overlay(&self, view: &Viewport, frame: &Frame, size: Size, measure: Measure<'_>) -> Scene {
+    fn draw_overlay(
+        &self,
+        view: &Viewport,
+        frame: &PlotFrame,
+        size: ChartSize,
+        measure: MeasureText<'_>,
+    ) -> Scene {
         let mut scene = Scene::new(size);
-        axis::selection(view, frame, &mut scene.items);
-        if let Some(i) = self.row_at(view) {
+        axis::draw_selection(view, frame, &mut scene.items);
+        if let Some(i) = self.row_at_cursor(view) {
             let plot = frame.plot;
-            let (top, bottom) = (frame.y.px(i as f64), frame.y.px(i as f64 + 1.0));
-            let rects = vec![Rect::between(plot.x, top, plot.right(), bottom)];
-            scene.items.push(Item::Rects { rects, fill: Fill::faded(ColourName::Accent, 0.1) });
+            let (top, bottom) = (frame.y.to_px(i as f64), frame.y.to_px(i as f64 + 1.0));
+            let rects = vec![Rect::from_corners(plot.x, top, plot.right(), bottom)];
+            scene
+                .items
+                .push(SceneItem::Rects { rects, fill: Fill::translucent(ColourName::Accent, 0.1) });
         }
         if let Some(c) = view.cursor {
-            axis::crosshair(
+            axis::draw_crosshair(
                 view,
                 frame,
-                &self.axis.quantity.text(c.x),
+                &self.axis.quantity.format_value(c.x),
                 size,
                 measure,
                 &mut scene.items,
@@ -242,102 +296,126 @@ impl Chart for IntervalChart {
         scene
     }
 
-    fn readout(&self, view: &Viewport, _: &Frame) -> Readout {
-        let Some(i) = self.row_at(view) else { return Readout::default() };
+    fn readout(&self, view: &Viewport, _: &PlotFrame) -> CursorReadout {
+        let Some(i) = self.row_at_cursor(view) else { return CursorReadout::default() };
         let r = &self.rows[i];
-        let mut values =
-            vec![Reading { series: None, label: "estimate".to_owned(), value: self.text(r) }];
-        if !r.note.is_empty() {
-            values.push(Reading {
+        let mut values = vec![ReadoutValue {
+            series: None,
+            label: "estimate".to_owned(),
+            value: self.format_estimate(r),
+        }];
+        if !r.verdict_label.is_empty() {
+            values.push(ReadoutValue {
                 series: None,
                 label: "verdict".to_owned(),
-                value: r.note.clone(),
+                value: r.verdict_label.clone(),
             });
         }
-        Readout { at: r.label.clone(), values }
+        CursorReadout { position_label: r.label.clone(), values }
     }
 
-    fn table(&self) -> Table<'_> {
+    fn data_table(&self) -> ChartTable<'_> {
         let headers = ["name", "estimate", "low", "high", "verdict"].map(str::to_owned).to_vec();
         let q = self.axis.quantity;
-        Table::new(headers, self.rows.len(), move |i| {
+        ChartTable::new(headers, self.rows.len(), move |i| {
             let r = &self.rows[i];
             let [lo, hi] = r.interval;
-            vec![r.label.clone(), q.text(r.value), q.text(lo), q.text(hi), r.note.clone()]
+            vec![
+                r.label.clone(),
+                q.format_value(r.value),
+                q.format_value(lo),
+                q.format_value(hi),
+                r.verdict_label.clone(),
+            ]
         })
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::number::Quantity;
-    use super::super::scene::rough_width;
+    use super::super::number::AxisQuantity;
+    use super::super::scene::estimate_text_width;
     use super::*;
 
-    fn row(label: &str, value: f64, interval: [f64; 2]) -> Estimate {
-        Estimate {
+    fn estimate_row(label: &str, value: f64, interval: [f64; 2]) -> EstimateRow {
+        EstimateRow {
             label: label.into(),
             value,
             interval,
             colour: ColourName::Good,
-            shape: Shape::Up,
-            note: "faster".into(),
+            shape: MarkerShape::TriangleUp,
+            verdict_label: "faster".into(),
         }
     }
 
-    fn chart() -> IntervalChart {
-        let rows = vec![row("get", -0.4, [-0.45, -0.35]), row("set", 0.02, [-0.01, 0.05])];
-        let axis = Axis::linear("change of the median", Quantity::Change);
+    fn sample_chart() -> IntervalChart {
+        let rows = vec![
+            estimate_row("get", -0.4, [-0.45, -0.35]),
+            estimate_row("set", 0.02, [-0.01, 0.05]),
+        ];
+        let axis = ChartAxis::linear("change of the median", AxisQuantity::Change);
         IntervalChart::new("Sticky against not", axis, rows, 0.0, Some([-0.05, 0.05])).unwrap()
     }
 
     #[test]
     fn the_axis_shows_reference_margins_and_all_intervals() {
-        let [lo, hi] = chart().domain();
+        let [lo, hi] = sample_chart().x_domain();
         assert!(lo < -0.45 && hi > 0.05);
     }
 
     #[test]
-    fn an_estimate_outside_its_interval_is_refused() {
+    fn rejects_estimate_outside_its_interval() {
         for bad in [[0.1, 0.2], [f64::NAN, 1.0], [0.0, f64::INFINITY]] {
-            let axis = Axis::linear("", Quantity::Change);
+            let axis = ChartAxis::linear("", AxisQuantity::Change);
             assert!(
-                IntervalChart::new("", axis, vec![row("get", 0.0, bad)], 0.0, None).is_err(),
+                IntervalChart::new("", axis, vec![estimate_row("get", 0.0, bad)], 0.0, None)
+                    .is_err(),
                 "{bad:?}"
             );
         }
     }
 
     #[test]
-    fn wide_pictures_write_the_numbers_beside_the_rows() {
-        let wide = chart().draw(&Viewport::default(), Size::new(900.0, 200.0), &rough_width);
+    fn wide_charts_show_values_beside_the_rows() {
+        let wide = sample_chart().draw(
+            &Viewport::default(),
+            ChartSize::new(900.0, 200.0),
+            &estimate_text_width,
+        );
         assert!(wide.scene.labels().iter().any(|l| l.text.contains("to") && l.text.contains('(')));
         for w in [900.0, 400.0, 320.0] {
-            let f = chart().draw(&Viewport::default(), Size::new(w, 220.0), &rough_width);
+            let f = sample_chart().draw(
+                &Viewport::default(),
+                ChartSize::new(w, 220.0),
+                &estimate_text_width,
+            );
             for l in f.scene.labels() {
-                let [a, _, b, _] = axis::rough_bounds(l);
+                let [a, _, b, _] = axis::estimate_label_bounds(l);
                 assert!(a >= -0.01 && b <= w + 0.01, "{} at {w}", l.text);
             }
         }
     }
 
     #[test]
-    fn every_sign_is_explained_once() {
-        let legend = chart().legend();
-        let signs: Vec<_> = legend.iter().filter(|e| e.sign == Sign::Marker(Shape::Up)).collect();
+    fn legend_lists_each_verdict_marker_once() {
+        let legend = sample_chart().legend();
+        let signs: Vec<_> = legend
+            .iter()
+            .filter(|e| e.symbol == LegendSymbol::Marker(MarkerShape::TriangleUp))
+            .collect();
         assert_eq!(signs.len(), 1, "{legend:?}");
         assert_eq!(signs[0].label, "faster");
     }
 
     #[test]
-    fn arrows_go_from_row_to_row() {
-        let c = chart();
+    fn arrow_keys_move_between_rows() {
+        let c = sample_chart();
         let mut view = Viewport::default();
-        let frame = c.draw(&view, Size::new(900.0, 200.0), &rough_width).frame;
-        view.cursor = c.step(&view, &frame, Step::Down);
-        assert_eq!(c.readout(&view, &frame).at, "get");
-        view.cursor = c.step(&view, &frame, Step::Down);
-        let spoken = c.readout(&view, &frame).spoken();
+        let frame = c.draw(&view, ChartSize::new(900.0, 200.0), &estimate_text_width).frame;
+        view.cursor = c.step_cursor(&view, &frame, CursorStep::Down);
+        assert_eq!(c.readout(&view, &frame).position_label, "get");
+        view.cursor = c.step_cursor(&view, &frame, CursorStep::Down);
+        let spoken = c.readout(&view, &frame).screen_reader_text();
         assert_eq!(spoken, "set: estimate +2.00 % (\u{2212}1.00 % to +5.00 %), verdict faster");
     }
 }

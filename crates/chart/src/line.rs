@@ -3,27 +3,30 @@
 
 use std::sync::Arc;
 
-use super::axis::{self, Axis};
+use super::axis::{self, ChartAxis};
 use super::colour::{ColourName, Fill};
 use super::decimate;
 use super::figure::{
-    Chart, ChartError, Entry, Figure, Reading, Readout, Sign, Table, check_length, check_rising,
-    step_through,
+    Chart, ChartError, ChartTable, CursorReadout, DrawnChart, LegendEntry, LegendSymbol,
+    ReadoutValue, check_ascending, check_length, step_cursor_through,
 };
-use super::marking::{alone, band_outline, marks, whiskers};
-use super::region::Marks;
-use super::scale::{Frame, Kind, Scale};
-use super::scene::{Dash, Item, Measure, Point, Scene, Shape, Size, Stroke, Weight};
-use super::viewport::{Cursor, Navigate, Step, Viewport};
+use super::marking::{band_outline, error_bar_segments, isolated_points, spaced_marker_positions};
+use super::region::TimeAnnotations;
+use super::scale::{AxisScale, PlotFrame, ScaleKind};
+use super::scene::{
+    ChartSize, DashPattern, MarkerShape, MeasureText, PixelPoint, Scene, SceneItem, Stroke,
+    StrokeWidth,
+};
+use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 
 /// With more points than this, lines are one device pixel wide.
-const DENSE: usize = 3000;
+const HAIRLINE_POINT_THRESHOLD: usize = 3000;
 /// With at most this many points, each gets a marker.
-const FEW: usize = 60;
+const MAX_POINTS_WITH_MARKERS: usize = 60;
 
 /// One series: a value for each time of the chart, NaN if there is none.
 #[derive(Clone, Debug)]
-pub struct Series {
+pub struct LineSeries {
     /// Its name.
     pub label: String,
     /// Its colour.
@@ -38,43 +41,48 @@ pub struct Series {
 #[derive(Clone, Debug)]
 pub struct LineChart {
     title: String,
-    x_axis: Axis,
-    y_axis: Axis,
+    x_axis: ChartAxis,
+    y_axis: ChartAxis,
     x: Arc<[f64]>,
-    series: Vec<Series>,
-    marks: Marks,
-    from_zero: bool,
+    series: Vec<LineSeries>,
+    annotations: TimeAnnotations,
+    y_from_zero: bool,
     /// End of the period that the last value represents.
-    end: Option<f64>,
-    span: Option<[f64; 2]>,
+    x_end: Option<f64>,
+    min_y_range: Option<[f64; 2]>,
     /// For each series, the index of its sign. If empty, signs follow from the colours.
-    signs: Vec<usize>,
+    style_indices: Vec<usize>,
     /// Where lines are interrupted: rising indices of the times.
     breaks: Vec<usize>,
     /// Whether intervals are drawn as error bars at each value, instead of a band along the line.
-    whiskers: bool,
+    has_error_bars: bool,
     /// A name for each position on the x axis. If empty, its value is shown.
-    names: Vec<String>,
+    x_labels: Vec<String>,
 }
 
 impl LineChart {
     /// A chart over the times `x`, in the unit of `x_axis`.
-    pub fn new(title: &str, x_axis: Axis, y_axis: Axis, x: Arc<[f64]>) -> Result<Self, ChartError> {
-        check_rising(&x_axis.title, &x)?;
+    pub fn new(
+        title: &str,
+        x_axis: ChartAxis,
+        y_axis: ChartAxis,
+        x: Arc<[f64]>,
+    ) -> Result<Self, ChartError> {
+        check_ascending(&x_axis.title, &x)?;
         Ok(Self {
             title: title.to_owned(),
             x_axis,
             y_axis,
             x,
             series: Vec::new(),
-            marks: Marks::default(),
-            from_zero: false,
-            end: None,
-            span: None,
-            signs: Vec::new(),
+            annotations: TimeAnnotations::default(),
+            y_from_zero: false,
+            x_end: None,
+            min_y_range: None,
+            style_indices: Vec::new(),
             breaks: Vec::new(),
-            whiskers: false,
-            names: Vec::new(),
+            has_error_bars: false,
+            x_labels: Vec::new(),
         })
     }
 
@@ -82,7 +90,7 @@ impl LineChart {
     ///
     /// # Errors
     /// It or its band does not have one value for each time.
-    pub fn with(mut self, series: Series) -> Result<Self, ChartError> {
+    pub fn with_series(mut self, series: LineSeries) -> Result<Self, ChartError> {
         check_length(&series.label, series.y.len(), self.x.len())?;
         for edge in series.band.iter().flatten() {
             check_length(&format!("{} (band)", series.label), edge.len(), self.x.len())?;
@@ -97,46 +105,47 @@ impl LineChart {
         label: &str,
         values: impl IntoIterator<Item = Option<f64>>,
     ) -> Result<Self, ChartError> {
-        let colour = ColourName::series(self.series.len());
+        let colour = ColourName::for_series(self.series.len());
         let y = values.into_iter().map(|v| v.unwrap_or(f64::NAN)).collect();
-        self.with(Series { label: label.to_owned(), colour, y, band: None })
+        self.with_series(LineSeries { label: label.to_owned(), colour, y, band: None })
     }
 
     /// Marks spans of time.
-    pub fn with_marks(mut self, marks: Marks) -> Self {
-        self.marks = marks;
+    pub fn with_annotations(mut self, annotations: TimeAnnotations) -> Self {
+        self.annotations = annotations;
         self
     }
 
     /// Whether a linear y axis starts at zero even if the values do not.
-    pub fn from_zero(mut self, yes: bool) -> Self {
-        self.from_zero = yes;
+    pub fn with_y_from_zero(mut self, enabled: bool) -> Self {
+        self.y_from_zero = enabled;
         self
     }
 
     /// Each value represents the time until the next one, and the last value the time until `end`.
-    pub fn until(mut self, end: f64) -> Self {
-        self.end = Some(end);
+    pub fn with_x_end(mut self, end: f64) -> Self {
+        self.x_end = Some(end);
         self
     }
 
     /// Extends the y axis to include these values, so that several charts have the same scale.
-    pub fn spanning(mut self, span: Option<[f64; 2]>) -> Self {
-        self.span = span;
+    pub fn with_min_y_range(mut self, span: Option<[f64; 2]>) -> Self {
+        self.min_y_range = span;
         self
     }
 
     /// The smallest and the largest value of all series. `None` if there are none.
-    pub fn span(&self) -> Option<[f64; 2]> {
+    pub fn y_range(&self) -> Option<[f64; 2]> {
         let all = self.series.iter().flat_map(|s| s.y.iter().copied());
-        let drawn = all.filter(|v| v.is_finite() && (self.y_axis.kind != Kind::Log || *v > 0.0));
+        let drawn =
+            all.filter(|v| v.is_finite() && (self.y_axis.kind != ScaleKind::Log || *v > 0.0));
         drawn.map(|v| [v, v]).reduce(|[lo, hi], [v, _]| [lo.min(v), hi.max(v)])
     }
 
     /// Gives each series the sign with this index, instead of the one of its own position. So a run
     /// has the same sign in several charts.
-    pub fn with_signs(mut self, signs: Vec<usize>) -> Self {
-        self.signs = signs;
+    pub fn with_style_indices(mut self, style_indices: Vec<usize>) -> Self {
+        self.style_indices = style_indices;
         self
     }
 
@@ -148,31 +157,37 @@ impl LineChart {
     }
 
     /// Shows intervals as error bars at each value, for values that are independent of each other.
-    pub fn with_whiskers(mut self) -> Self {
-        self.whiskers = true;
+    pub fn with_error_bars(mut self) -> Self {
+        self.has_error_bars = true;
         self
     }
 
     /// Names the positions on the x axis.
-    pub fn with_names(mut self, names: Vec<String>) -> Result<Self, ChartError> {
+    pub fn with_x_labels(mut self, names: Vec<String>) -> Result<Self, ChartError> {
         check_length("names", names.len(), self.x.len())?;
-        self.names = names;
+        self.x_labels = names;
         Ok(self)
     }
 
     /// The n-th position on the x axis in words.
-    fn place(&self, n: usize) -> String {
-        self.names.get(n).cloned().unwrap_or_else(|| self.x_axis.quantity.text(self.x[n]))
+    fn x_label(&self, n: usize) -> String {
+        self.x_labels
+            .get(n)
+            .cloned()
+            .unwrap_or_else(|| self.x_axis.quantity.format_value(self.x[n]))
     }
 
-    fn shape(&self, series: usize) -> Shape {
-        Shape::of_series(
-            self.signs.get(series).copied().unwrap_or(self.series[series].colour.number(series)),
+    fn marker_shape(&self, series: usize) -> MarkerShape {
+        MarkerShape::for_series(
+            self.style_indices
+                .get(series)
+                .copied()
+                .unwrap_or(self.series[series].colour.series_index_or(series)),
         )
     }
 
     /// The line of a series, interrupted at the breaks.
-    fn line(&self, s: &Series, frame: &Frame) -> Vec<Point> {
+    fn series_points(&self, s: &LineSeries, frame: &PlotFrame) -> Vec<PixelPoint> {
         let mut points = Vec::with_capacity((frame.plot.w as usize * 4).min(s.y.len()) + 2);
         let ends = self.breaks.iter().copied().chain([self.x.len()]);
         let mut from = 0;
@@ -180,55 +195,64 @@ impl LineChart {
             let (x, y) = (self.x.get(from..to), s.y.get(from..to));
             if let (Some(x), Some(y)) = (x, y) {
                 if !points.is_empty() {
-                    points.push(Point::BREAK);
+                    points.push(PixelPoint::BREAK);
                 }
-                decimate::line(x, y, &frame.x, &frame.y, &mut points);
+                decimate::decimate_line(x, y, &frame.x, &frame.y, &mut points);
             }
             from = to;
         }
         points
     }
 
-    fn shown<'a>(&'a self, view: &'a Viewport) -> impl Iterator<Item = (usize, &'a Series)> {
-        self.series.iter().enumerate().filter(|(i, _)| view.shows(*i))
+    fn visible_series<'a>(
+        &'a self,
+        view: &'a Viewport,
+    ) -> impl Iterator<Item = (usize, &'a LineSeries)> {
+        self.series.iter().enumerate().filter(|(i, _)| view.is_series_visible(*i))
     }
 
     fn y_domain(&self, view: &Viewport, x: [f64; 2], height: f64) -> [f64; 2] {
-        let log = self.y_axis.kind == Kind::Log;
-        let mut d = self.span;
-        for (_, s) in self.shown(view) {
+        let log = self.y_axis.kind == ScaleKind::Log;
+        let mut d = self.min_y_range;
+        for (_, s) in self.visible_series(view) {
             for y in std::iter::once(&s.y).chain(s.band.iter().flatten()) {
-                if let Some([a, b]) = decimate::extent(&self.x, y, x, log) {
+                if let Some([a, b]) = decimate::y_extent(&self.x, y, x, log) {
                     d = Some(d.map_or([a, b], |[lo, hi]| [lo.min(a), hi.max(b)]));
                 }
             }
         }
         let [mut lo, hi] = d.unwrap_or(if log { [1.0, 10.0] } else { [0.0, 1.0] });
-        if self.from_zero && !log {
+        if self.y_from_zero && !log {
             lo = lo.min(0.0);
         }
-        self.y_axis.widened(Scale::new(self.y_axis.kind, [lo, hi], [1.0, 0.0]).domain(), height)
+        self.y_axis
+            .nice_domain(AxisScale::new(self.y_axis.kind, [lo, hi], [1.0, 0.0]).domain(), height)
     }
 }
 
-impl Navigate for LineChart {
-    fn domain(&self) -> [f64; 2] {
+impl CursorNavigation for LineChart {
+    fn x_domain(&self) -> [f64; 2] {
         match (self.x.first(), self.x.last()) {
             (Some(a), Some(b)) => {
-                let end = self.end.unwrap_or(*b).max(*b);
-                Scale::new(self.x_axis.kind, [*a, end], [0.0, 1.0]).domain()
+                let end = self.x_end.unwrap_or(*b).max(*b);
+                AxisScale::new(self.x_axis.kind, [*a, end], [0.0, 1.0]).domain()
             }
             _ => [0.0, 1.0],
         }
     }
 
-    fn step(&self, view: &Viewport, frame: &Frame, step: Step) -> Option<Cursor> {
-        step_through(&self.x, view, frame, step)
+    fn step_cursor(
+        &self,
+        view: &Viewport,
+        frame: &PlotFrame,
+        step: CursorStep,
+    ) -> Option<ChartCursor> {
+        step_cursor_through(&self.x, view, frame, step)
     }
 
-    fn whole(&self, [from, to]: [f64; 2]) -> [f64; 2] {
+    fn extend_to_period_end(&self, [from, to]: [f64; 2]) -> [f64; 2] {
         let next = self.x.partition_point(|x| *x <= to);
-        let until = self.end.map(|end| self.x.get(next).copied().unwrap_or(end));
+        let until = self.x_end.map(|end| self.x.get(next).copied().unwrap_or(end));
         [from, until.unwrap_or(to)]
     }
 }
@@ -238,10 +262,11 @@ impl Chart for LineChart {
         &self.title
     }
 
-    fn sentence(&self) -> String {
+    fn summary_text(&self) -> String {
         let q = self.x_axis.quantity;
-        let [a, b] = self.domain();
-        let mut out = format!("{}, from {} to {}.", self.title, q.text(a), q.text(b));
+        let [a, b] = self.x_domain();
+        let mut out =
+            format!("{}, from {} to {}.", self.title, q.format_value(a), q.format_value(b));
         for s in &self.series {
             let mut v: Vec<f64> = s.y.iter().copied().filter(|v| v.is_finite()).collect();
             if v.is_empty() {
@@ -250,47 +275,51 @@ impl Chart for LineChart {
             }
             let n = v.len();
             v.sort_unstable_by(f64::total_cmp);
-            let middle = v[n / 2];
+            let median = v[n / 2];
             let (lo, hi) = v.iter().fold((f64::MAX, f64::MIN), |(l, h), x| (l.min(*x), h.max(*x)));
-            let text = |v| self.y_axis.quantity.text(v);
+            let text = |v| self.y_axis.quantity.format_value(v);
             out += &format!(
                 " {}: typically {}, between {} and {}.",
                 s.label,
-                text(middle),
+                text(median),
                 text(lo),
                 text(hi)
             );
         }
-        out + &self.marks.words(q)
+        out + &self.annotations.describe(q)
     }
 
-    fn legend(&self) -> Vec<Entry> {
-        let many = self.series.len() > 1;
+    fn legend(&self) -> Vec<LegendEntry> {
+        let is_multi_series = self.series.len() > 1;
         let sign = |i| {
-            if many { Sign::Marked(Dash::Solid, self.shape(i)) } else { Sign::Line(Dash::Solid) }
+            if is_multi_series {
+                LegendSymbol::LineWithMarker(DashPattern::Solid, self.marker_shape(i))
+            } else {
+                LegendSymbol::Line(DashPattern::Solid)
+            }
         };
         self.series
             .iter()
             .enumerate()
-            .map(|(i, s)| Entry {
+            .map(|(i, s)| LegendEntry {
                 label: s.label.clone(),
                 colour: s.colour,
-                sign: sign(i),
+                symbol: sign(i),
                 series: Some(i),
             })
             .collect()
     }
 
     /// The index of the position on the x axis.
-    fn picked(&self, view: &Viewport, _: &Frame) -> Option<usize> {
-        decimate::nearest(&self.x, view.cursor?.x)
+    fn item_index_at_cursor(&self, view: &Viewport, _: &PlotFrame) -> Option<usize> {
+        decimate::nearest_index(&self.x, view.cursor?.x)
     }
 
-    fn draw(&self, view: &Viewport, size: Size, measure: Measure<'_>) -> Figure {
-        let x_domain = view.domain(self.domain());
+    fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
+        let x_domain = view.visible_domain(self.x_domain());
         let y_domain = self.y_domain(view, x_domain, axis::plot_height(size, &self.y_axis));
-        let (frame, furniture) = axis::xy(
-            self.marks.above_lanes(size),
+        let (frame, axis_items) = axis::layout_xy_axes(
+            self.annotations.size_above_lanes(size),
             &self.x_axis,
             x_domain,
             &self.y_axis,
@@ -298,72 +327,92 @@ impl Chart for LineChart {
             measure,
         );
         let mut scene = Scene::new(size);
-        let mut over = Vec::new();
-        let mut data = self.marks.items(&frame, measure, false, &mut over);
-        for (_, s) in self.shown(view) {
+        let mut unclipped = Vec::new();
+        let mut data = self.annotations.draw(&frame, measure, false, &mut unclipped);
+        for (_, s) in self.visible_series(view) {
             match &s.band {
-                Some(band) if self.whiskers => {
-                    let ends = whiskers(&self.x, band, &frame);
-                    data.push(Item::Segments {
+                Some(band) if self.has_error_bars => {
+                    let ends = error_bar_segments(&self.x, band, &frame);
+                    data.push(SceneItem::Segments {
                         ends,
-                        stroke: Stroke::px(s.colour, 1.0).faded(0.7),
+                        stroke: Stroke::solid(s.colour, 1.0).with_alpha(0.7),
                     });
                 }
                 Some(band) => {
                     let points = band_outline(&self.x, band, &frame);
-                    data.push(Item::Area { points, fill: Fill::faded(s.colour, 0.18) });
+                    data.push(SceneItem::Area { points, fill: Fill::translucent(s.colour, 0.18) });
                 }
                 None => {}
             }
         }
-        let mut lines: Vec<(usize, &Series, Vec<Point>)> = Vec::with_capacity(self.series.len());
-        let mut corners = 0;
-        for (i, s) in self.shown(view) {
-            let points = self.line(s, &frame);
-            corners += points.len();
+        let mut lines: Vec<(usize, &LineSeries, Vec<PixelPoint>)> =
+            Vec::with_capacity(self.series.len());
+        let mut point_count = 0;
+        for (i, s) in self.visible_series(view) {
+            let points = self.series_points(s, &frame);
+            point_count += points.len();
             lines.push((i, s, points));
         }
-        let weight = if corners > DENSE { Weight::Hair } else { Weight::Px(1.5) };
-        let many = self.series.len() > 1;
+        let weight = if point_count > HAIRLINE_POINT_THRESHOLD {
+            StrokeWidth::Hairline
+        } else {
+            StrokeWidth::Px(1.5)
+        };
+        let is_multi_series = self.series.len() > 1;
         for (i, s, points) in lines {
-            let mut marked = if points.len() <= FEW {
-                points.iter().copied().filter(|p| p.is_drawn()).collect()
-            } else if many {
-                marks(&points, &frame, i)
+            let mut marked = if points.len() <= MAX_POINTS_WITH_MARKERS {
+                points.iter().copied().filter(|p| p.is_drawable()).collect()
+            } else if is_multi_series {
+                spaced_marker_positions(&points, &frame, i)
             } else {
                 Vec::new()
             };
-            if points.len() > FEW {
-                marked.extend(alone(&points));
+            if points.len() > MAX_POINTS_WITH_MARKERS {
+                marked.extend(isolated_points(&points));
             }
-            data.push(Item::Path { points, stroke: Stroke { weight, ..Stroke::hair(s.colour) } });
-            let (shape, fill) = (self.shape(i), Fill::solid(s.colour));
-            data.push(Item::Markers { points: marked, shape, radius: 3.5, fill, hollow: false });
+            data.push(SceneItem::Path {
+                points,
+                stroke: Stroke { width: weight, ..Stroke::hairline(s.colour) },
+            });
+            let (shape, fill) = (self.marker_shape(i), Fill::solid(s.colour));
+            data.push(SceneItem::Markers {
+                points: marked,
+                shape,
+                radius: 3.5,
+                fill,
+                hollow: false,
+            });
         }
-        scene.items = furniture;
-        scene.items.push(Item::Clip { rect: axis::clip(&frame, view), items: data });
-        scene.items.extend(over);
-        Figure { scene, frame }
+        scene.items = axis_items;
+        scene.items.push(SceneItem::Clip { rect: axis::data_clip_rect(&frame, view), items: data });
+        scene.items.extend(unclipped);
+        DrawnChart { scene, frame }
     }
 
-    fn overlay(&self, view: &Viewport, frame: &Frame, size: Size, measure: Measure<'_>) -> Scene {
+    fn draw_overlay(
+        &self,
+        view: &Viewport,
+        frame: &PlotFrame,
+        size: ChartSize,
+        measure: MeasureText<'_>,
+    ) -> Scene {
         let mut scene = Scene::new(size);
-        axis::selection(view, frame, &mut scene.items);
-        let Some(i) = view.cursor.and_then(|c| decimate::nearest(&self.x, c.x)) else {
+        axis::draw_selection(view, frame, &mut scene.items);
+        let Some(i) = view.cursor.and_then(|c| decimate::nearest_index(&self.x, c.x)) else {
             return scene;
         };
         let snapped =
-            Viewport { cursor: Some(Cursor { x: self.x[i], y: None }), ..Viewport::default() };
-        let at = self.place(i);
-        axis::crosshair(&snapped, frame, &at, size, measure, &mut scene.items);
+            Viewport { cursor: Some(ChartCursor { x: self.x[i], y: None }), ..Viewport::default() };
+        let position_label = self.x_label(i);
+        axis::draw_crosshair(&snapped, frame, &position_label, size, measure, &mut scene.items);
         if frame.x.contains(self.x[i]) {
-            for (n, s) in self.shown(view) {
-                let p = frame.at(self.x[i], s.y[i]);
-                if p.is_drawn() && frame.plot.contains(p) {
+            for (n, s) in self.visible_series(view) {
+                let p = frame.to_point(self.x[i], s.y[i]);
+                if p.is_drawable() && frame.plot.contains(p) {
                     let (points, fill) = (vec![p], Fill::solid(s.colour));
-                    scene.items.push(Item::Markers {
+                    scene.items.push(SceneItem::Markers {
                         points,
-                        shape: self.shape(n),
+                        shape: self.marker_shape(n),
                         radius: 4.5,
                         fill,
                         hollow: false,
@@ -374,26 +423,31 @@ impl Chart for LineChart {
         scene
     }
 
-    fn readout(&self, view: &Viewport, _: &Frame) -> Readout {
-        let Some(i) = view.cursor.and_then(|c| decimate::nearest(&self.x, c.x)) else {
-            return Readout::default();
+    fn readout(&self, view: &Viewport, _: &PlotFrame) -> CursorReadout {
+        let Some(i) = view.cursor.and_then(|c| decimate::nearest_index(&self.x, c.x)) else {
+            return CursorReadout::default();
         };
-        let value = |s: &Series| match &s.band {
+        let value = |s: &LineSeries| match &s.band {
             Some([low, high]) if low[i].is_finite() && high[i].is_finite() => {
                 let q = self.y_axis.quantity;
-                format!("{} ({} to {})", q.text(s.y[i]), q.text(low[i]), q.text(high[i]))
+                format!(
+                    "{} ({} to {})",
+                    q.format_value(s.y[i]),
+                    q.format_value(low[i]),
+                    q.format_value(high[i])
+                )
             }
-            _ => self.y_axis.quantity.text(s.y[i]),
+            _ => self.y_axis.quantity.format_value(s.y[i]),
         };
         let values = self
-            .shown(view)
-            .map(|(n, s)| Reading { series: Some(n), label: s.label.clone(), value: value(s) })
+            .visible_series(view)
+            .map(|(n, s)| ReadoutValue { series: Some(n), label: s.label.clone(), value: value(s) })
             .collect();
-        Readout { at: self.place(i), values }
+        CursorReadout { position_label: self.x_label(i), values }
     }
 
-    fn table(&self) -> Table<'_> {
-        let mut headers = vec![self.x_axis.header().to_owned()];
+    fn data_table(&self) -> ChartTable<'_> {
+        let mut headers = vec![self.x_axis.column_header().to_owned()];
         for s in &self.series {
             headers.push(s.label.clone());
             if s.band.is_some() {
@@ -401,11 +455,11 @@ impl Chart for LineChart {
             }
         }
         let q = self.y_axis.quantity;
-        Table::new(headers, self.x.len(), move |i| {
-            let mut row = vec![self.place(i)];
+        ChartTable::new(headers, self.x.len(), move |i| {
+            let mut row = vec![self.x_label(i)];
             for s in &self.series {
-                row.push(q.text(s.y[i]));
-                row.extend(s.band.iter().flatten().map(|edge| q.text(edge[i])));
+                row.push(q.format_value(s.y[i]));
+                row.extend(s.band.iter().flatten().map(|edge| q.format_value(edge[i])));
             }
             row
         })

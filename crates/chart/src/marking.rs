@@ -3,48 +3,61 @@
 use std::sync::Arc;
 
 use super::decimate;
-use super::scale::Frame;
-use super::scene::Point;
+use super::scale::PlotFrame;
+use super::scene::PixelPoint;
 
 /// Distance between the markers of a long line, pixels.
-const EVERY: f64 = 110.0;
+const MARKER_SPACING_PX: f64 = 110.0;
 
 /// Positions for some markers along the line of the n-th series, each at one of its points. Markers
 /// of neighbouring series are at different positions, even if the lines are the same.
-pub(super) fn marks(points: &[Point], frame: &Frame, n: usize) -> Vec<Point> {
-    let mut next = frame.plot.x + 14.0 + EVERY * (n % 7) as f64 / 7.0;
+pub(super) fn spaced_marker_positions(
+    points: &[PixelPoint],
+    frame: &PlotFrame,
+    n: usize,
+) -> Vec<PixelPoint> {
+    let mut next = frame.plot.x + 14.0 + MARKER_SPACING_PX * (n % 7) as f64 / 7.0;
     let mut out = Vec::new();
-    for p in points.iter().filter(|p| p.is_drawn()) {
+    for p in points.iter().filter(|p| p.is_drawable()) {
         if p.x >= next {
             out.push(*p);
-            next = p.x + EVERY;
+            next = p.x + MARKER_SPACING_PX;
         }
     }
     out
 }
 
 /// The outline of the band between two lines, in separate parts where values are missing.
-pub(super) fn band_outline(x: &[f64], [low, high]: &[Arc<[f64]>; 2], frame: &Frame) -> Vec<Point> {
+pub(super) fn band_outline(
+    x: &[f64],
+    [low, high]: &[Arc<[f64]>; 2],
+    frame: &PlotFrame,
+) -> Vec<PixelPoint> {
     let (mut top, mut bottom, mut out) = (Vec::new(), Vec::new(), Vec::new());
-    decimate::line(x, high, &frame.x, &frame.y, &mut top);
-    decimate::line(x, low, &frame.x, &frame.y, &mut bottom);
-    let tops = top.split(|p| !p.is_drawn()).filter(|s| !s.is_empty());
-    let bottoms = bottom.split(|p| !p.is_drawn()).filter(|s| !s.is_empty());
+    decimate::decimate_line(x, high, &frame.x, &frame.y, &mut top);
+    decimate::decimate_line(x, low, &frame.x, &frame.y, &mut bottom);
+    let tops = top.split(|p| !p.is_drawable()).filter(|s| !s.is_empty());
+    let bottoms = bottom.split(|p| !p.is_drawable()).filter(|s| !s.is_empty());
     for (t, b) in tops.zip(bottoms) {
         out.extend_from_slice(t);
         out.extend(b.iter().rev());
-        out.push(Point::BREAK);
+        out.push(PixelPoint::BREAK);
     }
     out
 }
 
 /// An error bar at each value, from the lower to the upper end of its interval.
-pub(super) fn whiskers(x: &[f64], [low, high]: &[Arc<[f64]>; 2], frame: &Frame) -> Vec<[Point; 2]> {
+pub(super) fn error_bar_segments(
+    x: &[f64],
+    [low, high]: &[Arc<[f64]>; 2],
+    frame: &PlotFrame,
+) -> Vec<[PixelPoint; 2]> {
     let mut out = Vec::new();
     for (x, (low, high)) in x.iter().zip(low.iter().zip(high.iter())) {
-        let [a, b] = [frame.at(*x, *low), frame.at(*x, *high)];
-        if a.is_drawn() && b.is_drawn() {
-            let cap = |p: Point| [Point::new(p.x - 3.0, p.y), Point::new(p.x + 3.0, p.y)];
+        let [a, b] = [frame.to_point(*x, *low), frame.to_point(*x, *high)];
+        if a.is_drawable() && b.is_drawable() {
+            let cap =
+                |p: PixelPoint| [PixelPoint::new(p.x - 3.0, p.y), PixelPoint::new(p.x + 3.0, p.y)];
             out.extend([[a, b], cap(a), cap(b)]);
         }
     }
@@ -52,10 +65,10 @@ pub(super) fn whiskers(x: &[f64], [low, high]: &[Arc<[f64]>; 2], frame: &Frame) 
 }
 
 /// Values with a gap on both sides, which a line would not show.
-pub(super) fn alone(points: &[Point]) -> Vec<Point> {
-    let drawn = |i: Option<usize>| i.and_then(|i| points.get(i)).is_some_and(|p| p.is_drawn());
+pub(super) fn isolated_points(points: &[PixelPoint]) -> Vec<PixelPoint> {
+    let drawn = |i: Option<usize>| i.and_then(|i| points.get(i)).is_some_and(|p| p.is_drawable());
     (0..points.len())
-        .filter(|i| points[*i].is_drawn() && !drawn(i.checked_sub(1)) && !drawn(Some(i + 1)))
+        .filter(|i| points[*i].is_drawable() && !drawn(i.checked_sub(1)) && !drawn(Some(i + 1)))
         .map(|i| points[i])
         .collect()
 }

@@ -2,11 +2,11 @@
 //! for all its labels.
 
 use super::date;
-use super::scale::Kind;
+use super::scale::ScaleKind;
 
 /// The kind of an axis's numbers, and the unit of their `f64`s.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Quantity {
+pub enum AxisQuantity {
     /// A latency in microseconds.
     Micros,
     /// Time since a start in seconds.
@@ -18,7 +18,7 @@ pub enum Quantity {
     /// A number of things.
     Count,
     /// A part of a whole, 0 to 1, shown in percent.
-    Share,
+    Fraction,
     /// A relative change, 0 for none, shown in percent with its sign.
     Change,
     /// A percentile rank, 0 to below 1.
@@ -31,7 +31,7 @@ const MINUS: char = '\u{2212}';
 
 /// `v` with this number of decimals and a real minus sign, never "−0". From five digits on,
 /// thousands are separated by a narrow space, as in tables.
-pub fn fixed(v: f64, decimals: usize) -> String {
+pub fn format_fixed(v: f64, decimals: usize) -> String {
     if !v.is_finite() {
         return "–".to_owned();
     }
@@ -51,7 +51,7 @@ pub fn fixed(v: f64, decimals: usize) -> String {
 }
 
 /// Number of decimals that show `v` with this number of significant digits, at most 6.
-fn decimals_for(v: f64, digits: i32) -> usize {
+fn decimals_for_significant_digits(v: f64, digits: i32) -> usize {
     if v == 0.0 || !v.is_finite() {
         return 0;
     }
@@ -59,7 +59,7 @@ fn decimals_for(v: f64, digits: i32) -> usize {
 }
 
 /// `v` rounded to three significant digits, so that 999.6 becomes 1000 before a unit is chosen.
-fn round3(v: f64) -> f64 {
+fn round_to_three_digits(v: f64) -> f64 {
     if v == 0.0 || !v.is_finite() {
         return v;
     }
@@ -67,12 +67,12 @@ fn round3(v: f64) -> f64 {
     if p.is_finite() && p > 0.0 { (v * p).round() / p } else { v }
 }
 
-fn three(v: f64) -> String {
-    let v = round3(v);
-    fixed(v, decimals_for(v, 3))
+fn format_three_digits(v: f64) -> String {
+    let v = round_to_three_digits(v);
+    format_fixed(v, decimals_for_significant_digits(v, 3))
 }
 
-fn micros(v: f64) -> (f64, &'static str) {
+fn latency_divisor_and_unit(v: f64) -> (f64, &'static str) {
     match v.abs() {
         a if a < 1e3 => (1.0, "µs"),
         a if a < 1e6 => (1e3, "ms"),
@@ -80,7 +80,7 @@ fn micros(v: f64) -> (f64, &'static str) {
     }
 }
 
-fn si(v: f64) -> (f64, &'static str) {
+fn si_divisor_and_prefix(v: f64) -> (f64, &'static str) {
     match v.abs() {
         a if a < 1e3 => (1.0, ""),
         a if a < 1e6 => (1e3, "k"),
@@ -91,14 +91,14 @@ fn si(v: f64) -> (f64, &'static str) {
 
 /// Seconds as `m:ss`, or as `h:mm:ss` if `hours` is set. `decimals`: number of decimals of the
 /// seconds.
-fn clock(v: f64, decimals: usize, hours: bool) -> String {
+fn format_clock_time(v: f64, decimals: usize, hours: bool) -> String {
     let unit = 10f64.powi(decimals as i32);
     let total = (v.abs() * unit).round();
-    let (secs, part) = ((total / unit).floor(), rest(total, unit));
+    let (secs, part) = ((total / unit).floor(), remainder(total, unit));
     let sign = if v < 0.0 && total > 0.0 { "\u{2212}" } else { "" };
-    let (h, m, s) = ((secs / 3600.0).floor(), (secs / 60.0).floor(), rest(secs, 60.0));
+    let (h, m, s) = ((secs / 3600.0).floor(), (secs / 60.0).floor(), remainder(secs, 60.0));
     let mut out = if hours {
-        format!("{sign}{h}:{:02}:{s:02}", rest(m, 60.0))
+        format!("{sign}{h}:{:02}:{s:02}", remainder(m, 60.0))
     } else {
         format!("{sign}{m}:{s:02}")
     };
@@ -109,32 +109,36 @@ fn clock(v: f64, decimals: usize, hours: bool) -> String {
 }
 
 /// A time in a run, seconds since its start, to a hundredth: `3.20 s`, `6:59.05`.
-pub fn moment(seconds: f64) -> String {
-    if seconds < 59.995 { format!("{seconds:.2} s") } else { clock(seconds, 2, seconds >= 3600.0) }
+pub fn format_run_time(seconds: f64) -> String {
+    if seconds < 59.995 {
+        format!("{seconds:.2} s")
+    } else {
+        format_clock_time(seconds, 2, seconds >= 3600.0)
+    }
 }
 
 /// The remainder of a division, for values of 0 or more. (`%` of floats is a division of 128 bits.)
-fn rest(value: f64, divisor: f64) -> f64 {
+fn remainder(value: f64, divisor: f64) -> f64 {
     value - divisor * (value / divisor).floor()
 }
 
 /// A percentile rank in percent, without trailing zeros: 0.999 is `99.9%`.
-fn rank(p: f64) -> String {
+fn format_percentile_rank(p: f64) -> String {
     let text = format!("{:.6}", p * 100.0);
     format!("{}%", text.trim_end_matches('0').trim_end_matches('.'))
 }
 
-impl Quantity {
+impl AxisQuantity {
     /// One value with its unit, in three significant digits: `12.3 ms`, `1.20k/s`, `1:05`, `+4.20
     /// %`.
-    pub fn text(self, v: f64) -> String {
+    pub fn format_value(self, v: f64) -> String {
         if !v.is_finite() {
             return "–".to_owned();
         }
         match self {
             Self::Micros => {
-                let (div, unit) = micros(round3(v));
-                format!("{} {unit}", three(v / div))
+                let (div, unit) = latency_divisor_and_unit(round_to_three_digits(v));
+                format!("{} {unit}", format_three_digits(v / div))
             }
             Self::Elapsed if v.abs() < 59.95 => {
                 let text = format!("{:.2}", v.abs());
@@ -142,36 +146,36 @@ impl Quantity {
                 let sign = if v < 0.0 && text != "0" { "\u{2212}" } else { "" };
                 format!("{sign}{text} s")
             }
-            Self::Elapsed => clock(v, 0, v.abs() >= 3599.5),
-            Self::Date => date::text(v),
+            Self::Elapsed => format_clock_time(v, 0, v.abs() >= 3599.5),
+            Self::Date => date::format_date_time(v),
             Self::PerSecond => {
-                let (div, unit) = si(round3(v));
-                format!("{}{unit}/s", three(v / div))
+                let (div, unit) = si_divisor_and_prefix(round_to_three_digits(v));
+                format!("{}{unit}/s", format_three_digits(v / div))
             }
-            Self::Count => fixed(v, if v.fract() == 0.0 { 0 } else { 1 }),
-            Self::Share => format!("{} %", three(v * 100.0)),
+            Self::Count => format_fixed(v, if v.fract() == 0.0 { 0 } else { 1 }),
+            Self::Fraction => format!("{} %", format_three_digits(v * 100.0)),
             Self::Change if v.abs() < 0.000_5 => "0 %".into(),
-            Self::Change if v > 0.0 => format!("+{} %", three(v * 100.0)),
-            Self::Change => format!("{} %", three(v * 100.0)),
-            Self::Rank => rank(v),
-            Self::Plain => three(v),
+            Self::Change if v > 0.0 => format!("+{} %", format_three_digits(v * 100.0)),
+            Self::Change => format!("{} %", format_three_digits(v * 100.0)),
+            Self::Rank => format_percentile_rank(v),
+            Self::Plain => format_three_digits(v),
         }
     }
 }
 
 /// The format of all labels of an axis.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Notation {
-    quantity: Quantity,
+pub struct TickFormat {
+    quantity: AxisQuantity,
     divisor: f64,
     decimals: usize,
     suffix: &'static str,
     unit: &'static str,
-    style: Style,
+    style: LabelStyle,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-enum Style {
+enum LabelStyle {
     /// Numbers. The title has the unit.
     Number,
     /// Minutes and seconds, or with hours.
@@ -179,48 +183,50 @@ enum Style {
     /// Days, with the time or the year if needed.
     Date { time: bool, year: bool },
     /// Each label has its own unit: for log axes.
-    Own,
+    UnitPerLabel,
 }
 
-impl Notation {
+impl TickFormat {
     /// The format for ticks with the distance `step` (0 if it varies) on an axis from `low` to
     /// `high`.
-    pub fn of(quantity: Quantity, kind: Kind, [low, high]: [f64; 2], step: f64) -> Self {
-        let most = low.abs().max(high.abs());
+    pub fn new(quantity: AxisQuantity, kind: ScaleKind, [low, high]: [f64; 2], step: f64) -> Self {
+        let max_abs = low.abs().max(high.abs());
         let mut n = Self {
             quantity,
             divisor: 1.0,
             decimals: 0,
             suffix: "",
             unit: "",
-            style: Style::Number,
+            style: LabelStyle::Number,
         };
-        if kind != Kind::Linear {
-            n.style = Style::Own;
+        if kind != ScaleKind::Linear {
+            n.style = LabelStyle::UnitPerLabel;
             return n;
         }
         match quantity {
-            Quantity::Micros => (n.divisor, n.unit) = micros(most),
-            Quantity::PerSecond => {
+            AxisQuantity::Micros => (n.divisor, n.unit) = latency_divisor_and_unit(max_abs),
+            AxisQuantity::PerSecond => {
                 n.unit = "per second";
-                (n.divisor, n.suffix) = si(most);
+                (n.divisor, n.suffix) = si_divisor_and_prefix(max_abs);
             }
-            Quantity::Count if most >= 10_000.0 => (n.divisor, n.suffix) = si(most),
-            Quantity::Share | Quantity::Change => (n.divisor, n.unit) = (0.01, "%"),
-            Quantity::Rank => (n.divisor, n.suffix) = (0.01, "%"),
-            Quantity::Elapsed if most > 60.0 => {
-                let hours = most >= 3600.0;
-                n.style = Style::Clock { hours };
+            AxisQuantity::Count if max_abs >= 10_000.0 => {
+                (n.divisor, n.suffix) = si_divisor_and_prefix(max_abs)
+            }
+            AxisQuantity::Fraction | AxisQuantity::Change => (n.divisor, n.unit) = (0.01, "%"),
+            AxisQuantity::Rank => (n.divisor, n.suffix) = (0.01, "%"),
+            AxisQuantity::Elapsed if max_abs > 60.0 => {
+                let hours = max_abs >= 3600.0;
+                n.style = LabelStyle::Clock { hours };
                 n.unit = if hours { "h:min:s" } else { "min:s" };
             }
-            Quantity::Elapsed => n.unit = "s",
-            Quantity::Date => {
+            AxisQuantity::Elapsed => n.unit = "s",
+            AxisQuantity::Date => {
                 n.style =
-                    Style::Date { time: step < 86_400.0, year: high - low > 300.0 * 86_400.0 };
+                    LabelStyle::Date { time: step < 86_400.0, year: high - low > 300.0 * 86_400.0 };
             }
-            Quantity::Count | Quantity::Plain => {}
+            AxisQuantity::Count | AxisQuantity::Plain => {}
         }
-        n.decimals = step_decimals(step / n.divisor);
+        n.decimals = decimals_for_step(step / n.divisor);
         n
     }
 
@@ -230,22 +236,22 @@ impl Notation {
     }
 
     /// The label of a tick at `v`.
-    pub fn label(&self, v: f64) -> String {
+    pub fn format_tick(&self, v: f64) -> String {
         match self.style {
-            Style::Number if v == 0.0 => "0".to_owned(),
-            Style::Number => {
-                let sign = if self.quantity == Quantity::Change && v > 0.0 { "+" } else { "" };
-                format!("{sign}{}{}", fixed(v / self.divisor, self.decimals), self.suffix)
+            LabelStyle::Number if v == 0.0 => "0".to_owned(),
+            LabelStyle::Number => {
+                let sign = if self.quantity == AxisQuantity::Change && v > 0.0 { "+" } else { "" };
+                format!("{sign}{}{}", format_fixed(v / self.divisor, self.decimals), self.suffix)
             }
-            Style::Clock { hours } => clock(v, self.decimals, hours),
-            Style::Date { time, year } => date::tick(v, time, year),
-            Style::Own => own_unit(self.quantity, v),
+            LabelStyle::Clock { hours } => format_clock_time(v, self.decimals, hours),
+            LabelStyle::Date { time, year } => date::format_date_tick(v, time, year),
+            LabelStyle::UnitPerLabel => format_with_own_unit(self.quantity, v),
         }
     }
 }
 
 /// Number of decimals needed to distinguish ticks with the distance `step`.
-fn step_decimals(step: f64) -> usize {
+fn decimals_for_step(step: f64) -> usize {
     if step <= 0.0 || !step.is_finite() {
         return 0;
     }
@@ -260,26 +266,28 @@ fn step_decimals(step: f64) -> usize {
 }
 
 /// A round value with its own unit, without trailing zeros: `200 µs`, `1.5 s`, `20k`.
-fn own_unit(quantity: Quantity, v: f64) -> String {
+fn format_with_own_unit(quantity: AxisQuantity, v: f64) -> String {
     let short = |v: f64| {
-        let d = decimals_for(v, 4);
-        let text = fixed(v, d);
+        let d = decimals_for_significant_digits(v, 4);
+        let text = format_fixed(v, d);
         if d > 0 { text.trim_end_matches('0').trim_end_matches('.').to_owned() } else { text }
     };
     match quantity {
-        Quantity::Micros => {
-            let (div, unit) = micros(v * (1.0 + 1e-9));
+        AxisQuantity::Micros => {
+            let (div, unit) = latency_divisor_and_unit(v * (1.0 + 1e-9));
             format!("{} {unit}", short(v / div))
         }
-        Quantity::PerSecond | Quantity::Count | Quantity::Plain => {
-            let (div, unit) = si(v * (1.0 + 1e-9));
-            let per = if quantity == Quantity::PerSecond { "/s" } else { "" };
+        AxisQuantity::PerSecond | AxisQuantity::Count | AxisQuantity::Plain => {
+            let (div, unit) = si_divisor_and_prefix(v * (1.0 + 1e-9));
+            let per = if quantity == AxisQuantity::PerSecond { "/s" } else { "" };
             format!("{}{unit}{per}", short(v / div))
         }
-        Quantity::Share => format!("{} %", short(v * 100.0)),
-        Quantity::Rank => rank(v),
-        Quantity::Elapsed if v < 60.0 => own_unit(Quantity::Micros, v * 1e6),
-        Quantity::Change | Quantity::Elapsed | Quantity::Date => quantity.text(v),
+        AxisQuantity::Fraction => format!("{} %", short(v * 100.0)),
+        AxisQuantity::Rank => format_percentile_rank(v),
+        AxisQuantity::Elapsed if v < 60.0 => format_with_own_unit(AxisQuantity::Micros, v * 1e6),
+        AxisQuantity::Change | AxisQuantity::Elapsed | AxisQuantity::Date => {
+            quantity.format_value(v)
+        }
     }
 }
 
@@ -288,54 +296,58 @@ mod tests {
     use super::*;
 
     #[test]
-    fn values_carry_the_unit_people_would_choose() {
-        for (q, v, want) in [
-            (Quantity::Micros, 850.0, "850 µs"),
-            (Quantity::Micros, 999.6, "1.00 ms"),
-            (Quantity::Micros, 12_345.0, "12.3 ms"),
-            (Quantity::Micros, 999_700.0, "1.00 s"),
-            (Quantity::Micros, 0.0, "0 µs"),
-            (Quantity::PerSecond, 1_234.0, "1.23k/s"),
-            (Quantity::PerSecond, 12.0, "12.0/s"),
-            (Quantity::Count, 1_234_567.0, "1\u{202f}234\u{202f}567"),
-            (Quantity::Elapsed, 12.5, "12.5 s"),
-            (Quantity::Elapsed, 65.0, "1:05"),
-            (Quantity::Elapsed, 3_725.0, "1:02:05"),
-            (Quantity::Change, -0.123, "\u{2212}12.3 %"),
-            (Quantity::Change, 0.05, "+5.00 %"),
-            (Quantity::Rank, 0.999, "99.9%"),
-            (Quantity::Rank, 0.5, "50%"),
-            (Quantity::Micros, f64::NAN, "–"),
+    fn formats_values_with_a_suitable_unit() {
+        for (q, v, expected) in [
+            (AxisQuantity::Micros, 850.0, "850 µs"),
+            (AxisQuantity::Micros, 999.6, "1.00 ms"),
+            (AxisQuantity::Micros, 12_345.0, "12.3 ms"),
+            (AxisQuantity::Micros, 999_700.0, "1.00 s"),
+            (AxisQuantity::Micros, 0.0, "0 µs"),
+            (AxisQuantity::PerSecond, 1_234.0, "1.23k/s"),
+            (AxisQuantity::PerSecond, 12.0, "12.0/s"),
+            (AxisQuantity::Count, 1_234_567.0, "1\u{202f}234\u{202f}567"),
+            (AxisQuantity::Elapsed, 12.5, "12.5 s"),
+            (AxisQuantity::Elapsed, 65.0, "1:05"),
+            (AxisQuantity::Elapsed, 3_725.0, "1:02:05"),
+            (AxisQuantity::Change, -0.123, "\u{2212}12.3 %"),
+            (AxisQuantity::Change, 0.05, "+5.00 %"),
+            (AxisQuantity::Rank, 0.999, "99.9%"),
+            (AxisQuantity::Rank, 0.5, "50%"),
+            (AxisQuantity::Micros, f64::NAN, "–"),
         ] {
-            assert_eq!(q.text(v), want);
+            assert_eq!(q.format_value(v), expected);
         }
     }
 
     #[test]
-    fn numbers_are_parted_and_never_minus_zero() {
-        assert_eq!(fixed(-0.001, 2), "0.00");
-        assert_eq!(fixed(-1_234.5, 1), "\u{2212}1234.5");
-        assert_eq!(fixed(999.0, 0), "999");
+    fn fixed_format_uses_unicode_minus_and_no_negative_zero() {
+        assert_eq!(format_fixed(-0.001, 2), "0.00");
+        assert_eq!(format_fixed(-1_234.5, 1), "\u{2212}1234.5");
+        assert_eq!(format_fixed(999.0, 0), "999");
     }
 
     #[test]
     fn an_axis_has_one_unit_for_all_its_labels() {
-        let n = Notation::of(Quantity::Micros, Kind::Linear, [0.0, 2_500.0], 500.0);
-        assert_eq!((n.label(0.0), n.label(500.0), n.unit()), ("0".into(), "0.5".into(), "ms"));
-        let n = Notation::of(Quantity::PerSecond, Kind::Linear, [0.0, 40_000.0], 10_000.0);
-        assert_eq!((n.label(20_000.0), n.unit()), ("20k".into(), "per second"));
-        let n = Notation::of(Quantity::Elapsed, Kind::Linear, [0.0, 600.0], 30.0);
-        assert_eq!((n.label(90.0), n.unit()), ("1:30".into(), "min:s"));
-        let n = Notation::of(Quantity::Elapsed, Kind::Linear, [61.0, 62.0], 0.5);
-        assert_eq!(n.label(61.5), "1:01.5");
-        let n = Notation::of(Quantity::Count, Kind::Linear, [0.0, 3.0], 0.25);
-        assert_eq!(n.label(0.25), "0.25");
+        let n = TickFormat::new(AxisQuantity::Micros, ScaleKind::Linear, [0.0, 2_500.0], 500.0);
+        assert_eq!(
+            (n.format_tick(0.0), n.format_tick(500.0), n.unit()),
+            ("0".into(), "0.5".into(), "ms")
+        );
+        let n =
+            TickFormat::new(AxisQuantity::PerSecond, ScaleKind::Linear, [0.0, 40_000.0], 10_000.0);
+        assert_eq!((n.format_tick(20_000.0), n.unit()), ("20k".into(), "per second"));
+        let n = TickFormat::new(AxisQuantity::Elapsed, ScaleKind::Linear, [0.0, 600.0], 30.0);
+        assert_eq!((n.format_tick(90.0), n.unit()), ("1:30".into(), "min:s"));
+        let n = TickFormat::new(AxisQuantity::Elapsed, ScaleKind::Linear, [61.0, 62.0], 0.5);
+        assert_eq!(n.format_tick(61.5), "1:01.5");
+        let n = TickFormat::new(AxisQuantity::Count, ScaleKind::Linear, [0.0, 3.0], 0.25);
+        assert_eq!(n.format_tick(0.25), "0.25");
     }
 
     #[test]
     fn labels_of_a_log_axis_carry_their_own_unit() {
-        let n = Notation::of(Quantity::Micros, Kind::Log, [10.0, 1e7], 0.0);
-        let labels: Vec<_> = [100.0, 1e3, 2e4, 1e6].map(|v| n.label(v)).into();
+        let n = TickFormat::new(AxisQuantity::Micros, ScaleKind::Log, [10.0, 1e7], 0.0);
+        let labels: Vec<_> = [100.0, 1e3, 2e4, 1e6].map(|v| n.format_tick(v)).into();
         assert_eq!(labels, ["100 µs", "1 ms", "20 ms", "1 s"]);
     }
 }

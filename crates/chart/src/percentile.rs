@@ -1,21 +1,23 @@
 //! Latency by percentile, on the axis of HdrHistogram: each additional nine takes the same length.
 
-use super::axis::{self, Axis};
+use super::axis::{self, ChartAxis};
 use super::colour::{ColourName, Fill};
 use super::decimate;
 use super::figure::{
-    Chart, ChartError, Entry, Figure, Reading, Readout, Sign, Table, check_length, check_rising,
-    step_through,
+    Chart, ChartError, ChartTable, CursorReadout, DrawnChart, LegendEntry, LegendSymbol,
+    ReadoutValue, check_ascending, check_length, step_cursor_through,
 };
-use super::marking::marks;
-use super::number::Quantity;
-use super::scale::{Frame, Kind, Scale};
-use super::scene::{Dash, Item, Measure, Point, Scene, Shape, Size, Stroke};
-use super::viewport::{Cursor, Navigate, Step, Viewport};
+use super::marking::spaced_marker_positions;
+use super::number::AxisQuantity;
+use super::scale::{AxisScale, PlotFrame, ScaleKind};
+use super::scene::{
+    ChartSize, DashPattern, MarkerShape, MeasureText, PixelPoint, Scene, SceneItem, Stroke,
+};
+use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 
 /// One curve: values at rising ranks.
 #[derive(Clone, Debug)]
-pub struct Curve {
+pub struct PercentileCurve {
     /// Its name.
     pub label: String,
     /// Its colour.
@@ -27,39 +29,43 @@ pub struct Curve {
     /// Lower and upper end of an interval at each rank, NaN if there is none.
     pub band: Option<[Vec<f64>; 2]>,
     /// The last rank with enough samples above it. The curve is grey beyond it. See [`trusted`].
-    pub trusted: f64,
+    pub max_reliable_rank: f64,
 }
 
 /// The highest rank with at least `support` of the `n` samples above it.
-pub fn trusted(n: u64, support: u64) -> f64 {
-    if n == 0 { 0.0 } else { (1.0 - support as f64 / n as f64).max(0.0) }
+pub fn max_reliable_rank(n: u64, min_samples_above: u64) -> f64 {
+    if n == 0 { 0.0 } else { (1.0 - min_samples_above as f64 / n as f64).max(0.0) }
 }
 
 /// A chart of latency over percentile rank.
 #[derive(Clone, Debug)]
 pub struct PercentileChart {
     title: String,
-    x_axis: Axis,
-    y_axis: Axis,
-    curves: Vec<Curve>,
+    x_axis: ChartAxis,
+    y_axis: ChartAxis,
+    curves: Vec<PercentileCurve>,
     /// All ranks of all curves, through which the cursor moves.
     ranks: Vec<f64>,
     /// For each curve, the index of its sign. If empty, dashes follow from the curves' positions,
     /// and there are no markers.
-    signs: Vec<usize>,
+    style_indices: Vec<usize>,
 }
 
 /// Ranks in the table and in the sentence.
-const QUOTED: [f64; 8] = [0.0, 0.5, 0.75, 0.9, 0.95, 0.99, 0.999, 0.9999];
+const TABLE_RANKS: [f64; 8] = [0.0, 0.5, 0.75, 0.9, 0.95, 0.99, 0.999, 0.9999];
 
 impl PercentileChart {
     /// A chart of these curves. `y_axis` may be linear or logarithmic.
     ///
     /// # Errors
     /// Ranks do not rise or are not in 0..1, or a list does not have one value for each rank.
-    pub fn new(title: &str, y_axis: Axis, curves: Vec<Curve>) -> Result<Self, ChartError> {
+    pub fn new(
+        title: &str,
+        y_axis: ChartAxis,
+        curves: Vec<PercentileCurve>,
+    ) -> Result<Self, ChartError> {
         for c in &curves {
-            check_rising(&c.label, &c.ranks)?;
+            check_ascending(&c.label, &c.ranks)?;
             check_length(&c.label, c.values.len(), c.ranks.len())?;
             for edge in c.band.iter().flatten() {
                 check_length(&format!("{} (band)", c.label), edge.len(), c.ranks.len())?;
@@ -67,78 +73,109 @@ impl PercentileChart {
             for end in c.ranks.first().iter().chain(c.ranks.last().iter()) {
                 if !(0.0..1.0).contains(*end) {
                     let (what, needed) = (format!("{} (rank)", c.label), "from 0 to below 1");
-                    return Err(ChartError::Value { what, needed, value: **end });
+                    return Err(ChartError::InvalidValue { what, needed, value: **end });
                 }
             }
         }
         let mut ranks: Vec<f64> = curves.iter().flat_map(|c| c.ranks.iter().copied()).collect();
         ranks.sort_by(f64::total_cmp);
         ranks.dedup();
-        let x_axis = Axis {
+        let x_axis = ChartAxis {
             title: "percentile".to_owned(),
-            quantity: Quantity::Rank,
-            kind: Kind::Percentile,
+            quantity: AxisQuantity::Rank,
+            kind: ScaleKind::Percentile,
         };
-        Ok(Self { title: title.to_owned(), x_axis, y_axis, curves, ranks, signs: Vec::new() })
+        Ok(Self {
+            title: title.to_owned(),
+            x_axis,
+            y_axis,
+            curves,
+            ranks,
+            style_indices: Vec::new(),
+        })
     }
 
     /// Gives each curve the dash and the marker with this index. So a run has the same sign in
     /// several charts, and more curves can be distinguished than by dashes alone.
-    pub fn with_signs(mut self, signs: Vec<usize>) -> Self {
-        self.signs = signs;
+    pub fn with_style_indices(mut self, style_indices: Vec<usize>) -> Self {
+        self.style_indices = style_indices;
         self
     }
 
-    fn sign(&self, curve: usize) -> usize {
-        self.signs.get(curve).copied().unwrap_or(self.curves[curve].colour.number(curve))
+    fn style_index(&self, curve: usize) -> usize {
+        self.style_indices
+            .get(curve)
+            .copied()
+            .unwrap_or(self.curves[curve].colour.series_index_or(curve))
     }
 
-    fn shown<'a>(&'a self, view: &'a Viewport) -> impl Iterator<Item = (usize, &'a Curve)> {
-        self.curves.iter().enumerate().filter(|(i, _)| view.shows(*i))
+    fn visible_curves<'a>(
+        &'a self,
+        view: &'a Viewport,
+    ) -> impl Iterator<Item = (usize, &'a PercentileCurve)> {
+        self.curves.iter().enumerate().filter(|(i, _)| view.is_series_visible(*i))
     }
 
     fn y_domain(&self, view: &Viewport, x: [f64; 2], height: f64) -> [f64; 2] {
-        let log = self.y_axis.kind == Kind::Log;
+        let log = self.y_axis.kind == ScaleKind::Log;
         let mut d: Option<[f64; 2]> = None;
-        for (_, c) in self.shown(view) {
+        for (_, c) in self.visible_curves(view) {
             for y in std::iter::once(&c.values).chain(c.band.iter().flatten()) {
-                if let Some([a, b]) = decimate::extent(&c.ranks, y, x, log) {
+                if let Some([a, b]) = decimate::y_extent(&c.ranks, y, x, log) {
                     d = Some(d.map_or([a, b], |[lo, hi]| [lo.min(a), hi.max(b)]));
                 }
             }
         }
         let [lo, hi] = d.unwrap_or(if log { [1.0, 10.0] } else { [0.0, 1.0] });
         let lo = if log { lo } else { lo.min(0.0) };
-        self.y_axis.widened(Scale::new(self.y_axis.kind, [lo, hi], [1.0, 0.0]).domain(), height)
+        self.y_axis
+            .nice_domain(AxisScale::new(self.y_axis.kind, [lo, hi], [1.0, 0.0]).domain(), height)
     }
 
     /// The line of a curve, split at the last trusted rank into a normal and a grey part.
-    fn parts(c: &Curve, frame: &Frame) -> [Vec<Point>; 2] {
-        let split = c.ranks.partition_point(|p| *p <= c.trusted + 1e-12);
+    fn split_at_reliable_rank(c: &PercentileCurve, frame: &PlotFrame) -> [Vec<PixelPoint>; 2] {
+        let split = c.ranks.partition_point(|p| *p <= c.max_reliable_rank + 1e-12);
         let (mut solid, mut grey) = (Vec::new(), Vec::new());
-        decimate::line(&c.ranks[..split], &c.values[..split], &frame.x, &frame.y, &mut solid);
+        decimate::decimate_line(
+            &c.ranks[..split],
+            &c.values[..split],
+            &frame.x,
+            &frame.y,
+            &mut solid,
+        );
         let from = split.saturating_sub(1);
         if split < c.ranks.len() {
-            decimate::line(&c.ranks[from..], &c.values[from..], &frame.x, &frame.y, &mut grey);
+            decimate::decimate_line(
+                &c.ranks[from..],
+                &c.values[from..],
+                &frame.x,
+                &frame.y,
+                &mut grey,
+            );
         }
         [solid, grey]
     }
 }
 
 /// The index of the value for rank `p`: that of the nearest rank at or above it, as in a histogram.
-fn value_at(c: &Curve, p: f64) -> Option<usize> {
+fn index_at_rank(c: &PercentileCurve, p: f64) -> Option<usize> {
     let i = c.ranks.partition_point(|r| *r < p - 1e-12);
     (i < c.ranks.len()).then_some(i)
 }
 
-impl Navigate for PercentileChart {
-    fn domain(&self) -> [f64; 2] {
+impl CursorNavigation for PercentileChart {
+    fn x_domain(&self) -> [f64; 2] {
         let last = self.ranks.last().copied().unwrap_or(0.99);
-        Scale::new(Kind::Percentile, [0.0, last], [0.0, 1.0]).domain()
+        AxisScale::new(ScaleKind::Percentile, [0.0, last], [0.0, 1.0]).domain()
     }
 
-    fn step(&self, view: &Viewport, frame: &Frame, step: Step) -> Option<Cursor> {
-        step_through(&self.ranks, view, frame, step)
+    fn step_cursor(
+        &self,
+        view: &Viewport,
+        frame: &PlotFrame,
+        step: CursorStep,
+    ) -> Option<ChartCursor> {
+        step_cursor_through(&self.ranks, view, frame, step)
     }
 }
 
@@ -147,15 +184,20 @@ impl Chart for PercentileChart {
         &self.title
     }
 
-    fn sentence(&self) -> String {
+    fn summary_text(&self) -> String {
         let mut out = format!("{}.", self.title);
         for c in &self.curves {
             let quoted: Vec<String> = [0.5, 0.99, 0.999]
                 .into_iter()
-                .filter_map(|p| value_at(c, p).map(|i| (p, c.values[i])))
+                .filter_map(|p| index_at_rank(c, p).map(|i| (p, c.values[i])))
                 .map(|(p, v)| {
-                    let few = if p > c.trusted { " (few samples)" } else { "" };
-                    format!("{} at {}{few}", self.y_axis.quantity.text(v), Quantity::Rank.text(p))
+                    let uncertainty_note =
+                        if p > c.max_reliable_rank { " (few samples)" } else { "" };
+                    format!(
+                        "{} at {}{uncertainty_note}",
+                        self.y_axis.quantity.format_value(v),
+                        AxisQuantity::Rank.format_value(p)
+                    )
                 })
                 .collect();
             let values = if quoted.is_empty() { "no values".to_owned() } else { quoted.join(", ") };
@@ -164,127 +206,150 @@ impl Chart for PercentileChart {
         out
     }
 
-    fn legend(&self) -> Vec<Entry> {
-        let entry = |(i, c): (usize, &Curve)| Entry {
+    fn legend(&self) -> Vec<LegendEntry> {
+        let entry = |(i, c): (usize, &PercentileCurve)| LegendEntry {
             label: c.label.clone(),
             colour: c.colour,
-            sign: match self.signs.get(i) {
-                Some(n) => Sign::Marked(Dash::of_series(*n), Shape::of_series(*n)),
-                None => Sign::Line(Dash::of_series(self.sign(i))),
+            symbol: match self.style_indices.get(i) {
+                Some(n) => LegendSymbol::LineWithMarker(
+                    DashPattern::for_series(*n),
+                    MarkerShape::for_series(*n),
+                ),
+                None => LegendSymbol::Line(DashPattern::for_series(self.style_index(i))),
             },
             series: Some(i),
         };
-        let mut out: Vec<Entry> = self.curves.iter().enumerate().map(entry).collect();
-        if self.curves.iter().any(|c| c.ranks.last().is_some_and(|p| *p > c.trusted)) {
+        let mut out: Vec<LegendEntry> = self.curves.iter().enumerate().map(entry).collect();
+        if self.curves.iter().any(|c| c.ranks.last().is_some_and(|p| *p > c.max_reliable_rank)) {
             let label = "≈ too few samples".to_owned();
-            out.push(Entry {
+            out.push(LegendEntry {
                 label,
                 colour: ColourName::Muted,
-                sign: Sign::Line(Dash::Dotted),
+                symbol: LegendSymbol::Line(DashPattern::Dotted),
                 series: None,
             });
         }
         out
     }
 
-    fn draw(&self, view: &Viewport, size: Size, measure: Measure<'_>) -> Figure {
-        let x_domain = view.domain(self.domain());
+    fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
+        let x_domain = view.visible_domain(self.x_domain());
         let y_domain = self.y_domain(view, x_domain, axis::plot_height(size, &self.y_axis));
-        let (frame, furniture) =
-            axis::xy(size, &self.x_axis, x_domain, &self.y_axis, y_domain, measure);
+        let (frame, axis_items) =
+            axis::layout_xy_axes(size, &self.x_axis, x_domain, &self.y_axis, y_domain, measure);
         let mut data = Vec::new();
-        for (_, c) in self.shown(view) {
+        for (_, c) in self.visible_curves(view) {
             if let Some([low, high]) = &c.band {
                 let (mut points, mut under) = (Vec::new(), Vec::new());
-                decimate::line(&c.ranks, high, &frame.x, &frame.y, &mut points);
-                decimate::line(&c.ranks, low, &frame.x, &frame.y, &mut under);
+                decimate::decimate_line(&c.ranks, high, &frame.x, &frame.y, &mut points);
+                decimate::decimate_line(&c.ranks, low, &frame.x, &frame.y, &mut under);
                 points.extend(under.iter().rev());
-                points.retain(|p| p.is_drawn());
-                data.push(Item::Area { points, fill: Fill::faded(c.colour, 0.16) });
+                points.retain(|p| p.is_drawable());
+                data.push(SceneItem::Area { points, fill: Fill::translucent(c.colour, 0.16) });
             }
         }
-        for (i, c) in self.shown(view) {
-            let [solid, grey] = Self::parts(c, &frame);
-            let stroke = Stroke::px(ColourName::Muted, 1.25).dashed(Dash::Dotted);
-            data.push(Item::Path { points: grey, stroke });
-            if self.signs.get(i).is_some() {
-                let points = marks(&solid, &frame, i);
-                let (shape, fill) = (Shape::of_series(self.sign(i)), Fill::solid(c.colour));
-                data.push(Item::Markers { points, shape, radius: 3.5, fill, hollow: false });
+        for (i, c) in self.visible_curves(view) {
+            let [solid, grey] = Self::split_at_reliable_rank(c, &frame);
+            let stroke = Stroke::solid(ColourName::Muted, 1.25).with_dash(DashPattern::Dotted);
+            data.push(SceneItem::Path { points: grey, stroke });
+            if self.style_indices.get(i).is_some() {
+                let points = spaced_marker_positions(&solid, &frame, i);
+                let (shape, fill) =
+                    (MarkerShape::for_series(self.style_index(i)), Fill::solid(c.colour));
+                data.push(SceneItem::Markers { points, shape, radius: 3.5, fill, hollow: false });
             }
-            data.push(Item::Path {
+            data.push(SceneItem::Path {
                 points: solid,
-                stroke: Stroke::px(c.colour, 2.0).dashed(Dash::of_series(self.sign(i))),
+                stroke: Stroke::solid(c.colour, 2.0)
+                    .with_dash(DashPattern::for_series(self.style_index(i))),
             });
         }
         let mut scene = Scene::new(size);
-        scene.items = furniture;
-        scene.items.push(Item::Clip { rect: axis::clip(&frame, view), items: data });
-        Figure { scene, frame }
+        scene.items = axis_items;
+        scene.items.push(SceneItem::Clip { rect: axis::data_clip_rect(&frame, view), items: data });
+        DrawnChart { scene, frame }
     }
 
-    fn overlay(&self, view: &Viewport, frame: &Frame, size: Size, measure: Measure<'_>) -> Scene {
+    fn draw_overlay(
+        &self,
+        view: &Viewport,
+        frame: &PlotFrame,
+        size: ChartSize,
+        measure: MeasureText<'_>,
+    ) -> Scene {
         let mut scene = Scene::new(size);
-        axis::selection(view, frame, &mut scene.items);
-        let at = self.readout(view, frame).at;
-        axis::crosshair(view, frame, &at, size, measure, &mut scene.items);
+        axis::draw_selection(view, frame, &mut scene.items);
+        let at = self.readout(view, frame).position_label;
+        axis::draw_crosshair(view, frame, &at, size, measure, &mut scene.items);
         let Some(cursor) = view.cursor else { return scene };
-        for (n, c) in self.shown(view) {
-            let Some(i) = value_at(c, cursor.x) else { continue };
-            let p = frame.at(cursor.x, c.values[i]);
-            if p.is_drawn() && frame.plot.contains(p) {
-                let colour = if c.ranks[i] > c.trusted { ColourName::Muted } else { c.colour };
+        for (n, c) in self.visible_curves(view) {
+            let Some(i) = index_at_rank(c, cursor.x) else { continue };
+            let p = frame.to_point(cursor.x, c.values[i]);
+            if p.is_drawable() && frame.plot.contains(p) {
+                let colour =
+                    if c.ranks[i] > c.max_reliable_rank { ColourName::Muted } else { c.colour };
                 let (points, fill) = (vec![p], Fill::solid(colour));
-                let shape = Shape::of_series(self.sign(n));
-                scene.items.push(Item::Markers { points, shape, radius: 4.5, fill, hollow: false });
+                let shape = MarkerShape::for_series(self.style_index(n));
+                scene.items.push(SceneItem::Markers {
+                    points,
+                    shape,
+                    radius: 4.5,
+                    fill,
+                    hollow: false,
+                });
             }
         }
         scene
     }
 
-    fn readout(&self, view: &Viewport, _: &Frame) -> Readout {
-        let Some(p) = view.cursor.map(|c| c.x) else { return Readout::default() };
+    fn readout(&self, view: &Viewport, _: &PlotFrame) -> CursorReadout {
+        let Some(p) = view.cursor.map(|c| c.x) else { return CursorReadout::default() };
         let q = self.y_axis.quantity;
         let values = self
-            .shown(view)
+            .visible_curves(view)
             .map(|(n, c)| {
-                let value = value_at(c, p).map_or("–".to_owned(), |i| {
+                let value = index_at_rank(c, p).map_or("–".to_owned(), |i| {
                     // The same sign for uncertain values as in tables.
-                    let few = if c.ranks[i] > c.trusted { "≈" } else { "" };
+                    let uncertainty_note =
+                        if c.ranks[i] > c.max_reliable_rank { "≈" } else { "" };
                     match &c.band {
                         Some([l, h]) if l[i].is_finite() && h[i].is_finite() => {
                             format!(
-                                "{few}{} ({} to {})",
-                                q.text(c.values[i]),
-                                q.text(l[i]),
-                                q.text(h[i])
+                                "{uncertainty_note}{} ({} to {})",
+                                q.format_value(c.values[i]),
+                                q.format_value(l[i]),
+                                q.format_value(h[i])
                             )
                         }
-                        _ => format!("{few}{}", q.text(c.values[i])),
+                        _ => format!("{uncertainty_note}{}", q.format_value(c.values[i])),
                     }
                 });
-                Reading { series: Some(n), label: c.label.clone(), value }
+                ReadoutValue { series: Some(n), label: c.label.clone(), value }
             })
             .collect();
         // The number of digits depends on the position on the axis: one more for each nine.
         let digits = (-(1.0 - p).log10()).max(0.0).floor() as usize + 1;
         let rounded = (p * 10f64.powi(digits as i32 + 2)).round() / 10f64.powi(digits as i32 + 2);
-        Readout { at: Quantity::Rank.text(rounded.min(p.max(0.999_999))), values }
+        CursorReadout {
+            position_label: AxisQuantity::Rank.format_value(rounded.min(p.max(0.999_999))),
+            values,
+        }
     }
 
-    fn table(&self) -> Table<'_> {
+    fn data_table(&self) -> ChartTable<'_> {
         let mut headers = vec!["percentile".to_owned()];
-        headers
-            .extend(self.curves.iter().map(|c| format!("{} ({})", self.y_axis.header(), c.label)));
-        let [_, last] = self.domain();
-        let rows: Vec<f64> = QUOTED.into_iter().filter(|p| *p <= last + 1e-9).collect();
-        Table::new(headers, rows.len(), move |i| {
-            let mut row = vec![Quantity::Rank.text(rows[i])];
-            row.extend(self.curves.iter().map(|c| match value_at(c, rows[i]) {
-                Some(at) if rows[i] > c.trusted => {
-                    format!("{} (few samples)", self.y_axis.quantity.text(c.values[at]))
+        headers.extend(
+            self.curves.iter().map(|c| format!("{} ({})", self.y_axis.column_header(), c.label)),
+        );
+        let [_, last] = self.x_domain();
+        let rows: Vec<f64> = TABLE_RANKS.into_iter().filter(|p| *p <= last + 1e-9).collect();
+        ChartTable::new(headers, rows.len(), move |i| {
+            let mut row = vec![AxisQuantity::Rank.format_value(rows[i])];
+            row.extend(self.curves.iter().map(|c| match index_at_rank(c, rows[i]) {
+                Some(at) if rows[i] > c.max_reliable_rank => {
+                    format!("{} (few samples)", self.y_axis.quantity.format_value(c.values[at]))
                 }
-                Some(at) => self.y_axis.quantity.text(c.values[at]),
+                Some(at) => self.y_axis.quantity.format_value(c.values[at]),
                 None => "–".to_owned(),
             }));
             row
@@ -294,80 +359,84 @@ impl Chart for PercentileChart {
 
 #[cfg(test)]
 mod tests {
-    use super::super::scene::rough_width;
+    use super::super::scene::estimate_text_width;
     use super::*;
 
-    fn curve(label: &str, n: u64) -> Curve {
+    fn sample_curve(label: &str, n: u64) -> PercentileCurve {
         let ranks: Vec<f64> = (0..40).map(|i| 1.0 - 10f64.powf(-f64::from(i) / 10.0)).collect();
         let values = ranks.iter().map(|p| 1000.0 / (1.0 - p).sqrt()).collect();
-        Curve {
+        PercentileCurve {
             label: label.into(),
-            colour: ColourName::series(0),
+            colour: ColourName::for_series(0),
             ranks,
             values,
             band: None,
-            trusted: trusted(n, 10),
+            max_reliable_rank: max_reliable_rank(n, 10),
         }
     }
 
-    fn chart(n: u64) -> PercentileChart {
+    fn chart_with_sample_count(n: u64) -> PercentileChart {
         PercentileChart::new(
             "Latency of get",
-            Axis::log("latency", Quantity::Micros),
-            vec![curve("A", n)],
+            ChartAxis::log("latency", AxisQuantity::Micros),
+            vec![sample_curve("A", n)],
         )
         .unwrap()
     }
 
     #[test]
-    fn trust_ends_where_ten_samples_are_left() {
-        assert_eq!(trusted(1000, 10), 0.99);
-        assert_eq!((trusted(0, 10), trusted(5, 10)), (0.0, 0.0));
+    fn reliable_rank_leaves_ten_samples_above() {
+        assert_eq!(max_reliable_rank(1000, 10), 0.99);
+        assert_eq!((max_reliable_rank(0, 10), max_reliable_rank(5, 10)), (0.0, 0.0));
     }
 
     #[test]
-    fn the_part_with_too_few_samples_is_grey_and_said() {
-        let c = chart(1000);
-        let f = c.draw(&Viewport::default(), Size::new(500.0, 300.0), &rough_width);
-        let [solid, grey] = PercentileChart::parts(&c.curves[0], &f.frame);
-        let limit = f.frame.x.px(0.99);
+    fn tail_with_few_samples_is_grey_and_mentioned_in_summary() {
+        let c = chart_with_sample_count(1000);
+        let f = c.draw(&Viewport::default(), ChartSize::new(500.0, 300.0), &estimate_text_width);
+        let [solid, grey] = PercentileChart::split_at_reliable_rank(&c.curves[0], &f.frame);
+        let limit = f.frame.x.to_px(0.99);
         assert!(solid.iter().all(|p| p.x <= limit + 1e-6) && solid.len() > 10);
         assert!(
             grey.len() > 10 && (grey[0].x - limit).abs() < 1e-6,
             "the grey part starts where the other ends"
         );
-        assert!(c.sentence().contains("99.9% (few samples)"));
+        assert!(c.summary_text().contains("99.9% (few samples)"));
         assert_eq!(c.legend().len(), 2);
-        assert!(chart(10_000_000).legend().len() == 1);
+        assert!(chart_with_sample_count(10_000_000).legend().len() == 1);
     }
 
     #[test]
     fn the_value_at_a_rank_is_that_of_the_next_rank() {
-        let c = curve("A", 1000);
-        assert_eq!(value_at(&c, 0.0), Some(0));
-        assert_eq!(value_at(&c, 0.5), Some(4));
-        assert_eq!(value_at(&c, 0.99999), None);
+        let c = sample_curve("A", 1000);
+        assert_eq!(index_at_rank(&c, 0.0), Some(0));
+        assert_eq!(index_at_rank(&c, 0.5), Some(4));
+        assert_eq!(index_at_rank(&c, 0.99999), None);
     }
 
     #[test]
-    fn ranks_out_of_order_or_of_range_are_refused() {
-        let y = || Axis::log("latency", Quantity::Micros);
-        let mut c = curve("A", 10);
+    fn rejects_unsorted_or_out_of_range_ranks() {
+        let y = || ChartAxis::log("latency", AxisQuantity::Micros);
+        let mut c = sample_curve("A", 10);
         c.ranks[3] = 0.0;
         assert!(matches!(
             PercentileChart::new("", y(), vec![c]),
             Err(ChartError::Unsorted { index: 3, .. })
         ));
-        let mut c = curve("A", 10);
+        let mut c = sample_curve("A", 10);
         c.ranks[39] = 1.0;
-        assert!(matches!(PercentileChart::new("", y(), vec![c]), Err(ChartError::Value { .. })));
+        assert!(matches!(
+            PercentileChart::new("", y(), vec![c]),
+            Err(ChartError::InvalidValue { .. })
+        ));
     }
 
     #[test]
     fn no_curves_is_an_empty_chart() {
         let c =
-            PercentileChart::new("", Axis::log("latency", Quantity::Micros), Vec::new()).unwrap();
-        let f = c.draw(&Viewport::default(), Size::new(300.0, 200.0), &rough_width);
-        assert!(c.step(&Viewport::default(), &f.frame, Step::On).is_none());
+            PercentileChart::new("", ChartAxis::log("latency", AxisQuantity::Micros), Vec::new())
+                .unwrap();
+        let f = c.draw(&Viewport::default(), ChartSize::new(300.0, 200.0), &estimate_text_width);
+        assert!(c.step_cursor(&Viewport::default(), &f.frame, CursorStep::Next).is_none());
     }
 }

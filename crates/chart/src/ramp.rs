@@ -6,7 +6,7 @@
 
 /// A colour of the sRGB space, opaque.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Color {
+pub struct RgbColor {
     /// Red, 0 to 255.
     pub r: u8,
     /// Green, 0 to 255.
@@ -15,18 +15,18 @@ pub struct Color {
     pub b: u8,
 }
 
-impl Color {
+impl RgbColor {
     /// The colour `0xRRGGBB`.
-    pub const fn hex(v: u32) -> Self {
+    pub const fn from_hex(v: u32) -> Self {
         Self { r: (v >> 16) as u8, g: (v >> 8) as u8, b: v as u8 }
     }
 
     /// As CSS and SVG write it: `#rrggbb`.
-    pub fn css(self) -> String {
+    pub fn to_css_hex(self) -> String {
         format!("#{:02x}{:02x}{:02x}", self.r, self.g, self.b)
     }
 
-    fn linear(self) -> [f64; 3] {
+    fn to_linear_rgb(self) -> [f64; 3] {
         [self.r, self.g, self.b].map(|c| {
             let c = f64::from(c) / 255.0;
             if c <= 0.040_45 { c / 12.92 } else { ((c + 0.055) / 1.055).powf(2.4) }
@@ -34,8 +34,8 @@ impl Color {
     }
 
     /// OKLab coordinates: lightness 0 to 1, then green-red, then blue-yellow.
-    pub fn oklab(self) -> [f64; 3] {
-        let [r, g, b] = self.linear();
+    pub fn to_oklab(self) -> [f64; 3] {
+        let [r, g, b] = self.to_linear_rgb();
         let l = libm::cbrt(0.412_221_470_8 * r + 0.536_332_536_3 * g + 0.051_445_992_9 * b);
         let m = libm::cbrt(0.211_903_498_2 * r + 0.680_699_545_1 * g + 0.107_396_956_6 * b);
         let s = libm::cbrt(0.088_302_461_9 * r + 0.281_718_837_6 * g + 0.629_978_700_5 * b);
@@ -63,9 +63,9 @@ impl Color {
     }
 
     /// Contrast between the two colours, 1 to 21 (WCAG 2.2, relative luminance).
-    pub fn contrast(self, other: Self) -> f64 {
+    pub fn contrast_ratio(self, other: Self) -> f64 {
         let lum = |c: Self| {
-            let [r, g, b] = c.linear();
+            let [r, g, b] = c.to_linear_rgb();
             0.2126 * r + 0.7152 * g + 0.0722 * b + 0.05
         };
         let (a, b) = (lum(self), lum(other));
@@ -73,33 +73,33 @@ impl Color {
     }
 
     /// Distance of the two colours in OKLab; about 0.02 is just visible.
-    pub fn difference(self, other: Self) -> f64 {
-        let (a, b) = (self.oklab(), other.oklab());
+    pub fn perceptual_distance(self, other: Self) -> f64 {
+        let (a, b) = (self.to_oklab(), other.to_oklab());
         a.iter().zip(b).map(|(x, y)| (x - y).powi(2)).sum::<f64>().sqrt()
     }
 }
 
 /// Colours of the raster levels. Level 0 is empty; 1 to 255 are for low to high counts.
 #[derive(Clone, PartialEq)]
-pub struct Ramp(Box<[Color; 256]>);
+pub struct ColorRamp(Box<[RgbColor; 256]>);
 
-impl std::fmt::Debug for Ramp {
+impl std::fmt::Debug for ColorRamp {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_tuple("Ramp").field(&self.0[1]).field(&self.0[128]).field(&self.0[255]).finish()
     }
 }
 
-impl Ramp {
+impl ColorRamp {
     /// The ramp through three colours. Lightness changes linearly from the first to the last. `mid`
     /// determines only the hue, so that lightness is monotonic for every theme.
-    pub fn new(low: Color, mid: Color, high: Color) -> Self {
-        let (a, m, z) = (low.oklab(), mid.oklab(), high.oklab());
+    pub fn new(low: RgbColor, mid: RgbColor, high: RgbColor) -> Self {
+        let (a, m, z) = (low.to_oklab(), mid.to_oklab(), high.to_oklab());
         let mix = |p: f64, q: f64, t: f64| p + (q - p) * t;
         let mut colors = Box::new([low; 256]);
         for (i, c) in colors.iter_mut().enumerate().skip(1) {
             let t = (i - 1) as f64 / 254.0;
             let (from, to, u) = if t < 0.5 { (a, m, t * 2.0) } else { (m, z, t * 2.0 - 1.0) };
-            *c = Color::from_oklab([
+            *c = RgbColor::from_oklab([
                 mix(a[0], z[0], t),
                 mix(from[1], to[1], u),
                 mix(from[2], to[2], u),
@@ -109,12 +109,12 @@ impl Ramp {
     }
 
     /// The colour of a level.
-    pub fn color(&self, level: u8) -> Color {
+    pub fn color(&self, level: u8) -> RgbColor {
         self.0[usize::from(level)]
     }
 
     /// Writes the levels as RGBA bytes, four per level; level 0 becomes transparent.
-    pub fn paint(&self, levels: &[u8], out: &mut Vec<u8>) {
+    pub fn write_rgba(&self, levels: &[u8], out: &mut Vec<u8>) {
         out.clear();
         out.reserve(levels.len() * 4);
         for &level in levels {
@@ -130,24 +130,27 @@ mod tests {
     use super::*;
 
     #[test]
-    fn oklab_there_and_back_is_the_same_colour() {
+    fn oklab_conversion_round_trips() {
         for v in [0, 0xff_ff_ff, 0x12_34_56, 0xfe_dc_ba, 0x00_ff_00] {
-            assert_eq!(Color::from_oklab(Color::hex(v).oklab()), Color::hex(v));
+            assert_eq!(
+                RgbColor::from_oklab(RgbColor::from_hex(v).to_oklab()),
+                RgbColor::from_hex(v)
+            );
         }
-        assert_eq!(Color::hex(0x0a_0b_0c).css(), "#0a0b0c");
+        assert_eq!(RgbColor::from_hex(0x0a_0b_0c).to_css_hex(), "#0a0b0c");
     }
 
     #[test]
-    fn contrast_is_that_of_the_standard() {
-        let (white, black) = (Color::hex(0xff_ff_ff), Color::hex(0));
-        assert!((white.contrast(black) - 21.0).abs() < 1e-9);
-        assert!((Color::hex(0x76_76_76).contrast(white) - 4.54).abs() < 0.01);
+    fn contrast_ratio_matches_wcag() {
+        let (white, black) = (RgbColor::from_hex(0xff_ff_ff), RgbColor::from_hex(0));
+        assert!((white.contrast_ratio(black) - 21.0).abs() < 1e-9);
+        assert!((RgbColor::from_hex(0x76_76_76).contrast_ratio(white) - 4.54).abs() < 0.01);
     }
 
     #[test]
     fn lightness_is_monotone_and_even_in_both_schemes() {
         for (p, sign) in [(Palette::light(), -1.0), (Palette::dark(), 1.0)] {
-            let l: Vec<f64> = (1..=255).map(|i| p.ramp().color(i).oklab()[0]).collect();
+            let l: Vec<f64> = (1..=255).map(|i| p.ramp().color(i).to_oklab()[0]).collect();
             let span = (l[254] - l[0]) * sign;
             assert!(span > 0.5, "{span}");
             for w in l.windows(8) {
@@ -160,7 +163,7 @@ mod tests {
     #[test]
     fn an_empty_level_is_transparent() {
         let mut out = Vec::new();
-        Palette::light().ramp().paint(&[0, 255], &mut out);
+        Palette::light().ramp().write_rgba(&[0, 255], &mut out);
         assert_eq!((out[3], out[7], out.len()), (0, 255, 8));
     }
 }

@@ -5,14 +5,14 @@ use super::colour::{ColourName, Fill};
 /// A position in the picture, in CSS pixels from its top left corner. In a list of points, one that
 /// is not finite interrupts the line.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Point {
+pub struct PixelPoint {
     /// Pixels to the right.
     pub x: f64,
     /// Pixels down.
     pub y: f64,
 }
 
-impl Point {
+impl PixelPoint {
     /// Interrupts a line.
     pub const BREAK: Self = Self { x: f64::NAN, y: f64::NAN };
 
@@ -22,7 +22,7 @@ impl Point {
     }
 
     /// Whether this point can be drawn; a break cannot.
-    pub fn is_drawn(self) -> bool {
+    pub fn is_drawable(self) -> bool {
         self.x.is_finite() && self.y.is_finite()
     }
 }
@@ -47,7 +47,7 @@ impl Rect {
     }
 
     /// A rectangle between two corners, in any order.
-    pub fn between(x0: f64, y0: f64, x1: f64, y1: f64) -> Self {
+    pub fn from_corners(x0: f64, y0: f64, x1: f64, y1: f64) -> Self {
         Self::new(x0.min(x1), y0.min(y1), (x1 - x0).abs(), (y1 - y0).abs())
     }
 
@@ -62,19 +62,19 @@ impl Rect {
     }
 
     /// Whether the point is inside, including the edges.
-    pub fn contains(self, p: Point) -> bool {
+    pub fn contains(self, p: PixelPoint) -> bool {
         p.x >= self.x && p.x <= self.right() && p.y >= self.y && p.y <= self.bottom()
     }
 }
 
 /// Width and height of a picture, in CSS pixels.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Size {
+pub struct ChartSize {
     pub width: f64,
     pub height: f64,
 }
 
-impl Size {
+impl ChartSize {
     /// A size of at least one pixel in each direction.
     pub fn new(width: f64, height: f64) -> Self {
         let sane = |v: f64| if v.is_finite() { v.clamp(1.0, 32_768.0) } else { 1.0 };
@@ -84,17 +84,17 @@ impl Size {
 
 /// The width of a line.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Weight {
+pub enum StrokeWidth {
     /// One device pixel. This is the only width that software rasterizers draw fast, so it is used
     /// for lines with many points.
-    Hair,
+    Hairline,
     /// A number of CSS pixels. For lines with few points.
     Px(f64),
 }
 
 /// The pattern of a line, so that lines can be distinguished without colours.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Dash {
+pub enum DashPattern {
     /// Unbroken.
     #[default]
     Solid,
@@ -106,9 +106,9 @@ pub enum Dash {
     DashDot,
 }
 
-impl Dash {
+impl DashPattern {
     /// Lengths of strokes and gaps in CSS pixels; empty for solid lines.
-    pub const fn pattern(self) -> &'static [f64] {
+    pub const fn dash_array(self) -> &'static [f64] {
         match self {
             Self::Solid => &[],
             Self::Dashed => &[7.0, 4.0],
@@ -118,7 +118,7 @@ impl Dash {
     }
 
     /// The pattern of the n-th series, from 0. There are four, which repeat.
-    pub const fn of_series(n: usize) -> Self {
+    pub const fn for_series(n: usize) -> Self {
         match n % 4 {
             0 => Self::Solid,
             1 => Self::Dashed,
@@ -134,70 +134,70 @@ pub struct Stroke {
     /// Its colour.
     pub colour: ColourName,
     /// Its thickness.
-    pub weight: Weight,
+    pub width: StrokeWidth,
     /// Its pattern.
-    pub dash: Dash,
+    pub dash: DashPattern,
     /// Its opacity, 0 to 1.
     pub alpha: f64,
 }
 
 impl Stroke {
     /// A solid line of one device pixel.
-    pub const fn hair(colour: ColourName) -> Self {
-        Self { colour, weight: Weight::Hair, dash: Dash::Solid, alpha: 1.0 }
+    pub const fn hairline(colour: ColourName) -> Self {
+        Self { colour, width: StrokeWidth::Hairline, dash: DashPattern::Solid, alpha: 1.0 }
     }
 
     /// A solid line of `width` CSS pixels.
-    pub const fn px(colour: ColourName, width: f64) -> Self {
-        Self { colour, weight: Weight::Px(width), dash: Dash::Solid, alpha: 1.0 }
+    pub const fn solid(colour: ColourName, width: f64) -> Self {
+        Self { colour, width: StrokeWidth::Px(width), dash: DashPattern::Solid, alpha: 1.0 }
     }
 
     /// The same line with another pattern.
-    pub const fn dashed(self, dash: Dash) -> Self {
+    pub const fn with_dash(self, dash: DashPattern) -> Self {
         Self { dash, ..self }
     }
 
     /// The same line with another opacity.
-    pub const fn faded(self, alpha: f64) -> Self {
+    pub const fn with_alpha(self, alpha: f64) -> Self {
         Self { alpha, ..self }
     }
 }
 
 /// The shape of a marker, so that series and groups can be distinguished without colours.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Shape {
+pub enum MarkerShape {
     /// A disc.
     Circle,
     Square,
     /// A square standing on a corner.
     Diamond,
     /// A triangle, tip up.
-    Up,
+    TriangleUp,
     /// A triangle, tip down.
-    Down,
+    TriangleDown,
     /// A plus sign.
     Plus,
     /// A diagonal cross, which is also the sign for excluded data.
     Cross,
 }
 
-impl Shape {
+impl MarkerShape {
     /// The marker of the n-th series or group, from 0. There are six, which repeat. `Cross` is
     /// reserved for excluded data.
-    pub const fn of_series(n: usize) -> Self {
+    pub const fn for_series(n: usize) -> Self {
         match n % 6 {
             0 => Self::Circle,
             1 => Self::Square,
-            2 => Self::Up,
+            2 => Self::TriangleUp,
             3 => Self::Diamond,
-            4 => Self::Down,
+            4 => Self::TriangleDown,
             _ => Self::Plus,
         }
     }
 
     /// The corners of the outline around the origin, for radius `r`, and their number. A circle has
     /// none. Crosses return the ends of their two bars, which must be stroked, not filled.
-    pub fn corners(self, r: f64) -> ([(f64, f64); 4], usize) {
+    pub fn outline_vertices(self, r: f64) -> ([(f64, f64); 4], usize) {
         let s = r * 0.886; // squares and discs of one size have one area
         match self {
             Self::Circle => ([(0.0, 0.0); 4], 0),
@@ -205,10 +205,10 @@ impl Shape {
             Self::Diamond => {
                 ([(0.0, -1.25 * r), (1.25 * r, 0.0), (0.0, 1.25 * r), (-1.25 * r, 0.0)], 4)
             }
-            Self::Up => {
+            Self::TriangleUp => {
                 ([(0.0, -1.3 * r), (1.16 * r, 0.8 * r), (-1.16 * r, 0.8 * r), (0.0, 0.0)], 3)
             }
-            Self::Down => {
+            Self::TriangleDown => {
                 ([(0.0, 1.3 * r), (1.16 * r, -0.8 * r), (-1.16 * r, -0.8 * r), (0.0, 0.0)], 3)
             }
             Self::Plus => ([(-1.2 * r, 0.0), (1.2 * r, 0.0), (0.0, -1.2 * r), (0.0, 1.2 * r)], 4),
@@ -217,7 +217,7 @@ impl Shape {
     }
 
     /// Whether the shape consists of bars to be stroked, instead of an outline to be filled.
-    pub const fn is_bars(self) -> bool {
+    pub const fn is_stroked(self) -> bool {
         matches!(self, Self::Plus | Self::Cross)
     }
 }
@@ -232,7 +232,7 @@ pub enum TextSize {
 
 impl TextSize {
     /// Font size in CSS pixels.
-    pub const fn px(self) -> f64 {
+    pub const fn font_size_px(self) -> f64 {
         match self {
             Self::Small => 11.0,
             Self::Normal => 12.0,
@@ -242,7 +242,7 @@ impl TextSize {
 
 /// The horizontal alignment of a text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Anchor {
+pub enum TextAnchor {
     /// The position is the start of the text.
     Start,
     /// The position is the centre of the text.
@@ -253,7 +253,7 @@ pub enum Anchor {
 
 /// The vertical alignment of a text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Baseline {
+pub enum TextBaseline {
     /// The position is the top of the letters.
     Top,
     /// The position is the middle of the letters.
@@ -264,14 +264,14 @@ pub enum Baseline {
 
 /// One line of text.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Label {
+pub struct TextLabel {
     /// Its position.
-    pub at: Point,
+    pub position: PixelPoint,
     pub text: String,
     /// Its horizontal alignment to `at`.
-    pub anchor: Anchor,
+    pub anchor: TextAnchor,
     /// Its vertical alignment to `at`.
-    pub baseline: Baseline,
+    pub baseline: TextBaseline,
     /// How large it is.
     pub size: TextSize,
     /// Its colour.
@@ -291,11 +291,11 @@ pub struct Raster {
 
 /// An item to draw.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Item {
+pub enum SceneItem {
     /// A line through points, which breaks may interrupt.
     Path {
         /// Its corners.
-        points: Vec<Point>,
+        points: Vec<PixelPoint>,
         /// How it is drawn.
         stroke: Stroke,
     },
@@ -303,14 +303,14 @@ pub enum Item {
     /// pixels.
     Segments {
         /// Ends of the lines, in pairs.
-        ends: Vec<[Point; 2]>,
+        ends: Vec<[PixelPoint; 2]>,
         /// How they are drawn.
         stroke: Stroke,
     },
     /// A filled outline, which breaks may divide into several.
     Area {
         /// Its corners.
-        points: Vec<Point>,
+        points: Vec<PixelPoint>,
         /// How it is filled.
         fill: Fill,
     },
@@ -336,13 +336,13 @@ pub enum Item {
         raster: Raster,
     },
     /// A line of text.
-    Text(Label),
+    Text(TextLabel),
     /// Markers with the same appearance.
     Markers {
         /// Middle of each.
-        points: Vec<Point>,
+        points: Vec<PixelPoint>,
         /// Their outline.
-        shape: Shape,
+        shape: MarkerShape,
         /// Their radius in CSS pixels.
         radius: f64,
         /// Their fill. Bars are stroked in its colour.
@@ -354,7 +354,7 @@ pub enum Item {
     Clip {
         /// The visible area.
         rect: Rect,
-        items: Vec<Item>,
+        items: Vec<SceneItem>,
     },
 }
 
@@ -366,38 +366,38 @@ pub struct Scene {
     /// Height in CSS pixels.
     pub height: f64,
     /// The items to draw, from bottom to top.
-    pub items: Vec<Item>,
+    pub items: Vec<SceneItem>,
 }
 
 impl Scene {
     /// An empty picture.
-    pub fn new(size: Size) -> Self {
+    pub fn new(size: ChartSize) -> Self {
         Self { width: size.width, height: size.height, items: Vec::new() }
     }
 
     /// All texts, including those in clip groups, in drawing order.
-    pub fn labels(&self) -> Vec<&Label> {
-        fn walk<'a>(items: &'a [Item], out: &mut Vec<&'a Label>) {
+    pub fn labels(&self) -> Vec<&TextLabel> {
+        fn collect_labels<'a>(items: &'a [SceneItem], out: &mut Vec<&'a TextLabel>) {
             for item in items {
                 match item {
-                    Item::Text(label) => out.push(label),
-                    Item::Clip { items, .. } => walk(items, out),
+                    SceneItem::Text(label) => out.push(label),
+                    SceneItem::Clip { items, .. } => collect_labels(items, out),
                     _ => {}
                 }
             }
         }
         let mut out = Vec::new();
-        walk(&self.items, &mut out);
+        collect_labels(&self.items, &mut out);
         out
     }
 }
 
 /// Returns the width of a text in CSS pixels, in the font that is used for drawing.
-pub type Measure<'a> = &'a dyn Fn(&str, TextSize) -> f64;
+pub type MeasureText<'a> = &'a dyn Fn(&str, TextSize) -> f64;
 
 /// An approximate text width, if no font is available (native exports, tests). It is that of a wide
 /// sans-serif font, so that texts also fit in most other fonts.
-pub fn rough_width(text: &str, size: TextSize) -> f64 {
+pub fn estimate_text_width(text: &str, size: TextSize) -> f64 {
     let em: f64 = text
         .chars()
         .map(|c| match c {
@@ -408,7 +408,7 @@ pub fn rough_width(text: &str, size: TextSize) -> f64 {
             _ => 0.6,
         })
         .sum();
-    em * size.px()
+    em * size.font_size_px()
 }
 
 #[cfg(test)]
@@ -418,15 +418,15 @@ mod tests {
     #[test]
     fn rectangles_never_have_a_negative_size() {
         assert_eq!(Rect::new(5.0, 5.0, -3.0, 2.0).w, 0.0);
-        let r = Rect::between(10.0, 8.0, 2.0, 4.0);
+        let r = Rect::from_corners(10.0, 8.0, 2.0, 4.0);
         assert_eq!((r.x, r.y, r.w, r.h), (2.0, 4.0, 8.0, 4.0));
-        assert!(r.contains(Point::new(10.0, 8.0)) && !r.contains(Point::BREAK));
+        assert!(r.contains(PixelPoint::new(10.0, 8.0)) && !r.contains(PixelPoint::BREAK));
     }
 
     #[test]
-    fn a_size_is_sane_whatever_is_asked() {
+    fn invalid_sizes_become_one_pixel() {
         for odd in [f64::NAN, f64::INFINITY, -3.0, 0.0] {
-            let s = Size::new(odd, odd);
+            let s = ChartSize::new(odd, odd);
             assert_eq!((s.width, s.height), (1.0, 1.0));
         }
     }
@@ -434,28 +434,28 @@ mod tests {
     #[test]
     fn neighbouring_series_differ_by_dash_and_by_shape() {
         for n in 0..24 {
-            assert_ne!(Dash::of_series(n), Dash::of_series(n + 1));
-            assert_ne!(Shape::of_series(n), Shape::of_series(n + 1));
-            assert_ne!(Shape::of_series(n), Shape::Cross);
+            assert_ne!(DashPattern::for_series(n), DashPattern::for_series(n + 1));
+            assert_ne!(MarkerShape::for_series(n), MarkerShape::for_series(n + 1));
+            assert_ne!(MarkerShape::for_series(n), MarkerShape::Cross);
         }
     }
 
     #[test]
     fn labels_are_found_inside_clip_groups() {
-        let label = Label {
-            at: Point::new(0.0, 0.0),
+        let label = TextLabel {
+            position: PixelPoint::new(0.0, 0.0),
             text: "a".into(),
-            anchor: Anchor::Start,
-            baseline: Baseline::Top,
+            anchor: TextAnchor::Start,
+            baseline: TextBaseline::Top,
             size: TextSize::Small,
             colour: ColourName::Text,
         };
-        let mut scene = Scene::new(Size::new(10.0, 10.0));
-        scene.items.push(Item::Clip {
+        let mut scene = Scene::new(ChartSize::new(10.0, 10.0));
+        scene.items.push(SceneItem::Clip {
             rect: Rect::new(0.0, 0.0, 1.0, 1.0),
-            items: vec![Item::Text(label.clone())],
+            items: vec![SceneItem::Text(label.clone())],
         });
-        scene.items.push(Item::Text(label));
+        scene.items.push(SceneItem::Text(label));
         assert_eq!(scene.labels().len(), 2);
     }
 }

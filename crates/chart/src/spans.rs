@@ -1,21 +1,25 @@
 //! Rows of spans on a time axis, for example the operations of each client.
 
-use super::axis::{self, Axis};
+use super::axis::{self, ChartAxis};
 use super::colour::{ColourName, Fill};
-use super::figure::{Chart, ChartError, Entry, Figure, Reading, Readout, Sign, Table};
-use super::number::moment;
-use super::scale::Frame;
-use super::scene::{
-    Anchor, Baseline, Dash, Item, Measure, Point, Rect, Scene, Size, Stroke, TextSize,
+use super::figure::{
+    Chart, ChartError, ChartTable, CursorReadout, DrawnChart, LegendEntry, LegendSymbol,
+    ReadoutValue,
 };
-use super::viewport::{Cursor, Navigate, Step, Viewport};
+use super::number::format_run_time;
+use super::scale::PlotFrame;
+use super::scene::{
+    ChartSize, DashPattern, MeasureText, PixelPoint, Rect, Scene, SceneItem, Stroke, TextAnchor,
+    TextBaseline, TextSize,
+};
+use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 
 /// Height of a span, px.
-const THICK: f64 = 22.0;
+const SPAN_HEIGHT_PX: f64 = 22.0;
 
 /// A span of time.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Span {
+pub struct TimelineSpan {
     /// Index of its row.
     pub row: usize,
     /// When it began, seconds since the start.
@@ -30,125 +34,144 @@ pub struct Span {
 
 /// Rows of spans.
 #[derive(Clone, Debug)]
-pub struct SpanChart {
+pub struct TimelineChart {
     title: String,
-    sentence: String,
-    axis: Axis,
+    summary: String,
+    axis: ChartAxis,
     rows: Vec<String>,
-    spans: Vec<Span>,
+    spans: Vec<TimelineSpan>,
     legend: Vec<(String, ColourName)>,
 }
 
-impl SpanChart {
+impl TimelineChart {
     /// A chart of spans in the order in which they began. `sentence` describes the chart, `legend`
     /// explains the colours.
     ///
     /// # Errors
     /// A span is not finite, ends before it begins, or has no row.
     pub fn new(
-        (title, sentence): (&str, &str),
-        axis: Axis,
+        (title, summary): (&str, &str),
+        axis: ChartAxis,
         rows: Vec<String>,
-        spans: Vec<Span>,
+        spans: Vec<TimelineSpan>,
         legend: Vec<(String, ColourName)>,
     ) -> Result<Self, ChartError> {
         for span in &spans {
             let end = span.to.unwrap_or(span.from);
             if !(span.from.is_finite() && end.is_finite() && span.from <= end) {
                 let needed = "finite and not before the start";
-                return Err(ChartError::Value { what: span.text.clone(), needed, value: end });
+                return Err(ChartError::InvalidValue {
+                    what: span.text.clone(),
+                    needed,
+                    value: end,
+                });
             }
             if span.row >= rows.len() {
                 let value = span.row as f64;
-                return Err(ChartError::Value { what: span.text.clone(), needed: "a row", value });
+                return Err(ChartError::InvalidValue {
+                    what: span.text.clone(),
+                    needed: "a row",
+                    value,
+                });
             }
         }
-        let (title, sentence) = (title.to_owned(), sentence.to_owned());
-        Ok(Self { title, sentence, axis, rows, spans, legend })
+        let (title, summary) = (title.to_owned(), summary.to_owned());
+        Ok(Self { title, summary, axis, rows, spans, legend })
     }
 
-    fn when(span: &Span) -> String {
+    fn format_time_range(span: &TimelineSpan) -> String {
         match span.to {
-            Some(to) => format!("{} to {}", moment(span.from), moment(to)),
-            None => format!("from {}, no answer", moment(span.from)),
+            Some(to) => format!("{} to {}", format_run_time(span.from), format_run_time(to)),
+            None => format!("from {}, no answer", format_run_time(span.from)),
         }
     }
 
     /// The span whose start is nearest to the cursor. If the cursor is in a row, only its spans are
     /// considered.
-    fn at(&self, view: &Viewport) -> Option<usize> {
+    fn span_at_cursor(&self, view: &Viewport) -> Option<usize> {
         let cursor = view.cursor?;
         let row = cursor.y.map(|y| y.floor().max(0.0) as usize);
         let in_row = |i: &usize| row.is_none_or(|row| self.spans[*i].row == row);
-        let far = |i: &usize| {
+        let distance = |i: &usize| {
             let span = &self.spans[*i];
             let inside = span.from <= cursor.x && span.to.is_none_or(|to| cursor.x <= to);
             if inside { 0.0 } else { (span.from - cursor.x).abs() }
         };
-        (0..self.spans.len()).filter(in_row).min_by(|a, b| far(a).total_cmp(&far(b)))
+        (0..self.spans.len()).filter(in_row).min_by(|a, b| distance(a).total_cmp(&distance(b)))
     }
 }
 
-impl Navigate for SpanChart {
-    fn domain(&self) -> [f64; 2] {
+impl CursorNavigation for TimelineChart {
+    fn x_domain(&self) -> [f64; 2] {
         let ends = self.spans.iter().flat_map(|s| [s.from, s.to.unwrap_or(s.from)]);
         let (lo, hi) =
             ends.fold((f64::INFINITY, f64::NEG_INFINITY), |(a, b), v| (a.min(v), b.max(v)));
         if lo > hi {
             return [0.0, 1.0];
         }
-        let beside = ((hi - lo) * 0.06).max(1e-6);
-        [lo - beside, hi + beside]
+        let padding = ((hi - lo) * 0.06).max(1e-6);
+        [lo - padding, hi + padding]
     }
 
-    fn step(&self, view: &Viewport, frame: &Frame, step: Step) -> Option<Cursor> {
+    fn step_cursor(
+        &self,
+        view: &Viewport,
+        frame: &PlotFrame,
+        step: CursorStep,
+    ) -> Option<ChartCursor> {
         let last = self.spans.len().checked_sub(1)?;
-        let i = match (step, self.at(view)) {
-            (Step::First, _) | (Step::On | Step::Down, None) => 0,
-            (Step::Last, _) | (Step::Back | Step::Up, None) => last,
-            (Step::Back | Step::Up, Some(i)) => i.saturating_sub(1),
-            (Step::On | Step::Down, Some(i)) => (i + 1).min(last),
+        let i = match (step, self.span_at_cursor(view)) {
+            (CursorStep::First, _) | (CursorStep::Next | CursorStep::Down, None) => 0,
+            (CursorStep::Last, _) | (CursorStep::Previous | CursorStep::Up, None) => last,
+            (CursorStep::Previous | CursorStep::Up, Some(i)) => i.saturating_sub(1),
+            (CursorStep::Next | CursorStep::Down, Some(i)) => (i + 1).min(last),
         };
         let span = &self.spans[i];
-        Some(Cursor { x: span.from, y: Some(span.row as f64 + axis::row_middle(frame).0) })
+        Some(ChartCursor {
+            x: span.from,
+            y: Some(span.row as f64 + axis::row_center_and_height(frame).0),
+        })
     }
 }
 
-impl Chart for SpanChart {
+impl Chart for TimelineChart {
     fn title(&self) -> &str {
         &self.title
     }
 
-    fn sentence(&self) -> String {
-        self.sentence.clone()
+    fn summary_text(&self) -> String {
+        self.summary.clone()
     }
 
-    fn legend(&self) -> Vec<Entry> {
-        let entry = |(label, colour): &(String, ColourName)| Entry {
+    fn legend(&self) -> Vec<LegendEntry> {
+        let entry = |(label, colour): &(String, ColourName)| LegendEntry {
             label: label.clone(),
             colour: *colour,
-            sign: Sign::Patch,
+            symbol: LegendSymbol::Patch,
             series: None,
         };
         self.legend.iter().map(entry).collect()
     }
 
-    fn draw(&self, view: &Viewport, size: Size, measure: Measure<'_>) -> Figure {
+    fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
         let names: Vec<&str> = self.rows.iter().map(String::as_str).collect();
-        let domain = view.domain(self.domain());
+        let domain = view.visible_domain(self.x_domain());
         let beside = size.width >= 480.0;
-        let rows = axis::rows(size, &self.axis, domain, &names, 0.0, beside, measure);
+        let rows = axis::layout_rows(size, &self.axis, domain, &names, 0.0, beside, measure);
         let (frame, plot) = (rows.frame, rows.frame.plot);
-        let thick = THICK.min(rows.room * 0.8);
+        let span_height = SPAN_HEIGHT_PX.min(rows.data_height * 0.8);
         let (mut data, mut texts) = (Vec::new(), Vec::new());
         for span in &self.spans {
-            let y = frame.y.px(span.row as f64 + rows.middle);
-            let from = frame.x.px(span.from);
+            let y = frame.y.to_px(span.row as f64 + rows.middle);
+            let from = frame.x.to_px(span.from);
             // A span without an end is open at the edge of the plot.
-            let to = span.to.map_or(plot.right() + 8.0, |to| frame.x.px(to)).max(from + 3.0);
-            let rect = Rect::between(from, y - thick / 2.0, to, y + thick / 2.0);
-            data.push(Item::Rects { rects: vec![rect], fill: Fill::faded(span.colour, 0.3) });
-            let corner = |x: f64, y: f64| Point::new(x, y);
+            let to = span.to.map_or(plot.right() + 8.0, |to| frame.x.to_px(to)).max(from + 3.0);
+            let rect = Rect::from_corners(from, y - span_height / 2.0, to, y + span_height / 2.0);
+            data.push(SceneItem::Rects {
+                rects: vec![rect],
+                fill: Fill::translucent(span.colour, 0.3),
+            });
+            let corner = |x: f64, y: f64| PixelPoint::new(x, y);
             let mut ends = vec![
                 [corner(rect.x, rect.y), corner(rect.right(), rect.y)],
                 [corner(rect.x, rect.bottom()), corner(rect.right(), rect.bottom())],
@@ -157,99 +180,122 @@ impl Chart for SpanChart {
             if span.to.is_some() {
                 ends.push([corner(rect.right(), rect.y), corner(rect.right(), rect.bottom())]);
             }
-            let dash = if span.to.is_some() { Dash::Solid } else { Dash::Dashed };
-            data.push(Item::Segments { ends, stroke: Stroke::px(span.colour, 1.5).dashed(dash) });
-            let room = to.min(plot.right()) - from.max(plot.x);
-            let wide = measure(&span.text, TextSize::Small) + 8.0;
-            let (x, anchor) = if wide <= room {
-                ((from.max(plot.x) + to.min(plot.right())) / 2.0, Anchor::Middle)
-            } else if to + wide <= plot.right() {
-                (to + 4.0, Anchor::Start)
+            let dash = if span.to.is_some() { DashPattern::Solid } else { DashPattern::Dashed };
+            data.push(SceneItem::Segments {
+                ends,
+                stroke: Stroke::solid(span.colour, 1.5).with_dash(dash),
+            });
+            let visible_width = to.min(plot.right()) - from.max(plot.x);
+            let label_width = measure(&span.text, TextSize::Small) + 8.0;
+            let (x, anchor) = if label_width <= visible_width {
+                ((from.max(plot.x) + to.min(plot.right())) / 2.0, TextAnchor::Middle)
+            } else if to + label_width <= plot.right() {
+                (to + 4.0, TextAnchor::Start)
             } else {
-                (from - 4.0, Anchor::End)
+                (from - 4.0, TextAnchor::End)
             };
-            let shown = axis::shortened(&span.text, TextSize::Small, plot.w, measure);
+            let label = axis::truncate_to_width(&span.text, TextSize::Small, plot.w, measure);
             let inside = (plot.x..=plot.right()).contains(&x);
             if inside {
-                let at = Point::new(x, y);
-                texts.push(axis::text(at, shown, anchor, Baseline::Middle, ColourName::Text));
+                let at = PixelPoint::new(x, y);
+                texts.push(axis::text_item(
+                    at,
+                    label,
+                    anchor,
+                    TextBaseline::Middle,
+                    ColourName::Text,
+                ));
             }
         }
         let mut scene = Scene::new(size);
         scene.items = rows.items;
-        scene.items.push(Item::Clip { rect: axis::clip(&frame, view), items: data });
+        scene.items.push(SceneItem::Clip { rect: axis::data_clip_rect(&frame, view), items: data });
         scene.items.extend(texts);
-        Figure { scene, frame }
+        DrawnChart { scene, frame }
     }
 
-    fn readout(&self, view: &Viewport, _: &Frame) -> Readout {
-        let Some(span) = self.at(view).map(|i| &self.spans[i]) else { return Readout::default() };
-        let value = Self::when(span);
-        Readout {
-            at: self.rows.get(span.row).cloned().unwrap_or_default(),
-            values: vec![Reading { series: None, label: span.text.clone(), value }],
+    fn readout(&self, view: &Viewport, _: &PlotFrame) -> CursorReadout {
+        let Some(span) = self.span_at_cursor(view).map(|i| &self.spans[i]) else {
+            return CursorReadout::default();
+        };
+        let value = Self::format_time_range(span);
+        CursorReadout {
+            position_label: self.rows.get(span.row).cloned().unwrap_or_default(),
+            values: vec![ReadoutValue { series: None, label: span.text.clone(), value }],
         }
     }
 
-    fn table(&self) -> Table<'_> {
+    fn data_table(&self) -> ChartTable<'_> {
         let headers = ["who", "what", "when"].map(str::to_owned).to_vec();
-        Table::new(headers, self.spans.len(), move |i| {
+        ChartTable::new(headers, self.spans.len(), move |i| {
             let span = &self.spans[i];
             let row = self.rows.get(span.row).cloned().unwrap_or_default();
-            vec![row, span.text.clone(), Self::when(span)]
+            vec![row, span.text.clone(), Self::format_time_range(span)]
         })
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::number::Quantity;
-    use super::super::scene::rough_width;
+    use super::super::number::AxisQuantity;
+    use super::super::scene::estimate_text_width;
     use super::*;
 
-    fn span(row: usize, from: f64, to: Option<f64>, text: &str) -> Span {
-        Span { row, from, to, text: text.into(), colour: ColourName::series(row) }
+    fn timeline_span(row: usize, from: f64, to: Option<f64>, text: &str) -> TimelineSpan {
+        TimelineSpan { row, from, to, text: text.into(), colour: ColourName::for_series(row) }
     }
 
-    fn chart() -> SpanChart {
+    fn sample_chart() -> TimelineChart {
         let rows = vec!["client 12".into(), "client 4".into()];
-        let spans = vec![span(0, 3.1, None, "writes B"), span(1, 3.3, Some(3.4), "reads A")];
-        let axis = Axis::linear("time", Quantity::Elapsed);
-        let legend = vec![("A".into(), ColourName::series(0))];
-        SpanChart::new(("One key", "It contradicts itself."), axis, rows, spans, legend).unwrap()
+        let spans = vec![
+            timeline_span(0, 3.1, None, "writes B"),
+            timeline_span(1, 3.3, Some(3.4), "reads A"),
+        ];
+        let axis = ChartAxis::linear("time", AxisQuantity::Elapsed);
+        let legend = vec![("A".into(), ColourName::for_series(0))];
+        TimelineChart::new(("One key", "It contradicts itself."), axis, rows, spans, legend)
+            .unwrap()
     }
 
     #[test]
-    fn every_span_has_its_words_inside_the_picture() {
+    fn span_labels_stay_inside_the_chart() {
         for width in [900.0, 400.0, 320.0] {
-            let drawn = chart().draw(&Viewport::default(), Size::new(width, 180.0), &rough_width);
+            let drawn = sample_chart().draw(
+                &Viewport::default(),
+                ChartSize::new(width, 180.0),
+                &estimate_text_width,
+            );
             let labels = drawn.scene.labels();
             assert!(labels.iter().any(|l| l.text == "writes B"), "{width}");
             for label in labels {
-                let [a, _, b, _] = axis::rough_bounds(label);
+                let [a, _, b, _] = axis::estimate_label_bounds(label);
                 assert!(a >= -0.01 && b <= width + 0.01, "{} at {width}", label.text);
             }
         }
     }
 
     #[test]
-    fn keys_go_from_span_to_span() {
-        let (chart, mut view) = (chart(), Viewport::default());
-        let frame = chart.draw(&view, Size::new(900.0, 180.0), &rough_width).frame;
-        view.cursor = chart.step(&view, &frame, Step::Down);
-        assert!(chart.readout(&view, &frame).spoken().contains("no answer"));
-        view.cursor = chart.step(&view, &frame, Step::Down);
-        assert_eq!(chart.readout(&view, &frame).at, "client 4");
-        assert_eq!(chart.table().rows(0, 9).count(), 2);
+    fn arrow_keys_move_between_spans() {
+        let (chart, mut view) = (sample_chart(), Viewport::default());
+        let frame = chart.draw(&view, ChartSize::new(900.0, 180.0), &estimate_text_width).frame;
+        view.cursor = chart.step_cursor(&view, &frame, CursorStep::Down);
+        assert!(chart.readout(&view, &frame).screen_reader_text().contains("no answer"));
+        view.cursor = chart.step_cursor(&view, &frame, CursorStep::Down);
+        assert_eq!(chart.readout(&view, &frame).position_label, "client 4");
+        assert_eq!(chart.data_table().rows(0, 9).count(), 2);
     }
 
     #[test]
-    fn impossible_spans_are_refused() {
-        for bad in
-            [span(0, 2.0, Some(1.0), ""), span(7, 0.0, None, ""), span(0, f64::NAN, None, "")]
-        {
-            let axis = Axis::linear("", Quantity::Elapsed);
-            assert!(SpanChart::new(("", ""), axis, vec!["a".into()], vec![bad], vec![]).is_err());
+    fn rejects_invalid_spans() {
+        for bad in [
+            timeline_span(0, 2.0, Some(1.0), ""),
+            timeline_span(7, 0.0, None, ""),
+            timeline_span(0, f64::NAN, None, ""),
+        ] {
+            let axis = ChartAxis::linear("", AxisQuantity::Elapsed);
+            assert!(
+                TimelineChart::new(("", ""), axis, vec!["a".into()], vec![bad], vec![]).is_err()
+            );
         }
     }
 }

@@ -1,9 +1,9 @@
 //! The ticks of an axis: steps of 1, 2 and 5, usual steps of time, decades, or nines. Their number
 //! depends on the available room.
 
-use super::number::{Notation, Quantity};
-use super::scale::{Kind, Scale};
-use super::scene::{Measure, TextSize};
+use super::number::{AxisQuantity, TickFormat};
+use super::scale::{AxisScale, ScaleKind};
+use super::scene::{MeasureText, TextSize};
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Tick {
@@ -19,7 +19,7 @@ pub struct Tick {
 
 /// The ticks of an axis.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Ticks {
+pub struct AxisTicks {
     /// Ticks with labels, by rising value. The labels do not overlap, and are within the bounds.
     pub major: Vec<Tick>,
     /// Positions of ticks without labels, px.
@@ -27,39 +27,39 @@ pub struct Ticks {
     /// Unit for the axis title. Empty if the labels have it.
     pub unit: &'static str,
     /// Width of the widest label in CSS pixels.
-    pub widest: f64,
+    pub max_label_width: f64,
 }
 
 /// The direction of an axis, and the range in pixels within which its labels must be.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Along {
+pub enum AxisOrientation {
     /// From left to right.
-    Width([f64; 2]),
+    Horizontal([f64; 2]),
     /// From bottom to top.
-    Height([f64; 2]),
+    Vertical([f64; 2]),
 }
 
-const GAP_ACROSS: f64 = 10.0;
-const GAP_UP: f64 = 6.0;
-const TEXT_HEIGHT: f64 = 12.0;
-const SECONDS: [f64; 20] = [
+const HORIZONTAL_LABEL_GAP_PX: f64 = 10.0;
+const VERTICAL_LABEL_GAP_PX: f64 = 6.0;
+const TEXT_HEIGHT_PX: f64 = 12.0;
+const TIME_STEPS_S: [f64; 20] = [
     1.0, 2.0, 5.0, 10.0, 15.0, 30.0, 60.0, 120.0, 300.0, 600.0, 900.0, 1800.0, 3600.0, 7200.0,
     10_800.0, 21_600.0, 43_200.0, 86_400.0, 172_800.0, 604_800.0,
 ];
 
 /// The smallest usual step that is at least `raw`: 1, 2 or 5 times a power of ten. For times of a
 /// second and more: 1, 2, 5, 10, 15 or 30 s, then the same in minutes, then hours and days.
-pub fn step(quantity: Quantity, raw: f64) -> f64 {
+pub fn nice_step(quantity: AxisQuantity, raw: f64) -> f64 {
     if !raw.is_finite() || raw <= 0.0 {
         return 1.0;
     }
-    if matches!(quantity, Quantity::Elapsed | Quantity::Date)
+    if matches!(quantity, AxisQuantity::Elapsed | AxisQuantity::Date)
         && raw > 0.5
-        && let Some(s) = SECONDS.into_iter().find(|s| *s >= raw * (1.0 - 1e-9))
+        && let Some(s) = TIME_STEPS_S.into_iter().find(|s| *s >= raw * (1.0 - 1e-9))
     {
         return s;
     }
-    let whole = quantity == Quantity::Count && raw <= 1.0;
+    let whole = quantity == AxisQuantity::Count && raw <= 1.0;
     if whole {
         return 1.0;
     }
@@ -72,7 +72,7 @@ pub fn step(quantity: Quantity, raw: f64) -> f64 {
 }
 
 /// Multiples of `step` in the domain; at most 1,000.
-fn multiples([lo, hi]: [f64; 2], step: f64) -> Vec<f64> {
+fn multiples_in_domain([lo, hi]: [f64; 2], step: f64) -> Vec<f64> {
     let slack = step * 1e-6;
     let first = ((lo - slack) / step).ceil();
     let last = ((hi + slack) / step).floor();
@@ -84,13 +84,13 @@ fn multiples([lo, hi]: [f64; 2], step: f64) -> Vec<f64> {
 }
 
 /// Widens the domain to whole steps, about `n` of them, for a linear axis.
-pub fn widened(quantity: Quantity, [lo, hi]: [f64; 2], n: f64) -> [f64; 2] {
-    let s = step(quantity, (hi - lo) / n.max(1.0));
+pub fn nice_linear_domain(quantity: AxisQuantity, [lo, hi]: [f64; 2], n: f64) -> [f64; 2] {
+    let s = nice_step(quantity, (hi - lo) / n.max(1.0));
     [(lo / s + 1e-9).floor() * s, (hi / s - 1e-9).ceil() * s]
 }
 
 /// Widens the domain to 1, 2 or 5 times a power of ten at both ends, for a log axis.
-pub fn widened_log([lo, hi]: [f64; 2]) -> [f64; 2] {
+pub fn nice_log_domain([lo, hi]: [f64; 2]) -> [f64; 2] {
     if lo.is_nan() || lo <= 0.0 || !hi.is_finite() {
         return [lo, hi];
     }
@@ -107,7 +107,7 @@ pub fn widened_log([lo, hi]: [f64; 2]) -> [f64; 2] {
 }
 
 /// Powers of ten times the factors, within the domain. Only every `every`-th decade is used.
-fn decades([lo, hi]: [f64; 2], factors: &[f64], every: i32) -> Vec<f64> {
+fn log_tick_values([lo, hi]: [f64; 2], factors: &[f64], every: i32) -> Vec<f64> {
     let (a, b) = (lo.log10().floor() as i32, hi.log10().ceil() as i32);
     (a..=b)
         .filter(|k| k.rem_euclid(every) == 0)
@@ -117,7 +117,7 @@ fn decades([lo, hi]: [f64; 2], factors: &[f64], every: i32) -> Vec<f64> {
 }
 
 /// Common percentiles in the domain: 0, 50, 75, 90, 95, 99, 99.5 … A higher `coarse` gives fewer.
-fn ranks([lo, hi]: [f64; 2], coarse: i32) -> Vec<f64> {
+fn percentile_tick_values([lo, hi]: [f64; 2], coarse: i32) -> Vec<f64> {
     let mut all = Vec::new();
     // If there is room for only one of them, the median is more useful than the minimum.
     if coarse <= 1 {
@@ -140,25 +140,29 @@ fn ranks([lo, hi]: [f64; 2], coarse: i32) -> Vec<f64> {
 }
 
 /// Sets of values to try, finest first, each with its step (0 if it varies).
-fn candidates(scale: &Scale, quantity: Quantity, most: usize) -> Vec<(Vec<f64>, f64)> {
+fn candidate_tick_sets(
+    scale: &AxisScale,
+    quantity: AxisQuantity,
+    max_ticks: usize,
+) -> Vec<(Vec<f64>, f64)> {
     let d = scale.domain();
     let mut out: Vec<(Vec<f64>, f64)> = Vec::new();
     match scale.kind() {
-        Kind::Log => {
-            out.push((decades(d, &[1.0, 2.0, 5.0], 1), 0.0));
-            out.push((decades(d, &[1.0, 3.0], 1), 0.0));
-            out.extend([1, 2, 3, 4, 6].map(|every| (decades(d, &[1.0], every), 0.0)));
+        ScaleKind::Log => {
+            out.push((log_tick_values(d, &[1.0, 2.0, 5.0], 1), 0.0));
+            out.push((log_tick_values(d, &[1.0, 3.0], 1), 0.0));
+            out.extend([1, 2, 3, 4, 6].map(|every| (log_tick_values(d, &[1.0], every), 0.0)));
         }
-        Kind::Percentile => out.extend((0..5).map(|c| (ranks(d, c), 0.0))),
-        Kind::Linear => {}
+        ScaleKind::Percentile => out.extend((0..5).map(|c| (percentile_tick_values(d, c), 0.0))),
+        ScaleKind::Linear => {}
     }
     // For less than a decade, or less than a nine, the steps of a linear axis are better.
     if out.first().is_none_or(|(v, _)| v.len() < 3) {
         out.clear();
-        for n in (1..=most.max(1)).rev() {
-            let s = step(quantity, (d[1] - d[0]) / n as f64);
+        for n in (1..=max_ticks.max(1)).rev() {
+            let s = nice_step(quantity, (d[1] - d[0]) / n as f64);
             if out.last().is_none_or(|(_, last)| (last - s).abs() > s * 1e-9) {
-                out.push((multiples(d, s), s));
+                out.push((multiples_in_domain(d, s), s));
             }
         }
     }
@@ -166,32 +170,32 @@ fn candidates(scale: &Scale, quantity: Quantity, most: usize) -> Vec<(Vec<f64>, 
     out
 }
 
-fn place(
-    scale: &Scale,
-    along: Along,
+fn layout_ticks(
+    scale: &AxisScale,
+    orientation: AxisOrientation,
     values: &[f64],
-    notation: &Notation,
-    measure: Measure<'_>,
+    notation: &TickFormat,
+    measure: MeasureText<'_>,
 ) -> (Vec<Tick>, f64, bool) {
     let (mut widest, mut fits) = (0f64, true);
     let mut end: Option<f64> = None;
     let mut ticks = Vec::with_capacity(values.len());
     for &value in values {
-        let (px, label) = (scale.px(value), notation.label(value));
+        let (px, label) = (scale.to_px(value), notation.format_tick(value));
         let width = measure(&label, TextSize::Small);
         widest = widest.max(width);
-        let (extent, gap, bounds) = match along {
-            Along::Width(b) => (width, GAP_ACROSS, b),
-            Along::Height(b) => (TEXT_HEIGHT, GAP_UP, b),
+        let (extent, gap, bounds) = match orientation {
+            AxisOrientation::Horizontal(b) => (width, HORIZONTAL_LABEL_GAP_PX, b),
+            AxisOrientation::Vertical(b) => (TEXT_HEIGHT_PX, VERTICAL_LABEL_GAP_PX, b),
         };
         let (lo, hi) = (bounds[0] + extent / 2.0, bounds[1] - extent / 2.0);
         let label_px =
             if lo <= hi { px.clamp(lo, hi) } else { f64::midpoint(bounds[0], bounds[1]) };
         fits &= lo <= hi;
         // On a vertical axis, pixels fall while values rise.
-        let (near, far) = match along {
-            Along::Width(_) => (label_px - extent / 2.0, label_px + extent / 2.0),
-            Along::Height(_) => (-label_px - extent / 2.0, -label_px + extent / 2.0),
+        let (near, far) = match orientation {
+            AxisOrientation::Horizontal(_) => (label_px - extent / 2.0, label_px + extent / 2.0),
+            AxisOrientation::Vertical(_) => (-label_px - extent / 2.0, -label_px + extent / 2.0),
         };
         fits &= end.is_none_or(|e| near - e >= gap);
         end = Some(far);
@@ -201,25 +205,38 @@ fn place(
 }
 
 /// The ticks of a scale: the finest set whose labels fit without touching each other.
-pub fn fit(scale: &Scale, quantity: Quantity, along: Along, measure: Measure<'_>) -> Ticks {
-    let pitch = if matches!(along, Along::Width(_)) { 56.0 } else { 34.0 };
-    let most = ((scale.length() / pitch).floor().clamp(1.0, 12.0)) as usize;
-    let mut ticks = Ticks { major: Vec::new(), minor: minor(scale), unit: "", widest: 0.0 };
-    let found = candidates(scale, quantity, most);
+pub fn fit_ticks(
+    scale: &AxisScale,
+    quantity: AxisQuantity,
+    orientation: AxisOrientation,
+    measure: MeasureText<'_>,
+) -> AxisTicks {
+    let pitch = if matches!(orientation, AxisOrientation::Horizontal(_)) { 56.0 } else { 34.0 };
+    let max_ticks = ((scale.length_px() / pitch).floor().clamp(1.0, 12.0)) as usize;
+    let mut ticks = AxisTicks {
+        major: Vec::new(),
+        minor: minor_tick_positions(scale),
+        unit: "",
+        max_label_width: 0.0,
+    };
+    let found = candidate_tick_sets(scale, quantity, max_ticks);
     for (i, (values, step)) in found.iter().enumerate() {
         // Percentile axes with even steps cover a small range, so they use the format of linear
         // axes.
-        let even = *step > 0.0 && scale.kind() == Kind::Percentile;
-        let kind = if even { Kind::Linear } else { scale.kind() };
-        let notation = Notation::of(quantity, kind, scale.domain(), *step);
-        let (major, widest, fits) = place(scale, along, values, &notation, measure);
-        let many = major.len() > 2 * most + 2;
+        let even = *step > 0.0 && scale.kind() == ScaleKind::Percentile;
+        let kind = if even { ScaleKind::Linear } else { scale.kind() };
+        let notation = TickFormat::new(quantity, kind, scale.domain(), *step);
+        let (major, widest, fits) = layout_ticks(scale, orientation, values, &notation, measure);
+        let too_many = major.len() > 2 * max_ticks + 2;
         let last = i + 1 == found.len();
-        if (fits && !many) || last {
+        if (fits && !too_many) || last {
             ticks.unit = notation.unit();
-            ticks.major =
-                if fits { major } else { thinned(major, scale, along, &notation, measure) };
-            ticks.widest = widest;
+            ticks.major = if fits {
+                major
+            } else {
+                thin_until_labels_fit(major, scale, orientation, &notation, measure)
+            };
+            ticks.max_label_width = widest;
             break;
         }
     }
@@ -229,104 +246,111 @@ pub fn fit(scale: &Scale, quantity: Quantity, along: Along, measure: Measure<'_>
 }
 
 /// Removes every second tick until the labels fit. Empty if not even one fits.
-fn thinned(
+fn thin_until_labels_fit(
     major: Vec<Tick>,
-    scale: &Scale,
-    along: Along,
-    notation: &Notation,
-    measure: Measure<'_>,
+    scale: &AxisScale,
+    orientation: AxisOrientation,
+    notation: &TickFormat,
+    measure: MeasureText<'_>,
 ) -> Vec<Tick> {
     let mut values: Vec<f64> = major.into_iter().map(|t| t.value).collect();
     while values.len() > 1 {
         values = values.into_iter().step_by(2).collect();
-        let (ticks, _, fits) = place(scale, along, &values, notation, measure);
+        let (ticks, _, fits) = layout_ticks(scale, orientation, &values, notation, measure);
         if fits {
             return ticks;
         }
     }
-    let (ticks, _, fits) = place(scale, along, &values, notation, measure);
+    let (ticks, _, fits) = layout_ticks(scale, orientation, &values, notation, measure);
     if fits { ticks } else { Vec::new() }
 }
 
 /// Ticks between the decades of a log scale, if there is enough room.
-fn minor(scale: &Scale) -> Vec<f64> {
+fn minor_tick_positions(scale: &AxisScale) -> Vec<f64> {
     let d = scale.domain();
-    if scale.kind() != Kind::Log || (d[1] / d[0]).log10() * 30.0 > scale.length() {
+    if scale.kind() != ScaleKind::Log || (d[1] / d[0]).log10() * 30.0 > scale.length_px() {
         return Vec::new();
     }
-    decades(d, &[2.0, 3.0, 4.0, 5.0, 6.0, 7.0, 8.0, 9.0], 1)
+    log_tick_values(d, &[2.0, 3.0, 4.0, 5.0, 6.0, 7.0, 8.0, 9.0], 1)
         .into_iter()
-        .map(|v| scale.px(v))
+        .map(|v| scale.to_px(v))
         .collect()
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::scene::rough_width;
+    use super::super::scene::estimate_text_width;
     use super::*;
     use proptest::prelude::*;
 
-    fn labels(t: &Ticks) -> Vec<&str> {
+    fn tick_labels(t: &AxisTicks) -> Vec<&str> {
         t.major.iter().map(|t| t.label.as_str()).collect()
     }
 
-    fn across(kind: Kind, q: Quantity, d: [f64; 2], w: f64) -> Ticks {
-        fit(&Scale::new(kind, d, [40.0, w]), q, Along::Width([0.0, w + 12.0]), &rough_width)
+    fn horizontal_ticks(kind: ScaleKind, q: AxisQuantity, d: [f64; 2], w: f64) -> AxisTicks {
+        fit_ticks(
+            &AxisScale::new(kind, d, [40.0, w]),
+            q,
+            AxisOrientation::Horizontal([0.0, w + 12.0]),
+            &estimate_text_width,
+        )
     }
 
     #[test]
-    fn times_are_marked_in_steps_people_use() {
+    fn time_axis_uses_round_time_steps() {
         let steps: Vec<f64> = [0.03, 0.7, 1.5, 4.0, 7.0, 20.0, 45.0, 250.0, 4000.0]
-            .map(|raw| step(Quantity::Elapsed, raw))
+            .map(|raw| nice_step(AxisQuantity::Elapsed, raw))
             .into();
         assert_eq!(steps, [0.05, 1.0, 2.0, 5.0, 10.0, 30.0, 60.0, 300.0, 7200.0]);
-        let t = across(Kind::Linear, Quantity::Elapsed, [0.0, 600.0], 600.0);
-        assert_eq!(labels(&t)[..3], ["0:00", "1:00", "2:00"]);
+        let t = horizontal_ticks(ScaleKind::Linear, AxisQuantity::Elapsed, [0.0, 600.0], 600.0);
+        assert_eq!(tick_labels(&t)[..3], ["0:00", "1:00", "2:00"]);
     }
 
     #[test]
-    fn decades_carry_units_and_minor_marks() {
-        let t = across(Kind::Log, Quantity::Micros, [100.0, 1e6], 300.0);
-        assert_eq!(labels(&t), ["100 µs", "1 ms", "10 ms", "100 ms", "1 s"]);
+    fn log_axis_has_units_and_minor_ticks() {
+        let t = horizontal_ticks(ScaleKind::Log, AxisQuantity::Micros, [100.0, 1e6], 300.0);
+        assert_eq!(tick_labels(&t), ["100 µs", "1 ms", "10 ms", "100 ms", "1 s"]);
         assert_eq!(t.minor.len(), 32);
     }
 
     #[test]
-    fn nines_are_marked_as_ranks() {
-        let t = across(Kind::Percentile, Quantity::Rank, [0.0, 0.9999], 640.0);
-        assert_eq!(labels(&t), ["0%", "50%", "90%", "99%", "99.9%", "99.99%"]);
+    fn percentile_axis_has_ticks_at_nines() {
+        let t = horizontal_ticks(ScaleKind::Percentile, AxisQuantity::Rank, [0.0, 0.9999], 640.0);
+        assert_eq!(tick_labels(&t), ["0%", "50%", "90%", "99%", "99.9%", "99.99%"]);
     }
 
     #[test]
-    fn counts_are_never_marked_between_whole_numbers() {
-        let t = across(Kind::Linear, Quantity::Count, [0.0, 3.0], 900.0);
-        assert_eq!(labels(&t), ["0", "1", "2", "3"]);
+    fn count_axis_has_only_integer_ticks() {
+        let t = horizontal_ticks(ScaleKind::Linear, AxisQuantity::Count, [0.0, 3.0], 900.0);
+        assert_eq!(tick_labels(&t), ["0", "1", "2", "3"]);
     }
 
     #[test]
     fn a_domain_is_widened_to_whole_steps() {
-        assert_eq!(widened(Quantity::Micros, [130.0, 940.0], 5.0), [0.0, 1000.0]);
-        assert_eq!(widened_log([130.0, 9_400.0]), [100.0, 10_000.0]);
-        assert_eq!(widened_log([0.0, 5.0]), [0.0, 5.0]);
+        assert_eq!(nice_linear_domain(AxisQuantity::Micros, [130.0, 940.0], 5.0), [0.0, 1000.0]);
+        assert_eq!(nice_log_domain([130.0, 9_400.0]), [100.0, 10_000.0]);
+        assert_eq!(nice_log_domain([0.0, 5.0]), [0.0, 5.0]);
     }
 
-    fn any_scale() -> impl Strategy<Value = (Kind, Quantity, [f64; 2])> {
+    fn any_scale() -> impl Strategy<Value = (ScaleKind, AxisQuantity, [f64; 2])> {
         let quantity = prop::sample::select(vec![
-            Quantity::Micros,
-            Quantity::Elapsed,
-            Quantity::PerSecond,
-            Quantity::Count,
-            Quantity::Share,
-            Quantity::Plain,
+            AxisQuantity::Micros,
+            AxisQuantity::Elapsed,
+            AxisQuantity::PerSecond,
+            AxisQuantity::Count,
+            AxisQuantity::Fraction,
+            AxisQuantity::Plain,
         ]);
         (quantity, -6.0..9.0f64, 0.001..8.0f64, prop::sample::select(vec![0, 1, 2, 3])).prop_map(
             |(q, lo, span, kind)| {
                 let lo = 10f64.powf(lo);
                 match kind {
-                    0 => (Kind::Log, q, [lo, lo * 10f64.powf(span)]),
-                    1 => (Kind::Percentile, Quantity::Rank, [0.0, 1.0 - 10f64.powf(-span)]),
-                    2 => (Kind::Linear, q, [-lo, lo * 10f64.powf(span)]),
-                    _ => (Kind::Linear, q, [lo, lo * (1.0 + span)]),
+                    0 => (ScaleKind::Log, q, [lo, lo * 10f64.powf(span)]),
+                    1 => {
+                        (ScaleKind::Percentile, AxisQuantity::Rank, [0.0, 1.0 - 10f64.powf(-span)])
+                    }
+                    2 => (ScaleKind::Linear, q, [-lo, lo * 10f64.powf(span)]),
+                    _ => (ScaleKind::Linear, q, [lo, lo * (1.0 + span)]),
                 }
             },
         )
@@ -335,11 +359,11 @@ mod tests {
     proptest! {
         #[test]
         fn labels_neither_overlap_nor_leave_the_edge((kind, q, d) in any_scale(), w in 60.0..2000.0f64) {
-            let t = across(kind, q, d, w);
+            let t = horizontal_ticks(kind, q, d, w);
             let mut end = f64::NEG_INFINITY;
             for tick in &t.major {
-                let half = rough_width(&tick.label, TextSize::Small) / 2.0;
-                prop_assert!(tick.label_px - half >= end + GAP_ACROSS - 1e-6 || end == f64::NEG_INFINITY, "{:?}", t);
+                let half = estimate_text_width(&tick.label, TextSize::Small) / 2.0;
+                prop_assert!(tick.label_px - half >= end + HORIZONTAL_LABEL_GAP_PX - 1e-6 || end == f64::NEG_INFINITY, "{:?}", t);
                 prop_assert!(tick.label_px - half >= -1e-6 && tick.label_px + half <= w + 12.0 + 1e-6);
                 end = tick.label_px + half;
             }
@@ -347,17 +371,17 @@ mod tests {
 
         #[test]
         fn ticks_cover_the_range_and_differ((kind, q, d) in any_scale(), w in 300.0..2000.0f64) {
-            let scale = Scale::new(kind, d, [40.0, w]);
-            let t = across(kind, q, d, w);
-            prop_assert!(!t.major.is_empty() || q == Quantity::Count);
+            let scale = AxisScale::new(kind, d, [40.0, w]);
+            let t = horizontal_ticks(kind, q, d, w);
+            prop_assert!(!t.major.is_empty() || q == AxisQuantity::Count);
             for pair in t.major.windows(2) {
-                prop_assert!(pair[0].label != pair[1].label, "{:?}", labels(&t));
+                prop_assert!(pair[0].label != pair[1].label, "{:?}", tick_labels(&t));
                 prop_assert!(pair[0].value < pair[1].value);
             }
             for tick in &t.major {
-                prop_assert!(scale.px(tick.value) >= 40.0 - 0.01 && scale.px(tick.value) <= w + 0.01);
+                prop_assert!(scale.to_px(tick.value) >= 40.0 - 0.01 && scale.to_px(tick.value) <= w + 0.01);
             }
-            if t.major.len() > 2 && kind == Kind::Linear {
+            if t.major.len() > 2 && kind == ScaleKind::Linear {
                 let step = t.major[1].value - t.major[0].value;
                 let [lo, hi] = scale.domain();
                 prop_assert!(t.major[0].value - lo < step * 1.001);
@@ -366,11 +390,11 @@ mod tests {
         }
 
         #[test]
-        fn an_upright_axis_keeps_its_labels_apart((kind, q, d) in any_scale(), h in 40.0..900.0f64) {
-            let s = Scale::new(kind, d, [h, 10.0]);
-            let t = fit(&s, q, Along::Height([0.0, h + 10.0]), &rough_width);
+        fn vertical_axis_labels_do_not_overlap((kind, q, d) in any_scale(), h in 40.0..900.0f64) {
+            let s = AxisScale::new(kind, d, [h, 10.0]);
+            let t = fit_ticks(&s, q, AxisOrientation::Vertical([0.0, h + 10.0]), &estimate_text_width);
             for pair in t.major.windows(2) {
-                prop_assert!(pair[0].label_px - pair[1].label_px >= TEXT_HEIGHT);
+                prop_assert!(pair[0].label_px - pair[1].label_px >= TEXT_HEIGHT_PX);
             }
         }
     }

@@ -8,37 +8,37 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use crate::error::DriveError;
+use crate::error::BrowserRunError;
 
 /// How long it may take to report its port.
-const START: Duration = Duration::from_secs(60);
+const STARTUP_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// How often to try to start it. The driver picks a port that is free for IPv6, and exits if the
 /// same port is in use for IPv4, which happens on machines with many connections.
-const TRIES: usize = 5;
+const MAX_START_ATTEMPTS: usize = 5;
 
 /// A running driver. The driver and its browsers end when this value is dropped, and when this
 /// process ends for any reason.
 #[derive(Debug)]
-pub struct Driver {
+pub struct WebDriverProcess {
     child: Child,
     /// Kept open: the shell around the driver waits for its end of file.
-    lifeline: Option<ChildStdin>,
+    watchdog_stdin: Option<ChildStdin>,
     port: u16,
 }
 
 /// The result of starting a driver.
-enum Started {
-    Listens(Driver),
+enum DriverStartResult {
+    Listening(WebDriverProcess),
     /// The driver exited. Contains the last line of its output.
-    Ended(String),
+    Exited(String),
 }
 
 /// Runs the driver until standard input ends, then ends it with all processes that it started. They
 /// have their own process group, so that Ctrl-C in a terminal leaves the browsers time to return
 /// their results. The browsers' profiles are in a temporary folder, which is deleted last, because
 /// browsers write there until they have exited.
-const UNTIL_WE_END: &str = r#"
+const WATCHDOG_SCRIPT: &str = r#"
 profiles=$(mktemp -d "${TMPDIR:-/tmp}/fwit.XXXXXX") || exit
 TMPDIR=$profiles "$@" 2>&1 & driver=$!
 exec > /dev/null 2>&1
@@ -48,32 +48,34 @@ kill 0
 wait "$driver"
 for _ in 1 2 3 4 5 6 7 8 9 10; do rm -rf "$profiles" && exit; sleep 0.1; done"#;
 
-impl Driver {
+impl WebDriverProcess {
     /// Starts this program, and waits until it listens.
     ///
     /// # Errors
     /// If the program is missing, or does not report its port.
-    pub fn start(program: &Path) -> Result<Driver, DriveError> {
-        let mut last_words = String::new();
-        for _ in 0..TRIES {
-            match Driver::start_once(program)? {
-                Started::Listens(driver) => return Ok(driver),
-                Started::Ended(words) => last_words = words,
+    pub fn start(program: &Path) -> Result<WebDriverProcess, BrowserRunError> {
+        let mut last_output = String::new();
+        for _ in 0..MAX_START_ATTEMPTS {
+            match WebDriverProcess::try_start(program)? {
+                DriverStartResult::Listening(driver) => return Ok(driver),
+                DriverStartResult::Exited(output) => last_output = output,
             }
         }
-        let why = format!("it ended at once. Its last words: “{last_words}”.");
-        Err(DriveError::Driver { program: program.display().to_string(), why })
+        let reason = format!("it ended at once. Its last words: “{last_output}”.");
+        Err(BrowserRunError::DriverStart { program: program.display().to_string(), why: reason })
     }
 
-    fn start_once(program: &Path) -> Result<Started, DriveError> {
-        let failed =
-            |why: String| DriveError::Driver { program: program.display().to_string(), why };
+    fn try_start(program: &Path) -> Result<DriverStartResult, BrowserRunError> {
+        let failed = |reason: String| BrowserRunError::DriverStart {
+            program: program.display().to_string(),
+            why: reason,
+        };
         if !program.is_file() {
             return Err(failed("there is no such file.".into()));
         }
-        let mut child = command(program).spawn().map_err(|e| failed(e.to_string()))?;
-        let (lifeline, out) = (child.stdin.take(), child.stdout.take());
-        let mut driver = Driver { child, lifeline, port: 0 };
+        let mut child = driver_command(program).spawn().map_err(|e| failed(e.to_string()))?;
+        let (watchdog_stdin, out) = (child.stdin.take(), child.stdout.take());
+        let mut driver = WebDriverProcess { child, watchdog_stdin, port: 0 };
         let (sender, lines) = mpsc::channel();
         if let Some(out) = out {
             // Keeps reading when the output is no longer needed: a full pipe would block the
@@ -84,30 +86,32 @@ impl Driver {
                 }
             });
         }
-        let deadline = Instant::now() + START;
+        let deadline = Instant::now() + STARTUP_TIMEOUT;
         let mut last_line = String::new();
         loop {
             match lines.recv_timeout(deadline.saturating_duration_since(Instant::now())) {
-                Ok(line) => match port_in(&line) {
+                Ok(line) => match parse_listening_port(&line) {
                     Some(port) => {
                         driver.port = port;
-                        return Ok(Started::Listens(driver));
+                        return Ok(DriverStartResult::Listening(driver));
                     }
                     None => last_line = line,
                 },
                 Err(RecvTimeoutError::Timeout) => {
                     return Err(failed(format!(
                         "it printed no port within {} s.",
-                        START.as_secs()
+                        STARTUP_TIMEOUT.as_secs()
                     )));
                 }
-                Err(RecvTimeoutError::Disconnected) => return Ok(Started::Ended(last_line)),
+                Err(RecvTimeoutError::Disconnected) => {
+                    return Ok(DriverStartResult::Exited(last_line));
+                }
             }
         }
     }
 
     /// The first of these programs that is on PATH.
-    pub fn find(names: &[&str]) -> Option<PathBuf> {
+    pub fn find_on_path(names: &[&str]) -> Option<PathBuf> {
         let path = env::var_os("PATH")?;
         let on_path = |name: &&str| {
             let file = format!("{name}{}", env::consts::EXE_SUFFIX);
@@ -122,10 +126,10 @@ impl Driver {
     }
 }
 
-fn command(program: &Path) -> Command {
+fn driver_command(program: &Path) -> Command {
     let mut command = if cfg!(unix) {
         let mut shell = Command::new("sh");
-        shell.args(["-c", UNTIL_WE_END, "sh"]).arg(program);
+        shell.args(["-c", WATCHDOG_SCRIPT, "sh"]).arg(program);
         shell
     } else {
         Command::new(program)
@@ -136,9 +140,9 @@ fn command(program: &Path) -> Command {
     command
 }
 
-impl Drop for Driver {
+impl Drop for WebDriverProcess {
     fn drop(&mut self) {
-        drop(self.lifeline.take());
+        drop(self.watchdog_stdin.take());
         let ended: io::Result<_> = if cfg!(unix) {
             self.child.wait()
         } else {
@@ -151,7 +155,7 @@ impl Drop for Driver {
 
 /// The port in `ChromeDriver was started successfully on port 12345.` or geckodriver's
 /// `Listening on 127.0.0.1:12345`.
-fn port_in(line: &str) -> Option<u16> {
+fn parse_listening_port(line: &str) -> Option<u16> {
     let after = |text| line.split_once(text).map(|(_, after)| after);
     let port =
         after("started successfully on port ").or_else(|| after("Listening on 127.0.0.1:"))?;
@@ -163,21 +167,24 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_drivers_port_is_read() {
-        assert_eq!(port_in("ChromeDriver was started successfully on port 39823."), Some(39823));
+    fn parses_port_from_driver_output() {
         assert_eq!(
-            port_in("1700000000000\tgeckodriver\tINFO\tListening on 127.0.0.1:4444"),
+            parse_listening_port("ChromeDriver was started successfully on port 39823."),
+            Some(39823)
+        );
+        assert_eq!(
+            parse_listening_port("1700000000000\tgeckodriver\tINFO\tListening on 127.0.0.1:4444"),
             Some(4444)
         );
-        assert_eq!(port_in("Starting ChromeDriver 150 on port 0"), None);
+        assert_eq!(parse_listening_port("Starting ChromeDriver 150 on port 0"), None);
     }
 
     #[test]
-    fn a_driver_that_is_none_is_named_with_what_it_said() {
-        let missing = Driver::start(Path::new("/no/driver")).unwrap_err().to_string();
+    fn start_error_names_program_and_its_last_output() {
+        let missing = WebDriverProcess::start(Path::new("/no/driver")).unwrap_err().to_string();
         assert!(missing.contains("/no/driver did not start: there is no such file"), "{missing}");
-        if let Some(echo) = Driver::find(&["no-such-program", "echo"]) {
-            let message = Driver::start(&echo).unwrap_err().to_string();
+        if let Some(echo) = WebDriverProcess::find_on_path(&["no-such-program", "echo"]) {
+            let message = WebDriverProcess::start(&echo).unwrap_err().to_string();
             assert!(message.ends_with("Its last words: “--port=0”."), "{message}");
         }
     }
@@ -185,7 +192,7 @@ mod tests {
     /// Needs the standard `sleep` and `sh`.
     #[cfg(unix)]
     #[test]
-    fn whatever_a_driver_started_ends_with_it() {
+    fn dropping_driver_kills_its_child_processes() {
         use std::os::unix::fs::PermissionsExt;
         let folder = env::temp_dir().join(format!("fwit-drive-{}", std::process::id()));
         std::fs::create_dir_all(&folder).unwrap();
@@ -196,14 +203,14 @@ mod tests {
         );
         std::fs::write(&script, text).unwrap();
         std::fs::set_permissions(&script, PermissionsExt::from_mode(0o755)).unwrap();
-        let driver = Driver::start(&script).unwrap();
+        let driver = WebDriverProcess::start(&script).unwrap();
         assert_eq!(driver.url(), "http://127.0.0.1:4444");
         let process = PathBuf::from("/proc").join(std::fs::read_to_string(&pid).unwrap().trim());
         let stat = || std::fs::read_to_string(process.join("stat")).unwrap_or_default();
         let runs = || !stat().is_empty() && !stat().contains(") Z ");
         assert!(runs() || !Path::new("/proc/self").exists());
         drop(driver);
-        let until = Instant::now() + START;
+        let until = Instant::now() + STARTUP_TIMEOUT;
         while runs() {
             assert!(Instant::now() < until, "what the driver started still runs: {}", stat());
             thread::yield_now();

@@ -1,10 +1,10 @@
 //! Errors of running a plan or an experiment in browsers.
 
-use fwit_model::plan::split::SplitError;
+use fwit_model::plan::split::PlanSplitError;
 
 /// The cause if there is no result, and the remedy.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum DriveError {
+pub enum BrowserRunError {
     /// There is no driver on this machine.
     #[error(
         "No browser can be driven here: {} on PATH. Install one with its browser (Debian: `apt \
@@ -17,7 +17,7 @@ pub enum DriveError {
     NoDriver(&'static [&'static str]),
     /// The driver did not start.
     #[error("The driver {program} did not start: {why}")]
-    Driver {
+    DriverStart {
         /// Its path.
         program: String,
         /// Its output.
@@ -35,7 +35,7 @@ pub enum DriveError {
     },
     /// A browser can't load the page.
     #[error("fwit's page did not open at {page} in {browser}: {why}")]
-    Page {
+    PageLoad {
         /// Its address.
         page: String,
         /// `browser 1`.
@@ -45,18 +45,18 @@ pub enum DriveError {
     },
     /// The page rejected the plan, or could not begin.
     #[error("{}", .0.join("\n"))]
-    Refused(Vec<String>),
+    Rejected(Vec<String>),
     /// All browsers were lost before any part of the run was saved.
     #[error("No browser is left, and nothing was kept of the run: {0}")]
-    Nothing(String),
+    AllBrowsersLost(String),
     /// The address of a WebDriver server can't be used.
     #[error(
         "{0} is no address of a WebDriver server that can be asked: give one as http://host:4444"
     )]
-    Server(String),
+    InvalidServerUrl(String),
     /// The plan can't be split between this number of browsers.
     #[error(transparent)]
-    Split(#[from] SplitError),
+    Split(#[from] PlanSplitError),
     /// The browsers' runs can't be merged.
     #[error("The browsers' runs can't be made one. {0}")]
     Merge(String),
@@ -73,7 +73,7 @@ pub enum DriveError {
     Stopped,
     /// A browser was lost in a period of an experiment, so the load no longer matches the plan.
     #[error("{browser} went away: {why}")]
-    Fewer {
+    BrowserLost {
         /// `browser 1`.
         browser: String,
         /// Why, as text.

@@ -4,167 +4,190 @@
 use std::cell::RefCell;
 use std::time::Duration;
 
-use fwit_model::plan::split::split;
-use fwit_model::plan::{validate, wire};
+use fwit_model::plan::split::split_plan;
+use fwit_model::plan::{validate_plan, wire};
 use fwit_quantities::units::Micros;
 use fwit_report::experiment::wire::ExperimentFile;
-use fwit_report::experiment::{self, About, Begin, Event, Experiment, Which, in_order};
-use fwit_report::run::view::Ended;
+use fwit_report::experiment::{
+    self, Experiment, ExperimentEvent, ExperimentMetadata, ExperimentStart, PeriodId,
+    run_periods_in_order,
+};
+use fwit_report::run::view::RunEndReason;
 use fwit_run::wire::RunFile;
 use tokio::time::Instant;
 
 use crate::addresses;
-use crate::error::DriveError;
-use crate::fleet::{Browser, Fleet};
-use crate::follow::{self, Work};
-use crate::outcome::{BrowserEnd, End, ExperimentOutcome};
-use crate::plan::{self, ended, options, with_progress};
-use crate::settings::Settings;
+use crate::error::BrowserRunError;
+use crate::fleet::{BrowserFleet, ReadyBrowser};
+use crate::follow::{self, BrowserJob};
+use crate::outcome::{BrowserCompletion, BrowserExperimentOutcome, BrowserSessionResult};
+use crate::plan::{self, await_with_progress, browser_session_result, page_options};
+use crate::settings::BrowserSettings;
 use crate::states::BrowserStates;
-use crate::stop::Stop;
-use fwit_report::run::watch::{PeriodProgress, Progress};
+use crate::stop::BrowserStopHandle;
+use fwit_report::run::watch::{PeriodProgress, RemoteProgress};
 
 /// Time that an experiment may take in addition to its periods: for calibration at the start, and
 /// analysis at the end.
-const BESIDE: Duration = Duration::from_secs(600);
+const EXPERIMENT_TIME_ALLOWANCE: Duration = Duration::from_secs(600);
 
 /// Checks the experiment's file.
-pub(crate) fn read(file: &ExperimentFile) -> Result<Experiment, DriveError> {
-    let refused = |problems: Vec<fwit_model::plan::Problem>| {
-        DriveError::Refused(problems.iter().map(ToString::to_string).collect())
+pub(crate) fn validate_experiment(file: &ExperimentFile) -> Result<Experiment, BrowserRunError> {
+    let rejected = |problems: Vec<fwit_model::plan::ValidationProblem>| {
+        BrowserRunError::Rejected(problems.iter().map(ToString::to_string).collect())
     };
-    Experiment::from_file(file).map_err(refused)
+    Experiment::from_file(file).map_err(rejected)
 }
 
 /// The experiment with the extra addresses that a browser finds for the nodes of its base plan. An
 /// experiment that is continued keeps its original plan.
-pub(crate) async fn with_addresses(
+pub(crate) async fn add_extra_addresses_to_experiment(
     experiment: Experiment,
-    fleet: &Fleet,
-    settings: &Settings,
+    fleet: &BrowserFleet,
+    settings: &BrowserSettings,
 ) -> Experiment {
     let Some(base) =
-        validate(&experiment.file.base).ok().filter(|_| experiment.file.periods.is_empty())
+        validate_plan(&experiment.file.base).ok().filter(|_| experiment.file.periods.is_empty())
     else {
         return experiment;
     };
-    let base = wire::to_file(&addresses::found(base, fleet, settings).await);
-    read(&ExperimentFile { base, ..experiment.file.clone() }).unwrap_or(experiment)
+    let base = wire::to_plan_file(&addresses::add_extra_addresses(base, fleet, settings).await);
+    validate_experiment(&ExperimentFile { base, ..experiment.file.clone() }).unwrap_or(experiment)
 }
 
 /// Runs it in one browser.
-pub(crate) async fn alone(
+pub(crate) async fn run_experiment_in_one_browser(
     experiment: &Experiment,
-    browser: &Browser,
-    settings: &Settings,
-    stop: &Stop,
-    tell: &mut dyn FnMut(&Progress),
-) -> Result<ExperimentOutcome, DriveError> {
+    browser: &ReadyBrowser,
+    settings: &BrowserSettings,
+    stop: &BrowserStopHandle,
+    on_progress: &mut dyn FnMut(&RemoteProgress),
+) -> Result<BrowserExperimentOutcome, BrowserRunError> {
     let variants = experiment.variants.iter().map(|variant| variant.name.clone()).collect();
     let states = BrowserStates::new(std::iter::once(browser.name.clone()), variants);
-    let work = Work {
-        what: "experiment",
-        text: fwit_model::json::write(&experiment.file),
-        options: options(settings, None),
+    let work = BrowserJob {
+        api_function: "experiment",
+        file_json: fwit_model::json::to_compact_string(&experiment.file),
+        options: page_options(settings, None),
         // Each pair may have to be repeated.
-        at_most: Duration::from_micros(experiment.about().0.saturating_mul(2)) + BESIDE,
+        timeout: Duration::from_micros(experiment.estimated_duration().0.saturating_mul(2))
+            + EXPERIMENT_TIME_ALLOWANCE,
     };
-    let given =
-        with_progress(follow::carry_out((0, browser), &work, stop, &states), &states, tell).await?;
-    let why = given.trouble.unwrap_or_else(|| "it gave no experiment.".into());
-    let text = given.kept.file.ok_or_else(|| DriveError::Nothing(why.clone()))?;
-    let read = experiment::read(text.as_bytes()).map_err(|error| DriveError::Unreadable {
-        browser: browser.name.clone(),
-        why: error.to_string(),
+    let result = await_with_progress(
+        follow::run_job_in_browser((0, browser), &work, stop, &states),
+        &states,
+        on_progress,
+    )
+    .await?;
+    let reason = result.error.unwrap_or_else(|| "it gave no experiment.".into());
+    let text = result.saved.file.ok_or_else(|| BrowserRunError::AllBrowsersLost(reason.clone()))?;
+    let parsed = experiment::read_experiment(text.as_bytes()).map_err(|error| {
+        BrowserRunError::Unreadable { browser: browser.name.clone(), why: error.to_string() }
     });
-    let mut file = read?.0;
-    let end = if given.kept.done {
-        End::Whole
+    let mut file = parsed?.0;
+    let end = if result.saved.is_complete {
+        BrowserCompletion::Complete
     } else {
-        file.trouble.get_or_insert_with(|| format!("The browser was lost: {why}"));
-        End::Lost(why)
+        file.trouble.get_or_insert_with(|| format!("The browser was lost: {reason}"));
+        BrowserCompletion::Lost(reason)
     };
-    Ok(ExperimentOutcome { file, browsers: vec![ended(browser, end, None)] })
+    Ok(BrowserExperimentOutcome {
+        file,
+        browsers: vec![browser_session_result(browser, end, None)],
+    })
 }
 
 /// Runs it in several browsers. Each period is one run, which all browsers begin together, and
 /// whose parts are merged.
-pub(crate) async fn together(
+pub(crate) async fn run_experiment_in_several_browsers(
     experiment: &Experiment,
-    fleet: &Fleet,
-    settings: &Settings,
-    stop: &Stop,
-    tell: &mut dyn FnMut(&Progress),
-) -> Result<ExperimentOutcome, DriveError> {
+    fleet: &BrowserFleet,
+    settings: &BrowserSettings,
+    stop: &BrowserStopHandle,
+    on_progress: &mut dyn FnMut(&RemoteProgress),
+) -> Result<BrowserExperimentOutcome, BrowserRunError> {
     let start = Instant::now();
-    let (tell, now) = (RefCell::new(tell), RefCell::new(None));
+    let (on_progress, current_period) = (RefCell::new(on_progress), RefCell::new(None));
     let ends = RefCell::new(Vec::new());
-    let about = RefCell::new(About::default());
-    let begin = Begin {
-        before: experiment.file.periods.clone(),
+    let about = RefCell::new(ExperimentMetadata::default());
+    let begin = ExperimentStart {
+        finished_periods: experiment.file.periods.clone(),
         since_start: Micros::ZERO,
-        passed: &|| Micros(u64::try_from(start.elapsed().as_micros()).unwrap_or(u64::MAX)),
-        is_stopped: &|| stop.is_asked(),
+        elapsed: &|| Micros(u64::try_from(start.elapsed().as_micros()).unwrap_or(u64::MAX)),
+        is_stopped: &|| stop.is_stop_requested(),
     };
-    let period = async |which: Which, since_start: Micros| {
+    let period = async |which: PeriodId, since_start: Micros| {
         let Some(plan) = experiment.period_plan(which.variant, which.pair) else { return Ok(None) };
-        let parts = split(&plan, settings.browsers)?;
-        let mut tell = |progress: &Progress| {
-            (tell.borrow_mut())(&Progress { period: now.borrow().clone(), ..progress.clone() });
+        let parts = split_plan(&plan, settings.browsers)?;
+        let mut on_progress = |progress: &RemoteProgress| {
+            (on_progress.borrow_mut())(&RemoteProgress {
+                period: current_period.borrow().clone(),
+                ..progress.clone()
+            });
         };
-        let outcome = plan::carry_out(&plan, &parts, fleet, settings, stop, &mut tell).await?;
-        let gone = gone(&outcome.browsers);
+        let outcome =
+            plan::run_split_plan(&plan, &parts, fleet, settings, stop, &mut on_progress).await?;
+        let lost_browser = first_lost_browser_error(&outcome.browsers);
         ends.replace(outcome.browsers);
         let run = outcome.file;
-        if run.ended == Ended::Stopped {
+        if run.ended == RunEndReason::Stopped {
             return Ok(None);
         }
-        note(&mut about.borrow_mut(), &run);
-        match gone {
-            Some(gone) => Err(gone),
+        update_experiment_metadata(&mut about.borrow_mut(), &run);
+        match lost_browser {
+            Some(lost_browser) => Err(lost_browser),
             None => {
-                let started_s = since_start.as_secs() + plan::lead_s(&plan);
-                Ok(Some(experiment::of_run(which, started_s, leaders(&run), run)))
+                let started_s = since_start.as_secs() + plan::common_start_delay_s(&plan);
+                Ok(Some(experiment::period_from_run(
+                    which,
+                    started_s,
+                    first_and_last_leader(&run),
+                    run,
+                )))
             }
         }
     };
-    let on = |event: Event<'_>| {
-        if let Event::Period(seen) = event {
-            now.replace(Some(PeriodProgress {
+    let on_event = |event: ExperimentEvent<'_>| {
+        if let ExperimentEvent::PeriodStarted(started) = event {
+            current_period.replace(Some(PeriodProgress {
                 variant: experiment
                     .variants
-                    .get(seen.variant as usize)
+                    .get(started.variant as usize)
                     .map(|a| a.name.clone())
                     .unwrap_or_default(),
-                pair: seen.pair + 1,
-                pairs: seen.pairs,
-                left: Micros(seen.left_us),
+                pair: started.pair + 1,
+                pairs: started.pairs,
+                left: Micros(started.left_us),
             }));
         }
     };
-    let carried = in_order(experiment, begin, period, &on).await?;
-    if carried.periods.is_empty() {
-        return Err(DriveError::Stopped);
+    let completed = run_periods_in_order(experiment, begin, period, &on_event).await?;
+    if completed.periods.is_empty() {
+        return Err(BrowserRunError::Stopped);
     }
-    let finished = experiment::finish(experiment, carried, about.take());
-    let (file, _) = finished.map_err(|error| DriveError::Merge(error.to_string()))?;
+    let finished = experiment::finish_experiment(experiment, completed, about.take());
+    let (file, _) = finished.map_err(|error| BrowserRunError::Merge(error.to_string()))?;
     // The files of single runs are dropped: the experiment has them merged.
-    let browsers = ends.take().into_iter().map(|end| BrowserEnd { run: None, ..end }).collect();
-    Ok(ExperimentOutcome { file, browsers })
+    let browsers =
+        ends.take().into_iter().map(|end| BrowserSessionResult { run: None, ..end }).collect();
+    Ok(BrowserExperimentOutcome { file, browsers })
 }
 
 /// The error for the first browser that was lost.
-fn gone(browsers: &[BrowserEnd]) -> Option<DriveError> {
-    browsers.iter().find_map(|browser| match &browser.end {
-        End::Whole => None,
-        End::Recovered { why, .. } | End::Lost(why) => {
-            Some(DriveError::Fewer { browser: browser.name.clone(), why: why.clone() })
+fn first_lost_browser_error(browsers: &[BrowserSessionResult]) -> Option<BrowserRunError> {
+    browsers.iter().find_map(|browser| match &browser.completion {
+        BrowserCompletion::Complete => None,
+        BrowserCompletion::Recovered { reason, .. } | BrowserCompletion::Lost(reason) => {
+            Some(BrowserRunError::BrowserLost {
+                browser: browser.name.clone(),
+                why: reason.clone(),
+            })
         }
     })
 }
 
 /// Copies id, times and environment from a period's run for the experiment's file.
-fn note(about: &mut About, run: &RunFile) {
+fn update_experiment_metadata(about: &mut ExperimentMetadata, run: &RunFile) {
     if about.id.is_empty() {
         about.id = format!("{}-pairs", run.id);
         about.started_at.clone_from(&run.started_at);
@@ -174,7 +197,7 @@ fn note(about: &mut About, run: &RunFile) {
 }
 
 /// The leaders at the start and at the end of a run.
-fn leaders(run: &RunFile) -> [Option<String>; 2] {
+fn first_and_last_leader(run: &RunFile) -> [Option<String>; 2] {
     let spans = run.leadership.as_ref().map(|leadership| &leadership.spans[..]).unwrap_or_default();
     [spans.first(), spans.last()].map(|span| span.and_then(|span| span.node.clone()))
 }

@@ -9,24 +9,24 @@ use fwit_run::wire::RunFile;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
-use crate::error::DriveError;
-use crate::fleet::Browser;
-use crate::session::{PATIENCE, Trouble, texts};
+use crate::error::BrowserRunError;
+use crate::fleet::ReadyBrowser;
+use crate::session::{BrowserCommandError, COMMAND_TIMEOUT, json_array_strings};
 use crate::states::BrowserStates;
-use crate::stop::Stop;
-use fwit_report::run::watch::State;
+use crate::stop::BrowserStopHandle;
+use fwit_report::run::watch::RemoteBrowserState;
 
 /// Time between two polls.
-const LOOK: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// How long a poll may take.
-const LOOK_PATIENCE: Duration = Duration::from_secs(10);
+const POLL_TIMEOUT: Duration = Duration::from_secs(10);
 /// After this many consecutive polls without an answer, the browser is considered lost.
-const SILENT_MAX: u32 = 3;
+const MAX_MISSED_POLLS: u32 = 3;
 /// How long a page may take after Stop for its last events, its checks and its file.
-const STOP_PATIENCE: Duration = Duration::from_secs(60);
+const STOP_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Starts the work. Its outcome is saved on `window`.
-const BEGIN: &str = "const part = window.fwitPart = { over: null };
+const START_JOB_SCRIPT: &str = "const part = window.fwitPart = { over: null };
     fwit[args.what](args.text, args.options).then(
         (file) => { part.over = { file }; },
         (error) => { part.over = { problems:
@@ -35,7 +35,7 @@ const BEGIN: &str = "const part = window.fwitPart = { over: null };
 
 /// Returns news: the outcome, or the current numbers and those saved parts that are not known here
 /// yet.
-const NEWS: &str = "const over = window.fwitPart.over;
+const POLL_SCRIPT: &str = "const over = window.fwitPart.over;
     if (over) return { over: over.problems ?? [] , done: !!over.file };
     const live = fwit.live();
     if (live?.period) {
@@ -47,30 +47,30 @@ const NEWS: &str = "const over = window.fwitPart.over;
     return { live, kept: kept?.parts.length ? kept : null };";
 
 /// What a browser has to run. It contains the API key, so it must never be printed.
-pub(crate) struct Work {
+pub(crate) struct BrowserJob {
     /// The function of `window.fwit`: `start` or `experiment`.
-    pub(crate) what: &'static str,
+    pub(crate) api_function: &'static str,
     /// The plan's or the experiment's file.
-    pub(crate) text: String,
+    pub(crate) file_json: String,
     pub(crate) options: Value,
     /// Time limit. A run that takes longer has failed.
-    pub(crate) at_most: Duration,
+    pub(crate) timeout: Duration,
 }
 
 /// The result: a file's text, complete or as far as it was saved, and why it is incomplete.
 #[derive(Debug)]
-pub(crate) struct Given {
-    pub(crate) kept: Kept,
-    pub(crate) trouble: Option<String>,
+pub(crate) struct BrowserJobResult {
+    pub(crate) saved: SavedBrowserData,
+    pub(crate) error: Option<String>,
 }
 
 /// The saved data of one browser's part.
 #[derive(Debug, Default)]
-pub(crate) struct Kept {
+pub(crate) struct SavedBrowserData {
     /// The complete file; for an interrupted experiment, with the pairs until then.
     pub(crate) file: Option<String>,
     /// Whether it ran to its end.
-    pub(crate) done: bool,
+    pub(crate) is_complete: bool,
     /// For a run in progress: its newest head, and its parts.
     head: Option<String>,
     parts: Vec<String>,
@@ -78,14 +78,14 @@ pub(crate) struct Kept {
     periods: u64,
 }
 
-impl Kept {
+impl SavedBrowserData {
     /// The interrupted run, recovered from its saved parts; `None` if nothing was saved.
-    pub(crate) fn recovered(&self) -> Option<Result<RunFile, String>> {
+    pub(crate) fn recover_run(&self) -> Option<Result<RunFile, String>> {
         let head = self.head.as_ref()?;
-        Some(recovery::recovered(head, &self.parts).map_err(|error| error.to_string()))
+        Some(recovery::recover_run(head, &self.parts).map_err(|error| error.to_string()))
     }
 
-    fn known(&self) -> Value {
+    fn fetched_count_json(&self) -> Value {
         json!(if self.periods > 0 { self.periods } else { self.parts.len() as u64 })
     }
 }
@@ -94,95 +94,115 @@ impl Kept {
 ///
 /// # Errors
 /// If the page rejected it before any browser's load had begun.
-pub(crate) async fn carry_out(
-    (number, browser): (usize, &Browser),
-    work: &Work,
-    stop: &Stop,
+pub(crate) async fn run_job_in_browser(
+    (number, browser): (usize, &ReadyBrowser),
+    job: &BrowserJob,
+    stop: &BrowserStopHandle,
     states: &BrowserStates,
-) -> Result<Given, DriveError> {
-    let mut kept = Kept::default();
-    let trouble = match watch(number, browser, work, stop, states, &mut kept).await {
+) -> Result<BrowserJobResult, BrowserRunError> {
+    let mut saved = SavedBrowserData::default();
+    let error = match start_and_poll_job(number, browser, job, stop, states, &mut saved).await {
         Ok(()) => None,
-        Err(Trouble::Page(problems)) if !states.has_begun() => {
-            return Err(DriveError::Refused(problems));
+        Err(BrowserCommandError::Page(problems)) if !states.has_begun() => {
+            return Err(BrowserRunError::Rejected(problems));
         }
-        Err(trouble) => Some(trouble.words()),
+        Err(error) => Some(error.into_message()),
     };
-    states.ended(number, trouble.clone().map_or(State::Done, State::Gone));
-    Ok(Given { kept, trouble })
+    states.record_end(
+        number,
+        error.clone().map_or(RemoteBrowserState::Done, RemoteBrowserState::Gone),
+    );
+    Ok(BrowserJobResult { saved, error })
 }
 
-async fn watch(
+async fn start_and_poll_job(
     number: usize,
-    browser: &Browser,
-    work: &Work,
-    stop: &Stop,
+    browser: &ReadyBrowser,
+    job: &BrowserJob,
+    stop: &BrowserStopHandle,
     states: &BrowserStates,
-    kept: &mut Kept,
-) -> Result<(), Trouble> {
+    saved: &mut SavedBrowserData,
+) -> Result<(), BrowserCommandError> {
     let session = &browser.session;
-    let begin = json!({ "what": work.what, "text": work.text, "options": work.options });
-    session.ask(BEGIN, begin, PATIENCE).await?;
-    let mut until = Instant::now() + work.at_most;
-    let (mut stopped, mut silent) = (false, 0);
+    let begin = json!({ "what": job.api_function, "text": job.file_json, "options": job.options });
+    session.execute_script(START_JOB_SCRIPT, begin, COMMAND_TIMEOUT).await?;
+    let mut deadline = Instant::now() + job.timeout;
+    let (mut stopped, mut missed_polls) = (false, 0);
     loop {
         tokio::select! {
-            () = sleep(LOOK) => {}
-            () = stop.asked(), if !stopped => {
+            () = sleep(POLL_INTERVAL) => {}
+            () = stop.wait_for_stop_request(), if !stopped => {
                 stopped = true;
-                until = until.min(Instant::now() + STOP_PATIENCE);
+                deadline = deadline.min(Instant::now() + STOP_TIMEOUT);
                 // The next polls show whether this worked.
-                let _ = session.ask("fwit.stop();", Value::Null, LOOK_PATIENCE).await;
+                let _ = session.execute_script("fwit.stop();", Value::Null, POLL_TIMEOUT).await;
             }
         }
-        let asked = session.ask(NEWS, json!({ "known": kept.known() }), LOOK_PATIENCE).await;
-        let news = match asked {
-            Ok(news) => news,
-            Err(Trouble::Silent(why)) if silent + 1 >= SILENT_MAX => {
-                return Err(Trouble::Gone(why));
+        let response = session
+            .execute_script(
+                POLL_SCRIPT,
+                json!({ "known": saved.fetched_count_json() }),
+                POLL_TIMEOUT,
+            )
+            .await;
+        let update = match response {
+            Ok(update) => update,
+            Err(BrowserCommandError::Unresponsive(reason))
+                if missed_polls + 1 >= MAX_MISSED_POLLS =>
+            {
+                return Err(BrowserCommandError::BrowserLost(reason));
             }
-            Err(Trouble::Silent(_)) => {
-                silent += 1;
+            Err(BrowserCommandError::Unresponsive(_)) => {
+                missed_polls += 1;
                 continue;
             }
-            Err(trouble) => return Err(trouble),
+            Err(error) => return Err(error),
         };
-        silent = 0;
-        if news["done"] == json!(true) {
+        missed_polls = 0;
+        if update["done"] == json!(true) {
             let script = "return JSON.stringify(window.fwitPart.over.file);";
-            let file = match session.ask(script, Value::Null, PATIENCE).await {
-                Err(Trouble::Silent(_)) => session.ask(script, Value::Null, PATIENCE).await?,
+            let file = match session.execute_script(script, Value::Null, COMMAND_TIMEOUT).await {
+                Err(BrowserCommandError::Unresponsive(_)) => {
+                    session.execute_script(script, Value::Null, COMMAND_TIMEOUT).await?
+                }
                 file => file?,
             };
-            kept.file = file.as_str().map(ToString::to_string);
-            kept.done = true;
+            saved.file = file.as_str().map(ToString::to_string);
+            saved.is_complete = true;
             return Ok(());
         }
-        if !news["over"].is_null() {
-            return Err(Trouble::Page(texts(&news["over"])));
+        if !update["over"].is_null() {
+            return Err(BrowserCommandError::Page(json_array_strings(&update["over"])));
         }
-        take(number, news, states, kept);
-        if Instant::now() > until {
-            return Err(Trouble::Silent("it did not come to an end, and was ended.".into()));
+        apply_poll_response(number, update, states, saved);
+        if Instant::now() > deadline {
+            return Err(BrowserCommandError::Unresponsive(
+                "it did not come to an end, and was ended.".into(),
+            ));
         }
     }
 }
 
 /// Processes the answer to a poll.
-fn take(number: usize, mut news: Value, states: &BrowserStates, kept: &mut Kept) {
-    if let Some(whole) = news["whole"].as_str() {
-        kept.file = Some(whole.to_string());
-        kept.periods = news["live"]["period"]["done"].as_u64().unwrap_or_default();
+fn apply_poll_response(
+    number: usize,
+    mut update: Value,
+    states: &BrowserStates,
+    saved: &mut SavedBrowserData,
+) {
+    if let Some(whole) = update["whole"].as_str() {
+        saved.file = Some(whole.to_string());
+        saved.periods = update["live"]["period"]["done"].as_u64().unwrap_or_default();
     }
-    let newest = news["kept"].take();
+    let newest = update["kept"].take();
     if let Some(head) = newest["head"].as_str() {
-        kept.parts.extend(texts(&newest["parts"]));
-        if let Ok(run) = fwit_run::read(head.as_bytes()) {
-            states.head(number, run);
+        saved.parts.extend(json_array_strings(&newest["parts"]));
+        if let Ok(run) = fwit_run::read_run_file(head.as_bytes()) {
+            states.record_partial_run(number, run);
         }
-        kept.head = Some(head.to_string());
+        saved.head = Some(head.to_string());
     }
-    if let Ok(live) = serde_json::from_value::<LiveSummary>(news["live"].take()) {
-        states.news(number, live);
+    if let Ok(live) = serde_json::from_value::<LiveSummary>(update["live"].take()) {
+        states.record_live_summary(number, live);
     }
 }

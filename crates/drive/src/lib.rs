@@ -47,40 +47,44 @@ use std::pin::pin;
 use std::time::Duration;
 
 use fwit_model::plan::Plan;
-use fwit_model::plan::split::split;
+use fwit_model::plan::split::split_plan;
 use fwit_report::experiment::wire::ExperimentFile;
 use tokio::time::timeout;
 
-use crate::fleet::Fleet;
-pub use driver::Driver;
-pub use error::DriveError;
-pub use fwit_report::run::watch::{Numbers, PeriodProgress, Progress, Seen, State};
-pub use outcome::{BrowserEnd, End, ExperimentOutcome, Outcome};
-pub use settings::{Place, Settings};
-pub use stop::Stop;
+use crate::fleet::BrowserFleet;
+pub use driver::WebDriverProcess;
+pub use error::BrowserRunError;
+pub use fwit_report::run::watch::{
+    BrowserProgress, PeriodProgress, ProgressStats, RemoteBrowserState, RemoteProgress,
+};
+pub use outcome::{
+    BrowserCompletion, BrowserExperimentOutcome, BrowserRunOutcome, BrowserSessionResult,
+};
+pub use settings::{BrowserSettings, BrowserSource};
+pub use stop::BrowserStopHandle;
 
 /// After Stop, how long to wait for browsers that are still starting, so that they can be closed
 /// properly.
-const STOP_AT_START: Duration = Duration::from_secs(10);
+const STARTUP_STOP_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Runs a plan, and returns one run. `tell` is called about once a second with the progress.
 ///
 /// # Errors
 /// If it could not begin in all browsers, or if no browser's part could be saved. Losing a browser
 /// during the run is not an error: it is reported in [`Outcome::browsers`].
-pub async fn run(
+pub async fn run_plan_in_browsers(
     plan: &Plan,
-    settings: &Settings,
-    stop: &Stop,
-    tell: &mut dyn FnMut(&Progress),
-) -> Result<Outcome, DriveError> {
-    let plan = plan.clone().named();
+    settings: &BrowserSettings,
+    stop: &BrowserStopHandle,
+    on_progress: &mut dyn FnMut(&RemoteProgress),
+) -> Result<BrowserRunOutcome, BrowserRunError> {
+    let plan = plan.clone().with_generated_name();
     // A plan that can't be shared is an error before any browser starts.
-    split(&plan, settings.browsers)?;
-    let fleet = open(settings, stop).await?;
-    let plan = addresses::found(plan, &fleet, settings).await;
-    let outcome = match split(&plan, settings.browsers) {
-        Ok(split) => plan::carry_out(&plan, &split, &fleet, settings, stop, tell).await,
+    split_plan(&plan, settings.browsers)?;
+    let fleet = start_browsers(settings, stop).await?;
+    let plan = addresses::add_extra_addresses(plan, &fleet, settings).await;
+    let outcome = match split_plan(&plan, settings.browsers) {
+        Ok(split) => plan::run_split_plan(&plan, &split, &fleet, settings, stop, on_progress).await,
         Err(error) => Err(error.into()),
     };
     fleet.close().await;
@@ -90,36 +94,58 @@ pub async fn run(
 /// Runs an experiment. `tell` is called about once a second with the progress. Several browsers
 /// share each period's plan and begin it together. If one is lost, the experiment ends with the
 /// pairs until then.
-pub async fn experiment(
+pub async fn run_experiment_in_browsers(
     file: &ExperimentFile,
-    settings: &Settings,
-    stop: &Stop,
-    tell: &mut dyn FnMut(&Progress),
-) -> Result<ExperimentOutcome, DriveError> {
-    let experiment = experiment::read(file)?;
+    settings: &BrowserSettings,
+    stop: &BrowserStopHandle,
+    on_progress: &mut dyn FnMut(&RemoteProgress),
+) -> Result<BrowserExperimentOutcome, BrowserRunError> {
+    let experiment = experiment::validate_experiment(file)?;
     for variant in &experiment.variants {
-        split(&variant.plan, settings.browsers)?;
+        split_plan(&variant.plan, settings.browsers)?;
     }
-    let fleet = open(settings, stop).await?;
-    let experiment = experiment::with_addresses(experiment, &fleet, settings).await;
+    let fleet = start_browsers(settings, stop).await?;
+    let experiment =
+        experiment::add_extra_addresses_to_experiment(experiment, &fleet, settings).await;
     let outcome = match &fleet.browsers[..] {
-        [browser] => experiment::alone(&experiment, browser, settings, stop, tell).await,
-        _ => experiment::together(&experiment, &fleet, settings, stop, tell).await,
+        [browser] => {
+            experiment::run_experiment_in_one_browser(
+                &experiment,
+                browser,
+                settings,
+                stop,
+                on_progress,
+            )
+            .await
+        }
+        _ => {
+            experiment::run_experiment_in_several_browsers(
+                &experiment,
+                &fleet,
+                settings,
+                stop,
+                on_progress,
+            )
+            .await
+        }
     };
     fleet.close().await;
     outcome
 }
 
 /// Starts the browsers.
-async fn open(settings: &Settings, stop: &Stop) -> Result<Fleet, DriveError> {
-    let mut opening = pin!(Fleet::open(settings));
+async fn start_browsers(
+    settings: &BrowserSettings,
+    stop: &BrowserStopHandle,
+) -> Result<BrowserFleet, BrowserRunError> {
+    let mut opening = pin!(BrowserFleet::launch(settings));
     tokio::select! {
         fleet = &mut opening => fleet,
-        () = stop.asked() => {
-            if let Ok(Ok(fleet)) = timeout(STOP_AT_START, opening).await {
+        () = stop.wait_for_stop_request() => {
+            if let Ok(Ok(fleet)) = timeout(STARTUP_STOP_TIMEOUT, opening).await {
                 fleet.close().await;
             }
-            Err(DriveError::Stopped)
+            Err(BrowserRunError::Stopped)
         }
     }
 }

@@ -7,46 +7,46 @@ use fwit_run::wire::RunFile;
 
 /// The result of running a plan.
 #[derive(Clone, Debug)]
-pub struct Outcome {
+pub struct BrowserRunOutcome {
     /// The run, merged if there were several browsers.
     pub file: RunFile,
     /// How each browser ended.
-    pub browsers: Vec<BrowserEnd>,
+    pub browsers: Vec<BrowserSessionResult>,
 }
 
 /// The result of running an experiment.
 #[derive(Clone, Debug)]
-pub struct ExperimentOutcome {
+pub struct BrowserExperimentOutcome {
     /// The experiment with its periods and comparisons.
     pub file: ExperimentFile,
     /// How each browser ended.
-    pub browsers: Vec<BrowserEnd>,
+    pub browsers: Vec<BrowserSessionResult>,
 }
 
 /// How one browser ended, and its own run.
 #[derive(Clone, Debug, PartialEq)]
-pub struct BrowserEnd {
+pub struct BrowserSessionResult {
     /// `browser 1`.
     pub name: String,
     /// Which browser it was: `chrome 150.0.1 on linux`.
-    pub program: String,
+    pub description: String,
     /// How far its clock is ahead of this machine's.
-    pub clock: ClockOffset,
+    pub clock_offset: ClockOffset,
     /// How it ended.
-    pub end: End,
+    pub completion: BrowserCompletion,
     /// If there were several browsers: its own run's file, complete or as far as it was saved.
     pub run: Option<String>,
 }
 
 /// How a browser ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum End {
+pub enum BrowserCompletion {
     /// Its part is complete.
-    Whole,
+    Complete,
     /// It was lost. Its part counts up to that moment of the run.
     Recovered {
         /// Why, as text.
-        why: String,
+        reason: String,
         /// The saved length of its part, warm-up included.
         until: Micros,
     },

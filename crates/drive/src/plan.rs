@@ -4,76 +4,78 @@ use std::pin::pin;
 use std::time::Duration;
 
 use futures_util::future::try_join_all;
-use fwit_model::plan::split::Split;
+use fwit_model::plan::split::PlanSplit;
 use fwit_model::plan::{Plan, wire};
 use fwit_quantities::units::Micros;
-use fwit_report::run::merge::{Merge, MergeError, Part};
+use fwit_report::run::merge::{MergeError, RunMerger, RunPart};
 use fwit_run::wire::RunFile;
 use serde_json::{Value, json};
 use tokio::time::sleep;
 
-use crate::error::DriveError;
-use crate::fleet::{Browser, Fleet};
-use crate::follow::{self, Given, Work};
-use crate::outcome::{BrowserEnd, End, Outcome};
-use crate::session::now_ms;
-use crate::settings::Settings;
+use crate::error::BrowserRunError;
+use crate::fleet::{BrowserFleet, ReadyBrowser};
+use crate::follow::{self, BrowserJob, BrowserJobResult};
+use crate::outcome::{BrowserCompletion, BrowserRunOutcome, BrowserSessionResult};
+use crate::session::unix_time_ms;
+use crate::settings::BrowserSettings;
 use crate::states::BrowserStates;
-use crate::stop::Stop;
-use fwit_report::run::watch::Progress;
+use crate::stop::BrowserStopHandle;
+use fwit_report::run::watch::RemoteProgress;
 
 /// Time between two progress reports.
-const TELL: Duration = Duration::from_secs(1);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 /// Time before the common start of several browsers, s, in which they look for the leader.
-const LEAD_S: f64 = 3.0;
+const START_DELAY_S: f64 = 3.0;
 /// Additional time, s, for subscribers to connect, and for reads before writes are checked.
-const MORE_LEAD_S: f64 = 3.0;
+const EXTRA_START_DELAY_S: f64 = 3.0;
 /// Time that a run may take in addition to its load: for the start, the last requests, the check of
 /// all writes, and the file.
-const BESIDE: Duration = Duration::from_secs(300);
+const RUN_TIME_ALLOWANCE: Duration = Duration::from_secs(300);
 
 /// Time from the call of [`carry_out`] to the common start of several browsers, s.
-pub(crate) fn lead_s(plan: &Plan) -> f64 {
-    LEAD_S + if plan.subscribers > 0 || plan.verify { MORE_LEAD_S } else { 0.0 }
+pub(crate) fn common_start_delay_s(plan: &Plan) -> f64 {
+    START_DELAY_S + if plan.subscribers > 0 || plan.verify { EXTRA_START_DELAY_S } else { 0.0 }
 }
 
 /// Runs the parts, and merges them into one run.
-pub(crate) async fn carry_out(
+pub(crate) async fn run_split_plan(
     plan: &Plan,
-    split: &Split,
-    fleet: &Fleet,
-    settings: &Settings,
-    stop: &Stop,
-    tell: &mut dyn FnMut(&Progress),
-) -> Result<Outcome, DriveError> {
+    split: &PlanSplit,
+    fleet: &BrowserFleet,
+    settings: &BrowserSettings,
+    stop: &BrowserStopHandle,
+    on_progress: &mut dyn FnMut(&RemoteProgress),
+) -> Result<BrowserRunOutcome, BrowserRunError> {
     let states = BrowserStates::new(fleet.browsers.iter().map(|b| b.name.clone()), Vec::new());
-    let begin_ms = now_ms() + lead_s(plan) * 1e3;
-    let work = |(part, browser): (&Plan, &Browser)| {
+    let begin_ms = unix_time_ms() + common_start_delay_s(plan) * 1e3;
+    let job = |(part, browser): (&Plan, &ReadyBrowser)| {
         // By the browser's own clock.
-        let begin = (split.parts.len() > 1).then_some(begin_ms + browser.clock.ahead_s * 1e3);
-        Work {
-            what: "start",
-            text: wire::to_json(part),
-            options: options(settings, begin),
-            at_most: Duration::from_micros(part.load.total().0 + part.load.timeout.0) + BESIDE,
+        let begin =
+            (split.parts.len() > 1).then_some(begin_ms + browser.clock_offset.ahead_s * 1e3);
+        BrowserJob {
+            api_function: "start",
+            file_json: wire::plan_to_json(part),
+            options: page_options(settings, begin),
+            timeout: Duration::from_micros(part.load.total_duration().0 + part.load.timeout.0)
+                + RUN_TIME_ALLOWANCE,
         }
     };
-    let works: Vec<Work> = split.parts.iter().zip(&fleet.browsers).map(work).collect();
-    let parts = works.iter().zip(fleet.browsers.iter().enumerate());
-    let parts = parts.map(|(work, browser)| follow::carry_out(browser, work, stop, &states));
-    let given = with_progress(try_join_all(parts), &states, tell).await?;
+    let jobs: Vec<BrowserJob> = split.parts.iter().zip(&fleet.browsers).map(job).collect();
+    let parts = jobs.iter().zip(fleet.browsers.iter().enumerate());
+    let parts = parts.map(|(job, browser)| follow::run_job_in_browser(browser, job, stop, &states));
+    let results = await_with_progress(try_join_all(parts), &states, on_progress).await?;
     let mut outcome = match &fleet.browsers[..] {
-        [browser] => alone(plan, browser, given)?,
-        browsers => together(plan, browsers, given)?,
+        [browser] => single_browser_outcome(plan, browser, results)?,
+        browsers => merged_outcome(plan, browsers, results)?,
     };
     for note in &split.notes {
-        outcome.file.health.hint(fwit_run::warning::WarningKind::SplitPlan, note);
+        outcome.file.health.add_hint(fwit_run::warning::WarningKind::SplitPlan, note);
     }
     Ok(outcome)
 }
 
 /// The options that a page gets with the plan.
-pub(crate) fn options(settings: &Settings, begin_ms: Option<f64>) -> Value {
+pub(crate) fn page_options(settings: &BrowserSettings, begin_ms: Option<f64>) -> Value {
     json!({
         "apiKey": settings.api_key,
         "trustedOrigins": settings.trusted_origins,
@@ -84,86 +86,110 @@ pub(crate) fn options(settings: &Settings, begin_ms: Option<f64>) -> Value {
 }
 
 /// Waits for the browsers, and reports their progress meanwhile.
-pub(crate) async fn with_progress<T>(
+pub(crate) async fn await_with_progress<T>(
     work: impl Future<Output = T>,
     states: &BrowserStates,
-    tell: &mut dyn FnMut(&Progress),
+    on_progress: &mut dyn FnMut(&RemoteProgress),
 ) -> T {
     let mut work = pin!(work);
     loop {
         tokio::select! {
-            given = &mut work => {
-                tell(&states.progress());
-                return given;
+            result = &mut work => {
+                on_progress(&states.combined_progress());
+                return result;
             }
-            () = sleep(TELL) => tell(&states.progress()),
+            () = sleep(PROGRESS_INTERVAL) => on_progress(&states.combined_progress()),
         }
     }
 }
 
 /// How a browser ended, with its own run's file.
-pub(crate) fn ended(browser: &Browser, end: End, run: Option<String>) -> BrowserEnd {
-    let (name, program) = (browser.name.clone(), browser.session.program.clone());
-    BrowserEnd { name, program, clock: browser.clock, end, run }
+pub(crate) fn browser_session_result(
+    browser: &ReadyBrowser,
+    end: BrowserCompletion,
+    run: Option<String>,
+) -> BrowserSessionResult {
+    let (name, program) = (browser.name.clone(), browser.session.description.clone());
+    BrowserSessionResult {
+        name,
+        description: program,
+        clock_offset: browser.clock_offset,
+        completion: end,
+        run,
+    }
 }
 
 /// A part's run, complete or as far as it was saved, its file's text, and how it ended.
-fn part_of(given: Given) -> Result<(RunFile, String, End), String> {
-    let Given { kept, trouble } = given;
-    if let Some(text) = kept.file {
-        let run = fwit_run::read(text.as_bytes()).map_err(|error| error.to_string())?;
-        return Ok((run, text, End::Whole));
+fn parse_or_recover_run(
+    result: BrowserJobResult,
+) -> Result<(RunFile, String, BrowserCompletion), String> {
+    let BrowserJobResult { saved, error: error_message } = result;
+    if let Some(text) = saved.file {
+        let run = fwit_run::read_run_file(text.as_bytes()).map_err(|error| error.to_string())?;
+        return Ok((run, text, BrowserCompletion::Complete));
     }
-    let why = trouble.unwrap_or_else(|| "it gave no run.".into());
-    let run = kept.recovered().ok_or_else(|| why.clone())??;
+    let reason = error_message.unwrap_or_else(|| "it gave no run.".into());
+    let run = saved.recover_run().ok_or_else(|| reason.clone())??;
     let until = Micros::from_secs(run.window.warmup_s + run.window.measured_s);
-    let text = fwit_model::json::write(&run);
-    Ok((run, text, End::Recovered { why, until }))
+    let text = fwit_model::json::to_compact_string(&run);
+    Ok((run, text, BrowserCompletion::Recovered { reason, until }))
 }
 
 /// The outcome of a run with a single browser.
-fn alone(plan: &Plan, browser: &Browser, given: Vec<Given>) -> Result<Outcome, DriveError> {
-    let given = given.into_iter().next().ok_or_else(|| DriveError::Nothing(String::new()))?;
-    let (mut file, _, end) = part_of(given).map_err(DriveError::Nothing)?;
+fn single_browser_outcome(
+    plan: &Plan,
+    browser: &ReadyBrowser,
+    result: Vec<BrowserJobResult>,
+) -> Result<BrowserRunOutcome, BrowserRunError> {
+    let result =
+        result.into_iter().next().ok_or_else(|| BrowserRunError::AllBrowsersLost(String::new()))?;
+    let (mut file, _, end) =
+        parse_or_recover_run(result).map_err(BrowserRunError::AllBrowsersLost)?;
     // JavaScript can't represent all seeds above 2^53, so the browser may have changed it.
     file.plan.seed = plan.seed;
-    Ok(Outcome { file, browsers: vec![ended(browser, end, None)] })
+    Ok(BrowserRunOutcome { file, browsers: vec![browser_session_result(browser, end, None)] })
 }
 
 /// The outcome of a run with several browsers: their merged runs.
-fn together(plan: &Plan, browsers: &[Browser], given: Vec<Given>) -> Result<Outcome, DriveError> {
-    let failed = |error: MergeError| DriveError::Merge(error.to_string());
-    let mut merge = Merge::new(plan, browsers.len() as u32).map_err(failed)?;
+fn merged_outcome(
+    plan: &Plan,
+    browsers: &[ReadyBrowser],
+    result: Vec<BrowserJobResult>,
+) -> Result<BrowserRunOutcome, BrowserRunError> {
+    let failed = |error: MergeError| BrowserRunError::Merge(error.to_string());
+    let mut merge = RunMerger::new(plan, browsers.len() as u32).map_err(failed)?;
     let (mut ends, mut id) = (Vec::new(), None);
-    for ((number, browser), given) in (0..).zip(browsers).zip(given) {
-        let added = part_of(given).and_then(|(run, text, end)| {
+    for ((number, browser), result) in (0..).zip(browsers).zip(result) {
+        let added = parse_or_recover_run(result).and_then(|(run, text, end)| {
             let run_id = run.id.clone();
-            let (name, clock) = (browser.name.clone(), browser.clock);
+            let (name, clock) = (browser.name.clone(), browser.clock_offset);
             let trouble = match &end {
-                End::Recovered { why, .. } => Some(why.clone()),
-                End::Whole | End::Lost(_) => None,
+                BrowserCompletion::Recovered { reason, .. } => Some(reason.clone()),
+                BrowserCompletion::Complete | BrowserCompletion::Lost(_) => None,
             };
-            let part = Part { number, name, clock, trouble, run };
-            merge.add(part).map_err(|error| error.to_string())?;
+            let part = RunPart { number, name, clock, error: trouble, run };
+            merge.add_part(part).map_err(|error| error.to_string())?;
             id.get_or_insert(run_id);
             Ok((end, Some(text)))
         });
         let (end, text) = match added {
             Ok(end) => end,
-            Err(why) => {
-                merge.lost(number, &browser.name, &why).map_err(failed)?;
-                (End::Lost(why), None)
+            Err(reason) => {
+                merge.mark_part_lost(number, &browser.name, &reason).map_err(failed)?;
+                (BrowserCompletion::Lost(reason), None)
             }
         };
-        ends.push(ended(browser, end, text));
+        ends.push(browser_session_result(browser, end, text));
     }
     let Some(id) = id else {
-        let why = |end: &BrowserEnd| match &end.end {
-            End::Lost(why) => format!("{}: {why}", end.name),
-            End::Whole | End::Recovered { .. } => String::new(),
+        let reason = |end: &BrowserSessionResult| match &end.completion {
+            BrowserCompletion::Lost(reason) => format!("{}: {reason}", end.name),
+            BrowserCompletion::Complete | BrowserCompletion::Recovered { .. } => String::new(),
         };
-        return Err(DriveError::Nothing(ends.iter().map(why).collect::<Vec<_>>().join(" ")));
+        return Err(BrowserRunError::AllBrowsersLost(
+            ends.iter().map(reason).collect::<Vec<_>>().join(" "),
+        ));
     };
-    let file = merge.finish(&format!("{id}-all")).map_err(failed)?;
-    Ok(Outcome { file, browsers: ends })
+    let file = merge.into_merged_run(&format!("{id}-all")).map_err(failed)?;
+    Ok(BrowserRunOutcome { file, browsers: ends })
 }

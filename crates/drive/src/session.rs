@@ -14,13 +14,13 @@ use tokio::time::timeout;
 /// How long a browser may take to start: some grids have to start a machine first. Grids before
 /// 4.27 may open a session up to 300 s after its client has disconnected, and nobody would close
 /// it.
-const START: Duration = Duration::from_secs(310);
+const BROWSER_START_TIMEOUT: Duration = Duration::from_secs(310);
 /// How long the page may take to load, and a script to answer.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
+pub(crate) const COMMAND_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long a browser may take to close.
-const CLOSE: Duration = Duration::from_secs(10);
+const BROWSER_CLOSE_TIMEOUT: Duration = Duration::from_secs(10);
 /// How often a browser is asked for the time.
-const CLOCK_ASKED: usize = 9;
+const CLOCK_SAMPLES: usize = 9;
 
 /// Headless, able to run as root in a container, and not throttled in the background. The other
 /// arguments prevent requests to the browser's vendor.
@@ -40,29 +40,29 @@ const CHROMIUM_ARGS: [&str; 13] = [
     "--disable-quic",
 ];
 /// With this argument, a browser ends when its driver ends for any reason.
-const PIPE: &str = "--remote-debugging-pipe";
+const DEBUGGING_PIPE_ARG: &str = "--remote-debugging-pipe";
 
 /// The requested browser.
 #[derive(Clone, Debug)]
-pub(crate) struct Wanted {
+pub(crate) struct RequestedBrowser {
     /// Firefox rather than Chromium.
     pub(crate) firefox: bool,
     /// Path of its program, on this machine.
-    pub(crate) program: Option<String>,
+    pub(crate) binary: Option<String>,
     /// Whether its driver runs on this machine, and ends with this process.
     pub(crate) local: bool,
 }
 
-impl Wanted {
+impl RequestedBrowser {
     /// What to do if this machine's driver did not start a browser.
-    pub(crate) fn advice(&self) -> String {
+    pub(crate) fn install_advice(&self) -> String {
         let package = if self.firefox { "firefox-esr" } else { "chromium" };
         format!(
             " If the browser is missing, install it (Debian: `apt install {package}`) or name it."
         )
     }
 
-    fn capabilities(&self) -> Capabilities {
+    fn webdriver_capabilities(&self) -> Capabilities {
         let (name, key) = if self.firefox {
             ("firefox", "moz:firefoxOptions")
         } else {
@@ -71,10 +71,10 @@ impl Wanted {
         let mut options = if self.firefox {
             json!({ "args": ["-headless"] })
         } else {
-            let pipe = self.local.then_some(PIPE);
+            let pipe = self.local.then_some(DEBUGGING_PIPE_ARG);
             json!({ "args": CHROMIUM_ARGS.into_iter().chain(pipe).collect::<Vec<_>>() })
         };
-        if let Some(program) = &self.program {
+        if let Some(program) = &self.binary {
             options["binary"] = json!(program);
         }
         let pairs = [("browserName", json!(name)), (key, options)];
@@ -84,43 +84,49 @@ impl Wanted {
 
 /// Why a command to a browser failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Trouble {
+pub(crate) enum BrowserCommandError {
     /// The page reported errors, one sentence each.
     Page(Vec<String>),
     /// The browser is lost, for this reason.
-    Gone(String),
+    BrowserLost(String),
     /// It did not answer, or gave an unexpected answer. It may recover.
-    Silent(String),
+    Unresponsive(String),
 }
 
-impl Trouble {
+impl BrowserCommandError {
     /// The reason, as text.
-    pub(crate) fn words(self) -> String {
+    pub(crate) fn into_message(self) -> String {
         match self {
-            Trouble::Page(list) => list.join(" "),
-            Trouble::Gone(why) | Trouble::Silent(why) => why,
+            BrowserCommandError::Page(list) => list.join(" "),
+            BrowserCommandError::BrowserLost(reason)
+            | BrowserCommandError::Unresponsive(reason) => reason,
         }
     }
 }
 
 /// A browser with one window.
 #[derive(Debug)]
-pub(crate) struct Session {
+pub(crate) struct BrowserSession {
     client: Client,
     server: String,
     id: String,
     /// `chrome 150.0.1 on linux`.
-    pub(crate) program: String,
+    pub(crate) description: String,
 }
 
-impl Session {
+impl BrowserSession {
     /// Starts a browser at a WebDriver server.
-    pub(crate) async fn open(server: &str, wanted: &Wanted) -> Result<Session, String> {
+    pub(crate) async fn start_browser(
+        server: &str,
+        requested: &RequestedBrowser,
+    ) -> Result<BrowserSession, String> {
         let mut builder = ClientBuilder::new(HttpConnector::new());
-        builder.capabilities(wanted.capabilities());
-        let client = match timeout(START, builder.connect(server)).await {
-            Ok(client) => client.map_err(no_session)?,
-            Err(_) => return Err(format!("there was none within {} s.", START.as_secs())),
+        builder.capabilities(requested.webdriver_capabilities());
+        let client = match timeout(BROWSER_START_TIMEOUT, builder.connect(server)).await {
+            Ok(client) => client.map_err(session_error_message)?,
+            Err(_) => {
+                return Err(format!("there was none within {} s.", BROWSER_START_TIMEOUT.as_secs()));
+            }
         };
         let capability = |name: &str| {
             let value = client.capabilities().and_then(|all| all.get(name)).and_then(Value::as_str);
@@ -129,30 +135,33 @@ impl Session {
         let [name, version, system] =
             ["browserName", "browserVersion", "platformName"].map(capability);
         let id = client.session_id().await.ok().flatten().unwrap_or_default();
-        let program = format!("{name} {version} on {system}");
-        let session = Session { client, server: server.to_string(), id, program };
-        let limits =
-            TimeoutConfiguration::new(Some(PATIENCE), Some(PATIENCE), Some(Duration::ZERO));
-        match timeout(PATIENCE, session.client.update_timeouts(limits)).await {
+        let description = format!("{name} {version} on {system}");
+        let session = BrowserSession { client, server: server.to_string(), id, description };
+        let limits = TimeoutConfiguration::new(
+            Some(COMMAND_TIMEOUT),
+            Some(COMMAND_TIMEOUT),
+            Some(Duration::ZERO),
+        );
+        match timeout(COMMAND_TIMEOUT, session.client.update_timeouts(limits)).await {
             Ok(Ok(())) => Ok(session),
-            Ok(Err(error)) => Err(trouble(error).words()),
+            Ok(Err(error)) => Err(classify_command_error(error).into_message()),
             Err(_) => Err("it started, and did not answer then.".into()),
         }
     }
 
     /// Loads a page.
-    pub(crate) async fn load(&self, url: &str) -> Result<(), Trouble> {
-        within(PATIENCE, self.client.goto(url)).await
+    pub(crate) async fn load_page(&self, url: &str) -> Result<(), BrowserCommandError> {
+        run_command_with_timeout(COMMAND_TIMEOUT, self.client.goto(url)).await
     }
 
     /// Runs the body of an async JavaScript function with the argument `args`, and returns its
     /// result; `undefined` becomes null.
-    pub(crate) async fn ask(
+    pub(crate) async fn execute_script(
         &self,
         body: &str,
         args: Value,
-        patience: Duration,
-    ) -> Result<Value, Trouble> {
+        time_limit: Duration,
+    ) -> Result<Value, BrowserCommandError> {
         let script = format!(
             "const done = arguments[arguments.length - 1];
             const list = (error) => error?.problems?.map((p) =>
@@ -161,38 +170,46 @@ impl Session {
                 (value) => done({{ value: value ?? null }}),
                 (error) => done({{ problems: list(error) }}));"
         );
-        let mut answer = within(patience, self.client.execute_async(&script, vec![args])).await?;
-        match answer.get("problems") {
-            Some(problems) => Err(Trouble::Page(texts(problems))),
-            None => Ok(answer.get_mut("value").map(Value::take).unwrap_or_default()),
+        let mut response =
+            run_command_with_timeout(time_limit, self.client.execute_async(&script, vec![args]))
+                .await?;
+        match response.get("problems") {
+            Some(problems) => Err(BrowserCommandError::Page(json_array_strings(problems))),
+            None => Ok(response.get_mut("value").map(Value::take).unwrap_or_default()),
         }
     }
 
     /// Compares the browser's clock with this machine's: of several requests, the one with the
     /// shortest round trip is used.
-    pub(crate) async fn clock(&self) -> Result<ClockOffset, Trouble> {
-        let mut best = ClockOffset { ahead_s: 0.0, within_s: f64::INFINITY };
-        for _ in 0..CLOCK_ASKED {
-            let asked = now_ms();
-            let theirs = self.ask("return Date.now();", Value::Null, PATIENCE).await?;
-            let answered = now_ms();
+    pub(crate) async fn measure_clock_offset(&self) -> Result<ClockOffset, BrowserCommandError> {
+        let mut best = ClockOffset { ahead_s: 0.0, uncertainty_s: f64::INFINITY };
+        for _ in 0..CLOCK_SAMPLES {
+            let sent_ms = unix_time_ms();
+            let browser_ms =
+                self.execute_script("return Date.now();", Value::Null, COMMAND_TIMEOUT).await?;
+            let received_ms = unix_time_ms();
             // The browser returns whole milliseconds, rounded down.
-            let theirs = theirs.as_f64().unwrap_or(f64::NAN) + 0.5;
-            let within_s = ((answered - asked) / 2.0 + 0.5) / 1e3;
-            if theirs.is_finite() && within_s < best.within_s {
-                best = ClockOffset { ahead_s: (theirs - (asked + answered) / 2.0) / 1e3, within_s };
+            let browser_ms = browser_ms.as_f64().unwrap_or(f64::NAN) + 0.5;
+            let within_s = ((received_ms - sent_ms) / 2.0 + 0.5) / 1e3;
+            if browser_ms.is_finite() && within_s < best.uncertainty_s {
+                best = ClockOffset {
+                    ahead_s: (browser_ms - (sent_ms + received_ms) / 2.0) / 1e3,
+                    uncertainty_s: within_s,
+                };
             }
         }
-        if best.within_s.is_finite() {
+        if best.uncertainty_s.is_finite() {
             Ok(best)
         } else {
-            Err(Trouble::Silent("it does not answer a request for its time.".into()))
+            Err(BrowserCommandError::Unresponsive(
+                "it does not answer a request for its time.".into(),
+            ))
         }
     }
 
     /// Ends the browser.
     pub(crate) async fn close(self) {
-        if timeout(CLOSE, self.client.close()).await.is_ok() {
+        if timeout(BROWSER_CLOSE_TIMEOUT, self.client.close()).await.is_ok() {
             return;
         }
         // A command that never ends blocks later commands of this client, but not those of another
@@ -200,53 +217,58 @@ impl Session {
         let again = Client::with_existing_session(&self.server, &self.id, HttpConnector::new());
         if let Ok(client) = again.await {
             // If this fails too, a grid closes the session by itself.
-            let _ = timeout(CLOSE, client.close()).await;
+            let _ = timeout(BROWSER_CLOSE_TIMEOUT, client.close()).await;
         }
     }
 }
 
 /// This machine's clock, ms since 1970.
-pub(crate) fn now_ms() -> f64 {
+pub(crate) fn unix_time_ms() -> f64 {
     SystemTime::now().duration_since(UNIX_EPOCH).map_or(0.0, |since| since.as_secs_f64() * 1e3)
 }
 
 /// The strings of a JSON array.
-pub(crate) fn texts(list: &Value) -> Vec<String> {
+pub(crate) fn json_array_strings(list: &Value) -> Vec<String> {
     let list = list.as_array().into_iter().flatten();
     list.filter_map(|text| text.as_str().map(ToString::to_string)).collect()
 }
 
-async fn within<T>(
-    patience: Duration,
+async fn run_command_with_timeout<T>(
+    time_limit: Duration,
     command: impl Future<Output = Result<T, CmdError>>,
-) -> Result<T, Trouble> {
-    match timeout(patience, command).await {
-        Ok(outcome) => outcome.map_err(trouble),
-        Err(_) => Err(Trouble::Silent(format!("it gave no answer for {} s.", patience.as_secs()))),
+) -> Result<T, BrowserCommandError> {
+    match timeout(time_limit, command).await {
+        Ok(outcome) => outcome.map_err(classify_command_error),
+        Err(_) => Err(BrowserCommandError::Unresponsive(format!(
+            "it gave no answer for {} s.",
+            time_limit.as_secs()
+        ))),
     }
 }
 
-fn trouble(error: CmdError) -> Trouble {
+fn classify_command_error(error: CmdError) -> BrowserCommandError {
     match error {
         CmdError::Standard(error) => {
-            let why = first_line(&error);
+            let reason = driver_error_summary(&error);
             match error.error {
-                ErrorStatus::InvalidSessionId | ErrorStatus::NoSuchWindow => Trouble::Gone(why),
-                _ => Trouble::Silent(why),
+                ErrorStatus::InvalidSessionId | ErrorStatus::NoSuchWindow => {
+                    BrowserCommandError::BrowserLost(reason)
+                }
+                _ => BrowserCommandError::Unresponsive(reason),
             }
         }
-        CmdError::FailedC(error) => Trouble::Silent(causes(&error)),
-        other => Trouble::Silent(other.to_string()),
+        CmdError::FailedC(error) => BrowserCommandError::Unresponsive(format_error_chain(&error)),
+        other => BrowserCommandError::Unresponsive(other.to_string()),
     }
 }
 
-fn no_session(error: NewSessionError) -> String {
+fn session_error_message(error: NewSessionError) -> String {
     match error {
-        NewSessionError::SessionNotCreated(error) => first_line(&error),
-        NewSessionError::FailedC(error) => causes(&error),
-        NewSessionError::UnexpectedError(error) => trouble(error).words(),
-        NewSessionError::NotW3C(Value::Object(answer)) => {
-            let message = answer.get("message").and_then(Value::as_str).unwrap_or_default();
+        NewSessionError::SessionNotCreated(error) => driver_error_summary(&error),
+        NewSessionError::FailedC(error) => format_error_chain(&error),
+        NewSessionError::UnexpectedError(error) => classify_command_error(error).into_message(),
+        NewSessionError::NotW3C(Value::Object(response)) => {
+            let message = response.get("message").and_then(Value::as_str).unwrap_or_default();
             message.lines().next().unwrap_or_default().to_string()
         }
         other => other.to_string(),
@@ -254,13 +276,13 @@ fn no_session(error: NewSessionError) -> String {
 }
 
 /// A driver's error message, without the stack trace that some add.
-fn first_line(error: &WebDriver) -> String {
+fn driver_error_summary(error: &WebDriver) -> String {
     let line = error.message.lines().find(|line| !line.trim().is_empty());
     line.map_or_else(|| error.error(), |line| line.trim().to_string())
 }
 
 /// An error with its causes.
-fn causes(error: &dyn Error) -> String {
+fn format_error_chain(error: &dyn Error) -> String {
     let mut text = error.to_string();
     let mut cause = error.source();
     while let Some(error) = cause {

@@ -5,9 +5,9 @@ use std::path::PathBuf;
 
 /// Where to get the browsers from.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Place {
+pub enum BrowserSource {
     /// On this machine, with a driver that is started for them and ends with them.
-    Here {
+    Local {
         /// Path of chromedriver or geckodriver; if `None`, the first of them on PATH.
         driver: Option<PathBuf>,
         /// Path of the browser's program; if `None`, the driver finds it.
@@ -19,9 +19,9 @@ pub enum Place {
 
 /// How to run a plan or an experiment.
 #[derive(Clone, PartialEq, Eq)]
-pub struct Settings {
+pub struct BrowserSettings {
     /// Where to get the browsers from.
-    pub place: Place,
+    pub source: BrowserSource,
     /// Number of browsers, at least 1. The load is split between them.
     pub browsers: u32,
     /// Firefox rather than Chromium.
@@ -34,11 +34,11 @@ pub struct Settings {
     pub trusted_origins: Vec<String>,
 }
 
-impl Settings {
+impl BrowserSettings {
     /// One browser on this machine, which loads this page.
-    pub fn of_page(page: &str) -> Settings {
-        Settings {
-            place: Place::Here { driver: None, browser: None },
+    pub fn from_page_url(page: &str) -> BrowserSettings {
+        BrowserSettings {
+            source: BrowserSource::Local { driver: None, browser: None },
             browsers: 1,
             firefox: false,
             page: page.to_string(),
@@ -48,11 +48,11 @@ impl Settings {
     }
 }
 
-impl fmt::Debug for Settings {
+impl fmt::Debug for BrowserSettings {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         // Omits the API key, so that it is never logged.
         f.debug_struct("Settings")
-            .field("place", &self.place)
+            .field("place", &self.source)
             .field("browsers", &self.browsers)
             .field("page", &self.page)
             .finish_non_exhaustive()

@@ -4,31 +4,31 @@ use tokio::sync::watch;
 
 /// Stops a run or an experiment. Clones share their state.
 #[derive(Clone, Debug)]
-pub struct Stop {
-    asked: watch::Sender<bool>,
+pub struct BrowserStopHandle {
+    requested: watch::Sender<bool>,
 }
 
-impl Default for Stop {
-    fn default() -> Stop {
-        Stop { asked: watch::Sender::new(false) }
+impl Default for BrowserStopHandle {
+    fn default() -> BrowserStopHandle {
+        BrowserStopHandle { requested: watch::Sender::new(false) }
     }
 }
 
-impl Stop {
+impl BrowserStopHandle {
     /// Ends the load of all browsers now. The measurements until then are kept. May be called from
     /// any thread.
-    pub fn stop(&self) {
-        self.asked.send_replace(true);
+    pub fn request_stop(&self) {
+        self.requested.send_replace(true);
     }
 
     /// Whether a stop was requested.
-    pub fn is_asked(&self) -> bool {
-        *self.asked.borrow()
+    pub fn is_stop_requested(&self) -> bool {
+        *self.requested.borrow()
     }
 
     /// Waits until a stop is requested.
-    pub async fn asked(&self) {
+    pub async fn wait_for_stop_request(&self) {
         // This can't fail: the sender lives as long as `self`.
-        let _ = self.asked.subscribe().wait_for(|asked| *asked).await;
+        let _ = self.requested.subscribe().wait_for(|requested| *requested).await;
     }
 }

@@ -6,17 +6,20 @@ mod samples;
 
 use std::time::Instant;
 
-use fwit_stats::random::Stream;
+use fwit_stats::random::RandomStream;
 
-const SAMPLES: u64 = 1_000_000;
+const SAMPLE_COUNT: u64 = 1_000_000;
 
 fn main() {
-    let (mut recorder, mut dice) = (samples::recorder(), Stream::new(1, "samples", 0));
+    let (mut recorder, mut rng) =
+        (samples::ten_minute_recorder(), RandomStream::new(1, "samples", 0));
     for turn in 1..=3 {
-        let (before, start) = (samples::memory(), Instant::now());
-        samples::record(&mut recorder, &mut dice, SAMPLES);
-        let ns = start.elapsed().as_nanos() / u128::from(SAMPLES);
-        let grown = samples::memory().saturating_sub(before) / 1_000;
-        println!("{SAMPLES} samples of ten minutes, turn {turn}: {ns} ns each, {grown} kB more");
+        let (before, start) = (samples::resident_memory_bytes(), Instant::now());
+        samples::record_random_requests(&mut recorder, &mut rng, SAMPLE_COUNT);
+        let ns = start.elapsed().as_nanos() / u128::from(SAMPLE_COUNT);
+        let grown = samples::resident_memory_bytes().saturating_sub(before) / 1_000;
+        println!(
+            "{SAMPLE_COUNT} samples of ten minutes, turn {turn}: {ns} ns each, {grown} kB more"
+        );
     }
 }

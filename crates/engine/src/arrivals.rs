@@ -1,50 +1,60 @@
 //! The schedule of an open load. The seed determines all due times.
 
-use fwit_model::plan::{Arrivals, Stage, stages};
+use fwit_model::plan::{ArrivalDistribution, LoadStage, stages};
 use fwit_quantities::units::Micros;
-use fwit_stats::random::Stream;
+use fwit_stats::random::RandomStream;
 
 /// Due times since the start, in ascending order. Endless without stages.
 #[derive(Debug)]
-pub struct Schedule {
+pub struct ArrivalSchedule {
     rate_per_s: f64,
-    arrivals: Arrivals,
-    stages: Vec<Stage>,
-    stream: Stream,
+    arrivals: ArrivalDistribution,
+    stages: Vec<LoadStage>,
+    stream: RandomStream,
     /// In seconds, and not in whole microseconds, so that rounding errors don't add up.
-    at: f64,
+    elapsed_s: f64,
     count: u64,
 }
 
-impl Schedule {
+impl ArrivalSchedule {
     /// The schedule for a seed. If there are stages, they replace `rate_per_s`.
-    pub fn new(seed: u64, rate_per_s: f64, arrivals: Arrivals, stages: &[Stage]) -> Schedule {
+    pub fn new(
+        seed: u64,
+        rate_per_s: f64,
+        arrivals: ArrivalDistribution,
+        stages: &[LoadStage],
+    ) -> ArrivalSchedule {
         let stages = stages.to_vec();
         // With stages, the times are those of a rate of 1. The inverse of the stages' integral
         // converts them.
         let rate_per_s = if stages.is_empty() { rate_per_s } else { 1.0 };
-        Schedule {
+        ArrivalSchedule {
             rate_per_s,
             arrivals,
             stages,
-            stream: Stream::new(seed, "arrivals", 0),
-            at: 0.0,
+            stream: RandomStream::new(seed, "arrivals", 0),
+            elapsed_s: 0.0,
             count: 0,
         }
     }
 }
 
-impl Iterator for Schedule {
+impl Iterator for ArrivalSchedule {
     type Item = Micros;
 
     fn next(&mut self) -> Option<Micros> {
         self.count += 1;
-        self.at = match self.arrivals {
-            Arrivals::Constant => self.count as f64 / self.rate_per_s,
-            Arrivals::Poisson => self.at + self.stream.exponential(1.0 / self.rate_per_s),
+        self.elapsed_s = match self.arrivals {
+            ArrivalDistribution::Constant => self.count as f64 / self.rate_per_s,
+            ArrivalDistribution::Poisson => {
+                self.elapsed_s + self.stream.exponential(1.0 / self.rate_per_s)
+            }
         };
-        let at =
-            if self.stages.is_empty() { self.at } else { stages::due_s(&self.stages, self.at)? };
+        let at = if self.stages.is_empty() {
+            self.elapsed_s
+        } else {
+            stages::arrival_time_s(&self.stages, self.elapsed_s)?
+        };
         Some(Micros::from_secs(at))
     }
 }
@@ -54,27 +64,30 @@ mod tests {
     use super::*;
 
     #[test]
-    fn constant_arrivals_keep_their_rate_without_drift() {
-        let mut s = Schedule::new(1, 300.0, Arrivals::Constant, &[]);
+    fn constant_arrivals_do_not_drift() {
+        let mut s = ArrivalSchedule::new(1, 300.0, ArrivalDistribution::Constant, &[]);
         assert_eq!(s.nth(300 * 3_600 - 1), Some(Micros(3_600_000_000)));
     }
 
     #[test]
-    fn stages_are_the_rate() {
-        let stages = stages::parse("0→100 in 10s, 100 for 5s, 20 for 10s").unwrap();
-        for arrivals in [Arrivals::Constant, Arrivals::Poisson] {
+    fn stages_determine_the_rate() {
+        let stages = stages::parse_stages("0→100 in 10s, 100 for 5s, 20 for 10s").unwrap();
+        for arrivals in [ArrivalDistribution::Constant, ArrivalDistribution::Poisson] {
             let due: Vec<f64> =
-                Schedule::new(3, 1.0, arrivals, &stages).map(Micros::as_secs).collect();
+                ArrivalSchedule::new(3, 1.0, arrivals, &stages).map(Micros::as_secs).collect();
             assert!(due.is_sorted() && due.last().is_some_and(|d| *d <= 25.0));
             let count_between =
                 |from: f64, to: f64| due.iter().filter(|d| (from..to).contains(*d)).count() as f64;
-            for (from, to, wanted) in
+            for (from, to, expected) in
                 [(0.0, 5.0, 125.0), (5.0, 10.0, 375.0), (10.0, 15.0, 500.0), (15.0, 25.0, 200.0)]
             {
-                let slack =
-                    if arrivals == Arrivals::Constant { 1.0 } else { 4.0 * f64::sqrt(wanted) };
+                let slack = if arrivals == ArrivalDistribution::Constant {
+                    1.0
+                } else {
+                    4.0 * f64::sqrt(expected)
+                };
                 assert!(
-                    (count_between(from, to) - wanted).abs() <= slack,
+                    (count_between(from, to) - expected).abs() <= slack,
                     "{arrivals:?} {from}: {}",
                     count_between(from, to)
                 );
@@ -84,7 +97,7 @@ mod tests {
 
     #[test]
     fn poisson_gaps_have_mean_and_variance_of_the_exponential() {
-        let due: Vec<f64> = Schedule::new(7, 200.0, Arrivals::Poisson, &[])
+        let due: Vec<f64> = ArrivalSchedule::new(7, 200.0, ArrivalDistribution::Poisson, &[])
             .take(20_000)
             .map(Micros::as_secs)
             .collect();

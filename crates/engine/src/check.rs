@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 /// The facts that the check found for one address of a node.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct AddressFacts {
+pub struct AddressProbeResult {
     /// The address (base URL).
     pub url: String,
     /// Path of the status request that the check sends.
@@ -55,7 +55,7 @@ pub struct AddressFacts {
 
 /// How serious a finding is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum Grade {
+pub enum FindingSeverity {
     /// As it should be.
     Good,
     /// It works, with a limitation.
@@ -66,9 +66,9 @@ pub enum Grade {
 
 /// One line of the check's report.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Finding {
+pub struct ConnectionFinding {
     /// How serious.
-    pub grade: Grade,
+    pub grade: FindingSeverity,
     /// What was found: `reachable`, `CORS` …
     pub what: String,
     /// What it means and what to change. Empty if there is no problem.
@@ -77,32 +77,36 @@ pub struct Finding {
 
 /// One node's check.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct NodeCheck {
+pub struct NodeConnectionCheck {
     /// The node's name.
     pub name: String,
     /// Its own address, then its extra addresses.
-    pub addresses: Vec<AddressFacts>,
+    pub addresses: Vec<AddressProbeResult>,
 }
 
-impl AddressFacts {
+impl AddressProbeResult {
     /// The findings, in the order in which a user would fix them.
-    pub fn findings(&self) -> Vec<Finding> {
-        let line = |grade, what: &str, advice: String| Finding { grade, what: what.into(), advice };
+    pub fn findings(&self) -> Vec<ConnectionFinding> {
+        let finding = |grade, label: &str, advice: String| ConnectionFinding {
+            grade,
+            what: label.into(),
+            advice,
+        };
         if !self.readable {
-            let mut list = Vec::new();
+            let mut findings = Vec::new();
             if self.reachable {
-                list.push(line(Grade::Good, "reachable", String::new()));
+                findings.push(finding(FindingSeverity::Good, "reachable", String::new()));
             }
-            let (what, advice) = self.unreadable();
-            list.push(line(Grade::Bad, what, advice));
-            return list;
+            let (label, advice) = self.diagnose_unreadable_response();
+            findings.push(finding(FindingSeverity::Bad, label, advice));
+            return findings;
         }
-        let mut list = vec![
-            line(Grade::Good, "reachable", String::new()),
-            line(Grade::Good, "CORS", String::new()),
+        let mut findings = vec![
+            finding(FindingSeverity::Good, "reachable", String::new()),
+            finding(FindingSeverity::Good, "CORS", String::new()),
         ];
         if let Some(to) = &self.redirects_to {
-            list.push(line(Grade::Limited, "redirects", self.redirect_advice(to)));
+            findings.push(finding(FindingSeverity::Limited, "redirects", self.redirect_advice(to)));
         }
         if let Some(waited) = self.waited_us {
             let waited = Micros(waited);
@@ -110,26 +114,26 @@ impl AddressFacts {
                 "One of a few small requests had no answer within {waited}, the plan's timeout: \
                  is the node overloaded, or the timeout short?"
             );
-            list.push(line(Grade::Limited, "slow", advice));
+            findings.push(finding(FindingSeverity::Limited, "slow", advice));
         }
         match self.status {
-            Some(401 | 403) if self.redirects_to.is_some() => list.push(line(
-                Grade::Bad,
+            Some(401 | 403) if self.redirects_to.is_some() => findings.push(finding(
+                FindingSeverity::Bad,
                 "not authorized",
                 "A browser sends no API key to where it is redirected.".into(),
             )),
-            Some(401 | 403) => list.push(line(
-                Grade::Bad,
+            Some(401 | 403) => findings.push(finding(
+                FindingSeverity::Bad,
                 "not authorized",
                 "The node wants an API key, or another one: type it into the API key field.".into(),
             )),
-            Some(status) if status >= 500 => list.push(line(
-                Grade::Bad,
+            Some(status) if status >= 500 => findings.push(finding(
+                FindingSeverity::Bad,
                 &format!("HTTP {status}"),
                 "The node answers but can't serve: does the cluster have a leader?".into(),
             )),
-            Some(status @ 300..=399) if self.redirects_to.is_none() => list.push(line(
-                Grade::Bad,
+            Some(status @ 300..=399) if self.redirects_to.is_none() => findings.push(finding(
+                FindingSeverity::Bad,
                 "redirects",
                 format!(
                     "It answers {status} without saying where to: “curl -i {}{}” shows \
@@ -137,8 +141,8 @@ impl AddressFacts {
                     self.url, self.path
                 ),
             )),
-            Some(_) if !self.protocol_fits => list.push(line(
-                Grade::Bad,
+            Some(_) if !self.protocol_fits => findings.push(finding(
+                FindingSeverity::Bad,
                 "another protocol",
                 "The status response does not match the selected protocol: check the address, the \
                  port and the protocol."
@@ -147,28 +151,28 @@ impl AddressFacts {
             _ => {}
         }
         if self.timing_header {
-            list.push(line(Grade::Good, "timing header", String::new()));
+            findings.push(finding(FindingSeverity::Good, "timing header", String::new()));
         } else {
             let advice = "No “Timing-Allow-Origin: *”: service times come from the page's clock \
                           and include what the browser itself costs. Let the node (or a proxy) \
                           send it on every answer.";
-            list.push(line(Grade::Limited, "page clock", advice.into()));
+            findings.push(finding(FindingSeverity::Limited, "page clock", advice.into()));
         }
-        list
+        findings
     }
 
     /// The worst grade of the findings.
-    pub fn grade(&self) -> Grade {
-        self.findings().iter().map(|f| f.grade).max().unwrap_or(Grade::Bad)
+    pub fn worst_severity(&self) -> FindingSeverity {
+        self.findings().iter().map(|f| f.grade).max().unwrap_or(FindingSeverity::Bad)
     }
 
     /// Why the page can't read the responses, and what to change.
-    fn unreadable(&self) -> (&'static str, String) {
-        let ask = format!("“curl -i {}{}”", self.url, self.path);
+    fn diagnose_unreadable_response(&self) -> (&'static str, String) {
+        let curl_command = format!("“curl -i {}{}”", self.url, self.path);
         let waited = self.waited_us.map(Micros);
         if self.hidden_redirect {
             let advice = format!(
-                "It redirects to somewhere that this browser cannot see or reach: {ask} shows \
+                "It redirects to somewhere that this browser cannot see or reach: {curl_command} shows \
                  where. Give this node an address that does not redirect."
             );
             return ("redirects", advice);
@@ -187,7 +191,7 @@ impl AddressFacts {
                     "It answers, but the browser keeps the answer from this page. Let the node \
                      send “Access-Control-Allow-Origin: *” on every answer (errors and redirects \
                      too) and answer OPTIONS with 204, or put a proxy that adds these headers in \
-                     front of it. If it sends them, it redirects to a place that does not: {ask} \
+                     front of it. If it sends them, it redirects to a place that does not: {curl_command} \
                      shows both.{}",
                     if self.traceparent {
                         " This plan sends the header traceparent: the answer to OPTIONS must name \
@@ -211,7 +215,7 @@ impl AddressFacts {
 
     /// Advice for an address that redirects.
     fn redirect_advice(&self, to: &str) -> String {
-        match BaseUrl::before(to, &self.path) {
+        match BaseUrl::from_response_url(to, &self.path) {
             Ok(Some(base)) => format!(
                 "It redirects to {base}: write that for this node. A redirect costs time, and \
                  only the other address is checked here."
@@ -258,8 +262,8 @@ fn is_loopback(url: &str) -> bool {
 mod tests {
     use super::*;
 
-    fn facts() -> AddressFacts {
-        AddressFacts {
+    fn healthy_probe_result() -> AddressProbeResult {
+        AddressProbeResult {
             url: "http://127.0.0.1:7101".into(),
             path: "/db/api/v1/ping".into(),
             page_is_loopback: true,
@@ -268,98 +272,127 @@ mod tests {
             status: Some(200),
             timing_header: true,
             protocol_fits: true,
-            ..AddressFacts::default()
+            ..AddressProbeResult::default()
         }
     }
 
     #[test]
-    fn all_is_well() {
-        assert_eq!(facts().grade(), Grade::Good);
-        assert!(facts().findings().iter().all(|f| f.advice.is_empty()));
+    fn healthy_address_needs_no_advice() {
+        assert_eq!(healthy_probe_result().worst_severity(), FindingSeverity::Good);
+        assert!(healthy_probe_result().findings().iter().all(|f| f.advice.is_empty()));
     }
 
     #[test]
-    fn what_is_missing_is_named_with_advice() {
-        for (change, grade, word) in [
+    fn each_problem_has_severity_and_advice() {
+        for (change, grade, keyword) in [
             (
-                AddressFacts { timing_header: false, ..facts() },
-                Grade::Limited,
+                AddressProbeResult { timing_header: false, ..healthy_probe_result() },
+                FindingSeverity::Limited,
                 "Timing-Allow-Origin",
             ),
             (
-                AddressFacts { readable: false, ..facts() },
-                Grade::Bad,
+                AddressProbeResult { readable: false, ..healthy_probe_result() },
+                FindingSeverity::Bad,
                 "Access-Control-Allow-Origin",
             ),
-            (AddressFacts { status: Some(401), ..facts() }, Grade::Bad, "API key"),
-            (AddressFacts { status: Some(503), ..facts() }, Grade::Bad, "leader"),
-            (AddressFacts { protocol_fits: false, ..facts() }, Grade::Bad, "protocol"),
-            (AddressFacts { readable: false, reachable: false, ..facts() }, Grade::Bad, "running"),
             (
-                AddressFacts {
+                AddressProbeResult { status: Some(401), ..healthy_probe_result() },
+                FindingSeverity::Bad,
+                "API key",
+            ),
+            (
+                AddressProbeResult { status: Some(503), ..healthy_probe_result() },
+                FindingSeverity::Bad,
+                "leader",
+            ),
+            (
+                AddressProbeResult { protocol_fits: false, ..healthy_probe_result() },
+                FindingSeverity::Bad,
+                "protocol",
+            ),
+            (
+                AddressProbeResult { readable: false, reachable: false, ..healthy_probe_result() },
+                FindingSeverity::Bad,
+                "running",
+            ),
+            (
+                AddressProbeResult {
                     readable: false,
                     reachable: false,
                     page_is_loopback: false,
-                    ..facts()
+                    ..healthy_probe_result()
                 },
-                Grade::Bad,
+                FindingSeverity::Bad,
                 "permission",
             ),
             (
-                AddressFacts {
+                AddressProbeResult {
                     readable: false,
                     reachable: false,
                     page_is_secure: true,
                     url: "http://10.0.0.1:1".into(),
-                    ..facts()
+                    ..healthy_probe_result()
                 },
-                Grade::Bad,
+                FindingSeverity::Bad,
                 "https",
             ),
         ] {
-            assert_eq!(change.grade(), grade, "{word}");
+            assert_eq!(change.worst_severity(), grade, "{keyword}");
             let advice: String = change.findings().into_iter().map(|f| f.advice).collect();
-            assert!(advice.contains(word), "{word}: {advice}");
+            assert!(advice.contains(keyword), "{keyword}: {advice}");
         }
     }
 
     #[test]
-    fn redirects_are_named_with_where_they_lead() {
-        let redirected = |to: &str| AddressFacts { redirects_to: Some(to.into()), ..facts() };
-        let advice = |facts: &AddressFacts| {
+    fn redirect_advice_names_the_target() {
+        let redirected = |to: &str| AddressProbeResult {
+            redirects_to: Some(to.into()),
+            ..healthy_probe_result()
+        };
+        let advice = |facts: &AddressProbeResult| {
             let lines = facts.findings().into_iter().map(|f| f.advice);
             lines.filter(|a| !a.is_empty()).collect::<Vec<_>>().join(" ")
         };
         let to_node = redirected("https://b/insi/db/api/v1/ping");
-        assert_eq!(to_node.grade(), Grade::Limited);
+        assert_eq!(to_node.worst_severity(), FindingSeverity::Limited);
         assert!(advice(&to_node).starts_with("It redirects to https://b/insi: write that"));
-        let to_login = AddressFacts { protocol_fits: false, ..redirected("https://b/login?x=1") };
-        assert_eq!(to_login.grade(), Grade::Bad);
+        let to_login =
+            AddressProbeResult { protocol_fits: false, ..redirected("https://b/login?x=1") };
+        assert_eq!(to_login.worst_severity(), FindingSeverity::Bad);
         assert!(advice(&to_login).starts_with("It redirects to https://b/login?x=1, which is no"));
-        let lost_key = AddressFacts { status: Some(401), ..to_node };
-        assert!(lost_key.grade() == Grade::Bad && !advice(&lost_key).contains("field"));
-        let ask = "“curl -i http://127.0.0.1:7101/db/api/v1/ping” shows";
-        let hidden = AddressFacts { readable: false, hidden_redirect: true, ..facts() };
-        assert_eq!(hidden.grade(), Grade::Bad);
-        assert!(advice(&hidden).contains(&format!("cannot see or reach: {ask} where")));
+        let lost_key = AddressProbeResult { status: Some(401), ..to_node };
+        assert!(
+            lost_key.worst_severity() == FindingSeverity::Bad
+                && !advice(&lost_key).contains("field")
+        );
+        let curl_command = "“curl -i http://127.0.0.1:7101/db/api/v1/ping” shows";
+        let hidden =
+            AddressProbeResult { readable: false, hidden_redirect: true, ..healthy_probe_result() };
+        assert_eq!(hidden.worst_severity(), FindingSeverity::Bad);
+        assert!(advice(&hidden).contains(&format!("cannot see or reach: {curl_command} where")));
         // Without CORS headers on the redirect itself, the two cases look the same.
-        let blind = AddressFacts { readable: false, ..facts() };
-        assert!(advice(&blind).contains(ask), "{}", advice(&blind));
+        let blind = AddressProbeResult { readable: false, ..healthy_probe_result() };
+        assert!(advice(&blind).contains(curl_command), "{}", advice(&blind));
     }
 
     #[test]
-    fn a_slow_node_is_told_from_one_that_is_not_there() {
+    fn distinguishes_slow_node_from_unreachable_node() {
         let slow = |reachable, readable| {
-            let facts = AddressFacts { reachable, readable, waited_us: Some(4_500_000), ..facts() };
+            let facts = AddressProbeResult {
+                reachable,
+                readable,
+                waited_us: Some(4_500_000),
+                ..healthy_probe_result()
+            };
             facts.findings().pop().map(|f| (f.grade, f.what, f.advice)).unwrap()
         };
-        let (grade, what, advice) = slow(false, false);
-        assert_eq!((grade, what.as_str()), (Grade::Bad, "not reachable"));
+        let (grade, label, advice) = slow(false, false);
+        assert_eq!((grade, label.as_str()), (FindingSeverity::Bad, "not reachable"));
         assert!(advice.contains("running") && advice.contains("waited 4.5"), "{advice}");
-        let (grade, what, advice) = slow(true, false);
-        assert_eq!((grade, what.as_str()), (Grade::Bad, "no answer in time"));
+        let (grade, label, advice) = slow(true, false);
+        assert_eq!((grade, label.as_str()), (FindingSeverity::Bad, "no answer in time"));
         assert!(advice.contains("not within 4.5"), "{advice}");
-        let some = AddressFacts { waited_us: Some(4_500_000), ..facts() };
-        assert_eq!(some.grade(), Grade::Limited);
+        let some = AddressProbeResult { waited_us: Some(4_500_000), ..healthy_probe_result() };
+        assert_eq!(some.worst_severity(), FindingSeverity::Limited);
     }
 }

@@ -4,43 +4,43 @@
 
 use std::collections::HashMap;
 
-use super::history::hash;
-use fwit_model::plan::{Keys, Model, Plan};
-use fwit_model::protocol::{Choice, KeyUse, Operation, Pool};
-use fwit_quantities::units::{Micros, push_number};
-use fwit_stats::random::Stream;
+use super::history::hash_value;
+use fwit_model::plan::{KeyConfig, LoadModel, Plan};
+use fwit_model::protocol::{KeyPool, KeySelection, Operation, OperationArgs};
+use fwit_quantities::units::{Micros, append_integer};
+use fwit_stats::random::RandomStream;
 
 /// Most counters that the clients of a plan share.
-pub const COUNTERS: u32 = 100;
-const COUNTER: &str = "stress-counter-";
+pub const MAX_COUNTERS: u32 = 100;
+const COUNTER_KEY_PREFIX: &str = "stress-counter-";
 
-pub fn counter_name(number: u32) -> String {
-    format!("{COUNTER}{number}")
+pub fn counter_key(number: u32) -> String {
+    format!("{COUNTER_KEY_PREFIX}{number}")
 }
 
 /// One client's random choices, and the keys that it remembers.
 #[derive(Debug)]
-pub struct Chooser {
+pub struct RequestGenerator {
     client: u32,
-    run: String,
-    keys: Keys,
+    run_id: String,
+    keys: KeyConfig,
     /// Cumulative sums of the weights.
-    weights: Vec<u32>,
-    ops: Stream,
-    picks: Stream,
-    values: Stream,
-    thinks: Stream,
+    cumulative_weights: Vec<u32>,
+    operation_rng: RandomStream,
+    key_rng: RandomStream,
+    value_rng: RandomStream,
+    think_time_rng: RandomStream,
     think: Micros,
     jitter: Micros,
-    values_known: Known,
-    blobs_known: Known,
-    fresh: u32,
-    published: u64,
+    value_keys: RememberedKeys,
+    blob_keys: RememberedKeys,
+    fresh_key_count: u32,
+    published_count: u64,
 }
 
 /// Keys that a client wrote and can read. When it is full, the oldest is replaced first.
 #[derive(Debug, Default)]
-struct Known {
+struct RememberedKeys {
     keys: Vec<u32>,
     /// The last known version of each key, if the protocol has versions.
     versions: HashMap<u32, String>,
@@ -51,7 +51,7 @@ struct Known {
 /// The chosen request. [`Chooser::pick`] and [`Chooser::choose`] fill it, and it is reused for the
 /// next request.
 #[derive(Debug, Default)]
-pub struct Chosen {
+pub struct GeneratedRequest {
     /// Index of the operation.
     pub op: usize,
     /// The key's text.
@@ -65,134 +65,153 @@ pub struct Chosen {
     key_number: u32,
 }
 
-impl Chosen {
+impl GeneratedRequest {
     /// The form that a protocol takes.
-    pub fn choice(&self) -> Choice<'_> {
-        Choice { key: &self.key, value: &self.value, version: &self.version }
+    pub fn as_choice(&self) -> OperationArgs<'_> {
+        OperationArgs { key: &self.key, value: &self.value, version: &self.version }
     }
 }
 
-impl Chooser {
+impl RequestGenerator {
     /// The choices of a client in a run.
-    pub fn new(plan: &Plan, client: u32, run: &str) -> Chooser {
-        let stream = |label| Stream::new(plan.seed, label, u64::from(client));
+    pub fn new(plan: &Plan, client: u32, run: &str) -> RequestGenerator {
+        let stream = |label| RandomStream::new(plan.seed, label, u64::from(client));
         let (think, jitter) = match plan.load.model {
-            Model::Closed { think, jitter } => (think, jitter),
-            Model::Open { .. } => (Micros::ZERO, Micros::ZERO),
+            LoadModel::Closed { think, jitter } => (think, jitter),
+            LoadModel::Open { .. } => (Micros::ZERO, Micros::ZERO),
         };
         let sums = plan.mix.iter().scan(0_u32, |sum, (_, weight)| {
             *sum = sum.saturating_add(*weight);
             Some(*sum)
         });
-        Chooser {
+        RequestGenerator {
             client,
-            run: run.to_string(),
+            run_id: run.to_string(),
             keys: plan.keys,
-            weights: sums.collect(),
-            ops: stream("operation"),
-            picks: stream("key"),
+            cumulative_weights: sums.collect(),
+            operation_rng: stream("operation"),
+            key_rng: stream("key"),
             // Each run writes its own values, so that they differ from those of earlier runs.
-            values: Stream::new(plan.seed ^ hash(run), "value", u64::from(client)),
-            thinks: stream("think"),
+            value_rng: RandomStream::new(plan.seed ^ hash_value(run), "value", u64::from(client)),
+            think_time_rng: stream("think"),
             think,
             jitter,
-            values_known: Known::default(),
-            blobs_known: Known::default(),
-            fresh: 0,
-            published: 0,
+            value_keys: RememberedKeys::default(),
+            blob_keys: RememberedKeys::default(),
+            fresh_key_count: 0,
+            published_count: 0,
         }
     }
 
     /// A random think time: the minimum, plus up to the jitter.
-    pub fn think(&mut self) -> Micros {
-        let spread = (self.thinks.unit() * self.jitter.0 as f64) as u64;
+    pub fn next_think_time(&mut self) -> Micros {
+        let spread = (self.think_time_rng.uniform_unit() * self.jitter.0 as f64) as u64;
         self.think + Micros(spread)
     }
 
     /// The delay of the client's first request. It is a random part of a cycle (think time and
     /// round trip, as far as that is known). Otherwise the clients would run in step, and in a
     /// short window all of them could end one request more, or one less.
-    pub fn first(&mut self, round_trip: Micros) -> Micros {
-        Micros((self.thinks.unit() * (self.think + self.jitter + round_trip).0 as f64) as u64)
+    pub fn initial_delay(&mut self, round_trip: Micros) -> Micros {
+        Micros(
+            (self.think_time_rng.uniform_unit() * (self.think + self.jitter + round_trip).0 as f64)
+                as u64,
+        )
     }
 
     /// The index of the next operation. It is chosen when the request is due.
-    pub fn pick(&mut self, operations: &[Operation]) -> usize {
-        let total = self.weights.last().copied().unwrap_or_default();
-        let roll = self.ops.below(total);
-        self.weights.partition_point(|sum| *sum <= roll).min(operations.len().saturating_sub(1))
+    pub fn pick_operation(&mut self, operations: &[Operation]) -> usize {
+        let total = self.cumulative_weights.last().copied().unwrap_or_default();
+        let roll = self.operation_rng.uniform_below(total);
+        self.cumulative_weights
+            .partition_point(|sum| *sum <= roll)
+            .min(operations.len().saturating_sub(1))
     }
 
     /// Chooses key and value of the picked operation, when it is sent. Events contain `now`, so
     /// that their delivery can be timed.
-    pub fn choose(&mut self, operations: &[Operation], topic: &str, now: Micros, out: &mut Chosen) {
+    pub fn fill_key_and_value(
+        &mut self,
+        operations: &[Operation],
+        topic: &str,
+        now: Micros,
+        out: &mut GeneratedRequest,
+    ) {
         out.event = None;
         out.key.clear();
         out.value.clear();
         out.version.clear();
         // Every operation draws once for the key, so that the pools don't affect later draws.
-        let pick = self.picks.bits();
-        let any = (pick % u64::from(self.keys.space)) as u32;
+        let pick = self.key_rng.next_u64();
+        let random_key = (pick % u64::from(self.keys.space)) as u32;
         let operation = operations.get(out.op);
-        let use_of_key = operation.map_or(KeyUse::Counter, |o| o.key);
+        let key_use = operation.map_or(KeySelection::Counter, |o| o.key);
         let mut forgotten = None;
-        out.key_number = match use_of_key {
-            KeyUse::Known(pool) => self.pool(pool).and_then(|p| p.pick(pick)).unwrap_or(any),
-            KeyUse::Forget(pool) => {
-                let taken = self.pool(pool).and_then(|p| p.forget(pick));
-                taken.map_or(any, |(key, version)| {
+        out.key_number = match key_use {
+            KeySelection::Known(pool) => {
+                self.key_pool_mut(pool).and_then(|p| p.random_key(pick)).unwrap_or(random_key)
+            }
+            KeySelection::Forget(pool) => {
+                let taken = self.key_pool_mut(pool).and_then(|p| p.remove_random_key(pick));
+                taken.map_or(random_key, |(key, version)| {
                     forgotten = version;
                     key
                 })
             }
-            KeyUse::Fresh(_) => {
-                self.fresh += 1;
-                self.fresh
+            KeySelection::Fresh(_) => {
+                self.fresh_key_count += 1;
+                self.fresh_key_count
             }
-            KeyUse::Any(_) | KeyUse::Counter | KeyUse::Topic => any,
+            KeySelection::Any(_) | KeySelection::Counter | KeySelection::Topic => random_key,
         };
         let number = u64::from(out.key_number);
         let first = u64::from(self.keys.first);
-        let mut named = |pieces: &[&str], number| {
+        let mut write_key = |pieces: &[&str], number| {
             pieces.iter().for_each(|piece| out.key.push_str(piece));
-            push_number(&mut out.key, number);
+            append_integer(&mut out.key, number);
         };
-        match use_of_key {
-            KeyUse::Any(_)
-            | KeyUse::Known(Pool::Values | Pool::None)
-            | KeyUse::Forget(Pool::Values | Pool::None) => {
-                named(&["stress-key-"], first + number);
+        match key_use {
+            KeySelection::Any(_)
+            | KeySelection::Known(KeyPool::Values | KeyPool::None)
+            | KeySelection::Forget(KeyPool::Values | KeyPool::None) => {
+                write_key(&["stress-key-"], first + number);
             }
-            KeyUse::Fresh(_) | KeyUse::Known(Pool::Blobs) | KeyUse::Forget(Pool::Blobs) => {
-                named(&["stress-blob-", &self.run, "-"], u64::from(self.client));
+            KeySelection::Fresh(_)
+            | KeySelection::Known(KeyPool::Blobs)
+            | KeySelection::Forget(KeyPool::Blobs) => {
+                write_key(&["stress-blob-", &self.run_id, "-"], u64::from(self.client));
                 out.key.push('-');
-                push_number(&mut out.key, number);
+                append_integer(&mut out.key, number);
             }
-            KeyUse::Counter => named(&[COUNTER], first + number % u64::from(COUNTERS)),
-            KeyUse::Topic => out.key.push_str(topic),
+            KeySelection::Counter => {
+                write_key(&[COUNTER_KEY_PREFIX], first + number % u64::from(MAX_COUNTERS))
+            }
+            KeySelection::Topic => out.key.push_str(topic),
         }
-        match use_of_key {
-            KeyUse::Topic => {
-                self.published += 1;
-                out.event = Some(self.published);
+        match key_use {
+            KeySelection::Topic => {
+                self.published_count += 1;
+                out.event = Some(self.published_count);
                 out.value.push_str("{\"run\":\"");
-                out.value.push_str(&self.run);
+                out.value.push_str(&self.run_id);
                 let numbers = [
                     ("\",\"publisher\":", u64::from(self.client)),
-                    (",\"seq\":", self.published),
+                    (",\"seq\":", self.published_count),
                     (",\"sent_us\":", now.0),
                 ];
                 for (name, number) in numbers {
                     out.value.push_str(name);
-                    push_number(&mut out.value, number);
+                    append_integer(&mut out.value, number);
                 }
                 out.value.push('}');
             }
-            _ if operation.is_some_and(|o| o.takes_value) => self.fill(&mut out.value),
+            _ if operation.is_some_and(|o| o.takes_value) => {
+                self.append_random_value(&mut out.value)
+            }
             _ => {}
         }
         if operation.is_some_and(|o| o.has_version) {
-            let known = pool_of(use_of_key).and_then(|pool| self.pool(pool));
+            let known = pool_for_key_use(key_use).and_then(|pool| self.key_pool_mut(pool));
             let version = known.and_then(|known| known.versions.get(&out.key_number).cloned());
             let version = version.or(forgotten);
             out.version.push_str(version.as_deref().unwrap_or("0"));
@@ -200,17 +219,19 @@ impl Chooser {
     }
 
     /// Remembers the key of a successful operation, and the key's version from the response.
-    pub fn succeeded(
+    pub fn record_success(
         &mut self,
         operations: &[Operation],
-        chosen: &Chosen,
+        chosen: &GeneratedRequest,
         version: Option<String>,
     ) {
         let cap = self.keys.known as usize;
         let Some(key) = operations.get(chosen.op).map(|o| o.key) else { return };
-        let Some(pool) = pool_of(key).and_then(|pool| self.pool(pool)) else { return };
-        if matches!(key, KeyUse::Any(_) | KeyUse::Fresh(_)) {
-            pool.remember(chosen.key_number, cap);
+        let Some(pool) = pool_for_key_use(key).and_then(|pool| self.key_pool_mut(pool)) else {
+            return;
+        };
+        if matches!(key, KeySelection::Any(_) | KeySelection::Fresh(_)) {
+            pool.insert_key(chosen.key_number, cap);
         }
         // The version of a key that is not remembered is never needed.
         if let Some(version) = version.filter(|_| pool.keys.contains(&chosen.key_number)) {
@@ -219,59 +240,61 @@ impl Chooser {
     }
 
     /// Another client has changed the key, so its remembered version is wrong.
-    pub fn lost(&mut self, operations: &[Operation], chosen: &Chosen) {
+    pub fn record_conflict(&mut self, operations: &[Operation], chosen: &GeneratedRequest) {
         let key = operations.get(chosen.op).filter(|o| o.sends_version).map(|o| o.key);
-        if let Some(pool) = key.and_then(pool_of).and_then(|pool| self.pool(pool)) {
+        if let Some(pool) = key.and_then(pool_for_key_use).and_then(|pool| self.key_pool_mut(pool))
+        {
             pool.versions.remove(&chosen.key_number);
         }
     }
 
-    fn pool(&mut self, pool: Pool) -> Option<&mut Known> {
+    fn key_pool_mut(&mut self, pool: KeyPool) -> Option<&mut RememberedKeys> {
         match pool {
-            Pool::None => None,
-            Pool::Values => Some(&mut self.values_known),
-            Pool::Blobs => Some(&mut self.blobs_known),
+            KeyPool::None => None,
+            KeyPool::Values => Some(&mut self.value_keys),
+            KeyPool::Blobs => Some(&mut self.blob_keys),
         }
     }
 
     /// Appends random letters and digits. Every value is different, because writing the stored
     /// value again may be cheaper for a node.
-    fn fill(&mut self, out: &mut String) {
-        const LETTERS: &[u8; 64] =
+    fn append_random_value(&mut self, out: &mut String) {
+        const VALUE_ALPHABET: &[u8; 64] =
             b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-x";
         let mut left = self.keys.value_bytes as usize;
         while left > 0 {
-            let mut bits = self.values.bits();
+            let mut bits = self.value_rng.next_u64();
             let letters: [u8; 10] = std::array::from_fn(|_| {
-                let letter = LETTERS[(bits & 63) as usize];
+                let letter = VALUE_ALPHABET[(bits & 63) as usize];
                 bits >>= 6;
                 letter
             });
-            let wanted = left.min(10);
-            out.push_str(str::from_utf8(&letters[..wanted]).unwrap_or_default());
-            left -= wanted;
+            let len = left.min(10);
+            out.push_str(str::from_utf8(&letters[..len]).unwrap_or_default());
+            left -= len;
         }
     }
 }
 
 /// The pool in which a key with this use is remembered. `None` for counters and topics.
-pub(crate) fn pool_of(key: KeyUse) -> Option<Pool> {
+pub(crate) fn pool_for_key_use(key: KeySelection) -> Option<KeyPool> {
     match key {
-        KeyUse::Any(pool) | KeyUse::Known(pool) | KeyUse::Forget(pool) | KeyUse::Fresh(pool) => {
-            Some(pool)
-        }
-        KeyUse::Counter | KeyUse::Topic => None,
+        KeySelection::Any(pool)
+        | KeySelection::Known(pool)
+        | KeySelection::Forget(pool)
+        | KeySelection::Fresh(pool) => Some(pool),
+        KeySelection::Counter | KeySelection::Topic => None,
     }
 }
 
-impl Known {
-    fn pick(&self, random: u64) -> Option<u32> {
+impl RememberedKeys {
+    fn random_key(&self, random: u64) -> Option<u32> {
         let at = (random >> 32).checked_rem(self.keys.len() as u64)?;
         self.keys.get(at as usize).copied()
     }
 
     /// Removes a random key, and returns it with its version.
-    fn forget(&mut self, random: u64) -> Option<(u32, Option<String>)> {
+    fn remove_random_key(&mut self, random: u64) -> Option<(u32, Option<String>)> {
         let at = (random >> 32).checked_rem(self.keys.len() as u64)? as usize;
         self.oldest = 0;
         let key = self.keys.swap_remove(at);
@@ -287,12 +310,12 @@ impl Known {
         }
     }
 
-    fn remember(&mut self, key: u32, cap: usize) {
+    fn insert_key(&mut self, key: u32, cap: usize) {
         if self.keys.len() < cap {
             self.keys.push(key);
-        } else if let Some(place) = self.keys.get_mut(self.oldest) {
-            let left = std::mem::replace(place, key);
-            self.drop_version(left);
+        } else if let Some(entry) = self.keys.get_mut(self.oldest) {
+            let evicted = std::mem::replace(entry, key);
+            self.drop_version(evicted);
             self.oldest = (self.oldest + 1) % cap.max(1);
         }
     }
@@ -301,46 +324,58 @@ impl Known {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_model::plan::preset;
-    use fwit_model::protocol::built_in;
+    use fwit_model::plan::preset_plan;
+    use fwit_model::protocol::built_in_protocol;
 
-    fn chooser(seed: u64, client: u32) -> Chooser {
-        let mut plan = preset("quick").unwrap();
+    fn quick_plan_generator(seed: u64, client: u32) -> RequestGenerator {
+        let mut plan = preset_plan("quick").unwrap();
         plan.seed = seed;
-        Chooser::new(&plan, client, "run1")
+        RequestGenerator::new(&plan, client, "run1")
     }
 
-    fn story(mut c: Chooser, answered: bool) -> Vec<(usize, String)> {
-        let insi = built_in("insi").unwrap();
+    fn generate_requests(mut c: RequestGenerator, succeeds: bool) -> Vec<(usize, String)> {
+        let insi = built_in_protocol("insi").unwrap();
         let ops = insi.operations();
-        let mut chosen = Chosen::default();
+        let mut chosen = GeneratedRequest::default();
         (0..300)
             .map(|_| {
-                chosen.op = c.pick(ops);
-                c.choose(ops, "topic", Micros(5), &mut chosen);
-                if answered {
-                    c.succeeded(ops, &chosen, None);
+                chosen.op = c.pick_operation(ops);
+                c.fill_key_and_value(ops, "topic", Micros(5), &mut chosen);
+                if succeeds {
+                    c.record_success(ops, &chosen, None);
                 }
-                (chosen.op, format!("{} {} {}", chosen.key, chosen.value, c.think().0))
+                (chosen.op, format!("{} {} {}", chosen.key, chosen.value, c.next_think_time().0))
             })
             .collect()
     }
 
     #[test]
-    fn a_seed_tells_the_whole_story() {
-        assert_eq!(story(chooser(1, 0), true), story(chooser(1, 0), true));
-        assert_ne!(story(chooser(1, 0), true), story(chooser(1, 1), true));
-        assert_ne!(story(chooser(1, 0), true), story(chooser(2, 0), true));
+    fn seed_determines_all_requests() {
+        assert_eq!(
+            generate_requests(quick_plan_generator(1, 0), true),
+            generate_requests(quick_plan_generator(1, 0), true)
+        );
+        assert_ne!(
+            generate_requests(quick_plan_generator(1, 0), true),
+            generate_requests(quick_plan_generator(1, 1), true)
+        );
+        assert_ne!(
+            generate_requests(quick_plan_generator(1, 0), true),
+            generate_requests(quick_plan_generator(2, 0), true)
+        );
         // The cluster's responses don't change the operations.
         let ops = |s: Vec<(usize, String)>| s.into_iter().map(|x| x.0).collect::<Vec<_>>();
-        assert_eq!(ops(story(chooser(1, 0), true)), ops(story(chooser(1, 0), false)));
+        assert_eq!(
+            ops(generate_requests(quick_plan_generator(1, 0), true)),
+            ops(generate_requests(quick_plan_generator(1, 0), false))
+        );
     }
 
     #[test]
-    fn all_nine_operations_come_evenly() {
+    fn all_nine_operations_are_equally_frequent() {
         let mut counts = [0; 9];
         for client in 0..100 {
-            for (op, _) in story(chooser(1, client), true) {
+            for (op, _) in generate_requests(quick_plan_generator(1, client), true) {
                 counts[op] += 1;
             }
         }
@@ -349,16 +384,16 @@ mod tests {
     }
 
     #[test]
-    fn gets_ask_for_what_was_written_and_deletes_forget_it() {
-        let insi = built_in("insi").unwrap();
+    fn gets_and_deletes_use_previously_written_keys() {
+        let insi = built_in_protocol("insi").unwrap();
         let ops = insi.operations();
-        let mut c = chooser(1, 0);
+        let mut c = quick_plan_generator(1, 0);
         let mut written = Vec::new();
-        let mut chosen = Chosen::default();
+        let mut chosen = GeneratedRequest::default();
         for _ in 0..2_000 {
-            let empty = c.values_known.keys.is_empty();
-            chosen.op = c.pick(ops);
-            c.choose(ops, "t", Micros(0), &mut chosen);
+            let empty = c.value_keys.keys.is_empty();
+            chosen.op = c.pick_operation(ops);
+            c.fill_key_and_value(ops, "t", Micros(0), &mut chosen);
             match ops[chosen.op].name.as_str() {
                 "set" => written.push(chosen.key.clone()),
                 "get" | "delete" if !empty => {
@@ -372,48 +407,48 @@ mod tests {
                 "publish" => assert_eq!(chosen.key, "t"),
                 _ => {}
             }
-            c.succeeded(ops, &chosen, None);
-            assert!(c.values_known.keys.len() <= 100 && c.blobs_known.keys.len() <= 100);
+            c.record_success(ops, &chosen, None);
+            assert!(c.value_keys.keys.len() <= 100 && c.blob_keys.keys.len() <= 100);
         }
     }
 
     #[test]
-    fn versions_are_remembered_until_another_writer_was_first() {
-        let etcd = built_in("etcd").unwrap();
+    fn versions_are_remembered_until_a_conflict() {
+        let etcd = built_in_protocol("etcd").unwrap();
         let ops = etcd.operations();
         let op = |name: &str| ops.iter().position(|o| o.name == name).unwrap();
-        let mut c = chooser(1, 0);
-        let mut chosen = Chosen { op: op("put"), ..Chosen::default() };
-        c.choose(ops, "t", Micros(0), &mut chosen);
-        c.succeeded(ops, &chosen, Some("7".into()));
+        let mut c = quick_plan_generator(1, 0);
+        let mut chosen = GeneratedRequest { op: op("put"), ..GeneratedRequest::default() };
+        c.fill_key_and_value(ops, "t", Micros(0), &mut chosen);
+        c.record_success(ops, &chosen, Some("7".into()));
         let written = chosen.key.clone();
         chosen.op = op("compare_and_put");
-        c.choose(ops, "t", Micros(0), &mut chosen);
+        c.fill_key_and_value(ops, "t", Micros(0), &mut chosen);
         assert_eq!((&chosen.key, chosen.version.as_str()), (&written, "7"));
         assert!(!chosen.value.is_empty());
-        c.succeeded(ops, &chosen, Some("9".into()));
-        c.choose(ops, "t", Micros(0), &mut chosen);
+        c.record_success(ops, &chosen, Some("9".into()));
+        c.fill_key_and_value(ops, "t", Micros(0), &mut chosen);
         assert_eq!(chosen.version, "9");
-        c.lost(ops, &chosen);
-        c.choose(ops, "t", Micros(0), &mut chosen);
+        c.record_conflict(ops, &chosen);
+        c.fill_key_and_value(ops, "t", Micros(0), &mut chosen);
         assert_eq!(chosen.version, "0");
         // A delete sends no value and no version, and removes both from the pool.
         chosen.op = op("delete");
-        c.choose(ops, "t", Micros(0), &mut chosen);
+        c.fill_key_and_value(ops, "t", Micros(0), &mut chosen);
         assert_eq!((chosen.value.as_str(), chosen.version.as_str()), ("", ""));
-        assert!(c.values_known.keys.is_empty() && c.values_known.versions.is_empty());
+        assert!(c.value_keys.keys.is_empty() && c.value_keys.versions.is_empty());
     }
 
     #[test]
-    fn events_name_run_publisher_and_number() {
-        let insi = built_in("insi").unwrap();
+    fn events_contain_run_publisher_and_sequence_number() {
+        let insi = built_in_protocol("insi").unwrap();
         let ops = insi.operations();
-        let mut c = chooser(1, 3);
-        let mut chosen = Chosen::default();
+        let mut c = quick_plan_generator(1, 3);
+        let mut chosen = GeneratedRequest::default();
         let mut seqs = Vec::new();
         while seqs.len() < 3 {
-            chosen.op = c.pick(ops);
-            c.choose(ops, "t", Micros(42), &mut chosen);
+            chosen.op = c.pick_operation(ops);
+            c.fill_key_and_value(ops, "t", Micros(42), &mut chosen);
             if let Some(seq) = chosen.event {
                 let data: serde_json::Value = serde_json::from_str(&chosen.value).unwrap();
                 assert_eq!(

@@ -6,52 +6,54 @@ use std::rc::Rc;
 
 use futures_util::future::{Either, select};
 
-use super::choice::{Chooser, Chosen};
-use super::environment::{Call, Clock, NoAnswer, Reply, Transport, Wire};
-use super::error_message::{failure_message, without_key, wrong_response_message};
-use super::failover::{Cause, Left, Pauses, node_in_use, pause_after};
-use super::guards::{ActiveGuard, WaitGuard};
-use super::order::Event;
-use super::shared::Shared;
-use super::slots::Permit;
+use super::choice::{GeneratedRequest, RequestGenerator};
+use super::environment::{
+    Clock, TimingAvailability, Transport, TransportError, TransportRequest, TransportResponse,
+};
+use super::error_message::{failure_message, replace_key_with_placeholder, wrong_response_message};
+use super::failover::{AbandonedNodes, PauseReason, PauseTracker, backoff_duration, failover_node};
+use super::guards::{ActiveClientGuard, WaitingClientGuard};
+use super::order::TimedOperation;
+use super::shared::SharedRunState;
+use super::slots::ConnectionPermit;
 use fwit_model::plan::BaseUrl;
-use fwit_model::protocol::{Kind, Operation, Request};
-use fwit_quantities::sample::{Bytes, Outcome, Sample};
+use fwit_model::protocol::{Operation, OperationKind, ProtocolRequest};
+use fwit_quantities::sample::{BodyBytes, RequestOutcome, RequestSample};
 use fwit_quantities::units::Micros;
 use fwit_stats::errors::ErrorKey;
-use fwit_stats::random::Stream;
+use fwit_stats::random::RandomStream;
 
 /// Most hops of a request after the first one, each after a redirect or a refusal.
-const REDIRECTS_MAX: u32 = 5;
+const MAX_REDIRECTS: u32 = 5;
 /// Longest pause that a node's `Retry-After` can cause.
-const RETRY_AFTER_MAX: Micros = Micros(60_000_000);
+const MAX_RETRY_AFTER: Micros = Micros(60_000_000);
 /// Pause after a search that found no leader, because an election is probably in progress.
 const NO_LEADER_PAUSE: Micros = Micros(250_000);
 
 /// A simulated client.
 #[derive(Debug)]
-pub struct Client<T, C> {
-    shared: Rc<Shared<T, C>>,
+pub struct SimulatedClient<T, C> {
+    shared: Rc<SharedRunState<T, C>>,
     pub number: u32,
     /// The node that it chose at random when it was created. It never changes.
     pub home: u16,
     /// The leader that it sticks to. Without a leader, the node that it uses instead of its home.
-    pub latch: Cell<Option<u16>>,
+    pub sticky_node: Cell<Option<u16>>,
     /// When its leader or home node failed, if no leader has been found since.
-    lost: Cell<Option<Micros>>,
+    leader_lost_at: Cell<Option<Micros>>,
     /// It sends no request before this time, and why.
-    not_before: Cell<(Micros, Cause)>,
+    not_before: Cell<(Micros, PauseReason)>,
     /// How long it paused for that reason.
-    pub pauses: Pauses,
+    pub pauses: PauseTracker,
     /// Failed connections since the last response.
-    failures: Cell<u32>,
+    consecutive_failures: Cell<u32>,
     /// Nodes that it has left, if the protocol has no leader.
-    left: RefCell<Left>,
+    abandoned_nodes: RefCell<AbandonedNodes>,
     /// The random lengths of its pauses.
-    random: RefCell<Stream>,
-    chooser: RefCell<Chooser>,
+    backoff_rng: RefCell<RandomStream>,
+    generator: RefCell<RequestGenerator>,
     /// The last request's choice. Its strings are reused.
-    spare: RefCell<Chosen>,
+    reusable_request: RefCell<GeneratedRequest>,
     /// The address that it uses at each node.
     addresses: RefCell<Vec<Option<usize>>>,
 }
@@ -59,106 +61,113 @@ pub struct Client<T, C> {
 /// A request, from the time at which it is due. If it is dropped before it ended, because the run
 /// was stopped, it is counted as aborted. So every issued request is counted exactly once. A
 /// request without a slot was never issued, and only its waiting time is recorded.
-struct OpenRequest<'a, T: Transport, C: Clock> {
-    client: &'a Client<T, C>,
-    sample: Sample,
+struct PendingRequest<'a, T: Transport, C: Clock> {
+    client: &'a SimulatedClient<T, C>,
+    sample: RequestSample,
     /// The node where its last hop is in flight, if one is.
-    at: Option<u16>,
+    current_node: Option<u16>,
     issued: bool,
-    open: bool,
+    is_pending: bool,
 }
 
-impl<T: Transport, C: Clock> OpenRequest<'_, T, C> {
+impl<T: Transport, C: Clock> PendingRequest<'_, T, C> {
     /// Records that its current hop has ended at the node.
-    fn leave(&mut self) {
-        if let Some(node) = self.at.take() {
+    fn record_hop_end(&mut self) {
+        if let Some(node) = self.current_node.take() {
             let shared = &self.client.shared;
-            shared.recorder.borrow_mut().left(node, shared.clock.now());
+            shared.recorder.borrow_mut().record_hop_end(node, shared.clock.now());
         }
     }
 
     /// Records that it got its slot and is being sent.
-    fn issue(&mut self) {
+    fn record_issued(&mut self) {
         let shared = &self.client.shared;
         let now = shared.clock.now();
-        (self.sample.issued, self.sample.sent, self.at) = (now, now, Some(self.sample.asked));
+        (self.sample.issued, self.sample.sent, self.current_node) =
+            (now, now, Some(self.sample.first_node));
         self.issued = true;
-        shared.recorder.borrow_mut().issued(self.sample.op, self.sample.asked, now);
+        shared.recorder.borrow_mut().record_issued(self.sample.op, self.sample.first_node, now);
     }
 
     /// Records that its next hop is being sent. `redirect` is the time of the previous hop and of
     /// finding the next node.
-    fn send_on(&mut self, node: u16, redirect: Micros) {
+    fn record_next_hop(&mut self, node: u16, redirect: Micros) {
         let shared = &self.client.shared;
         let now = shared.clock.now();
-        self.at = Some(node);
+        self.current_node = Some(node);
         self.sample.redirected = true;
         self.sample.redirect += redirect;
         self.sample.sent = now;
-        shared.recorder.borrow_mut().sent_on(node, now);
+        shared.recorder.borrow_mut().record_next_hop(node, now);
     }
 
-    fn end(&mut self, outcome: Outcome, wire: Wire) {
-        self.open = false;
+    fn record_outcome(&mut self, outcome: RequestOutcome, network_timing: TimingAvailability) {
+        self.is_pending = false;
         self.sample.outcome = outcome;
         self.sample.done = self.client.shared.clock.now();
-        let (known, late) = match wire {
-            Wire::Known(timing) => (Some(timing), None),
-            Wire::Later(ticket) => (None, Some(ticket)),
-            Wire::Absent => (None, None),
+        let (known, pending_ticket) = match network_timing {
+            TimingAvailability::Known(timing) => (Some(timing), None),
+            TimingAvailability::Pending(ticket) => (None, Some(ticket)),
+            TimingAvailability::Absent => (None, None),
         };
         let mut recorder = self.client.shared.recorder.borrow_mut();
-        recorder.leaves_system(self.sample.done);
-        recorder.ended(self.sample, self.at, known, late);
+        recorder.record_system_exit(self.sample.done);
+        recorder.record_ended(self.sample, self.current_node, known, pending_ticket);
     }
 
     /// Records that it never got a slot.
-    fn give_up(&mut self) {
-        self.open = false;
+    fn record_never_issued(&mut self) {
+        self.is_pending = false;
         self.sample.done = self.client.shared.clock.now();
         let mut recorder = self.client.shared.recorder.borrow_mut();
-        recorder.leaves_system(self.sample.done);
-        recorder.never_issued(&self.sample);
+        recorder.record_system_exit(self.sample.done);
+        recorder.record_never_issued(&self.sample);
     }
 }
 
-impl<T: Transport, C: Clock> Drop for OpenRequest<'_, T, C> {
+impl<T: Transport, C: Clock> Drop for PendingRequest<'_, T, C> {
     fn drop(&mut self) {
-        match (self.open, self.issued) {
+        match (self.is_pending, self.issued) {
             (false, _) => {}
-            (true, true) => self.end(Outcome::Aborted, Wire::Absent),
-            (true, false) => self.give_up(),
+            (true, true) => {
+                self.record_outcome(RequestOutcome::Aborted, TimingAvailability::Absent)
+            }
+            (true, false) => self.record_never_issued(),
         }
     }
 }
 
 /// The result of a hop, as far as the client needs it.
-struct Ended {
-    outcome: Outcome,
+struct HopResult {
+    outcome: RequestOutcome,
     /// The node that the hop was sent to.
-    at: u16,
+    node: u16,
     /// The reason for an error, if the reply does not have it.
-    why: Option<String>,
+    error_message: Option<String>,
 }
 
-impl<T: Transport, C: Clock> Client<T, C> {
+impl<T: Transport, C: Clock> SimulatedClient<T, C> {
     /// A client. The plan's seed determines its home node.
-    pub fn new(shared: Rc<Shared<T, C>>, number: u32) -> Client<T, C> {
+    pub fn new(shared: Rc<SharedRunState<T, C>>, number: u32) -> SimulatedClient<T, C> {
         let nodes = shared.plan.cluster.nodes.len() as u32;
-        let home =
-            Stream::new(shared.plan.seed, "home", u64::from(number)).below(nodes.max(1)) as u16;
-        Client {
+        let home = RandomStream::new(shared.plan.seed, "home", u64::from(number))
+            .uniform_below(nodes.max(1)) as u16;
+        SimulatedClient {
             number,
             home,
-            latch: Cell::new(None),
-            lost: Cell::new(None),
+            sticky_node: Cell::new(None),
+            leader_lost_at: Cell::new(None),
             not_before: Cell::default(),
-            pauses: Pauses::default(),
-            failures: Cell::default(),
-            left: RefCell::default(),
-            random: RefCell::new(Stream::new(shared.plan.seed, "pause", u64::from(number))),
-            chooser: RefCell::new(Chooser::new(&shared.plan, number, &shared.run_id)),
-            spare: RefCell::default(),
+            pauses: PauseTracker::default(),
+            consecutive_failures: Cell::default(),
+            abandoned_nodes: RefCell::default(),
+            backoff_rng: RefCell::new(RandomStream::new(
+                shared.plan.seed,
+                "pause",
+                u64::from(number),
+            )),
+            generator: RefCell::new(RequestGenerator::new(&shared.plan, number, &shared.run_id)),
+            reusable_request: RefCell::default(),
             addresses: RefCell::new(Vec::new()),
             shared,
         }
@@ -166,30 +175,30 @@ impl<T: Transport, C: Clock> Client<T, C> {
 
     /// Runs the closed loop of requests and think times, until the slots are closed or it is
     /// dropped.
-    pub async fn live(&self) {
+    pub async fn run_closed_loop(&self) {
         let shared = &*self.shared;
-        shared.parking.wanted(self.number).await;
-        let mut part = ActiveGuard::new(shared);
-        let round_trip = shared.round_trip.get().min(shared.plan.load.warmup);
-        let first = self.chooser.borrow_mut().first(round_trip);
-        shared.clock.sleep_until(shared.clock.now() + first).await;
+        shared.parking.wait_until_active(self.number).await;
+        let mut active_guard = ActiveClientGuard::new(shared);
+        let round_trip = shared.max_rtt.get().min(shared.plan.load.warmup);
+        let initial_delay = self.generator.borrow_mut().initial_delay(round_trip);
+        shared.clock.sleep_until(shared.clock.now() + initial_delay).await;
         loop {
-            self.perform(shared.clock.now()).await;
-            if shared.slots.is_closed() {
+            self.execute_request(shared.clock.now()).await;
+            if shared.permits.is_closed() {
                 return;
             }
-            let mut freed = shared.clock.now();
-            if !shared.parking.wants(self.number) {
-                drop(part);
-                shared.parking.wanted(self.number).await;
-                part = ActiveGuard::new(shared);
-                freed = shared.clock.now();
+            let mut think_start = shared.clock.now();
+            if !shared.parking.is_active(self.number) {
+                drop(active_guard);
+                shared.parking.wait_until_active(self.number).await;
+                active_guard = ActiveClientGuard::new(shared);
+                think_start = shared.clock.now();
             }
-            let next = freed + self.chooser.borrow_mut().think();
+            let next = think_start + self.generator.borrow_mut().next_think_time();
             let (until, cause) = self.not_before.get();
             if until > next {
                 let (_, from, to) = shared.windows.get();
-                self.pauses.add(next, until, cause, (from, to));
+                self.pauses.record_pause(next, until, cause, (from, to));
             }
             shared.clock.sleep_until(next.max(until)).await;
         }
@@ -197,154 +206,173 @@ impl<T: Transport, C: Clock> Client<T, C> {
 
     /// Before a request: returns to its node if that answers again, or goes to the current leader
     /// if the plan says so.
-    fn choose_node(&self) {
+    fn update_sticky_node(&self) {
         let shared = &*self.shared;
-        if !self.left.borrow().is_empty() {
-            let mut left = self.left.borrow_mut();
-            left.retain(|node, since| !shared.absent.is_back(*node, *since));
+        if !self.abandoned_nodes.borrow().is_empty() {
+            let mut abandoned = self.abandoned_nodes.borrow_mut();
+            abandoned
+                .retain(|node, since| !shared.unreachable_nodes.has_recovered_since(*node, *since));
             let nodes = shared.plan.cluster.nodes.len() as u16;
-            let node = node_in_use(self.home, self.number, nodes, &left);
-            self.latch.set(Some(node).filter(|node| *node != self.home));
+            let node = failover_node(self.home, self.number, nodes, &abandoned);
+            self.sticky_node.set(Some(node).filter(|node| *node != self.home));
         }
         let sticks = !shared.plan.disable_leader_stickiness;
-        if shared.plan.send_to_leader && sticks && self.lost.get().is_none() {
-            let leader = shared.roles.borrow().leader();
-            self.latch.set(leader.or(self.latch.get()));
+        if shared.plan.send_to_leader && sticks && self.leader_lost_at.get().is_none() {
+            let leader = shared.leadership.borrow().current_leader();
+            self.sticky_node.set(leader.or(self.sticky_node.get()));
         }
     }
 
     /// After a failed connection, pauses. If the protocol has no leader, leaves a node that can't
     /// be reached. Also pauses if this machine lacks something, because it is needed elsewhere.
-    fn give_way(&self, node: u16, outcome: Outcome) {
+    fn back_off_after_failure(&self, node: u16, outcome: RequestOutcome) {
         let shared = &*self.shared;
-        let lacks = outcome == Outcome::Aborted;
-        if !lacks && !matches!(outcome, Outcome::Network | Outcome::Timeout) {
-            self.failures.set(0);
+        let is_local_failure = outcome == RequestOutcome::Aborted;
+        if !is_local_failure
+            && !matches!(outcome, RequestOutcome::Network | RequestOutcome::Timeout)
+        {
+            self.consecutive_failures.set(0);
             return;
         }
-        if !lacks && !shared.plan.load.failover {
+        if !is_local_failure && !shared.plan.load.failover {
             return;
         }
         let now = shared.clock.now();
-        if outcome != Outcome::Timeout {
-            self.failures.set(self.failures.get().saturating_add(1));
-            let pause = pause_after(self.failures.get(), self.random.borrow_mut().unit());
-            self.not_before.set((now + pause, Cause::Failure));
+        if outcome != RequestOutcome::Timeout {
+            self.consecutive_failures.set(self.consecutive_failures.get().saturating_add(1));
+            let pause = backoff_duration(
+                self.consecutive_failures.get(),
+                self.backoff_rng.borrow_mut().uniform_unit(),
+            );
+            self.not_before.set((now + pause, PauseReason::Failure));
         }
-        if !lacks && !shared.protocol.finds_leader() {
-            self.left.borrow_mut().insert(node, now);
-            shared.absent.leave(node);
+        if !is_local_failure && !shared.protocol.supports_leader_discovery() {
+            self.abandoned_nodes.borrow_mut().insert(node, now);
+            shared.unreachable_nodes.mark_unreachable(node);
         }
     }
 
     /// The node for the next request.
-    fn target(&self) -> u16 {
-        self.latch.get().unwrap_or(self.home)
+    fn target_node(&self) -> u16 {
+        self.sticky_node.get().unwrap_or(self.home)
     }
 
     /// Sends one request that is due at `due`.
-    pub async fn perform(&self, due: Micros) {
+    pub async fn execute_request(&self, due: Micros) {
         let shared = &*self.shared;
-        self.choose_node();
+        self.update_sticky_node();
         let operations = shared.protocol.operations();
-        let op = self.chooser.borrow_mut().pick(operations);
-        shared.recorder.borrow_mut().enters_system(due, shared.clock.now());
-        let mut flight = OpenRequest {
+        let op = self.generator.borrow_mut().pick_operation(operations);
+        shared.recorder.borrow_mut().record_system_entry(due, shared.clock.now());
+        let mut pending = PendingRequest {
             client: self,
-            sample: Sample {
+            sample: RequestSample {
                 client: self.number,
                 op: op as u8,
-                asked: self.target(),
-                answered: None,
+                first_node: self.target_node(),
+                responding_node: None,
                 redirected: false,
                 due,
                 issued: due,
                 sent: due,
                 redirect: Micros::ZERO,
                 done: due,
-                outcome: Outcome::Aborted,
-                bytes: Bytes::default(),
+                outcome: RequestOutcome::Aborted,
+                bytes: BodyBytes::default(),
             },
-            at: None,
+            current_node: None,
             issued: false,
-            open: true,
+            is_pending: true,
         };
         // The search for a lost leader counts as latency, because a user of the cluster would wait
         // for it too.
-        if let Some(lost) = self.lost.get() {
-            let looking = shared.clock.now();
-            self.find_lost_leader(lost).await;
-            flight.sample.redirect = shared.clock.now().since(looking);
+        if let Some(lost_at) = self.leader_lost_at.get() {
+            let search_start = shared.clock.now();
+            self.find_lost_leader(lost_at).await;
+            pending.sample.redirect = shared.clock.now().since(search_start);
         }
-        let mut node = self.target();
-        flight.sample.asked = node;
-        let Some(mut permit) = self.slot(node, false).await else { return };
+        let mut node = self.target_node();
+        pending.sample.first_node = node;
+        let Some(mut permit) = self.acquire_permit(node, false).await else { return };
 
-        let mut chosen = self.spare.take();
+        let mut chosen = self.reusable_request.take();
         chosen.op = op;
-        self.chooser.borrow_mut().choose(
+        self.generator.borrow_mut().fill_key_and_value(
             operations,
             &shared.topic,
             shared.clock.now(),
             &mut chosen,
         );
-        let request = shared.protocol.request(chosen.op, &chosen.choice());
-        flight.issue();
-        let issued = flight.sample.issued;
+        let request = shared.protocol.build_request(chosen.op, &chosen.as_choice());
+        pending.record_issued();
+        let issued = pending.sample.issued;
         let (operation, key) = (&operations[chosen.op], &chosen.key);
-        if operation.kind != Kind::Read && issued >= shared.windows.get().1 {
-            shared.roles.borrow_mut().write_issued(flight.sample.asked);
+        if operation.kind != OperationKind::Read && issued >= shared.windows.get().1 {
+            shared.leadership.borrow_mut().record_write_issued(pending.sample.first_node);
         }
-        let write = Event::new(true, op as u8, flight.sample.asked, self.number, issued);
-        let begun = shared.history.borrow_mut().begin(operation, key, &chosen.value, write);
+        let write =
+            TimedOperation::new(true, op as u8, pending.sample.first_node, self.number, issued);
+        let history_entry =
+            shared.history.borrow_mut().record_write_start(operation, key, &chosen.value, write);
         if let Some(seq) = chosen.event {
-            shared.ledger.borrow_mut().published(self.number, seq);
+            shared.ledger.borrow_mut().record_published(self.number, seq);
         }
         let mut deadline = issued + shared.plan.load.timeout;
         let mut hop = 0;
-        let (reply, ended, permit) = loop {
-            let reply = self.send(&permit, chosen.op, &request, deadline).await;
-            flight.sample.bytes.sent += request.body.len() as u64;
+        let (reply, hop_result, permit) = loop {
+            let reply = self.send_hop(&permit, chosen.op, &request, deadline).await;
+            pending.sample.bytes.sent += request.body.len() as u64;
             if let Ok(Some(reply)) = &reply {
-                flight.sample.bytes.received += reply.bytes;
+                pending.sample.bytes.received += reply.bytes;
                 if reply.preflight {
                     let op = chosen.op as u8;
-                    shared.recorder.borrow_mut().preflight(op, flight.sample.asked, issued);
+                    shared.recorder.borrow_mut().record_preflight(
+                        op,
+                        pending.sample.first_node,
+                        issued,
+                    );
                 }
             }
-            let mut ended = self.judge(chosen.op, node, &reply);
-            if ended.outcome != Outcome::NotLeader {
-                break (reply, ended, Some(permit));
+            let mut hop_result = self.classify_hop(chosen.op, node, &reply);
+            if hop_result.outcome != RequestOutcome::NotLeader {
+                break (reply, hop_result, Some(permit));
             }
             // The node has answered, so another request can use the slot while this one looks for
             // the next node.
-            flight.leave();
+            pending.record_hop_end();
             drop(permit);
-            match self.next_hop(node, hop, &flight.sample, &reply).await {
+            match self.find_next_hop_node(node, hop, &pending.sample, &reply).await {
                 Ok(leader) if shared.clock.now() < deadline => node = leader,
                 Ok(_) => {
-                    ended.outcome = Outcome::Timeout;
-                    ended.why = Some("the leader was not found within the timeout".into());
-                    break (reply, ended, None);
+                    hop_result.outcome = RequestOutcome::Timeout;
+                    hop_result.error_message =
+                        Some("the leader was not found within the timeout".into());
+                    break (reply, hop_result, None);
                 }
-                Err(why) => {
-                    ended.why = why;
-                    break (reply, ended, None);
+                Err(reason) => {
+                    hop_result.error_message = reason;
+                    break (reply, hop_result, None);
                 }
             }
             let queued = shared.clock.now();
-            let redirect = queued.since(flight.sample.sent);
-            let Some(next) = self.slot(node, true).await else { return };
+            let redirect = queued.since(pending.sample.sent);
+            let Some(next) = self.acquire_permit(node, true).await else { return };
             permit = next;
             // The plan's timeout applies to the cluster, not to the wait for a slot.
             deadline += shared.clock.now().since(queued);
-            flight.send_on(node, redirect);
+            pending.record_next_hop(node, redirect);
             hop += 1;
         };
-        self.settle(&mut flight, &chosen, &reply, &ended);
-        let answer = reply.as_ref().ok().and_then(Option::as_ref);
-        shared.remember(&flight.sample, &chosen, begun, answer, (ended.outcome, ended.at));
-        self.spare.replace(chosen);
+        self.finish_request(&mut pending, &chosen, &reply, &hop_result);
+        let response = reply.as_ref().ok().and_then(Option::as_ref);
+        shared.record_in_history(
+            &pending.sample,
+            &chosen,
+            history_entry,
+            response,
+            (hop_result.outcome, hop_result.node),
+        );
+        self.reusable_request.replace(chosen);
         drop(permit);
     }
 
@@ -352,52 +380,57 @@ impl<T: Transport, C: Clock> Client<T, C> {
     ///
     /// # Errors
     /// When there is no next node. Contains the reason, if the node's response does not have it.
-    async fn next_hop(
+    async fn find_next_hop_node(
         &self,
         node: u16,
         hop: u32,
-        sample: &Sample,
-        reply: &Result<Option<Reply>, NoAnswer>,
+        sample: &RequestSample,
+        reply: &Result<Option<TransportResponse>, TransportError>,
     ) -> Result<u16, Option<String>> {
         let shared = &*self.shared;
         let redirected = matches!(reply, Ok(Some(reply)) if reply.redirect);
-        let name = shared.name_of(node);
-        if hop >= REDIRECTS_MAX {
-            return Err(Some(format!("sent on {REDIRECTS_MAX} times, and then again by {name}")));
+        let name = shared.node_name(node);
+        if hop >= MAX_REDIRECTS {
+            return Err(Some(format!("sent on {MAX_REDIRECTS} times, and then again by {name}")));
         }
-        if let Some(leader) = self.hinted(node, reply) {
+        if let Some(leader) = self.hinted_leader(node, reply) {
             return Ok(leader);
         }
-        if !shared.protocol.finds_leader() {
-            let but = ", and its protocol names no leader";
-            return Err(redirected.then(|| self.stray(&name, reply, but)));
+        if !shared.protocol.supports_leader_discovery() {
+            let suffix = ", and its protocol names no leader";
+            return Err(redirected.then(|| self.unknown_redirect_message(&name, reply, suffix)));
         }
-        match shared.leader_beside(node, hop == 0, sample.sent).await {
+        match shared.find_leader_after_redirect(node, hop == 0, sample.sent).await {
             Some(leader) if leader != node => Ok(leader),
             Some(_) if redirected => {
-                let leads = shared.leads.borrow().get(usize::from(node)).copied().flatten();
+                let leads = shared.leader_claims.borrow().get(usize::from(node)).copied().flatten();
                 Err(Some(if leads == Some(false) {
-                    self.stray(&name, reply, "")
+                    self.unknown_redirect_message(&name, reply, "")
                 } else {
                     format!("{name} redirects, although it says that it leads")
                 }))
             }
-            None => Err(shared.stranger_leads(sample.issued).or_else(|| {
-                let but = ", and no node of the plan says that it leads";
-                redirected.then(|| self.stray(&name, reply, but))
+            None => Err(shared.record_untrusted_leader_failure(sample.issued).or_else(|| {
+                let suffix = ", and no node of the plan says that it leads";
+                redirected.then(|| self.unknown_redirect_message(&name, reply, suffix))
             })),
             Some(_) => Err(None),
         }
     }
 
     /// Where a node redirects to, if that is no node of the plan. `but`: why it can't be found.
-    fn stray(&self, name: &str, reply: &Result<Option<Reply>, NoAnswer>, but: &str) -> String {
-        let Ok(Some(Reply { leader: Some(to), .. })) = reply else {
-            return format!("{name} redirects to where this browser can't see{but}");
+    fn unknown_redirect_message(
+        &self,
+        name: &str,
+        reply: &Result<Option<TransportResponse>, TransportError>,
+        suffix: &str,
+    ) -> String {
+        let Ok(Some(TransportResponse { leader: Some(to), .. })) = reply else {
+            return format!("{name} redirects to where this browser can't see{suffix}");
         };
         let base = BaseUrl::parse(to);
-        if base.is_ok_and(|base| self.shared.trust.borrow().allows(&base)) {
-            return format!("{name} redirects to {to}{but}");
+        if base.is_ok_and(|base| self.shared.trust.borrow().is_allowed(&base)) {
+            return format!("{name} redirects to {to}{suffix}");
         }
         format!(
             "{name} redirects to {to}, which the plan does not name: add the node, or trust its \
@@ -406,57 +439,62 @@ impl<T: Transport, C: Clock> Client<T, C> {
     }
 
     /// The leader that a node names in its refusal.
-    fn hinted(&self, node: u16, reply: &Result<Option<Reply>, NoAnswer>) -> Option<u16> {
+    fn hinted_leader(
+        &self,
+        node: u16,
+        reply: &Result<Option<TransportResponse>, TransportError>,
+    ) -> Option<u16> {
         let Ok(Some(reply)) = reply else { return None };
         let shared = &*self.shared;
-        let named = reply.leader.clone().or_else(|| reply.hint.clone());
-        let hint = named.or_else(|| shared.protocol.hint(reply.text.as_deref()))?;
-        shared.node_named(&hint, node).filter(|leader| *leader != node)
+        let named = reply.leader.clone().or_else(|| reply.leader_hint.clone());
+        let hint = named.or_else(|| shared.protocol.extract_leader_hint(reply.text.as_deref()))?;
+        shared.resolve_leader_url(&hint, node).filter(|leader| *leader != node)
     }
 
     /// Waits for a slot of the client's address at a node. `onward` means a further hop of a
     /// request. `None` if no new requests may be issued.
-    async fn slot(&self, node: u16, onward: bool) -> Option<Permit> {
-        let address = self.address(node)?;
-        let slots = &self.shared.slots;
-        let place = if onward { slots.acquire_onward(address) } else { slots.acquire(address) };
+    async fn acquire_permit(&self, node: u16, is_next_hop: bool) -> Option<ConnectionPermit> {
+        let address = self.address_for_node(node)?;
+        let slots = &self.shared.permits;
+        let acquire =
+            if is_next_hop { slots.acquire_for_next_hop(address) } else { slots.acquire(address) };
         // Without a wait, there is nothing to record.
-        let mark = (!place.is_granted()).then(|| WaitGuard::new(&self.shared));
-        let permit = place.await;
-        drop(mark);
+        let wait_guard = (!acquire.is_granted()).then(|| WaitingClientGuard::new(&self.shared));
+        let permit = acquire.await;
+        drop(wait_guard);
         permit
     }
 
-    fn address(&self, node: u16) -> Option<usize> {
+    fn address_for_node(&self, node: u16) -> Option<usize> {
         let mut addresses = self.addresses.borrow_mut();
-        let place = usize::from(node);
-        if addresses.len() <= place {
-            addresses.resize(place + 1, None);
+        let index = usize::from(node);
+        if addresses.len() <= index {
+            addresses.resize(index + 1, None);
         }
-        if addresses[place].is_none() {
-            addresses[place] = self.shared.topology.borrow_mut().take_address(node);
+        if addresses[index].is_none() {
+            addresses[index] = self.shared.topology.borrow_mut().assign_next_address(node);
         }
-        addresses[place]
+        addresses[index]
     }
 
     /// Sends a request, and waits for the response until the deadline. `Ok(None)` is a timeout.
-    async fn send(
+    async fn send_hop(
         &self,
-        permit: &Permit,
+        permit: &ConnectionPermit,
         op: usize,
-        request: &Request<'_>,
+        request: &ProtocolRequest<'_>,
         deadline: Micros,
-    ) -> Result<Option<Reply>, NoAnswer> {
+    ) -> Result<Option<TransportResponse>, TransportError> {
         let shared = &*self.shared;
-        let base = shared.topology.borrow().addresses[permit.address()].base.clone();
-        let checks = shared.reads_value(op);
-        let wants_text = |status| checks || shared.protocol.wants_text(op, status);
-        let call = Call {
-            address: permit.address(),
+        let base = shared.topology.borrow().addresses[permit.address_index()].base.clone();
+        let reads_value = shared.needs_response_value(op);
+        let wants_text = |status| reads_value || shared.protocol.needs_body_text(op, status);
+        let call = TransportRequest {
+            address: permit.address_index(),
             base: &base,
             request,
             wants_text: &wants_text,
-            follow: false,
+            follow_redirects: false,
         };
         match select(pin!(shared.transport.send(&call)), pin!(shared.clock.sleep_until(deadline)))
             .await
@@ -467,113 +505,132 @@ impl<T: Transport, C: Clock> Client<T, C> {
     }
 
     /// Determines the outcome of a hop.
-    fn judge(&self, op: usize, at: u16, reply: &Result<Option<Reply>, NoAnswer>) -> Ended {
+    fn classify_hop(
+        &self,
+        op: usize,
+        node: u16,
+        reply: &Result<Option<TransportResponse>, TransportError>,
+    ) -> HopResult {
         let outcome = match reply {
             Ok(Some(reply)) => reply.outcome(&self.shared.protocol, op),
-            Ok(None) => Outcome::Timeout,
-            Err(why) if self.shared.transport.is_own(why) => Outcome::Aborted,
-            Err(_) => Outcome::Network,
+            Ok(None) => RequestOutcome::Timeout,
+            Err(reason) if self.shared.transport.is_local_resource_error(reason) => {
+                RequestOutcome::Aborted
+            }
+            Err(_) => RequestOutcome::Network,
         };
-        let why = match reply {
-            Ok(Some(reply)) if outcome == Outcome::WrongAnswer => {
+        let reason = match reply {
+            Ok(Some(reply)) if outcome == RequestOutcome::WrongAnswer => {
                 Some(wrong_response_message(reply))
             }
             _ => None,
         };
-        Ended { outcome, at, why }
+        HopResult { outcome, node, error_message: reason }
     }
 
     /// Records the outcome of a request, and updates the client's leader and back-off.
-    fn settle(
+    fn finish_request(
         &self,
-        flight: &mut OpenRequest<T, C>,
-        chosen: &Chosen,
-        reply: &Result<Option<Reply>, NoAnswer>,
-        ended: &Ended,
+        pending: &mut PendingRequest<T, C>,
+        chosen: &GeneratedRequest,
+        reply: &Result<Option<TransportResponse>, TransportError>,
+        hop_result: &HopResult,
     ) {
         let shared = &*self.shared;
-        let outcome = ended.outcome;
-        let answer = reply.as_ref().ok().and_then(Option::as_ref);
-        flight.sample.answered = answer.map(|_| ended.at);
-        if answer.is_some() {
+        let outcome = hop_result.outcome;
+        let response = reply.as_ref().ok().and_then(Option::as_ref);
+        pending.sample.responding_node = response.map(|_| hop_result.node);
+        if response.is_some() {
             let now = shared.clock.now();
-            let took = now.since(flight.sample.issued);
-            shared.roles.borrow_mut().heard(ended.at, took, now);
-            shared.topology.borrow_mut().answered(ended.at);
-        } else if matches!(outcome, Outcome::Network | Outcome::Timeout) {
-            shared.topology.borrow_mut().unanswered(ended.at);
-            shared.node_was_down(ended.at, flight.sample.sent);
+            let latency = now.since(pending.sample.issued);
+            shared.leadership.borrow_mut().record_response(hop_result.node, latency, now);
+            shared.topology.borrow_mut().mark_responded(hop_result.node);
+        } else if matches!(outcome, RequestOutcome::Network | RequestOutcome::Timeout) {
+            shared.topology.borrow_mut().mark_no_response(hop_result.node);
+            shared.record_node_downtime(hop_result.node, pending.sample.sent);
         }
-        flight.end(outcome, answer.map_or(Wire::Absent, |reply| reply.wire));
-        if flight.sample.issued >= shared.windows.get().1 {
+        pending.record_outcome(
+            outcome,
+            response.map_or(TimingAvailability::Absent, |reply| reply.network_timing),
+        );
+        if pending.sample.issued >= shared.windows.get().1 {
             let slowest = &mut shared.recorder.borrow_mut().slowest;
-            if slowest.wants(&flight.sample) {
-                let id = answer.and_then(|reply| reply.id.as_deref());
-                slowest.add(flight.sample, &chosen.key, id);
+            if slowest.should_retain(&pending.sample) {
+                let id = response.and_then(|reply| reply.id.as_deref());
+                slowest.add(pending.sample, &chosen.key, id);
             }
         }
         if outcome.is_error() {
-            let status = answer.map_or(0, |reply| reply.status);
-            let message = ended.why.clone().unwrap_or_else(|| failure_message(reply));
+            let status = response.map_or(0, |reply| reply.status);
+            let message =
+                hop_result.error_message.clone().unwrap_or_else(|| failure_message(reply));
             let key = ErrorKey {
                 outcome,
                 op: chosen.op as u8,
-                node: flight.sample.asked,
-                text: without_key(message, &chosen.key),
+                node: pending.sample.first_node,
+                text: replace_key_with_placeholder(message, &chosen.key),
             };
-            shared.note_error(key, self.number, status, flight.sample.issued);
+            shared.record_error(key, self.number, status, pending.sample.issued);
         }
-        if outcome == Outcome::Aborted {
-            shared.note_lack(failure_message(reply), flight.sample.issued);
+        if outcome == RequestOutcome::Aborted {
+            shared.record_resource_error(failure_message(reply), pending.sample.issued);
         }
-        if outcome == Outcome::Ok {
+        if outcome == RequestOutcome::Ok {
             let operations = shared.protocol.operations();
-            if operations[chosen.op].kind != Kind::Read {
-                let sample = &flight.sample;
-                let took = sample.done.since(sample.issued);
-                shared.roles.borrow_mut().write_acknowledged(sample.done, took);
+            if operations[chosen.op].kind != OperationKind::Read {
+                let sample = &pending.sample;
+                let latency = sample.done.since(sample.issued);
+                shared.leadership.borrow_mut().record_write_acknowledged(sample.done, latency);
             }
-            let version =
-                shared.protocol.version(chosen.op, answer.and_then(|reply| reply.text.as_deref()));
-            self.chooser.borrow_mut().succeeded(operations, chosen, version);
+            let version = shared
+                .protocol
+                .extract_version(chosen.op, response.and_then(|reply| reply.text.as_deref()));
+            self.generator.borrow_mut().record_success(operations, chosen, version);
             if let Some(seq) = chosen.event {
-                shared.ledger.borrow_mut().acknowledged(self.number, seq, flight.sample.issued);
+                shared.ledger.borrow_mut().record_acknowledged(
+                    self.number,
+                    seq,
+                    pending.sample.issued,
+                );
             }
         }
-        if outcome == Outcome::Conflict {
-            self.chooser.borrow_mut().lost(shared.protocol.operations(), chosen);
+        if outcome == RequestOutcome::Conflict {
+            self.generator.borrow_mut().record_conflict(shared.protocol.operations(), chosen);
         }
-        if let Ok(Some(Reply { retry_after: Some(pause), .. })) = reply {
+        if let Ok(Some(TransportResponse { retry_after: Some(pause), .. })) = reply {
             let now = shared.clock.now();
-            self.not_before.set((now + (*pause).min(RETRY_AFTER_MAX), Cause::Asked));
+            self.not_before.set((now + (*pause).min(MAX_RETRY_AFTER), PauseReason::RetryAfter));
         }
-        self.give_way(ended.at, outcome);
+        self.back_off_after_failure(hop_result.node, outcome);
         // The remembered leader may have changed. The next redirected request asks for it again.
-        if flight.sample.redirected
-            && matches!(outcome, Outcome::Unavailable | Outcome::Network | Outcome::Timeout)
+        if pending.sample.redirected
+            && matches!(
+                outcome,
+                RequestOutcome::Unavailable | RequestOutcome::Network | RequestOutcome::Timeout
+            )
         {
-            shared.leader.doubt(ended.at);
+            shared.leader_cache.invalidate(hop_result.node);
         }
         // A node that accepts writes is as good as the leader. If no node has ever reported that it
         // leads, any node that answers is.
-        let writes = |o: &Operation| o.kind != Kind::Read;
+        let writes = |o: &Operation| o.kind != OperationKind::Read;
         let writes = shared.protocol.operations().get(chosen.op).is_some_and(writes);
-        if outcome.is_answer() && (writes || !shared.leader.declared.get()) {
-            self.lost.set(None);
+        if outcome.is_success() && (writes || !shared.leader_cache.leader_ever_reported.get()) {
+            self.leader_lost_at.set(None);
         }
-        if shared.plan.disable_leader_stickiness || !shared.protocol.finds_leader() {
+        if shared.plan.disable_leader_stickiness || !shared.protocol.supports_leader_discovery() {
             return;
         }
         match outcome {
-            Outcome::NotLeader | Outcome::Unavailable | Outcome::Network | Outcome::Timeout
+            RequestOutcome::NotLeader | RequestOutcome::Unavailable | RequestOutcome::Network | RequestOutcome::Timeout
                 // Many requests can fail at the same node. A client that has switched to another
                 // node in the meantime stays there.
-                if self.target() == ended.at => {
-                    self.latch.set(None);
-                    self.lost.set(Some(shared.clock.now()));
+                if self.target_node() == hop_result.node => {
+                    self.sticky_node.set(None);
+                    self.leader_lost_at.set(Some(shared.clock.now()));
                 }
-            _ if flight.sample.redirected && answer.is_some() && ended.at != self.target() => {
-                self.latch.set(Some(ended.at));
+            _ if pending.sample.redirected && response.is_some() && hop_result.node != self.target_node() => {
+                self.sticky_node.set(Some(hop_result.node));
             }
             _ => {}
         }
@@ -583,10 +640,10 @@ impl<T: Transport, C: Clock> Client<T, C> {
     async fn find_lost_leader(&self, since: Micros) {
         let shared = &*self.shared;
         if let Some(leader) = shared.find_leader(since).await {
-            self.latch.set(Some(leader));
-            self.lost.set(None);
+            self.sticky_node.set(Some(leader));
+            self.leader_lost_at.set(None);
         } else {
-            self.lost.set(Some(shared.clock.now()));
+            self.leader_lost_at.set(Some(shared.clock.now()));
             shared.clock.sleep_until(shared.clock.now() + NO_LEADER_PAUSE).await;
         }
     }

@@ -8,9 +8,9 @@ use std::pin::{Pin, pin};
 use futures_util::StreamExt;
 use futures_util::future::{Either, select};
 use futures_util::stream::FuturesUnordered;
-use fwit_model::plan::{BaseUrl, Node};
-use fwit_model::protocol::{Answer, Protocol, Request, Stream};
-use fwit_quantities::sample::{Outcome, WireTiming};
+use fwit_model::plan::{BaseUrl, NodeConfig};
+use fwit_model::protocol::{EventSubscription, Protocol, ProtocolRequest, ProtocolResponse};
+use fwit_quantities::sample::{NetworkTiming, RequestOutcome};
 use fwit_quantities::units::Micros;
 
 /// The time, and timers.
@@ -25,35 +25,36 @@ pub trait Clock {
 /// One request to one address.
 #[derive(Clone, Copy)]
 #[allow(missing_debug_implementations, reason = "holds a closure")]
-pub struct Call<'a> {
+pub struct TransportRequest<'a> {
     /// Index of the address.
     pub address: usize,
     /// The address's base URL.
     pub base: &'a str,
     /// What to send.
-    pub request: &'a Request<'a>,
+    pub request: &'a ProtocolRequest<'a>,
     /// Whether the response's text is needed, by status.
     pub wants_text: &'a dyn Fn(u16) -> bool,
     /// Whether the transport follows redirects. It then omits the API key. The load never uses
     /// this, because each of its hops needs a slot, is timed, and is counted.
-    pub follow: bool,
+    pub follow_redirects: bool,
 }
 
-impl Call<'_> {
+impl TransportRequest<'_> {
     /// The lowest status whose text may be needed: the first hundred with a status whose text is.
-    pub fn text_from(&self) -> u16 {
-        let hundreds = [(200, 206), (300, 308), (400, 431), (500, 511)];
-        let wanted = hundreds.iter().find(|(from, to)| (*from..=*to).any(self.wants_text));
-        wanted.map_or(600, |(from, _)| *from)
+    pub fn min_status_needing_text(&self) -> u16 {
+        let status_classes = [(200, 206), (300, 308), (400, 431), (500, 511)];
+        let first_class =
+            status_classes.iter().find(|(from, to)| (*from..=*to).any(self.wants_text));
+        first_class.map_or(600, |(from, _)| *from)
     }
 }
 
 /// Largest body that is read, in bytes: 16 times the largest value that a plan may write.
-pub const BODY_MAX: u64 = 16 * 1024 * 1024;
+pub const MAX_BODY_BYTES: u64 = 16 * 1024 * 1024;
 
 /// A response, read to its last byte.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Reply {
+pub struct TransportResponse {
     /// HTTP status; 0 for a redirect that was not followed.
     pub status: u16,
     /// The node redirected, and the transport did not follow. Browsers hide everything else about a
@@ -69,7 +70,7 @@ pub struct Reply {
     /// not lead then.
     pub leader: Option<String>,
     /// The value of the header in which the protocol's nodes name the leader.
-    pub hint: Option<String>,
+    pub leader_hint: Option<String>,
     /// `Retry-After`, if the response has it and the page may read it.
     pub retry_after: Option<Micros>,
     /// The URL that answered after a followed redirect.
@@ -84,38 +85,41 @@ pub struct Reply {
     /// The browser sent a CORS preflight first, which is one more request.
     pub preflight: bool,
     /// The browser's timing of the request.
-    pub wire: Wire,
+    pub network_timing: TimingAvailability,
 }
 
-impl Reply {
+impl TransportResponse {
     /// The outcome of an operation with this response.
-    pub fn outcome(&self, protocol: &Protocol, op: usize) -> Outcome {
+    pub fn outcome(&self, protocol: &Protocol, op: usize) -> RequestOutcome {
         if self.redirect || self.leader.is_some() {
-            return Outcome::NotLeader;
+            return RequestOutcome::NotLeader;
         }
         if self.too_long {
-            return Outcome::Rejected;
+            return RequestOutcome::Rejected;
         }
         let text = self.text.as_deref();
-        protocol.judge(op, &Answer { status: self.status, bytes: self.bytes, text })
+        protocol.classify_response(
+            op,
+            &ProtocolResponse { status: self.status, bytes: self.bytes, text },
+        )
     }
 }
 
 /// The output of the next future that ends. Waits forever if the list is empty.
 pub(crate) async fn next_or_never<F: Future>(list: &mut FuturesUnordered<F>) -> F::Output {
     match list.next().await {
-        Some(ended) => ended,
+        Some(output) => output,
         None => std::future::pending().await,
     }
 }
 
 /// The timing of a request as the network saw it: known, expected later, or not available.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Wire {
+pub enum TimingAvailability {
     /// The timing is known.
-    Known(WireTiming),
+    Known(NetworkTiming),
     /// [`Transport::take_wire`] will return it later with this ticket.
-    Later(u64),
+    Pending(u64),
     /// Not available: the node does not send `Timing-Allow-Origin`.
     #[default]
     Absent,
@@ -123,7 +127,7 @@ pub enum Wire {
 
 /// Why there is no response: the browser's error message.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NoAnswer(pub String);
+pub struct TransportError(pub String);
 
 /// One message of an event stream.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -136,7 +140,7 @@ pub enum StreamItem {
     Position(String),
     /// The response of a long poll is complete, and the next poll can be sent. This stream returns
     /// nothing more.
-    Answered,
+    PollCompleted,
 }
 
 /// Sends requests and opens event streams.
@@ -150,77 +154,81 @@ pub trait Transport {
     ///
     /// # Errors
     /// When there is no readable response: the connection was refused, broke off, or was blocked.
-    fn send(&self, call: &Call) -> impl Future<Output = Result<Reply, NoAnswer>>;
+    fn send(
+        &self,
+        call: &TransportRequest,
+    ) -> impl Future<Output = Result<TransportResponse, TransportError>>;
 
     /// Whether a request failed because this machine lacks open files, ports or memory. That says
     /// nothing about the node.
-    fn is_own(&self, _why: &NoAnswer) -> bool {
+    fn is_local_resource_error(&self, _error: &TransportError) -> bool {
         false
     }
 
     /// The timings that have arrived since the last call, by ticket. `None` for those that are not
     /// available.
-    fn take_wire(&self) -> Vec<(u64, Option<WireTiming>)>;
+    fn drain_resource_timings(&self) -> Vec<(u64, Option<NetworkTiming>)>;
 
     /// Opens an event stream at a node's base URL. Dropping it closes it.
-    fn subscribe(&self, base: &BaseUrl, stream: &Stream) -> Self::Events;
+    fn subscribe(&self, base: &BaseUrl, stream: &EventSubscription) -> Self::Events;
 
     /// How many requests it can have in flight.
-    fn room(&self) -> Room {
-        Room::BROWSER
+    fn concurrency_limits(&self) -> ConcurrencyLimits {
+        ConcurrencyLimits::BROWSER
     }
 
     /// Whether requests may only go to the plan's own origins, even without an API key. In a
     /// browser, CORS protects other servers.
-    fn stays(&self) -> bool {
+    fn restricts_origins(&self) -> bool {
         false
     }
 
     /// Whether it may send a write a second time without notice, as a browser does when the
     /// connection breaks off.
-    fn resends(&self) -> bool {
+    fn may_resend_writes(&self) -> bool {
         true
     }
 
     /// What causes faults that the protocol does not have. A browser has nothing for them.
-    fn faults(&self) -> Option<&dyn Faults> {
+    fn fault_injector(&self) -> Option<&dyn FaultInjector> {
         None
     }
 }
 
 /// Time limit of [`Faults::carry_out`]: starting a machine takes longer than a request.
-pub const FAULT_MAX: Micros = Micros(30_000_000);
+pub const EXTERNAL_FAULT_TIMEOUT: Micros = Micros(30_000_000);
 
 /// Causes faults that the protocol does not have, such as by commands.
-pub trait Faults: Debug {
+pub trait FaultInjector: Debug {
     /// Whether the fault can be undone. `None` if there is no fault of this name.
-    fn has_undo(&self, name: &str) -> Option<bool>;
+    fn can_undo(&self, name: &str) -> Option<bool>;
 
     /// Causes the fault at a node of the plan, or with `undo` ends it. If it fails, or takes
     /// longer than [`FAULT_MAX`], the output is why.
-    fn carry_out<'a>(
+    fn inject_or_undo<'a>(
         &'a self,
         name: &'a str,
-        node: &'a Node,
+        node: &'a NodeConfig,
         undo: bool,
     ) -> Pin<Box<dyn Future<Output = Result<(), String>> + 'a>>;
 }
 
 /// How many requests a transport can have in flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Room {
+pub struct ConcurrencyLimits {
     /// On an address whose HTTP version is not known yet.
-    pub address: u32,
+    pub per_address: u32,
     /// On all addresses together.
     pub total: u32,
 }
 
-impl Room {
+impl ConcurrencyLimits {
     /// A browser opens six HTTP/1.1 connections per origin. Chromium opens at most 256 sockets, and
     /// rejects new fetches when about 1,500 are pending.
-    pub const BROWSER: Room = Room { address: 6, total: 256 };
+    pub const BROWSER: ConcurrencyLimits = ConcurrencyLimits { per_address: 6, total: 256 };
     /// Without a browser, every request is sent immediately.
-    pub const UNBOUNDED: Room = Room { address: 1_000_000, total: 1_000_000 };
+    pub const UNBOUNDED: ConcurrencyLimits =
+        ConcurrencyLimits { per_address: 1_000_000, total: 1_000_000 };
 }
 
 /// An open event stream.
@@ -229,16 +237,16 @@ pub trait EventStream {
     ///
     /// # Errors
     /// When the stream has ended. Further calls are not allowed.
-    fn next(&mut self) -> impl Future<Output = Result<StreamItem, NoAnswer>>;
+    fn next(&mut self) -> impl Future<Output = Result<StreamItem, TransportError>>;
 }
 
 /// A future's output, or `None` if it takes longer than `patience`.
-pub async fn within<C: Clock, F: Future>(
+pub async fn with_timeout<C: Clock, F: Future>(
     clock: &C,
-    patience: Micros,
+    timeout: Micros,
     future: F,
 ) -> Option<F::Output> {
-    match select(pin!(future), pin!(clock.sleep_until(clock.now() + patience))).await {
+    match select(pin!(future), pin!(clock.sleep_until(clock.now() + timeout))).await {
         Either::Left((out, _)) => Some(out),
         Either::Right(_) => None,
     }

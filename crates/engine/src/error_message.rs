@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::environment::{BODY_MAX, NoAnswer, Reply};
+use super::environment::{MAX_BODY_BYTES, TransportError, TransportResponse};
 
 /// Most characters of a response that does not fit the protocol.
 const MAX_EXAMPLE_CHARS: usize = 100;
@@ -15,21 +15,25 @@ const MESSAGE_FIELDS: [&str; 8] =
     ["message", "reason", "detail", "error_description", "error", "errors", "msg", "title"];
 
 /// The message for a response that does not fit the protocol, with its beginning.
-pub fn wrong_response_message(reply: &Reply) -> String {
-    let start = one_line(reply.text.as_deref().unwrap_or_default(), MAX_EXAMPLE_CHARS);
+pub fn wrong_response_message(reply: &TransportResponse) -> String {
+    let start = truncate_to_one_line(reply.text.as_deref().unwrap_or_default(), MAX_EXAMPLE_CHARS);
     format!("HTTP {}, but no answer of this protocol: {start}", reply.status)
 }
 
 /// The message for a failed request. `Ok(None)` is a timeout.
-pub fn failure_message(reply: &Result<Option<Reply>, NoAnswer>) -> String {
+pub fn failure_message(reply: &Result<Option<TransportResponse>, TransportError>) -> String {
     match reply {
-        Err(NoAnswer(message)) => message.clone(),
+        Err(TransportError(message)) => message.clone(),
         Ok(Some(reply)) if reply.redirect => "a redirect".into(),
         Ok(Some(reply)) if reply.too_long => {
-            format!("HTTP {}: a body longer than {} MiB", reply.status, BODY_MAX / 1024 / 1024)
+            format!(
+                "HTTP {}: a body longer than {} MiB",
+                reply.status,
+                MAX_BODY_BYTES / 1024 / 1024
+            )
         }
         Ok(None) => "no answer within the timeout".into(),
-        Ok(Some(reply)) => match message_in_body(reply.text.as_deref().unwrap_or_default()) {
+        Ok(Some(reply)) => match extract_error_message(reply.text.as_deref().unwrap_or_default()) {
             message if message.is_empty() => format!("HTTP {}", reply.status),
             message => format!("HTTP {}: {message}", reply.status),
         },
@@ -37,47 +41,49 @@ pub fn failure_message(reply: &Result<Option<Reply>, NoAnswer>) -> String {
 }
 
 /// The message of an error in JSON, XML or HTML; otherwise the body's first line.
-pub fn message_in_body(body: &str) -> String {
+pub fn extract_error_message(body: &str) -> String {
     let body = body.trim();
     let message = match body.as_bytes().first() {
         _ if body.len() > MAX_PARSED_BYTES => None,
-        Some(b'{') => fwit_model::json::read(body.as_bytes()).ok().and_then(|v| json_message(&v)),
-        Some(b'<') => markup_message(body),
+        Some(b'{') => {
+            fwit_model::json::parse_json(body.as_bytes()).ok().and_then(|v| json_error_message(&v))
+        }
+        Some(b'<') => markup_error_message(body),
         _ => None,
     };
     let first_line = body.lines().next().unwrap_or_default();
-    one_line(message.as_deref().unwrap_or(first_line), MAX_MESSAGE_CHARS)
+    truncate_to_one_line(message.as_deref().unwrap_or(first_line), MAX_MESSAGE_CHARS)
 }
 
 /// Replaces a request's key in its message, so that errors of different keys form one group.
-pub fn without_key(message: String, key: &str) -> String {
+pub fn replace_key_with_placeholder(message: String, key: &str) -> String {
     if key.is_empty() { message } else { message.replace(key, "${key}") }
 }
 
 /// The error in a message of an event stream, if it reports one.
-pub fn stream_error(message: &str) -> Option<String> {
-    let value: Value = fwit_model::json::read(message.as_bytes()).ok()?;
+pub fn extract_stream_error(message: &str) -> Option<String> {
+    let value: Value = fwit_model::json::parse_json(message.as_bytes()).ok()?;
     let kind = value.get("type").and_then(Value::as_str);
     let error = match kind.filter(|kind| kind.eq_ignore_ascii_case("error")) {
         Some(_) => value.get("object").unwrap_or(&value),
         None => value.get("error")?,
     };
-    Some(one_line(&json_message(error)?, MAX_MESSAGE_CHARS))
+    Some(truncate_to_one_line(&json_error_message(error)?, MAX_MESSAGE_CHARS))
 }
 
-fn json_message(value: &Value) -> Option<String> {
+fn json_error_message(value: &Value) -> Option<String> {
     match value {
         Value::String(text) if !text.is_empty() => Some(text.clone()),
-        Value::Array(list) => list.iter().find_map(json_message),
+        Value::Array(list) => list.iter().find_map(json_error_message),
         Value::Object(fields) => {
-            MESSAGE_FIELDS.iter().find_map(|name| json_message(fields.get(*name)?))
+            MESSAGE_FIELDS.iter().find_map(|name| json_error_message(fields.get(*name)?))
         }
         _ => None,
     }
 }
 
 /// `Code: Message` of an S3 error, or the title of an HTML page.
-fn markup_message(body: &str) -> Option<String> {
+fn markup_error_message(body: &str) -> Option<String> {
     let element = |name: &str| {
         let (_, rest) = body.split_once(&format!("<{name}>"))?;
         Some(rest.split('<').next()?.trim())
@@ -86,7 +92,7 @@ fn markup_message(body: &str) -> Option<String> {
     (!parts.is_empty()).then(|| parts.join(": "))
 }
 
-fn one_line(text: &str, max_chars: usize) -> String {
+fn truncate_to_one_line(text: &str, max_chars: usize) -> String {
     let words = text.split_whitespace().flat_map(|word| [" ", word]).skip(1);
     words.flat_map(str::chars).take(max_chars).collect()
 }
@@ -111,23 +117,25 @@ mod tests {
             ("disk full\nat line 3", "disk full"),
             ("", ""),
         ] {
-            assert_eq!(message_in_body(body), message);
+            assert_eq!(extract_error_message(body), message);
         }
     }
 
     #[test]
     fn errors_of_different_keys_have_one_message() {
-        let message = |key: &str| without_key(format!("HTTP 422: \"{key}\" is invalid"), key);
+        let message = |key: &str| {
+            replace_key_with_placeholder(format!("HTTP 422: \"{key}\" is invalid"), key)
+        };
         assert_eq!(message("stress-key-4"), "HTTP 422: \"${key}\" is invalid");
         assert_eq!(message("stress-key-22"), message("stress-key-4"));
     }
 
     #[test]
-    fn a_stream_reports_its_error() {
+    fn extracts_error_from_stream_message() {
         let expired = r#"{"type":"ERROR","object":{"message":"too old resource version"}}"#;
-        assert_eq!(stream_error(expired).as_deref(), Some("too old resource version"));
+        assert_eq!(extract_stream_error(expired).as_deref(), Some("too old resource version"));
         let compacted = r#"{"error":{"message":"required revision has been compacted"}}"#;
-        assert!(stream_error(compacted).is_some_and(|error| error.ends_with("compacted")));
-        assert_eq!(stream_error(r#"{"type":"ADDED","object":{"message":"hello"}}"#), None);
+        assert!(extract_stream_error(compacted).is_some_and(|error| error.ends_with("compacted")));
+        assert_eq!(extract_stream_error(r#"{"type":"ADDED","object":{"message":"hello"}}"#), None);
     }
 }

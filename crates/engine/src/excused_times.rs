@@ -7,12 +7,12 @@ const MAX_SPANS: usize = 1_000;
 
 /// A set of times, as spans that include both ends.
 #[derive(Clone, Debug, Default)]
-pub struct ExcusedTimes {
+pub struct ExcusedTimeRanges {
     spans: Vec<(Micros, Micros)>,
 }
 
-impl ExcusedTimes {
-    pub fn add(&mut self, from: Micros, until: Micros) {
+impl ExcusedTimeRanges {
+    pub fn add_range(&mut self, from: Micros, until: Micros) {
         let is_full = self.spans.len() >= MAX_SPANS;
         match self.spans.last_mut() {
             Some(last) if is_full || (from <= last.1 && until >= last.0) => {

@@ -3,44 +3,47 @@
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 
-use super::environment::{Call, Clock, FAULT_MAX, Transport, within};
-use super::shared::Shared;
-use super::slots::Permit;
+use super::environment::{
+    Clock, EXTERNAL_FAULT_TIMEOUT, Transport, TransportRequest, with_timeout,
+};
+use super::shared::SharedRunState;
+use super::slots::ConnectionPermit;
 use fwit_model::plan::Plan;
-use fwit_model::plan::chaos::{self, Action, Chaos, FaultId, Place, When};
-use fwit_model::protocol::{Fault, Request};
+use fwit_model::plan::chaos::{self, ChaosAction, ChaosRule, ChaosSchedule, FaultId, FaultTarget};
+use fwit_model::protocol::{ProtocolFault, ProtocolRequest};
 use fwit_quantities::units::Micros;
 use fwit_run::faults::FaultResult;
-use fwit_run::timeline::EventKind;
-use fwit_stats::random::Stream;
+use fwit_run::timeline::TimelineEventKind;
+use fwit_stats::random::RandomStream;
 
 /// Time limit for the request of a fault.
-const PATIENCE: Micros = Micros(10_000_000);
+const FAULT_REQUEST_TIMEOUT: Micros = Micros(10_000_000);
 /// How long the end of a run waits until its faults are undone.
-const UNDO_PATIENCE: Micros = Micros(3_000_000);
+const UNDO_TIMEOUT: Micros = Micros(3_000_000);
 /// The same for faults that the protocol does not have: up to two of [`FAULT_MAX`], because a fault
 /// may still be being caused.
-const OUTSIDE_PATIENCE: Micros = Micros(2 * FAULT_MAX.0 + 1_000_000);
+const EXTERNAL_UNDO_TIMEOUT: Micros = Micros(2 * EXTERNAL_FAULT_TIMEOUT.0 + 1_000_000);
 /// How many times undoing a fault is tried during the load, and the pause between the tries.
-const UNDO_TRIES: u32 = 3;
-const UNDO_PAUSE: Micros = Micros(1_000_000);
+const MAX_UNDO_ATTEMPTS: u32 = 3;
+const UNDO_RETRY_INTERVAL: Micros = Micros(1_000_000);
 /// How long a fault waits for a leader during an election, and the pause between two looks.
-const LEADER_PATIENCE: Micros = Micros(5_000_000);
-const LEADER_PAUSE: Micros = Micros(50_000);
+const LEADER_WAIT_TIMEOUT: Micros = Micros(5_000_000);
+const LEADER_POLL_INTERVAL: Micros = Micros(50_000);
 /// Most open requests to the user at a time.
-const ASKED_MAX: usize = 20;
+const MAX_PENDING_PROMPTS: usize = 20;
 /// Most characters of a refusal that are shown.
-const WORDS_MAX: usize = 80;
+const MAX_REJECTION_CHARS: usize = 80;
 
 /// Most faults whose results are kept apart.
-const MAX_RESULTS: usize = 200;
+const MAX_FAULT_RESULTS: usize = 200;
 
 /// The results of the plan's faults before any of them is due.
-pub(crate) fn planned_faults(plan: &Plan) -> Vec<FaultResult> {
+pub(crate) fn initial_fault_results(plan: &Plan) -> Vec<FaultResult> {
     let mut results: Vec<FaultResult> = Vec::new();
-    for line in plan.chaos.iter().filter(|line| matches!(line.action, Action::Fault { .. })) {
+    for line in plan.chaos.iter().filter(|line| matches!(line.action, ChaosAction::Fault { .. })) {
         if results.iter().all(|result| result.text != line.text) {
-            let is_random = matches!(line.when, When::Every(_, probability) if probability < 1.0);
+            let is_random =
+                matches!(line.schedule, ChaosSchedule::Every(_, probability) if probability < 1.0);
             results.push(FaultResult { text: line.text.clone(), is_random, ..Default::default() });
         }
     }
@@ -49,11 +52,11 @@ pub(crate) fn planned_faults(plan: &Plan) -> Vec<FaultResult> {
 
 /// A fault that lasts, and must be undone before the end of the run.
 #[derive(Debug)]
-pub struct OpenFault {
+pub struct ActiveFault {
     /// Identifies the fault.
-    pub number: u64,
+    pub id: u64,
     /// Its index in the timeline.
-    pub place: usize,
+    pub timeline_index: usize,
     /// Which fault.
     pub fault: FaultId,
     pub node: u16,
@@ -61,53 +64,53 @@ pub struct OpenFault {
     pub line: String,
     pub began: Micros,
     /// The node has confirmed the fault, or probably has it.
-    pub done: bool,
+    pub is_injected: bool,
     /// A connection that is reserved for undoing the fault, because a paused node blocks all
     /// others.
-    pub kept: Option<Permit>,
+    pub reserved_permit: Option<ConnectionPermit>,
     /// Why it could not be undone, when that was last tried.
-    pub stays: Option<String>,
+    pub undo_error: Option<String>,
 }
 
 /// Why causing or undoing a fault failed.
 #[derive(Debug, thiserror::Error)]
-enum Failed {
+enum FaultError {
     /// The node is not in the plan.
     #[error("it is no node of the plan")]
     UntrustedLeader,
     /// There was no response, and why.
     #[error("no answer came ({0})")]
-    Silent(String),
+    NoResponse(String),
     /// A fault that the protocol does not have failed, and why.
     #[error("{0}")]
-    Outside(String),
+    External(String),
     /// The node refused: its status and text.
     #[error("refused with HTTP {0}{colon}{1}", colon = if _1.is_empty() { "" } else { ": " })]
-    Refused(u16, String),
+    Rejected(u16, String),
 }
 
-impl<T: Transport, C: Clock> Shared<T, C> {
+impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// Causes the plan's faults, each at its time.
-    pub async fn cause_faults(&self) {
+    pub async fn run_planned_faults(&self) {
         let mut lines: FuturesUnordered<_> =
-            (0..).zip(&self.plan.chaos).map(|(i, line)| self.cause(i, line)).collect();
+            (0..).zip(&self.plan.chaos).map(|(i, line)| self.run_fault_schedule(i, line)).collect();
         while lines.next().await.is_some() {}
     }
 
-    async fn cause(&self, number: u64, line: &Chaos) {
+    async fn run_fault_schedule(&self, number: u64, line: &ChaosRule) {
         let (start, _, _) = self.windows.get();
-        let mut random = Stream::new(self.plan.seed, "chaos", number);
-        match line.when {
-            When::At(at) => {
-                self.clock.sleep_until(start + at).await;
-                self.carry_out(&line.text, &line.action, &mut random).await;
+        let mut random = RandomStream::new(self.plan.seed, "chaos", number);
+        match line.schedule {
+            ChaosSchedule::At(target_node) => {
+                self.clock.sleep_until(start + target_node).await;
+                self.execute_action(&line.text, &line.action, &mut random).await;
             }
-            When::Every(every, probability) => {
+            ChaosSchedule::Every(every, probability) => {
                 for turn in 1.. {
                     let due = start + Micros(every.0.saturating_mul(turn));
                     self.clock.sleep_until(due).await;
-                    if random.unit() < probability {
-                        self.carry_out(&line.text, &line.action, &mut random).await;
+                    if random.uniform_unit() < probability {
+                        self.execute_action(&line.text, &line.action, &mut random).await;
                     }
                 }
             }
@@ -115,93 +118,105 @@ impl<T: Transport, C: Clock> Shared<T, C> {
     }
 
     /// The random stream for faults that the user causes.
-    pub(crate) fn by_hand(&self) -> Stream {
-        Stream::new(self.plan.seed, "by hand", self.clock.now().0)
+    pub(crate) fn manual_fault_rng(&self) -> RandomStream {
+        RandomStream::new(self.plan.seed, "by hand", self.clock.now().0)
     }
 
     /// Executes an action, and undoes it when its time is over. `line` is its text.
-    pub(crate) async fn carry_out(&self, line: &str, action: &Action, random: &mut Stream) {
+    pub(crate) async fn execute_action(
+        &self,
+        line: &str,
+        action: &ChaosAction,
+        random: &mut RandomStream,
+    ) {
         // After the load, no more faults are caused.
-        if self.slots.is_closed() {
+        if self.permits.is_closed() {
             return;
         }
         match action {
-            Action::Say(words) => self.ask_user(words),
-            Action::RemoveClient(lasts) => {
-                let words = format!("a client removed{}", for_words(*lasts));
+            ChaosAction::Prompt(message) => self.prompt_manual_action(message),
+            ChaosAction::RemoveClient(duration) => {
+                let message = format!("a client removed{}", duration_suffix(*duration));
                 let now = self.clock.now();
                 // No more clients can be removed than there are.
-                let most = self.wanted().round() as u32;
-                self.removed.set((self.removed.get() + 1).min(most));
-                self.want_clients();
-                let Some(lasts) = lasts else { return self.note(EventKind::Fault, &words) };
-                let place = self.timeline.borrow_mut().begin(EventKind::Fault, &words, now);
-                self.clock.sleep_until(now + *lasts).await;
-                self.removed.set(self.removed.get().saturating_sub(1));
-                self.want_clients();
-                self.timeline.borrow_mut().end(place, self.clock.now(), None);
+                let max_removed = self.target_load().round() as u32;
+                self.removed_clients.set((self.removed_clients.get() + 1).min(max_removed));
+                self.update_active_clients();
+                let Some(duration) = duration else {
+                    return self.add_timeline_event(TimelineEventKind::Fault, &message);
+                };
+                let timeline_index =
+                    self.timeline.borrow_mut().begin_entry(TimelineEventKind::Fault, &message, now);
+                self.clock.sleep_until(now + *duration).await;
+                self.removed_clients.set(self.removed_clients.get().saturating_sub(1));
+                self.update_active_clients();
+                self.timeline.borrow_mut().end_entry(timeline_index, self.clock.now(), None);
             }
-            Action::Fault { fault, at, lasts } => {
-                self.fault(line, fault, *at, *lasts, random).await;
+            ChaosAction::Fault { fault, target: target_node, duration } => {
+                self.inject_fault(line, fault, *target_node, *duration, random).await;
             }
         }
     }
 
     /// Adds to the result of a fault's line.
-    fn record_fault(&self, line: &str, more: &FaultResult) {
+    fn record_fault_result(&self, line: &str, update: &FaultResult) {
         let mut results = self.fault_results.borrow_mut();
-        if results.len() < MAX_RESULTS && results.iter().all(|result| result.text != line) {
+        if results.len() < MAX_FAULT_RESULTS && results.iter().all(|result| result.text != line) {
             results.push(FaultResult { text: line.into(), ..FaultResult::default() });
         }
         // Beyond the limit, the last entry takes all results.
         let index =
-            results.iter().position(|result| result.text == line).unwrap_or(MAX_RESULTS - 1);
-        results.get_mut(index).into_iter().for_each(|result| result.merge(more));
+            results.iter().position(|result| result.text == line).unwrap_or(MAX_FAULT_RESULTS - 1);
+        results.get_mut(index).into_iter().for_each(|result| result.merge(update));
     }
 
     pub(crate) fn record_failed_fault(&self, line: &str, error: &str) {
         let failed = FaultResult { failed: 1, error: Some(error.into()), ..Default::default() };
-        self.record_fault(line, &failed);
+        self.record_fault_result(line, &failed);
     }
 
-    async fn fault(
+    async fn inject_fault(
         &self,
         line: &str,
         fault: &FaultId,
-        at: Place,
-        lasts: Option<Micros>,
-        random: &mut Stream,
+        target_node: FaultTarget,
+        duration: Option<Micros>,
+        random: &mut RandomStream,
     ) {
-        let of_protocol = match fault {
-            FaultId::Protocol(place) => self.protocol.faults().get(*place),
-            FaultId::Outside(_) => None,
+        let protocol_fault = match fault {
+            FaultId::Protocol(index) => self.protocol.faults().get(*index),
+            FaultId::External(_) => None,
         };
-        let (name, has_undo) = match (fault, of_protocol) {
-            (FaultId::Outside(name), _) => {
-                (name, self.transport.faults().and_then(|faults| faults.has_undo(name)))
+        let (name, has_undo) = match (fault, protocol_fault) {
+            (FaultId::External(name), _) => {
+                (name, self.transport.fault_injector().and_then(|faults| faults.can_undo(name)))
             }
             (_, Some(known)) => (&known.name, Some(known.has_undo())),
             (_, None) => return,
         };
-        let Some(node) = self.node_after_election(at, random).await else {
+        let Some(node) = self.wait_for_fault_target(target_node, random).await else {
             // If the load has ended in the meantime, the fault was not due any more.
-            if !self.slots.is_closed() {
+            if !self.permits.is_closed() {
                 self.record_failed_fault(line, "no leader is known");
             }
-            return self.note(EventKind::Fault, &format!("{name}: no leader is known"));
+            return self.add_timeline_event(
+                TimelineEventKind::Fault,
+                &format!("{name}: no leader is known"),
+            );
         };
-        let words = format!("{name} {}{}", self.name_of(node), for_words(lasts));
+        let message = format!("{name} {}{}", self.node_name(node), duration_suffix(duration));
         let began = self.clock.now();
-        let place = self.timeline.borrow_mut().begin(EventKind::Fault, &words, began);
+        let index =
+            self.timeline.borrow_mut().begin_entry(TimelineEventKind::Fault, &message, began);
         let end = |error: Option<&str>| {
             error.into_iter().for_each(|error| self.record_failed_fault(line, error));
-            self.timeline.borrow_mut().end(place, self.clock.now(), error);
+            self.timeline.borrow_mut().end_entry(index, self.clock.now(), error);
         };
-        let Some(undone) = has_undo else {
-            return end(Some(&chaos::unknown(name, &self.protocol)));
+        let Some(can_undo) = has_undo else {
+            return end(Some(&chaos::unknown_fault_message(name, &self.protocol)));
         };
-        let target = match of_protocol.is_some_and(Fault::needs_target) {
-            true => match self.id_of_another(node).await {
+        let target = match protocol_fault.is_some_and(ProtocolFault::needs_target) {
+            true => match self.fetch_other_node_id(node).await {
                 Some(id) => id,
                 None => return end(Some("no other node reports its id")),
             },
@@ -210,126 +225,138 @@ impl<T: Transport, C: Clock> Shared<T, C> {
         // A paused node blocks all connections to an address. So keep one for the request that
         // undoes the fault.
         let own_address = match self.topology.borrow().first_address(node) {
-            Some((address, base)) if self.own_url(node).as_deref() == Some(&*base) => Some(address),
+            Some((address, base)) if self.planned_node_url(node).as_deref() == Some(&*base) => {
+                Some(address)
+            }
             _ => None,
         };
-        let kept = match own_address.filter(|_| undone && of_protocol.is_some()) {
-            Some(address) => self.slots.acquire_first(address).await,
+        let reserved_permit = match own_address.filter(|_| can_undo && protocol_fault.is_some()) {
+            Some(address) => self.permits.acquire_with_priority(address).await,
             None => None,
         };
-        let number = self.next_fault.get();
-        self.next_fault.set(number + 1);
-        if undone {
+        let number = self.next_fault_id.get();
+        self.next_fault_id.set(number + 1);
+        if can_undo {
             let (fault, line) = (fault.clone(), line.to_owned());
-            let open = OpenFault {
-                number,
-                place,
+            let open = ActiveFault {
+                id: number,
+                timeline_index: index,
                 fault,
                 node,
                 line,
                 began,
-                done: false,
-                kept,
-                stays: None,
+                is_injected: false,
+                reserved_permit,
+                undo_error: None,
             };
-            self.open_faults.borrow_mut().push(open);
+            self.active_faults.borrow_mut().push(open);
         }
         let injected = FaultResult { injected: 1, ..FaultResult::default() };
-        match self.cause_or_undo(fault, node, Some(&target)).await {
-            Ok(()) => self.record_fault(line, &injected),
-            Err(Failed::Silent(_)) if of_protocol.is_some_and(|f| f.unanswered) => {
-                self.record_fault(line, &injected);
+        match self.inject_or_undo_fault(fault, node, Some(&target)).await {
+            Ok(()) => self.record_fault_result(line, &injected),
+            Err(FaultError::NoResponse(_))
+                if protocol_fault.is_some_and(|f| f.expects_no_response) =>
+            {
+                self.record_fault_result(line, &injected);
             }
             // Without a response, or if only a part of it failed, the fault may still have
             // happened. So it is undone too.
-            Err(why @ (Failed::Silent(_) | Failed::Outside(_))) if undone => {
-                self.record_failed_fault(line, &why.to_string());
-                self.timeline.borrow_mut().remark(place, &why.to_string());
+            Err(reason @ (FaultError::NoResponse(_) | FaultError::External(_))) if can_undo => {
+                self.record_failed_fault(line, &reason.to_string());
+                self.timeline.borrow_mut().append_to_message(index, &reason.to_string());
             }
-            Err(why) => {
-                self.open_faults.borrow_mut().retain(|open| open.number != number);
-                return end(Some(&why.to_string()));
+            Err(reason) => {
+                self.active_faults.borrow_mut().retain(|open| open.id != number);
+                return end(Some(&reason.to_string()));
             }
         }
-        let done = |open: &mut OpenFault| open.done |= open.number == number;
-        self.open_faults.borrow_mut().iter_mut().for_each(done);
-        let Some(lasts) = lasts else {
+        let mark_injected = |open: &mut ActiveFault| open.is_injected |= open.id == number;
+        self.active_faults.borrow_mut().iter_mut().for_each(mark_injected);
+        let Some(duration) = duration else {
             // A fault that can be undone lasts until the load ends.
-            if !undone {
-                self.node_was_down(node, began);
+            if !can_undo {
+                self.record_node_downtime(node, began);
                 end(None);
             }
             return;
         };
-        self.clock.sleep_until(self.clock.now() + lasts).await;
-        for _ in 0..UNDO_TRIES {
-            if self.undo(number).await {
+        self.clock.sleep_until(self.clock.now() + duration).await;
+        for _ in 0..MAX_UNDO_ATTEMPTS {
+            if self.undo_fault(number).await {
                 return;
             }
-            self.clock.sleep_until(self.clock.now() + UNDO_PAUSE).await;
+            self.clock.sleep_until(self.clock.now() + UNDO_RETRY_INTERVAL).await;
         }
     }
 
     /// Undoes a fault, and returns whether that succeeded. Until then, the fault stays open.
-    async fn undo(&self, number: u64) -> bool {
-        let found = |open: &&OpenFault| open.number == number;
-        let details = |open: &OpenFault| (open.place, open.fault.clone(), open.node, open.began);
-        let open = self.open_faults.borrow().iter().find(found).map(details);
-        let Some((place, fault, node, began)) = open else { return true };
-        self.node_was_down(node, began);
+    async fn undo_fault(&self, number: u64) -> bool {
+        let found = |open: &&ActiveFault| open.id == number;
+        let details =
+            |open: &ActiveFault| (open.timeline_index, open.fault.clone(), open.node, open.began);
+        let open = self.active_faults.borrow().iter().find(found).map(details);
+        let Some((timeline_index, fault, node, began)) = open else { return true };
+        self.record_node_downtime(node, began);
         // The node has the same fault from another action that still lasts. Undoing that one undoes
         // both.
-        let same =
-            |o: &OpenFault| o.done && o.number != number && (&o.fault, o.node) == (&fault, node);
-        if self.open_faults.borrow().iter().any(same) {
-            self.open_faults.borrow_mut().retain(|open| open.number != number);
-            self.timeline.borrow_mut().end(place, self.clock.now(), None);
+        let same = |o: &ActiveFault| {
+            o.is_injected && o.id != number && (&o.fault, o.node) == (&fault, node)
+        };
+        if self.active_faults.borrow().iter().any(same) {
+            self.active_faults.borrow_mut().retain(|open| open.id != number);
+            self.timeline.borrow_mut().end_entry(timeline_index, self.clock.now(), None);
             return true;
         }
-        if let Err(why) = self.cause_or_undo(&fault, node, None).await {
-            let mut open = self.open_faults.borrow_mut();
-            let open = open.iter_mut().find(|open| open.number == number);
-            open.into_iter().for_each(|open| open.stays = Some(why.to_string()));
+        if let Err(reason) = self.inject_or_undo_fault(&fault, node, None).await {
+            let mut open = self.active_faults.borrow_mut();
+            let open = open.iter_mut().find(|open| open.id == number);
+            open.into_iter().for_each(|open| open.undo_error = Some(reason.to_string()));
             return false;
         }
-        self.open_faults.borrow_mut().retain(|open| open.number != number);
-        self.timeline.borrow_mut().end(place, self.clock.now(), None);
+        self.active_faults.borrow_mut().retain(|open| open.id != number);
+        self.timeline.borrow_mut().end_entry(timeline_index, self.clock.now(), None);
         true
     }
 
     /// Undoes all open faults at the end of the load. With `last`, reports those that can't be
     /// undone.
-    pub(crate) async fn undo_faults(&self, last: bool) {
-        let open: Vec<u64> = self.open_faults.borrow().iter().map(|open| open.number).collect();
-        let outside = |open: &OpenFault| matches!(open.fault, FaultId::Outside(_));
-        let any_outside = self.open_faults.borrow().iter().any(outside);
-        let patience = if any_outside { OUTSIDE_PATIENCE } else { UNDO_PATIENCE };
-        let mut undoing: FuturesUnordered<_> = open.into_iter().map(|n| self.undo(n)).collect();
+    pub(crate) async fn undo_all_faults(&self, is_last_attempt: bool) {
+        let open: Vec<u64> = self.active_faults.borrow().iter().map(|open| open.id).collect();
+        let outside = |open: &ActiveFault| matches!(open.fault, FaultId::External(_));
+        let any_outside = self.active_faults.borrow().iter().any(outside);
+        let timeout = if any_outside { EXTERNAL_UNDO_TIMEOUT } else { UNDO_TIMEOUT };
+        let mut undoing: FuturesUnordered<_> =
+            open.into_iter().map(|n| self.undo_fault(n)).collect();
         let all = async { while undoing.next().await.is_some() {} };
-        within(&self.clock, patience, all).await;
-        if last {
-            for open in self.open_faults.take() {
-                self.excuse_subscribers(open.node, open.began, Micros::MAX);
-                let error = open.stays.clone();
-                self.record_fault(
+        with_timeout(&self.clock, timeout, all).await;
+        if is_last_attempt {
+            for open in self.active_faults.take() {
+                self.excuse_event_losses_at_node(open.node, open.began, Micros::MAX);
+                let error = open.undo_error.clone();
+                self.record_fault_result(
                     &open.line,
                     &FaultResult { not_undone: 1, error, ..Default::default() },
                 );
-                let why = open.stays.map(|why| format!(": {why}")).unwrap_or_default();
-                let more = format!("could not be undone{why}");
-                self.timeline.borrow_mut().end(open.place, self.clock.now(), Some(&more));
+                let reason =
+                    open.undo_error.map(|reason| format!(": {reason}")).unwrap_or_default();
+                let detail = format!("could not be undone{reason}");
+                self.timeline.borrow_mut().end_entry(
+                    open.timeline_index,
+                    self.clock.now(),
+                    Some(&detail),
+                );
             }
         }
     }
 
     /// Asks the user to do something, unless the same request is open already.
-    fn ask_user(&self, words: &str) {
-        let mut asked = self.asked.borrow_mut();
-        let open = asked.iter().flatten();
+    fn prompt_manual_action(&self, message: &str) {
+        let mut prompts = self.manual_actions.borrow_mut();
+        let open = prompts.iter().flatten();
         let (count, same) =
-            open.fold((0, false), |(n, same), other| (n + 1, same || other == words));
-        if !same && count < ASKED_MAX {
-            asked.push(Some(words.to_string()));
+            open.fold((0, false), |(n, same), other| (n + 1, same || other == message));
+        if !same && count < MAX_PENDING_PROMPTS {
+            prompts.push(Some(message.to_string()));
         }
     }
 
@@ -338,100 +365,132 @@ impl<T: Transport, C: Clock> Shared<T, C> {
     ///
     /// # Errors
     /// When the node refused or did not answer, or a command failed.
-    async fn cause_or_undo(
+    async fn inject_or_undo_fault(
         &self,
         fault: &FaultId,
         node: u16,
         target: Option<&str>,
-    ) -> Result<(), Failed> {
+    ) -> Result<(), FaultError> {
         match fault {
             FaultId::Protocol(fault) => {
                 let request = match target {
                     Some(target) => self.protocol.fault_request(*fault, target),
-                    None => self.protocol.undo_request(*fault),
+                    None => self.protocol.undo_fault_request(*fault),
                 };
                 match request {
-                    Some(request) => self.send_fault(node, &request).await,
+                    Some(request) => self.send_fault_request(node, &request).await,
                     None => Ok(()),
                 }
             }
-            FaultId::Outside(name) => {
+            FaultId::External(name) => {
                 // The name of a leader that was found elsewhere comes from the cluster.
                 let node = self.plan.cluster.nodes.get(usize::from(node));
-                let node = node.ok_or(Failed::UntrustedLeader)?;
-                let Some(faults) = self.transport.faults() else { return Ok(()) };
-                faults.carry_out(name, node, target.is_none()).await.map_err(Failed::Outside)
+                let node = node.ok_or(FaultError::UntrustedLeader)?;
+                let Some(faults) = self.transport.fault_injector() else { return Ok(()) };
+                faults
+                    .inject_or_undo(name, node, target.is_none())
+                    .await
+                    .map_err(FaultError::External)
             }
         }
     }
 
     /// The problem of the first fault in the plan that can't be caused here.
-    pub(crate) fn impossible_fault(&self) -> Option<String> {
-        let outside = |name: &str| self.transport.faults()?.has_undo(name);
-        self.plan.impossible_faults(outside).into_iter().next().map(|problem| problem.message)
+    pub(crate) fn unsupported_fault_message(&self) -> Option<String> {
+        let outside = |name: &str| self.transport.fault_injector()?.can_undo(name);
+        self.plan
+            .unsupported_fault_problems(outside)
+            .into_iter()
+            .next()
+            .map(|problem| problem.message)
     }
 
     /// Sends the request of a fault to a node's own address.
-    async fn send_fault(&self, node: u16, request: &Request<'_>) -> Result<(), Failed> {
+    async fn send_fault_request(
+        &self,
+        node: u16,
+        request: &ProtocolRequest<'_>,
+    ) -> Result<(), FaultError> {
         let Some((address, _)) = self.topology.borrow().first_address(node) else {
-            return Err(Failed::UntrustedLeader);
+            return Err(FaultError::UntrustedLeader);
         };
-        let Some(base) = self.own_url(node) else { return Err(Failed::UntrustedLeader) };
-        let call = Call { address, base: &base, request, wants_text: &|_| true, follow: false };
-        match within(&self.clock, PATIENCE, self.transport.send(&call)).await {
-            None => Err(Failed::Silent("in time".into())),
-            Some(Err(no)) => Err(Failed::Silent(no.0)),
+        let Some(base) = self.planned_node_url(node) else {
+            return Err(FaultError::UntrustedLeader);
+        };
+        let call = TransportRequest {
+            address,
+            base: &base,
+            request,
+            wants_text: &|_| true,
+            follow_redirects: false,
+        };
+        match with_timeout(&self.clock, FAULT_REQUEST_TIMEOUT, self.transport.send(&call)).await {
+            None => Err(FaultError::NoResponse("in time".into())),
+            Some(Err(error)) => Err(FaultError::NoResponse(error.0)),
             Some(Ok(reply)) if (200..300).contains(&reply.status) => Ok(()),
             Some(Ok(reply)) => {
                 let text = reply.text.unwrap_or_default();
-                let text: String = text.trim().chars().take(WORDS_MAX).collect();
-                Err(Failed::Refused(reply.status, text))
+                let text: String = text.trim().chars().take(MAX_REJECTION_CHARS).collect();
+                Err(FaultError::Rejected(reply.status, text))
             }
         }
     }
 
     /// A node's own URL, if the node is in the plan.
-    fn own_url(&self, node: u16) -> Option<String> {
+    fn planned_node_url(&self, node: u16) -> Option<String> {
         Some(self.plan.cluster.nodes.get(usize::from(node))?.url.to_string())
     }
 
     /// The node that a fault applies to. If that depends on the leader, waits for one.
-    async fn node_after_election(&self, at: Place, random: &mut Stream) -> Option<u16> {
-        let end = self.clock.now() + LEADER_PATIENCE;
+    async fn wait_for_fault_target(
+        &self,
+        target_node: FaultTarget,
+        random: &mut RandomStream,
+    ) -> Option<u16> {
+        let deadline = self.clock.now() + LEADER_WAIT_TIMEOUT;
         // After the load, no more faults are caused.
-        while !self.slots.is_closed() {
-            let node = self.node_meant(at, random);
-            if node.is_some() || self.clock.now() >= end {
+        while !self.permits.is_closed() {
+            let node = self.resolve_fault_target(target_node, random);
+            if node.is_some() || self.clock.now() >= deadline {
                 return node;
             }
-            self.clock.sleep_until(self.clock.now() + LEADER_PAUSE).await;
+            self.clock.sleep_until(self.clock.now() + LEADER_POLL_INTERVAL).await;
         }
         None
     }
 
     /// The node that a fault applies to now. `None` if that depends on the leader, and no leader is
     /// known.
-    fn node_meant(&self, at: Place, random: &mut Stream) -> Option<u16> {
+    fn resolve_fault_target(
+        &self,
+        target_node: FaultTarget,
+        random: &mut RandomStream,
+    ) -> Option<u16> {
         let nodes = self.plan.cluster.nodes.len() as u16;
-        let leader = || self.roles.borrow().leader().or_else(|| self.leader.known());
-        match at {
-            Place::Node(node) => Some(node),
-            Place::Any => (nodes > 0).then(|| random.below(u32::from(nodes)) as u16),
-            Place::Leader => leader(),
-            Place::Follower => {
+        let leader = || {
+            self.leadership.borrow().current_leader().or_else(|| self.leader_cache.cached_leader())
+        };
+        match target_node {
+            FaultTarget::Node(node) => Some(node),
+            FaultTarget::Any => (nodes > 0).then(|| random.uniform_below(u32::from(nodes)) as u16),
+            FaultTarget::Leader => leader(),
+            FaultTarget::Follower => {
                 let leader = leader()?;
                 let followers: Vec<u16> = (0..nodes).filter(|node| *node != leader).collect();
-                let place = random.below(followers.len().max(1) as u32) as usize;
-                followers.get(place).copied()
+                let index = random.uniform_below(followers.len().max(1) as u32) as usize;
+                followers.get(index).copied()
             }
         }
     }
 
     /// The id of any other node.
-    async fn id_of_another(&self, node: u16) -> Option<String> {
+    async fn fetch_other_node_id(&self, node: u16) -> Option<String> {
         let others = (0..self.plan.cluster.nodes.len() as u16).filter(|other| *other != node);
         for other in others {
-            let status = within(&self.clock, PATIENCE, self.ask(other)).await.flatten();
+            let status =
+                with_timeout(&self.clock, FAULT_REQUEST_TIMEOUT, self.fetch_node_status(other))
+                    .await
+                    .flatten();
             if let Some(id) = status.and_then(|status| status.id) {
                 return Some(id);
             }
@@ -440,14 +499,14 @@ impl<T: Transport, C: Clock> Shared<T, C> {
     }
 
     /// Records that the user has done what they were asked.
-    pub(crate) fn was_done(&self, place: usize) {
-        let words = self.asked.borrow_mut().get_mut(place).and_then(Option::take);
-        if let Some(words) = words {
-            self.note(EventKind::Fault, &words);
+    pub(crate) fn confirm_manual_action(&self, index: usize) {
+        let message = self.manual_actions.borrow_mut().get_mut(index).and_then(Option::take);
+        if let Some(message) = message {
+            self.add_timeline_event(TimelineEventKind::Fault, &message);
         }
     }
 }
 
-fn for_words(lasts: Option<Micros>) -> String {
-    lasts.map(|lasts| format!(" for {lasts}")).unwrap_or_default()
+fn duration_suffix(duration: Option<Micros>) -> String {
+    duration.map(|duration| format!(" for {duration}")).unwrap_or_default()
 }

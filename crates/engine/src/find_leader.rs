@@ -10,140 +10,156 @@ use futures_util::StreamExt;
 use futures_util::future::{Either, select};
 use futures_util::stream::FuturesUnordered;
 
-use super::environment::{Call, Clock, Transport, Wire, next_or_never, within};
-use super::leader::LeaderFinder;
-use super::shared::Shared;
+use super::environment::{
+    Clock, TimingAvailability, Transport, TransportRequest, next_or_never, with_timeout,
+};
+use super::leader::LeaderCache;
+use super::shared::SharedRunState;
 use fwit_model::protocol::NodeStatus;
 use fwit_quantities::units::Micros;
 
 /// How long a search waits for further statuses after the first one. If the first one took long,
 /// three times as long as that.
-const GRACE: Micros = Micros(1_000_000);
+const STATUS_GRACE_PERIOD: Micros = Micros(1_000_000);
 /// Interval at which all nodes are asked for their role during a run, and the time limit of one
 /// request. With distant nodes, the interval is five times their response time, so that the
 /// requests use at most a fifth of a slot.
-pub const POLL: Micros = Micros(1_000_000);
-const POLL_PATIENCE: Micros = Micros(2_000_000);
+pub const ROLE_POLL_INTERVAL: Micros = Micros(1_000_000);
+const ROLE_POLL_TIMEOUT: Micros = Micros(2_000_000);
 /// Interval at which the leader is updated while requests are redirected to it.
-const REFRESH: Micros = Micros(1_000_000);
+const LEADER_REFRESH_INTERVAL: Micros = Micros(1_000_000);
 
 /// Ends a search, even if it is dropped before its end.
-struct Search<'a> {
-    finder: &'a LeaderFinder,
+struct LeaderSearchGuard<'a> {
+    finder: &'a LeaderCache,
 }
 
-impl Drop for Search<'_> {
+impl Drop for LeaderSearchGuard<'_> {
     fn drop(&mut self) {
         self.finder.searching.set(false);
         self.finder.waiting.take().into_iter().for_each(Waker::wake);
     }
 }
 
-impl<T: Transport, C: Clock> Shared<T, C> {
+impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// The next node for a request that `from` redirected, or refused because it does not lead.
     /// After the first hop, this is the last known leader, unless that is `from`. Otherwise, a
     /// search that ended after the hop was `sent` counts, or a new search. `None` if no node leads.
-    pub async fn leader_beside(&self, from: u16, first_hop: bool, sent: Micros) -> Option<u16> {
-        if first_hop && let Some(known) = self.leader.known().filter(|known| *known != from) {
-            self.leader.redirected_by.set(Some(from));
+    pub async fn find_leader_after_redirect(
+        &self,
+        from: u16,
+        first_hop: bool,
+        sent: Micros,
+    ) -> Option<u16> {
+        if first_hop
+            && let Some(known) = self.leader_cache.cached_leader().filter(|known| *known != from)
+        {
+            self.leader_cache.redirected_by.set(Some(from));
             return Some(known);
         }
-        self.search(sent, Some(from)).await
+        self.run_or_join_leader_search(sent, Some(from)).await
     }
 
     /// The leader, from a search that ended after `since`. `None` if no leader is found.
     pub async fn find_leader(&self, since: Micros) -> Option<u16> {
-        self.search(since, None).await
+        self.run_or_join_leader_search(since, None).await
     }
 
     /// Keeps the leader up to date while requests are redirected to it, because the targets of
     /// redirects are hidden. Never returns.
-    pub async fn refresh_leader(&self) {
+    pub async fn refresh_leader_periodically(&self) {
         loop {
-            self.clock.sleep_until(self.clock.now() + REFRESH).await;
-            if let Some(node) = self.leader.redirected_by.take() {
-                self.search(self.clock.now(), Some(node)).await;
+            self.clock.sleep_until(self.clock.now() + LEADER_REFRESH_INTERVAL).await;
+            if let Some(node) = self.leader_cache.redirected_by.take() {
+                self.run_or_join_leader_search(self.clock.now(), Some(node)).await;
             }
         }
     }
 
     /// Asks all nodes for their role repeatedly, to record who led when. Without a leader, asks the
     /// nodes that clients have left. Never returns.
-    pub async fn watch_roles(&self) {
-        if !self.protocol.finds_leader() {
-            return self.watch_absent().await;
+    pub async fn poll_node_roles(&self) {
+        if !self.protocol.supports_leader_discovery() {
+            return self.probe_unreachable_nodes().await;
         }
-        let ask = |node| async move {
+        let poll_node = |node| async move {
             let sent = self.clock.now();
-            let answered = within(&self.clock, POLL_PATIENCE, self.ask(node)).await;
+            let response =
+                with_timeout(&self.clock, ROLE_POLL_TIMEOUT, self.fetch_node_status(node)).await;
             // The request may only have waited for a slot, because the node is busy.
-            let lately = self.roles.borrow().heard_lately(node, self.clock.now());
-            if answered.is_none() && !lately {
-                self.node_was_down(node, sent);
-                self.silent(node);
+            let responded_recently =
+                self.leadership.borrow().has_responded_recently(node, self.clock.now());
+            if response.is_none() && !responded_recently {
+                self.record_node_downtime(node, sent);
+                self.record_missing_status(node);
             }
-            (node, answered.flatten().map(|_| self.clock.now().since(sent)))
+            (node, response.flatten().map(|_| self.clock.now().since(sent)))
         };
         // The shortest response time of each node, because a single slow response does not mean
         // that the node is distant.
-        let mut least: BTreeMap<u16, Micros> = BTreeMap::new();
-        let mut asked = FuturesUnordered::new();
+        let mut min_latency: BTreeMap<u16, Micros> = BTreeMap::new();
+        let mut requests = FuturesUnordered::new();
         let mut busy = BTreeSet::new();
         loop {
-            self.roles.borrow_mut().polls += 1;
+            self.leadership.borrow_mut().polls += 1;
             // A silent node does not delay the others.
             let nodes = self.topology.borrow().nodes.len() as u16;
             for node in (0..nodes).filter(|node| busy.insert(*node)).collect::<Vec<_>>() {
-                asked.push(ask(node));
+                requests.push(poll_node(node));
             }
-            let farthest = least.values().max().map_or(0, |us| us.0.min(POLL.0));
-            let pause = POLL.max(Micros(5 * farthest));
+            let max_rtt_us =
+                min_latency.values().max().map_or(0, |us| us.0.min(ROLE_POLL_INTERVAL.0));
+            let pause = ROLE_POLL_INTERVAL.max(Micros(5 * max_rtt_us));
             let mut next = pin!(self.clock.sleep_until(self.clock.now() + pause));
-            while let Either::Left(((node, took), _)) =
-                select(pin!(next_or_never(&mut asked)), next.as_mut()).await
+            while let Either::Left(((node, elapsed), _)) =
+                select(pin!(next_or_never(&mut requests)), next.as_mut()).await
             {
                 busy.remove(&node);
-                if let Some(took) = took {
-                    let known = least.entry(node).or_insert(took);
-                    *known = took.min(*known);
+                if let Some(elapsed) = elapsed {
+                    let known = min_latency.entry(node).or_insert(elapsed);
+                    *known = elapsed.min(*known);
                 }
             }
         }
     }
 
     /// Records that a node did not send its status.
-    fn silent(&self, node: u16) {
-        self.roles.borrow_mut().leader_reported(node, None, None, self.clock.now());
+    fn record_missing_status(&self, node: u16) {
+        self.leadership.borrow_mut().record_leader_report(node, None, None, self.clock.now());
     }
 
     /// Searches for the leader, or waits for the search in progress. A node that redirected is
     /// asked first.
-    async fn search(&self, since: Micros, redirected: Option<u16>) -> Option<u16> {
-        let finder = &self.leader;
+    async fn run_or_join_leader_search(
+        &self,
+        since: Micros,
+        redirected: Option<u16>,
+    ) -> Option<u16> {
+        let finder = &self.leader_cache;
         loop {
-            if let Some((at, found)) = finder.last.get()
+            if let Some((at, found)) = finder.last_result.get()
                 && at >= since
             {
                 return found;
             }
             if !finder.searching.replace(true) {
-                let search = Search { finder };
-                finder.searches.set(finder.searches.get() + 1);
-                self.trust.borrow_mut().begin_search();
+                let search = LeaderSearchGuard { finder };
+                finder.search_count.set(finder.search_count.get() + 1);
+                self.trust.borrow_mut().begin_leader_search();
                 let mut found = None;
                 if let Some(node) = redirected {
-                    found = self.leader_of(node).await;
+                    found = self.fetch_leader_from_node(node).await;
                 }
                 if found.is_none() {
-                    found = self.ask_all(true).await;
+                    found = self.fetch_all_statuses(true).await;
                 }
                 // If a status names an untrusted leader, a redirect would lead there too.
-                let stranger = self.trust.borrow().saw_stranger();
-                if let (None, Some(node), false) = (found, redirected, stranger) {
-                    found = self.learn(node).await;
+                let saw_untrusted_leader = self.trust.borrow().has_seen_untrusted_leader();
+                if let (None, Some(node), false) = (found, redirected, saw_untrusted_leader) {
+                    found = self.find_leader_by_following_redirect(node).await;
                 }
-                finder.last.set(Some((self.clock.now(), found)));
-                self.trust.borrow_mut().end_search(found.is_some() || redirected.is_some());
+                finder.last_result.set(Some((self.clock.now(), found)));
+                self.trust.borrow_mut().end_leader_search(found.is_some() || redirected.is_some());
                 drop(search);
                 return found;
             }
@@ -161,28 +177,35 @@ impl<T: Transport, C: Clock> Shared<T, C> {
     }
 
     /// The leader that a node's status names, if the run knows that leader.
-    async fn leader_of(&self, node: u16) -> Option<u16> {
-        let asked = within(&self.clock, self.plan.load.timeout, self.ask(node)).await;
-        let status = asked.flatten()?;
-        if status.leads == Some(true) {
+    async fn fetch_leader_from_node(&self, node: u16) -> Option<u16> {
+        let response =
+            with_timeout(&self.clock, self.plan.load.timeout, self.fetch_node_status(node)).await;
+        let status = response.flatten()?;
+        if status.is_leader == Some(true) {
             return Some(node);
         }
-        self.topology.borrow().named_by(&status).filter(|leader| *leader != node)
+        self.topology.borrow().leader_named_in_status(&status).filter(|leader| *leader != node)
     }
 
     /// Finds the leader that a node redirects to. It sends a harmless request that follows
     /// redirects.
-    async fn learn(&self, node: u16) -> Option<u16> {
-        let request = self.protocol.learning()?;
+    async fn find_leader_by_following_redirect(&self, node: u16) -> Option<u16> {
+        let request = self.protocol.leader_probe_request()?;
         let (address, base) = self.topology.borrow().first_address(node)?;
-        let _permit = self.slots.acquire_first(address).await;
-        self.recorder.borrow_mut().status_request(node);
-        let call =
-            Call { address, base: &base, request: &request, wants_text: &|_| false, follow: true };
+        let _permit = self.permits.acquire_with_priority(address).await;
+        self.recorder.borrow_mut().record_status_request(node);
+        let call = TransportRequest {
+            address,
+            base: &base,
+            request: &request,
+            wants_text: &|_| false,
+            follow_redirects: true,
+        };
         let sent = self.transport.send(&call);
-        let reply = within(&self.clock, self.plan.load.timeout, sent).await?.ok()?;
+        let reply = with_timeout(&self.clock, self.plan.load.timeout, sent).await?.ok()?;
         let served_by = reply.served_by.as_deref();
-        let leader = self.node_at(&reply.final_url?, &request.path, served_by, node)?;
+        let leader =
+            self.resolve_redirect_target(&reply.final_url?, &request.path, served_by, node)?;
         Some(leader).filter(|leader| *leader != node)
     }
 
@@ -190,82 +213,92 @@ impl<T: Transport, C: Clock> Shared<T, C> {
     /// that it leads, or else a leader that a status names. With `hurry`, does not wait for the
     /// other nodes. Waits at most for the plan's timeout, and shorter for silent nodes once others
     /// have answered.
-    pub async fn ask_all(&self, hurry: bool) -> Option<u16> {
+    pub async fn fetch_all_statuses(&self, stop_at_leader: bool) -> Option<u16> {
         let nodes = self.topology.borrow().nodes.len() as u16;
-        let mut asked: FuturesUnordered<_> =
-            (0..nodes).map(|node| async move { (node, self.ask(node).await) }).collect();
-        let (mut leader, mut elsewhere, mut hosts) = (None, Vec::new(), Vec::new());
+        let mut requests: FuturesUnordered<_> = (0..nodes)
+            .map(|node| async move { (node, self.fetch_node_status(node).await) })
+            .collect();
+        let (mut leader, mut leader_urls, mut hosts) = (None, Vec::new(), Vec::new());
         let start = self.clock.now();
-        let mut patience = self.plan.load.timeout;
+        let mut timeout = self.plan.load.timeout;
         loop {
-            let limit = self.clock.sleep_until(start + patience);
-            let (node, status) = match select(asked.next(), pin!(limit)).await {
-                Either::Left((Some(answer), _)) => answer,
+            let limit = self.clock.sleep_until(start + timeout);
+            let (node, status) = match select(requests.next(), pin!(limit)).await {
+                Either::Left((Some(response), _)) => response,
                 Either::Left((None, _)) | Either::Right(_) => break,
             };
-            let leads = status.as_ref().and_then(|s| s.leads);
-            if let Some(place) = self.leads.borrow_mut().get_mut(usize::from(node)) {
-                *place = leads;
+            let leads = status.as_ref().and_then(|s| s.is_leader);
+            if let Some(entry) = self.leader_claims.borrow_mut().get_mut(usize::from(node)) {
+                *entry = leads;
             }
             let Some(status) = status else { continue };
-            let took = self.clock.now().since(start);
-            patience = patience.min(took + GRACE.max(Micros(3 * took.0)));
+            let elapsed = self.clock.now().since(start);
+            timeout = timeout.min(elapsed + STATUS_GRACE_PERIOD.max(Micros(3 * elapsed.0)));
             if leads == Some(true) {
                 leader = leader.or(Some(node));
-                if hurry {
+                if stop_at_leader {
                     break;
                 }
             }
             match status.leader_url {
-                Some(url) => elsewhere.push((url, node)),
+                Some(url) => leader_urls.push((url, node)),
                 None => hosts.extend(status.leader_host),
             }
         }
         // If a status only names an address on another port, its host identifies a node, unless
         // several nodes are on that host.
-        let by_host = |host: &String| self.topology.borrow().only_at(host);
+        let by_host = |host: &String| self.topology.borrow().sole_node_on_host(host);
         leader = leader.or_else(|| hosts.iter().find_map(by_host));
-        leader.or_else(|| elsewhere.iter().find_map(|(url, from)| self.node_named(url, *from)))
+        leader.or_else(|| {
+            leader_urls.iter().find_map(|(url, from)| self.resolve_leader_url(url, *from))
+        })
     }
 
     /// Asks one node for its status. The request gets the next free slot, before all waiting
     /// requests, because they may depend on the result.
-    pub async fn ask(&self, node: u16) -> Option<NodeStatus> {
+    pub async fn fetch_node_status(&self, node: u16) -> Option<NodeStatus> {
         let (address, base) = self.topology.borrow().first_address(node)?;
-        let permit = self.slots.acquire_first(address).await;
-        self.recorder.borrow_mut().status_request(node);
+        let permit = self.permits.acquire_with_priority(address).await;
+        self.recorder.borrow_mut().record_status_request(node);
         let request = self.protocol.status_request();
-        let call =
-            Call { address, base: &base, request: &request, wants_text: &|_| true, follow: false };
+        let call = TransportRequest {
+            address,
+            base: &base,
+            request: &request,
+            wants_text: &|_| true,
+            follow_redirects: false,
+        };
         let sent = self.clock.now();
         let Ok(reply) = self.transport.send(&call).await else {
-            self.node_was_down(node, sent);
-            self.silent(node);
+            self.record_node_downtime(node, sent);
+            self.record_missing_status(node);
             return None;
         };
         drop(permit);
-        let took = self.clock.now().since(sent);
-        self.round_trip.set(self.round_trip.get().max(took));
-        self.recorder.borrow_mut().status_answered(node, took);
-        self.answered.set(true);
-        match reply.wire {
-            Wire::Later(ticket) => {
+        let elapsed = self.clock.now().since(sent);
+        self.max_rtt.set(self.max_rtt.get().max(elapsed));
+        self.recorder.borrow_mut().record_status_response(node, elapsed);
+        self.any_node_responded.set(true);
+        match reply.network_timing {
+            TimingAvailability::Pending(ticket) => {
                 self.status_tickets.borrow_mut().insert(ticket, node);
             }
-            Wire::Known(timing) => self.recorder.borrow_mut().connection(node, &timing),
-            Wire::Absent => {}
+            TimingAvailability::Known(timing) => {
+                self.recorder.borrow_mut().record_connection_info(node, &timing)
+            }
+            TimingAvailability::Absent => {}
         }
-        let status = reply.text.as_deref().and_then(|text| self.protocol.read_status(text));
-        if status.as_ref().is_some_and(|status| status.leads == Some(true)) {
-            self.leader.declared.set(true);
+        let status = reply.text.as_deref().and_then(|text| self.protocol.parse_node_status(text));
+        if status.as_ref().is_some_and(|status| status.is_leader == Some(true)) {
+            self.leader_cache.leader_ever_reported.set(true);
         }
-        self.topology.borrow_mut().answered(node);
-        let leader = status.as_ref().and_then(|status| match status.leads {
+        self.topology.borrow_mut().mark_responded(node);
+        let leader = status.as_ref().and_then(|status| match status.is_leader {
             Some(leads) => leads.then_some(node),
-            None => self.topology.borrow().named_by(status),
+            None => self.topology.borrow().leader_named_in_status(status),
         });
         let term = status.as_ref().and_then(|status| status.term);
-        self.roles.borrow_mut().leader_reported(node, leader, term, self.clock.now());
+        self.leadership.borrow_mut().record_leader_report(node, leader, term, self.clock.now());
         status
     }
 }

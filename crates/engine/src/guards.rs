@@ -1,36 +1,36 @@
 //! Guards that count a client in a state until they are dropped.
 
 use super::environment::{Clock, Transport};
-use super::shared::Shared;
+use super::shared::SharedRunState;
 
 /// Counts a client as waiting for a slot.
-pub(super) struct WaitGuard<'a, T: Transport, C: Clock>(&'a Shared<T, C>);
+pub(super) struct WaitingClientGuard<'a, T: Transport, C: Clock>(&'a SharedRunState<T, C>);
 
-impl<'a, T: Transport, C: Clock> WaitGuard<'a, T, C> {
-    pub(super) fn new(shared: &'a Shared<T, C>) -> Self {
-        shared.recorder.borrow_mut().wait_begins(shared.clock.now());
-        WaitGuard(shared)
+impl<'a, T: Transport, C: Clock> WaitingClientGuard<'a, T, C> {
+    pub(super) fn new(shared: &'a SharedRunState<T, C>) -> Self {
+        shared.recorder.borrow_mut().record_wait_start(shared.clock.now());
+        WaitingClientGuard(shared)
     }
 }
 
-impl<T: Transport, C: Clock> Drop for WaitGuard<'_, T, C> {
+impl<T: Transport, C: Clock> Drop for WaitingClientGuard<'_, T, C> {
     fn drop(&mut self) {
-        self.0.recorder.borrow_mut().wait_ends(self.0.clock.now());
+        self.0.recorder.borrow_mut().record_wait_end(self.0.clock.now());
     }
 }
 
 /// Counts a client as active.
-pub(super) struct ActiveGuard<'a, T: Transport, C: Clock>(&'a Shared<T, C>);
+pub(super) struct ActiveClientGuard<'a, T: Transport, C: Clock>(&'a SharedRunState<T, C>);
 
-impl<'a, T: Transport, C: Clock> ActiveGuard<'a, T, C> {
-    pub(super) fn new(shared: &'a Shared<T, C>) -> Self {
-        shared.recorder.borrow_mut().joins(shared.clock.now());
-        ActiveGuard(shared)
+impl<'a, T: Transport, C: Clock> ActiveClientGuard<'a, T, C> {
+    pub(super) fn new(shared: &'a SharedRunState<T, C>) -> Self {
+        shared.recorder.borrow_mut().record_client_active(shared.clock.now());
+        ActiveClientGuard(shared)
     }
 }
 
-impl<T: Transport, C: Clock> Drop for ActiveGuard<'_, T, C> {
+impl<T: Transport, C: Clock> Drop for ActiveClientGuard<'_, T, C> {
     fn drop(&mut self) {
-        self.0.recorder.borrow_mut().leaves(self.0.clock.now());
+        self.0.recorder.borrow_mut().record_client_inactive(self.0.clock.now());
     }
 }

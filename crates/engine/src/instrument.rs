@@ -10,71 +10,71 @@
 use hdrhistogram::Histogram;
 
 use fwit_quantities::units::Micros;
-use fwit_run::verdict::Disturbance;
+use fwit_run::verdict::DisturbanceKind;
 use fwit_stats::histogram::new_histogram;
 
 /// Time between two heartbeats.
-pub const HEARTBEAT: Micros = Micros(25_000);
+pub const HEARTBEAT_INTERVAL: Micros = Micros(25_000);
 /// A heartbeat that is later than this is recorded as a disturbance.
-const LATE: Micros = Micros(100_000);
+const LATE_HEARTBEAT_THRESHOLD: Micros = Micros(100_000);
 /// If a heartbeat is later than this, the thread did not run at all (frozen or suspended).
-pub const GAP: Micros = Micros(1_000_000);
+pub const STALL_THRESHOLD: Micros = Micros(1_000_000);
 /// If the wall clock and the page clock differ by more than this, one of them was set, or the
 /// machine slept. µs.
-const STEP_US: i64 = 1_000_000;
+const CLOCK_STEP_THRESHOLD_US: i64 = 1_000_000;
 /// Spans of one kind that are closer than this are merged.
-const JOIN: Micros = Micros(1_000_000);
+const SPAN_MERGE_GAP: Micros = Micros(1_000_000);
 /// Most spans that are kept.
-const SPANS_MAX: usize = 500;
+const MAX_SPANS: usize = 500;
 
 /// A disturbance, with times of the engine's clock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Span {
+pub struct RecordedDisturbance {
     /// What.
-    pub trouble: Disturbance,
+    pub kind: DisturbanceKind,
     pub from: Micros,
     pub until: Micros,
 }
 
 /// Heartbeats and disturbances of a run.
 #[derive(Debug)]
-pub struct Instrument {
+pub struct DisturbanceMonitor {
     lag: Histogram<u64>,
     /// Only of the heartbeats that ran, without the missed ones.
-    beats: Histogram<u64>,
+    observed_lag: Histogram<u64>,
     window: (Micros, Micros),
-    spans: Vec<Span>,
+    spans: Vec<RecordedDisturbance>,
     /// Disturbances that have not ended.
-    open: Vec<(Disturbance, Micros)>,
+    ongoing: Vec<(DisturbanceKind, Micros)>,
     /// Wall clock minus page clock at the last check, µs.
     offset_us: Option<i64>,
     /// Whether the browser reports CPU pressure.
-    pub knows_pressure: bool,
+    pub reports_cpu_pressure: bool,
 }
 
-impl Default for Instrument {
-    fn default() -> Instrument {
-        Instrument {
+impl Default for DisturbanceMonitor {
+    fn default() -> DisturbanceMonitor {
+        DisturbanceMonitor {
             lag: new_histogram(),
-            beats: new_histogram(),
+            observed_lag: new_histogram(),
             window: (Micros::ZERO, Micros::ZERO),
             spans: Vec::new(),
-            open: Vec::new(),
+            ongoing: Vec::new(),
             offset_us: None,
-            knows_pressure: false,
+            reports_cpu_pressure: false,
         }
     }
 }
 
-impl Instrument {
+impl DisturbanceMonitor {
     /// Starts the load at `now`, with the measured window `window`. Earlier disturbances are
     /// removed, and those in progress begin at `now`.
-    pub fn begin(&mut self, now: Micros, window: (Micros, Micros)) {
+    pub fn start_load(&mut self, now: Micros, window: (Micros, Micros)) {
         self.lag.reset();
-        self.beats.reset();
+        self.observed_lag.reset();
         self.window = window;
         self.spans.clear();
-        self.open.iter_mut().for_each(|(_, since)| *since = now);
+        self.ongoing.iter_mut().for_each(|(_, since)| *since = now);
     }
 
     /// Records a heartbeat that was due at `due` and ran at `now`. Heartbeats that were due in
@@ -82,86 +82,93 @@ impl Instrument {
     ///
     /// Source: the correction for coordinated omission of HdrHistogram, by Gil Tene
     /// (`recordValueWithExpectedInterval`), here down to the last beat missed.
-    pub fn heartbeat(&mut self, due: Micros, now: Micros) {
+    pub fn record_heartbeat(&mut self, due: Micros, now: Micros) {
         let lag = now.since(due);
         if self.window.0 <= due && due < self.window.1 {
             // An auto-resizing histogram accepts every value.
-            self.beats.record(lag.0).ok();
+            self.observed_lag.record(lag.0).ok();
             let mut late = Some(lag.0);
             while let Some(us) = late {
                 self.lag.record(us).ok();
-                late = us.checked_sub(HEARTBEAT.0);
+                late = us.checked_sub(HEARTBEAT_INTERVAL.0);
             }
         }
-        if lag > GAP {
-            self.add(Disturbance::StoodStill, due, now);
-        } else if lag > LATE {
-            self.add(Disturbance::Late, due, now);
+        if lag > STALL_THRESHOLD {
+            self.add_span(DisturbanceKind::StoodStill, due, now);
+        } else if lag > LATE_HEARTBEAT_THRESHOLD {
+            self.add_span(DisturbanceKind::Late, due, now);
         }
     }
 
     /// Records the begin or the end of a disturbance.
-    pub fn mark(&mut self, trouble: Disturbance, begins: bool, now: Micros) {
-        let at = self.open.iter().position(|(t, _)| *t == trouble);
-        match (begins, at) {
-            (true, None) => self.open.push((trouble, now)),
+    pub fn set_disturbance_active(&mut self, kind: DisturbanceKind, is_active: bool, now: Micros) {
+        let at = self.ongoing.iter().position(|(t, _)| *t == kind);
+        match (is_active, at) {
+            (true, None) => self.ongoing.push((kind, now)),
             (false, Some(at)) => {
-                let (_, since) = self.open.swap_remove(at);
-                self.add(trouble, since, now);
+                let (_, since) = self.ongoing.swap_remove(at);
+                self.add_span(kind, since, now);
             }
             _ => {}
         }
     }
 
     /// Compares the wall clock, `wall_us`, with the page's clock, `now`.
-    pub fn wall_clock(&mut self, wall_us: i64, now: Micros) {
+    pub fn detect_clock_step(&mut self, wall_us: i64, now: Micros) {
         let offset = wall_us.saturating_sub(i64::try_from(now.0).unwrap_or(i64::MAX));
         if let Some(before) = self.offset_us
-            && offset.abs_diff(before) > STEP_US as u64
+            && offset.abs_diff(before) > CLOCK_STEP_THRESHOLD_US as u64
         {
-            self.add(Disturbance::ClockStep, now, now);
+            self.add_span(DisturbanceKind::ClockStep, now, now);
         }
         self.offset_us = Some(offset);
     }
 
-    fn add(&mut self, trouble: Disturbance, from: Micros, until: Micros) {
-        let room = self.spans.len() < SPANS_MAX;
-        match self.spans.iter_mut().rev().find(|s| s.trouble == trouble) {
-            Some(last) if from.since(last.until) < JOIN => last.until = last.until.max(until),
-            _ if room => self.spans.push(Span { trouble, from, until }),
+    fn add_span(&mut self, kind: DisturbanceKind, from: Micros, until: Micros) {
+        let has_capacity = self.spans.len() < MAX_SPANS;
+        match self.spans.iter_mut().rev().find(|s| s.kind == kind) {
+            Some(last) if from.since(last.until) < SPAN_MERGE_GAP => {
+                last.until = last.until.max(until)
+            }
+            _ if has_capacity => self.spans.push(RecordedDisturbance { kind, from, until }),
             _ => {}
         }
     }
 
     /// How late the heartbeats of the measured window were, µs, including the missed ones. A share
     /// of these values is the same share of the time.
-    pub fn lag(&self) -> &Histogram<u64> {
+    pub fn heartbeat_lag(&self) -> &Histogram<u64> {
         &self.lag
     }
 
     /// How many heartbeats of the measured window ran later than this. That is how often the thread
     /// was blocked, not how long.
-    pub fn late_beats(&self, than: Micros) -> u64 {
-        self.beats.len() - self.beats.count_between(0, than.0)
+    pub fn count_late_heartbeats(&self, threshold: Micros) -> u64 {
+        self.observed_lag.len() - self.observed_lag.count_between(0, threshold.0)
     }
 
     /// All spans so far, sorted by their start. Those in progress end at `now`.
-    pub fn spans(&self, now: Micros) -> Vec<Span> {
-        let open = self.open.iter().map(|(trouble, from)| Span {
-            trouble: *trouble,
+    pub fn disturbance_spans(&self, now: Micros) -> Vec<RecordedDisturbance> {
+        let open = self.ongoing.iter().map(|(kind, from)| RecordedDisturbance {
+            kind: *kind,
             from: *from,
             until: now,
         });
-        let mut list: Vec<Span> = self.spans.iter().copied().chain(open).collect();
+        let mut list: Vec<RecordedDisturbance> = self.spans.iter().copied().chain(open).collect();
         list.sort_by_key(|a| a.from);
         list
     }
 
     /// How long a disturbance lasted within a window, up to `now`.
-    pub fn time_of(&self, trouble: Disturbance, window: (Micros, Micros), now: Micros) -> Micros {
-        let inside = |s: &Span| s.until.min(window.1).since(s.from.max(window.0));
-        let list = self.spans(now);
-        list.iter().filter(|s| s.trouble == trouble).fold(Micros::ZERO, |sum, s| sum + inside(s))
+    pub fn disturbance_duration(
+        &self,
+        kind: DisturbanceKind,
+        window: (Micros, Micros),
+        now: Micros,
+    ) -> Micros {
+        let inside = |s: &RecordedDisturbance| s.until.min(window.1).since(s.from.max(window.0));
+        let list = self.disturbance_spans(now);
+        list.iter().filter(|s| s.kind == kind).fold(Micros::ZERO, |sum, s| sum + inside(s))
     }
 }
 
@@ -169,27 +176,33 @@ impl Instrument {
 mod tests {
     use super::*;
 
-    const S: u64 = 1_000_000;
+    const SECOND_US: u64 = 1_000_000;
 
     #[test]
     fn late_heartbeats_are_counted_and_long_ones_are_spans() {
-        let mut i = Instrument::default();
-        i.begin(Micros(0), (Micros(S), Micros(20 * S)));
-        i.heartbeat(Micros(S / 2), Micros(S / 2 + 90_000));
-        i.heartbeat(Micros(2 * S), Micros(2 * S + 3_000));
-        i.heartbeat(Micros(3 * S), Micros(3 * S + 150_000));
-        i.heartbeat(Micros(3 * S + 200_000), Micros(3 * S + 400_000));
-        i.heartbeat(Micros(5 * S), Micros(7 * S));
-        assert_eq!(i.late_beats(Micros(0)), 4, "the warm-up's are not counted");
+        let mut i = DisturbanceMonitor::default();
+        i.start_load(Micros(0), (Micros(SECOND_US), Micros(20 * SECOND_US)));
+        i.record_heartbeat(Micros(SECOND_US / 2), Micros(SECOND_US / 2 + 90_000));
+        i.record_heartbeat(Micros(2 * SECOND_US), Micros(2 * SECOND_US + 3_000));
+        i.record_heartbeat(Micros(3 * SECOND_US), Micros(3 * SECOND_US + 150_000));
+        i.record_heartbeat(Micros(3 * SECOND_US + 200_000), Micros(3 * SECOND_US + 400_000));
+        i.record_heartbeat(Micros(5 * SECOND_US), Micros(7 * SECOND_US));
+        assert_eq!(i.count_late_heartbeats(Micros(0)), 4, "the warm-up's are not counted");
         // A delay of 3 ms counts as one heartbeat, 150 and 200 ms as seven and nine, and 2 s as 81.
-        assert_eq!((i.lag().len(), i.lag().max() / 1_000), (1 + 7 + 9 + 81, 2_000));
-        let span =
-            |trouble, from, until| Span { trouble, from: Micros(from), until: Micros(until) };
         assert_eq!(
-            i.spans(Micros(9 * S)),
+            (i.heartbeat_lag().len(), i.heartbeat_lag().max() / 1_000),
+            (1 + 7 + 9 + 81, 2_000)
+        );
+        let span = |kind, from, until| RecordedDisturbance {
+            kind,
+            from: Micros(from),
+            until: Micros(until),
+        };
+        assert_eq!(
+            i.disturbance_spans(Micros(9 * SECOND_US)),
             [
-                span(Disturbance::Late, 3 * S, 3 * S + 400_000),
-                span(Disturbance::StoodStill, 5 * S, 7 * S)
+                span(DisturbanceKind::Late, 3 * SECOND_US, 3 * SECOND_US + 400_000),
+                span(DisturbanceKind::StoodStill, 5 * SECOND_US, 7 * SECOND_US)
             ]
         );
     }
@@ -197,49 +210,59 @@ mod tests {
     #[test]
     fn a_late_heartbeat_counts_for_the_beats_it_missed() {
         // 99 ms late every 2.7 s: 3.7 % of the time, but only one heartbeat in a hundred.
-        let mut i = Instrument::default();
-        i.begin(Micros(0), (Micros(0), Micros(60 * S)));
+        let mut i = DisturbanceMonitor::default();
+        i.start_load(Micros(0), (Micros(0), Micros(60 * SECOND_US)));
         let (mut due, mut stall) = (Micros(0), Micros(2_700_000));
-        while due < Micros(60 * S) {
+        while due < Micros(60 * SECOND_US) {
             let now = if due >= stall { due + Micros(99_000) } else { due };
             if due >= stall {
                 stall += Micros(2_700_000);
             }
-            i.heartbeat(due, now);
-            due = now + HEARTBEAT;
+            i.record_heartbeat(due, now);
+            due = now + HEARTBEAT_INTERVAL;
         }
-        let p99 = i.lag().value_at_quantile(0.99);
+        let p99 = i.heartbeat_lag().value_at_quantile(0.99);
         assert!((70_000..100_000).contains(&p99), "{p99}");
         // The heartbeats are late by 99, 74, 49 and 24 ms.
-        let late = i.lag().len() - i.lag().count_between(0, 10_000);
-        assert_eq!(late, 4 * i.late_beats(Micros(10_000)));
-        let share = late as f64 / i.lag().len() as f64;
+        let late = i.heartbeat_lag().len() - i.heartbeat_lag().count_between(0, 10_000);
+        assert_eq!(late, 4 * i.count_late_heartbeats(Micros(10_000)));
+        let share = late as f64 / i.heartbeat_lag().len() as f64;
         assert!((0.03..0.045).contains(&share), "{share}");
     }
 
     #[test]
-    fn a_trouble_lasts_until_it_ends_or_until_now() {
-        let mut i = Instrument::default();
-        i.mark(Disturbance::Hidden, true, Micros(0));
-        i.begin(Micros(S), (Micros(2 * S), Micros(10 * S)));
-        i.mark(Disturbance::Hidden, true, Micros(3 * S));
+    fn ongoing_disturbance_lasts_until_now() {
+        let mut i = DisturbanceMonitor::default();
+        i.set_disturbance_active(DisturbanceKind::Hidden, true, Micros(0));
+        i.start_load(Micros(SECOND_US), (Micros(2 * SECOND_US), Micros(10 * SECOND_US)));
+        i.set_disturbance_active(DisturbanceKind::Hidden, true, Micros(3 * SECOND_US));
         assert_eq!(
-            i.time_of(Disturbance::Hidden, (Micros(2 * S), Micros(10 * S)), Micros(5 * S)),
-            Micros(3 * S)
+            i.disturbance_duration(
+                DisturbanceKind::Hidden,
+                (Micros(2 * SECOND_US), Micros(10 * SECOND_US)),
+                Micros(5 * SECOND_US)
+            ),
+            Micros(3 * SECOND_US)
         );
-        i.mark(Disturbance::Hidden, false, Micros(6 * S));
-        i.mark(Disturbance::Hidden, false, Micros(8 * S));
-        assert_eq!(i.spans(Micros(9 * S))[0].until, Micros(6 * S));
+        i.set_disturbance_active(DisturbanceKind::Hidden, false, Micros(6 * SECOND_US));
+        i.set_disturbance_active(DisturbanceKind::Hidden, false, Micros(8 * SECOND_US));
+        assert_eq!(i.disturbance_spans(Micros(9 * SECOND_US))[0].until, Micros(6 * SECOND_US));
     }
 
     #[test]
-    fn a_wall_clock_that_jumps_is_noted_and_one_that_drifts_is_not() {
-        let mut i = Instrument::default();
+    fn detects_clock_step_but_ignores_drift() {
+        let mut i = DisturbanceMonitor::default();
         for s in 0..100_i64 {
-            i.wall_clock(1_000 * S as i64 + s * 1_010_000, Micros(s as u64 * S));
+            i.detect_clock_step(
+                1_000 * SECOND_US as i64 + s * 1_010_000,
+                Micros(s as u64 * SECOND_US),
+            );
         }
-        assert!(i.spans(Micros(100 * S)).is_empty());
-        i.wall_clock(3_000 * S as i64, Micros(100 * S));
-        assert_eq!(i.spans(Micros(100 * S))[0].trouble, Disturbance::ClockStep);
+        assert!(i.disturbance_spans(Micros(100 * SECOND_US)).is_empty());
+        i.detect_clock_step(3_000 * SECOND_US as i64, Micros(100 * SECOND_US));
+        assert_eq!(
+            i.disturbance_spans(Micros(100 * SECOND_US))[0].kind,
+            DisturbanceKind::ClockStep
+        );
     }
 }

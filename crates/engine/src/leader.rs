@@ -7,34 +7,34 @@ use fwit_quantities::units::Micros;
 
 /// The state of the shared search.
 #[derive(Debug, Default)]
-pub struct LeaderFinder {
+pub struct LeaderCache {
     pub(crate) searching: Cell<bool>,
     pub(crate) waiting: RefCell<Vec<Waker>>,
     /// When the last search ended, and its result.
-    pub(crate) last: Cell<Option<(Micros, Option<u16>)>>,
-    pub(crate) searches: Cell<u32>,
+    pub(crate) last_result: Cell<Option<(Micros, Option<u16>)>>,
+    pub(crate) search_count: Cell<u32>,
     /// Whether a node has ever reported that it leads.
-    pub(crate) declared: Cell<bool>,
+    pub(crate) leader_ever_reported: Cell<bool>,
     /// The node that has redirected a request since the last search. The request went to the last
     /// known leader, because the target of the redirect is hidden. So the node is asked again.
     pub(crate) redirected_by: Cell<Option<u16>>,
 }
 
-impl LeaderFinder {
+impl LeaderCache {
     /// The number of searches.
-    pub fn searches(&self) -> u32 {
-        self.searches.get()
+    pub fn search_count(&self) -> u32 {
+        self.search_count.get()
     }
 
     /// The result of the last search.
-    pub fn known(&self) -> Option<u16> {
-        self.last.get()?.1
+    pub fn cached_leader(&self) -> Option<u16> {
+        self.last_result.get()?.1
     }
 
     /// Invalidates the cached leader. The next client that needs it asks the nodes.
-    pub(crate) fn doubt(&self, leader: u16) {
-        if self.known() == Some(leader) {
-            self.last.set(None);
+    pub(crate) fn invalidate(&self, leader: u16) {
+        if self.cached_leader() == Some(leader) {
+            self.last_result.set(None);
         }
     }
 }

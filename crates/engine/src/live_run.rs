@@ -11,78 +11,78 @@ use futures_util::StreamExt;
 use futures_util::future::{Either, join, select};
 use futures_util::stream::FuturesUnordered;
 
-use super::arrivals::Schedule;
+use super::arrivals::ArrivalSchedule;
 use super::capacity::CapacitySearch;
-use super::client::Client;
-use super::controls::Control;
+use super::client::SimulatedClient;
+use super::controls::RunControl;
 use super::environment::{Clock, Transport};
-use super::environment::{next_or_never, within};
-use super::find_leader::POLL;
-use super::instrument::HEARTBEAT;
-use super::shared::Shared;
+use super::environment::{next_or_never, with_timeout};
+use super::find_leader::ROLE_POLL_INTERVAL;
+use super::instrument::HEARTBEAT_INTERVAL;
+use super::shared::SharedRunState;
 use super::subscriber;
 use super::trust::UntrustedLeader;
-use super::verify::ReadBack;
-use fwit_model::plan::{Model, Plan};
+use super::verify::ReadBackResult;
+use fwit_model::plan::{LoadModel, Plan};
 use fwit_quantities::units::Micros;
-pub use fwit_run::timeline::Phase;
-use fwit_run::verdict::Calibration;
-use fwit_run::wire::Ended;
+pub use fwit_run::timeline::LiveRunPhase;
+use fwit_run::verdict::BrowserCalibration;
+use fwit_run::wire::RunEndReason;
 
-type Work<'a> = Pin<Box<dyn Future<Output = ()> + 'a>>;
+type BoxedTask<'a> = Pin<Box<dyn Future<Output = ()> + 'a>>;
 
 /// Time between two ticks.
-pub const TICK: Micros = Micros(250_000);
+pub const TICK_INTERVAL: Micros = Micros(250_000);
 /// Ticks between two snapshots.
-const TICKS_A_SNAPSHOT: u64 = 4;
+const TICKS_PER_SNAPSHOT: u64 = 4;
 /// How long the start waits for subscribers to connect.
-const SUBSCRIBE_PATIENCE: Micros = Micros(3_000_000);
+const SUBSCRIBE_TIMEOUT: Micros = Micros(3_000_000);
 /// How long the end of a run waits for requests in flight, beyond the plan's timeout.
-const FINISH_GRACE: Micros = Micros(1_000_000);
+const FINISH_GRACE_PERIOD: Micros = Micros(1_000_000);
 /// How long the end waits for the last events and wire timings.
-const DRAIN_PATIENCE: Micros = Micros(3_000_000);
+const DRAIN_TIMEOUT: Micros = Micros(3_000_000);
 
 /// Time limit for the check after the load, once Stop was pressed.
-const VERIFY_STOPPED: Micros = Micros(2_000_000);
+const VERIFY_AFTER_STOP_TIMEOUT: Micros = Micros(2_000_000);
 
 /// Ends a run from outside.
 #[derive(Clone, Debug, Default)]
-pub struct Stop {
-    inner: Rc<StopInner>,
+pub struct StopHandle {
+    inner: Rc<StopState>,
 }
 
 #[derive(Debug, Default)]
-struct StopInner {
-    asked: Cell<bool>,
-    over: Cell<bool>,
+struct StopState {
+    is_requested: Cell<bool>,
+    is_finished: Cell<bool>,
     wakers: RefCell<Vec<Waker>>,
 }
 
-impl Stop {
+impl StopHandle {
     /// Ends the run as soon as possible. The results until then are kept.
-    pub fn stop(&self) {
-        self.inner.asked.set(true);
+    pub fn request_stop(&self) {
+        self.inner.is_requested.set(true);
         self.inner.wakers.take().into_iter().for_each(Waker::wake);
     }
 
     /// Whether [`Stop::stop`] was called.
-    pub fn is_asked(&self) -> bool {
-        self.inner.asked.get()
+    pub fn is_stop_requested(&self) -> bool {
+        self.inner.is_requested.get()
     }
 
     /// Marks the run as over.
-    pub fn over(&self) {
-        self.inner.over.set(true);
+    pub fn mark_run_finished(&self) {
+        self.inner.is_finished.set(true);
     }
 
     /// Whether the run is over.
-    pub fn is_over(&self) -> bool {
-        self.inner.over.get()
+    pub fn is_run_finished(&self) -> bool {
+        self.inner.is_finished.get()
     }
 
-    async fn asked(&self) {
+    async fn wait_for_stop_request(&self) {
         poll_fn(|cx| {
-            if self.is_asked() {
+            if self.is_stop_requested() {
                 return Poll::Ready(());
             }
             // This is polled at every step of the run, so keep only one waker per task.
@@ -100,13 +100,13 @@ impl Stop {
 #[derive(Debug)]
 pub struct LiveRun<T, C> {
     /// The state that all clients share.
-    pub shared: Rc<Shared<T, C>>,
+    pub shared: Rc<SharedRunState<T, C>>,
     /// The simulated clients.
-    pub clients: Vec<Rc<Client<T, C>>>,
+    pub clients: Vec<Rc<SimulatedClient<T, C>>>,
     /// The current phase.
-    pub phase: Cell<Phase>,
+    pub phase: Cell<LiveRunPhase>,
     /// The result of the check after the load.
-    pub read_back: RefCell<Option<ReadBack>>,
+    pub read_back: RefCell<Option<ReadBackResult>>,
     /// Arrivals of an open load that were due so far.
     pub due: Cell<u64>,
     /// Those of them that were due in the measured window.
@@ -116,50 +116,50 @@ pub struct LiveRun<T, C> {
     /// Those of them that were due in the measured window.
     pub dropped_measured: Cell<u64>,
     /// The speed of this browser, if it was measured before.
-    pub calibration: RefCell<Option<Calibration>>,
+    pub calibration: RefCell<Option<BrowserCalibration>>,
     /// The threshold that ended the run, and the reason as text.
     pub stopped_by: RefCell<Option<(String, String)>>,
     /// The earliest start of the load, so that all browsers that share a plan begin at the same
     /// time.
     pub begin_at: Cell<Option<Micros>>,
     /// Receives the user's actions.
-    pub controls: RefCell<Option<Receiver<Control>>>,
+    pub controls: RefCell<Option<Receiver<RunControl>>>,
     /// If set, varies the rate of an open load, and ends it when the capacity is known.
     pub capacity: RefCell<Option<Rc<CapacitySearch>>>,
-    stop: Stop,
+    stop: StopHandle,
     api_key: Option<String>,
 }
 
 /// Why a run could not start.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum CannotStart {
+pub enum RunStartError {
     /// No node answers.
     #[error("None of the plan's nodes answers. Are they running, and are their addresses right?")]
-    NobodyAnswers,
+    NoNodeResponds,
     /// The nodes refuse the API key, with this text.
     #[error(
         "The nodes refuse the API key (HTTP 401{}). If it is a token, it may have ended: get a new \
          one.",
         if .0.is_empty() { String::new() } else { format!(": {}", .0) }
     )]
-    KeyRefused(String),
+    KeyRejected(String),
     /// The variants of an experiment can't differ, and why.
     #[error("Both variants would send the same requests, because {0}. Compare something else.")]
-    SameVariants(String),
+    IdenticalVariants(String),
     /// Nothing here can cause a fault of the plan, and what would.
     #[error("{0}")]
-    ImpossibleFault(String),
+    UnsupportedFault(String),
     /// The leader is only known at an origin to which no requests may go.
     #[error("{}", .0.iter().map(|s| format!("{s}.")).collect::<Vec<_>>().join("\n"))]
     Untrusted(Vec<UntrustedLeader>),
 }
 
-impl CannotStart {
+impl RunStartError {
     /// The origins that the plan would have to trust.
-    pub fn untrusted(&self) -> Vec<String> {
+    pub fn untrusted_origins(&self) -> Vec<String> {
         match self {
-            CannotStart::Untrusted(strangers) => {
-                strangers.iter().map(|s| s.origin.clone()).collect()
+            RunStartError::Untrusted(untrusted_leaders) => {
+                untrusted_leaders.iter().map(|s| s.origin.clone()).collect()
             }
             _ => Vec::new(),
         }
@@ -175,15 +175,17 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         clock: C,
         run_id: String,
         api_key: Option<String>,
-        stop: Stop,
+        stop: StopHandle,
     ) -> LiveRun<T, C> {
-        let shared = Rc::new(Shared::new(plan, transport, clock, run_id, api_key.is_some()));
-        let clients =
-            (0..shared.capacity()).map(|e| Rc::new(Client::new(shared.clone(), e))).collect();
+        let shared =
+            Rc::new(SharedRunState::new(plan, transport, clock, run_id, api_key.is_some()));
+        let clients = (0..shared.max_clients())
+            .map(|e| Rc::new(SimulatedClient::new(shared.clone(), e)))
+            .collect();
         LiveRun {
             shared,
             clients,
-            phase: Cell::new(Phase::Starting),
+            phase: Cell::new(LiveRunPhase::Starting),
             due: Cell::new(0),
             due_measured: Cell::new(0),
             dropped: Cell::new(0),
@@ -200,19 +202,22 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
     }
 
     /// Ends the run early, like Stop.
-    pub fn stop(&self) {
-        self.stop.stop();
+    pub fn request_stop(&self) {
+        self.stop.request_stop();
     }
 
     /// Executes the run. `on_snapshot` is called after the first tick, then once per second, and at
     /// the end. More frequent drawing would disturb the measurement.
-    pub async fn carry_out(&self, on_snapshot: impl Fn(&Self)) -> Result<Ended, CannotStart> {
+    pub async fn execute(
+        &self,
+        on_snapshot: impl Fn(&Self),
+    ) -> Result<RunEndReason, RunStartError> {
         let shared = &self.shared;
         let ticks = async {
             for number in 0_u64.. {
-                shared.clock.sleep_until(shared.clock.now() + TICK).await;
-                shared.tick();
-                if number.is_multiple_of(TICKS_A_SNAPSHOT) {
+                shared.clock.sleep_until(shared.clock.now() + TICK_INTERVAL).await;
+                shared.run_periodic_tasks();
+                if number.is_multiple_of(TICKS_PER_SNAPSHOT) {
                     on_snapshot(self);
                 }
             }
@@ -222,90 +227,102 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             loop {
                 // The clock's timers have whole milliseconds. So each heartbeat is compared with
                 // its own due time.
-                due = due.max(shared.clock.now()) + HEARTBEAT;
+                due = due.max(shared.clock.now()) + HEARTBEAT_INTERVAL;
                 shared.clock.sleep_until(due).await;
-                shared.instrument.borrow_mut().heartbeat(due, shared.clock.now());
+                shared.disturbances.borrow_mut().record_heartbeat(due, shared.clock.now());
             }
         };
-        let subscribers = (0..shared.plan.subscribers as usize)
-            .map(|s| Box::pin(subscriber::listen(shared.clone(), s, self.api_key.clone())) as Work);
+        let subscribers = (0..shared.plan.subscribers as usize).map(|s| {
+            Box::pin(subscriber::run_subscriber(shared.clone(), s, self.api_key.clone()))
+                as BoxedTask
+        });
         let watch = async {
             // The start of the run has already asked all nodes.
-            shared.clock.sleep_until(shared.clock.now() + POLL).await;
-            shared.watch_roles().await;
+            shared.clock.sleep_until(shared.clock.now() + ROLE_POLL_INTERVAL).await;
+            shared.poll_node_roles().await;
         };
         let vitals = async {
             // Nodes whose metrics pages can't read are skipped after a few tries.
-            shared.clock.sleep_until(shared.clock.now() + POLL).await;
-            shared.watch_vitals().await;
+            shared.clock.sleep_until(shared.clock.now() + ROLE_POLL_INTERVAL).await;
+            shared.poll_server_metrics().await;
         };
-        let timed: [Work; 5] = [
+        let timed: [BoxedTask; 5] = [
             Box::pin(vitals),
             Box::pin(ticks),
             Box::pin(heartbeat),
-            Box::pin(shared.refresh_leader()),
+            Box::pin(shared.refresh_leader_periodically()),
             Box::pin(watch),
         ];
-        let mut background: FuturesUnordered<Work> = timed.into_iter().chain(subscribers).collect();
+        let mut background: FuturesUnordered<BoxedTask> =
+            timed.into_iter().chain(subscribers).collect();
         // Subscribers may end. The other tasks never end.
         let background = async { while background.next().await.is_some() {} };
-        match select(pin!(self.phases()), pin!(background)).await {
+        match select(pin!(self.run_phases()), pin!(background)).await {
             Either::Left((ended, _)) => {
-                shared.tick();
+                shared.run_periodic_tasks();
                 on_snapshot(self);
                 ended
             }
             // The background never ends.
-            Either::Right(_) => Ok(Ended::Stopped),
+            Either::Right(_) => Ok(RunEndReason::Stopped),
         }
     }
 
-    async fn phases(&self) -> Result<Ended, CannotStart> {
+    async fn run_phases(&self) -> Result<RunEndReason, RunStartError> {
         let shared = &self.shared;
-        self.phase.set(Phase::Starting);
-        shared.impossible_fault().map_or(Ok(()), |why| Err(CannotStart::ImpossibleFault(why)))?;
+        self.phase.set(LiveRunPhase::Starting);
+        shared
+            .unsupported_fault_message()
+            .map_or(Ok(()), |message| Err(RunStartError::UnsupportedFault(message)))?;
         let start = async {
-            let leader = shared.first_look().await?;
-            shared.leader.last.set(Some((shared.clock.now(), leader)));
+            let leader = shared.find_initial_leader().await?;
+            shared.leader_cache.last_result.set(Some((shared.clock.now(), leader)));
             let open = || {
-                (0..shared.plan.subscribers as usize).all(|s| shared.ledger.borrow().stream(s).2)
+                (0..shared.plan.subscribers as usize)
+                    .all(|s| shared.ledger.borrow().stream_status(s).2)
             };
-            self.until(SUBSCRIBE_PATIENCE, open).await;
-            shared.read_counters().await;
+            self.wait_until(SUBSCRIBE_TIMEOUT, open).await;
+            shared.read_initial_counters().await;
             if let Some(at) = self.begin_at.get() {
                 shared.clock.sleep_until(at).await;
             }
             Ok(())
         };
         // If it is stopped before the load, nothing was measured, but the run is still valid.
-        if let Either::Left((Err(error), _)) = select(pin!(start), pin!(self.stop.asked())).await {
+        if let Either::Left((Err(error), _)) =
+            select(pin!(start), pin!(self.stop.wait_for_stop_request())).await
+        {
             return Err(error);
         }
-        let nothing =
-            match select(pin!(shared.transport_saw_nothing()), pin!(self.stop.asked())).await {
-                Either::Left((nothing, _)) => nothing,
-                Either::Right(_) => false,
-            };
-        if nothing {
-            return Err(CannotStart::NobodyAnswers);
+        let all_unreachable = match select(
+            pin!(shared.are_all_nodes_unreachable()),
+            pin!(self.stop.wait_for_stop_request()),
+        )
+        .await
+        {
+            Either::Left((all_unreachable, _)) => all_unreachable,
+            Either::Right(_) => false,
+        };
+        if all_unreachable {
+            return Err(RunStartError::NoNodeResponds);
         }
         let has_key = self.api_key.is_some() && shared.plan.cluster.sim.is_none();
         if has_key
-            && !self.stop.is_asked()
-            && let Some(refusal) = shared.refuses_key().await
+            && !self.stop.is_stop_requested()
+            && let Some(rejection) = shared.probe_api_key_rejection().await
         {
-            return Err(CannotStart::KeyRefused(refusal));
+            return Err(RunStartError::KeyRejected(rejection));
         }
-        shared.begin();
+        shared.start_load();
         let (_, measured_from, measured_to) = shared.windows.get();
         self.phase.set(if measured_from > shared.clock.now() {
-            Phase::Warmup
+            LiveRunPhase::Warmup
         } else {
-            Phase::Measuring
+            LiveRunPhase::Measuring
         });
         let measuring = async {
             shared.clock.sleep_until(measured_from).await;
-            self.phase.set(Phase::Measuring);
+            self.phase.set(LiveRunPhase::Measuring);
             shared.clock.sleep_until(measured_to).await;
         };
         // In its own list, so that steps of the load don't poll it.
@@ -313,28 +330,31 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             let over = async {
                 select(pin!(measuring), pin!(self.search_capacity())).await;
             };
-            matches!(select(pin!(over), pin!(self.stop.asked())).await, Either::Right(_))
+            matches!(
+                select(pin!(over), pin!(self.stop.wait_for_stop_request())).await,
+                Either::Right(_)
+            )
         };
         let mut end: FuturesUnordered<_> = std::iter::once(end).collect();
         let ended = {
             // Requests in flight when this is dropped are aborted, and counted as aborted.
-            let mut load = pin!(self.load_and_faults());
+            let mut load = pin!(self.run_load_and_faults());
             let ended = match select(load.as_mut(), pin!(end.next())).await {
-                Either::Right((Some(true), _)) => Ended::Stopped,
-                _ => Ended::Completed,
+                Either::Right((Some(true), _)) => RunEndReason::Stopped,
+                _ => RunEndReason::Completed,
             };
-            shared.recorder.borrow_mut().stop(shared.clock.now());
-            shared.roles.borrow_mut().end(shared.clock.now());
-            self.phase.set(Phase::Draining);
-            if ended == Ended::Completed {
-                shared.slots.close();
+            shared.recorder.borrow_mut().end_measured_window(shared.clock.now());
+            shared.leadership.borrow_mut().end_load(shared.clock.now());
+            self.phase.set(LiveRunPhase::Draining);
+            if ended == RunEndReason::Completed {
+                shared.permits.close();
                 let finished = async {
-                    shared.undo_faults(false).await;
-                    let empty = || shared.recorder.borrow().in_system() == 0;
-                    self.until(shared.plan.load.timeout + FINISH_GRACE, empty).await;
+                    shared.undo_all_faults(false).await;
+                    let empty = || shared.recorder.borrow().requests_in_system() == 0;
+                    self.wait_until(shared.plan.load.timeout + FINISH_GRACE_PERIOD, empty).await;
                 };
                 let over = async {
-                    select(pin!(finished), pin!(self.stop.asked())).await;
+                    select(pin!(finished), pin!(self.stop.wait_for_stop_request())).await;
                 };
                 select(load, pin!(over)).await;
             }
@@ -342,24 +362,25 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         };
         // Undo the faults that are still open: because the run was stopped, or undoing them has
         // failed.
-        shared.undo_faults(true).await;
-        self.until(DRAIN_PATIENCE, || {
-            shared.recorder.borrow().pending() == 0 && shared.ledger.borrow().complete()
+        shared.undo_all_faults(true).await;
+        self.wait_until(DRAIN_TIMEOUT, || {
+            shared.recorder.borrow().pending_timing_count() == 0
+                && shared.ledger.borrow().is_delivery_complete()
         })
         .await;
         if shared.plan.verify {
             self.await_overdue_events().await;
         }
-        shared.tick();
-        shared.recorder.borrow_mut().settle(Micros::MAX);
-        within(&shared.clock, Micros(1_500_000), shared.ask_all(false)).await;
+        shared.run_periodic_tasks();
+        shared.recorder.borrow_mut().expire_pending_timings(Micros::MAX);
+        with_timeout(&shared.clock, Micros(1_500_000), shared.fetch_all_statuses(false)).await;
         // Stop also ends the check, after a short time. Keys that were not read by then are
         // unchecked.
-        let cut = async {
-            self.stop.asked().await;
-            shared.clock.sleep_until(shared.clock.now() + VERIFY_STOPPED).await;
+        let stop_deadline = async {
+            self.stop.wait_for_stop_request().await;
+            shared.clock.sleep_until(shared.clock.now() + VERIFY_AFTER_STOP_TIMEOUT).await;
         };
-        let read_back = shared.verify(cut).await;
+        let read_back = shared.verify_writes(stop_deadline).await;
         self.read_back.replace(read_back);
         Ok(ended)
     }
@@ -369,36 +390,37 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
     async fn await_overdue_events(&self) {
         let shared = &self.shared;
         let end = shared.clock.now() + shared.plan.load.timeout;
-        while shared.ledger.borrow().awaits_events() {
-            if shared.clock.now() >= end || self.stop.is_asked() {
-                return shared.excuse_silent_nodes().await;
+        while shared.ledger.borrow().has_outstanding_events() {
+            if shared.clock.now() >= end || self.stop.is_stop_requested() {
+                return shared.excuse_losses_at_unreachable_nodes().await;
             }
-            shared.clock.sleep_until(shared.clock.now() + TICK).await;
+            shared.clock.sleep_until(shared.clock.now() + TICK_INTERVAL).await;
         }
     }
 
     /// The load, the plan's faults and the user's actions. Never returns.
-    async fn load_and_faults(&self) {
+    async fn run_load_and_faults(&self) {
         let controls = self.controls.take();
-        let obey = async {
+        let handle_controls = async {
             if let Some(controls) = controls {
-                self.shared.obey(controls).await;
+                self.shared.handle_controls(controls).await;
             }
         };
-        join(self.load(), join(self.shared.cause_faults(), obey)).await;
+        join(self.run_load(), join(self.shared.run_planned_faults(), handle_controls)).await;
     }
 
     /// The load. Never returns.
-    async fn load(&self) {
+    async fn run_load(&self) {
         match self.shared.plan.load.model {
-            Model::Closed { .. } => {
+            LoadModel::Closed { .. } => {
                 let mut clients: FuturesUnordered<_> =
-                    self.clients.iter().map(|c| c.live()).collect();
+                    self.clients.iter().map(|c| c.run_closed_loop()).collect();
                 while clients.next().await.is_some() {}
             }
-            Model::Open { rate_per_s, arrivals } => {
+            LoadModel::Open { rate_per_s, arrivals } => {
                 let Plan { seed, load, .. } = &self.shared.plan;
-                self.open(Schedule::new(*seed, rate_per_s, arrivals, &load.stages)).await;
+                self.run_open_load(ArrivalSchedule::new(*seed, rate_per_s, arrivals, &load.stages))
+                    .await;
             }
         }
         std::future::pending::<()>().await;
@@ -406,10 +428,10 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
 
     /// An open load: requests become due by the schedule, independent of earlier ones. The clients
     /// send them in turn. If the queue is full, a request is dropped, which limits the memory.
-    async fn open(&self, schedule: Schedule) {
+    async fn run_open_load(&self, schedule: ArrivalSchedule) {
         let shared = &self.shared;
         let (start, measured_from, measured_to) = shared.windows.get();
-        let mut under_way: FuturesUnordered<Work> = FuturesUnordered::new();
+        let mut in_flight: FuturesUnordered<BoxedTask> = FuturesUnordered::new();
         let Plan { seed, load, .. } = &shared.plan;
         let (mut schedule, mut base, mut level) = (schedule, start, None);
         let mut clients = self.clients.iter().cycle();
@@ -418,23 +440,23 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             // The next arrival. Its time changes if the user changes the rate in the meantime.
             let due = loop {
                 let now = shared.clock.now();
-                if shared.level.get() != level
-                    && let (Some(rate), Model::Open { arrivals, .. }) =
-                        (shared.level.get(), load.model)
+                if shared.load_override.get() != level
+                    && let (Some(rate), LoadModel::Open { arrivals, .. }) =
+                        (shared.load_override.get(), load.model)
                 {
                     level = Some(rate);
                     base = now;
-                    schedule = Schedule::new(seed.wrapping_add(now.0), rate, arrivals, &[]);
+                    schedule = ArrivalSchedule::new(seed.wrapping_add(now.0), rate, arrivals, &[]);
                     next = schedule.next();
                 }
                 let due = next.map_or(measured_to, |planned| base + planned).min(measured_to);
                 if now >= due {
                     break due;
                 }
-                let mut arrival = pin!(shared.clock.sleep_until(due.min(now + TICK)));
+                let mut arrival = pin!(shared.clock.sleep_until(due.min(now + TICK_INTERVAL)));
                 loop {
                     // Requests in flight continue during the wait for the next arrival.
-                    let work = pin!(next_or_never(&mut under_way));
+                    let work = pin!(next_or_never(&mut in_flight));
                     if let Either::Left(_) = select(arrival.as_mut(), work).await {
                         break;
                     }
@@ -445,70 +467,70 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             let measured = u64::from(due >= measured_from);
             self.due.set(self.due.get() + 1);
             self.due_measured.set(self.due_measured.get() + measured);
-            let waiting = under_way.len().saturating_sub(shared.slots.in_use() as usize);
+            let waiting = in_flight.len().saturating_sub(shared.permits.permits_in_use() as usize);
             if waiting >= shared.plan.load.queue_max as usize {
                 self.dropped.set(self.dropped.get() + 1);
                 self.dropped_measured.set(self.dropped_measured.get() + measured);
                 continue;
             }
-            under_way.push(Box::pin(client.perform(due)));
+            in_flight.push(Box::pin(client.execute_request(due)));
         }
-        while under_way.next().await.is_some() {}
+        while in_flight.next().await.is_some() {}
     }
 
     /// Waits until `holds` returns true, at most for `patience`.
-    async fn until(&self, patience: Micros, holds: impl Fn() -> bool) {
+    async fn wait_until(&self, timeout: Micros, condition: impl Fn() -> bool) {
         let shared = &self.shared;
-        let end = shared.clock.now() + patience;
-        while !holds() && shared.clock.now() < end {
+        let end = shared.clock.now() + timeout;
+        while !condition() && shared.clock.now() < end {
             shared.clock.sleep_until(shared.clock.now() + Micros(20_000)).await;
-            shared.take_wire();
+            shared.record_resource_timings();
         }
     }
 }
 
-impl<T: Transport, C: Clock> Shared<T, C> {
+impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// Asks all nodes for the first time, and returns the leader, if there is one.
     ///
     /// # Errors
     /// When a leader is only known at an origin to which no requests may go.
-    pub async fn first_look(&self) -> Result<Option<u16>, CannotStart> {
-        let leader = self.ask_all(false).await;
-        let strangers = self.trust.borrow().strangers().to_vec();
-        if leader.is_none() && !strangers.is_empty() {
-            return Err(CannotStart::Untrusted(strangers));
+    pub async fn find_initial_leader(&self) -> Result<Option<u16>, RunStartError> {
+        let leader = self.fetch_all_statuses(false).await;
+        let untrusted_leaders = self.trust.borrow().untrusted_leaders().to_vec();
+        if leader.is_none() && !untrusted_leaders.is_empty() {
+            return Err(RunStartError::Untrusted(untrusted_leaders));
         }
         Ok(leader)
     }
 
     /// Whether no node answers on any of its addresses within the plan's timeout.
-    async fn transport_saw_nothing(&self) -> bool {
-        if self.answered.get() {
+    async fn are_all_nodes_unreachable(&self) -> bool {
+        if self.any_node_responded.get() {
             return false;
         }
         let request = self.protocol.status_request();
-        let bases = self.topology.borrow().bases();
-        let mut asked: FuturesUnordered<_> = bases
+        let bases = self.topology.borrow().indexed_base_urls();
+        let mut probes: FuturesUnordered<_> = bases
             .iter()
             .map(|(address, base)| async {
-                let call = super::environment::Call {
+                let call = super::environment::TransportRequest {
                     address: *address,
                     base,
                     request: &request,
                     wants_text: &|_| false,
-                    follow: false,
+                    follow_redirects: false,
                 };
                 self.transport.send(&call).await.is_ok()
             })
             .collect();
         let any = async {
-            while let Some(answered) = asked.next().await {
-                if answered {
+            while let Some(responded) = probes.next().await {
+                if responded {
                     return true;
                 }
             }
             false
         };
-        within(&self.clock, self.plan.load.timeout, any).await != Some(true)
+        with_timeout(&self.clock, self.plan.load.timeout, any).await != Some(true)
     }
 }

@@ -17,23 +17,23 @@ use std::collections::{BTreeSet, HashMap, VecDeque};
 use fwit_quantities::units::Micros;
 
 /// Most values that are remembered per key.
-const VALUES_MAX: usize = 1_024;
+const MAX_VALUES_PER_KEY: usize = 1_024;
 /// Most values that are remembered for all keys: about 25 MB.
-const ALL_MAX: usize = 200_000;
+const MAX_TOTAL_VALUES: usize = 200_000;
 /// Most contradictions that are kept. There is at most one per key.
-const KEPT_MAX: usize = 20;
+const MAX_CONTRADICTIONS: usize = 20;
 /// A read at the leader is accepted as such only after this time without a change of leader,
 /// because the node may have lost its leadership unnoticed.
-const CONFIRMED_AFTER: Micros = Micros(4_000_000);
+const LEADER_CONFIRMATION_DELAY: Micros = Micros(4_000_000);
 
 /// The end of a write without a response.
-const NEVER: Micros = Micros(u64::MAX);
+const NEVER_ENDED: Micros = Micros(u64::MAX);
 
 /// A write, or a read that found a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Event {
+pub struct TimedOperation {
     /// Whether it is the write.
-    pub writes: bool,
+    pub is_write: bool,
     /// Index of its operation.
     pub op: u8,
     /// The node that answered, or was asked.
@@ -46,111 +46,115 @@ pub struct Event {
     ended: Micros,
 }
 
-impl Event {
+impl TimedOperation {
     /// An operation in progress.
-    pub fn new(writes: bool, op: u8, node: u16, client: u32, began: Micros) -> Event {
-        Event { writes, op, node, client, began, ended: NEVER }
+    pub fn new(writes: bool, op: u8, node: u16, client: u32, began: Micros) -> TimedOperation {
+        TimedOperation { is_write: writes, op, node, client, began, ended: NEVER_ENDED }
     }
 
     /// When its response arrived. `None` without a response.
-    pub fn ended(&self) -> Option<Micros> {
-        (self.ended != NEVER).then_some(self.ended)
+    pub fn ended_at(&self) -> Option<Micros> {
+        (self.ended != NEVER_ENDED).then_some(self.ended)
     }
 
     /// The same operation with its end.
-    pub fn until(self, ended: Micros) -> Event {
-        Event { ended, ..self }
+    pub fn with_end(self, ended: Micros) -> TimedOperation {
+        TimedOperation { ended, ..self }
     }
 }
 
 /// What the result of a read proves about the time at which it was sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Promise {
+pub enum ReadGuarantee {
     /// The key had the value then.
-    Newest,
+    Linearizable,
     /// The same, if the node was the leader.
-    IfItLeads,
+    LinearizableIfLeader,
     /// Nothing.
     None,
 }
 
 /// When a key had a value.
 #[derive(Clone, Copy, Debug)]
-struct Zone {
-    write: Event,
+struct ValueZone {
+    write: TimedOperation,
     /// The operation on this value that ended first.
-    ended_first: Event,
+    ended_first: TimedOperation,
     /// The operation on this value that began last.
-    began_last: Event,
+    began_last: TimedOperation,
 }
 
-impl Zone {
+impl ValueZone {
     /// Records a read that proves that the key had the value when the read began.
-    fn was_there(&mut self, read: Event) {
-        if read.began > self.start() {
+    fn record_linearizable_read(&mut self, read: TimedOperation) {
+        if read.began > self.latest_start() {
             self.began_last = read;
         }
     }
 
     /// The earliest end.
-    fn end(&self) -> Micros {
+    fn earliest_end(&self) -> Micros {
         self.ended_first.ended
     }
 
     /// The latest start.
-    fn start(&self) -> Micros {
+    fn latest_start(&self) -> Micros {
         self.began_last.began
     }
 
     /// Whether the key certainly had the value from its earliest end to its latest start.
-    fn lasted(&self) -> bool {
-        self.end() < self.start()
+    fn is_forward_zone(&self) -> bool {
+        self.earliest_end() < self.latest_start()
     }
 
-    fn from(&self) -> Micros {
-        self.end().min(self.start())
+    fn lower_bound(&self) -> Micros {
+        self.earliest_end().min(self.latest_start())
     }
 
     /// Whether no order allows both values: each has an operation that ended before one of the
     /// other began.
-    fn excludes(&self, other: &Zone) -> bool {
-        self.end() < other.start() && other.end() < self.start()
+    fn conflicts_with(&self, other: &ValueZone) -> bool {
+        self.earliest_end() < other.latest_start() && other.earliest_end() < self.latest_start()
     }
 
     /// Whether this value may have been written twice, before and after the other one. A browser
     /// repeats a write without notice when the connection breaks off.
-    fn may_surround(&self, other: &Zone) -> bool {
-        self.write.began <= other.end() && self.write.ended >= other.start()
+    fn may_be_resent_around(&self, other: &ValueZone) -> bool {
+        self.write.began <= other.earliest_end() && self.write.ended >= other.latest_start()
     }
 }
 
 /// Two values of a key that no order allows.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Contradiction {
+pub struct LinearizabilityViolation {
     pub key: String,
     /// The contradicting operations, in the order in which they began. The number is that of their
     /// value: 0 for the one that was written first, else 1.
-    pub events: Vec<(usize, Event)>,
+    pub events: Vec<(usize, TimedOperation)>,
 }
 
 /// Finds two values that no order allows. With `resent`, ignores those that are explained if a
 /// browser sent a write twice.
-fn contradiction<'z>(zones: impl Iterator<Item = &'z Zone>, resent: bool) -> Option<[&'z Zone; 2]> {
+fn find_conflicting_zones<'z>(
+    zones: impl Iterator<Item = &'z ValueZone>,
+    resent: bool,
+) -> Option<[&'z ValueZone; 2]> {
     // A write without a response may never have happened, unless its value was read.
-    let mut all: Vec<&Zone> = zones.filter(|zone| zone.end() != NEVER).collect();
-    all.sort_unstable_by_key(|zone| zone.from());
-    let mut lasting: Vec<&Zone> = Vec::new();
+    let mut all: Vec<&ValueZone> =
+        zones.filter(|zone| zone.earliest_end() != NEVER_ENDED).collect();
+    all.sort_unstable_by_key(|zone| zone.lower_bound());
+    let mut forward_zones: Vec<&ValueZone> = Vec::new();
     for zone in all {
-        lasting.retain(|before| before.start() > zone.from());
-        let wrong = lasting.iter().find(|before| {
-            let twice = before.may_surround(zone) || zone.may_surround(before);
-            before.excludes(zone) && !(resent && twice)
+        forward_zones.retain(|before| before.latest_start() > zone.lower_bound());
+        let conflicting = forward_zones.iter().find(|before| {
+            let twice = before.may_be_resent_around(zone) || zone.may_be_resent_around(before);
+            before.conflicts_with(zone) && !(resent && twice)
         });
-        if let Some(before) = wrong {
+        if let Some(before) = conflicting {
             return Some([before, zone]);
         }
-        if zone.lasted() {
-            lasting.push(zone);
+        if zone.is_forward_zone() {
+            forward_zones.push(zone);
         }
     }
     None
@@ -158,51 +162,51 @@ fn contradiction<'z>(zones: impl Iterator<Item = &'z Zone>, resent: bool) -> Opt
 
 /// A read at the leader, until it is known whether the node still led.
 #[derive(Debug)]
-struct Waiting {
+struct UnconfirmedLeaderRead {
     key: String,
     value: u64,
-    read: Event,
+    read: TimedOperation,
 }
 
 /// The values of each key.
-type Keys = HashMap<String, HashMap<u64, Zone>>;
+type ZonesByKey = HashMap<String, HashMap<u64, ValueZone>>;
 
-fn zone<'k>(keys: &'k mut Keys, key: &str, value: u64) -> Option<&'k mut Zone> {
+fn find_zone_mut<'k>(keys: &'k mut ZonesByKey, key: &str, value: u64) -> Option<&'k mut ValueZone> {
     keys.get_mut(key)?.get_mut(&value)
 }
 
 /// The writes and reads of a run, by key.
 #[derive(Debug, Default)]
-pub struct Orders {
-    keys: Keys,
-    values: usize,
-    waiting: VecDeque<Waiting>,
+pub struct LinearizabilityChecker {
+    keys: ZonesByKey,
+    value_count: usize,
+    unconfirmed_reads: VecDeque<UnconfirmedLeaderRead>,
     /// Operations that were checked.
     pub checked: u64,
     /// Checked reads that found a value of this run.
-    pub found: u64,
+    pub reads_of_own_values: u64,
     /// Of these, reads that promise the newest value.
-    pub newest: u64,
+    pub linearizable_reads: u64,
     /// Operations on values that were no longer remembered.
     pub forgotten: u64,
-    contradictions: Vec<Contradiction>,
-    wrong: BTreeSet<String>,
+    contradictions: Vec<LinearizabilityViolation>,
+    violating_keys: BTreeSet<String>,
     /// Whether a write may have been sent twice, as browsers do.
     resends: bool,
 }
 
-impl Orders {
+impl LinearizabilityChecker {
     /// No operations yet. `resends`: a write may be sent twice, as browsers do.
-    pub fn new(resends: bool) -> Orders {
-        Orders { resends, ..Orders::default() }
+    pub fn new(resends: bool) -> LinearizabilityChecker {
+        LinearizabilityChecker { resends, ..LinearizabilityChecker::default() }
     }
 
     /// Records the start of a write.
-    pub fn write(&mut self, key: &str, value: u64, write: Event) {
-        if self.values >= ALL_MAX {
-            self.trim(key, 16);
+    pub fn record_write_start(&mut self, key: &str, value: u64, write: TimedOperation) {
+        if self.value_count >= MAX_TOTAL_VALUES {
+            self.forget_old_values(key, 16);
         }
-        if self.values >= ALL_MAX {
+        if self.value_count >= MAX_TOTAL_VALUES {
             self.forgotten += 1;
             return;
         }
@@ -210,104 +214,117 @@ impl Orders {
             self.keys.insert(key.to_string(), HashMap::new());
         }
         let Some(zones) = self.keys.get_mut(key) else { return };
-        let zone = Zone { write, ended_first: write, began_last: write };
-        self.values += usize::from(zones.insert(value, zone).is_none());
-        if zones.len() > VALUES_MAX {
-            self.trim(key, VALUES_MAX / 2);
+        let zone = ValueZone { write, ended_first: write, began_last: write };
+        self.value_count += usize::from(zones.insert(value, zone).is_none());
+        if zones.len() > MAX_VALUES_PER_KEY {
+            self.forget_old_values(key, MAX_VALUES_PER_KEY / 2);
         }
     }
 
     /// Records that a write was acknowledged.
-    pub fn written(&mut self, key: &str, value: u64, ended: Micros) {
-        let Some(zone) = zone(&mut self.keys, key, value) else {
+    pub fn record_write_acknowledged(&mut self, key: &str, value: u64, ended: Micros) {
+        let Some(zone) = find_zone_mut(&mut self.keys, key, value) else {
             return;
         };
         zone.write.ended = ended;
-        if ended < zone.end() {
+        if ended < zone.earliest_end() {
             zone.ended_first = zone.write;
         }
-        if zone.began_last.writes {
+        if zone.began_last.is_write {
             zone.began_last = zone.write;
         }
         self.checked += 1;
     }
 
     /// Records a read that found a value.
-    pub fn read(&mut self, key: &str, value: u64, read: Event, promise: Promise) {
-        let Some(zone) = zone(&mut self.keys, key, value) else {
+    pub fn record_read(
+        &mut self,
+        key: &str,
+        value: u64,
+        read: TimedOperation,
+        guarantee: ReadGuarantee,
+    ) {
+        let Some(zone) = find_zone_mut(&mut self.keys, key, value) else {
             // Nothing is known about a key that this run did not write.
             self.forgotten += u64::from(self.keys.contains_key(key));
             return;
         };
         self.checked += 1;
-        self.found += 1;
-        if read.ended < zone.end() {
+        self.reads_of_own_values += 1;
+        if read.ended < zone.earliest_end() {
             zone.ended_first = read;
         }
-        match promise {
-            Promise::Newest => {
-                self.newest += 1;
-                zone.was_there(read);
+        match guarantee {
+            ReadGuarantee::Linearizable => {
+                self.linearizable_reads += 1;
+                zone.record_linearizable_read(read);
             }
-            Promise::IfItLeads => {
-                self.waiting.push_back(Waiting { key: key.to_string(), value, read });
+            ReadGuarantee::LinearizableIfLeader => {
+                self.unconfirmed_reads.push_back(UnconfirmedLeaderRead {
+                    key: key.to_string(),
+                    value,
+                    read,
+                });
             }
-            Promise::None => {}
+            ReadGuarantee::None => {}
         }
     }
 
     /// Decides the reads at the leader that have waited long enough. `leader` is the current
     /// leader, and since when it leads.
-    pub fn confirm(&mut self, now: Micros, leader: Option<(u16, Micros)>) {
-        while let Some(first) = self.waiting.front() {
-            if now.since(first.read.ended) < CONFIRMED_AFTER {
+    pub fn confirm_leader_reads(&mut self, now: Micros, leader: Option<(u16, Micros)>) {
+        while let Some(first) = self.unconfirmed_reads.front() {
+            if now.since(first.read.ended) < LEADER_CONFIRMATION_DELAY {
                 return;
             }
-            self.decide(leader);
+            self.resolve_oldest_leader_read(leader);
         }
     }
 
-    fn decide(&mut self, leader: Option<(u16, Micros)>) {
-        let Some(Waiting { key, value, read }) = self.waiting.pop_front() else { return };
+    fn resolve_oldest_leader_read(&mut self, leader: Option<(u16, Micros)>) {
+        let Some(UnconfirmedLeaderRead { key, value, read }) = self.unconfirmed_reads.pop_front()
+        else {
+            return;
+        };
         let led = leader.is_some_and(|(node, since)| node == read.node && since <= read.began);
-        if let Some(zone) = zone(&mut self.keys, &key, value).filter(|_| led) {
-            self.newest += 1;
-            zone.was_there(read);
+        if let Some(zone) = find_zone_mut(&mut self.keys, &key, value).filter(|_| led) {
+            self.linearizable_reads += 1;
+            zone.record_linearizable_read(read);
         }
     }
 
     /// Checks all keys after the load. `leader` comes from asking the nodes again.
-    pub fn finish(&mut self, leader: Option<(u16, Micros)>) {
-        while !self.waiting.is_empty() {
-            self.decide(leader);
+    pub fn check_all_keys(&mut self, leader: Option<(u16, Micros)>) {
+        while !self.unconfirmed_reads.is_empty() {
+            self.resolve_oldest_leader_read(leader);
         }
         let keys: Vec<String> = self.keys.keys().cloned().collect();
-        keys.iter().for_each(|key| self.judge(key));
+        keys.iter().for_each(|key| self.check_key(key));
         self.contradictions.sort_by(|a, b| a.key.cmp(&b.key));
     }
 
     /// How many keys were written.
-    pub fn keys(&self) -> u64 {
+    pub fn key_count(&self) -> u64 {
         self.keys.len() as u64
     }
 
     /// How many keys have a contradiction.
-    pub fn wrong(&self) -> u64 {
-        self.wrong.len() as u64
+    pub fn violating_key_count(&self) -> u64 {
+        self.violating_keys.len() as u64
     }
 
     /// The contradictions that are kept, at most one per key.
-    pub fn contradictions(&self) -> &[Contradiction] {
+    pub fn contradictions(&self) -> &[LinearizabilityViolation] {
         &self.contradictions
     }
 
-    fn judge(&mut self, key: &str) {
-        let known = self.wrong.contains(key);
+    fn check_key(&mut self, key: &str) {
+        let known = self.violating_keys.contains(key);
         let Some(zones) = self.keys.get(key).filter(|_| !known) else { return };
-        let Some([a, b]) = contradiction(zones.values(), self.resends) else { return };
-        self.wrong.insert(key.to_string());
+        let Some([a, b]) = find_conflicting_zones(zones.values(), self.resends) else { return };
+        self.violating_keys.insert(key.to_string());
         let (older, newer) = if a.write.began <= b.write.began { (a, b) } else { (b, a) };
-        let mut events: Vec<(usize, Event)> = Vec::new();
+        let mut events: Vec<(usize, TimedOperation)> = Vec::new();
         for (value, zone) in [older, newer].into_iter().enumerate() {
             for event in [zone.write, zone.ended_first, zone.began_last] {
                 if !events.contains(&(value, event)) {
@@ -316,27 +333,30 @@ impl Orders {
             }
         }
         events.sort_by_key(|(_, event)| event.began);
-        if self.contradictions.len() < KEPT_MAX {
-            self.contradictions.push(Contradiction { key: key.to_string(), events });
+        if self.contradictions.len() < MAX_CONTRADICTIONS {
+            self.contradictions.push(LinearizabilityViolation { key: key.to_string(), events });
         }
     }
 
     /// Checks a key, and then forgets all but its `left` newest values. Of the older ones, it keeps
     /// the two that a later operation would contradict first.
-    fn trim(&mut self, key: &str, left: usize) {
-        self.judge(key);
+    fn forget_old_values(&mut self, key: &str, keep: usize) {
+        self.check_key(key);
         let Some(zones) = self.keys.get_mut(key) else { return };
         let before = zones.len();
-        let mut all: Vec<(u64, Zone)> = zones.iter().map(|(value, zone)| (*value, *zone)).collect();
+        let mut all: Vec<(u64, ValueZone)> =
+            zones.iter().map(|(value, zone)| (*value, *zone)).collect();
         all.sort_unstable_by_key(|(_, zone)| std::cmp::Reverse(zone.write.began));
-        let old = all.split_off(left.min(all.len()));
+        let old = all.split_off(keep.min(all.len()));
         let last = |lasted: bool| {
-            let seen = old.iter().filter(|(_, z)| z.end() != NEVER && z.lasted() == lasted);
-            seen.max_by_key(|(_, zone)| zone.start()).copied()
+            let seen = old
+                .iter()
+                .filter(|(_, z)| z.earliest_end() != NEVER_ENDED && z.is_forward_zone() == lasted);
+            seen.max_by_key(|(_, zone)| zone.latest_start()).copied()
         };
         all.extend(last(true).into_iter().chain(last(false)));
         *zones = all.into_iter().collect();
-        self.values = self.values + zones.len() - before;
+        self.value_count = self.value_count + zones.len() - before;
     }
 }
 

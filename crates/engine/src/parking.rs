@@ -7,37 +7,37 @@ use std::task::{Poll, Waker};
 
 /// The number of active clients, and the paused ones.
 #[derive(Debug)]
-pub struct Parking {
-    wanted: Cell<u32>,
+pub struct ClientParking {
+    active_count: Cell<u32>,
     waiting: RefCell<Vec<(u32, Waker)>>,
 }
 
-impl Default for Parking {
-    fn default() -> Parking {
-        Parking { wanted: Cell::new(u32::MAX), waiting: RefCell::default() }
+impl Default for ClientParking {
+    fn default() -> ClientParking {
+        ClientParking { active_count: Cell::new(u32::MAX), waiting: RefCell::default() }
     }
 }
 
-impl Parking {
+impl ClientParking {
     /// Activates all clients with a number below `wanted`, and pauses the others.
-    pub fn set(&self, wanted: u32) {
-        if self.wanted.replace(wanted) < wanted {
-            let (go, stay): (Vec<_>, Vec<_>) =
-                self.waiting.take().into_iter().partition(|(client, _)| *client < wanted);
-            self.waiting.replace(stay);
-            go.into_iter().for_each(|(_, waker)| waker.wake());
+    pub fn set_active_count(&self, active_count: u32) {
+        if self.active_count.replace(active_count) < active_count {
+            let (resumed, still_parked): (Vec<_>, Vec<_>) =
+                self.waiting.take().into_iter().partition(|(client, _)| *client < active_count);
+            self.waiting.replace(still_parked);
+            resumed.into_iter().for_each(|(_, waker)| waker.wake());
         }
     }
 
     /// Whether a client is active.
-    pub fn wants(&self, client: u32) -> bool {
-        client < self.wanted.get()
+    pub fn is_active(&self, client: u32) -> bool {
+        client < self.active_count.get()
     }
 
     /// Waits until the client is active.
-    pub async fn wanted(&self, client: u32) {
+    pub async fn wait_until_active(&self, client: u32) {
         poll_fn(|cx| {
-            if self.wants(client) {
+            if self.is_active(client) {
                 return Poll::Ready(());
             }
             let mut waiting = self.waiting.borrow_mut();
@@ -60,21 +60,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn clients_below_the_number_go_on_and_the_rest_waits() {
-        let parking = Parking::default();
-        assert!(parking.wants(9_999));
-        parking.set(1);
+    fn only_clients_below_active_count_resume() {
+        let parking = ClientParking::default();
+        assert!(parking.is_active(9_999));
+        parking.set_active_count(1);
         let mut cx = Context::from_waker(Waker::noop());
-        let (mut client_1, mut client_5) = (pin!(parking.wanted(1)), pin!(parking.wanted(5)));
+        let (mut client_1, mut client_5) =
+            (pin!(parking.wait_until_active(1)), pin!(parking.wait_until_active(5)));
         assert!(
             client_1.as_mut().poll(&mut cx).is_pending()
                 && client_5.as_mut().poll(&mut cx).is_pending()
         );
-        parking.set(3);
+        parking.set_active_count(3);
         assert!(client_1.poll(&mut cx).is_ready() && client_5.as_mut().poll(&mut cx).is_pending());
         assert_eq!(parking.waiting.borrow().len(), 1, "who goes on is forgotten");
-        parking.set(2);
-        parking.set(6);
+        parking.set_active_count(2);
+        parking.set_active_count(6);
         assert!(client_5.poll(&mut cx).is_ready());
     }
 }

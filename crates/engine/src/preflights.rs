@@ -10,193 +10,211 @@
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, HashMap};
 
-use super::choice::{Chooser, Chosen};
-use super::environment::Room;
-use fwit_model::plan::{Model, Plan};
-use fwit_model::protocol::{Choice, Kind, Protocol};
+use super::choice::{GeneratedRequest, RequestGenerator};
+use super::environment::ConcurrencyLimits;
+use fwit_model::plan::{LoadModel, Plan};
+use fwit_model::protocol::{OperationArgs, OperationKind, Protocol};
 use fwit_quantities::units::Micros;
-use fwit_stats::random::Stream;
+use fwit_stats::random::RandomStream;
 
 /// How long a permission is cached if the node does not send a time.
-pub const MAX_AGE_DEFAULT: Micros = Micros(5_000_000);
+pub const DEFAULT_PREFLIGHT_AGE: Micros = Micros(5_000_000);
 /// The longest time for which Chromium caches a permission.
-pub const MAX_AGE_MOST: Micros = Limits::CHROMIUM.age;
+pub const MAX_PREFLIGHT_AGE: Micros = PreflightCacheLimits::CHROMIUM.max_age;
 /// Most requests that a forecast simulates, because it is repeated at every edit of the plan. If
 /// they end before the measured window, the second half of them counts instead.
-const PLAYED_MAX: u64 = 20_000;
+const MAX_SIMULATED_REQUESTS: u64 = 20_000;
 /// The response time in a forecast, if none is known.
-pub const ANSWER_DEFAULT: Micros = Micros(20_000);
+pub const DEFAULT_RESPONSE_TIME: Micros = Micros(20_000);
 
 /// The limits of a browser's preflight cache.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Limits {
+pub struct PreflightCacheLimits {
     /// Most URLs.
-    pub urls: usize,
+    pub max_urls: usize,
     /// How many URLs it drops when the cache is full.
-    pub dropped: usize,
+    pub eviction_batch: usize,
     /// The longest time for which a permission is cached.
-    pub age: Micros,
+    pub max_age: Micros,
 }
 
-impl Limits {
+impl PreflightCacheLimits {
     /// Chromium and browsers based on it.
-    pub const CHROMIUM: Limits = Limits { urls: 1_024, dropped: 10, age: Micros(7_200_000_000) };
-    pub const FIREFOX: Limits = Limits { urls: 100, dropped: 1, age: Micros(86_400_000_000) };
+    pub const CHROMIUM: PreflightCacheLimits = PreflightCacheLimits {
+        max_urls: 1_024,
+        eviction_batch: 10,
+        max_age: Micros(7_200_000_000),
+    };
+    pub const FIREFOX: PreflightCacheLimits =
+        PreflightCacheLimits { max_urls: 100, eviction_batch: 1, max_age: Micros(86_400_000_000) };
     /// Safari. The number of URLs is not limited.
-    pub const SAFARI: Limits = Limits { urls: usize::MAX, dropped: 1, age: Micros(600_000_000) };
+    pub const SAFARI: PreflightCacheLimits = PreflightCacheLimits {
+        max_urls: usize::MAX,
+        eviction_batch: 1,
+        max_age: Micros(600_000_000),
+    };
 
     /// The limits of the browser with this `navigator.userAgent`.
-    pub fn of(user_agent: &str) -> Limits {
+    pub fn from_user_agent(user_agent: &str) -> PreflightCacheLimits {
         if user_agent.contains("Firefox/") {
-            Limits::FIREFOX
+            PreflightCacheLimits::FIREFOX
         } else if user_agent.contains("Safari/") && !user_agent.contains("Chrom") {
-            Limits::SAFARI
+            PreflightCacheLimits::SAFARI
         } else {
-            Limits::CHROMIUM
+            PreflightCacheLimits::CHROMIUM
         }
     }
 }
 
-impl Default for Limits {
+impl Default for PreflightCacheLimits {
     fn default() -> Self {
-        Limits::CHROMIUM
+        PreflightCacheLimits::CHROMIUM
     }
 }
 
 /// A model of the browser's preflight cache.
 #[derive(Debug)]
 pub struct PreflightCache {
-    limits: Limits,
-    until: HashMap<String, Micros>,
-    random: Stream,
+    limits: PreflightCacheLimits,
+    expires_at: HashMap<String, Micros>,
+    random: RandomStream,
 }
 
 impl Default for PreflightCache {
     fn default() -> Self {
-        PreflightCache::new(Limits::default())
+        PreflightCache::new(PreflightCacheLimits::default())
     }
 }
 
 impl PreflightCache {
     /// An empty cache.
-    pub fn new(limits: Limits) -> PreflightCache {
+    pub fn new(limits: PreflightCacheLimits) -> PreflightCache {
         PreflightCache {
             limits,
-            until: HashMap::new(),
-            random: Stream::new(0, "preflight cache", 0),
+            expires_at: HashMap::new(),
+            random: RandomStream::new(0, "preflight cache", 0),
         }
     }
 
     /// Whether the browser sends a preflight before a request to `url` at `now` that is not simple.
     /// If so, the permission is cached for `max_age`.
-    pub fn asks(&mut self, url: &str, now: Micros, max_age: Micros) -> bool {
-        if self.until.get(url).is_some_and(|until| *until > now) {
+    pub fn needs_preflight(&mut self, url: &str, now: Micros, max_age: Micros) -> bool {
+        if self.expires_at.get(url).is_some_and(|until| *until > now) {
             return false;
         }
-        let Limits { urls: most, dropped, age } = self.limits;
-        if !self.until.contains_key(url) && self.until.len() >= most {
-            self.until.retain(|_, until| *until > now);
+        let PreflightCacheLimits { max_urls, eviction_batch: dropped, max_age: age } = self.limits;
+        if !self.expires_at.contains_key(url) && self.expires_at.len() >= max_urls {
+            self.expires_at.retain(|_, until| *until > now);
         }
-        if self.until.len() >= most {
-            let mut urls: Vec<String> = self.until.keys().cloned().collect();
+        if self.expires_at.len() >= max_urls {
+            let mut urls: Vec<String> = self.expires_at.keys().cloned().collect();
             urls.sort_unstable();
             self.random.shuffle(&mut urls);
             urls.iter().take(dropped).for_each(|url| {
-                self.until.remove(url);
+                self.expires_at.remove(url);
             });
         }
-        self.until.insert(url.to_string(), now + max_age.min(age));
+        self.expires_at.insert(url.to_string(), now + max_age.min(age));
         true
     }
 }
 
 /// Assumptions of a forecast about the nodes and the browser.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Assumed {
+pub struct ForecastAssumptions {
     /// How long a permission is cached.
     pub max_age: Micros,
     /// The response time.
-    pub answer: Micros,
+    pub response_time: Micros,
     /// The limits of this browser's preflight cache.
-    pub limits: Limits,
+    pub limits: PreflightCacheLimits,
 }
 
-impl Default for Assumed {
+impl Default for ForecastAssumptions {
     fn default() -> Self {
-        let limits = Limits::default();
-        Assumed { max_age: MAX_AGE_DEFAULT, answer: ANSWER_DEFAULT, limits }
+        let limits = PreflightCacheLimits::default();
+        ForecastAssumptions {
+            max_age: DEFAULT_PREFLIGHT_AGE,
+            response_time: DEFAULT_RESPONSE_TIME,
+            limits,
+        }
     }
 }
 
 /// The preflights of one operation, in the measured window.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct OpForecast {
+pub struct OperationPreflights {
     pub op: String,
     /// Simulated requests, including every hop.
     pub requests: u64,
     /// Preflights before these requests.
     pub preflights: u64,
     /// The URL contains the value's key, so each key needs its own preflights.
-    pub by_key: bool,
+    pub url_contains_key: bool,
 }
 
-impl OpForecast {
+impl OperationPreflights {
     /// Preflights per request.
-    pub fn share(&self) -> f64 {
+    pub fn preflights_per_request(&self) -> f64 {
         if self.requests == 0 { 0.0 } else { self.preflights as f64 / self.requests as f64 }
     }
 }
 
 /// The time of a client's next request, and the client's number.
-type Turn = Reverse<(Micros, u32)>;
+type ScheduledRequest = Reverse<(Micros, u32)>;
 
 /// Simulates the plan's requests with its seed, and counts preflights. Operations without
 /// preflights are omitted. This is for pages of another origin: a page that the nodes serve
 /// themselves needs no preflights.
-pub fn forecast(plan: &Plan, has_key: bool, assumed: Assumed) -> Vec<OpForecast> {
+pub fn forecast_preflights(
+    plan: &Plan,
+    has_key: bool,
+    assumptions: ForecastAssumptions,
+) -> Vec<OperationPreflights> {
     let protocol = &*plan.cluster.protocol;
     // Both the key and `traceparent` are headers that a simple request can't have.
     let has_key = has_key || plan.cluster.traceparent;
-    if plan.cluster.sim.is_some() || !any(protocol, plan, has_key) {
+    if plan.cluster.sim.is_some() || !mix_needs_preflight(protocol, plan, has_key) {
         return Vec::new();
     }
-    let mut world = Forecast::new(plan, protocol, has_key, assumed);
-    world.play();
-    world.found.retain(|op| op.preflights > 0);
-    world.found
+    let mut simulation = PreflightSimulation::new(plan, protocol, has_key, assumptions);
+    simulation.simulate_requests();
+    simulation.results.retain(|op| op.preflights > 0);
+    simulation.results
 }
 
 /// Whether any operation of the mix needs a preflight.
-fn any(protocol: &Protocol, plan: &Plan, has_key: bool) -> bool {
+fn mix_needs_preflight(protocol: &Protocol, plan: &Plan, has_key: bool) -> bool {
     let needs = |op| {
-        let request = protocol.request(op, &Choice { key: "a", value: "\"v\"", version: "0" });
-        has_key || !request.is_simple()
+        let request =
+            protocol.build_request(op, &OperationArgs { key: "a", value: "\"v\"", version: "0" });
+        has_key || !request.is_cors_simple()
     };
     plan.mix.iter().enumerate().any(|(op, (_, weight))| *weight > 0 && needs(op))
 }
 
-struct Forecast<'a> {
+struct PreflightSimulation<'a> {
     plan: &'a Plan,
     protocol: &'a Protocol,
     has_key: bool,
-    assumed: Assumed,
+    assumed: ForecastAssumptions,
     cache: PreflightCache,
     /// For each address, the time until which each of its slots is in use.
-    slots: Vec<Vec<Micros>>,
+    connections: Vec<Vec<Micros>>,
     /// The addresses of each node.
     addresses: Vec<Vec<usize>>,
     /// For each URL, the time until which each of its numbered fragments is in use.
-    names: HashMap<String, Vec<Micros>>,
-    found: Vec<OpForecast>,
+    fragments: HashMap<String, Vec<Micros>>,
+    results: Vec<OperationPreflights>,
 }
 
-impl<'a> Forecast<'a> {
+impl<'a> PreflightSimulation<'a> {
     fn new(
         plan: &'a Plan,
         protocol: &'a Protocol,
         has_key: bool,
-        assumed: Assumed,
-    ) -> Forecast<'a> {
+        assumptions: ForecastAssumptions,
+    ) -> PreflightSimulation<'a> {
         let mut addresses = Vec::new();
         let mut count = 0;
         for node in &plan.cluster.nodes {
@@ -207,101 +225,120 @@ impl<'a> Forecast<'a> {
         let by_key = |op: usize| {
             let path = |key: &str| {
                 protocol
-                    .request(op, &Choice { key, value: "\"v\"", version: "0" })
+                    .build_request(op, &OperationArgs { key, value: "\"v\"", version: "0" })
                     .path
                     .into_owned()
             };
             path("a") != path("b")
         };
         let operations = protocol.operations().iter().enumerate();
-        let found = operations.map(|(op, operation)| OpForecast {
+        let results = operations.map(|(op, operation)| OperationPreflights {
             op: operation.name.clone(),
-            by_key: by_key(op),
-            ..OpForecast::default()
+            url_contains_key: by_key(op),
+            ..OperationPreflights::default()
         });
-        Forecast {
+        PreflightSimulation {
             plan,
             protocol,
             has_key,
-            assumed,
-            cache: PreflightCache::new(assumed.limits),
-            slots: vec![vec![Micros::ZERO; Room::BROWSER.address as usize]; count],
+            assumed: assumptions,
+            cache: PreflightCache::new(assumptions.limits),
+            connections: vec![
+                vec![Micros::ZERO; ConcurrencyLimits::BROWSER.per_address as usize];
+                count
+            ],
             addresses,
-            names: HashMap::new(),
-            found: found.collect(),
+            fragments: HashMap::new(),
+            results: results.collect(),
         }
     }
 
-    fn play(&mut self) {
+    fn simulate_requests(&mut self) {
         let load = &self.plan.load;
-        let mut choosers: Vec<Chooser> =
-            (0..load.clients).map(|e| Chooser::new(self.plan, e, "forecast")).collect();
+        let mut generators: Vec<RequestGenerator> = (0..load.clients)
+            .map(|client| RequestGenerator::new(self.plan, client, "forecast"))
+            .collect();
         let homes = self.plan.cluster.nodes.len() as u32;
-        let home =
-            |e: u32| Stream::new(self.plan.seed, "home", u64::from(e)).below(homes.max(1)) as usize;
-        let mut turns: BinaryHeap<Turn> = BinaryHeap::new();
+        let home = |client: u32| {
+            RandomStream::new(self.plan.seed, "home", u64::from(client)).uniform_below(homes.max(1))
+                as usize
+        };
+        let mut queue: BinaryHeap<ScheduledRequest> = BinaryHeap::new();
         let gap = match load.model {
-            Model::Open { rate_per_s, .. } => {
+            LoadModel::Open { rate_per_s, .. } => {
                 Some(Micros::from_secs(f64::from(load.clients) / rate_per_s.max(1e-3)))
             }
-            Model::Closed { .. } => None,
+            LoadModel::Closed { .. } => None,
         };
-        for (e, chooser) in choosers.iter_mut().enumerate() {
-            let spread = |gap: Micros| Micros(gap.0 * e as u64 / u64::from(load.clients.max(1)));
-            turns
-                .push(Reverse((gap.map_or_else(|| chooser.first(Micros::ZERO), spread), e as u32)));
+        for (client, chooser) in generators.iter_mut().enumerate() {
+            let spread =
+                |gap: Micros| Micros(gap.0 * client as u64 / u64::from(load.clients.max(1)));
+            queue.push(Reverse((
+                gap.map_or_else(|| chooser.initial_delay(Micros::ZERO), spread),
+                client as u32,
+            )));
         }
         let operations = self.protocol.operations();
-        let mut chosen = Chosen::default();
-        let mut played = 0;
-        while let Some(Reverse((due, e))) = turns.pop() {
-            played += 1;
-            let in_window = due >= load.warmup || played > PLAYED_MAX / 2;
-            if due >= load.total() || played > PLAYED_MAX {
+        let mut chosen = GeneratedRequest::default();
+        let mut simulated = 0;
+        while let Some(Reverse((due, client))) = queue.pop() {
+            simulated += 1;
+            let in_window = due >= load.warmup || simulated > MAX_SIMULATED_REQUESTS / 2;
+            if due >= load.total_duration() || simulated > MAX_SIMULATED_REQUESTS {
                 break;
             }
-            let Some(chooser) = choosers.get_mut(e as usize) else { break };
-            chosen.op = chooser.pick(operations);
-            chooser.choose(operations, "fwit-forecast", due, &mut chosen);
-            let writes = operations.get(chosen.op).is_some_and(|o| o.kind != Kind::Read);
+            let Some(chooser) = generators.get_mut(client as usize) else { break };
+            chosen.op = chooser.pick_operation(operations);
+            chooser.fill_key_and_value(operations, "fwit-forecast", due, &mut chosen);
+            let writes = operations.get(chosen.op).is_some_and(|o| o.kind != OperationKind::Read);
             // The leader is not known before the run, so this assumes the first node.
             let sticky = !self.plan.disable_leader_stickiness;
-            let first = if sticky { 0 } else { home(e) };
-            let mut done = self.hop(first, e, &chosen, due, in_window);
+            let first = if sticky { 0 } else { home(client) };
+            let mut done = self.simulate_hop(first, client, &chosen, due, in_window);
             if writes && first != 0 {
-                done = self.hop(0, e, &chosen, done, in_window);
+                done = self.simulate_hop(0, client, &chosen, done, in_window);
             }
-            chooser.succeeded(operations, &chosen, None);
-            let next = gap.map_or_else(|| done + chooser.think(), |gap| due + gap);
-            turns.push(Reverse((next, e)));
+            chooser.record_success(operations, &chosen, None);
+            let next = gap.map_or_else(|| done + chooser.next_think_time(), |gap| due + gap);
+            queue.push(Reverse((next, client)));
         }
     }
 
     /// Simulates a hop at a node, with the first free slot of the client's address and a free
     /// fragment. Returns when it ends.
-    fn hop(&mut self, node: usize, e: u32, chosen: &Chosen, due: Micros, counts: bool) -> Micros {
+    fn simulate_hop(
+        &mut self,
+        node: usize,
+        client: u32,
+        chosen: &GeneratedRequest,
+        due: Micros,
+        is_measured: bool,
+    ) -> Micros {
         let addresses = self.addresses.get(node).map_or(&[][..], Vec::as_slice);
-        let Some(&address) = addresses.get(e as usize % addresses.len().max(1)) else { return due };
-        let Some(slot) = self.slots.get_mut(address).and_then(|s| s.iter_mut().min()) else {
+        let Some(&address) = addresses.get(client as usize % addresses.len().max(1)) else {
             return due;
         };
-        let sent = due.max(*slot);
-        let done = sent + self.assumed.answer;
-        *slot = done;
-        let choice = chosen.choice();
-        let request = self.protocol.request(chosen.op, &choice);
+        let Some(connection) = self.connections.get_mut(address).and_then(|s| s.iter_mut().min())
+        else {
+            return due;
+        };
+        let sent = due.max(*connection);
+        let done = sent + self.assumed.response_time;
+        *connection = done;
+        let choice = chosen.as_choice();
+        let request = self.protocol.build_request(chosen.op, &choice);
         let url = format!("{address}{}", request.path);
-        let names = self.names.entry(url.clone()).or_default();
-        let free = names.iter().position(|until| *until <= sent).unwrap_or(names.len());
-        match names.get_mut(free) {
-            Some(name) => *name = done,
-            None => names.push(done),
+        let fragments = self.fragments.entry(url.clone()).or_default();
+        let free = fragments.iter().position(|until| *until <= sent).unwrap_or(fragments.len());
+        match fragments.get_mut(free) {
+            Some(fragment) => *fragment = done,
+            None => fragments.push(done),
         }
-        let asks = (self.has_key || !request.is_simple())
-            && self.cache.asks(&format!("{url}#{free}"), sent, self.assumed.max_age);
-        if let Some(found) = self.found.get_mut(chosen.op).filter(|_| counts) {
-            found.requests += 1;
-            found.preflights += u64::from(asks);
+        let sends_preflight = (self.has_key || !request.is_cors_simple())
+            && self.cache.needs_preflight(&format!("{url}#{free}"), sent, self.assumed.max_age);
+        if let Some(result) = self.results.get_mut(chosen.op).filter(|_| is_measured) {
+            result.requests += 1;
+            result.preflights += u64::from(sends_preflight);
         }
         done
     }
@@ -312,91 +349,124 @@ mod tests {
     use super::*;
 
     #[test]
-    fn firefox_and_safari_keep_less() {
+    fn firefox_and_safari_have_their_own_cache_limits() {
         let chrome = "Mozilla/5.0 (X11) AppleWebKit/537.36 Chrome/148.0.0.0 Safari/537.36";
         let safari = "Mozilla/5.0 (Macintosh) AppleWebKit/605.1.15 Version/26.0 Safari/605.1.15";
-        assert_eq!(Limits::of(chrome), Limits::CHROMIUM);
+        assert_eq!(PreflightCacheLimits::from_user_agent(chrome), PreflightCacheLimits::CHROMIUM);
         let asked = |browser: &str, urls: u64| {
-            let mut cache = PreflightCache::new(Limits::of(browser));
-            let ask = |i: u64| cache.asks(&format!("/{}", i % urls), Micros(i), MAX_AGE_MOST);
+            let mut cache = PreflightCache::new(PreflightCacheLimits::from_user_agent(browser));
+            let ask = |i: u64| {
+                cache.needs_preflight(&format!("/{}", i % urls), Micros(i), MAX_PREFLIGHT_AGE)
+            };
             (0..10 * urls).map(ask).filter(|asked| *asked).count() as u64
         };
         let firefox = "Mozilla/5.0 (X11; rv:145.0) Gecko/20100101 Firefox/145.0";
         assert_eq!(asked(firefox, 100), 100);
         assert!(asked(firefox, 300) > 5 * 300);
         assert_eq!((asked(chrome, 300), asked(safari, 3_000)), (300, 3_000));
-        let mut cache = PreflightCache::new(Limits::of(safari));
+        let mut cache = PreflightCache::new(PreflightCacheLimits::from_user_agent(safari));
         let at = |minutes: u64| Micros(minutes * 60_000_000);
-        assert!(cache.asks("/", at(0), MAX_AGE_MOST) && !cache.asks("/", at(9), MAX_AGE_MOST));
-        assert!(cache.asks("/", at(11), MAX_AGE_MOST));
+        assert!(
+            cache.needs_preflight("/", at(0), MAX_PREFLIGHT_AGE)
+                && !cache.needs_preflight("/", at(9), MAX_PREFLIGHT_AGE)
+        );
+        assert!(cache.needs_preflight("/", at(11), MAX_PREFLIGHT_AGE));
     }
-    use fwit_model::plan::preset;
+    use fwit_model::plan::preset_plan;
 
     #[test]
-    fn leave_is_kept_by_url_until_it_is_over() {
+    fn preflight_is_cached_by_url_until_it_expires() {
         let mut cache = PreflightCache::default();
         let age = Micros(100);
-        assert!(cache.asks("a", Micros(0), age) && !cache.asks("a", Micros(99), age));
-        assert!(cache.asks("a#1", Micros(0), age), "a fragment is part of the URL");
-        assert!(cache.asks("a", Micros(100), age));
-        assert!(cache.asks("a", Micros::from_secs(8_000.0), Micros::MAX));
-        assert!(cache.asks("a", Micros::from_secs(16_000.0), Micros::MAX), "two hours at most");
+        assert!(
+            cache.needs_preflight("a", Micros(0), age)
+                && !cache.needs_preflight("a", Micros(99), age)
+        );
+        assert!(cache.needs_preflight("a#1", Micros(0), age), "a fragment is part of the URL");
+        assert!(cache.needs_preflight("a", Micros(100), age));
+        assert!(cache.needs_preflight("a", Micros::from_secs(8_000.0), Micros::MAX));
+        assert!(
+            cache.needs_preflight("a", Micros::from_secs(16_000.0), Micros::MAX),
+            "two hours at most"
+        );
     }
 
     #[test]
-    fn beyond_what_is_kept_it_asks_again_and_again() {
+    fn full_cache_causes_repeated_preflights() {
         let mut cache = PreflightCache::default();
-        let mut asked = 0;
+        let mut preflights = 0;
         for n in 0..20_000_u64 {
             let url = (n * 7_919 % 2_048).to_string();
-            asked += u64::from(cache.asks(&url, Micros(n), MAX_AGE_MOST));
+            preflights += u64::from(cache.needs_preflight(&url, Micros(n), MAX_PREFLIGHT_AGE));
         }
         // Half of the URLs fit into the cache, and some of them are dropped before they are used
         // again.
-        assert!((8_000..20_000).contains(&asked), "{asked}");
-        assert!(cache.until.len() <= Limits::CHROMIUM.urls);
+        assert!((8_000..20_000).contains(&preflights), "{preflights}");
+        assert!(cache.expires_at.len() <= PreflightCacheLimits::CHROMIUM.max_urls);
     }
 
-    fn with_mix(op: &str) -> Plan {
-        let mut plan = preset("quick").unwrap();
+    fn plan_with_only_operation(op: &str) -> Plan {
+        let mut plan = preset_plan("quick").unwrap();
         plan.mix.iter_mut().for_each(|(name, w)| *w = u32::from(name == op));
         plan
     }
 
     #[test]
-    fn simple_requests_make_none_and_a_key_makes_some() {
-        assert_eq!(forecast(&preset("quick").unwrap(), false, Assumed::default()), Vec::new());
-        let kept = Assumed { max_age: MAX_AGE_MOST, ..Assumed::default() };
+    fn api_key_causes_preflights_but_simple_requests_do_not() {
+        assert_eq!(
+            forecast_preflights(
+                &preset_plan("quick").unwrap(),
+                false,
+                ForecastAssumptions::default()
+            ),
+            Vec::new()
+        );
+        let long_max_age =
+            ForecastAssumptions { max_age: MAX_PREFLIGHT_AGE, ..ForecastAssumptions::default() };
         // The six slots of a URL need one preflight each, before the measured window.
-        assert_eq!(forecast(&with_mix("set"), true, kept), Vec::new());
+        assert_eq!(
+            forecast_preflights(&plan_with_only_operation("set"), true, long_max_age),
+            Vec::new()
+        );
         // Without Max-Age, there are new preflights every 5 s: 6 for about 1,500 requests.
-        let sets = forecast(&with_mix("set"), true, Assumed::default());
+        let sets = forecast_preflights(
+            &plan_with_only_operation("set"),
+            true,
+            ForecastAssumptions::default(),
+        );
         assert_eq!(sets.len(), 1);
-        assert!((0.002..0.006).contains(&sets[0].share()) && !sets[0].by_key, "{sets:?}");
+        assert!(
+            (0.002..0.006).contains(&sets[0].preflights_per_request()) && !sets[0].url_contains_key,
+            "{sets:?}"
+        );
     }
 
     #[test]
-    fn a_day_of_warm_up_is_not_played_through() {
-        let mut plan = with_mix("get");
+    fn long_warm_up_is_not_fully_simulated() {
+        let mut plan = plan_with_only_operation("get");
         plan.load.warmup = Micros::from_secs(86_400.0);
-        let day = forecast(&plan, true, Assumed::default());
-        assert!(day[0].requests <= PLAYED_MAX / 2, "{day:?}");
+        let day = forecast_preflights(&plan, true, ForecastAssumptions::default());
+        assert!(day[0].requests <= MAX_SIMULATED_REQUESTS / 2, "{day:?}");
         plan.load.warmup = Micros::from_secs(2.0);
-        let soon = forecast(&plan, true, Assumed::default());
-        assert!((day[0].share() - soon[0].share()).abs() < 0.02, "{day:?} {soon:?}");
+        let soon = forecast_preflights(&plan, true, ForecastAssumptions::default());
+        assert!(
+            (day[0].preflights_per_request() - soon[0].preflights_per_request()).abs() < 0.02,
+            "{day:?} {soon:?}"
+        );
     }
 
     #[test]
-    fn keys_in_urls_ask_for_each() {
-        let kept = Assumed { max_age: MAX_AGE_MOST, ..Assumed::default() };
-        let gets = forecast(&with_mix("get"), true, kept);
+    fn keys_in_urls_need_a_preflight_each() {
+        let long_max_age =
+            ForecastAssumptions { max_age: MAX_PREFLIGHT_AGE, ..ForecastAssumptions::default() };
+        let gets = forecast_preflights(&plan_with_only_operation("get"), true, long_max_age);
         let requests = gets[0].requests;
-        assert!(gets[0].by_key && gets[0].preflights < 1_000, "{gets:?}");
+        assert!(gets[0].url_contains_key && gets[0].preflights < 1_000, "{gets:?}");
         assert!(requests > 5_000);
         // With more keys than the browser can cache, most requests need a preflight.
-        let mut many = with_mix("get");
+        let mut many = plan_with_only_operation("get");
         many.keys.space = 100_000;
-        let share = forecast(&many, true, kept)[0].share();
+        let share = forecast_preflights(&many, true, long_max_age)[0].preflights_per_request();
         assert!(share > 0.9, "{share}");
     }
 }

@@ -3,20 +3,20 @@
 use fwit_quantities::units::Micros;
 
 /// Most changes of the leader that are kept.
-const SPANS_MAX: usize = 4_000;
+const MAX_LEADER_SPANS: usize = 4_000;
 /// Shortest pause between two acknowledged writes that can count as a gap.
-const GAP_LEAST: Micros = Micros(250_000);
+const MIN_WRITE_GAP: Micros = Micros(250_000);
 /// A node is not considered silent until this time after its last response, plus the time that its
 /// responses take.
-const HEARD_WITHIN: Micros = Micros(1_000_000);
+const RESPONSIVENESS_WINDOW: Micros = Micros(1_000_000);
 /// A new leader may need this long to apply the writes of the previous one.
 const NEW_LEADER_GRACE: Micros = Micros(4_000_000);
 /// Most pauses that are kept. If there are more, the longest ones are kept.
-const GAPS_MAX: usize = 500;
+const MAX_WRITE_GAPS: usize = 500;
 
 /// A time in which one node led, or no leader was known.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Span {
+pub struct ObservedLeaderSpan {
     /// When it was first seen.
     pub from: Micros,
     pub leader: Option<u16>,
@@ -26,21 +26,21 @@ pub struct Span {
 
 /// The last status of a node.
 #[derive(Clone, Copy, Debug, Default)]
-struct Word {
+struct NodeLeaderReport {
     /// The leader that it reports.
     leader: Option<u16>,
     term: Option<u64>,
     /// Since when it reports this leader.
     since: Micros,
     /// When it last answered any request.
-    heard: Option<Micros>,
+    last_response_at: Option<Micros>,
     /// The recent maximum of its response times. It decreases by an eighth with each response.
-    slow: Micros,
+    recent_max_latency: Micros,
 }
 
 /// Writes, by whether they were sent to the leader.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct WritesAsked {
+pub struct WriteRoutingCounts {
     /// Issued while a leader was known.
     pub known: u64,
     /// Of these, writes that were issued to the leader.
@@ -51,54 +51,58 @@ pub struct WritesAsked {
 
 /// Who led when.
 #[derive(Clone, Debug, Default)]
-pub struct Roles {
-    words: Vec<Word>,
+pub struct LeadershipTracker {
+    reports: Vec<NodeLeaderReport>,
     /// The leader as last seen, and its term.
-    now: (Option<u16>, Option<u64>),
-    spans: Vec<Span>,
+    current_leader: (Option<u16>, Option<u64>),
+    spans: Vec<ObservedLeaderSpan>,
     /// Changes that were not stored.
     pub forgotten: u64,
     /// How often the nodes were asked.
     pub polls: u64,
     /// Writes of the measured window.
-    pub writes: WritesAsked,
+    pub writes: WriteRoutingCounts,
     last_write: Option<Micros>,
     gaps: Vec<(Micros, Micros)>,
     acknowledged: u64,
     /// How long all acknowledged writes took together.
-    taken: Micros,
+    total_write_latency: Micros,
 }
 
-impl Roles {
+impl LeadershipTracker {
     /// Starts the load. Only the current leader is kept from the time before.
-    pub fn begin(&mut self, now: Micros) {
+    pub fn start_load(&mut self, now: Micros) {
         let last = self.spans.last().copied();
-        let words = std::mem::take(&mut self.words);
-        *self = Roles { words, now: self.now, ..Roles::default() };
-        self.spans.extend(last.map(|span| Span { from: now, ..span }));
+        let reports = std::mem::take(&mut self.reports);
+        *self = LeadershipTracker {
+            reports,
+            current_leader: self.current_leader,
+            ..LeadershipTracker::default()
+        };
+        self.spans.extend(last.map(|span| ObservedLeaderSpan { from: now, ..span }));
         self.last_write = Some(now);
     }
 
     /// Records the leader that a node reports. `None` if it names no leader, or is silent.
-    pub fn leader_reported(
+    pub fn record_leader_report(
         &mut self,
         node: u16,
         leader: Option<u16>,
         term: Option<u64>,
         now: Micros,
     ) {
-        let word = self.word(node);
-        if word.leader != leader {
-            word.since = now;
+        let report = self.node_report_mut(node);
+        if report.leader != leader {
+            report.since = now;
         }
-        (word.leader, word.term) = (leader, term);
+        (report.leader, report.term) = (leader, term);
         // A leader that was cut off still reports that it leads. So the higher term counts, or else
         // the newer report.
-        let claims = self.words.iter().filter(|w| w.leader.is_some());
+        let claims = self.reports.iter().filter(|w| w.leader.is_some());
         let best = claims.max_by_key(|w| (w.term, w.since));
         let (leader, term) = best.map_or((None, None), |w| (w.leader, w.term));
-        self.now = (leader, term);
-        let full = self.spans.len() >= SPANS_MAX;
+        self.current_leader = (leader, term);
+        let full = self.spans.len() >= MAX_LEADER_SPANS;
         // Every election starts a new term. If a new leader was first reported with the previous
         // leader's term, a higher term corrects that report, and is no second election.
         let previous = self.spans.iter().rev().skip(1).find(|span| span.leader.is_some());
@@ -108,38 +112,42 @@ impl Roles {
             // If only the term was unknown or outdated, it is still the same leader.
             Some(span) if span.leader == leader && span.term <= old_term => span.term = term,
             _ if full => self.forgotten += 1,
-            _ => self.spans.push(Span { from: now, leader, term }),
+            _ => self.spans.push(ObservedLeaderSpan { from: now, leader, term }),
         }
     }
 
-    fn word(&mut self, node: u16) -> &mut Word {
-        let place = usize::from(node);
-        if self.words.len() <= place {
-            self.words.resize(place + 1, Word::default());
+    fn node_report_mut(&mut self, node: u16) -> &mut NodeLeaderReport {
+        let index = usize::from(node);
+        if self.reports.len() <= index {
+            self.reports.resize(index + 1, NodeLeaderReport::default());
         }
-        &mut self.words[place]
+        &mut self.reports[index]
     }
 
     /// Records a response of a node, and how long it took.
-    pub fn heard(&mut self, node: u16, took: Micros, now: Micros) {
-        let word = self.word(node);
-        word.heard = Some(now);
-        word.slow = took.max(word.slow - Micros(word.slow.0 / 8));
+    pub fn record_response(&mut self, node: u16, latency: Micros, now: Micros) {
+        let report = self.node_report_mut(node);
+        report.last_response_at = Some(now);
+        report.recent_max_latency =
+            latency.max(report.recent_max_latency - Micros(report.recent_max_latency.0 / 8));
     }
 
     /// Whether a node answered recently: within the time of its slow responses plus a second.
-    pub fn heard_lately(&self, node: u16, now: Micros) -> bool {
-        let word = self.words.get(usize::from(node));
-        word.is_some_and(|w| w.heard.is_some_and(|at| now.since(at) <= w.slow + HEARD_WITHIN))
+    pub fn has_responded_recently(&self, node: u16, now: Micros) -> bool {
+        let report = self.reports.get(usize::from(node));
+        report.is_some_and(|w| {
+            w.last_response_at
+                .is_some_and(|at| now.since(at) <= w.recent_max_latency + RESPONSIVENESS_WINDOW)
+        })
     }
 
     /// The last known leader.
-    pub fn leader(&self) -> Option<u16> {
-        self.now.0
+    pub fn current_leader(&self) -> Option<u16> {
+        self.current_leader.0
     }
 
     /// The last known leader, and since when it has led without interruption.
-    pub fn leads_since(&self) -> Option<(u16, Micros)> {
+    pub fn leader_and_start_time(&self) -> Option<(u16, Micros)> {
         self.spans.last().and_then(|span| Some((span.leader?, span.from)))
     }
 
@@ -152,41 +160,41 @@ impl Roles {
     }
 
     /// Who led when, in order. Each span lasts until the next one begins.
-    pub fn spans(&self) -> &[Span] {
+    pub fn leader_spans(&self) -> &[ObservedLeaderSpan] {
         &self.spans
     }
 
     /// Records a write that is issued to a node in the measured window.
-    pub fn write_issued(&mut self, asked: u16) {
-        match self.leader() {
+    pub fn record_write_issued(&mut self, node: u16) {
+        match self.current_leader() {
             Some(leader) => {
                 self.writes.known += 1;
-                self.writes.to_leader += u64::from(leader == asked);
+                self.writes.to_leader += u64::from(leader == node);
             }
             None => self.writes.unknown += 1,
         }
     }
 
     /// Records an acknowledged write that took this long.
-    pub fn write_acknowledged(&mut self, now: Micros, took: Micros) {
+    pub fn record_write_acknowledged(&mut self, now: Micros, latency: Micros) {
         self.acknowledged += 1;
-        self.taken = Micros(self.taken.0.saturating_add(took.0));
-        self.pause_until(now);
+        self.total_write_latency = Micros(self.total_write_latency.0.saturating_add(latency.0));
+        self.record_write_gap(now);
         self.last_write = Some(now);
     }
 
     /// Ends the load, so no more writes are expected.
-    pub fn end(&mut self, now: Micros) {
-        self.pause_until(now);
+    pub fn end_load(&mut self, now: Micros) {
+        self.record_write_gap(now);
         self.last_write = None;
     }
 
-    fn pause_until(&mut self, now: Micros) {
-        let Some(from) = self.last_write.filter(|from| now.since(*from) >= GAP_LEAST) else {
+    fn record_write_gap(&mut self, now: Micros) {
+        let Some(from) = self.last_write.filter(|from| now.since(*from) >= MIN_WRITE_GAP) else {
             return;
         };
         self.gaps.push((from, now));
-        if self.gaps.len() > GAPS_MAX {
+        if self.gaps.len() > MAX_WRITE_GAPS {
             let shortest = (0..self.gaps.len()).min_by_key(|i| {
                 let (from, to) = self.gaps[*i];
                 to.since(from)
@@ -200,18 +208,18 @@ impl Roles {
     /// process), the longest pause would exceed the limit in one of 150 runs. Gaps are at least
     /// half a second long, and twice as long as a write takes: clients that start together wait
     /// for their first answers together.
-    pub fn gaps(&self, load: Micros) -> Vec<(Micros, Micros)> {
+    pub fn significant_write_gaps(&self, load: Micros) -> Vec<(Micros, Micros)> {
         let n = self.acknowledged as f64;
         if n < 10.0 {
             return Vec::new();
         }
-        let least = (2.0 * self.taken.0 as f64 / n).max(500_000.0);
+        let min_gap_us = (2.0 * self.total_write_latency.0 as f64 / n).max(500_000.0);
         let mut found: Vec<(Micros, Micros)> = Vec::new();
         loop {
             // The time of the gaps is excluded from the mean rate.
-            let gone: u64 = found.iter().map(|(from, to)| to.since(*from).0).sum();
-            let mean = load.0.saturating_sub(gone) as f64 / n;
-            let limit = (mean * (libm::log(n) + 5.0)).max(least);
+            let gap_total_us: u64 = found.iter().map(|(from, to)| to.since(*from).0).sum();
+            let mean = load.0.saturating_sub(gap_total_us) as f64 / n;
+            let limit = (mean * (libm::log(n) + 5.0)).max(min_gap_us);
             let long = |(from, to): &&(Micros, Micros)| to.since(*from).0 as f64 >= limit;
             let longer: Vec<_> = self.gaps.iter().filter(long).copied().collect();
             // The limit decreases with each gap that is found, so the list can only grow.
@@ -227,136 +235,153 @@ impl Roles {
 mod tests {
     use super::*;
 
-    fn at(s: f64) -> Micros {
+    fn seconds_to_micros(s: f64) -> Micros {
         Micros::from_secs(s)
     }
 
-    fn spans(roles: &Roles) -> Vec<(f64, Option<u16>, Option<u64>)> {
-        roles.spans().iter().map(|s| (s.from.as_secs(), s.leader, s.term)).collect()
+    fn spans_as_tuples(roles: &LeadershipTracker) -> Vec<(f64, Option<u16>, Option<u64>)> {
+        roles.leader_spans().iter().map(|s| (s.from.as_secs(), s.leader, s.term)).collect()
     }
 
     #[test]
-    fn an_election_is_seen_with_the_time_without_a_leader() {
-        let mut roles = Roles::default();
-        roles.leader_reported(0, Some(0), Some(1), at(0.1));
-        roles.begin(at(1.0));
+    fn records_election_with_leaderless_span() {
+        let mut roles = LeadershipTracker::default();
+        roles.record_leader_report(0, Some(0), Some(1), seconds_to_micros(0.1));
+        roles.start_load(seconds_to_micros(1.0));
         for node in [1, 2] {
-            roles.leader_reported(node, None, Some(1), at(1.5));
+            roles.record_leader_report(node, None, Some(1), seconds_to_micros(1.5));
         }
-        roles.leader_reported(0, None, None, at(3.0));
-        assert_eq!(roles.leader(), None);
-        roles.leader_reported(2, Some(2), Some(2), at(4.0));
+        roles.record_leader_report(0, None, None, seconds_to_micros(3.0));
+        assert_eq!(roles.current_leader(), None);
+        roles.record_leader_report(2, Some(2), Some(2), seconds_to_micros(4.0));
         // The old leader comes back, and does not know about the new one yet.
-        roles.leader_reported(0, Some(0), Some(1), at(5.0));
-        roles.leader_reported(0, None, Some(2), at(6.0));
+        roles.record_leader_report(0, Some(0), Some(1), seconds_to_micros(5.0));
+        roles.record_leader_report(0, None, Some(2), seconds_to_micros(6.0));
         let expected = [(1.0, Some(0), Some(1)), (3.0, None, None), (4.0, Some(2), Some(2))];
-        assert_eq!(spans(&roles), expected);
+        assert_eq!(spans_as_tuples(&roles), expected);
     }
 
     #[test]
-    fn an_election_that_the_same_node_wins_has_another_term() {
-        let mut roles = Roles::default();
-        roles.leader_reported(0, Some(0), None, at(0.0));
-        roles.leader_reported(0, Some(0), Some(3), at(1.0));
-        roles.leader_reported(0, Some(0), Some(5), at(2.0));
-        assert_eq!(spans(&roles), [(0.0, Some(0), Some(3)), (2.0, Some(0), Some(5))]);
+    fn reelection_of_same_node_starts_a_new_span() {
+        let mut roles = LeadershipTracker::default();
+        roles.record_leader_report(0, Some(0), None, seconds_to_micros(0.0));
+        roles.record_leader_report(0, Some(0), Some(3), seconds_to_micros(1.0));
+        roles.record_leader_report(0, Some(0), Some(5), seconds_to_micros(2.0));
+        assert_eq!(spans_as_tuples(&roles), [(0.0, Some(0), Some(3)), (2.0, Some(0), Some(5))]);
         // Without terms, the newer report counts.
-        let mut roles = Roles::default();
-        roles.leader_reported(0, Some(0), None, at(0.0));
-        roles.leader_reported(1, Some(1), None, at(1.0));
-        roles.leader_reported(0, Some(0), None, at(2.0));
-        assert_eq!(roles.leader(), Some(1));
+        let mut roles = LeadershipTracker::default();
+        roles.record_leader_report(0, Some(0), None, seconds_to_micros(0.0));
+        roles.record_leader_report(1, Some(1), None, seconds_to_micros(1.0));
+        roles.record_leader_report(0, Some(0), None, seconds_to_micros(2.0));
+        assert_eq!(roles.current_leader(), Some(1));
     }
 
     #[test]
-    fn a_node_that_answers_load_is_not_silent() {
-        let mut roles = Roles::default();
-        roles.leader_reported(1, Some(1), Some(4), at(0.0));
-        assert!(!roles.heard_lately(1, at(0.1)) && !roles.heard_lately(7, at(0.1)));
-        roles.heard(1, at(0.01), at(2.5));
-        assert!(roles.heard_lately(1, at(3.5)) && !roles.heard_lately(1, at(3.6)));
+    fn node_that_responds_to_load_is_responsive() {
+        let mut roles = LeadershipTracker::default();
+        roles.record_leader_report(1, Some(1), Some(4), seconds_to_micros(0.0));
+        assert!(
+            !roles.has_responded_recently(1, seconds_to_micros(0.1))
+                && !roles.has_responded_recently(7, seconds_to_micros(0.1))
+        );
+        roles.record_response(1, seconds_to_micros(0.01), seconds_to_micros(2.5));
+        assert!(
+            roles.has_responded_recently(1, seconds_to_micros(3.5))
+                && !roles.has_responded_recently(1, seconds_to_micros(3.6))
+        );
         // A node that needs four seconds for a response is not silent after two.
-        roles.heard(1, at(4.0), at(4.0));
-        assert!(roles.heard_lately(1, at(9.0)) && !roles.heard_lately(1, at(9.1)));
+        roles.record_response(1, seconds_to_micros(4.0), seconds_to_micros(4.0));
+        assert!(
+            roles.has_responded_recently(1, seconds_to_micros(9.0))
+                && !roles.has_responded_recently(1, seconds_to_micros(9.1))
+        );
         // Its slow response is forgotten after a while.
-        (0..100).for_each(|_| roles.heard(1, at(0.01), at(10.0)));
-        assert!(!roles.heard_lately(1, at(11.1)));
-        assert_eq!(roles.leader(), Some(1));
+        (0..100).for_each(|_| {
+            roles.record_response(1, seconds_to_micros(0.01), seconds_to_micros(10.0))
+        });
+        assert!(!roles.has_responded_recently(1, seconds_to_micros(11.1)));
+        assert_eq!(roles.current_leader(), Some(1));
     }
 
     #[test]
-    fn nodes_that_name_another_one_are_believed() {
-        let mut roles = Roles::default();
-        roles.leader_reported(1, Some(0), None, at(0.0));
-        assert_eq!(roles.leader(), Some(0));
-        roles.write_issued(0);
-        roles.write_issued(1);
-        roles.leader_reported(1, None, None, at(1.0));
-        roles.write_issued(0);
-        assert_eq!(roles.writes, WritesAsked { known: 2, to_leader: 1, unknown: 1 });
+    fn accepts_leader_reported_by_a_follower() {
+        let mut roles = LeadershipTracker::default();
+        roles.record_leader_report(1, Some(0), None, seconds_to_micros(0.0));
+        assert_eq!(roles.current_leader(), Some(0));
+        roles.record_write_issued(0);
+        roles.record_write_issued(1);
+        roles.record_leader_report(1, None, None, seconds_to_micros(1.0));
+        roles.record_write_issued(0);
+        assert_eq!(roles.writes, WriteRoutingCounts { known: 2, to_leader: 1, unknown: 1 });
     }
 
     #[test]
-    fn pauses_that_chance_makes_are_no_gaps() {
-        let mut roles = Roles::default();
-        roles.begin(at(0.0));
+    fn random_pauses_are_not_write_gaps() {
+        let mut roles = LeadershipTracker::default();
+        roles.start_load(seconds_to_micros(0.0));
         // 100 writes per second, and none between 10 and 12.5 s.
         for i in 0..3_000 {
             let t = 0.01 * f64::from(i);
             if !(10.0..12.5).contains(&t) {
-                roles.write_acknowledged(at(t), at(0.01));
+                roles.record_write_acknowledged(seconds_to_micros(t), seconds_to_micros(0.01));
             }
         }
-        roles.end(at(31.0));
-        let gaps = roles.gaps(at(31.0));
+        roles.end_load(seconds_to_micros(31.0));
+        let gaps = roles.significant_write_gaps(seconds_to_micros(31.0));
         let seconds: Vec<f64> = gaps.iter().map(|(a, b)| b.since(*a).as_secs()).collect();
         assert!((seconds[0] - 2.51).abs() < 1e-6 && (seconds[1] - 1.01).abs() < 1e-6, "{gaps:?}");
         assert_eq!(seconds.len(), 2);
         // With one write per second, pauses of a second are normal.
-        let mut slow = Roles::default();
-        slow.begin(at(0.0));
-        (0..60).for_each(|i| slow.write_acknowledged(at(f64::from(i)), at(0.01)));
-        slow.end(at(60.0));
-        assert!(slow.gaps(at(60.0)).is_empty());
+        let mut slow = LeadershipTracker::default();
+        slow.start_load(seconds_to_micros(0.0));
+        (0..60).for_each(|i| {
+            slow.record_write_acknowledged(seconds_to_micros(f64::from(i)), seconds_to_micros(0.01))
+        });
+        slow.end_load(seconds_to_micros(60.0));
+        assert!(slow.significant_write_gaps(seconds_to_micros(60.0)).is_empty());
         // Twenty clients whose writes take 0.6 s, and come in waves.
-        let mut waves = Roles::default();
-        waves.begin(at(0.0));
+        let mut waves = LeadershipTracker::default();
+        waves.start_load(seconds_to_micros(0.0));
         for i in 0..600 {
-            waves.write_acknowledged(at(0.6 * f64::from(i / 20 + 1)), at(0.6));
+            waves.record_write_acknowledged(
+                seconds_to_micros(0.6 * f64::from(i / 20 + 1)),
+                seconds_to_micros(0.6),
+            );
         }
-        assert!(waves.gaps(at(20.0)).is_empty());
+        assert!(waves.significant_write_gaps(seconds_to_micros(20.0)).is_empty());
     }
 
     #[test]
-    fn what_is_kept_has_a_bound() {
-        let mut roles = Roles::default();
-        roles.begin(at(0.0));
+    fn stored_spans_and_gaps_are_bounded() {
+        let mut roles = LeadershipTracker::default();
+        roles.start_load(seconds_to_micros(0.0));
         for i in 0..10_000_u32 {
-            let now = at(f64::from(i));
-            roles.leader_reported(0, Some((i % 2) as u16), None, now);
-            roles.write_acknowledged(now, at(0.01));
+            let now = seconds_to_micros(f64::from(i));
+            roles.record_leader_report(0, Some((i % 2) as u16), None, now);
+            roles.record_write_acknowledged(now, seconds_to_micros(0.01));
         }
-        assert!(roles.spans().len() == SPANS_MAX && roles.forgotten > 0);
-        assert_eq!(roles.gaps.len(), GAPS_MAX);
+        assert!(roles.leader_spans().len() == MAX_LEADER_SPANS && roles.forgotten > 0);
+        assert_eq!(roles.gaps.len(), MAX_WRITE_GAPS);
     }
 
     #[test]
     fn a_new_leader_is_established_after_four_seconds() {
-        let mut roles = Roles::default();
-        roles.leader_reported(0, Some(0), Some(1), Micros(5));
-        roles.begin(Micros(10));
+        let mut roles = LeadershipTracker::default();
+        roles.record_leader_report(0, Some(0), Some(1), Micros(5));
+        roles.start_load(Micros(10));
         assert_eq!(roles.established_leader(), Some((0, Micros(10))));
-        roles.leader_reported(1, Some(1), Some(2), Micros(2_000_000));
+        roles.record_leader_report(1, Some(1), Some(2), Micros(2_000_000));
         assert_eq!(roles.established_leader(), Some((1, Micros(6_000_000))));
     }
 
     #[test]
     fn a_term_that_is_reported_late_is_no_second_election() {
-        let mut roles = Roles::default();
+        let mut roles = LeadershipTracker::default();
         for (at, (leader, term)) in (0..).zip([(0, 2), (1, 2), (1, 3), (1, 4)]) {
-            roles.leader_reported(0, Some(leader), Some(term), Micros(at));
+            roles.record_leader_report(0, Some(leader), Some(term), Micros(at));
         }
-        let spans: Vec<_> = roles.spans().iter().map(|span| (span.leader, span.term)).collect();
+        let spans: Vec<_> =
+            roles.leader_spans().iter().map(|span| (span.leader, span.term)).collect();
         assert_eq!(spans, [(Some(0), Some(2)), (Some(1), Some(3)), (Some(1), Some(4))]);
     }
 }

@@ -5,21 +5,21 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use super::environment::{Clock, Transport};
-use super::events::Ledger;
-use super::failover::Absent;
-use super::faults::{OpenFault, planned_faults};
-use super::history::History;
-use super::instrument::Instrument;
-use super::leader::LeaderFinder;
-use super::parking::Parking;
-use super::roles::Roles;
-use super::slots::Slots;
-use super::timeline::Timeline;
-use super::topology::Topology;
-use super::trust::Trust;
-use super::vitals::Vitals;
+use super::events::EventLedger;
+use super::failover::UnreachableNodes;
+use super::faults::{ActiveFault, initial_fault_results};
+use super::history::OperationHistory;
+use super::instrument::DisturbanceMonitor;
+use super::leader::LeaderCache;
+use super::parking::ClientParking;
+use super::roles::LeadershipTracker;
+use super::slots::PermitPool;
+use super::timeline::RunTimeline;
+use super::topology::ClusterTopology;
+use super::trust::OriginTrust;
+use super::vitals::ServerMetricsLog;
 use crate::recorder::Recorder;
-use fwit_model::plan::{BaseUrl, Model, Plan};
+use fwit_model::plan::{BaseUrl, LoadModel, Plan};
 use fwit_model::protocol::Protocol;
 use fwit_quantities::sample::HttpVersion;
 use fwit_quantities::units::Micros;
@@ -28,11 +28,11 @@ use fwit_stats::errors::ErrorKey;
 
 /// Slots of an address with HTTP/2 or HTTP/3. Browsers assume a limit of 100 streams until the
 /// server sends another one.
-pub const SLOTS_MULTIPLEXED: u32 = 100;
+pub const MAX_MULTIPLEXED_STREAMS: u32 = 100;
 
 /// The state that the clients of a run share. Borrows are never held across an `await`.
 #[derive(Debug)]
-pub struct Shared<T, C> {
+pub struct SharedRunState<T, C> {
     pub plan: Plan,
     pub protocol: Arc<Protocol>,
     /// The transport to the nodes.
@@ -43,68 +43,75 @@ pub struct Shared<T, C> {
     /// The topic that this run publishes to.
     pub topic: String,
     /// Nodes and addresses.
-    pub topology: RefCell<Topology>,
+    pub topology: RefCell<ClusterTopology>,
     /// Where requests may go, and the leaders that were named elsewhere.
-    pub trust: RefCell<Trust>,
+    pub trust: RefCell<OriginTrust>,
     /// The limits on requests in flight.
-    pub slots: Slots,
+    pub permits: PermitPool,
     /// The recorded measurements.
     pub recorder: RefCell<Recorder>,
     /// Events published and received.
-    pub ledger: RefCell<Ledger>,
+    pub ledger: RefCell<EventLedger>,
     /// Writes and reads, for the checks.
-    pub history: RefCell<History>,
+    pub history: RefCell<OperationHistory>,
     /// Nodes that clients have left, if the protocol has no leader.
-    pub absent: Absent,
+    pub unreachable_nodes: UnreachableNodes,
     /// The search for the leader, and its last result.
-    pub leader: LeaderFinder,
+    pub leader_cache: LeaderCache,
     /// Who led when, and when no write was acknowledged.
-    pub roles: RefCell<Roles>,
+    pub leadership: RefCell<LeadershipTracker>,
     /// Whether any node has answered.
-    pub answered: Cell<bool>,
+    pub any_node_responded: Cell<bool>,
     /// The longest response time of a status so far: about the round trip to the most distant node.
-    pub round_trip: Cell<Micros>,
+    pub max_rtt: Cell<Micros>,
     /// Nodes of status requests whose wire timing is expected, by ticket.
     pub status_tickets: RefCell<HashMap<u64, u16>>,
     /// Whether each node reported that it leads, in its last status.
-    pub leads: RefCell<Vec<Option<bool>>>,
+    pub leader_claims: RefCell<Vec<Option<bool>>>,
     /// Heartbeats and disturbances of this browser and machine.
-    pub instrument: RefCell<Instrument>,
+    pub disturbances: RefCell<DisturbanceMonitor>,
     /// Pauses the clients that the load does not need at the moment.
-    pub parking: Parking,
+    pub parking: ClientParking,
     /// Faults, notes and changes of the load.
-    pub timeline: RefCell<Timeline>,
+    pub timeline: RefCell<RunTimeline>,
     /// Faults that must be undone.
-    pub open_faults: RefCell<Vec<OpenFault>>,
+    pub active_faults: RefCell<Vec<ActiveFault>>,
     /// Whether each fault was injected and undone.
     pub fault_results: RefCell<Vec<FaultResult>>,
     /// The number of the next fault.
-    pub next_fault: Cell<u64>,
+    pub next_fault_id: Cell<u64>,
     /// What the user is asked to do. `None` if it is done.
-    pub asked: RefCell<Vec<Option<String>>>,
+    pub manual_actions: RefCell<Vec<Option<String>>>,
     /// The number of clients, or the rate, that the user has set.
-    pub level: Cell<Option<f64>>,
+    pub load_override: Cell<Option<f64>>,
     /// How many clients faults have removed.
-    pub removed: Cell<u32>,
+    pub removed_clients: Cell<u32>,
     /// The nodes' own metrics.
-    pub vitals: RefCell<Vitals>,
+    pub server_metrics: RefCell<ServerMetricsLog>,
     /// What this machine lacked for requests of the measured window, and for how many.
-    pub lacks: RefCell<BTreeMap<String, u64>>,
+    pub resource_errors: RefCell<BTreeMap<String, u64>>,
     /// Start of the warm-up, start and end of the measured window.
     pub windows: Cell<(Micros, Micros, Micros)>,
 }
 
-impl<T: Transport, C: Clock> Shared<T, C> {
+impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// The state for a run of this plan. With an API key, requests only go to origins that the plan
     /// names or trusts.
-    pub fn new(plan: Plan, transport: T, clock: C, run_id: String, has_key: bool) -> Shared<T, C> {
-        let topology = Topology::new(&plan.cluster);
+    pub fn new(
+        plan: Plan,
+        transport: T,
+        clock: C,
+        run_id: String,
+        has_key: bool,
+    ) -> SharedRunState<T, C> {
+        let topology = ClusterTopology::new(&plan.cluster);
         let protocol = plan.cluster.protocol.clone();
-        let room = transport.room();
-        let (stays, resends) = (has_key || transport.stays(), transport.resends());
-        let slots = Slots::new(&topology.slots(room.address), room.total);
+        let limits = transport.concurrency_limits();
+        let (restricts_origins, resends) =
+            (has_key || transport.restricts_origins(), transport.may_resend_writes());
+        let slots = PermitPool::new(&topology.connection_limits(limits.per_address), limits.total);
         let nodes = topology.nodes.len();
-        let shared = Shared {
+        let shared = SharedRunState {
             protocol,
             transport,
             clock,
@@ -118,126 +125,138 @@ impl<T: Transport, C: Clock> Shared<T, C> {
                 (Micros::ZERO, Micros::ZERO),
             )),
             topology: RefCell::new(topology),
-            trust: RefCell::new(Trust::new(&plan.cluster, stays)),
-            slots,
-            ledger: RefCell::new(Ledger::new(0, plan.subscribers, plan.load.timeout)),
-            history: RefCell::new(History::new(plan.verify, resends, plan.keys.value_bytes)),
-            absent: Absent::default(),
-            leader: LeaderFinder::default(),
-            roles: RefCell::default(),
-            answered: Cell::default(),
-            round_trip: Cell::default(),
+            trust: RefCell::new(OriginTrust::new(&plan.cluster, restricts_origins)),
+            permits: slots,
+            ledger: RefCell::new(EventLedger::new(0, plan.subscribers, plan.load.timeout)),
+            history: RefCell::new(OperationHistory::new(
+                plan.verify,
+                resends,
+                plan.keys.value_bytes,
+            )),
+            unreachable_nodes: UnreachableNodes::default(),
+            leader_cache: LeaderCache::default(),
+            leadership: RefCell::default(),
+            any_node_responded: Cell::default(),
+            max_rtt: Cell::default(),
             status_tickets: RefCell::default(),
-            leads: RefCell::new(vec![None; nodes]),
-            instrument: RefCell::default(),
-            parking: Parking::default(),
+            leader_claims: RefCell::new(vec![None; nodes]),
+            disturbances: RefCell::default(),
+            parking: ClientParking::default(),
             timeline: RefCell::default(),
-            open_faults: RefCell::default(),
-            fault_results: RefCell::new(planned_faults(&plan)),
-            next_fault: Cell::default(),
-            asked: RefCell::default(),
-            level: Cell::default(),
-            removed: Cell::default(),
-            vitals: RefCell::default(),
-            lacks: RefCell::default(),
+            active_faults: RefCell::default(),
+            fault_results: RefCell::new(initial_fault_results(&plan)),
+            next_fault_id: Cell::default(),
+            manual_actions: RefCell::default(),
+            load_override: Cell::default(),
+            removed_clients: Cell::default(),
+            server_metrics: RefCell::default(),
+            resource_errors: RefCell::default(),
             windows: Cell::default(),
             plan,
         };
         let Plan { subscribers, load, .. } = &shared.plan;
-        shared.ledger.replace(Ledger::new(shared.capacity(), *subscribers, load.timeout));
-        shared.begin();
+        shared.ledger.replace(EventLedger::new(shared.max_clients(), *subscribers, load.timeout));
+        shared.start_load();
         shared
     }
 
     /// Starts the load now. Earlier records are removed.
-    pub fn begin(&self) {
+    pub fn start_load(&self) {
         let start = self.clock.now();
         let from = start + self.plan.load.warmup;
         let to = from + self.plan.load.duration;
         self.windows.set((start, from, to));
-        self.roles.borrow_mut().begin(start);
+        self.leadership.borrow_mut().start_load(start);
         self.timeline.borrow_mut().clear();
-        self.vitals.borrow_mut().begin();
-        self.instrument.borrow_mut().begin(start, (from, to));
-        self.lacks.borrow_mut().clear();
-        self.want_clients();
+        self.server_metrics.borrow_mut().clear();
+        self.disturbances.borrow_mut().start_load(start, (from, to));
+        self.resource_errors.borrow_mut().clear();
+        self.update_active_clients();
         let nodes = self.topology.borrow().nodes.iter().map(|node| node.name.clone()).collect();
         let ops = self.protocol.operations().iter().map(|op| op.name.clone()).collect();
-        let clients = self.capacity() as usize;
+        let clients = self.max_clients() as usize;
         let mut recorder = Recorder::new(ops, nodes, clients, start, (from, to));
-        recorder.keep_connections(&self.recorder.borrow());
+        recorder.copy_connection_info(&self.recorder.borrow());
         self.recorder.replace(recorder);
     }
 
     /// Activates as many clients as the plan or the user wants now.
-    pub fn want_clients(&self) {
-        if matches!(self.plan.load.model, Model::Closed { .. }) {
-            let wanted = self.wanted().round() as u32;
-            self.parking.set(wanted.saturating_sub(self.removed.get()));
+    pub fn update_active_clients(&self) {
+        if matches!(self.plan.load.model, LoadModel::Closed { .. }) {
+            let target = self.target_load().round() as u32;
+            self.parking.set_active_count(target.saturating_sub(self.removed_clients.get()));
         }
     }
 
     /// The leader that the status of the node `from` names by its base URL. If the plan does not
     /// have it, it is added, provided that requests may go there.
-    pub fn node_named(&self, url: &str, from: u16) -> Option<u16> {
-        self.node(&BaseUrl::parse(url).ok()?, None, from)
+    pub fn resolve_leader_url(&self, url: &str, from: u16) -> Option<u16> {
+        self.find_or_add_leader_node(&BaseUrl::parse(url).ok()?, None, from)
     }
 
     /// The node at the URL to which the node `from` redirected a request. If the plan does not have
     /// it, it is added, provided that requests may go there.
-    pub fn node_at(
+    pub fn resolve_redirect_target(
         &self,
         url: &str,
         path: &str,
         served_by: Option<&str>,
         from: u16,
     ) -> Option<u16> {
-        let base = self.topology.borrow().base_of(url, path).ok()?;
-        self.node(&base, served_by, from)
+        let base = self.topology.borrow().base_url_from_response_url(url, path).ok()?;
+        self.find_or_add_leader_node(&base, served_by, from)
     }
 
     /// The name of a node.
-    pub fn name_of(&self, node: u16) -> String {
+    pub fn node_name(&self, node: u16) -> String {
         let topology = self.topology.borrow();
         topology.nodes.get(usize::from(node)).map_or_else(String::new, |n| n.name.clone())
     }
 
-    fn node(&self, base: &BaseUrl, served_by: Option<&str>, from: u16) -> Option<u16> {
+    fn find_or_add_leader_node(
+        &self,
+        base: &BaseUrl,
+        served_by: Option<&str>,
+        from: u16,
+    ) -> Option<u16> {
         // Requests to a known node use the node's own address, and not the one that was found.
-        if let Some(known) = self.topology.borrow().find(base, served_by) {
-            return self.topology.borrow().may_lead(known).then_some(known);
+        if let Some(known) = self.topology.borrow().find_node(base, served_by) {
+            return self.topology.borrow().can_be_leader(known).then_some(known);
         }
-        if !self.trust.borrow().allows(base) {
-            self.trust.borrow_mut().refuse(base, &self.name_of(from));
+        if !self.trust.borrow().is_allowed(base) {
+            self.trust.borrow_mut().record_untrusted_leader(base, &self.node_name(from));
             return None;
         }
-        let (node, new) = self.topology.borrow_mut().find_or_add(base, served_by)?;
+        let (node, new) = self.topology.borrow_mut().find_or_add_node(base, served_by)?;
         if new {
-            self.slots.add_address(self.transport.room().address);
-            self.recorder.borrow_mut().add_node(self.name_of(node));
-            self.leads.borrow_mut().push(None);
+            self.permits.add_address(self.transport.concurrency_limits().per_address);
+            self.recorder.borrow_mut().add_node(self.node_name(node));
+            self.leader_claims.borrow_mut().push(None);
         }
         Some(node)
     }
 
     /// Regular tasks, a few times per second: records wire timings, and adapts the slots to the
     /// protocol.
-    pub fn tick(&self) {
-        self.want_clients();
+    pub fn run_periodic_tasks(&self) {
+        self.update_active_clients();
         let now = self.clock.now();
-        self.history.borrow_mut().orders.confirm(now, self.roles.borrow().leads_since());
-        self.take_wire();
+        self.history
+            .borrow_mut()
+            .linearizability
+            .confirm_leader_reads(now, self.leadership.borrow().leader_and_start_time());
+        self.record_resource_timings();
         let mut recorder = self.recorder.borrow_mut();
         // If a wire timing has not arrived two seconds after the response, the browser has dropped
         // it.
-        recorder.settle(now - Micros(2_000_000));
-        recorder.advance(now);
+        recorder.expire_pending_timings(now - Micros(2_000_000));
+        recorder.advance_gauges(now);
         let topology = self.topology.borrow();
-        for (node, entry) in recorder.nodes().iter().zip(&topology.nodes) {
+        for (node, entry) in recorder.node_tallies().iter().zip(&topology.nodes) {
             if matches!(node.http_version, HttpVersion::Http2 | HttpVersion::Http3) {
                 for address in &entry.addresses {
-                    if self.slots.limit(*address) < SLOTS_MULTIPLEXED {
-                        self.slots.set_limit(*address, SLOTS_MULTIPLEXED);
+                    if self.permits.address_limit(*address) < MAX_MULTIPLEXED_STREAMS {
+                        self.permits.set_address_limit(*address, MAX_MULTIPLEXED_STREAMS);
                     }
                 }
             }
@@ -245,36 +264,36 @@ impl<T: Transport, C: Clock> Shared<T, C> {
     }
 
     /// Records the wire timings that have arrived.
-    pub fn take_wire(&self) {
+    pub fn record_resource_timings(&self) {
         let mut recorder = self.recorder.borrow_mut();
-        for (ticket, timing) in self.transport.take_wire() {
+        for (ticket, timing) in self.transport.drain_resource_timings() {
             match (self.status_tickets.borrow_mut().remove(&ticket), &timing) {
-                (Some(node), Some(timing)) => recorder.connection(node, timing),
-                _ => recorder.wire(ticket, timing.as_ref()),
+                (Some(node), Some(timing)) => recorder.record_connection_info(node, timing),
+                _ => recorder.record_network_timing(ticket, timing.as_ref()),
             }
         }
     }
 
     /// If the last search only found a leader that is not trusted, counts a request that fails for
     /// this reason, and returns the reason.
-    pub fn stranger_leads(&self, issued: Micros) -> Option<String> {
+    pub fn record_untrusted_leader_failure(&self, issued: Micros) -> Option<String> {
         let mut trust = self.trust.borrow_mut();
         // Only the program `fwit` has this flag.
-        let remedy = if self.transport.stays() { " (--trust)" } else { "" };
-        let why = format!("{}{remedy}", trust.named()?);
-        trust.failed += u64::from(issued >= self.windows.get().1);
-        Some(why)
+        let remedy = if self.transport.restricts_origins() { " (--trust)" } else { "" };
+        let message = format!("{}{remedy}", trust.last_untrusted_leader()?);
+        trust.failed_requests += u64::from(issued >= self.windows.get().1);
+        Some(message)
     }
 
     /// Counts a request that failed because this machine lacks something.
-    pub(crate) fn note_lack(&self, why: String, issued: Micros) {
+    pub(crate) fn record_resource_error(&self, message: String, issued: Micros) {
         if issued >= self.windows.get().1 {
-            *self.lacks.borrow_mut().entry(why).or_default() += 1;
+            *self.resource_errors.borrow_mut().entry(message).or_default() += 1;
         }
     }
 
     /// Counts a failed request among the errors.
-    pub fn note_error(&self, key: ErrorKey, client: u32, status: u16, issued: Micros) {
+    pub fn record_error(&self, key: ErrorKey, client: u32, status: u16, issued: Micros) {
         let now = self.clock.now();
         let (start, measured_from, _) = self.windows.get();
         if issued < measured_from {
@@ -286,6 +305,6 @@ impl<T: Transport, C: Clock> Shared<T, C> {
             status,
             took_us: now.since(issued).0,
         };
-        self.recorder.borrow_mut().errors.add(key, sample);
+        self.recorder.borrow_mut().errors.record(key, sample);
     }
 }

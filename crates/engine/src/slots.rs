@@ -15,13 +15,13 @@ use std::task::{Context, Poll, Waker};
 
 /// The slots of all addresses.
 #[derive(Clone, Debug)]
-pub struct Slots {
-    inner: Rc<RefCell<Inner>>,
+pub struct PermitPool {
+    inner: Rc<RefCell<PermitPoolState>>,
 }
 
 #[derive(Debug)]
-struct Inner {
-    addresses: Vec<Address>,
+struct PermitPoolState {
+    addresses: Vec<AddressQueue>,
     in_use: u32,
     total: u32,
     next_ticket: u64,
@@ -33,49 +33,49 @@ struct Inner {
 
 /// The kind of request that needs a slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Purpose {
+enum RequestKind {
     /// A status request. Other requests may depend on it, so it goes first, even before those of
     /// other addresses.
     Status,
     /// A further hop of a request that was already issued.
-    Onward,
+    NextHop,
     /// A new request.
-    Entry,
+    NewRequest,
 }
 
 #[derive(Debug)]
-struct Address {
+struct AddressQueue {
     limit: u32,
     in_use: u32,
     /// The most that were in use at a time.
-    most: u32,
+    peak_in_use: u32,
     /// Status requests, the newest one first.
-    urgent: VecDeque<Waiting>,
+    urgent: VecDeque<QueuedRequest>,
     /// All others, in ascending order of tickets.
-    queue: VecDeque<Waiting>,
+    queue: VecDeque<QueuedRequest>,
 }
 
 #[derive(Debug)]
-struct Waiting {
+struct QueuedRequest {
     ticket: u64,
-    purpose: Purpose,
-    state: Rc<RefCell<Waiter>>,
+    purpose: RequestKind,
+    state: Rc<RefCell<WaiterState>>,
 }
 
 #[derive(Debug, Default)]
-struct Waiter {
+struct WaiterState {
     granted: bool,
     /// It gets no slot, because the slots were closed.
-    refused: bool,
+    rejected: bool,
     waker: Option<Waker>,
 }
 
-impl Slots {
+impl PermitPool {
     /// Addresses with these limits, and a limit for all of them together.
-    pub fn new(limits: &[u32], total: u32) -> Slots {
-        let addresses = limits.iter().map(|limit| Address::new(*limit)).collect();
-        Slots {
-            inner: Rc::new(RefCell::new(Inner {
+    pub fn new(limits: &[u32], total: u32) -> PermitPool {
+        let addresses = limits.iter().map(|limit| AddressQueue::new(*limit)).collect();
+        PermitPool {
+            inner: Rc::new(RefCell::new(PermitPoolState {
                 addresses,
                 in_use: 0,
                 total: total.max(1),
@@ -89,58 +89,58 @@ impl Slots {
     /// Adds an address, and returns its index.
     pub fn add_address(&self, limit: u32) -> usize {
         let mut inner = self.inner.borrow_mut();
-        inner.addresses.push(Address::new(limit));
+        inner.addresses.push(AddressQueue::new(limit));
         inner.addresses.len() - 1
     }
 
     /// Changes an address's limit, when its protocol is known. Requests in flight are not affected.
-    pub fn set_limit(&self, address: usize, limit: u32) {
+    pub fn set_address_limit(&self, address: usize, limit: u32) {
         let mut inner = self.inner.borrow_mut();
         if let Some(address) = inner.addresses.get_mut(address) {
             address.limit = limit.max(1);
         }
-        inner.grant();
+        inner.grant_free_permits();
     }
 
     /// An address's limit.
-    pub fn limit(&self, address: usize) -> u32 {
+    pub fn address_limit(&self, address: usize) -> u32 {
         self.inner.borrow().addresses.get(address).map_or(0, |l| l.limit)
     }
 
     /// Waits for a slot of an address, before all others. For status requests, on which other
     /// requests may depend.
-    pub fn acquire_first(&self, address: usize) -> Acquire {
-        self.queue(address, Purpose::Status)
+    pub fn acquire_with_priority(&self, address: usize) -> PermitFuture {
+        self.enqueue(address, RequestKind::Status)
     }
 
     /// Waits for a slot of an address, for a further hop of a request that was already issued.
-    pub fn acquire_onward(&self, address: usize) -> Acquire {
-        self.queue(address, Purpose::Onward)
+    pub fn acquire_for_next_hop(&self, address: usize) -> PermitFuture {
+        self.enqueue(address, RequestKind::NextHop)
     }
 
     /// Waits for a slot of an address, for a new request. If the address does not exist, it waits
     /// forever.
-    pub fn acquire(&self, address: usize) -> Acquire {
-        self.queue(address, Purpose::Entry)
+    pub fn acquire(&self, address: usize) -> PermitFuture {
+        self.enqueue(address, RequestKind::NewRequest)
     }
 
     /// Stops granting slots to new requests. Those that are waiting get `None` immediately.
     pub fn close(&self) {
         let mut inner = self.inner.borrow_mut();
         inner.closed = true;
-        let mut left = 0;
+        let mut rejected = 0;
         for address in &mut inner.addresses {
             address.queue.retain(|waiting| {
-                let stays = waiting.purpose != Purpose::Entry;
-                if !stays {
-                    waiting.state.borrow_mut().refuse();
-                    left += 1;
+                let keep = waiting.purpose != RequestKind::NewRequest;
+                if !keep {
+                    waiting.state.borrow_mut().reject_and_wake();
+                    rejected += 1;
                 }
-                stays
+                keep
             });
         }
-        inner.waiting -= left;
-        inner.grant();
+        inner.waiting -= rejected;
+        inner.grant_free_permits();
     }
 
     /// Whether [`Slots::close`] was called.
@@ -148,81 +148,81 @@ impl Slots {
         self.inner.borrow().closed
     }
 
-    fn queue(&self, address: usize, purpose: Purpose) -> Acquire {
+    fn enqueue(&self, address: usize, purpose: RequestKind) -> PermitFuture {
         let mut inner = self.inner.borrow_mut();
         let ticket = inner.next_ticket;
         inner.next_ticket += 1;
         let mut state = None;
-        if inner.closed && purpose == Purpose::Entry {
-            let mut place = Waiter::default();
-            place.refuse();
-            state = Some(Rc::new(RefCell::new(place)));
-        } else if !inner.take_free(address) {
-            let place = Rc::new(RefCell::new(Waiter::default()));
+        if inner.closed && purpose == RequestKind::NewRequest {
+            let mut waiter = WaiterState::default();
+            waiter.reject_and_wake();
+            state = Some(Rc::new(RefCell::new(waiter)));
+        } else if !inner.try_take_permit(address) {
+            let waiter = Rc::new(RefCell::new(WaiterState::default()));
             if let Some(l) = inner.addresses.get_mut(address) {
-                let waiting = Waiting { ticket, purpose, state: place.clone() };
-                if purpose == Purpose::Status {
+                let waiting = QueuedRequest { ticket, purpose, state: waiter.clone() };
+                if purpose == RequestKind::Status {
                     l.urgent.push_front(waiting);
                 } else {
                     l.queue.push_back(waiting);
                 }
                 inner.waiting += 1;
             }
-            state = Some(place);
+            state = Some(waiter);
         }
         drop(inner);
-        Acquire { slots: self.clone(), address, ticket, state, taken: false }
+        PermitFuture { pool: self.clone(), address, ticket, state, taken: false }
     }
 
     /// The most requests that were in flight at a time, summed over the addresses. So many
     /// connections are needed.
-    pub fn most(&self) -> u32 {
-        self.inner.borrow().addresses.iter().map(|address| address.most).sum()
+    pub fn peak_connections(&self) -> u32 {
+        self.inner.borrow().addresses.iter().map(|address| address.peak_in_use).sum()
     }
 
     /// Requests in flight on all addresses.
-    pub fn in_use(&self) -> u32 {
+    pub fn permits_in_use(&self) -> u32 {
         self.inner.borrow().in_use
     }
 
-    fn release(&self, address: usize) {
+    fn release_permit(&self, address: usize) {
         let mut inner = self.inner.borrow_mut();
         inner.in_use -= 1;
         if let Some(l) = inner.addresses.get_mut(address) {
             l.in_use -= 1;
         }
-        inner.grant();
+        inner.grant_free_permits();
     }
 }
 
-impl Address {
-    fn new(limit: u32) -> Address {
-        Address {
+impl AddressQueue {
+    fn new(limit: u32) -> AddressQueue {
+        AddressQueue {
             limit: limit.max(1),
             in_use: 0,
-            most: 0,
+            peak_in_use: 0,
             urgent: VecDeque::new(),
             queue: VecDeque::new(),
         }
     }
 
-    fn take(&mut self) {
+    fn take_permit(&mut self) {
         self.in_use += 1;
-        self.most = self.most.max(self.in_use);
+        self.peak_in_use = self.peak_in_use.max(self.in_use);
     }
 
     /// The order of the next request, if the address has a free slot.
-    fn next(&self) -> Option<(bool, u64)> {
+    fn next_waiter_priority(&self) -> Option<(bool, u64)> {
         let next = self.urgent.front().or(self.queue.front());
         let next = next.filter(|_| self.in_use < self.limit)?;
-        Some((next.purpose != Purpose::Status, next.ticket))
+        Some((next.purpose != RequestKind::Status, next.ticket))
     }
 }
 
-impl Inner {
+impl PermitPoolState {
     /// Takes a slot of an address that has a free one and no queue. No request of another address
     /// can be waiting for it.
-    fn take_free(&mut self, address: usize) -> bool {
+    fn try_take_permit(&mut self, address: usize) -> bool {
         let Some(address) = self
             .addresses
             .get_mut(address)
@@ -232,7 +232,7 @@ impl Inner {
         };
         let free = self.in_use < self.total;
         if free {
-            address.take();
+            address.take_permit();
             self.in_use += 1;
         }
         free
@@ -240,30 +240,30 @@ impl Inner {
 
     /// Gives free slots to the requests that have waited longest. Wakers are called while this is
     /// borrowed, which works because a waker only schedules its task.
-    fn grant(&mut self) {
+    fn grant_free_permits(&mut self) {
         while self.waiting > 0 && self.in_use < self.total {
             let first = (0..self.addresses.len())
-                .filter_map(|i| Some((self.addresses[i].next()?, i)))
+                .filter_map(|i| Some((self.addresses[i].next_waiter_priority()?, i)))
                 .min();
             let Some((_, i)) = first else { return };
             let address = &mut self.addresses[i];
             let next = address.urgent.pop_front().or_else(|| address.queue.pop_front());
             let Some(waiting) = next else { return };
-            address.take();
+            address.take_permit();
             self.in_use += 1;
             self.waiting -= 1;
-            let mut place = waiting.state.borrow_mut();
-            place.granted = true;
-            if let Some(waker) = place.waker.take() {
+            let mut waiter = waiting.state.borrow_mut();
+            waiter.granted = true;
+            if let Some(waker) = waiter.waker.take() {
                 waker.wake();
             }
         }
     }
 }
 
-impl Waiter {
-    fn refuse(&mut self) {
-        self.refused = true;
+impl WaiterState {
+    fn reject_and_wake(&mut self) {
+        self.rejected = true;
         if let Some(waker) = self.waker.take() {
             waker.wake();
         }
@@ -273,53 +273,53 @@ impl Waiter {
 /// A place in an address's queue. Resolves to the permit, or to `None` if the slots are closed for
 /// new requests.
 #[derive(Debug)]
-pub struct Acquire {
-    slots: Slots,
+pub struct PermitFuture {
+    pool: PermitPool,
     address: usize,
     ticket: u64,
     /// `None` if there was a free slot immediately.
-    state: Option<Rc<RefCell<Waiter>>>,
+    state: Option<Rc<RefCell<WaiterState>>>,
     taken: bool,
 }
 
-impl Acquire {
+impl PermitFuture {
     /// Whether it already has a slot.
     pub fn is_granted(&self) -> bool {
-        self.state.as_ref().is_none_or(|place| place.borrow().granted)
+        self.state.as_ref().is_none_or(|waiter| waiter.borrow().granted)
     }
 
-    fn is_refused(&self) -> bool {
-        self.state.as_ref().is_some_and(|place| place.borrow().refused)
+    fn is_rejected(&self) -> bool {
+        self.state.as_ref().is_some_and(|waiter| waiter.borrow().rejected)
     }
 }
 
-impl Future for Acquire {
-    type Output = Option<Permit>;
+impl Future for PermitFuture {
+    type Output = Option<ConnectionPermit>;
 
-    fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Permit>> {
-        if self.is_refused() {
+    fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<ConnectionPermit>> {
+        if self.is_rejected() {
             return Poll::Ready(None);
         }
-        if let Some(place) = &self.state
-            && !place.borrow().granted
+        if let Some(waiter) = &self.state
+            && !waiter.borrow().granted
         {
-            place.borrow_mut().waker = Some(cx.waker().clone());
+            waiter.borrow_mut().waker = Some(cx.waker().clone());
             return Poll::Pending;
         }
         self.taken = true;
-        Poll::Ready(Some(Permit { slots: self.slots.clone(), address: self.address }))
+        Poll::Ready(Some(ConnectionPermit { pool: self.pool.clone(), address: self.address }))
     }
 }
 
-impl Drop for Acquire {
+impl Drop for PermitFuture {
     fn drop(&mut self) {
-        if self.taken || self.is_refused() {
+        if self.taken || self.is_rejected() {
             return;
         }
         if self.is_granted() {
-            return self.slots.release(self.address);
+            return self.pool.release_permit(self.address);
         }
-        let mut inner = self.slots.inner.borrow_mut();
+        let mut inner = self.pool.inner.borrow_mut();
         let Some(address) = inner.addresses.get_mut(self.address) else { return };
         let removed = match address.queue.binary_search_by_key(&self.ticket, |w| w.ticket) {
             Ok(at) => address.queue.remove(at),
@@ -334,20 +334,20 @@ impl Drop for Acquire {
 
 /// The permission to have one request in flight. Released on drop.
 #[derive(Debug)]
-pub struct Permit {
-    slots: Slots,
+pub struct ConnectionPermit {
+    pool: PermitPool,
     address: usize,
 }
 
-impl Permit {
-    pub fn address(&self) -> usize {
+impl ConnectionPermit {
+    pub fn address_index(&self) -> usize {
         self.address
     }
 }
 
-impl Drop for Permit {
+impl Drop for ConnectionPermit {
     fn drop(&mut self) {
-        self.slots.release(self.address);
+        self.pool.release_permit(self.address);
     }
 }
 
@@ -359,7 +359,7 @@ mod tests {
 
     use super::*;
 
-    fn poll(acquire: &mut Acquire) -> Option<Permit> {
+    fn poll_once(acquire: &mut PermitFuture) -> Option<ConnectionPermit> {
         match Pin::new(acquire).poll(&mut Context::from_waker(Waker::noop())) {
             Poll::Ready(permit) => permit,
             Poll::Pending => None,
@@ -367,66 +367,66 @@ mod tests {
     }
 
     #[test]
-    fn a_status_request_goes_first_and_leaves_no_slot_behind_when_it_gives_up() {
-        let slots = Slots::new(&[1], 10);
-        let held = poll(&mut slots.acquire(0)).unwrap();
-        let mut entry = slots.acquire(0);
-        let (given_up, mut status) = (slots.acquire_first(0), slots.acquire_first(0));
+    fn status_request_has_priority_and_leaks_no_permit_when_cancelled() {
+        let pool = PermitPool::new(&[1], 10);
+        let held = poll_once(&mut pool.acquire(0)).unwrap();
+        let mut entry = pool.acquire(0);
+        let (given_up, mut status) = (pool.acquire_with_priority(0), pool.acquire_with_priority(0));
         drop(given_up);
         drop(held);
-        assert!(!entry.is_granted() && poll(&mut status).is_some());
-        assert!(poll(&mut entry).is_some() && slots.in_use() == 0);
+        assert!(!entry.is_granted() && poll_once(&mut status).is_some());
+        assert!(poll_once(&mut entry).is_some() && pool.permits_in_use() == 0);
     }
 
     #[test]
-    fn closed_slots_serve_what_was_issued_and_nothing_new() {
-        let slots = Slots::new(&[1], 10);
-        let held = poll(&mut slots.acquire(0)).unwrap();
-        let (entry, mut onward) = (slots.acquire(0), slots.acquire_onward(0));
-        slots.close();
-        assert!(entry.is_refused() && !onward.is_granted());
+    fn closed_pool_grants_next_hops_but_rejects_new_requests() {
+        let pool = PermitPool::new(&[1], 10);
+        let held = poll_once(&mut pool.acquire(0)).unwrap();
+        let (entry, mut onward) = (pool.acquire(0), pool.acquire_for_next_hop(0));
+        pool.close();
+        assert!(entry.is_rejected() && !onward.is_granted());
         drop((entry, held));
-        assert!(poll(&mut onward).is_some());
-        assert!(slots.acquire(0).is_refused() && slots.in_use() == 0);
+        assert!(poll_once(&mut onward).is_some());
+        assert!(pool.acquire(0).is_rejected() && pool.permits_in_use() == 0);
     }
 
     #[test]
-    fn a_slot_that_was_granted_but_not_taken_is_given_back() {
-        let slots = Slots::new(&[1], 10);
-        let first = poll(&mut slots.acquire(0)).unwrap();
-        let second = slots.acquire(0);
-        let mut third = slots.acquire(0);
+    fn granted_but_unclaimed_permit_is_released() {
+        let pool = PermitPool::new(&[1], 10);
+        let first = poll_once(&mut pool.acquire(0)).unwrap();
+        let second = pool.acquire(0);
+        let mut third = pool.acquire(0);
         drop(first); // grants the second
         drop(second);
-        let third = poll(&mut third);
+        let third = poll_once(&mut third);
         assert!(third.is_some());
-        assert_eq!(slots.in_use(), 1);
+        assert_eq!(pool.permits_in_use(), 1);
     }
 
     #[test]
-    fn a_wider_limit_lets_waiting_requests_through() {
-        let slots = Slots::new(&[1], 10);
-        let _first = poll(&mut slots.acquire(0)).unwrap();
-        let mut second = slots.acquire(0);
-        assert!(poll(&mut second).is_none());
-        slots.set_limit(0, 2);
-        assert!(poll(&mut second).is_some());
+    fn raising_the_limit_wakes_waiting_requests() {
+        let pool = PermitPool::new(&[1], 10);
+        let _first = poll_once(&mut pool.acquire(0)).unwrap();
+        let mut second = pool.acquire(0);
+        assert!(poll_once(&mut second).is_none());
+        pool.set_address_limit(0, 2);
+        assert!(poll_once(&mut second).is_some());
     }
 
     #[derive(Clone, Debug)]
-    enum Step {
+    enum PoolAction {
         Acquire(usize),
         Poll(usize),
         Cancel(usize),
         Release(usize),
     }
 
-    fn step() -> impl Strategy<Value = Step> {
+    fn any_pool_action() -> impl Strategy<Value = PoolAction> {
         prop_oneof![
-            (0..3_usize).prop_map(Step::Acquire),
-            any::<usize>().prop_map(Step::Poll),
-            any::<usize>().prop_map(Step::Cancel),
-            any::<usize>().prop_map(Step::Release),
+            (0..3_usize).prop_map(PoolAction::Acquire),
+            any::<usize>().prop_map(PoolAction::Poll),
+            any::<usize>().prop_map(PoolAction::Cancel),
+            any::<usize>().prop_map(PoolAction::Release),
         ]
     }
 
@@ -435,26 +435,26 @@ mod tests {
         /// order of the requests, and no request waits while there is a free slot.
         #[test]
         fn first_come_first_served_and_never_above_the_limits(
-            limits in proptest::array::uniform3(1..4_u32), total in 1..6_u32, steps in proptest::collection::vec(step(), 0..200),
+            limits in proptest::array::uniform3(1..4_u32), total in 1..6_u32, steps in proptest::collection::vec(any_pool_action(), 0..200),
         ) {
-            let slots = Slots::new(&limits, total);
-            let mut waiting: Vec<(usize, Acquire)> = Vec::new();
-            let mut held: Vec<(usize, u64, Permit)> = Vec::new();
+            let pool = PermitPool::new(&limits, total);
+            let mut waiting: Vec<(usize, PermitFuture)> = Vec::new();
+            let mut held: Vec<(usize, u64, ConnectionPermit)> = Vec::new();
             for step in steps {
                 match step {
-                    Step::Acquire(address) => waiting.push((address, slots.acquire(address))),
-                    Step::Poll(i) if !waiting.is_empty() => {
+                    PoolAction::Acquire(address) => waiting.push((address, pool.acquire(address))),
+                    PoolAction::Poll(i) if !waiting.is_empty() => {
                         let i = i % waiting.len();
-                        if let Some(permit) = poll(&mut waiting[i].1) {
+                        if let Some(permit) = poll_once(&mut waiting[i].1) {
                             let (address, acquire) = waiting.remove(i);
                             held.push((address, acquire.ticket, permit));
                         }
                     }
-                    Step::Cancel(i) if !waiting.is_empty() => drop(waiting.remove(i % waiting.len())),
-                    Step::Release(i) if !held.is_empty() => drop(held.remove(i % held.len())),
+                    PoolAction::Cancel(i) if !waiting.is_empty() => drop(waiting.remove(i % waiting.len())),
+                    PoolAction::Release(i) if !held.is_empty() => drop(held.remove(i % held.len())),
                     _ => {}
                 }
-                let inner = slots.inner.borrow();
+                let inner = pool.inner.borrow();
                 prop_assert!(inner.in_use <= total);
                 prop_assert_eq!(inner.in_use, inner.addresses.iter().map(|l| l.in_use).sum::<u32>());
                 for (address, limit) in inner.addresses.iter().zip(limits) {
@@ -472,7 +472,7 @@ mod tests {
             }
             drop(held);
             drop(waiting);
-            prop_assert_eq!(slots.in_use(), 0);
+            prop_assert_eq!(pool.permits_in_use(), 0);
         }
     }
 }

@@ -1,74 +1,74 @@
 //! The events of a run that the plan or the user causes: faults, notes, and changes of the load.
 
 use fwit_quantities::units::Micros;
-use fwit_run::timeline::EventKind;
+use fwit_run::timeline::TimelineEventKind;
 
 /// Most entries per run.
-const LIST_MAX: usize = 1_000;
+const MAX_ENTRIES: usize = 1_000;
 /// Longest text of an entry, in characters.
-const WORDS_MAX: usize = 200;
+const MAX_MESSAGE_CHARS: usize = 200;
 
 /// An entry of the timeline.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Happening {
+pub struct RunTimelineEntry {
     /// When.
     pub at: Micros,
     /// When it ended. `None` while it lasts.
     pub until: Option<Micros>,
-    pub kind: EventKind,
+    pub kind: TimelineEventKind,
     /// Its text.
-    pub words: String,
+    pub message: String,
 }
 
 /// All that was done, in order.
 #[derive(Clone, Debug, Default)]
-pub struct Timeline {
-    list: Vec<Happening>,
+pub struct RunTimeline {
+    entries: Vec<RunTimelineEntry>,
 }
 
-impl Timeline {
+impl RunTimeline {
     /// Adds an entry that begins at `at` and lasts until [`Timeline::end`]. Returns its index.
     /// After a thousand entries, no more are stored.
-    pub fn begin(&mut self, kind: EventKind, words: &str, at: Micros) -> usize {
-        if self.list.len() < LIST_MAX {
-            let words = words.trim().chars().take(WORDS_MAX).collect();
-            self.list.push(Happening { at, until: None, kind, words });
-            return self.list.len() - 1;
+    pub fn begin_entry(&mut self, kind: TimelineEventKind, message: &str, at: Micros) -> usize {
+        if self.entries.len() < MAX_ENTRIES {
+            let message = message.trim().chars().take(MAX_MESSAGE_CHARS).collect();
+            self.entries.push(RunTimelineEntry { at, until: None, kind, message });
+            return self.entries.len() - 1;
         }
-        LIST_MAX
+        MAX_ENTRIES
     }
 
     /// Adds an entry without a duration.
-    pub fn add(&mut self, kind: EventKind, words: &str, at: Micros) {
-        let place = self.begin(kind, words, at);
-        self.end(place, at, None);
+    pub fn add_instant_entry(&mut self, kind: TimelineEventKind, message: &str, at: Micros) {
+        let index = self.begin_entry(kind, message, at);
+        self.end_entry(index, at, None);
     }
 
     /// Ends an entry, and adds `more` to its text.
-    pub fn end(&mut self, place: usize, at: Micros, more: Option<&str>) {
-        if let Some(happening) = self.list.get_mut(place) {
-            happening.until = Some(at);
-            if let Some(more) = more {
-                happening.words = format!("{}: {more}", happening.words);
+    pub fn end_entry(&mut self, index: usize, at: Micros, detail: Option<&str>) {
+        if let Some(entry) = self.entries.get_mut(index) {
+            entry.until = Some(at);
+            if let Some(detail) = detail {
+                entry.message = format!("{}: {detail}", entry.message);
             }
         }
     }
 
     /// Adds to the text of an entry that lasts.
-    pub fn remark(&mut self, place: usize, more: &str) {
-        if let Some(happening) = self.list.get_mut(place) {
-            happening.words = format!("{}: {more}", happening.words);
+    pub fn append_to_message(&mut self, index: usize, detail: &str) {
+        if let Some(entry) = self.entries.get_mut(index) {
+            entry.message = format!("{}: {detail}", entry.message);
         }
     }
 
     /// Removes all entries from before the load.
     pub fn clear(&mut self) {
-        self.list.clear();
+        self.entries.clear();
     }
 
     /// All that was done, in order.
-    pub fn list(&self) -> &[Happening] {
-        &self.list
+    pub fn entries(&self) -> &[RunTimelineEntry] {
+        &self.entries
     }
 }
 
@@ -77,18 +77,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_lasts_has_an_end_and_a_moment_is_its_own() {
-        let mut timeline = Timeline::default();
-        let pause = timeline.begin(EventKind::Fault, " pause n1 ", Micros(5));
-        timeline.add(EventKind::Note, "looked at the logs", Micros(7));
-        assert_eq!(timeline.list()[0].until, None);
-        timeline.end(pause, Micros(9), Some("HTTP 500"));
-        assert_eq!(timeline.list()[0].until, Some(Micros(9)));
-        assert_eq!(timeline.list()[0].words, "pause n1: HTTP 500");
-        assert_eq!(timeline.list()[1].until, Some(Micros(7)));
+    fn records_entry_ends_and_bounds_size() {
+        let mut timeline = RunTimeline::default();
+        let pause = timeline.begin_entry(TimelineEventKind::Fault, " pause n1 ", Micros(5));
+        timeline.add_instant_entry(TimelineEventKind::Note, "looked at the logs", Micros(7));
+        assert_eq!(timeline.entries()[0].until, None);
+        timeline.end_entry(pause, Micros(9), Some("HTTP 500"));
+        assert_eq!(timeline.entries()[0].until, Some(Micros(9)));
+        assert_eq!(timeline.entries()[0].message, "pause n1: HTTP 500");
+        assert_eq!(timeline.entries()[1].until, Some(Micros(7)));
         for _ in 0..2_000 {
-            timeline.add(EventKind::Note, &"x".repeat(900), Micros(8));
+            timeline.add_instant_entry(TimelineEventKind::Note, &"x".repeat(900), Micros(8));
         }
-        assert!(timeline.list().len() == 1_000 && timeline.list()[999].words.len() == 200);
+        assert!(timeline.entries().len() == 1_000 && timeline.entries()[999].message.len() == 200);
     }
 }

@@ -4,24 +4,24 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use fwit_model::plan::{BaseUrl, Cluster};
+use fwit_model::plan::{BaseUrl, ClusterConfig};
 use fwit_model::protocol::NodeStatus;
 
 /// Most nodes that a run adds after redirects.
-const DISCOVERED_MAX: usize = 64;
+const MAX_DISCOVERED_NODES: usize = 64;
 
 /// The nodes and addresses of a run.
 #[derive(Clone, Debug)]
-pub struct Topology {
+pub struct ClusterTopology {
     /// The nodes. Samples use these indices.
-    pub nodes: Vec<NodeEntry>,
+    pub nodes: Vec<TopologyNode>,
     /// The addresses. `Slots` uses these indices.
-    pub addresses: Vec<AddressEntry>,
+    pub addresses: Vec<TopologyAddress>,
 }
 
 /// A node of the run.
 #[derive(Clone, Debug)]
-pub struct NodeEntry {
+pub struct TopologyNode {
     pub name: String,
     /// Its own URL.
     pub url: BaseUrl,
@@ -30,29 +30,29 @@ pub struct NodeEntry {
     /// Whether it was added during the run.
     pub discovered: bool,
     /// Whether it has ever answered. `Some(false)` after a failure without any response.
-    answers: Option<bool>,
+    has_responded: Option<bool>,
     /// How many clients have got an address.
-    turn: usize,
+    assigned_clients: usize,
 }
 
 /// An address of a node.
 #[derive(Clone, Debug)]
-pub struct AddressEntry {
+pub struct TopologyAddress {
     pub node: u16,
     pub url: BaseUrl,
     /// The URL as text, to which paths are appended.
     pub base: Rc<str>,
 }
 
-impl Topology {
+impl ClusterTopology {
     /// Every address's index and base URL.
-    pub fn bases(&self) -> Vec<(usize, Rc<str>)> {
+    pub fn indexed_base_urls(&self) -> Vec<(usize, Rc<str>)> {
         self.addresses.iter().enumerate().map(|(i, address)| (i, address.base.clone())).collect()
     }
 
     /// The plan's nodes and addresses.
-    pub fn new(cluster: &Cluster) -> Topology {
-        let mut topology = Topology { nodes: Vec::new(), addresses: Vec::new() };
+    pub fn new(cluster: &ClusterConfig) -> ClusterTopology {
+        let mut topology = ClusterTopology { nodes: Vec::new(), addresses: Vec::new() };
         for node in &cluster.nodes {
             let index = topology.add_node(node.name.clone(), node.url.clone(), false);
             for url in node.address_urls() {
@@ -64,45 +64,53 @@ impl Topology {
 
     fn add_node(&mut self, name: String, url: BaseUrl, discovered: bool) -> u16 {
         let addresses = Vec::new();
-        self.nodes.push(NodeEntry { name, url, addresses, discovered, answers: None, turn: 0 });
+        self.nodes.push(TopologyNode {
+            name,
+            url,
+            addresses,
+            discovered,
+            has_responded: None,
+            assigned_clients: 0,
+        });
         (self.nodes.len() - 1) as u16
     }
 
     fn add_address(&mut self, node: u16, url: BaseUrl) {
         let address = self.addresses.len();
-        self.addresses.push(AddressEntry { node, base: url.to_string().into(), url });
+        self.addresses.push(TopologyAddress { node, base: url.to_string().into(), url });
         if let Some(entry) = self.nodes.get_mut(usize::from(node)) {
             entry.addresses.push(address);
         }
     }
 
     /// Records that a node answered.
-    pub fn answered(&mut self, node: u16) {
+    pub fn mark_responded(&mut self, node: u16) {
         if let Some(entry) = self.nodes.get_mut(usize::from(node)) {
-            entry.answers = Some(true);
+            entry.has_responded = Some(true);
         }
     }
 
     /// Records that a node did not answer.
-    pub fn unanswered(&mut self, node: u16) {
+    pub fn mark_no_response(&mut self, node: u16) {
         if let Some(entry) = self.nodes.get_mut(usize::from(node)) {
-            entry.answers.get_or_insert(false);
+            entry.has_responded.get_or_insert(false);
         }
     }
 
     /// Whether a node can be the leader that others name. Not if the plan does not have it, and its
     /// address has never answered, for example because it only exists inside a container.
-    pub fn may_lead(&self, node: u16) -> bool {
+    pub fn can_be_leader(&self, node: u16) -> bool {
         let entry = self.nodes.get(usize::from(node));
-        entry.is_some_and(|entry| !entry.discovered || entry.answers != Some(false))
+        entry.is_some_and(|entry| !entry.discovered || entry.has_responded != Some(false))
     }
 
     /// An address for a client that is new at a node. A node's addresses are assigned in turn.
     /// `None` if the node does not exist.
-    pub fn take_address(&mut self, node: u16) -> Option<usize> {
+    pub fn assign_next_address(&mut self, node: u16) -> Option<usize> {
         let entry = self.nodes.get_mut(usize::from(node))?;
-        let address = entry.addresses.get(entry.turn % entry.addresses.len().max(1)).copied();
-        entry.turn += 1;
+        let address =
+            entry.addresses.get(entry.assigned_clients % entry.addresses.len().max(1)).copied();
+        entry.assigned_clients += 1;
         address
     }
 
@@ -114,36 +122,43 @@ impl Topology {
 
     /// The slots of every address, if a browser opens `connections` connections to an origin.
     /// Addresses with the same origin share them evenly, with at least one each.
-    pub fn slots(&self, connections: u32) -> Vec<u32> {
+    pub fn connection_limits(&self, connections: u32) -> Vec<u32> {
         let mut sharing: BTreeMap<BaseUrl, u32> = BTreeMap::new();
         for address in &self.addresses {
-            *sharing.entry(address.url.root()).or_default() += 1;
+            *sharing.entry(address.url.without_path()).or_default() += 1;
         }
-        let share = |address: &AddressEntry| sharing.get(&address.url.root()).copied().unwrap_or(1);
+        let share = |address: &TopologyAddress| {
+            sharing.get(&address.url.without_path()).copied().unwrap_or(1)
+        };
         self.addresses.iter().map(|address| (connections / share(address)).max(1)).collect()
     }
 
     /// The base URL of the node that answered a request, from the URL after redirects. It is the
     /// URL without the request's own path. If the URL does not end with that path, it is the
     /// longest base URL of a known node that contains the URL, or else the URL's origin.
-    pub fn base_of(&self, answered: &str, request_path: &str) -> Result<BaseUrl, String> {
-        if let Some(base) = BaseUrl::before(answered, request_path)? {
+    pub fn base_url_from_response_url(
+        &self,
+        response_url: &str,
+        request_path: &str,
+    ) -> Result<BaseUrl, String> {
+        if let Some(base) = BaseUrl::from_response_url(response_url, request_path)? {
             return Ok(base);
         }
-        let url = BaseUrl::parse(answered.split(['?', '#']).next().unwrap_or(answered))?;
+        let url = BaseUrl::parse(response_url.split(['?', '#']).next().unwrap_or(response_url))?;
         let known = self.addresses.iter().map(|l| &l.url).chain(self.nodes.iter().map(|n| &n.url));
         let longest = known.filter(|base| url.is_under(base)).max_by_key(|base| base.path().len());
-        Ok(longest.cloned().unwrap_or_else(|| url.root()))
+        Ok(longest.cloned().unwrap_or_else(|| url.without_path()))
     }
 
     /// Finds a node by the base URL of its addresses, by its own base URL, or by its name
     /// (`X-Served-By`). `None` if there is no such node.
-    pub fn find(&self, base: &BaseUrl, name: Option<&str>) -> Option<u16> {
+    pub fn find_node(&self, base: &BaseUrl, name: Option<&str>) -> Option<u16> {
         let by_address = self.addresses.iter().find(|l| l.url == *base).map(|l| l.node);
-        let by =
-            |fits: &dyn Fn(&NodeEntry) -> bool| self.nodes.iter().position(fits).map(|i| i as u16);
+        let by = |fits: &dyn Fn(&TopologyNode) -> bool| {
+            self.nodes.iter().position(fits).map(|i| i as u16)
+        };
         // Another name of this machine with the same port and path is the same node.
-        let same = |n: &NodeEntry| {
+        let same = |n: &TopologyNode| {
             let local = base.is_loopback() && n.url.is_loopback();
             local && (n.url.port(), n.url.path()) == (base.port(), base.path())
         };
@@ -155,28 +170,28 @@ impl Topology {
 
     /// The node that a status names as the leader: by its URL or, without one, by its host. `None`
     /// if it names no leader, or an unknown one.
-    pub fn named_by(&self, status: &NodeStatus) -> Option<u16> {
+    pub fn leader_named_in_status(&self, status: &NodeStatus) -> Option<u16> {
         match status.leader_url.as_deref().and_then(|url| BaseUrl::parse(url).ok()) {
-            Some(url) => self.find(&url, None).filter(|node| self.may_lead(*node)),
-            None => self.only_at(status.leader_host.as_deref()?),
+            Some(url) => self.find_node(&url, None).filter(|node| self.can_be_leader(*node)),
+            None => self.sole_node_on_host(status.leader_host.as_deref()?),
         }
     }
 
     /// The node on the host of an address (`10.0.0.2:8300`), if there is exactly one.
-    pub fn only_at(&self, address: &str) -> Option<u16> {
+    pub fn sole_node_on_host(&self, address: &str) -> Option<u16> {
         let address = BaseUrl::parse(address).ok()?;
-        let mut there = (0..).zip(&self.nodes).filter(|(_, n)| n.url.host() == address.host());
-        let (node, _) = there.next()?;
-        there.next().is_none().then_some(node)
+        let mut on_host = (0..).zip(&self.nodes).filter(|(_, n)| n.url.host() == address.host());
+        let (node, _) = on_host.next()?;
+        on_host.next().is_none().then_some(node)
     }
 
     /// Like [`Topology::find`], but adds the node if it is unknown. Returns the node, and whether
     /// it is new.
-    pub fn find_or_add(&mut self, base: &BaseUrl, name: Option<&str>) -> Option<(u16, bool)> {
-        if let Some(node) = self.find(base, name) {
+    pub fn find_or_add_node(&mut self, base: &BaseUrl, name: Option<&str>) -> Option<(u16, bool)> {
+        if let Some(node) = self.find_node(base, name) {
             return Some((node, false));
         }
-        if self.nodes.iter().filter(|n| n.discovered).count() >= DISCOVERED_MAX {
+        if self.nodes.iter().filter(|n| n.discovered).count() >= MAX_DISCOVERED_NODES {
             return None;
         }
         let name = name.filter(|n| !n.is_empty()).map_or_else(|| base.to_string(), Into::into);
@@ -189,22 +204,29 @@ impl Topology {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_model::plan::Node;
-    use fwit_model::protocol::built_in;
+    use fwit_model::plan::NodeConfig;
+    use fwit_model::protocol::built_in_protocol;
 
-    fn url(text: &str) -> BaseUrl {
+    fn parse_base_url(text: &str) -> BaseUrl {
         BaseUrl::parse(text).unwrap()
     }
 
-    fn topology() -> Topology {
-        Topology::new(&Cluster {
-            protocol: built_in("insi").unwrap(),
+    fn two_node_topology() -> ClusterTopology {
+        ClusterTopology::new(&ClusterConfig {
+            protocol: built_in_protocol("insi").unwrap(),
             nodes: vec![
-                Node { name: "a".into(), url: url("http://127.0.0.1:1"), extra_addresses: vec![] },
-                Node {
+                NodeConfig {
+                    name: "a".into(),
+                    url: parse_base_url("http://127.0.0.1:1"),
+                    extra_addresses: vec![],
+                },
+                NodeConfig {
                     name: "b".into(),
-                    url: url("http://127.0.0.1:2"),
-                    extra_addresses: vec![url("http://x.localhost:2"), url("http://y.localhost:2")],
+                    url: parse_base_url("http://127.0.0.1:2"),
+                    extra_addresses: vec![
+                        parse_base_url("http://x.localhost:2"),
+                        parse_base_url("http://y.localhost:2"),
+                    ],
                 },
             ],
             trusted_origins: vec![],
@@ -214,47 +236,63 @@ mod tests {
     }
 
     #[test]
-    fn clients_take_turns_on_a_nodes_addresses() {
-        let mut t = topology();
+    fn addresses_are_assigned_round_robin() {
+        let mut t = two_node_topology();
         assert_eq!(t.addresses.len(), 3);
-        assert_eq!((0..4).filter_map(|_| t.take_address(1)).collect::<Vec<_>>(), [1, 2, 1, 2]);
-        assert_eq!(t.take_address(0), Some(0));
-        assert_eq!(t.take_address(9), None);
+        assert_eq!(
+            (0..4).filter_map(|_| t.assign_next_address(1)).collect::<Vec<_>>(),
+            [1, 2, 1, 2]
+        );
+        assert_eq!(t.assign_next_address(0), Some(0));
+        assert_eq!(t.assign_next_address(9), None);
     }
 
     #[test]
-    fn nodes_are_found_by_their_base() {
-        let mut t = topology();
-        assert_eq!(t.find(&url("http://y.localhost:2"), None), Some(1));
-        assert_eq!(t.find(&url("http://127.0.0.1:2"), None), Some(1));
-        assert_eq!(t.find(&url("http://elsewhere:9"), Some("a")), Some(0));
-        assert_eq!(t.find(&url("http://localhost:1"), None), Some(0));
-        assert_eq!(t.find(&url("http://localhost:1/other"), None), None);
-        assert_eq!(t.find_or_add(&url("http://elsewhere:9"), Some("c")), Some((2, true)));
-        assert_eq!(t.find_or_add(&url("http://elsewhere:9/"), None), Some((2, false)));
+    fn finds_nodes_by_base_url_or_name() {
+        let mut t = two_node_topology();
+        assert_eq!(t.find_node(&parse_base_url("http://y.localhost:2"), None), Some(1));
+        assert_eq!(t.find_node(&parse_base_url("http://127.0.0.1:2"), None), Some(1));
+        assert_eq!(t.find_node(&parse_base_url("http://elsewhere:9"), Some("a")), Some(0));
+        assert_eq!(t.find_node(&parse_base_url("http://localhost:1"), None), Some(0));
+        assert_eq!(t.find_node(&parse_base_url("http://localhost:1/other"), None), None);
+        assert_eq!(
+            t.find_or_add_node(&parse_base_url("http://elsewhere:9"), Some("c")),
+            Some((2, true))
+        );
+        assert_eq!(
+            t.find_or_add_node(&parse_base_url("http://elsewhere:9/"), None),
+            Some((2, false))
+        );
         assert!(t.nodes[2].discovered);
     }
 
     #[test]
     fn a_follower_on_the_leaders_host_is_not_taken_for_the_leader() {
-        let mut topology = topology();
+        let mut topology = two_node_topology();
         topology.nodes.truncate(1);
         let host = Some("127.0.0.1:12222".to_owned());
         let mut status = NodeStatus { leader_host: host, ..NodeStatus::default() };
-        assert_eq!(topology.named_by(&status), Some(0));
+        assert_eq!(topology.leader_named_in_status(&status), Some(0));
         status.leader_url = Some("http://127.0.0.1:7101".into());
-        assert_eq!(topology.named_by(&status), None);
+        assert_eq!(topology.leader_named_in_status(&status), None);
     }
 
     #[test]
     fn a_discovered_node_keeps_its_base_path() {
-        let mut t = topology();
-        assert_eq!(t.find_or_add(&url("http://far:9/insi"), None), Some((2, true)));
-        assert_eq!(t.find_or_add(&url("http://far:9/insi"), None), Some((2, false)));
+        let mut t = two_node_topology();
+        assert_eq!(t.find_or_add_node(&parse_base_url("http://far:9/insi"), None), Some((2, true)));
+        assert_eq!(
+            t.find_or_add_node(&parse_base_url("http://far:9/insi"), None),
+            Some((2, false))
+        );
         // With another path on the same origin, or without one, it is another node.
-        assert_eq!(t.find_or_add(&url("http://far:9/other"), None), Some((3, true)));
-        assert_eq!(t.find_or_add(&url("http://far:9"), None), Some((4, true)));
-        let bases: Vec<_> = t.bases().into_iter().skip(3).map(|(_, base)| base).collect();
+        assert_eq!(
+            t.find_or_add_node(&parse_base_url("http://far:9/other"), None),
+            Some((3, true))
+        );
+        assert_eq!(t.find_or_add_node(&parse_base_url("http://far:9"), None), Some((4, true)));
+        let bases: Vec<_> =
+            t.indexed_base_urls().into_iter().skip(3).map(|(_, base)| base).collect();
         assert_eq!(
             bases,
             ["http://far:9/insi", "http://far:9/other", "http://far:9"].map(Rc::from)
@@ -263,13 +301,15 @@ mod tests {
     }
 
     #[test]
-    fn the_url_of_an_answer_tells_its_nodes_base() {
-        let mut t = topology();
+    fn derives_node_base_url_from_response_url() {
+        let mut t = two_node_topology();
         for base in ["http://p/n", "http://p/n/2"] {
-            t.find_or_add(&url(base), None);
+            t.find_or_add_node(&parse_base_url(base), None);
         }
-        let base = |answered: &str| t.base_of(answered, "/db/get?key=x").map(|b| b.to_string());
-        for (answered, expected) in [
+        let base = |response_url: &str| {
+            t.base_url_from_response_url(response_url, "/db/get?key=x").map(|b| b.to_string())
+        };
+        for (response_url, expected) in [
             ("http://p/n/db/get?key=x", "http://p/n"),
             ("http://p/n/2/db/get", "http://p/n/2"),
             ("http://p/n/3/db/get?key=x#1", "http://p/n/3"),
@@ -282,21 +322,21 @@ mod tests {
             ("http://x.localhost:2/login", "http://x.localhost:2"),
             ("http://far:9/insi/login", "http://far:9"),
         ] {
-            assert_eq!(base(answered), Ok(expected.to_string()), "{answered}");
+            assert_eq!(base(response_url), Ok(expected.to_string()), "{response_url}");
         }
         assert!(base("data:x").is_err());
     }
 
     #[test]
     fn addresses_of_one_origin_share_its_connections() {
-        assert_eq!(topology().slots(6), [6, 6, 6]);
-        let mut t = topology();
+        assert_eq!(two_node_topology().connection_limits(6), [6, 6, 6]);
+        let mut t = two_node_topology();
         for base in ["http://p/1", "http://p/2", "http://p/3", "http://p/4"] {
-            t.find_or_add(&url(base), None);
+            t.find_or_add_node(&parse_base_url(base), None);
         }
-        assert_eq!(t.slots(6), [6, 6, 6, 1, 1, 1, 1]);
-        assert_eq!(t.slots(2)[3..], [1, 1, 1, 1]);
-        t.find_or_add(&url("https://p/1"), None);
-        assert_eq!(t.slots(9), [9, 9, 9, 2, 2, 2, 2, 9]);
+        assert_eq!(t.connection_limits(6), [6, 6, 6, 1, 1, 1, 1]);
+        assert_eq!(t.connection_limits(2)[3..], [1, 1, 1, 1]);
+        t.find_or_add_node(&parse_base_url("https://p/1"), None);
+        assert_eq!(t.connection_limits(9), [9, 9, 9, 2, 2, 2, 2, 9]);
     }
 }

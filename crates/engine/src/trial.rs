@@ -6,18 +6,18 @@
 use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 
-use super::choice::{Chooser, Chosen};
-use super::environment::{Call, Clock, Transport, within};
-use super::topology::Topology;
+use super::choice::{GeneratedRequest, RequestGenerator};
+use super::environment::{Clock, Transport, TransportRequest, with_timeout};
+use super::topology::ClusterTopology;
 use fwit_model::plan::Plan;
-use fwit_model::protocol::{NodeStatus, Request};
-use fwit_quantities::sample::Outcome;
+use fwit_model::protocol::{NodeStatus, ProtocolRequest};
+use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 
 /// Most characters of a text that are shown.
-const SHOWN: usize = 600;
+const MAX_EXCERPT_CHARS: usize = 600;
 /// Time limit for a node's status.
-const PATIENCE: Micros = Micros(2_000_000);
+const STATUS_TIMEOUT: Micros = Micros(2_000_000);
 
 /// One request and its answer.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -44,12 +44,13 @@ pub struct TrialStep {
     /// The browser's error message, if there is no response.
     pub failure: Option<String>,
     /// The parts of the request that need a CORS preflight.
-    pub asks_leave_for: Vec<String>,
+    #[serde(rename = "asks_leave_for")]
+    pub preflight_reasons: Vec<String>,
 }
 
 /// Sends one request for every operation with a weight, in sequence. They go to the node that
 /// reports that it leads, or else to the first one.
-pub async fn send_each<T: Transport, C: Clock>(
+pub async fn send_trial_requests<T: Transport, C: Clock>(
     plan: &Plan,
     has_key: bool,
     transport: &T,
@@ -58,50 +59,56 @@ pub async fn send_each<T: Transport, C: Clock>(
 ) -> Vec<TrialStep> {
     let protocol = &*plan.cluster.protocol;
     let operations = protocol.operations();
-    let topology = Topology::new(&plan.cluster);
-    let node = who_leads(plan, &topology, transport, clock).await.unwrap_or(0);
+    let topology = ClusterTopology::new(&plan.cluster);
+    let node = find_trial_leader(plan, &topology, transport, clock).await.unwrap_or(0);
     let Some((address, base)) = topology.first_address(node) else { return Vec::new() };
-    let mut chooser = Chooser::new(plan, 0, run_id);
+    let mut generator = RequestGenerator::new(plan, 0, run_id);
     let topic = format!("fwit-{run_id}");
     let mut steps = Vec::new();
     for (op, operation) in operations.iter().enumerate() {
         if plan.mix.get(op).is_none_or(|(_, weight)| *weight == 0) {
             continue;
         }
-        let mut chosen = Chosen::default();
+        let mut chosen = GeneratedRequest::default();
         chosen.op = op;
-        chooser.choose(operations, &topic, clock.now(), &mut chosen);
-        let request = protocol.request(op, &chosen.choice());
+        generator.fill_key_and_value(operations, &topic, clock.now(), &mut chosen);
+        let request = protocol.build_request(op, &chosen.as_choice());
         let mut step = TrialStep {
             op: operation.name.clone(),
             request: format!("{} {base}{}", request.method.name(), request.path),
-            body: shown(&request.body),
-            asks_leave_for: asks_leave_for(&request, has_key, protocol.auth_header(""))
+            body: text_excerpt(&request.body),
+            preflight_reasons: preflight_reasons(&request, has_key, protocol.auth_header(""))
                 .into_iter()
                 .chain(plan.cluster.traceparent.then(|| "the header traceparent".to_string()))
                 .collect(),
             ..TrialStep::default()
         };
         let sent = clock.now();
-        let call =
-            Call { address, base: &base, request: &request, wants_text: &|_| true, follow: false };
-        let reply = within(clock, plan.load.timeout, transport.send(&call)).await;
+        let call = TransportRequest {
+            address,
+            base: &base,
+            request: &request,
+            wants_text: &|_| true,
+            follow_redirects: false,
+        };
+        let reply = with_timeout(clock, plan.load.timeout, transport.send(&call)).await;
         step.took_us = clock.now().since(sent).0;
         let outcome = match reply {
-            None => Outcome::Timeout,
-            Some(Err(why)) => {
-                step.failure = Some(why.0);
-                Outcome::Network
+            None => RequestOutcome::Timeout,
+            Some(Err(error)) => {
+                step.failure = Some(error.0);
+                RequestOutcome::Network
             }
             Some(Ok(reply)) => {
                 let text = reply.text.as_deref();
                 let outcome = reply.outcome(protocol, op);
                 step.status = reply.status;
-                step.answer = shown(text.unwrap_or_default());
-                if outcome == Outcome::Ok {
-                    step.value = text.and_then(|t| protocol.value(op, t)).map(|v| shown(&v));
-                    step.version = protocol.version(op, text);
-                    chooser.succeeded(operations, &chosen, step.version.clone());
+                step.answer = text_excerpt(text.unwrap_or_default());
+                if outcome == RequestOutcome::Ok {
+                    step.value =
+                        text.and_then(|t| protocol.extract_value(op, t)).map(|v| text_excerpt(&v));
+                    step.version = protocol.extract_version(op, text);
+                    generator.record_success(operations, &chosen, step.version.clone());
                 }
                 outcome
             }
@@ -114,38 +121,43 @@ pub async fn send_each<T: Transport, C: Clock>(
 }
 
 /// The leader, according to the nodes' statuses that arrive in time.
-async fn who_leads<T: Transport, C: Clock>(
+async fn find_trial_leader<T: Transport, C: Clock>(
     plan: &Plan,
-    topology: &Topology,
+    topology: &ClusterTopology,
     transport: &T,
     clock: &C,
 ) -> Option<u16> {
     let protocol = &*plan.cluster.protocol;
-    if !protocol.finds_leader() {
+    if !protocol.supports_leader_discovery() {
         return None;
     }
     let statuses = join_all((0..topology.nodes.len() as u16).map(|node| async move {
         let (address, base) = topology.first_address(node)?;
         let request = protocol.status_request();
-        let call =
-            Call { address, base: &base, request: &request, wants_text: &|_| true, follow: false };
-        let patience = plan.load.timeout.min(PATIENCE);
-        let reply = within(clock, patience, transport.send(&call)).await?.ok()?;
-        protocol.read_status(reply.text.as_deref()?)
+        let call = TransportRequest {
+            address,
+            base: &base,
+            request: &request,
+            wants_text: &|_| true,
+            follow_redirects: false,
+        };
+        let timeout = plan.load.timeout.min(STATUS_TIMEOUT);
+        let reply = with_timeout(clock, timeout, transport.send(&call)).await?.ok()?;
+        protocol.parse_node_status(reply.text.as_deref()?)
     }))
     .await;
     let leads = |status: &Option<NodeStatus>| {
-        status.as_ref().is_some_and(|status| status.leads == Some(true))
+        status.as_ref().is_some_and(|status| status.is_leader == Some(true))
     };
     if let Some(leader) = statuses.iter().position(leads) {
         return Some(leader as u16);
     }
-    statuses.iter().flatten().find_map(|status| topology.named_by(status))
+    statuses.iter().flatten().find_map(|status| topology.leader_named_in_status(status))
 }
 
 /// The beginning of a text.
-fn shown(text: &str) -> String {
-    let mut short: String = text.chars().take(SHOWN).collect();
+fn text_excerpt(text: &str) -> String {
+    let mut short: String = text.chars().take(MAX_EXCERPT_CHARS).collect();
     if short.len() < text.len() {
         short.push('…');
     }
@@ -153,10 +165,14 @@ fn shown(text: &str) -> String {
 }
 
 /// The parts of a request because of which a browser sends a preflight (Fetch standard).
-fn asks_leave_for(request: &Request, has_key: bool, auth: Option<(&str, String)>) -> Vec<String> {
+fn preflight_reasons(
+    request: &ProtocolRequest,
+    has_key: bool,
+    auth: Option<(&str, String)>,
+) -> Vec<String> {
     let mut list = Vec::new();
-    let plain = Request { headers: Request::get("/").headers, ..request.clone() };
-    if !plain.is_simple() {
+    let plain = ProtocolRequest { headers: ProtocolRequest::get("/").headers, ..request.clone() };
+    if !plain.is_cors_simple() {
         list.push(format!("the method {}", request.method.name()));
     }
     if !request.headers.simple {
@@ -174,16 +190,16 @@ mod tests {
     use super::*;
     use crate::sim::clock::VirtualClock;
     use crate::sim::transport::SimTransport;
-    use fwit_model::plan::{SIM_PRESETS, preset};
+    use fwit_model::plan::{SIM_PRESETS, preset_plan};
 
     #[test]
-    fn every_operation_is_sent_once_and_its_answer_read() {
-        let plan = preset(SIM_PRESETS[0].name).unwrap();
+    fn sends_each_operation_once_and_reads_its_response() {
+        let plan = preset_plan(SIM_PRESETS[0].name).unwrap();
         let clock = VirtualClock::default();
         let sim = plan.cluster.sim.as_ref().unwrap();
         let transport = SimTransport::new(sim, plan.seed, clock.clone());
         let steps = clock
-            .run(send_each(&plan, false, &transport, &clock, "t"))
+            .block_on(send_trial_requests(&plan, false, &transport, &clock, "t"))
             .expect("it comes to an end");
         let names: Vec<&str> = steps.iter().map(|s| s.op.as_str()).collect();
         let all: Vec<&str> = plan.mix.iter().map(|(op, _)| op.as_str()).collect();
@@ -193,16 +209,16 @@ mod tests {
     }
 
     #[test]
-    fn what_needs_leave_is_named() {
-        let couch = fwit_model::protocol::built_in("couchdb").unwrap();
-        let request = couch.request(0, &Chosen::default().choice());
-        let list = asks_leave_for(&request, true, couch.auth_header("a:b"));
+    fn lists_the_reasons_for_a_preflight() {
+        let couch = fwit_model::protocol::built_in_protocol("couchdb").unwrap();
+        let request = couch.build_request(0, &GeneratedRequest::default().as_choice());
+        let list = preflight_reasons(&request, true, couch.auth_header("a:b"));
         let expected = [
             "the method PUT",
             "the header Content-Type: application/json",
             "the header Authorization",
         ];
         assert_eq!(list, expected);
-        assert_eq!(shown("é".repeat(700).as_str()).chars().count(), SHOWN + 1);
+        assert_eq!(text_excerpt("é".repeat(700).as_str()).chars().count(), MAX_EXCERPT_CHARS + 1);
     }
 }

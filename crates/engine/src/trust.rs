@@ -4,10 +4,10 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use fwit_model::plan::{BaseUrl, Cluster};
+use fwit_model::plan::{BaseUrl, ClusterConfig};
 
 /// Most strangers that are stored, because a node may name a new one each time.
-const STRANGERS_MAX: usize = 16;
+const MAX_UNTRUSTED_LEADERS: usize = 16;
 
 /// A leader at an origin that the plan neither names nor trusts.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -30,83 +30,86 @@ impl fmt::Display for UntrustedLeader {
 
 /// The allowed origins, and the strangers that were named.
 #[derive(Clone, Debug, Default)]
-pub struct Trust {
+pub struct OriginTrust {
     /// `None` if all origins are allowed: in a page without an API key.
     origins: Option<BTreeSet<BaseUrl>>,
-    strangers: Vec<UntrustedLeader>,
+    untrusted_leaders: Vec<UntrustedLeader>,
     /// The first stranger that the current search has found.
-    seen: Option<UntrustedLeader>,
+    in_current_search: Option<UntrustedLeader>,
     /// The first stranger that the last search has found.
-    named: Option<UntrustedLeader>,
+    in_last_search: Option<UntrustedLeader>,
     /// Requests of the measured window that failed because the leader was a stranger.
-    pub failed: u64,
+    pub failed_requests: u64,
 }
 
-impl Trust {
+impl OriginTrust {
     /// For a run on this cluster. With `stays`, only the plan's origins are allowed.
-    pub fn new(cluster: &Cluster, stays: bool) -> Trust {
-        Trust { origins: stays.then(|| cluster.key_origins()), ..Trust::default() }
+    pub fn new(cluster: &ClusterConfig, restricts_origins: bool) -> OriginTrust {
+        OriginTrust {
+            origins: restricts_origins.then(|| cluster.api_key_origins()),
+            ..OriginTrust::default()
+        }
     }
 
     /// Whether requests may go to a base URL.
-    pub fn allows(&self, base: &BaseUrl) -> bool {
-        self.origins.as_ref().is_none_or(|origins| origins.contains(&base.root()))
+    pub fn is_allowed(&self, base: &BaseUrl) -> bool {
+        self.origins.as_ref().is_none_or(|origins| origins.contains(&base.without_path()))
     }
 
     /// Begins a search for the leader.
-    pub fn begin_search(&mut self) {
-        self.seen = None;
+    pub fn begin_leader_search(&mut self) {
+        self.in_current_search = None;
     }
 
     /// Ends a search for the leader. With `tells`, the search found a leader or was caused by a
     /// redirect. Without it, and without a new stranger, the last stranger is kept.
-    pub fn end_search(&mut self, tells: bool) {
-        if tells || self.seen.is_some() {
-            self.named = self.seen.take();
+    pub fn end_leader_search(&mut self, is_conclusive: bool) {
+        if is_conclusive || self.in_current_search.is_some() {
+            self.in_last_search = self.in_current_search.take();
         }
     }
 
     /// Records that a node named a leader at a base URL that is not allowed.
-    pub fn refuse(&mut self, base: &BaseUrl, named_by: &str) {
-        let stranger = UntrustedLeader { named_by: named_by.into(), origin: base.origin() };
-        let known = self.strangers.iter().any(|s| s.origin == stranger.origin);
-        if !known && self.strangers.len() < STRANGERS_MAX {
-            self.strangers.push(stranger.clone());
+    pub fn record_untrusted_leader(&mut self, base: &BaseUrl, named_by: &str) {
+        let untrusted = UntrustedLeader { named_by: named_by.into(), origin: base.origin() };
+        let known = self.untrusted_leaders.iter().any(|s| s.origin == untrusted.origin);
+        if !known && self.untrusted_leaders.len() < MAX_UNTRUSTED_LEADERS {
+            self.untrusted_leaders.push(untrusted.clone());
         }
-        self.seen.get_or_insert(stranger);
+        self.in_current_search.get_or_insert(untrusted);
     }
 
     /// Whether the current search has found a stranger.
-    pub fn saw_stranger(&self) -> bool {
-        self.seen.is_some()
+    pub fn has_seen_untrusted_leader(&self) -> bool {
+        self.in_current_search.is_some()
     }
 
     /// The stranger that the last search for the leader has found.
-    pub fn named(&self) -> Option<&UntrustedLeader> {
-        self.named.as_ref()
+    pub fn last_untrusted_leader(&self) -> Option<&UntrustedLeader> {
+        self.in_last_search.as_ref()
     }
 
     /// The first 16 strangers, one per origin.
-    pub fn strangers(&self) -> &[UntrustedLeader] {
-        &self.strangers
+    pub fn untrusted_leaders(&self) -> &[UntrustedLeader] {
+        &self.untrusted_leaders
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_model::plan::preset;
+    use fwit_model::plan::preset_plan;
 
-    fn url(text: &str) -> BaseUrl {
+    fn parse_base_url(text: &str) -> BaseUrl {
         BaseUrl::parse(text).unwrap()
     }
 
     #[test]
     fn with_a_key_only_origins_of_the_plan_are_allowed() {
-        let mut cluster = preset("quick").unwrap().cluster;
-        cluster.nodes[0].extra_addresses = vec![url("http://lane.localhost:7101")];
-        cluster.trusted_origins = vec![url("http://far:9")];
-        let trust = Trust::new(&cluster, true);
+        let mut cluster = preset_plan("quick").unwrap().cluster;
+        cluster.nodes[0].extra_addresses = vec![parse_base_url("http://lane.localhost:7101")];
+        cluster.trusted_origins = vec![parse_base_url("http://far:9")];
+        let trust = OriginTrust::new(&cluster, true);
         for (base, allowed) in [
             ("http://127.0.0.1:7101", true),
             ("http://127.0.0.1:7101/insi", true),
@@ -117,32 +120,35 @@ mod tests {
             ("http://127.0.0.1:7199", false),
             ("http://localhost:7101", false),
         ] {
-            assert_eq!(trust.allows(&url(base)), allowed, "{base}");
-            assert!(Trust::new(&cluster, false).allows(&url(base)));
+            assert_eq!(trust.is_allowed(&parse_base_url(base)), allowed, "{base}");
+            assert!(OriginTrust::new(&cluster, false).is_allowed(&parse_base_url(base)));
         }
     }
 
     #[test]
-    fn strangers_are_remembered_by_origin_and_not_without_end() {
-        let mut trust = Trust::new(&preset("quick").unwrap().cluster, true);
+    fn untrusted_leaders_are_deduplicated_by_origin_and_bounded() {
+        let mut trust = OriginTrust::new(&preset_plan("quick").unwrap().cluster, true);
         for port in 1001..1100 {
-            trust.begin_search();
+            trust.begin_leader_search();
             for path in ["/a", "/b"] {
-                trust.refuse(&url(&format!("http://far:{port}{path}")), "n2");
+                trust.record_untrusted_leader(
+                    &parse_base_url(&format!("http://far:{port}{path}")),
+                    "n2",
+                );
             }
-            assert!(trust.saw_stranger());
-            trust.end_search(true);
-            assert_eq!(trust.named().unwrap().origin, format!("http://far:{port}"));
+            assert!(trust.has_seen_untrusted_leader());
+            trust.end_leader_search(true);
+            assert_eq!(trust.last_untrusted_leader().unwrap().origin, format!("http://far:{port}"));
         }
-        assert_eq!(trust.strangers().len(), STRANGERS_MAX);
+        assert_eq!(trust.untrusted_leaders().len(), MAX_UNTRUSTED_LEADERS);
         assert_eq!(
-            trust.strangers()[0].to_string(),
+            trust.untrusted_leaders()[0].to_string(),
             "n2 names http://far:1001 as the leader; the plan does not name it, so nothing is sent \
              there: add the node or trust its origin"
         );
-        trust.begin_search();
-        assert!(trust.named().is_some(), "until the next search has ended");
-        trust.end_search(true);
-        assert_eq!(trust.named(), None);
+        trust.begin_leader_search();
+        assert!(trust.last_untrusted_leader().is_some(), "until the next search has ended");
+        trust.end_leader_search(true);
+        assert_eq!(trust.last_untrusted_leader(), None);
     }
 }

@@ -1,15 +1,15 @@
 //! The results of a run's consistency checks: of reads during the load, and of the read-back after
 //! it.
 
-use fwit_run::verification::{KEPT_MAX, Unchecked, Violation};
+use fwit_run::verification::{MAX_FINDINGS_PER_KIND, UncheckedCount, ViolationKind};
 
-use crate::register::Acknowledgement;
+use crate::register::WriteAcknowledgement;
 
 /// A violation that was found.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Finding {
+pub struct ConsistencyFinding {
     /// What is wrong.
-    pub violation: Violation,
+    pub violation: ViolationKind,
     pub key: String,
     /// Index of the operation that found it.
     pub op: u8,
@@ -22,68 +22,69 @@ pub struct Finding {
     /// For a stale read, the least time since the value had been replaced, µs.
     pub stale_us: Option<u64>,
     /// The found and the expected value, as text.
-    pub words: String,
+    pub description: String,
     /// The write or delete that the result contradicts.
-    pub acknowledged: Option<Acknowledgement>,
+    pub acknowledged: Option<WriteAcknowledgement>,
     /// Whether it is a stale read that the protocol allows.
     pub is_allowed: bool,
 }
 
 /// The findings that are kept: the first of each kind.
 #[derive(Clone, Debug, Default)]
-pub struct Findings {
-    list: Vec<Finding>,
+pub struct ConsistencyFindings {
+    list: Vec<ConsistencyFinding>,
 }
 
-impl Findings {
+impl ConsistencyFindings {
     /// Adds a finding, unless there are [`KEPT_MAX`] of its kind.
-    pub fn add(&mut self, finding: Finding) {
+    pub fn add_finding(&mut self, finding: ConsistencyFinding) {
         // Allowed stale reads must not displace those that fail the run.
-        let kind = |f: &Finding| (f.violation, f.is_allowed);
-        if self.list.iter().filter(|f| kind(f) == kind(&finding)).count() < KEPT_MAX {
+        let kind = |f: &ConsistencyFinding| (f.violation, f.is_allowed);
+        if self.list.iter().filter(|f| kind(f) == kind(&finding)).count() < MAX_FINDINGS_PER_KIND {
             self.list.push(finding);
         }
     }
 
     /// Whether a refused write took effect.
-    pub fn has_refused(&self) -> bool {
-        let refused =
-            |f: &Finding| matches!(f.violation, Violation::Refused | Violation::RefusedRead);
+    pub fn has_applied_rejected_write(&self) -> bool {
+        let refused = |f: &ConsistencyFinding| {
+            matches!(f.violation, ViolationKind::Refused | ViolationKind::RefusedRead)
+        };
         self.list.iter().any(refused)
     }
 
     /// All stored findings.
-    pub fn list(&self) -> &[Finding] {
+    pub fn as_slice(&self) -> &[ConsistencyFinding] {
         &self.list
     }
 }
 
 /// Reads of one operation during the load that one node answered.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Reads {
+pub struct ReadCheckCounts {
     /// Reads that were checked.
     pub checked: u64,
     /// Reads that found a value that had been replaced before the read began.
     pub stale: u64,
     /// Stale reads for which the protocol promises the newest value.
-    pub broken: u64,
+    pub stale_violations: u64,
     /// Stale reads of a value that this run did not write. It may be from before the run.
     pub stale_foreign: u64,
     /// Reads that found a value that this run did not write, although it had written the key.
     pub foreign: u64,
     /// Reads that found a value whose write the cluster had refused.
-    pub refused: u64,
+    pub rejected: u64,
     /// Sum of the times since the stale values had been replaced, µs.
     pub stale_sum_us: u64,
     /// The longest of these times, µs.
     pub stale_max_us: u64,
     /// Reads that could not be checked, because the writes are no longer remembered.
-    pub unjudged: u64,
+    pub not_checked: u64,
 }
 
 /// The result of the read-back after the load.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ReadBack {
+pub struct ReadBackResult {
     /// Keys whose value agrees with the acknowledged writes.
     pub present: u64,
     /// Of these, keys whose value was right only when it was read again, one or two seconds later.
@@ -95,7 +96,7 @@ pub struct ReadBack {
     /// Keys with a value that this run did not write.
     pub foreign: u64,
     /// Keys with a value whose write the cluster had refused.
-    pub refused: u64,
+    pub rejected: u64,
     /// Keys of which the nodes have different values.
     pub differs: u64,
     /// Of `present`, keys that exist, but whose values were not compared.
@@ -105,7 +106,7 @@ pub struct ReadBack {
     /// Keys that were read at several nodes.
     pub compared_across_nodes: u64,
     /// Keys that could not be checked.
-    pub unchecked: Vec<Unchecked>,
+    pub unchecked: Vec<UncheckedCount>,
     /// Counters with a right value.
     pub counters_right: u64,
     /// Counters that are too low.
@@ -117,5 +118,5 @@ pub struct ReadBack {
     /// Increments that were counted but never sent, in all counters.
     pub increments_extra: u64,
     /// Counters that could not be checked.
-    pub counters_unchecked: Vec<Unchecked>,
+    pub counters_unchecked: Vec<UncheckedCount>,
 }

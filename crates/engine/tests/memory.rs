@@ -6,18 +6,19 @@
 #[path = "common/samples.rs"]
 mod samples;
 
-use fwit_stats::random::Stream;
+use fwit_stats::random::RandomStream;
 
 #[test]
 fn memory_does_not_grow_with_the_number_of_samples() {
-    let (mut recorder, mut dice) = (samples::recorder(), Stream::new(1, "samples", 0));
+    let (mut recorder, mut rng) =
+        (samples::ten_minute_recorder(), RandomStream::new(1, "samples", 0));
     let mut grown = Vec::new();
     for _ in 0..4 {
-        let before = samples::memory();
-        samples::record(&mut recorder, &mut dice, 250_000);
-        grown.push(samples::memory().saturating_sub(before));
+        let before = samples::resident_memory_bytes();
+        samples::record_random_requests(&mut recorder, &mut rng, 250_000);
+        grown.push(samples::resident_memory_bytes().saturating_sub(before));
     }
-    assert_eq!(recorder.pending(), 0);
+    assert_eq!(recorder.pending_timing_count(), 0);
     println!("grown by {grown:?} bytes in four turns");
     // Values that occur for the first time can still add a few buckets.
     assert!(grown[0] > 0 && grown[3] <= grown[0] / 2, "{grown:?}");

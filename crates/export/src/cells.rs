@@ -4,7 +4,7 @@ use crate::error::ExportError;
 
 /// A name or message as a cell. Spreadsheets read cells that begin with `=`, `+`, `-`, `@`, a tab
 /// or a line break as formulas, also in quotes. An apostrophe before them prevents that.
-pub(crate) fn text(name: &str) -> String {
+pub(crate) fn escape_formula(name: &str) -> String {
     // Some spreadsheets skip leading blanks, and some accept full-width signs.
     let first = name.trim_start_matches([' ', '\u{a0}', '\u{feff}']).chars().next();
     let formula = ['=', '+', '-', '@', '\t', '\r', '\n', '＝', '＋', '－', '＠'];
@@ -12,19 +12,19 @@ pub(crate) fn text(name: &str) -> String {
 }
 
 /// Rows as CSV, with CRLF line ends.
-pub(crate) fn csv(
+pub(crate) fn write_csv(
     header: &[&str],
     rows: impl IntoIterator<Item = Vec<String>>,
 ) -> Result<String, ExportError> {
-    let broken = |e: &dyn std::fmt::Display| ExportError::Csv(e.to_string());
+    let to_error = |e: &dyn std::fmt::Display| ExportError::Csv(e.to_string());
     let mut writer =
         csv::WriterBuilder::new().terminator(csv::Terminator::CRLF).from_writer(Vec::new());
-    writer.write_record(header).map_err(|e| broken(&e))?;
+    writer.write_record(header).map_err(|e| to_error(&e))?;
     for row in rows {
-        writer.write_record(row).map_err(|e| broken(&e))?;
+        writer.write_record(row).map_err(|e| to_error(&e))?;
     }
-    let bytes = writer.into_inner().map_err(|e| broken(&e))?;
-    String::from_utf8(bytes).map_err(|e| broken(&e))
+    let bytes = writer.into_inner().map_err(|e| to_error(&e))?;
+    String::from_utf8(bytes).map_err(|e| to_error(&e))
 }
 
 #[cfg(test)]
@@ -45,14 +45,17 @@ mod tests {
             ("", ""),
             ("a=b", "a=b"),
         ] {
-            assert_eq!(text(name), cell);
+            assert_eq!(escape_formula(name), cell);
         }
     }
 
     #[test]
     fn quotes_commas_and_lines_stay_within_their_cell() {
-        let rows = [vec![text("a \"b\", c\r\nd"), "1".into()]];
-        assert_eq!(csv(&["x", "y"], rows).unwrap(), "x,y\r\n\"a \"\"b\"\", c\r\nd\",1\r\n");
-        assert!(csv(&["x", "y"], [vec!["1".to_string()]]).is_err(), "a row that is too short");
+        let rows = [vec![escape_formula("a \"b\", c\r\nd"), "1".into()]];
+        assert_eq!(write_csv(&["x", "y"], rows).unwrap(), "x,y\r\n\"a \"\"b\"\", c\r\nd\",1\r\n");
+        assert!(
+            write_csv(&["x", "y"], [vec!["1".to_string()]]).is_err(),
+            "a row that is too short"
+        );
     }
 }

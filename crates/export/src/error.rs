@@ -5,7 +5,7 @@
 pub enum ExportError {
     /// The run lacks what the format needs: a sentence.
     #[error("{0}")]
-    Without(String),
+    MissingData(String),
     /// The rows can't be written as CSV.
     #[error("The table can't be written ({0}).")]
     Csv(String),

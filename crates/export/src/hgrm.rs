@@ -7,36 +7,42 @@ use fwit_run::wire::RunFile;
 use hdrhistogram::Histogram;
 
 use crate::error::ExportError;
-use crate::form::Choice;
+use crate::form::ExportSelection;
 use crate::histograms;
 
 /// Ticks per half distance: the default of all HdrHistogram libraries.
-const TICKS: u32 = 5;
+const TICKS_PER_HALF_DISTANCE: u32 = 5;
 /// µs in a ms.
-const SCALE: f64 = 1_000.0;
+const US_PER_MS: f64 = 1_000.0;
 
 /// The distribution of the chosen latency.
-pub(crate) fn text(file: &RunFile, choice: &Choice) -> Result<String, ExportError> {
-    let wanted = choice.op.as_deref();
-    let all = histograms::by(file, choice.measure, |op, _| {
-        wanted.is_none_or(|wanted| wanted == op).then_some(())
+pub(crate) fn export_hgrm(
+    file: &RunFile,
+    selection: &ExportSelection,
+) -> Result<String, ExportError> {
+    let selected_op = selection.op.as_deref();
+    let all = histograms::merge_latencies_by_key(file, selection.measure, |op, _| {
+        selected_op.is_none_or(|selected_op| selected_op == op).then_some(())
     });
-    let answers = all.into_values().next().filter(|a| !a.histogram.is_empty());
-    answers.map(|answers| distribution(&answers.histogram)).ok_or_else(|| {
-        let operation = wanted.map_or_else(String::new, |op| format!(" of “{op}”"));
-        ExportError::Without(format!("The run has no {} times{operation}.", choice.measure.label()))
+    let merged = all.into_values().next().filter(|a| !a.histogram.is_empty());
+    merged.map(|merged| format_percentile_distribution(&merged.histogram)).ok_or_else(|| {
+        let operation = selected_op.map_or_else(String::new, |op| format!(" of “{op}”"));
+        ExportError::MissingData(format!(
+            "The run has no {} times{operation}.",
+            selection.measure.label()
+        ))
     })
 }
 
-fn distribution(h: &Histogram<u64>) -> String {
+fn format_percentile_distribution(h: &Histogram<u64>) -> String {
     let mut out = format!(
         "{:>12} {:>14} {:>10} {:>14}\n\n",
         "Value", "Percentile", "TotalCount", "1/(1-Percentile)"
     );
-    for at in h.iter_quantiles(TICKS) {
+    for step in h.iter_quantiles(TICKS_PER_HALF_DISTANCE) {
         let (value, p) =
-            (at.value_iterated_to() as f64 / SCALE, at.quantile_iterated_to().min(1.0));
-        let counted = h.count_between(0, at.value_iterated_to());
+            (step.value_iterated_to() as f64 / US_PER_MS, step.quantile_iterated_to().min(1.0));
+        let counted = h.count_between(0, step.value_iterated_to());
         // `write!` to a String never fails.
         let _ = if p < 1.0 {
             writeln!(out, "{value:12.3} {p:2.12} {counted:10} {:14.2}", 1.0 / (1.0 - p))
@@ -52,9 +58,9 @@ fn distribution(h: &Histogram<u64>) -> String {
         "#[Mean    = {:12.3}, StdDeviation   = {:12.3}]\n\
          #[Max     = {:12.3}, Total count    = {:12}]\n\
          #[Buckets = {:12}, SubBuckets     = {:12}]\n",
-        h.mean() / SCALE,
-        h.stdev() / SCALE,
-        h.max() as f64 / SCALE,
+        h.mean() / US_PER_MS,
+        h.stdev() / US_PER_MS,
+        h.max() as f64 / US_PER_MS,
         h.len(),
         h.buckets(),
         largest.next_power_of_two(),

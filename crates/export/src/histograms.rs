@@ -10,7 +10,7 @@ use fwit_stats::histogram::new_histogram;
 
 /// Histogram of the answers of some operations and nodes, and the sum of their times.
 #[derive(Clone, Debug)]
-pub(crate) struct Answers {
+pub(crate) struct MergedLatencies {
     /// Number of answers by latency, µs.
     pub(crate) histogram: Histogram<u64>,
     /// Sum of all latencies, µs: from the file's means, which are more exact than buckets.
@@ -19,22 +19,22 @@ pub(crate) struct Answers {
     pub(crate) max_us: u64,
 }
 
-impl Default for Answers {
-    fn default() -> Answers {
-        Answers { histogram: new_histogram(), sum_us: 0.0, max_us: 0 }
+impl Default for MergedLatencies {
+    fn default() -> MergedLatencies {
+        MergedLatencies { histogram: new_histogram(), sum_us: 0.0, max_us: 0 }
     }
 }
 
 /// The answers of one measure, grouped by the result of `key` for operation and node. `None`
 /// excludes them.
-pub(crate) fn by<K: Ord>(
+pub(crate) fn merge_latencies_by_key<K: Ord>(
     file: &RunFile,
     measure: Measure,
     key: impl Fn(&str, &str) -> Option<K>,
-) -> BTreeMap<K, Answers> {
+) -> BTreeMap<K, MergedLatencies> {
     let mut out = BTreeMap::new();
     let all = file.latency.iter().flat_map(|entry| {
-        let matching = entry.latencies().find(|(known_measure, _)| *known_measure == measure);
+        let matching = entry.histograms().find(|(known_measure, _)| *known_measure == measure);
         matching.map(|(_, latencies)| (entry, latencies))
     });
     for (entry, latencies) in all {
@@ -42,10 +42,10 @@ pub(crate) fn by<K: Ord>(
         let (mean_us, max_us) = if measure == entry.measure {
             (entry.mean_us, entry.max_us)
         } else {
-            let times = latencies.histogram();
+            let times = latencies.to_histogram();
             (times.mean(), times.max())
         };
-        let sum: &mut Answers = out.entry(key).or_default();
+        let sum: &mut MergedLatencies = out.entry(key).or_default();
         latencies.add_to(&mut sum.histogram);
         if mean_us.is_finite() {
             sum.sum_us += mean_us * latencies.count() as f64;

@@ -11,15 +11,15 @@ use hdrhistogram::Histogram;
 
 use fwit_quantities::sample::Measure;
 use fwit_run::hist;
-use fwit_run::wire::{RunFile, SecondOp};
-use fwit_stats::sparse::{Sparse, bucket_range};
+use fwit_run::wire::{OperationSecondStats, RunFile};
+use fwit_stats::sparse::{SparseHistogram, bucket_range};
 
 use crate::error::ExportError;
-use crate::seconds::{Phase, phase};
+use crate::seconds::{RunPhase, phase_of_second};
 use crate::{histograms, when};
 
 /// One line of the log.
-struct Interval {
+struct LogInterval {
     op: String,
     start_s: f64,
     length_s: f64,
@@ -27,16 +27,16 @@ struct Interval {
 }
 
 /// The text of the log.
-pub(crate) fn text(file: &RunFile, measure: Measure) -> Result<String, ExportError> {
-    let (intervals, scope) = match by_second(file, measure) {
+pub(crate) fn export_hlog(file: &RunFile, measure: Measure) -> Result<String, ExportError> {
+    let (intervals, scope) = match per_second_intervals(file, measure) {
         seconds if !seconds.is_empty() => (seconds, "a second and operation"),
-        _ => (whole(file, measure), "an operation over the whole measured window"),
+        _ => (whole_window_intervals(file, measure), "an operation over the whole measured window"),
     };
     if intervals.is_empty() {
         let name = measure.label();
-        return Err(ExportError::Without(format!("The run has no {name} times.")));
+        return Err(ExportError::MissingData(format!("The run has no {name} times.")));
     }
-    let start_s = when::started_s(&file.started_at).unwrap_or(0.0);
+    let start_s = when::parse_epoch_seconds(&file.started_at).unwrap_or(0.0);
     let mut out = String::new();
     // `write!` to a String never fails.
     let _ = write!(
@@ -48,9 +48,9 @@ pub(crate) fn text(file: &RunFile, measure: Measure) -> Result<String, ExportErr
          \"StartTimestamp\",\"Interval_Length\",\"Interval_Max\",\"Interval_Compressed_Histogram\"\n",
         env!("CARGO_PKG_VERSION"),
         measure.label(),
-        when::at_second(&file.started_at, 0),
+        when::format_time_after_start(&file.started_at, 0),
     );
-    let tags = tags(intervals.iter().map(|i| i.op.as_str()));
+    let tags = unique_tags(intervals.iter().map(|i| i.op.as_str()));
     for interval in &intervals {
         let tag = tags.get(interval.op.as_str()).map_or("", String::as_str);
         let max_ms = interval.histogram.max() as f64 / 1_000.0;
@@ -59,7 +59,7 @@ pub(crate) fn text(file: &RunFile, measure: Measure) -> Result<String, ExportErr
             "Tag={tag},{:.3},{:.3},{max_ms:.3},{}",
             interval.start_s,
             interval.length_s,
-            hist::encode(&interval.histogram)
+            hist::encode_histogram(&interval.histogram)
         );
     }
     Ok(out)
@@ -67,7 +67,7 @@ pub(crate) fn text(file: &RunFile, measure: Measure) -> Result<String, ExportErr
 
 /// A unique tag for each operation, without commas, blanks and line breaks, which tags must not
 /// contain.
-fn tags<'a>(ops: impl Iterator<Item = &'a str>) -> BTreeMap<&'a str, String> {
+fn unique_tags<'a>(ops: impl Iterator<Item = &'a str>) -> BTreeMap<&'a str, String> {
     let names: BTreeSet<&str> = ops.collect();
     let (mut used, mut out) = (BTreeSet::new(), BTreeMap::new());
     for name in names {
@@ -88,18 +88,18 @@ fn tags<'a>(ops: impl Iterator<Item = &'a str>) -> BTreeMap<&'a str, String> {
 }
 
 /// The seconds of the measured window. Empty if the run has no seconds, or none with this measure.
-fn by_second(file: &RunFile, measure: Measure) -> Vec<Interval> {
-    let times: fn(&SecondOp) -> &Sparse = match measure {
+fn per_second_intervals(file: &RunFile, measure: Measure) -> Vec<LogInterval> {
+    let times: fn(&OperationSecondStats) -> &SparseHistogram = match measure {
         Measure::Cluster => |op| &op.cluster,
         Measure::Response => |op| &op.response,
         _ => return Vec::new(),
     };
     let mut out = Vec::new();
     let measured = file.series.seconds.iter();
-    for second in measured.filter(|s| phase(file, s.t_s) == Phase::Measured) {
+    for second in measured.filter(|s| phase_of_second(file, s.t_s) == RunPhase::Measured) {
         for (op, cell) in &second.ops {
-            let Some(histogram) = unfolded(times(cell)) else { continue };
-            out.push(Interval {
+            let Some(histogram) = sparse_to_hdr_histogram(times(cell)) else { continue };
+            out.push(LogInterval {
                 op: op.clone(),
                 start_s: f64::from(second.t_s),
                 length_s: 1.0,
@@ -112,33 +112,33 @@ fn by_second(file: &RunFile, measure: Measure) -> Vec<Interval> {
 
 /// Converts a sparse histogram to an HdrHistogram with two digits, which has the same buckets.
 /// `None` if it is empty.
-fn unfolded(sparse: &Sparse) -> Option<Histogram<u64>> {
+fn sparse_to_hdr_histogram(sparse: &SparseHistogram) -> Option<Histogram<u64>> {
     if sparse.is_empty() {
         return None;
     }
     let mut out = Histogram::new_with_bounds(1, 2, 2).ok()?;
     out.auto(true);
-    for &(bucket, count) in sparse.cells() {
+    for &(bucket, count) in sparse.bucket_counts() {
         // Hostile files may have values above the largest possible one.
         let (low, _) = bucket_range(bucket);
-        out.record_n(low.min(LARGEST_US), u64::from(count)).ok();
+        out.record_n(low.min(MAX_VALUE_US), u64::from(count)).ok();
     }
     Some(out)
 }
 
 /// Larger values are counted as this, µs: about 13 days, the largest that `hist::decode` accepts.
-const LARGEST_US: u64 = 1 << 40;
+const MAX_VALUE_US: u64 = 1 << 40;
 
-fn whole(file: &RunFile, measure: Measure) -> Vec<Interval> {
-    let by_op = histograms::by(file, measure, |op, _| Some(op.to_string()));
-    let some = by_op.into_iter().filter(|(_, answers)| !answers.histogram.is_empty());
-    let interval = |(op, answers): (String, histograms::Answers)| Interval {
+fn whole_window_intervals(file: &RunFile, measure: Measure) -> Vec<LogInterval> {
+    let by_op = histograms::merge_latencies_by_key(file, measure, |op, _| Some(op.to_string()));
+    let non_empty = by_op.into_iter().filter(|(_, merged)| !merged.histogram.is_empty());
+    let interval = |(op, merged): (String, histograms::MergedLatencies)| LogInterval {
         op,
         start_s: file.window.warmup_s,
         length_s: file.window.measured_s,
-        histogram: answers.histogram,
+        histogram: merged.histogram,
     };
-    some.map(interval).collect()
+    non_empty.map(interval).collect()
 }
 
 #[cfg(test)]
@@ -146,8 +146,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn tags_have_no_commas_and_stay_apart() {
-        let tags = tags(["a b", "a,b", "a_b", "", "get"].into_iter());
+    fn tags_are_unique_and_have_no_commas() {
+        let tags = unique_tags(["a b", "a,b", "a_b", "", "get"].into_iter());
         let all: BTreeSet<&String> = tags.values().collect();
         assert_eq!(all.len(), 5);
         assert!(all.iter().all(|t| !t.contains([',', ' ']) && !t.is_empty()), "{all:?}");
@@ -155,16 +155,16 @@ mod tests {
     }
 
     #[test]
-    fn two_digits_keep_every_count_and_percentile() {
-        let mut sparse = Sparse::default();
+    fn sparse_conversion_preserves_counts_and_percentiles() {
+        let mut sparse = SparseHistogram::default();
         (0..40_000_u64).step_by(7).for_each(|v| sparse.record(v * v / 9));
-        let h = unfolded(&sparse).unwrap();
+        let h = sparse_to_hdr_histogram(&sparse).unwrap();
         assert_eq!(h.len(), sparse.count());
         for p in [0.1, 0.5, 0.9, 0.99, 1.0] {
-            assert_eq!(Some(h.value_at_quantile(p)), sparse.at(p), "{p}");
+            assert_eq!(Some(h.value_at_quantile(p)), sparse.value_at_quantile(p), "{p}");
         }
-        let mut far = Sparse::default();
+        let mut far = SparseHistogram::default();
         far.record(u64::MAX);
-        assert_eq!(unfolded(&far).unwrap().len(), 1);
+        assert_eq!(sparse_to_hdr_histogram(&far).unwrap().len(), 1);
     }
 }

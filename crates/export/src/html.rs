@@ -5,17 +5,17 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use fwit_chart::scene::{Size, rough_width};
+use fwit_chart::scene::{ChartSize, estimate_text_width};
 use fwit_chart::viewport::Viewport;
 use fwit_chart::{sign, svg};
 use fwit_model::json;
-use fwit_model::secret::without_secrets;
-use fwit_present::document::html::{self, element, esc};
-use fwit_present::document::{Block, Document, Picture, Table};
+use fwit_model::secret::redact_secrets_in_json;
+use fwit_present::document::html::{self, escape_html, text_element};
+use fwit_present::document::{Block, ChartPanel, Document, DocumentTable};
 use fwit_run::wire::RunFile;
 use std::io::Write as _;
 
-const STYLE: &str = concat!(
+const REPORT_CSS: &str = concat!(
     include_str!("../../../style/tokens.css"),
     include_str!("../../../style/base.css"),
     include_str!("../../../style/table.css"),
@@ -24,16 +24,16 @@ const STYLE: &str = concat!(
 );
 
 /// Width of a chart with a row of its own, px.
-const WIDTH: f64 = 1_240.0;
+const FULL_CHART_WIDTH_PX: f64 = 1_240.0;
 
 /// The report's Content Security Policy: only its own styles and embedded pictures.
-const POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; img-src data:; \
+const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; img-src data:; \
                       base-uri 'none'; form-action 'none'";
 
 /// A report that contains its run, so that fwit can open it. Secrets in the plan's headers are
 /// removed.
-pub(crate) fn with_run(report: &str, run: &RunFile) -> String {
-    let run = without_secrets(&json::write(run)).into_owned();
+pub(crate) fn embed_run_in_report(report: &str, run: &RunFile) -> String {
+    let run = redact_secrets_in_json(&json::to_compact_string(run)).into_owned();
     let mut packed = GzEncoder::new(Vec::new(), Compression::best());
     // Writing to memory does not fail.
     let packed = packed.write_all(run.as_bytes()).and_then(|()| packed.finish());
@@ -42,13 +42,13 @@ pub(crate) fn with_run(report: &str, run: &RunFile) -> String {
 }
 
 /// A document as an HTML report.
-pub fn report(document: &Document) -> String {
-    let mut writer = Writer::default();
-    let lead = writer.blocks(&document.lead);
+pub fn render_html_report(document: &Document) -> String {
+    let mut writer = HtmlRenderer::default();
+    let lead = writer.render_blocks(&document.lead);
     let (mut contents, mut sections) = (String::new(), String::new());
     for section in &document.sections {
         let (id, heading, body) =
-            (section.id, esc(section.heading), writer.blocks(&section.blocks));
+            (section.id, escape_html(section.heading), writer.render_blocks(&section.blocks));
         if !body.is_empty() {
             contents += &format!("<a href=\"#{id}\">{heading}</a>\n");
             sections += &format!(
@@ -58,96 +58,112 @@ pub fn report(document: &Document) -> String {
     }
     format!(
         "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\
-         <meta http-equiv=\"Content-Security-Policy\" content=\"{POLICY}\">\n\
+         <meta http-equiv=\"Content-Security-Policy\" content=\"{CONTENT_SECURITY_POLICY}\">\n\
          <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n\
          <meta name=\"color-scheme\" content=\"light dark\">\n\
          <meta name=\"referrer\" content=\"no-referrer\">\n\
          <meta name=\"generator\" content=\"fwit {version}\">\n\
-         <title>{title}: fwit report</title>\n<style>\n{STYLE}</style>\n</head>\n<body>\n<main>\n\
+         <title>{title}: fwit report</title>\n<style>\n{REPORT_CSS}</style>\n</head>\n<body>\n<main>\n\
          <header class=\"view-head\"><h1>{title}</h1>{byline}</header>\n\
          <div class=\"blocks first-screen\">\n{lead}</div>\n\
          <nav class=\"row\" aria-label=\"Contents\">\n{contents}</nav>\n{sections}\
          <footer class=\"hint\">Written by fwit {version}.</footer>\n</main>\n</body>\n</html>\n",
         version = env!("CARGO_PKG_VERSION"),
-        title = esc(&document.title),
-        byline = element("p", "hint", &document.byline()),
+        title = escape_html(&document.title),
+        byline = text_element("p", "hint", &document.byline()),
     )
 }
 
 #[derive(Default)]
-struct Writer {
+struct HtmlRenderer {
     /// The number of pictures so far. Names within a picture must be unique in the file.
-    pictures: usize,
+    chart_count: usize,
 }
 
-impl Writer {
-    fn blocks(&mut self, blocks: &[Block]) -> String {
-        blocks.iter().filter(|block| !block.is_empty()).map(|block| self.block(block)).collect()
+impl HtmlRenderer {
+    fn render_blocks(&mut self, blocks: &[Block]) -> String {
+        blocks
+            .iter()
+            .filter(|block| !block.is_empty())
+            .map(|block| self.render_block(block))
+            .collect()
     }
 
-    fn block(&mut self, block: &Block) -> String {
+    fn render_block(&mut self, block: &Block) -> String {
         match block {
             Block::Control(_) => String::new(),
-            Block::Table(content) => table(content),
-            Block::Fold(summary, blocks) => fold("", &esc(summary), &self.blocks(blocks)),
-            Block::Note(note) => match self.blocks(&note.reasons) {
-                reasons if reasons.is_empty() => html::leaf(block) + "\n",
+            Block::Table(content) => render_table(content),
+            Block::Collapsible(summary, blocks) => {
+                render_details("", &escape_html(summary), &self.render_blocks(blocks))
+            }
+            Block::Note(note) => match self.render_blocks(&note.reasons) {
+                reasons if reasons.is_empty() => html::render_leaf_block(block) + "\n",
                 reasons => {
                     let open = if note.shows_reasons() { " open" } else { "" };
-                    let attributes = format!(" class=\"{}\"{open}", html::note_class(note));
-                    fold(&attributes, &html::note_line(note), &reasons)
+                    let attributes = format!(" class=\"{}\"{open}", html::note_css_class(note));
+                    render_details(&attributes, &html::render_note_line(note), &reasons)
                 }
             },
-            Block::Choice(_, options) => {
+            Block::Alternatives(_, options) => {
                 let Some(((_, first), others)) = options.split_first() else {
                     return String::new();
                 };
-                let first = self.blocks(first);
+                let first = self.render_blocks(first);
                 let names: Vec<&str> = others.iter().map(|(name, _)| name.as_str()).collect();
-                let folds =
-                    others.iter().map(|(name, blocks)| fold("", &esc(name), &self.blocks(blocks)));
+                let folds = others.iter().map(|(name, blocks)| {
+                    render_details("", &escape_html(name), &self.render_blocks(blocks))
+                });
                 first
-                    + &fold(
+                    + &render_details(
                         "",
-                        &esc(&format!("The same for {}", names.join(", "))),
+                        &escape_html(&format!("The same for {}", names.join(", "))),
                         &folds.collect::<String>(),
                     )
             }
             Block::Charts(pictures) => {
-                let width = if pictures.len() > 1 { WIDTH / 2.0 } else { WIDTH };
-                let figures: String = pictures.iter().map(|p| self.figure(p, width)).collect();
+                let width = if pictures.len() > 1 {
+                    FULL_CHART_WIDTH_PX / 2.0
+                } else {
+                    FULL_CHART_WIDTH_PX
+                };
+                let figures: String =
+                    pictures.iter().map(|p| self.render_figure(p, width)).collect();
                 format!("<div class=\"charts\">\n{figures}</div>\n")
             }
-            _ => html::leaf(block) + "\n",
+            _ => html::render_leaf_block(block) + "\n",
         }
     }
 
     /// A chart with its title and its legend. Screen readers get the chart's sentence.
-    fn figure(&mut self, picture: &Picture, width: f64) -> String {
+    fn render_figure(&mut self, picture: &ChartPanel, width: f64) -> String {
         let chart = match &picture.chart {
             Ok(Some(chart)) => chart,
             Ok(None) => return String::new(),
-            Err(error) => return element("p", "wrong", error),
+            Err(error) => return text_element("p", "wrong", error),
         };
-        self.pictures += 1;
-        let scene =
-            chart.draw(&Viewport::default(), Size::new(width, picture.height), &rough_width).scene;
-        let keys = chart
-            .legend()
-            .into_iter()
-            .map(|key| format!("<li>{} {}</li>", sign::svg(key.sign, key.colour), esc(&key.label)));
+        self.chart_count += 1;
+        let scene = chart
+            .draw(&Viewport::default(), ChartSize::new(width, picture.height), &estimate_text_width)
+            .scene;
+        let keys = chart.legend().into_iter().map(|key| {
+            format!(
+                "<li>{} {}</li>",
+                sign::render_symbol_svg(key.symbol, key.colour),
+                escape_html(&key.label)
+            )
+        });
         format!(
             "<figure><figcaption>{}</figcaption>\n<div class=\"scroll\" tabindex=\"0\">{}</div>\n\
              <ul class=\"parts-legend\">{}</ul></figure>\n",
-            esc(chart.title()),
-            svg::inline(&scene, &format!("c{}", self.pictures), &chart.sentence()),
+            escape_html(chart.title()),
+            svg::render_inline(&scene, &format!("c{}", self.chart_count), &chart.summary_text()),
             keys.collect::<String>()
         )
     }
 }
 
 /// All arguments are HTML. Nothing without a body.
-fn fold(attributes: &str, summary: &str, body: &str) -> String {
+fn render_details(attributes: &str, summary: &str, body: &str) -> String {
     if body.is_empty() {
         return String::new();
     }
@@ -156,21 +172,21 @@ fn fold(attributes: &str, summary: &str, body: &str) -> String {
     )
 }
 
-fn table(table: &Table) -> String {
+fn render_table(table: &DocumentTable) -> String {
     let head = |head| {
         format!(
             "<th scope=\"col\" class=\"{}\">{}</th>",
-            html::column_class(head),
-            html::head(head)
+            html::column_css_class(head),
+            html::render_column_header(head)
         )
     };
     format!(
         "<div class=\"table-scroll\" tabindex=\"0\" role=\"region\" aria-label=\"{}\">\n\
          <table class=\"table\"><thead><tr>{}</tr></thead>\n<tbody>\n{}</tbody>\n\
          <tfoot>{}</tfoot></table></div>\n",
-        esc(&table.label),
-        table.heads.iter().map(head).collect::<String>(),
-        html::rows(table, &table.rows),
-        html::rows(table, table.total.as_slice()),
+        escape_html(&table.label),
+        table.headers.iter().map(head).collect::<String>(),
+        html::render_table_rows(table, &table.rows),
+        html::render_table_rows(table, table.total.as_slice()),
     )
 }

@@ -30,7 +30,7 @@ mod summary;
 mod when;
 
 pub use error::ExportError;
-pub use export::export;
-pub use form::{Choice, Exported, Form};
-pub use html::report;
-pub use markdown::{escaped, markdown};
+pub use export::export_run;
+pub use form::{ExportFormat, ExportOutput, ExportSelection};
+pub use html::render_html_report;
+pub use markdown::{escape_markdown, render_markdown};

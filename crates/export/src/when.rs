@@ -1,10 +1,10 @@
 //! Reads when a run was from the RFC 3339 text in its file.
 
-use fwit_present::source::has_time;
+use fwit_present::source::has_start_time;
 
 /// The start of the run, seconds since 1970. `None` if the file does not have it.
-pub(crate) fn started_s(started_at: &str) -> Option<f64> {
-    if !has_time(started_at) {
+pub(crate) fn parse_epoch_seconds(started_at: &str) -> Option<f64> {
+    if !has_start_time(started_at) {
         return None;
     }
     let at: jiff::Timestamp = started_at.parse().ok()?;
@@ -12,13 +12,13 @@ pub(crate) fn started_s(started_at: &str) -> Option<f64> {
 }
 
 /// The time `t_s` seconds after the start, RFC 3339 in UTC. Empty if the start is unknown.
-pub(crate) fn at_second(started_at: &str, t_s: u32) -> String {
+pub(crate) fn format_time_after_start(started_at: &str, t_s: u32) -> String {
     let at = || {
         let start: jiff::Timestamp = started_at.parse().ok()?;
         start.checked_add(jiff::SignedDuration::from_secs(i64::from(t_s))).ok()
     };
     match at() {
-        Some(at) if has_time(started_at) => format!("{at:.3}"),
+        Some(at) if has_start_time(started_at) => format!("{at:.3}"),
         _ => String::new(),
     }
 }
@@ -29,11 +29,14 @@ mod tests {
 
     #[test]
     fn times_are_utc_or_not_known() {
-        assert_eq!(at_second("2026-11-21T10:00:00.25Z", 61), "2026-11-21T10:01:01.250Z");
+        assert_eq!(
+            format_time_after_start("2026-11-21T10:00:00.25Z", 61),
+            "2026-11-21T10:01:01.250Z"
+        );
         for unknown in ["1970-01-01T00:00:00.000Z", "", "yesterday", "9999-99-99T00:00:00Z"] {
-            assert_eq!(at_second(unknown, 1), "");
-            assert_eq!(started_s(unknown), None);
+            assert_eq!(format_time_after_start(unknown, 1), "");
+            assert_eq!(parse_epoch_seconds(unknown), None);
         }
-        assert_eq!(started_s("2026-11-21T10:00:00.25Z"), Some(1_795_255_200.25));
+        assert_eq!(parse_epoch_seconds("2026-11-21T10:00:00.25Z"), Some(1_795_255_200.25));
     }
 }

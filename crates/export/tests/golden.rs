@@ -6,12 +6,12 @@ use crate::simulated;
 
 use std::path::PathBuf;
 
-use fwit_export::{Choice, Form, export};
+use fwit_export::{ExportFormat, ExportSelection, export_run};
 use fwit_quantities::sample::Measure;
 use fwit_report::run::summary;
 use fwit_run::hist;
 
-fn check(name: &str, text: &str) {
+fn assert_matches_golden(name: &str, text: &str) {
     let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/golden").join(name);
     // The version of fwit may change without changing the exports.
     let text = text.replace(concat!("fwit ", env!("CARGO_PKG_VERSION")), "fwit VERSION");
@@ -19,50 +19,53 @@ fn check(name: &str, text: &str) {
         std::fs::write(&path, &text).unwrap();
     }
     let golden = std::fs::read_to_string(&path).unwrap_or_default();
-    for (i, (now, was)) in text.lines().zip(golden.lines()).enumerate() {
-        assert_eq!(now, was, "{name}, line {}", i + 1);
+    for (i, (actual, expected)) in text.lines().zip(golden.lines()).enumerate() {
+        assert_eq!(actual, expected, "{name}, line {}", i + 1);
     }
     assert_eq!(text, golden, "{name}: UPDATE_GOLDEN=1 writes it anew");
 }
 
 #[test]
-fn each_small_form_is_as_it_was_read() {
-    let file = simulated::small();
-    let view = summary::view(&file);
-    let exported = |form, choice: &Choice| export(form, &file, &view, choice).unwrap().text;
-    let all = Choice::default();
-    check("run.md", &exported(Form::Markdown, &all));
-    check("summary.csv", &exported(Form::Summary, &all));
-    check("seconds.csv", &exported(Form::Seconds, &all));
-    check("run.openmetrics.txt", &exported(Form::Metrics, &all));
-    check("all.hgrm", &exported(Form::Percentiles, &all));
-    let get = Choice { op: Some("get".into()), measure: Measure::Response };
-    check("get.hgrm", &exported(Form::Percentiles, &get));
+fn text_exports_match_golden_files() {
+    let file = simulated::small_run_file();
+    let view = summary::build_run_view(&file);
+    let exported = |format, selection: &ExportSelection| {
+        export_run(format, &file, &view, selection).unwrap().text
+    };
+    let all = ExportSelection::default();
+    assert_matches_golden("run.md", &exported(ExportFormat::Markdown, &all));
+    assert_matches_golden("summary.csv", &exported(ExportFormat::SummaryCsv, &all));
+    assert_matches_golden("seconds.csv", &exported(ExportFormat::SecondsCsv, &all));
+    assert_matches_golden("run.openmetrics.txt", &exported(ExportFormat::OpenMetrics, &all));
+    assert_matches_golden("all.hgrm", &exported(ExportFormat::HdrPercentiles, &all));
+    let get = ExportSelection { op: Some("get".into()), measure: Measure::Response };
+    assert_matches_golden("get.hgrm", &exported(ExportFormat::HdrPercentiles, &get));
 }
 
 #[test]
-fn the_log_has_its_lines_as_they_were_read() {
-    let file = simulated::small();
-    let view = summary::view(&file);
-    let log = export(Form::Log, &file, &view, &Choice::default()).unwrap().text;
+fn hlog_export_matches_golden_file() {
+    let file = simulated::small_run_file();
+    let view = summary::build_run_view(&file);
+    let log =
+        export_run(ExportFormat::HdrLog, &file, &view, &ExportSelection::default()).unwrap().text;
     let line = |line: &str| match line.rsplit_once(",HIST") {
         Some((head, packed)) => {
-            let h = hist::decode(&format!("HIST{packed}")).unwrap();
+            let h = hist::decode_histogram(&format!("HIST{packed}")).unwrap();
             format!("{head},({} values up to {})\n", h.len(), h.max())
         }
         None => format!("{line}\n"),
     };
-    check("run.hlog", &log.lines().map(line).collect::<String>());
+    assert_matches_golden("run.hlog", &log.lines().map(line).collect::<String>());
 }
 
 #[test]
-fn each_form_has_a_name_and_what_it_is() {
-    let file = simulated::small();
-    let view = summary::view(&file);
-    for form in Form::ALL {
-        let document = export(form, &file, &view, &Choice::default()).unwrap();
+fn exports_have_file_name_and_mime_type_but_no_api_key() {
+    let file = simulated::small_run_file();
+    let view = summary::build_run_view(&file);
+    for format in ExportFormat::ALL {
+        let document = export_run(format, &file, &view, &ExportSelection::default()).unwrap();
         assert!(document.name.starts_with("50-clients-sticky-fixed."), "{}", document.name);
-        assert_eq!(document.mime, form.mime());
-        assert!(!document.text.contains(simulated::KEY), "{form:?} holds the API key");
+        assert_eq!(document.mime, format.mime_type());
+        assert!(!document.text.contains(simulated::API_KEY), "{format:?} holds the API key");
     }
 }

@@ -5,13 +5,13 @@
 
 use std::path::PathBuf;
 
-use fwit_export::k6::{K6Error, script};
-use fwit_model::plan::{Plan, SIM_PRESETS, preset, wire};
-use fwit_model::protocol::{Answer, BUILT_IN, Choice};
+use fwit_export::k6::{K6ExportError, export_k6_script};
+use fwit_model::plan::{Plan, SIM_PRESETS, preset_plan, wire};
+use fwit_model::protocol::{BUILT_IN_PROTOCOLS, OperationArgs, ProtocolResponse};
 use serde_json::{Value, json};
 
 /// A plan with three nodes at ports 1 to 3, after some changes.
-fn plan(change: impl FnOnce(&mut Value)) -> Plan {
+fn three_node_plan(change: impl FnOnce(&mut Value)) -> Plan {
     let node = |i: u16| json!({ "name": format!("n{i}"), "url": format!("http://127.0.0.1:{i}") });
     let mut file = json!({
         "name": "ten\u{2028}users */",
@@ -20,23 +20,23 @@ fn plan(change: impl FnOnce(&mut Value)) -> Plan {
             "duration_s": 20, "timeout_ms": 2000 },
     });
     change(&mut file);
-    wire::read(&file.to_string()).unwrap()
+    wire::parse_plan(&file.to_string()).unwrap()
 }
 
 /// Loads the plan's script, runs `then`, and returns its result.
-fn evaluate(plan: &Plan, then: &str) -> Value {
-    evaluate_with("", plan, then)
+fn evaluate_in_script(plan: &Plan, snippet: &str) -> Value {
+    evaluate_in_script_with_key("", plan, snippet)
 }
 
 /// The same, with an API key in the environment.
-fn evaluate_with(key: &str, plan: &Plan, then: &str) -> Value {
-    let text = script(plan).unwrap().text;
+fn evaluate_in_script_with_key(key: &str, plan: &Plan, snippet: &str) -> Value {
+    let text = export_k6_script(plan).unwrap().text;
     // k6/fake.js defines what the script imports.
     let lines = text.lines().map(|line| if line.starts_with("import ") { "" } else { line });
     let code =
         lines.collect::<Vec<_>>().join("\n").replace("export default function", "function one");
     let source = format!(
-        "{}\n__ENV.FWIT_API_KEY = {key:?};\n{code}\nglobalThis.result = JSON.stringify((() => {{ {then} }})());",
+        "{}\n__ENV.FWIT_API_KEY = {key:?};\n{code}\nglobalThis.result = JSON.stringify((() => {{ {snippet} }})());",
         include_str!("k6/fake.js")
     );
     let runtime = rquickjs::Runtime::new().unwrap();
@@ -53,8 +53,8 @@ fn evaluate_with(key: &str, plan: &Plan, then: &str) -> Value {
 }
 
 #[test]
-fn the_script_is_as_it_was_read() {
-    let plan = plan(|file| {
+fn script_matches_golden_file() {
+    let plan = three_node_plan(|file| {
         file["thresholds"] = json!([
             "get.service.p95 < 50ms",
             "abort: errors < 5%",
@@ -65,27 +65,27 @@ fn the_script_is_as_it_was_read() {
             { "duration_s": 10, "entities": 5, "ramp": "step" }]);
         file["subscribers"] = json!(2);
     });
-    let text = script(&plan).unwrap().text;
+    let text = export_k6_script(&plan).unwrap().text;
     let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/golden/plan.k6.js");
     if std::env::var_os("UPDATE_GOLDEN").is_some() {
         std::fs::write(&path, &text).unwrap();
     }
     let golden = std::fs::read_to_string(&path).unwrap_or_default();
-    for (i, (now, was)) in text.lines().zip(golden.lines()).enumerate() {
-        assert_eq!(now, was, "line {}", i + 1);
+    for (i, (actual, expected)) in text.lines().zip(golden.lines()).enumerate() {
+        assert_eq!(actual, expected, "line {}", i + 1);
     }
     assert_eq!(text, golden, "UPDATE_GOLDEN=1 writes it anew");
 }
 
 #[test]
-fn a_simulated_cluster_is_refused_with_words() {
-    let error = script(&preset(SIM_PRESETS[0].name).unwrap()).unwrap_err();
-    assert_eq!(error, K6Error::Simulated);
+fn rejects_simulated_cluster_with_advice() {
+    let error = export_k6_script(&preset_plan(SIM_PRESETS[0].name).unwrap()).unwrap_err();
+    assert_eq!(error, K6ExportError::Simulated);
     assert!(error.to_string().contains("choose the protocol"));
 }
 
 /// Bodies that the rules of protocols check, and some that match no rule.
-const BODIES: [&str; 18] = [
+const RESPONSE_BODIES: [&str; 18] = [
     "",
     "{}",
     "null",
@@ -108,11 +108,11 @@ const BODIES: [&str; 18] = [
 const STATUSES: [u16; 12] = [200, 201, 204, 302, 400, 404, 409, 412, 421, 429, 500, 503];
 
 #[test]
-fn requests_and_judgements_are_the_pages_in_every_protocol() {
-    let choice = Choice { key: "a b.c'd\"é/~*", value: "{\"v\":'1'}", version: "7" };
-    for name in BUILT_IN {
-        let plan = plan(|file| file["cluster"]["dialect"] = json!(name));
-        let then = format!(
+fn script_builds_and_classifies_like_engine_in_every_protocol() {
+    let choice = OperationArgs { key: "a b.c'd\"é/~*", value: "{\"v\":'1'}", version: "7" };
+    for name in BUILT_IN_PROTOCOLS {
+        let plan = three_node_plan(|file| file["cluster"]["dialect"] = json!(name));
+        let snippet = format!(
             "const chosen = {{ key: {:?}, value: {:?}, version: '7' }};
              const made = operations.map((o) => o.request(chosen));
              const judged = operations.map((o) => {}.map((status) => {}.map((body) =>
@@ -121,31 +121,32 @@ fn requests_and_judgements_are_the_pages_in_every_protocol() {
             choice.key,
             choice.value,
             json!(STATUSES),
-            json!(BODIES),
+            json!(RESPONSE_BODIES),
         );
-        let found = evaluate(&plan, &then);
+        let found = evaluate_in_script(&plan, &snippet);
         let protocol = &plan.cluster.protocol;
         for (op, operation) in protocol.operations().iter().enumerate() {
-            let at = format!("{name}, {}", operation.name);
-            let (expected, actual) = (protocol.request(op, &choice), &found["made"][op]);
+            let context = format!("{name}, {}", operation.name);
+            let (expected, actual) = (protocol.build_request(op, &choice), &found["made"][op]);
             let body = actual["body"].as_str().unwrap_or_default();
             assert_eq!(
                 (actual["method"].as_str(), body),
                 (Some(expected.method.name()), &*expected.body),
-                "{at}"
+                "{context}"
             );
-            assert_eq!(actual["path"].as_str(), Some(&*expected.path), "{at}");
+            assert_eq!(actual["path"].as_str(), Some(&*expected.path), "{context}");
             for (header, value) in &expected.headers.list {
-                assert_eq!(actual["headers"][header].as_str(), Some(value.as_str()), "{at}");
+                assert_eq!(actual["headers"][header].as_str(), Some(value.as_str()), "{context}");
             }
             for (i, status) in STATUSES.into_iter().enumerate() {
-                for (j, text) in BODIES.into_iter().enumerate() {
-                    let answer = Answer { status, bytes: text.len() as u64, text: Some(text) };
-                    let judged = found["judged"][op][i][j].as_str();
+                for (j, text) in RESPONSE_BODIES.into_iter().enumerate() {
+                    let response =
+                        ProtocolResponse { status, bytes: text.len() as u64, text: Some(text) };
+                    let outcome = found["judged"][op][i][j].as_str();
                     assert_eq!(
-                        judged,
-                        Some(protocol.judge(op, &answer).name()),
-                        "{at}: {status} {text}"
+                        outcome,
+                        Some(protocol.classify_response(op, &response).name()),
+                        "{context}: {status} {text}"
                     );
                 }
             }
@@ -154,7 +155,7 @@ fn requests_and_judgements_are_the_pages_in_every_protocol() {
 }
 
 /// Forty requests of a user, then the leader dies, and forty more.
-const LOSE_A_LEADER: &str = "
+const LEADER_FAILURE_SCENARIO: &str = "
     const run = setup();
     for (let i = 0; i < 40; i++) one(run);
     const before = fake.hops.length;
@@ -166,7 +167,10 @@ const LOSE_A_LEADER: &str = "
 
 #[test]
 fn a_sticky_user_is_redirected_once_and_finds_the_next_leader() {
-    let found = evaluate(&plan(|file| file["mix"] = json!({ "set": 1 })), LOSE_A_LEADER);
+    let found = evaluate_in_script(
+        &three_node_plan(|file| file["mix"] = json!({ "set": 1 })),
+        LEADER_FAILURE_SCENARIO,
+    );
     let (hops, requests) =
         (found["hops"].as_array().unwrap(), found["requests"].as_array().unwrap());
     assert_eq!(requests.len(), 80);
@@ -188,20 +192,20 @@ fn a_sticky_user_is_redirected_once_and_finds_the_next_leader() {
 }
 
 #[test]
-fn without_stickiness_every_redirect_is_paid_for() {
-    let plan = plan(|file| {
+fn without_stickiness_every_follower_request_is_redirected() {
+    let plan = three_node_plan(|file| {
         file["mix"] = json!({ "set": 1 });
         file["disable_leader_stickiness"] = json!(true);
     });
     // The own node of the third user does not lead.
-    let then = "const run = setup();
+    let snippet = "const run = setup();
         const homes = [1, 2, 3, 4, 5, 6].map((id) => {
             [fake.user, user, fake.hops] = [id, null, []];
             for (let i = 0; i < 10; i++) one(run);
             return [user.home.name, fake.hops.length];
         });
         return homes;";
-    let found = evaluate(&plan, then);
+    let found = evaluate_in_script(&plan, snippet);
     let homes: Vec<(String, u64)> = serde_json::from_value(found).unwrap();
     assert!(homes.iter().any(|(home, _)| home != "n1"), "{homes:?}");
     for (home, hops) in &homes {
@@ -210,24 +214,24 @@ fn without_stickiness_every_redirect_is_paid_for() {
 }
 
 #[test]
-fn a_key_may_be_a_number() {
-    let then = "const id = template('/items/${key|number}');
+fn number_encoder_extracts_digits_from_key() {
+    let snippet = "const id = template('/items/${key|number}');
         return ['stress-key-0480', 'k-000', 'none'].map((key) => id({ key }));";
-    let found = evaluate(&plan(|_| ()), then);
+    let found = evaluate_in_script(&three_node_plan(|_| ()), snippet);
     assert_eq!(found, json!(["/items/480", "/items/0", "/items/0"]));
 }
 
 #[test]
-fn the_key_goes_to_no_stranger() {
-    let plan = plan(|file| file["mix"] = json!({ "set": 1 }));
-    let then = "fake.stranger = 'http://elsewhere:9'; fake.leader = 8;
+fn api_key_is_not_sent_to_unknown_origin() {
+    let plan = three_node_plan(|file| file["mix"] = json!({ "set": 1 }));
+    let snippet = "fake.stranger = 'http://elsewhere:9'; fake.leader = 8;
         one(setup());
         return [fake.hops, fake.points.filter((p) => p.metric === 'fwit_requests')];";
-    let without = evaluate(&plan, then);
+    let without = evaluate_in_script(&plan, snippet);
     let last = |found: &Value| found[0].as_array().unwrap().last().unwrap().clone();
     assert_eq!(last(&without)["node"], "http://elsewhere:9");
     assert_eq!(without[1][0]["outcome"], "ok");
-    let with = evaluate_with("hush", &plan, then);
+    let with = evaluate_in_script_with_key("hush", &plan, snippet);
     assert_eq!(last(&with)["key"], "Bearer hush");
     assert!(with[0].as_array().unwrap().iter().all(|hop| hop["node"] != "http://elsewhere:9"));
     assert_eq!(with[1][0]["outcome"], "not_leader");

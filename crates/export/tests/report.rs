@@ -4,27 +4,29 @@
 
 use crate::simulated;
 
-use fwit_export::{Choice, Form, export};
-use fwit_present::table::{Column, cell};
+use fwit_export::{ExportFormat, ExportSelection, export_run};
+use fwit_present::table::{StatColumn, latency_table_cell};
 use fwit_quantities::sample::Measure;
 use fwit_report::run::summary;
-use fwit_report::run::view::{HealthVerdict, RunView, Shown, ThresholdResult};
+use fwit_report::run::view::{HealthVerdict, PercentileVisibility, RunView, ThresholdResult};
 
-fn report(file: &fwit_run::wire::RunFile) -> (String, RunView) {
-    let view = summary::view(file);
-    let text = export(Form::Report, file, &view, &Choice::default()).unwrap().text;
+fn export_html_report(file: &fwit_run::wire::RunFile) -> (String, RunView) {
+    let view = summary::build_run_view(file);
+    let text = export_run(ExportFormat::HtmlReport, file, &view, &ExportSelection::default())
+        .unwrap()
+        .text;
     (text, view)
 }
 
 /// The section of a report with this ID.
-fn section<'t>(html: &'t str, id: &str) -> &'t str {
+fn find_section<'t>(html: &'t str, id: &str) -> &'t str {
     let from = html.find(&format!("<section id=\"{id}\"")).unwrap_or_else(|| panic!("no {id}"));
     let rest = &html[from..];
     &rest[..rest.find("</section>").unwrap()]
 }
 
 /// The rows of a section's tables: the texts of their cells.
-fn rows(html: &str) -> Vec<Vec<String>> {
+fn table_rows(html: &str) -> Vec<Vec<String>> {
     let cells = |row: &str| {
         let mut out = Vec::new();
         for piece in row.split("<t").skip(1).filter(|p| p.starts_with(['h', 'd'])) {
@@ -37,32 +39,32 @@ fn rows(html: &str) -> Vec<Vec<String>> {
 }
 
 #[test]
-fn its_numbers_are_those_of_the_page() {
-    let (html, view) = report(&simulated::file(20.0));
-    let found = rows(section(&html, "operations"));
+fn report_figures_match_page() {
+    let (html, view) = export_html_report(&simulated::sample_run_file(20.0));
+    let found = table_rows(find_section(&html, "operations"));
     let measures = [Measure::Cluster, Measure::Service, Measure::Wait, Measure::Response];
     for measure in measures {
         for row in view.by_op.iter().chain([&view.total]) {
-            let mut wanted = vec![row.op.clone().unwrap_or_else(|| "all".into())];
-            for column in Column::ALL {
-                let cell = cell(column, row, measure);
-                let sign = if cell.shown == Shown::Greyed { "≈" } else { "" };
-                wanted
+            let mut expected = vec![row.op.clone().unwrap_or_else(|| "all".into())];
+            for column in StatColumn::ALL {
+                let cell = latency_table_cell(column, row, measure);
+                let sign = if cell.visibility == PercentileVisibility::Greyed { "≈" } else { "" };
+                expected
                     .push(format!("{sign}{}", cell.text).replace('<', "&lt;").replace('>', "&gt;"));
             }
             // This run has “not found” responses, but no conflicts.
-            let not_found = row.count(fwit_quantities::sample::Outcome::NotFound);
-            wanted.insert(wanted.len() - 1, fwit_present::figure::count(not_found));
-            assert!(found.contains(&wanted), "{measure:?}: {wanted:?}");
+            let not_found = row.outcome_count(fwit_quantities::sample::RequestOutcome::NotFound);
+            expected.insert(expected.len() - 1, fwit_present::figure::format_integer(not_found));
+            assert!(found.contains(&expected), "{measure:?}: {expected:?}");
         }
     }
-    let found = rows(section(&html, "nodes-asked"));
+    let found = table_rows(find_section(&html, "nodes-asked"));
     assert!(view.by_node.iter().all(|row| {
-        let p99 = cell(Column::Percentile(3), row, Measure::Cluster).text;
+        let p99 = latency_table_cell(StatColumn::Percentile(3), row, Measure::Cluster).text;
         found.iter().any(|r| Some(&r[0]) == row.node.as_ref() && r[7].ends_with(&p99))
     }));
-    for words in [
-        fwit_present::sentence::outcome(&view),
+    for expected_text in [
+        fwit_present::sentence::describe_run_totals(&view),
         view.latency_groups.headline.clone(),
         "50 clients, sticky".into(),
         "2026-11-21 10:00:00 UTC".into(),
@@ -71,14 +73,17 @@ fn its_numbers_are_those_of_the_page() {
     .into_iter()
     .chain(view.headlines.clone())
     {
-        assert!(!words.is_empty() && html.contains(words.as_str()), "{words}");
+        assert!(
+            !expected_text.is_empty() && html.contains(expected_text.as_str()),
+            "{expected_text}"
+        );
     }
 }
 
 #[test]
 fn verdicts_come_before_numbers() {
-    let file = simulated::small();
-    let mut view = summary::view(&file);
+    let file = simulated::small_run_file();
+    let mut view = summary::build_run_view(&file);
     view.plan.cluster.protocol = "insi".into();
     view.environment.clear();
     view.health.verdict = HealthVerdict::ClientLimited;
@@ -86,33 +91,38 @@ fn verdicts_come_before_numbers() {
     view.thresholds = vec![ThresholdResult {
         text: "p99 < 5 ms".into(),
         value: Some(9.0),
-        words: "9.00 ms".into(),
+        value_text: "9.00 ms".into(),
         pass: Some(false),
         stopped: false,
     }];
     view.checks = view.thresholds.iter().map(fwit_report::checks::threshold_check).collect();
     view.warnings = vec!["The counts do not add up.".into()];
-    let html = export(Form::Report, &file, &view, &Choice::default()).unwrap().text;
+    let html = export_run(ExportFormat::HtmlReport, &file, &view, &ExportSelection::default())
+        .unwrap()
+        .text;
     let tiles = html.find("<dl class=\"tiles\">").unwrap();
-    for words in [
+    for expected_text in [
         "Client-limited.",
         "Timers were late.",
         "failed",
         "p99 &lt; 5 ms: 9.00 ms",
         "The counts do not add up.",
     ] {
-        assert!(html.find(words).is_some_and(|at| at < tiles), "{words}");
+        assert!(html.find(expected_text).is_some_and(|at| at < tiles), "{expected_text}");
     }
-    let markdown = export(Form::Markdown, &file, &view, &Choice::default()).unwrap().text;
+    let markdown =
+        export_run(ExportFormat::Markdown, &file, &view, &ExportSelection::default()).unwrap().text;
     let table = markdown.find("| operation | ").unwrap();
-    for words in ["**Client-limited.** Timers were late.", "- **failed**: p99 &lt; 5 ms: 9.00 ms"] {
-        assert!(markdown.find(words).is_some_and(|at| at < table), "{words}");
+    for expected_text in
+        ["**Client-limited.** Timers were late.", "- **failed**: p99 &lt; 5 ms: 9.00 ms"]
+    {
+        assert!(markdown.find(expected_text).is_some_and(|at| at < table), "{expected_text}");
     }
 }
 
 #[test]
-fn it_has_every_part_of_the_page() {
-    let (html, _) = report(&simulated::file(20.0));
+fn report_has_every_section_of_page() {
+    let (html, _) = export_html_report(&simulated::sample_run_file(20.0));
     for id in [
         "camps",
         "parts",
@@ -129,7 +139,7 @@ fn it_has_every_part_of_the_page() {
         "environment",
         "plan",
     ] {
-        assert!(section(&html, id).len() > 100, "{id}");
+        assert!(find_section(&html, id).len() > 100, "{id}");
         assert!(html.contains(&format!("<a href=\"#{id}\">")), "{id} is in no table of contents");
     }
     let names = html.matches("role=\"img\" aria-label=\"").count();
@@ -137,8 +147,8 @@ fn it_has_every_part_of_the_page() {
 }
 
 #[test]
-fn it_is_one_closed_file() {
-    let (html, _) = report(&simulated::file(20.0));
+fn report_is_self_contained() {
+    let (html, _) = export_html_report(&simulated::sample_run_file(20.0));
     assert!(
         html.contains("content=\"default-src 'none'; style-src 'unsafe-inline'; img-src data:")
     );
@@ -158,12 +168,12 @@ fn it_is_one_closed_file() {
         let name = html[at + 5..].split(')').next().unwrap();
         assert_eq!(html.matches(&format!(" id=\"{name}\"")).count(), 1, "{name}");
     }
-    well_formed(&html);
+    assert_well_formed_html(&html);
 }
 
 /// All elements must be closed in the right order, and all attributes quoted.
-fn well_formed(html: &str) {
-    const VOID: [&str; 2] = ["meta", "!doctype"];
+fn assert_well_formed_html(html: &str) {
+    const VOID_ELEMENTS: [&str; 2] = ["meta", "!doctype"];
     let (mut open, mut rest) = (Vec::<&str>::new(), html);
     while let Some(from) = rest.find('<') {
         assert!(!rest[..from].contains('>') || open.last() == Some(&"style"), "{}", &rest[..from]);
@@ -178,7 +188,7 @@ fn well_formed(html: &str) {
                 "before {}",
                 &rest[from..(end + 40).min(rest.len())]
             );
-        } else if !tag.ends_with('/') && !VOID.contains(&name) {
+        } else if !tag.ends_with('/') && !VOID_ELEMENTS.contains(&name) {
             open.push(name);
         }
         rest = &rest[end + 1..];
@@ -189,32 +199,32 @@ fn well_formed(html: &str) {
 /// A run of ten minutes with nine operations and fifty clients. Mail and chats accept files of two
 /// megabytes.
 #[test]
-fn ten_minutes_fit_a_mail() {
-    let (html, view) = report(&simulated::file(600.0));
+fn ten_minute_report_is_under_two_megabytes() {
+    let (html, view) = export_html_report(&simulated::sample_run_file(600.0));
     assert!(view.seconds.len() >= 600 && view.total.issued > 50_000);
     assert!(html.len() < 2_000_000, "{} bytes", html.len());
 }
 
 #[test]
-fn no_export_has_control_characters_of_names() {
-    let text = serde_json::to_string(&simulated::file(5.0)).unwrap();
+fn exports_replace_control_characters_in_names() {
+    let text = serde_json::to_string(&simulated::sample_run_file(5.0)).unwrap();
     let mut file: fwit_run::wire::RunFile =
         serde_json::from_str(&text.replace("\"set\"", "\"set\\u001b]0;x\\u0007\"")).unwrap();
     file.name = "a\u{1b}[31m\u{9b}".into();
-    let view = summary::view(&file);
-    for form in Form::ALL {
-        let text = export(form, &file, &view, &Choice::default()).unwrap().text;
-        assert!(!text.contains(['\u{1b}', '\u{7}', '\u{9b}']), "{form:?}");
+    let view = summary::build_run_view(&file);
+    for format in ExportFormat::ALL {
+        let text = export_run(format, &file, &view, &ExportSelection::default()).unwrap().text;
+        assert!(!text.contains(['\u{1b}', '\u{7}', '\u{9b}']), "{format:?}");
     }
 }
 
 #[test]
 fn refused_values_have_a_column() {
-    let mut file = simulated::file(5.0);
+    let mut file = simulated::sample_run_file(5.0);
     let reads =
-        fwit_run::verification::ReadsFile { checked: 40, refused: 37, ..Default::default() };
+        fwit_run::verification::ReadVerification { checked: 40, refused: 37, ..Default::default() };
     file.verification.get_or_insert_default().reads = vec![reads];
-    let found = rows(&report(&file).0);
+    let found = table_rows(&export_html_report(&file).0);
     let header = found.iter().position(|row| row.contains(&"refused value".into())).unwrap();
     let column = found[header].iter().position(|name| name == "refused value").unwrap();
     assert_eq!(found[header + 1][column], "37");

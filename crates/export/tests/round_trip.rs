@@ -6,27 +6,27 @@ use crate::simulated;
 use std::collections::BTreeMap;
 use std::io::Cursor;
 
-use fwit_export::{Choice, Form, export};
-use fwit_import::{Item, open};
-use fwit_quantities::sample::{Measure, Outcome};
+use fwit_export::{ExportFormat, ExportSelection, export_run};
+use fwit_import::{ImportedItem, import_file};
+use fwit_quantities::sample::{Measure, RequestOutcome};
 use fwit_report::run::summary;
 use fwit_report::run::view::RunView;
 use fwit_run::wire::RunFile;
 
-fn run() -> (RunFile, RunView) {
-    let file = simulated::file(20.0);
-    let view = summary::view(&file);
+fn simulated_run() -> (RunFile, RunView) {
+    let file = simulated::sample_run_file(20.0);
+    let view = summary::build_run_view(&file);
     (file, view)
 }
 
 /// Imports a text that was exported in another tool's format.
-fn imported(text: &str) -> (RunFile, RunView) {
+fn import_text(text: &str) -> (RunFile, RunView) {
     let mut found = Vec::new();
-    open("x", Cursor::new(text.as_bytes()), &mut |_| true, &mut |f| found.push(f));
+    import_file("x", Cursor::new(text.as_bytes()), &mut |_| true, &mut |f| found.push(f));
     assert_eq!(found.len(), 1);
     match found.remove(0).item.unwrap() {
-        Item::Run(run) => {
-            let view = summary::view(&run);
+        ImportedItem::Run(run) => {
+            let view = summary::build_run_view(&run);
             (*run, view)
         }
         other => panic!("{other:?}"),
@@ -34,38 +34,40 @@ fn imported(text: &str) -> (RunFile, RunView) {
 }
 
 /// Checks that the relative difference is at most `within`.
-fn near(a: f64, b: f64, within: f64) {
+fn assert_near(a: f64, b: f64, within: f64) {
     assert!((a - b).abs() <= within * b.abs(), "{a} is not {b}");
 }
 
 #[test]
-fn percentiles_come_back() {
-    let (file, view) = run();
+fn hgrm_export_round_trips() {
+    let (file, view) = simulated_run();
     let row = |op: &str| view.by_op.iter().find(|r| r.op.as_deref() == Some(op)).unwrap();
     for (op, original) in
         [(None, &view.total), (Some("get"), row("get")), (Some("set"), row("set"))]
     {
         for measure in [Measure::Cluster, Measure::Service, Measure::Response] {
-            let choice = Choice { op: op.map(String::from), measure };
-            let text = export(Form::Percentiles, &file, &view, &choice).unwrap().text;
-            let (_, back) = imported(&text);
-            let (was, now) = (original.measure(measure), &back.total.cluster);
-            assert_eq!(now.count, was.count, "{op:?} {measure:?}");
-            near(now.mean_us, was.mean_us, 0.000_1);
-            near(now.max_us as f64, was.max_us as f64, 0.001);
+            let selection = ExportSelection { op: op.map(String::from), measure };
+            let text =
+                export_run(ExportFormat::HdrPercentiles, &file, &view, &selection).unwrap().text;
+            let (_, back) = import_text(&text);
+            let (expected, actual) = (original.latency(measure), &back.total.cluster);
+            assert_eq!(actual.count, expected.count, "{op:?} {measure:?}");
+            assert_near(actual.mean_us, expected.mean_us, 0.000_1);
+            assert_near(actual.max_us as f64, expected.max_us as f64, 0.001);
             // Percentiles that have a row in the text are exact, to its three decimals of a ms.
-            near(now.at_us[0] as f64, was.at_us[0] as f64, 0.001);
-            near(now.at_us[1] as f64, was.at_us[1] as f64, 0.001);
-            near(now.at_us[3] as f64, was.at_us[3] as f64, 0.01);
+            assert_near(actual.at_us[0] as f64, expected.at_us[0] as f64, 0.001);
+            assert_near(actual.at_us[1] as f64, expected.at_us[1] as f64, 0.001);
+            assert_near(actual.at_us[3] as f64, expected.at_us[3] as f64, 0.01);
         }
     }
 }
 
 #[test]
-fn the_log_comes_back_second_by_second() {
-    let (file, view) = run();
-    let text = export(Form::Log, &file, &view, &Choice::default()).unwrap().text;
-    let (back, back_view) = imported(&text);
+fn hlog_export_round_trips_per_second() {
+    let (file, view) = simulated_run();
+    let text =
+        export_run(ExportFormat::HdrLog, &file, &view, &ExportSelection::default()).unwrap().text;
+    let (back, back_view) = import_text(&text);
     let measured = || {
         let seconds = file.series.seconds.iter();
         seconds.filter(|s| (2.0..22.0).contains(&f64::from(s.t_s)))
@@ -78,34 +80,34 @@ fn the_log_comes_back_second_by_second() {
     for (op, n) in by_op {
         assert_eq!(back.totals[op].ok, n, "{op}");
     }
-    assert_eq!(back_view.total.answers(), view.total.completed);
+    assert_eq!(back_view.total.successes(), view.total.completed);
     // Each second must have the same answers and histograms by operation as in the run.
-    for (was, now) in measured().zip(&back.series.seconds) {
-        for (op, cell) in was.ops.iter().filter(|(_, cell)| cell.answers > 0) {
-            assert_eq!(now.ops[op].answers, cell.answers, "{op} in second {}", was.t_s);
-            assert_eq!(now.ops[op].cluster, cell.cluster, "{op} in second {}", was.t_s);
+    for (expected, actual) in measured().zip(&back.series.seconds) {
+        for (op, cell) in expected.ops.iter().filter(|(_, cell)| cell.answers > 0) {
+            assert_eq!(actual.ops[op].answers, cell.answers, "{op} in second {}", expected.t_s);
+            assert_eq!(actual.ops[op].cluster, cell.cluster, "{op} in second {}", expected.t_s);
         }
     }
     assert_eq!(back.started_at, "2026-11-21T10:00:02.250Z", "the measured window's beginning");
-    near(back_view.window.measured_s, 20.0, 0.001);
+    assert_near(back_view.window.measured_s, 20.0, 0.001);
 }
 
 #[test]
-fn a_measure_without_seconds_is_one_interval_each() {
-    let (file, view) = run();
-    let choice = Choice { op: None, measure: Measure::Service };
-    let text = export(Form::Log, &file, &view, &choice).unwrap().text;
+fn measure_without_series_exports_one_interval_per_operation() {
+    let (file, view) = simulated_run();
+    let selection = ExportSelection { op: None, measure: Measure::Service };
+    let text = export_run(ExportFormat::HdrLog, &file, &view, &selection).unwrap().text;
     assert_eq!(text.lines().filter(|l| l.starts_with("Tag=")).count(), 9);
-    let (back, back_view) = imported(&text);
+    let (back, back_view) = import_text(&text);
     for row in &view.by_op {
         assert_eq!(back.totals[row.op.as_deref().unwrap()].ok, row.service.count);
     }
-    let (was, now) = (view.total.service, back_view.total.cluster);
-    assert_eq!((now.count, now.at_us), (was.count, was.at_us));
+    let (expected, actual) = (view.total.service, back_view.total.cluster);
+    assert_eq!((actual.count, actual.at_us), (expected.count, expected.at_us));
 }
 
 /// The rows of a CSV text, by column.
-fn rows(text: &str) -> Vec<BTreeMap<String, String>> {
+fn parse_csv_rows(text: &str) -> Vec<BTreeMap<String, String>> {
     let mut reader = csv::Reader::from_reader(text.as_bytes());
     let names = reader.headers().unwrap().clone();
     let row = |record: csv::StringRecord| {
@@ -116,9 +118,11 @@ fn rows(text: &str) -> Vec<BTreeMap<String, String>> {
 
 #[test]
 fn seconds_add_up_to_the_run() {
-    let (file, view) = run();
-    let text = export(Form::Seconds, &file, &view, &Choice::default()).unwrap().text;
-    let rows = rows(&text);
+    let (file, view) = simulated_run();
+    let text = export_run(ExportFormat::SecondsCsv, &file, &view, &ExportSelection::default())
+        .unwrap()
+        .text;
+    let rows = parse_csv_rows(&text);
     let sum = |scope: &str, column: &str| -> u64 {
         let wanted = rows.iter().filter(|r| r["phase"] == "measured" && r["scope"] == scope);
         wanted.map(|r| r[column].parse::<u64>().unwrap()).sum()
@@ -140,10 +144,12 @@ fn seconds_add_up_to_the_run() {
 }
 
 #[test]
-fn the_summary_holds_the_tables() {
-    let (file, view) = run();
-    let text = export(Form::Summary, &file, &view, &Choice::default()).unwrap().text;
-    let rows = rows(&text);
+fn summary_csv_matches_run_tables() {
+    let (file, view) = simulated_run();
+    let text = export_run(ExportFormat::SummaryCsv, &file, &view, &ExportSelection::default())
+        .unwrap()
+        .text;
+    let rows = parse_csv_rows(&text);
     assert_eq!(rows.len(), 4 * (1 + view.by_op.len() + view.by_node.len() + view.by_op_node.len()));
     for row in &view.by_op {
         let op = row.op.as_deref().unwrap();
@@ -155,16 +161,18 @@ fn the_summary_holds_the_tables() {
         assert_eq!(exported["p99_9_us"], "", "{op}: too few answers for it");
         assert_eq!(exported["uncertain"], "p99");
         assert_eq!(exported["errors"], row.errors().to_string());
-        for outcome in Outcome::ALL {
-            assert_eq!(exported[outcome.name()], row.count(outcome).to_string());
+        for outcome in RequestOutcome::ALL {
+            assert_eq!(exported[outcome.name()], row.outcome_count(outcome).to_string());
         }
     }
 }
 
 #[test]
-fn metrics_count_what_the_run_counts() {
-    let (file, view) = run();
-    let text = export(Form::Metrics, &file, &view, &Choice::default()).unwrap().text;
+fn openmetrics_totals_match_run() {
+    let (file, view) = simulated_run();
+    let text = export_run(ExportFormat::OpenMetrics, &file, &view, &ExportSelection::default())
+        .unwrap()
+        .text;
     let sum = |start: &str, part: &str| -> f64 {
         let lines = text.lines().filter(|l| l.starts_with(start) && l.contains(part));
         lines.map(|l| l.rsplit(' ').nth(1).unwrap().parse::<f64>().unwrap()).sum()
@@ -175,7 +183,7 @@ fn metrics_count_what_the_run_counts() {
     assert_eq!(inf as u64, view.total.cluster.count);
     let cluster = &view.total.cluster;
     let mean_s = sum("fwit_latency_seconds_sum{", "\"cluster\"") / cluster.count as f64;
-    near(mean_s * 1e6, cluster.mean_us, 0.001);
+    assert_near(mean_s * 1e6, cluster.mean_us, 0.001);
     assert!(text.ends_with("# EOF\n"));
     // Each sample must be unique.
     let mut names: Vec<&str> = text
@@ -190,8 +198,10 @@ fn metrics_count_what_the_run_counts() {
 }
 
 #[test]
-fn a_report_opens_as_its_run() {
-    let (file, view) = run();
-    let text = export(Form::Report, &file, &view, &Choice::default()).unwrap().text;
-    assert_eq!(imported(&text).0, file);
+fn html_report_imports_as_its_run() {
+    let (file, view) = simulated_run();
+    let text = export_run(ExportFormat::HtmlReport, &file, &view, &ExportSelection::default())
+        .unwrap()
+        .text;
+    assert_eq!(import_text(&text).0, file);
 }

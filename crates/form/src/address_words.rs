@@ -2,26 +2,32 @@
 //!
 //! Tests: beside the code.
 
-use fwit_engine::addresses::{A_ADDRESS, AT_ALL, NoExtraAddresses, clients_at_a_node};
-use fwit_model::plan::{Model, Node, Plan};
+use fwit_engine::addresses::{
+    AddressSearchError, CONNECTIONS_PER_ORIGIN, MAX_BROWSER_CONNECTIONS, max_clients_per_node,
+};
+use fwit_model::plan::{LoadModel, NodeConfig, Plan};
 
-use super::addresses::{Book, Known, lines};
+use super::addresses::{ExtraAddressState, ExtraAddressStates, urls_to_lines};
 
 /// Results of the search for extra addresses, one sentence each: first what was found, then where
 /// nothing was.
-pub fn looked(plan: &Plan, book: &Book) -> Vec<String> {
+pub fn describe_address_search(plan: &Plan, states: &ExtraAddressStates) -> Vec<String> {
     // Nodes with the same result share a sentence.
     let mut groups: Vec<(String, Vec<&str>)> = Vec::new();
     for node in &plan.cluster.nodes {
-        let message = match book.get(&node.url) {
-            Some(Known::Found(text)) if *text == lines(&node.extra_addresses) => {
+        let message = match states.get(&node.url) {
+            Some(ExtraAddressState::Found(text))
+                if *text == urls_to_lines(&node.extra_addresses) =>
+            {
                 let count = node.extra_addresses.len();
                 format!(
                     "{count} addresses found for {{}}: {} connections{{each}}.",
-                    count as u32 * A_ADDRESS
+                    count as u32 * CONNECTIONS_PER_ORIGIN
                 )
             }
-            Some(Known::Not(why)) if node.extra_addresses.len() < 2 => not_found(why),
+            Some(ExtraAddressState::NotFound(reason)) if node.extra_addresses.len() < 2 => {
+                not_found_message_template(reason)
+            }
             _ => continue,
         };
         match groups.iter_mut().find(|(text, _)| *text == message) {
@@ -36,27 +42,27 @@ pub fn looked(plan: &Plan, book: &Book) -> Vec<String> {
         };
         let text = verb(verb(verb(text, "does", "do"), "wants", "want"), "speaks", "speak");
         let text = text.replace("{each}", if many { " each" } else { "" });
-        text.replace("{}", &list(&nodes))
+        text.replace("{}", &format_name_list(&nodes))
     };
     groups.into_iter().map(sentence).collect()
 }
 
 /// Why a node has no extra addresses. `{}` is replaced by the node's name.
-fn not_found(why: &NoExtraAddresses) -> String {
-    match why {
-        NoExtraAddresses::NodeSilent => {
+fn not_found_message_template(reason: &AddressSearchError) -> String {
+    match reason {
+        AddressSearchError::NodeUnreachable => {
             "{} {does} not answer as a node yet: “Check connections” says why. \
                                 It is asked again at the start."
                 .into()
         }
-        NoExtraAddresses::NeedsKey => {
+        AddressSearchError::NeedsKey => {
             "{} {wants} an API key: type it, and “Find extra addresses” asks with it.".into()
         }
-        NoExtraAddresses::Multiplexed => "{} {speaks} HTTP/2 or 3: one address is enough.".into(),
-        NoExtraAddresses::NameSilent(url) => {
+        AddressSearchError::Multiplexed => "{} {speaks} HTTP/2 or 3: one address is enough.".into(),
+        AddressSearchError::AliasUnreachable(url) => {
             format!("No extra address for {{}}: this browser does not reach it at {url}.")
         }
-        NoExtraAddresses::Another(url) => {
+        AddressSearchError::DifferentServer(url) => {
             format!("No extra address for {{}}: {url} may be another node.")
         }
     }
@@ -64,83 +70,98 @@ fn not_found(why: &NoExtraAddresses) -> String {
 
 /// How many connections a plan opens.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Connections {
+pub struct ConnectionSummary {
     /// In words.
     pub text: String,
     /// Whether requests will wait for connections.
-    pub tight: bool,
+    pub is_insufficient: bool,
     /// How to get more extra addresses, if some are missing and other names of this machine do not
     /// help.
     pub advice: Option<&'static str>,
 }
 
-const OTHER_WAYS: &str = "Other addresses of the same node give more connections: 127.0.0.2, 127.0.0.3 … \
+const MORE_CONNECTIONS_ADVICE: &str = "Other addresses of the same node give more connections: 127.0.0.2, 127.0.0.3 … \
                           where it listens on all of them, more ports, or names at a reverse \
                           proxy in front of it. Over HTTP/2 one is enough.";
 
 /// The number of connections that a plan opens, and whether it is enough. `None` for a simulated
 /// cluster.
-pub fn connections(plan: &Plan, book: &Book) -> Option<Connections> {
+pub fn summarize_connections(
+    plan: &Plan,
+    states: &ExtraAddressStates,
+) -> Option<ConnectionSummary> {
     if plan.cluster.sim.is_some() {
         return None;
     }
-    let (limit, nodes) = (AT_ALL, &plan.cluster.nodes);
+    let (limit, nodes) = (MAX_BROWSER_CONNECTIONS, &plan.cluster.nodes);
     let counts: Vec<u32> = nodes.iter().map(|n| n.address_urls().count() as u32).collect();
     let (addresses, first) = (counts.iter().sum::<u32>(), *counts.first()?);
-    let total = A_ADDRESS * addresses;
+    let total = CONNECTIONS_PER_ORIGIN * addresses;
     let even = counts.iter().all(|c| *c == first);
     let address_count =
         |n: u32| if n == 1 { "1 address".to_string() } else { format!("{n} addresses") };
-    let place = match nodes.as_slice() {
-        [node] => format!("{} × {A_ADDRESS} at {}", address_count(first), node.name),
+    let breakdown = match nodes.as_slice() {
+        [node] => format!("{} × {CONNECTIONS_PER_ORIGIN} at {}", address_count(first), node.name),
         _ if even => {
-            format!("{} × {A_ADDRESS} at each of {} nodes", address_count(first), nodes.len())
+            format!(
+                "{} × {CONNECTIONS_PER_ORIGIN} at each of {} nodes",
+                address_count(first),
+                nodes.len()
+            )
         }
-        _ => format!("{} × {A_ADDRESS}", address_count(addresses)),
+        _ => format!("{} × {CONNECTIONS_PER_ORIGIN}", address_count(addresses)),
     };
-    let mut tight = total > limit;
-    let mut text = if tight {
+    let mut is_insufficient = total > limit;
+    let mut text = if is_insufficient {
         format!(
-            "This plan asks for up to {total} connections: {place}. The browser opens {limit} at \
+            "This plan asks for up to {total} connections: {breakdown}. The browser opens {limit} at \
              most, and requests above them wait: use fewer addresses."
         )
     } else {
         format!(
-            "This plan opens up to {total} connections: {place}; the browser's limit is {limit}."
+            "This plan opens up to {total} connections: {breakdown}; the browser's limit is {limit}."
         )
     };
-    let clients = clients_at_a_node(plan);
-    let is_short = |(node, count): &(&Node, &u32)| {
-        let multiplexed = book.get(&node.url) == Some(&Known::Not(NoExtraAddresses::Multiplexed));
-        A_ADDRESS * **count < clients && !multiplexed
+    let clients = max_clients_per_node(plan);
+    let is_short = |(node, count): &(&NodeConfig, &u32)| {
+        let multiplexed = states.get(&node.url)
+            == Some(&ExtraAddressState::NotFound(AddressSearchError::Multiplexed));
+        CONNECTIONS_PER_ORIGIN * **count < clients && !multiplexed
     };
     let short: Vec<_> = nodes.iter().zip(&counts).filter(is_short).collect();
-    let closed = matches!(plan.load.model, Model::Closed { .. });
+    let closed = matches!(plan.load.model, LoadModel::Closed { .. });
     let mut advice = None;
-    if let Some(worst) = short.iter().map(|(_, count)| A_ADDRESS * **count).min().filter(|_| closed)
+    if let Some(worst) =
+        short.iter().map(|(_, count)| CONNECTIONS_PER_ORIGIN * **count).min().filter(|_| closed)
     {
-        tight = true;
+        is_insufficient = true;
         let names: Vec<&str> = short.iter().map(|(node, _)| node.name.as_str()).collect();
         text.push_str(&format!(
             " At {}: {worst} connections for {clients} clients, so up to {} wait at any time.",
-            list(&names),
+            format_name_list(&names),
             clients - worst
         ));
-        let helpless = |node: &Node| {
-            let known = book.get(&node.url);
+        let needs_manual_addresses = |node: &NodeConfig| {
+            let known = states.get(&node.url);
             let no_name = matches!(
                 known,
-                Some(Known::Not(NoExtraAddresses::NameSilent(_) | NoExtraAddresses::Another(_)))
+                Some(ExtraAddressState::NotFound(
+                    AddressSearchError::AliasUnreachable(_)
+                        | AddressSearchError::DifferentServer(_)
+                ))
             );
             !node.url.is_loopback() || no_name
         };
-        advice = short.iter().any(|(node, _)| helpless(node)).then_some(OTHER_WAYS);
+        advice = short
+            .iter()
+            .any(|(node, _)| needs_manual_addresses(node))
+            .then_some(MORE_CONNECTIONS_ADVICE);
     }
-    Some(Connections { text, tight, advice })
+    Some(ConnectionSummary { text, is_insufficient, advice })
 }
 
 /// `n1, n2 and n3`. Of more than five names, the first four and the number of others.
-fn list(names: &[&str]) -> String {
+fn format_name_list(names: &[&str]) -> String {
     match names {
         [] => String::new(),
         [one] => (*one).to_string(),
@@ -152,106 +173,131 @@ fn list(names: &[&str]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_model::plan::{BaseUrl, preset};
+    use fwit_model::plan::{BaseUrl, preset_plan};
 
-    fn plan(nodes: usize) -> Plan {
-        let mut plan = preset("quick").unwrap();
+    fn plan_with_nodes(nodes: usize) -> Plan {
+        let mut plan = preset_plan("quick").unwrap();
         plan.cluster.nodes.truncate(nodes);
         plan
     }
 
     /// Gives a node `count` extra addresses.
-    fn add(plan: &mut Plan, node: usize, count: usize) {
+    fn set_extra_addresses(plan: &mut Plan, node: usize, count: usize) {
         let url = plan.cluster.nodes[node].url.clone();
         let host = |i| if i == 0 { url.host().into() } else { format!("l{i}.localhost") };
         plan.cluster.nodes[node].extra_addresses =
             (0..count).map(|i| url.with_host(&host(i))).collect();
     }
 
-    fn book(plan: &Plan, known: &Known) -> Book {
+    fn same_state_for_all_nodes(plan: &Plan, known: &ExtraAddressState) -> ExtraAddressStates {
         plan.cluster.nodes.iter().map(|n| (n.url.clone(), known.clone())).collect()
     }
 
     #[test]
-    fn what_was_found_is_said_in_a_sentence() {
-        let mut plan = plan(3);
-        (0..3).for_each(|i| add(&mut plan, i, 9));
+    fn groups_found_addresses_into_one_message() {
+        let mut plan = plan_with_nodes(3);
+        (0..3).for_each(|i| set_extra_addresses(&mut plan, i, 9));
         let addresses =
-            plan.cluster.nodes.iter().map(|n| (n.url.clone(), lines(&n.extra_addresses)));
-        let found: Book = addresses.map(|(url, text)| (url, Known::Found(text))).collect();
+            plan.cluster.nodes.iter().map(|n| (n.url.clone(), urls_to_lines(&n.extra_addresses)));
+        let found: ExtraAddressStates =
+            addresses.map(|(url, text)| (url, ExtraAddressState::Found(text))).collect();
         let all = "9 addresses found for n1, n2 and n3: 54 connections each.";
-        assert_eq!(looked(&plan, &found), [all]);
+        assert_eq!(describe_address_search(&plan, &found), [all]);
         // Extra addresses that the user has changed are not mentioned.
         plan.cluster.nodes[1].extra_addresses.pop();
-        assert_eq!(looked(&plan, &found), [all.replace(", n2", "")]);
+        assert_eq!(describe_address_search(&plan, &found), [all.replace(", n2", "")]);
         plan.cluster.nodes.truncate(1);
-        assert_eq!(looked(&plan, &found), ["9 addresses found for n1: 54 connections."]);
-        assert_eq!(looked(&plan, &Book::new()), Vec::<String>::new());
+        assert_eq!(
+            describe_address_search(&plan, &found),
+            ["9 addresses found for n1: 54 connections."]
+        );
+        assert_eq!(
+            describe_address_search(&plan, &ExtraAddressStates::new()),
+            Vec::<String>::new()
+        );
     }
 
     #[test]
-    fn why_there_are_none_is_said_and_other_ways() {
+    fn explains_missing_addresses_and_offers_advice() {
         let name = || BaseUrl::parse("http://l1.localhost:7101").unwrap();
-        let two = plan(2);
-        for (why, says, other_ways) in [
-            (NoExtraAddresses::NodeSilent, "n1 and n2 do not answer", false),
-            (NoExtraAddresses::NeedsKey, "n1 and n2 want an API key", false),
-            (NoExtraAddresses::Multiplexed, "n1 and n2 speak HTTP/2", false),
+        let two = plan_with_nodes(2);
+        for (reason, expected, has_advice) in [
+            (AddressSearchError::NodeUnreachable, "n1 and n2 do not answer", false),
+            (AddressSearchError::NeedsKey, "n1 and n2 want an API key", false),
+            (AddressSearchError::Multiplexed, "n1 and n2 speak HTTP/2", false),
             (
-                NoExtraAddresses::NameSilent(name()),
+                AddressSearchError::AliasUnreachable(name()),
                 "No extra address for n1 and n2: this browser does not",
                 true,
             ),
             (
-                NoExtraAddresses::Another(name()),
+                AddressSearchError::DifferentServer(name()),
                 "No extra address for n1 and n2: http://l1.localhost:7101",
                 true,
             ),
         ] {
-            let book = book(&two, &Known::Not(why));
-            let messages = looked(&two, &book);
-            assert!(messages.len() == 1 && messages[0].starts_with(says), "{messages:?}");
-            let advice = connections(&two, &book).unwrap().advice;
-            assert_eq!(advice.is_some_and(|a| a.contains("127.0.0.2")), other_ways, "{messages:?}");
+            let states = same_state_for_all_nodes(&two, &ExtraAddressState::NotFound(reason));
+            let messages = describe_address_search(&two, &states);
+            assert!(messages.len() == 1 && messages[0].starts_with(expected), "{messages:?}");
+            let advice = summarize_connections(&two, &states).unwrap().advice;
+            assert_eq!(advice.is_some_and(|a| a.contains("127.0.0.2")), has_advice, "{messages:?}");
         }
-        let one = plan(1);
-        let messages = looked(&one, &book(&one, &Known::Not(NoExtraAddresses::NodeSilent)));
+        let one = plan_with_nodes(1);
+        let messages = describe_address_search(
+            &one,
+            &same_state_for_all_nodes(
+                &one,
+                &ExtraAddressState::NotFound(AddressSearchError::NodeUnreachable),
+            ),
+        );
         assert!(messages[0].starts_with("n1 does not answer"), "{messages:?}");
     }
 
     #[test]
-    fn the_form_says_how_many_connections_there_are() {
-        let mut plan = plan(3);
-        let summary = |plan: &Plan, book: &Book| {
-            let line = connections(plan, book).unwrap();
-            (line.text, line.tight, line.advice.is_some())
+    fn summarizes_connection_count_and_shortage() {
+        let mut plan = plan_with_nodes(3);
+        let summary = |plan: &Plan, states: &ExtraAddressStates| {
+            let line = summarize_connections(plan, states).unwrap();
+            (line.text, line.is_insufficient, line.advice.is_some())
         };
-        let none = Book::new();
+        let none = ExtraAddressStates::new();
         let text = "This plan opens up to 18 connections: 1 address × 6 at each of 3 nodes; the \
                     browser's limit is 256. At n1, n2 and n3: 6 connections for 50 clients, so \
                     up to 44 wait at any time.";
         assert_eq!(summary(&plan, &none), (text.into(), true, false));
-        (0..3).for_each(|i| add(&mut plan, i, 9));
+        (0..3).for_each(|i| set_extra_addresses(&mut plan, i, 9));
         let text = "This plan opens up to 162 connections: 9 addresses × 6 at each of 3 nodes; the \
                     browser's limit is 256.";
         assert_eq!(summary(&plan, &none), (text.into(), false, false));
-        add(&mut plan, 0, 40);
-        let (text, tight, _) = summary(&plan, &none);
+        set_extra_addresses(&mut plan, 0, 40);
+        let (text, is_insufficient, _) = summary(&plan, &none);
         let over = "348 connections: 58 addresses × 6. The browser opens 256";
-        assert!(tight && text.contains(over), "{text}");
+        assert!(is_insufficient && text.contains(over), "{text}");
         plan.cluster.nodes.truncate(1);
         plan.cluster.nodes[0].url = BaseUrl::parse("https://far.example").unwrap();
         plan.cluster.nodes[0].extra_addresses.clear();
-        let (text, tight, advice) = summary(&plan, &none);
-        assert!(text.contains("6 connections: 1 address × 6 at n1;") && tight && advice, "{text}");
-        assert!(!summary(&plan, &book(&plan, &Known::Not(NoExtraAddresses::Multiplexed))).1);
-        assert_eq!(connections(&preset("three regions").unwrap(), &none), None);
+        let (text, is_insufficient, advice) = summary(&plan, &none);
+        assert!(
+            text.contains("6 connections: 1 address × 6 at n1;") && is_insufficient && advice,
+            "{text}"
+        );
+        assert!(
+            !summary(
+                &plan,
+                &same_state_for_all_nodes(
+                    &plan,
+                    &ExtraAddressState::NotFound(AddressSearchError::Multiplexed)
+                )
+            )
+            .1
+        );
+        assert_eq!(summarize_connections(&preset_plan("three regions").unwrap(), &none), None);
     }
 
     #[test]
-    fn names_are_listed_as_people_do() {
-        assert_eq!(list(&["a"]), "a");
-        assert_eq!(list(&["a", "b", "c"]), "a, b and c");
-        assert_eq!(list(&["a", "b", "c", "d", "e", "f"]), "a, b, c, d and 2 more");
+    fn formats_name_lists() {
+        assert_eq!(format_name_list(&["a"]), "a");
+        assert_eq!(format_name_list(&["a", "b", "c"]), "a, b and c");
+        assert_eq!(format_name_list(&["a", "b", "c", "d", "e", "f"]), "a, b, c, d and 2 more");
     }
 }

@@ -1,10 +1,10 @@
 //! The form for an experiment: where problems are shown, and the labels of its fields.
 
-use fwit_model::plan::{FieldKind, PlanField, Problem};
+use fwit_model::plan::{PlanField, PlanFieldKind, ValidationProblem};
 use fwit_present::form;
 
 /// The label of a field.
-pub fn label(field: &str) -> String {
+pub fn experiment_field_label(field: &str) -> String {
     let parts: Vec<&str> = field.splitn(3, '.').collect();
     let variant = |i: &str| i.parse::<usize>().map_or_else(|_| "Variant".into(), variant_label);
     match parts.as_slice() {
@@ -19,7 +19,7 @@ pub fn label(field: &str) -> String {
         ["arms"] => "Variants".into(),
         ["arms", i, "name"] => format!("{}, name", variant(i)),
         ["arms", i, "changes"] => variant(i),
-        ["arms", i, path] => format!("{}, {}", variant(i), field_label(path)),
+        ["arms", i, path] => format!("{}, {}", variant(i), plan_field_label(path)),
         _ => field.into(),
     }
 }
@@ -30,18 +30,21 @@ pub fn variant_label(variant: usize) -> String {
 }
 
 /// The label of a plan's field in the table of variants.
-pub fn field_label(path: &str) -> String {
-    form::label(path)
+pub fn plan_field_label(path: &str) -> String {
+    form::field_label(path)
 }
 
 /// Assigns problems to the controls that show them, in the form's order. Problems of the plan are
 /// shown at the plan. A problem of a variant's change is shown at the variant, if the change has no
 /// cell in `rows`.
-pub fn place(problems: Vec<Problem>, rows: &[PlanField]) -> Vec<Problem> {
+pub fn assign_problems_to_controls(
+    problems: Vec<ValidationProblem>,
+    rows: &[PlanField],
+) -> Vec<ValidationProblem> {
     let moved = |to: String, path: &str, message: &str| {
-        Problem::new(to, format!("{} {message}", form::label(path)))
+        ValidationProblem::new(to, format!("{} {message}", form::field_label(path)))
     };
-    let place = |p: Problem| match p.field.split_once('.') {
+    let assign = |p: ValidationProblem| match p.field.split_once('.') {
         Some(("base", path)) => moved("base".into(), path, &p.message),
         Some(("arms", rest)) => match rest.split_once('.') {
             Some((_, "name" | "changes")) | None => p,
@@ -50,8 +53,8 @@ pub fn place(problems: Vec<Problem>, rows: &[PlanField]) -> Vec<Problem> {
         },
         _ => p,
     };
-    let mut placed: Vec<Problem> = problems.into_iter().map(place).collect();
-    let part = |p: &Problem| p.field.split('.').next().map(ToString::to_string);
+    let mut placed: Vec<ValidationProblem> = problems.into_iter().map(assign).collect();
+    let part = |p: &ValidationProblem| p.field.split('.').next().map(ToString::to_string);
     placed.sort_by_key(|p| {
         ["base", "name", "design", "margins", "arms"]
             .iter()
@@ -62,14 +65,14 @@ pub fn place(problems: Vec<Problem>, rows: &[PlanField]) -> Vec<Problem> {
 
 /// The options of a cell: values with their labels. The first is the plan's own value. Empty if the
 /// cell is a text field.
-pub fn options(field: &PlanField, plan: &str, cell: &str) -> Vec<(String, String)> {
-    let FieldKind::Choice(all) = field.kind else { return Vec::new() };
-    let words = |value: &str| {
+pub fn cell_options(field: &PlanField, plan: &str, cell: &str) -> Vec<(String, String)> {
+    let PlanFieldKind::Choice(all) = field.kind else { return Vec::new() };
+    let label_of = |value: &str| {
         let known = all.iter().find(|(v, _)| *v == value);
-        known.map_or(value, |(_, words)| words).to_string()
+        known.map_or(value, |(_, label_of)| label_of).to_string()
     };
-    let mut list = vec![(String::new(), format!("plan: {}", words(plan)))];
-    list.extend(all.iter().map(|(value, _)| ((*value).to_string(), words(value))));
+    let mut list = vec![(String::new(), format!("plan: {}", label_of(plan)))];
+    list.extend(all.iter().map(|(value, _)| ((*value).to_string(), label_of(value))));
     // An invalid value that was entered as text is shown too.
     if !list.iter().any(|(value, _)| value == cell) {
         list.push((cell.into(), cell.into()));
@@ -80,14 +83,14 @@ pub fn options(field: &PlanField, plan: &str, cell: &str) -> Vec<(String, String
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_model::plan::plan_field;
+    use fwit_model::plan::find_plan_field;
 
-    fn rows() -> Vec<PlanField> {
-        ["load.entities", "mix.get"].iter().filter_map(|path| plan_field(path)).collect()
+    fn sample_variant_rows() -> Vec<PlanField> {
+        ["load.entities", "mix.get"].iter().filter_map(|path| find_plan_field(path)).collect()
     }
 
     #[test]
-    fn a_problem_stands_in_its_cell_or_at_its_variant() {
+    fn problems_are_assigned_to_cell_or_variant() {
         let problems = [
             "arms.0.mix.get",
             "arms.1.load.model",
@@ -96,8 +99,8 @@ mod tests {
             "base.load.entities",
             "arms.1.name",
         ];
-        let problems = problems.map(|field| Problem::new(field, "is wrong")).to_vec();
-        let placed = place(problems.clone(), &rows());
+        let problems = problems.map(|field| ValidationProblem::new(field, "is wrong")).to_vec();
+        let placed = assign_problems_to_controls(problems.clone(), &sample_variant_rows());
         let messages: Vec<_> =
             placed.iter().map(|p| (p.field.as_str(), p.message.as_str())).collect();
         assert_eq!(
@@ -111,12 +114,12 @@ mod tests {
                 ("arms.1.name", "is wrong"),
             ]
         );
-        let as_text = place(problems, &[]);
-        assert_eq!(as_text[2], Problem::new("arms.0.changes", "Weight of get is wrong"));
+        let as_text = assign_problems_to_controls(problems, &[]);
+        assert_eq!(as_text[2], ValidationProblem::new("arms.0.changes", "Weight of get is wrong"));
     }
 
     #[test]
-    fn fields_have_names_of_the_page() {
+    fn field_paths_map_to_display_labels() {
         for (field, name) in [
             ("design.pairs", "Pairs"),
             ("arms.1.mix.get", "Variant 2, Weight of get"),
@@ -124,18 +127,18 @@ mod tests {
             ("arms.0.changes", "Variant 1"),
             ("margins.p50", "Margin of p50"),
         ] {
-            assert_eq!(label(field), name);
+            assert_eq!(experiment_field_label(field), name);
         }
     }
 
     #[test]
-    fn a_cell_shows_the_plans_own_choice_first() {
-        let sticky = plan_field("disable_leader_stickiness").unwrap();
-        let words = |cell: &str| -> Vec<String> {
-            options(&sticky, "true", cell).into_iter().map(|(_, words)| words).collect()
+    fn cell_options_start_with_the_plan_value() {
+        let sticky = find_plan_field("disable_leader_stickiness").unwrap();
+        let label_of = |cell: &str| -> Vec<String> {
+            cell_options(&sticky, "true", cell).into_iter().map(|(_, label_of)| label_of).collect()
         };
-        assert_eq!(words("false"), ["plan: off", "on", "off"]);
-        assert_eq!(words("yes"), ["plan: off", "on", "off", "yes"]);
-        assert!(options(&rows()[0], "50", "").is_empty());
+        assert_eq!(label_of("false"), ["plan: off", "on", "off"]);
+        assert_eq!(label_of("yes"), ["plan: off", "on", "off", "yes"]);
+        assert!(cell_options(&sample_variant_rows()[0], "50", "").is_empty());
     }
 }

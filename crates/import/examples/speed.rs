@@ -6,27 +6,29 @@
 use std::io::{BufWriter, Write};
 use std::time::Instant;
 
-use fwit_import::{Item, open};
+use fwit_import::{ImportedItem, import_file};
 
 fn main() {
     let args: Vec<String> = std::env::args().skip(1).collect();
     match args.as_slice() {
         [make, kind, megabytes] if make == "make" => {
             let bytes = megabytes.parse::<u64>().expect("a number of megabytes") * 1_000_000;
-            write(kind, bytes);
+            write_test_file(kind, bytes);
         }
-        [path] => read(path),
+        [path] => benchmark_import(path),
         _ => eprintln!("speed FILE | speed make k6|jtl MEGABYTES"),
     }
 }
 
-fn read(path: &str) {
+fn benchmark_import(path: &str) {
     let file = std::fs::File::open(path).expect("the file");
     let size = file.metadata().expect("its size").len() as f64 / 1e6;
     let begun = Instant::now();
     let mut requests = 0;
-    open(path, file, &mut |_| true, &mut |found| match found.item {
-        Ok(Item::Run(run)) => requests += run.totals.values().map(|c| c.issued).sum::<u64>(),
+    import_file(path, file, &mut |_| true, &mut |found| match found.item {
+        Ok(ImportedItem::Run(run)) => {
+            requests += run.totals.values().map(|c| c.issued).sum::<u64>()
+        }
         Ok(_) => {}
         Err(error) => eprintln!("{error}"),
     });
@@ -37,7 +39,7 @@ fn read(path: &str) {
 }
 
 /// Writes requests of 50 users, 2 ms apart. One in a hundred fails.
-fn write(kind: &str, bytes: u64) {
+fn write_test_file(kind: &str, bytes: u64) {
     let mut out = BufWriter::with_capacity(1 << 20, std::io::stdout().lock());
     let mut written = 0;
     let mut put = |text: &str| {
@@ -53,7 +55,7 @@ fn write(kind: &str, bytes: u64) {
     for i in 0_u64.. {
         let (ms, took, failed) = (i * 2, 5 + i.wrapping_mul(2_654_435_761) % 90, i % 100 == 99);
         let (op, status) = (["get", "set"][(i % 2) as usize], if failed { 503 } else { 200 });
-        let go_on = if kind == "jtl" {
+        let needs_more = if kind == "jtl" {
             put(&format!(
                 "{},{took},{op} kv,{status},OK,Thread Group 1-{},text,{},,120,60,50,50,http://127.0.0.1:7001/kv/{op},4,0,0\n",
                 1_793_613_600_000 + ms,
@@ -97,7 +99,7 @@ fn write(kind: &str, bytes: u64) {
                 put(&point(name, value))
             })
         };
-        if !go_on {
+        if !needs_more {
             break;
         }
     }

@@ -6,73 +6,81 @@ use std::cell::Cell;
 use std::io::Read;
 use std::rc::Rc;
 
-use crate::input::{Pieces, Source};
+use crate::input::{ChunkReader, ChunkSource};
 
 /// Bytes that are read at a time.
-const PIECE: usize = 64 * 1024;
+const CHUNK_BYTES: usize = 64 * 1024;
 /// Windows-1252 from 0x80 to 0x9f. All other characters are the same as in Latin-1.
-const HIGH: [char; 32] = [
+const WINDOWS_1252_HIGH: [char; 32] = [
     '€', '\u{81}', '‚', 'ƒ', '„', '…', '†', '‡', 'ˆ', '‰', 'Š', '‹', 'Œ', '\u{8d}', 'Ž', '\u{8f}',
     '\u{90}', '‘', '’', '“', '”', '•', '–', '—', '˜', '™', 'š', '›', 'œ', '\u{9d}', 'ž', 'Ÿ',
 ];
 /// The warning for a file that was converted.
-pub(crate) const WARNING: &str = "The file is not in UTF-8. It was read as Western European text \
+pub(crate) const NOT_UTF8_WARNING: &str = "The file is not in UTF-8. It was read as Western European text \
     (Windows-1252): names in other alphabets may be wrong.";
 
 /// Reads a text as UTF-8, whatever its encoding.
-pub(crate) struct Decoded<R> {
-    from: R,
+pub(crate) struct Utf8Transcoder<R> {
+    inner: R,
     /// Bytes that are read but not decoded yet: a character may end in the next piece.
-    open: Vec<u8>,
+    pending: Vec<u8>,
     is_text: Option<bool>,
-    foreign: Rc<Cell<bool>>,
+    saw_non_utf8: Rc<Cell<bool>>,
 }
 
-impl<R: Read> Decoded<R> {
+impl<R: Read> Utf8Transcoder<R> {
     /// A reader, and a flag that is set once the text contains anything but UTF-8.
-    pub(crate) fn reader(from: R) -> (Pieces<Decoded<R>>, Rc<Cell<bool>>) {
-        let foreign = Rc::new(Cell::new(false));
-        let flag = Rc::clone(&foreign);
-        (Pieces::new(Decoded { from, open: Vec::new(), is_text: None, foreign }), flag)
+    pub(crate) fn wrap_reader(inner: R) -> (ChunkReader<Utf8Transcoder<R>>, Rc<Cell<bool>>) {
+        let saw_non_utf8 = Rc::new(Cell::new(false));
+        let flag = Rc::clone(&saw_non_utf8);
+        (
+            ChunkReader::new(Utf8Transcoder {
+                inner,
+                pending: Vec::new(),
+                is_text: None,
+                saw_non_utf8,
+            }),
+            flag,
+        )
     }
 
-    fn decode(&mut self, ended: bool, out: &mut Vec<u8>) {
+    fn decode_pending(&mut self, at_eof: bool, out: &mut Vec<u8>) {
         let mut at = 0;
-        for chunk in self.open.utf8_chunks() {
+        for chunk in self.pending.utf8_chunks() {
             out.extend(chunk.valid().bytes());
             at += chunk.valid().len();
-            let bad = chunk.invalid();
-            if at + bad.len() == self.open.len() && bad.len() < 4 && !ended {
+            let invalid = chunk.invalid();
+            if at + invalid.len() == self.pending.len() && invalid.len() < 4 && !at_eof {
                 break;
             }
-            for byte in bad {
-                let letter = HIGH.get(usize::from(*byte).wrapping_sub(0x80));
-                let letter = letter.copied().unwrap_or(char::from(*byte));
-                out.extend(letter.encode_utf8(&mut [0; 4]).bytes());
+            for byte in invalid {
+                let character = WINDOWS_1252_HIGH.get(usize::from(*byte).wrapping_sub(0x80));
+                let character = character.copied().unwrap_or(char::from(*byte));
+                out.extend(character.encode_utf8(&mut [0; 4]).bytes());
             }
             // A file that is cut off within a character may still be UTF-8.
-            self.foreign.set(self.foreign.get() || (!bad.is_empty() && !ended));
-            at += bad.len();
+            self.saw_non_utf8.set(self.saw_non_utf8.get() || (!invalid.is_empty() && !at_eof));
+            at += invalid.len();
         }
-        self.open.drain(..at);
+        self.pending.drain(..at);
     }
 }
 
-impl<R: Read> Source for Decoded<R> {
-    fn piece(&mut self, out: &mut Vec<u8>) -> std::io::Result<bool> {
-        let kept = self.open.len();
-        self.open.resize(kept + PIECE, 0);
-        let read = self.from.read(self.open.get_mut(kept..).unwrap_or_default());
-        self.open.truncate(kept + *read.as_ref().unwrap_or(&0));
-        let ended = read? == 0;
+impl<R: Read> ChunkSource for Utf8Transcoder<R> {
+    fn next_chunk(&mut self, out: &mut Vec<u8>) -> std::io::Result<bool> {
+        let pending_len = self.pending.len();
+        self.pending.resize(pending_len + CHUNK_BYTES, 0);
+        let read = self.inner.read(self.pending.get_mut(pending_len..).unwrap_or_default());
+        self.pending.truncate(pending_len + *read.as_ref().unwrap_or(&0));
+        let at_eof = read? == 0;
         let is_text =
-            *self.is_text.get_or_insert_with(|| self.open.iter().take(4096).all(|b| *b > 8));
-        if !is_text || std::str::from_utf8(&self.open).is_ok() {
-            out.append(&mut self.open);
+            *self.is_text.get_or_insert_with(|| self.pending.iter().take(4096).all(|b| *b > 8));
+        if !is_text || std::str::from_utf8(&self.pending).is_ok() {
+            out.append(&mut self.pending);
         } else {
-            self.decode(ended, out);
+            self.decode_pending(at_eof, out);
         }
-        Ok(!ended || !out.is_empty())
+        Ok(!at_eof || !out.is_empty())
     }
 }
 
@@ -82,36 +90,36 @@ mod tests {
     use proptest::prelude::*;
 
     /// Returns a few bytes per read.
-    struct Slow<'b>(&'b [u8], usize);
+    struct ShortReader<'b>(&'b [u8], usize);
 
-    impl Read for Slow<'_> {
+    impl Read for ShortReader<'_> {
         fn read(&mut self, out: &mut [u8]) -> std::io::Result<usize> {
             let n = self.1.min(out.len());
             self.0.read(&mut out[..n])
         }
     }
 
-    fn decoded(bytes: &[u8], step: usize) -> (Vec<u8>, bool) {
-        let (mut reader, foreign) = Decoded::reader(Slow(bytes, step));
+    fn transcode(bytes: &[u8], step: usize) -> (Vec<u8>, bool) {
+        let (mut reader, saw_non_utf8) = Utf8Transcoder::wrap_reader(ShortReader(bytes, step));
         let mut all = Vec::new();
         reader.read_to_end(&mut all).unwrap();
-        (all, foreign.get())
+        (all, saw_non_utf8.get())
     }
 
     #[test]
-    fn a_code_page_is_read_and_said() {
+    fn decodes_and_flags_windows_1252() {
         for step in 1..5 {
-            let (text, foreign) = decoded(b"Caf\xe9 \x80 5, \x93a\x94\n", step);
-            assert_eq!((text.as_slice(), foreign), ("Café € 5, “a”\n".as_bytes(), true));
+            let (text, saw_non_utf8) = transcode(b"Caf\xe9 \x80 5, \x93a\x94\n", step);
+            assert_eq!((text.as_slice(), saw_non_utf8), ("Café € 5, “a”\n".as_bytes(), true));
         }
-        assert_eq!(decoded(b"\0\xe9\xff", 1), (b"\0\xe9\xff".to_vec(), false));
-        assert!(!decoded("é".as_bytes().split_at(1).0, 1).1);
+        assert_eq!(transcode(b"\0\xe9\xff", 1), (b"\0\xe9\xff".to_vec(), false));
+        assert!(!transcode("é".as_bytes().split_at(1).0, 1).1);
     }
 
     proptest! {
         #[test]
-        fn utf8_stays(text in "[^\0-\u{8}]{0,60}", step in 1..9_usize) {
-            prop_assert_eq!(decoded(text.as_bytes(), step), (text.into_bytes(), false));
+        fn leaves_utf8_unchanged(text in "[^\0-\u{8}]{0,60}", step in 1..9_usize) {
+            prop_assert_eq!(transcode(text.as_bytes(), step), (text.into_bytes(), false));
         }
     }
 }

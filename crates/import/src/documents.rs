@@ -5,13 +5,13 @@
 
 use std::io::Read;
 
-use crate::input::Source;
+use crate::input::ChunkSource;
 
 /// Bytes that are read at a time.
-const PIECE: usize = 64 * 1024;
+const CHUNK_BYTES: usize = 64 * 1024;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum At {
+enum JsonScanState {
     /// Before a document, at the beginning of a line or after another document.
     #[default]
     Between,
@@ -31,91 +31,115 @@ enum At {
 
 /// Writes each document on a line of its own, and leaves out everything else.
 #[derive(Debug, Default)]
-struct Splitter {
-    at: At,
+struct JsonSplitter {
+    state: JsonScanState,
     /// Whether there was text outside of the documents.
     has_text: bool,
-    begun: u32,
+    documents_started: u32,
 }
 
-impl Splitter {
-    fn take(&mut self, bytes: &[u8], out: &mut Vec<u8>) {
+impl JsonSplitter {
+    fn feed_bytes(&mut self, bytes: &[u8], out: &mut Vec<u8>) {
         for byte in bytes {
-            let (next, is_kept) = match (self.at, byte) {
-                (At::Between, b'{') => {
-                    self.begun += 1;
-                    (At::Document(1), true)
+            let (next, is_kept) = match (self.state, byte) {
+                (JsonScanState::Between, b'{') => {
+                    self.documents_started += 1;
+                    (JsonScanState::Document(1), true)
                 }
                 // The separators of a list.
-                (At::Between, b' ' | b'\t' | b'\r' | b'\n' | b'[' | b',' | b']') => {
-                    (At::Between, false)
+                (JsonScanState::Between, b' ' | b'\t' | b'\r' | b'\n' | b'[' | b',' | b']') => {
+                    (JsonScanState::Between, false)
                 }
                 // `result: {…}`
-                (At::Colon, b'{') => {
-                    self.begun += 1;
-                    (At::Document(1), true)
+                (JsonScanState::Colon, b'{') => {
+                    self.documents_started += 1;
+                    (JsonScanState::Document(1), true)
                 }
-                (At::Colon, b' ' | b'\t') | (At::Name, b':') => (At::Colon, false),
-                (At::Name, b' ' | b'.' | b'/') => (At::Name, false),
-                (At::Between | At::Name, b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'_') => {
+                (JsonScanState::Colon, b' ' | b'\t') | (JsonScanState::Name, b':') => {
+                    (JsonScanState::Colon, false)
+                }
+                (JsonScanState::Name, b' ' | b'.' | b'/') => (JsonScanState::Name, false),
+                (
+                    JsonScanState::Between | JsonScanState::Name,
+                    b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'_',
+                ) => {
                     self.has_text = true;
-                    (At::Name, false)
+                    (JsonScanState::Name, false)
                 }
-                (At::Text | At::Name | At::Colon, b'\n') => (At::Between, false),
-                (At::Between | At::Name | At::Colon, _) => {
+                (JsonScanState::Text | JsonScanState::Name | JsonScanState::Colon, b'\n') => {
+                    (JsonScanState::Between, false)
+                }
+                (JsonScanState::Between | JsonScanState::Name | JsonScanState::Colon, _) => {
                     self.has_text = true;
-                    (At::Text, false)
+                    (JsonScanState::Text, false)
                 }
-                (At::Text, _) => (At::Text, false),
-                (At::Document(depth), b' ' | b'\t' | b'\r' | b'\n') => (At::Document(depth), false),
-                (At::Document(depth), b'"') => (At::String(depth), true),
-                (At::Document(depth), b'{' | b'[') => (At::Document(depth + 1), true),
-                (At::Document(1), b'}' | b']') => (At::Between, true),
-                (At::Document(depth), b'}' | b']') => (At::Document(depth - 1), true),
-                (At::String(depth), b'"') => (At::Document(depth), true),
-                (At::String(depth), b'\\') => (At::Escaped(depth), true),
+                (JsonScanState::Text, _) => (JsonScanState::Text, false),
+                (JsonScanState::Document(depth), b' ' | b'\t' | b'\r' | b'\n') => {
+                    (JsonScanState::Document(depth), false)
+                }
+                (JsonScanState::Document(depth), b'"') => (JsonScanState::String(depth), true),
+                (JsonScanState::Document(depth), b'{' | b'[') => {
+                    (JsonScanState::Document(depth + 1), true)
+                }
+                (JsonScanState::Document(1), b'}' | b']') => (JsonScanState::Between, true),
+                (JsonScanState::Document(depth), b'}' | b']') => {
+                    (JsonScanState::Document(depth - 1), true)
+                }
+                (JsonScanState::String(depth), b'"') => (JsonScanState::Document(depth), true),
+                (JsonScanState::String(depth), b'\\') => (JsonScanState::Escaped(depth), true),
                 // No string of JSON has a line break, so this is text.
-                (At::String(_) | At::Escaped(_), b'\n') => (At::Between, false),
-                (At::Escaped(depth), _) => (At::String(depth), true),
+                (JsonScanState::String(_) | JsonScanState::Escaped(_), b'\n') => {
+                    (JsonScanState::Between, false)
+                }
+                (JsonScanState::Escaped(depth), _) => (JsonScanState::String(depth), true),
                 (at, _) => (at, true),
             };
             if is_kept {
                 out.push(*byte);
             }
-            if next == At::Between
-                && matches!(self.at, At::Document(_) | At::String(_) | At::Escaped(_))
+            if next == JsonScanState::Between
+                && matches!(
+                    self.state,
+                    JsonScanState::Document(_)
+                        | JsonScanState::String(_)
+                        | JsonScanState::Escaped(_)
+                )
             {
                 out.push(b'\n');
             }
-            self.at = next;
+            self.state = next;
         }
     }
 }
 
 /// Whether a file that begins like this has more than one document, or text besides it.
-pub(crate) fn is_mixed(head: &[u8]) -> bool {
-    let mut splitter = Splitter::default();
-    splitter.take(head, &mut Vec::new());
-    splitter.begun > 1 || (splitter.begun == 1 && splitter.has_text)
+pub(crate) fn has_mixed_content(head: &[u8]) -> bool {
+    let mut splitter = JsonSplitter::default();
+    splitter.feed_bytes(head, &mut Vec::new());
+    splitter.documents_started > 1 || (splitter.documents_started == 1 && splitter.has_text)
 }
 
 /// Reads the documents of a text, each as a line.
-pub(crate) struct Documents<R> {
-    from: R,
-    splitter: Splitter,
+pub(crate) struct JsonDocumentReader<R> {
+    inner: R,
+    splitter: JsonSplitter,
     buffer: Vec<u8>,
 }
 
-impl<R: Read> Documents<R> {
-    pub(crate) fn new(from: R) -> Documents<R> {
-        Documents { from, splitter: Splitter::default(), buffer: vec![0; PIECE] }
+impl<R: Read> JsonDocumentReader<R> {
+    pub(crate) fn new(inner: R) -> JsonDocumentReader<R> {
+        JsonDocumentReader {
+            inner,
+            splitter: JsonSplitter::default(),
+            buffer: vec![0; CHUNK_BYTES],
+        }
     }
 }
 
-impl<R: Read> Source for Documents<R> {
-    fn piece(&mut self, out: &mut Vec<u8>) -> std::io::Result<bool> {
-        let read = self.from.read(&mut self.buffer)?;
-        self.splitter.take(self.buffer.get(..read).unwrap_or_default(), out);
+impl<R: Read> ChunkSource for JsonDocumentReader<R> {
+    fn next_chunk(&mut self, out: &mut Vec<u8>) -> std::io::Result<bool> {
+        let read = self.inner.read(&mut self.buffer)?;
+        self.splitter.feed_bytes(self.buffer.get(..read).unwrap_or_default(), out);
         Ok(read > 0)
     }
 }
@@ -123,18 +147,20 @@ impl<R: Read> Source for Documents<R> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::input::Pieces;
+    use crate::input::ChunkReader;
     use proptest::prelude::*;
 
-    fn lines(text: &str) -> String {
+    fn extract_json_lines(text: &str) -> String {
         let mut all = String::new();
-        Pieces::new(Documents::new(text.as_bytes())).read_to_string(&mut all).unwrap();
+        ChunkReader::new(JsonDocumentReader::new(text.as_bytes()))
+            .read_to_string(&mut all)
+            .unwrap();
         all
     }
 
     #[test]
     fn documents_are_found_between_text() {
-        for (text, wanted) in [
+        for (text, expected) in [
             ("{\"a\": [1,\n 2]}\n{\"b\": 3}", "{\"a\":[1,2]}\n{\"b\":3}\n"),
             (
                 "[2026-11-27 10:00] INFO start\n{\"a\": \"x } \\\" y\"}\ndone\n",
@@ -144,26 +170,30 @@ mod tests {
             ("no document {here}\n", ""),
             ("start: now\nrun 1.2: {\"a\": 1}\nend:\t{\n \"b\": 2}\n", "{\"a\":1}\n{\"b\":2}\n"),
         ] {
-            assert_eq!(lines(text), wanted);
+            assert_eq!(extract_json_lines(text), expected);
         }
-        assert!(is_mixed(b"{}{}") && is_mixed(b"a\n{\"b\": 1") && is_mixed(b"{}\n$ "));
-        assert!(!is_mixed(b" {\"a\": [{}, {}]}\n") && !is_mixed(b"a,b\n1,2\n"));
+        assert!(
+            has_mixed_content(b"{}{}")
+                && has_mixed_content(b"a\n{\"b\": 1")
+                && has_mixed_content(b"{}\n$ ")
+        );
+        assert!(!has_mixed_content(b" {\"a\": [{}, {}]}\n") && !has_mixed_content(b"a,b\n1,2\n"));
     }
 
     proptest! {
         #[test]
         fn documents_keep_their_content(texts in proptest::collection::vec(".{0,20}", 1..5)) {
-            let wanted: Vec<_> = texts.iter().map(|text| serde_json::json!({ text: [text] })).collect();
-            let spread: Vec<_> = wanted.iter().map(|d| format!("text\n{d:#}\n")).collect();
+            let expected: Vec<_> = texts.iter().map(|text| serde_json::json!({ text: [text] })).collect();
+            let spread: Vec<_> = expected.iter().map(|d| format!("text\n{d:#}\n")).collect();
             let found: Vec<serde_json::Value> =
-                lines(&spread.concat()).lines().map(|line| serde_json::from_str(line).unwrap()).collect();
-            prop_assert_eq!(found, wanted);
+                extract_json_lines(&spread.concat()).lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+            prop_assert_eq!(found, expected);
         }
 
         #[test]
-        fn any_text_ends(text in "[\\[\\]{}\",\\\\ a\n]{0,60}") {
+        fn output_size_is_bounded_for_any_text(text in "[\\[\\]{}\",\\\\ a\n]{0,60}") {
             // Besides the text itself, there is at most one line break per byte.
-            prop_assert!(lines(&text).len() <= 2 * text.len());
+            prop_assert!(extract_json_lines(&text).len() <= 2 * text.len());
         }
     }
 }

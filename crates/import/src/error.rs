@@ -5,28 +5,28 @@
 pub enum ImportError {
     /// No importer recognizes it.
     #[error("fwit does not know this kind of file: {0}.")]
-    Unknown(String),
+    UnknownFormat(String),
     /// An importer recognizes it, but it is damaged.
-    #[error("This {form} file is damaged at {place}: {what}.")]
-    Broken {
+    #[error("This {format} file is damaged at {location}: {reason}.")]
+    Malformed {
         /// Which kind of file it seems to be: `k6 summary`.
-        form: String,
+        format: String,
         /// Where: a line, a field, a byte.
-        place: String,
+        location: String,
         /// What is wrong there.
-        what: String,
+        reason: String,
     },
     /// It is recognized, but has nothing to show.
-    #[error("This {form} file has no requests in it: {what}.")]
+    #[error("This {format} file has no requests in it: {reason}.")]
     Empty {
         /// Which file it is.
-        form: String,
+        format: String,
         /// What is missing.
-        what: String,
+        reason: String,
     },
     /// It is recognized, but can't be read. The text says what to do.
     #[error("{0}")]
-    Refused(String),
+    Unsupported(String),
     /// It exceeds a size limit.
     #[error("This file is too large: {0}.")]
     TooLarge(String),
@@ -40,23 +40,31 @@ pub enum ImportError {
 
 impl ImportError {
     /// Damage at a line.
-    pub fn at_line(form: &str, line: u64, what: impl Into<String>) -> ImportError {
-        ImportError::broken(form, format!("line {line}"), what)
+    pub fn malformed_at_line(format: &str, line: u64, reason: impl Into<String>) -> ImportError {
+        ImportError::malformed(format, format!("line {line}"), reason)
     }
 
     /// Damage at a place.
-    pub fn broken(form: &str, place: impl Into<String>, what: impl Into<String>) -> ImportError {
-        ImportError::Broken { form: form.into(), place: place.into(), what: clip(&what.into()) }
+    pub fn malformed(
+        format: &str,
+        location: impl Into<String>,
+        reason: impl Into<String>,
+    ) -> ImportError {
+        ImportError::Malformed {
+            format: format.into(),
+            location: location.into(),
+            reason: truncate_to_line(&reason.into()),
+        }
     }
 
     /// An error for a file without any data.
-    pub fn empty(form: &str, what: impl Into<String>) -> ImportError {
-        ImportError::Empty { form: form.into(), what: what.into() }
+    pub fn no_requests(format: &str, reason: impl Into<String>) -> ImportError {
+        ImportError::Empty { format: format.into(), reason: reason.into() }
     }
 }
 
 /// At most 200 characters of a text, on one line.
-pub fn clip(text: &str) -> String {
+pub fn truncate_to_line(text: &str) -> String {
     let line: String =
         text.chars().map(|c| if c.is_control() { ' ' } else { c }).take(200).collect();
     line.trim().trim_end_matches('.').to_string()

@@ -8,60 +8,64 @@
 use std::io::{BufRead, BufReader, Cursor, Read};
 
 use crate::error::ImportError;
-use crate::reading::Readings;
+use crate::reading::ImportOverrides;
 
 /// How much of the beginning importers may examine, bytes.
-pub const HEAD: usize = 64 * 1024;
+pub const HEAD_BYTES: usize = 64 * 1024;
 /// Longest line, bytes.
-pub const LINE_MAX: usize = 16 * 1024 * 1024;
+pub const MAX_LINE_BYTES: usize = 16 * 1024 * 1024;
 /// Longest text that is read as a whole, bytes.
-pub const TEXT_MAX: u64 = 256 * 1024 * 1024;
+pub const MAX_TEXT_BYTES: u64 = 256 * 1024 * 1024;
 
 /// One file's text.
-pub struct Input<'a> {
+pub struct ImportInput<'a> {
     name: String,
-    readings: Readings,
+    overrides: ImportOverrides,
     head: Vec<u8>,
     inner: BufReader<Box<dyn Read + 'a>>,
-    line: u64,
+    line_number: u64,
     buffer: Vec<u8>,
-    ended: bool,
+    line_terminated: bool,
 }
 
-impl std::fmt::Debug for Input<'_> {
+impl std::fmt::Debug for ImportInput<'_> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Input").field("name", &self.name).finish_non_exhaustive()
     }
 }
 
-impl<'a> Input<'a> {
+impl<'a> ImportInput<'a> {
     /// Reads the beginning, and skips a byte order mark.
-    pub fn new(name: &str, mut from: impl Read + 'a) -> Result<Input<'a>, ImportError> {
+    pub fn new(name: &str, mut reader: impl Read + 'a) -> Result<ImportInput<'a>, ImportError> {
         let mut head = Vec::new();
-        from.by_ref().take(HEAD as u64).read_to_end(&mut head).map_err(|e| failed(&e))?;
+        reader
+            .by_ref()
+            .take(HEAD_BYTES as u64)
+            .read_to_end(&mut head)
+            .map_err(|e| convert_io_error(&e))?;
         if head.starts_with(b"\xef\xbb\xbf") {
             head.drain(..3);
         }
-        let all: Box<dyn Read + 'a> = Box::new(Cursor::new(head.clone()).chain(from));
-        Ok(Input {
+        let all: Box<dyn Read + 'a> = Box::new(Cursor::new(head.clone()).chain(reader));
+        Ok(ImportInput {
             name: name.to_string(),
-            readings: Readings::default(),
+            overrides: ImportOverrides::default(),
             head,
-            inner: BufReader::with_capacity(HEAD, all),
-            line: 0,
+            inner: BufReader::with_capacity(HEAD_BYTES, all),
+            line_number: 0,
             buffer: Vec::new(),
-            ended: true,
+            line_terminated: true,
         })
     }
 
     /// Sets how to read what the file leaves open.
-    pub(crate) fn with(self, readings: &Readings) -> Input<'a> {
-        Input { readings: readings.clone(), ..self }
+    pub(crate) fn with_overrides(self, overrides: &ImportOverrides) -> ImportInput<'a> {
+        ImportInput { overrides: overrides.clone(), ..self }
     }
 
     /// How to read what the file leaves open.
-    pub(crate) fn readings(&self) -> &Readings {
-        &self.readings
+    pub(crate) fn overrides(&self) -> &ImportOverrides {
+        &self.overrides
     }
 
     /// The file's name, for messages.
@@ -76,26 +80,30 @@ impl<'a> Input<'a> {
 
     /// Number of the line that was read last, from 1.
     pub fn line_number(&self) -> u64 {
-        self.line
+        self.line_number
     }
 
     /// The next line without its end, `None` at the end of the file. Invalid UTF-8 is replaced.
     ///
     /// # Errors
     /// The line is longer than [`LINE_MAX`], or reading fails.
-    pub fn line(&mut self) -> Result<Option<std::borrow::Cow<'_, str>>, ImportError> {
+    pub fn next_line(&mut self) -> Result<Option<std::borrow::Cow<'_, str>>, ImportError> {
         self.buffer.clear();
-        let mut limited = (&mut self.inner).take(LINE_MAX as u64 + 1);
-        let read = limited.read_until(b'\n', &mut self.buffer).map_err(|e| failed(&e))?;
+        let mut limited = (&mut self.inner).take(MAX_LINE_BYTES as u64 + 1);
+        let read = limited.read_until(b'\n', &mut self.buffer).map_err(|e| convert_io_error(&e))?;
         if read == 0 {
             return Ok(None);
         }
-        self.line += 1;
-        if read > LINE_MAX {
-            let what = format!("line {} has more than {} MB", self.line, LINE_MAX / 1024 / 1024);
-            return Err(ImportError::TooLarge(what));
+        self.line_number += 1;
+        if read > MAX_LINE_BYTES {
+            let reason = format!(
+                "line {} has more than {} MB",
+                self.line_number,
+                MAX_LINE_BYTES / 1024 / 1024
+            );
+            return Err(ImportError::TooLarge(reason));
         }
-        self.ended = self.buffer.ends_with(b"\n");
+        self.line_terminated = self.buffer.ends_with(b"\n");
         while self.buffer.last().is_some_and(|b| matches!(b, b'\n' | b'\r')) {
             self.buffer.pop();
         }
@@ -103,8 +111,8 @@ impl<'a> Input<'a> {
     }
 
     /// The rest of the file as text.
-    pub fn text(&mut self) -> Result<String, ImportError> {
-        let bytes = self.bytes()?;
+    pub fn read_remaining_text(&mut self) -> Result<String, ImportError> {
+        let bytes = self.read_remaining_bytes()?;
         Ok(match String::from_utf8(bytes) {
             Ok(text) => text,
             Err(error) => String::from_utf8_lossy(error.as_bytes()).into_owned(),
@@ -112,18 +120,22 @@ impl<'a> Input<'a> {
     }
 
     /// The rest of the file.
-    pub fn bytes(&mut self) -> Result<Vec<u8>, ImportError> {
+    pub fn read_remaining_bytes(&mut self) -> Result<Vec<u8>, ImportError> {
         let mut all = Vec::new();
-        (&mut self.inner).take(TEXT_MAX + 1).read_to_end(&mut all).map_err(|e| failed(&e))?;
-        if all.len() as u64 > TEXT_MAX {
-            let what = format!("more than {} MB that must be read at once", TEXT_MAX / 1024 / 1024);
-            return Err(ImportError::TooLarge(what));
+        (&mut self.inner)
+            .take(MAX_TEXT_BYTES + 1)
+            .read_to_end(&mut all)
+            .map_err(|e| convert_io_error(&e))?;
+        if all.len() as u64 > MAX_TEXT_BYTES {
+            let reason =
+                format!("more than {} MB that must be read at once", MAX_TEXT_BYTES / 1024 / 1024);
+            return Err(ImportError::TooLarge(reason));
         }
         Ok(all)
     }
 
     /// For parsers that read by themselves, such as the one for CSV.
-    pub fn reader(&mut self) -> &mut (impl BufRead + use<'a>) {
+    pub fn reader_mut(&mut self) -> &mut (impl BufRead + use<'a>) {
         &mut self.inner
     }
 
@@ -133,31 +145,31 @@ impl<'a> Input<'a> {
     }
 
     /// Whether the last line ended with a line break. If not, the file may be cut off in it.
-    pub fn line_has_end(&self) -> bool {
-        self.ended
+    pub fn is_line_terminated(&self) -> bool {
+        self.line_terminated
     }
 }
 
 /// Makes a text piece by piece.
-pub(crate) trait Source {
+pub(crate) trait ChunkSource {
     /// Appends the next piece, which may be empty. Returns `false` at the end.
-    fn piece(&mut self, out: &mut Vec<u8>) -> std::io::Result<bool>;
+    fn next_chunk(&mut self, out: &mut Vec<u8>) -> std::io::Result<bool>;
 }
 
 /// Reads what a source makes.
 #[derive(Debug)]
-pub(crate) struct Pieces<S> {
+pub(crate) struct ChunkReader<S> {
     source: S,
     ready: Cursor<Vec<u8>>,
 }
 
-impl<S: Source> Pieces<S> {
-    pub(crate) fn new(source: S) -> Pieces<S> {
-        Pieces { source, ready: Cursor::default() }
+impl<S: ChunkSource> ChunkReader<S> {
+    pub(crate) fn new(source: S) -> ChunkReader<S> {
+        ChunkReader { source, ready: Cursor::default() }
     }
 }
 
-impl<S: Source> Read for Pieces<S> {
+impl<S: ChunkSource> Read for ChunkReader<S> {
     fn read(&mut self, out: &mut [u8]) -> std::io::Result<usize> {
         loop {
             let read = self.ready.read(out)?;
@@ -166,7 +178,7 @@ impl<S: Source> Read for Pieces<S> {
             }
             self.ready.set_position(0);
             self.ready.get_mut().clear();
-            if !self.source.piece(self.ready.get_mut())? {
+            if !self.source.next_chunk(self.ready.get_mut())? {
                 return Ok(0);
             }
         }
@@ -174,22 +186,22 @@ impl<S: Source> Read for Pieces<S> {
 }
 
 /// Converts an error of a reader. [`cancelled`] becomes [`ImportError::Cancelled`].
-pub fn failed(error: &std::io::Error) -> ImportError {
-    if error.kind() == std::io::ErrorKind::Interrupted || error.to_string() == CANCELLED {
+pub fn convert_io_error(error: &std::io::Error) -> ImportError {
+    if error.kind() == std::io::ErrorKind::Interrupted || error.to_string() == CANCELLED_MESSAGE {
         return ImportError::Cancelled;
     }
     let text = error.to_string();
     if error.kind() == std::io::ErrorKind::UnexpectedEof || text.contains("incomplete deflate") {
         return ImportError::Read("it is cut off. Copy or download it again".into());
     }
-    ImportError::Read(crate::error::clip(&text))
+    ImportError::Read(crate::error::truncate_to_line(&text))
 }
 
-const CANCELLED: &str = "cancelled by the user";
+const CANCELLED_MESSAGE: &str = "cancelled by the user";
 
 /// The error that a reader returns when the user has cancelled.
-pub fn cancelled() -> std::io::Error {
-    std::io::Error::other(CANCELLED)
+pub fn cancellation_error() -> std::io::Error {
+    std::io::Error::other(CANCELLED_MESSAGE)
 }
 
 #[cfg(test)]
@@ -197,11 +209,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lines_have_numbers_and_no_ends() {
-        let mut input = Input::new("a", &b"\xef\xbb\xbfone\r\ntwo\n\nlast"[..]).unwrap();
+    fn numbers_lines_and_strips_terminators() {
+        let mut input = ImportInput::new("a", &b"\xef\xbb\xbfone\r\ntwo\n\nlast"[..]).unwrap();
         assert_eq!(input.head(), b"one\r\ntwo\n\nlast");
         let mut lines = Vec::new();
-        while let Some(line) = input.line().unwrap() {
+        while let Some(line) = input.next_line().unwrap() {
             lines.push(line.into_owned());
         }
         assert_eq!(lines, ["one", "two", "", "last"]);
@@ -209,8 +221,8 @@ mod tests {
     }
 
     #[test]
-    fn a_line_without_end_is_refused() {
-        let mut input = Input::new("a", std::io::repeat(b'x')).unwrap();
-        assert!(matches!(input.line(), Err(ImportError::TooLarge(_))));
+    fn rejects_endless_line() {
+        let mut input = ImportInput::new("a", std::io::repeat(b'x')).unwrap();
+        assert!(matches!(input.next_line(), Err(ImportError::TooLarge(_))));
     }
 }

@@ -7,12 +7,12 @@
 
 use std::collections::VecDeque;
 
-use crate::draft::Draft;
+use crate::draft::RunDraft;
 use crate::error::ImportError;
 use crate::tools::locust_files;
 
 /// What Locust adds to a run's name to name its files.
-const ENDS: [&str; 6] = [
+const LOCUST_SUFFIXES: [&str; 6] = [
     "_stats_history.csv",
     "_stats.csv",
     "_failures.csv",
@@ -22,26 +22,26 @@ const ENDS: [&str; 6] = [
 ];
 /// Most runs that wait for more files. In a list sorted by name, the files of a run are close
 /// together.
-const WAITING: usize = 8;
+const MAX_PENDING_RUNS: usize = 8;
 /// Most files of a run that wait.
-const FILES: usize = ENDS.len() + 1;
+const MAX_FILES_PER_RUN: usize = LOCUST_SUFFIXES.len() + 1;
 
 /// The part that the names of a run's files have in common, and whether only Locust names files
 /// like this.
-fn run_of(file: &str) -> (&str, bool) {
-    let csv = ENDS.iter().find_map(|end| file.strip_suffix(end));
+fn run_prefix(file: &str) -> (&str, bool) {
+    let csv = LOCUST_SUFFIXES.iter().find_map(|end| file.strip_suffix(end));
     csv.map_or((file.strip_suffix(".json").unwrap_or(file), false), |run| (run, true))
 }
 
 /// Groups files by the run that they may belong to, by their names. Returns positions in `names`,
 /// each once.
-pub fn groups(names: &[&str]) -> Vec<Vec<usize>> {
+pub fn group_files_by_run(names: &[&str]) -> Vec<Vec<usize>> {
     let mut groups: Vec<Vec<usize>> = Vec::new();
     let mut known = std::collections::HashMap::new();
     let has_csv: std::collections::HashSet<&str> =
-        names.iter().map(|name| run_of(name)).filter(|run| run.1).map(|run| run.0).collect();
+        names.iter().map(|name| run_prefix(name)).filter(|run| run.1).map(|run| run.0).collect();
     for (i, name) in names.iter().enumerate() {
-        let run = run_of(name).0;
+        let run = run_prefix(name).0;
         let at = *known.entry(run).or_insert(groups.len());
         match groups.get_mut(at) {
             Some(group) if has_csv.contains(run) => group.push(i),
@@ -53,7 +53,7 @@ pub fn groups(names: &[&str]) -> Vec<Vec<usize>> {
 
 /// The header of a file of this size in a tar archive, and the number of zeros after the file. With
 /// these, an archive can be put together without reading its files.
-pub fn in_archive(file: &str, size: u64) -> (Vec<u8>, usize) {
+pub fn tar_header_and_padding(file: &str, size: u64) -> (Vec<u8>, usize) {
     let mut header = tar::Header::new_ustar();
     let name = file.rsplit('/').next().unwrap_or(file);
     // The header has room for 100 bytes only.
@@ -68,27 +68,28 @@ pub fn in_archive(file: &str, size: u64) -> (Vec<u8>, usize) {
 
 /// Files that wait for others of the same run.
 #[derive(Default)]
-pub(crate) struct Waiting(VecDeque<(String, Vec<(String, Draft)>)>);
+pub(crate) struct PendingRuns(VecDeque<(String, Vec<(String, RunDraft)>)>);
 
 /// A run's name, and its draft or an error.
-pub(crate) type Joined = (String, Result<Draft, ImportError>);
+pub(crate) type JoinedRun = (String, Result<RunDraft, ImportError>);
 
-impl Waiting {
+impl PendingRuns {
     /// Adds a file. If too many runs wait, returns the one that has waited longest.
-    pub(crate) fn add(&mut self, file: &str, drafts: Vec<Draft>) -> Option<Vec<Joined>> {
-        let run = run_of(file).0;
+    pub(crate) fn add_file(&mut self, file: &str, drafts: Vec<RunDraft>) -> Option<Vec<JoinedRun>> {
+        let run = run_prefix(file).0;
         let parts = drafts.into_iter().map(|draft| (file.to_string(), draft));
-        let has_room = |(name, known): &&mut (String, Vec<_>)| name == run && known.len() < FILES;
-        if let Some((_, known)) = self.0.iter_mut().find(has_room) {
+        let accepts_file =
+            |(name, known): &&mut (String, Vec<_>)| name == run && known.len() < MAX_FILES_PER_RUN;
+        if let Some((_, known)) = self.0.iter_mut().find(accepts_file) {
             known.extend(parts);
             return None;
         }
         self.0.push_back((run.to_string(), parts.collect()));
-        if self.0.len() > WAITING { self.next() } else { None }
+        if self.0.len() > MAX_PENDING_RUNS { self.join_oldest() } else { None }
     }
 
     /// Removes and joins the run that has waited longest.
-    pub(crate) fn next(&mut self) -> Option<Vec<Joined>> {
-        self.0.pop_front().map(|(run, parts)| locust_files::join(&run, parts))
+    pub(crate) fn join_oldest(&mut self) -> Option<Vec<JoinedRun>> {
+        self.0.pop_front().map(|(run, parts)| locust_files::join_run_files(&run, parts))
     }
 }

@@ -31,7 +31,9 @@ pub mod units;
 mod unpack;
 
 pub use error::ImportError;
-pub use reading::{Reading, Readings};
-pub use unpack::FILES_MAX;
+pub use reading::{ImportOverrides, Interpretation};
+pub use unpack::MAX_ARCHIVE_FILES;
 
-pub use open::{Found, ITEMS_MAX, Item, open, open_as};
+pub use open::{
+    ImportEntry, ImportedItem, MAX_IMPORTED_ITEMS, import_file, import_file_with_overrides,
+};

@@ -5,69 +5,77 @@
 
 use std::io::Read;
 
-use crate::input::{Pieces, Source};
+use crate::input::{ChunkReader, ChunkSource};
 
 /// Bytes that are read at a time.
-const PIECE: usize = 64 * 1024;
+const CHUNK_BYTES: usize = 64 * 1024;
 /// Longest prefix, bytes.
-const PREFIX_MAX: usize = 300;
+const MAX_PREFIX_BYTES: usize = 300;
 /// Lines that are examined to find out whether a text has prefixes.
-const LINES: usize = 50;
+const DETECTION_LINES: usize = 50;
 /// Begins a code of a terminal.
 const ESCAPE: u8 = 0x1b;
 
 /// What a text has besides its content.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Log {
-    prefixes: bool,
+pub(crate) struct LogDecoration {
+    has_prefixes: bool,
 }
 
-impl Log {
+impl LogDecoration {
     /// What a text that begins like this has; `None` if it has neither prefixes nor codes.
-    pub(crate) fn of_head(head: &[u8]) -> Option<Log> {
+    pub(crate) fn detect(head: &[u8]) -> Option<LogDecoration> {
         let start = head.get(..head.len().min(4096)).unwrap_or_default();
         if start.iter().any(|b| *b < 8) {
             return None;
         }
         if !start.windows(2).any(|two| two == [ESCAPE, b'[']) {
-            return has_prefixes(head).then_some(Log { prefixes: true });
+            return has_line_prefixes(head).then_some(LogDecoration { has_prefixes: true });
         }
         let mut plain = Vec::new();
-        let codes = Log { prefixes: false };
+        let codes = LogDecoration { has_prefixes: false };
         // Reading from memory does not fail.
-        let _ = Pieces::new(codes.reader(head)).read_to_end(&mut plain);
-        Some(Log { prefixes: has_prefixes(&plain) })
+        let _ = ChunkReader::new(codes.stripping_reader(head)).read_to_end(&mut plain);
+        Some(LogDecoration { has_prefixes: has_line_prefixes(&plain) })
     }
 
     /// Reads a text without prefixes and codes.
-    pub(crate) fn reader<R: Read>(self, from: R) -> Unlogged<R> {
-        let start = self.prefixes.then(Vec::new);
-        Unlogged { from, log: self, at: At::Text, start, buffer: vec![0; PIECE] }
+    pub(crate) fn stripping_reader<R: Read>(self, inner: R) -> LogStripper<R> {
+        let start = self.has_prefixes.then(Vec::new);
+        LogStripper {
+            inner,
+            log: self,
+            state: AnsiScanState::Text,
+            line_start: start,
+            buffer: vec![0; CHUNK_BYTES],
+        }
     }
 }
 
 /// Whether nearly all lines begin with a prefix.
-fn has_prefixes(head: &[u8]) -> bool {
+fn has_line_prefixes(head: &[u8]) -> bool {
     let lines = head.split(|b| *b == b'\n').filter(|line| !line.trim_ascii().is_empty());
-    if has_columns(lines.clone()) {
+    if is_pipe_separated_table(lines.clone()) {
         return false;
     }
-    let has_prefix = |line: &[u8]| without_prefix(line).len() < line.len();
+    let has_prefix = |line: &[u8]| strip_log_prefixes(line).len() < line.len();
     let first = lines.clone().next().unwrap_or_default();
-    let with: Vec<bool> = lines.take(LINES).map(has_prefix).collect();
-    let without = with.iter().filter(|has| !**has).count();
-    match with.as_slice() {
+    let prefixed: Vec<bool> = lines.take(DETECTION_LINES).map(has_prefix).collect();
+    let unprefixed_count = prefixed.iter().filter(|has| !**has).count();
+    match prefixed.as_slice() {
         // Autocannon writes all of its JSON in one line.
-        [has] => *has && without_prefix(first).starts_with(b"{"),
+        [has] => *has && strip_log_prefixes(first).starts_with(b"{"),
         // The prompt after a command has none.
-        [before @ .., _] => before.iter().all(|has| *has) || without * 10 <= with.len(),
+        [before @ .., _] => {
+            before.iter().all(|has| *has) || unprefixed_count * 10 <= prefixed.len()
+        }
         [] => false,
     }
 }
 
 /// Whether the lines are a table with bars. Each has the same number of them, and what is before
 /// the first bar differs: it is not the name of a container.
-fn has_columns<'l>(lines: impl Iterator<Item = &'l [u8]>) -> bool {
+fn is_pipe_separated_table<'l>(lines: impl Iterator<Item = &'l [u8]>) -> bool {
     let bars = |line: &[u8]| line.iter().filter(|b| **b == b'|').count();
     let first = |line: &'l [u8]| line.split(|b| *b == b'|').next().unwrap_or_default();
     // There may be a title above.
@@ -79,17 +87,17 @@ fn has_columns<'l>(lines: impl Iterator<Item = &'l [u8]>) -> bool {
 }
 
 /// The text of a line without its prefixes, such as `web-1  | ` and `2026-11-27T21:27:08.37Z `.
-fn without_prefix(line: &[u8]) -> &[u8] {
-    let start = line.get(..line.len().min(PREFIX_MAX)).unwrap_or_default();
+fn strip_log_prefixes(line: &[u8]) -> &[u8] {
+    let start = line.get(..line.len().min(MAX_PREFIX_BYTES)).unwrap_or_default();
     let Some(text) = start.utf8_chunks().next().map(|chunk| chunk.valid()) else { return line };
     let mut rest = text;
-    while let Some(after) = after_prefix(rest) {
+    while let Some(after) = strip_one_prefix(rest) {
         rest = after;
     }
     line.get(text.len() - rest.len()..).unwrap_or_default()
 }
 
-fn after_prefix(text: &str) -> Option<&str> {
+fn strip_one_prefix(text: &str) -> Option<&str> {
     // GitLab writes the number of the stream after the time: `01O `.
     let stream = text.get(..3).is_some_and(|t| t.starts_with("0") && t.ends_with(['O', 'E']));
     if let (true, Some(rest)) = (stream, text.get(3..)) {
@@ -104,13 +112,13 @@ fn after_prefix(text: &str) -> Option<&str> {
     }
     // Docker Compose: a name, spaces and a bar.
     if let Some((name, rest)) = text.split_once("| ")
-        && is_name(name.trim_end())
+        && is_container_or_step_name(name.trim_end())
     {
         return Some(rest);
     }
     // Argo and others: a name and a colon.
     if let Some((name, rest)) = text.split_once(':')
-        && is_name(name.trim_start())
+        && is_container_or_step_name(name.trim_start())
         && rest.starts_with([' ', '\t'])
     {
         return rest.get(1..);
@@ -118,21 +126,21 @@ fn after_prefix(text: &str) -> Option<&str> {
     // `gh run view --log`: the names of job and step.
     let mut columns = text.splitn(3, '\t');
     if let (Some(_), Some(_), Some(rest)) = (columns.next(), columns.next(), columns.next())
-        && after_time(rest).is_some()
+        && strip_timestamp(rest).is_some()
     {
         return Some(rest);
     }
-    after_time(text).or_else(|| after_journal(text))
+    strip_timestamp(text).or_else(|| strip_syslog_prefix(text))
 }
 
 /// Whether a text may be the name of a container or of a step. Numbers are columns of a table.
-fn is_name(text: &str) -> bool {
+fn is_container_or_step_name(text: &str) -> bool {
     text.chars().all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c))
         && text.contains(|c: char| c.is_ascii_alphabetic())
 }
 
 /// What follows a time and a space: `2026-11-27T21:27:08.37Z`, `21:27:08`.
-fn after_time(text: &str) -> Option<&str> {
+fn strip_timestamp(text: &str) -> Option<&str> {
     let (time, rest) = text.split_once(' ')?;
     let (date, clock) = time.split_once('T').unwrap_or(("", time));
     let is_date = date.is_empty() || date.len() == 10 && date.matches('-').count() == 2;
@@ -143,7 +151,7 @@ fn after_time(text: &str) -> Option<&str> {
 }
 
 /// What follows the prefix of syslog: `Nov 27 21:27:08 host wrk[123]: `.
-fn after_journal(text: &str) -> Option<&str> {
+fn strip_syslog_prefix(text: &str) -> Option<&str> {
     let month =
         ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
     let (before, rest) = text.split_once("]: ")?;
@@ -152,7 +160,7 @@ fn after_journal(text: &str) -> Option<&str> {
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum At {
+enum AnsiScanState {
     #[default]
     Text,
     /// After the byte that begins a code.
@@ -164,58 +172,60 @@ enum At {
 }
 
 /// Reads a text without prefixes and codes.
-pub(crate) struct Unlogged<R> {
-    from: R,
-    log: Log,
-    at: At,
+pub(crate) struct LogStripper<R> {
+    inner: R,
+    log: LogDecoration,
+    state: AnsiScanState,
     /// The beginning of a line, in which the prefix may not have ended yet. `None` after it.
-    start: Option<Vec<u8>>,
+    line_start: Option<Vec<u8>>,
     buffer: Vec<u8>,
 }
 
-impl<R: Read> Unlogged<R> {
-    fn take(&mut self, byte: u8, out: &mut Vec<u8>) {
-        self.at = match (self.at, byte) {
-            (At::Text, ESCAPE) => At::Escape,
-            (At::Text, _) => At::Text,
-            (At::Escape, b'[') => At::Code,
-            (At::Escape, b']') => At::Title,
-            (At::Code, b) if !(b'@'..=b'~').contains(&b) => At::Code,
-            (At::Title, ESCAPE) => At::Escape,
-            (At::Title, b) if b != 7 => At::Title,
+impl<R: Read> LogStripper<R> {
+    fn feed_byte(&mut self, byte: u8, out: &mut Vec<u8>) {
+        self.state = match (self.state, byte) {
+            (AnsiScanState::Text, ESCAPE) => AnsiScanState::Escape,
+            (AnsiScanState::Text, _) => AnsiScanState::Text,
+            (AnsiScanState::Escape, b'[') => AnsiScanState::Code,
+            (AnsiScanState::Escape, b']') => AnsiScanState::Title,
+            (AnsiScanState::Code, b) if !(b'@'..=b'~').contains(&b) => AnsiScanState::Code,
+            (AnsiScanState::Title, ESCAPE) => AnsiScanState::Escape,
+            (AnsiScanState::Title, b) if b != 7 => AnsiScanState::Title,
             // The last byte of a code.
-            (At::Escape | At::Code | At::Title, _) => return self.at = At::Text,
+            (AnsiScanState::Escape | AnsiScanState::Code | AnsiScanState::Title, _) => {
+                return self.state = AnsiScanState::Text;
+            }
         };
-        if self.at != At::Text {
+        if self.state != AnsiScanState::Text {
             return;
         }
-        let Some(start) = &mut self.start else {
+        let Some(start) = &mut self.line_start else {
             out.push(byte);
-            if byte == b'\n' && self.log.prefixes {
-                self.start = Some(Vec::new());
+            if byte == b'\n' && self.log.has_prefixes {
+                self.line_start = Some(Vec::new());
             }
             return;
         };
         start.push(byte);
         if byte == b'\n' {
-            out.extend_from_slice(without_prefix(start));
+            out.extend_from_slice(strip_log_prefixes(start));
             start.clear();
-        } else if start.len() >= PREFIX_MAX {
-            out.extend_from_slice(without_prefix(start));
-            self.start = None;
+        } else if start.len() >= MAX_PREFIX_BYTES {
+            out.extend_from_slice(strip_log_prefixes(start));
+            self.line_start = None;
         }
     }
 }
 
-impl<R: Read> Source for Unlogged<R> {
-    fn piece(&mut self, out: &mut Vec<u8>) -> std::io::Result<bool> {
-        let read = self.from.read(&mut self.buffer)?;
+impl<R: Read> ChunkSource for LogStripper<R> {
+    fn next_chunk(&mut self, out: &mut Vec<u8>) -> std::io::Result<bool> {
+        let read = self.inner.read(&mut self.buffer)?;
         let buffer = std::mem::take(&mut self.buffer);
-        buffer.iter().take(read).for_each(|byte| self.take(*byte, out));
+        buffer.iter().take(read).for_each(|byte| self.feed_byte(*byte, out));
         self.buffer = buffer;
         if read == 0 {
-            let start = self.start.take().unwrap_or_default();
-            out.extend_from_slice(without_prefix(&start));
+            let start = self.line_start.take().unwrap_or_default();
+            out.extend_from_slice(strip_log_prefixes(&start));
         }
         Ok(read > 0 || !out.is_empty())
     }
@@ -226,15 +236,15 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    fn plain(text: &str) -> String {
+    fn strip_log_decoration(text: &str) -> String {
         let mut all = String::new();
-        let log = Log { prefixes: true };
-        Pieces::new(log.reader(text.as_bytes())).read_to_string(&mut all).unwrap();
+        let log = LogDecoration { has_prefixes: true };
+        ChunkReader::new(log.stripping_reader(text.as_bytes())).read_to_string(&mut all).unwrap();
         all
     }
 
     #[test]
-    fn each_log_has_its_prefix() {
+    fn strips_prefixes_of_known_log_formats() {
         let text = "{\n  \"a\": [1, 2]\n}\n";
         for prefix in [
             "2026-11-27T21:27:08.3712345Z ",
@@ -252,37 +262,40 @@ mod tests {
             "> ",
         ] {
             let logged: String = text.lines().map(|line| format!("{prefix}{line}\n")).collect();
-            assert!(Log::of_head(logged.as_bytes()).is_some(), "{prefix:?}");
+            assert!(LogDecoration::detect(logged.as_bytes()).is_some(), "{prefix:?}");
             let lines: Vec<_> =
-                plain(&logged).lines().map(|line| line.trim().to_string()).collect();
+                strip_log_decoration(&logged).lines().map(|line| line.trim().to_string()).collect();
             assert_eq!(lines, ["{", "\"a\": [1, 2]", "}"], "{prefix:?}");
         }
     }
 
     #[test]
-    fn codes_of_terminals_are_removed() {
+    fn strips_ansi_escape_codes() {
         for text in
             ["a\u{1b}[1;32mb\u{1b}[0mc", "\u{1b}]0;me@host: ~\u{7}abc", "\u{1b}]0;x\u{1b}\\abc"]
         {
-            assert_eq!(plain(text), "abc", "{text:?}");
+            assert_eq!(strip_log_decoration(text), "abc", "{text:?}");
         }
     }
 
     #[test]
-    fn columns_of_coloured_tables_stay() {
+    fn keeps_columns_of_coloured_tables() {
         let table = "\u{1b}[36mfirst\u{1b}[0m line\na | 1 | 2\nb | 3 | 4\n";
-        assert_eq!(Log::of_head(table.as_bytes()), Some(Log { prefixes: false }));
+        assert_eq!(
+            LogDecoration::detect(table.as_bytes()),
+            Some(LogDecoration { has_prefixes: false })
+        );
     }
 
     #[test]
     fn a_single_line_may_have_a_prefix() {
-        assert!(Log::of_head(b"2026-11-27T21:27:08.37Z {\"a\": 1}\n").is_some());
-        assert_eq!(Log::of_head(b"2026-11-27T21:27:08.37Z started\n"), None);
-        assert_eq!(Log::of_head(b"{\"a\": 1}"), None);
+        assert!(LogDecoration::detect(b"2026-11-27T21:27:08.37Z {\"a\": 1}\n").is_some());
+        assert_eq!(LogDecoration::detect(b"2026-11-27T21:27:08.37Z started\n"), None);
+        assert_eq!(LogDecoration::detect(b"{\"a\": 1}"), None);
     }
 
     #[test]
-    fn files_of_tools_have_none() {
+    fn detects_no_prefixes_in_plain_result_files() {
         for text in [
             "2026-11-27 21:27:08,20,a\n2026-11-27 21:27:09,20,b\n",
             "21:27:08,20,a\n21:27:09,20,b\n",
@@ -294,20 +307,20 @@ mod tests {
             "Monday\n\na | b | c\nd | 2 | 3\ne | 2 | 3\nf | 2 | 3\n",
             "Requests/sec: 5\nTransfer/sec: 6\n",
         ] {
-            assert!(Log::of_head(text.as_bytes()).is_none(), "{text}");
+            assert!(LogDecoration::detect(text.as_bytes()).is_none(), "{text}");
         }
     }
 
     proptest! {
         #[test]
-        fn long_lines_and_any_text_pass(lines in proptest::collection::vec("[a-z,. é]{0,700}", 0..5)) {
+        fn leaves_unprefixed_lines_of_any_length_unchanged(lines in proptest::collection::vec("[a-z,. é]{0,700}", 0..5)) {
             let text = lines.join("\n");
-            prop_assert_eq!(plain(&text), text);
+            prop_assert_eq!(strip_log_decoration(&text), text);
         }
 
         #[test]
-        fn whatever_comes_it_ends(text in "\\PC{0,200}") {
-            prop_assert!(plain(&text).len() <= text.len());
+        fn output_is_never_longer_than_input(text in "\\PC{0,200}") {
+            prop_assert!(strip_log_decoration(&text).len() <= text.len());
         }
     }
 }

@@ -7,32 +7,32 @@
 use std::collections::BTreeMap;
 
 use fwit_model::plan::wire::PlanFile;
-use fwit_model::plan::{Plan, validate};
-use fwit_model::protocol::Kind;
+use fwit_model::plan::{Plan, validate_plan};
+use fwit_model::protocol::OperationKind;
 use fwit_report::run::{summary, threshold};
 use fwit_run::wire::RunFile;
 
-use crate::request_rules::origin;
+use crate::request_rules::url_origin;
 
 /// Most operations, and most nodes, that are counted here: more than a draft keeps apart.
-const NAMES_MAX: usize = 100;
+const MAX_TRACKED_NODES: usize = 100;
 
 /// What was read of the results of a script exported by fwit.
 #[derive(Clone, Debug, Default)]
-pub struct Planned {
+pub struct ExportedScriptResults {
     plan: Option<(PlanFile, Box<Plan>)>,
     /// By the script's name of a node: hops in the measured window, and requests for its status.
     hops: BTreeMap<String, [u64; 2]>,
 }
 
-impl Planned {
+impl ExportedScriptResults {
     /// Starts with the plan in the file. An invalid plan is ignored.
-    pub fn new(plan: Option<PlanFile>) -> Planned {
+    pub fn new(plan: Option<PlanFile>) -> ExportedScriptResults {
         let plan = plan.and_then(|file| {
-            let plan = validate(&file).ok()?;
+            let plan = validate_plan(&file).ok()?;
             Some((file, Box::new(plan)))
         });
-        Planned { plan, ..Planned::default() }
+        ExportedScriptResults { plan, ..ExportedScriptResults::default() }
     }
 
     pub fn plan(&self) -> Option<&Plan> {
@@ -40,57 +40,57 @@ impl Planned {
     }
 
     /// Whether an operation reads or writes, if the plan's protocol has it.
-    pub fn kind(&self, op: &str) -> Option<Kind> {
+    pub fn operation_kind(&self, op: &str) -> Option<OperationKind> {
         let operations = self.plan()?.cluster.protocol.operations();
         operations.iter().find(|o| o.name == op).map(|o| o.kind)
     }
 
     /// The name of a node in a draft. Nodes of the plan are named by their position, since their
     /// names may contain anything; other nodes by their host and port.
-    pub fn key(&self, node: &str) -> String {
+    pub fn node_key(&self, node: &str) -> String {
         let nodes = self.plan().map(|plan| plan.cluster.nodes.as_slice()).unwrap_or_default();
-        let place = nodes.iter().position(|n| n.name == node);
-        let host = || origin(node).rsplit("://").next().unwrap_or_default().to_string();
-        place.map_or_else(host, |place| format!("node {place}"))
+        let index = nodes.iter().position(|n| n.name == node);
+        let host = || url_origin(node).rsplit("://").next().unwrap_or_default().to_string();
+        index.map_or_else(host, |index| format!("node {index}"))
     }
 
     /// Counts a hop that reached a node in the measured window.
-    pub fn hop(&mut self, node: &str) {
-        if let Some(hops) = slot(&mut self.hops, node) {
+    pub fn count_hop(&mut self, node: &str) {
+        if let Some(hops) = bounded_entry(&mut self.hops, node) {
             hops[0] += 1;
         }
     }
 
     /// Counts a request for a node's status.
-    pub fn status(&mut self, node: &str) {
-        if let Some(hops) = slot(&mut self.hops, node) {
+    pub fn count_status_request(&mut self, node: &str) {
+        if let Some(hops) = bounded_entry(&mut self.hops, node) {
             hops[1] += 1;
         }
     }
 
     /// Adds all this to the run that was made from the draft.
-    pub(crate) fn complete(self, run: &mut RunFile) {
+    pub(crate) fn apply_to_run(self, run: &mut RunFile) {
         let hops_of = |key: &str| self.hops.get(key).copied().unwrap_or_default();
         for node in &mut run.nodes {
             [node.hops, node.status_requests] = hops_of(&node.name);
         }
         let Some((file, plan)) = self.plan else { return };
         run.plan = file;
-        rename(run, &plan);
+        restore_node_names(run, &plan);
         // A summary has its own results of thresholds.
         if run.thresholds.is_empty() {
-            let view = summary::view(run);
-            let judged = |t| threshold::check(t, (&view).into());
-            run.thresholds = plan.thresholds.iter().map(judged).collect();
+            let view = summary::build_run_view(run);
+            let evaluate = |t| threshold::evaluate_threshold(t, (&view).into());
+            run.thresholds = plan.thresholds.iter().map(evaluate).collect();
         }
     }
 }
 
 /// Gives nodes the names and addresses that they have in the plan.
-fn rename(run: &mut RunFile, plan: &Plan) {
+fn restore_node_names(run: &mut RunFile, plan: &Plan) {
     let nodes = plan.cluster.nodes.iter().enumerate();
     let names: BTreeMap<String, (String, String)> = nodes
-        .map(|(place, n)| (format!("node {place}"), (n.name.clone(), n.url.to_string())))
+        .map(|(index, n)| (format!("node {index}"), (n.name.clone(), n.url.to_string())))
         .collect();
     let name = |node: &mut String| {
         if let Some((name, _)) = names.get(node) {
@@ -108,8 +108,11 @@ fn rename(run: &mut RunFile, plan: &Plan) {
     run.clients.iter_mut().for_each(|e| name(&mut e.home));
 }
 
-fn slot<'a, T: Default>(map: &'a mut BTreeMap<String, T>, name: &str) -> Option<&'a mut T> {
-    if !map.contains_key(name) && map.len() >= NAMES_MAX {
+fn bounded_entry<'a, T: Default>(
+    map: &'a mut BTreeMap<String, T>,
+    name: &str,
+) -> Option<&'a mut T> {
+    if !map.contains_key(name) && map.len() >= MAX_TRACKED_NODES {
         return None;
     }
     Some(map.entry(name.to_string()).or_default())

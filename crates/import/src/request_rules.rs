@@ -3,12 +3,12 @@
 //!
 //! Tests: those of the importers.
 
-use fwit_model::protocol::Kind;
-use fwit_quantities::sample::Outcome;
+use fwit_model::protocol::OperationKind;
+use fwit_quantities::sample::RequestOutcome;
 
 /// `http://host:port` of an address. An address without a scheme is returned as it is. If it has a
 /// user name, the scheme is removed with it.
-pub fn origin(url: &str) -> &str {
+pub fn url_origin(url: &str) -> &str {
     let after = url.find("://").map_or(0, |at| at + 3);
     let end = url.get(after..).and_then(|rest| rest.find(['/', '?', '#']));
     let origin = end.and_then(|end| url.get(..after + end)).unwrap_or(url);
@@ -20,32 +20,32 @@ pub fn origin(url: &str) -> &str {
 }
 
 /// Whether a method reads.
-pub fn kind_of(method: &str) -> Kind {
+pub fn kind_from_method(method: &str) -> OperationKind {
     let reads = ["GET", "HEAD", "OPTIONS"].iter().any(|m| method.eq_ignore_ascii_case(m));
-    if reads { Kind::Read } else { Kind::Write }
+    if reads { OperationKind::Read } else { OperationKind::Write }
 }
 
 /// The outcome of a request with this status, if the tool reports nothing else. 0: there was no
 /// answer.
-pub fn outcome_of(status: u16) -> Outcome {
+pub fn outcome_from_status(status: u16) -> RequestOutcome {
     match status {
-        100..=399 => Outcome::Ok,
-        429 => Outcome::RateLimited,
-        400..=499 => Outcome::Rejected,
-        500.. => Outcome::Unavailable,
-        _ => Outcome::Network,
+        100..=399 => RequestOutcome::Ok,
+        429 => RequestOutcome::RateLimited,
+        400..=499 => RequestOutcome::Rejected,
+        500.. => RequestOutcome::Unavailable,
+        _ => RequestOutcome::Network,
     }
 }
 
 /// The outcome of a request that the tool reports as failed.
-pub fn failure_of(status: u16, text: &str) -> Outcome {
-    let slow = || {
+pub fn classify_failure(status: u16, text: &str) -> RequestOutcome {
+    let mentions_timeout = || {
         let text = text.to_ascii_lowercase();
         ["timeout", "timed out", "timedout", "deadline"].iter().any(|word| text.contains(word))
     };
-    match outcome_of(status) {
-        Outcome::Ok if (100..400).contains(&status) => Outcome::Rejected,
-        Outcome::Network if slow() => Outcome::Timeout,
+    match outcome_from_status(status) {
+        RequestOutcome::Ok if (100..400).contains(&status) => RequestOutcome::Rejected,
+        RequestOutcome::Network if mentions_timeout() => RequestOutcome::Timeout,
         other => other,
     }
 }

@@ -2,45 +2,50 @@
 
 use std::collections::BTreeMap;
 
-use fwit_quantities::sample::Outcome;
+use fwit_quantities::sample::RequestOutcome;
 use fwit_run::slowest::SlowRequest;
-use fwit_stats::slowest::KEPT;
+use fwit_stats::slowest::SLOWEST_PER_OPERATION;
 
-use crate::draft::{Draft, Place, Sample};
+use crate::draft::{OpNodeIndex, RequestSample, RunDraft};
 
 /// One slow request.
 #[derive(Clone, Debug)]
-struct Slow {
+struct SlowSample {
     took_us: u64,
     began_us: i64,
     node: usize,
     client: Option<u32>,
-    outcome: Outcome,
+    outcome: RequestOutcome,
 }
 
 /// By operation.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Slowest(BTreeMap<usize, Vec<Slow>>);
+pub(crate) struct SlowestByOperation(BTreeMap<usize, Vec<SlowSample>>);
 
-impl Slowest {
+impl SlowestByOperation {
     /// Keeps a request if it is slow enough.
-    pub(crate) fn add(&mut self, place: Place, sample: &Sample<'_>, client: Option<u32>) {
+    pub(crate) fn record_if_slow(
+        &mut self,
+        op_node: OpNodeIndex,
+        sample: &RequestSample<'_>,
+        client: Option<u32>,
+    ) {
         let (Some(took_us), Some(began_us)) = (sample.latency_us, sample.began_us) else { return };
-        let list = self.0.entry(place.op).or_default();
+        let list = self.0.entry(op_node.op).or_default();
         let at = list.partition_point(|slow| slow.took_us >= took_us);
-        if at < KEPT {
-            list.truncate(KEPT - 1);
+        if at < SLOWEST_PER_OPERATION {
+            list.truncate(SLOWEST_PER_OPERATION - 1);
             let outcome = sample.outcome;
-            list.insert(at, Slow { took_us, began_us, node: place.node, client, outcome });
+            list.insert(at, SlowSample { took_us, began_us, node: op_node.node, client, outcome });
         }
     }
 }
 
-impl Draft {
+impl RunDraft {
     /// The entries for a run's file. The run began at `start_us`.
-    pub(crate) fn slowest_file(&self, start_us: i64, nodes: &[String]) -> Vec<SlowRequest> {
+    pub(crate) fn build_slow_requests(&self, start_us: i64, nodes: &[String]) -> Vec<SlowRequest> {
         let all = self.slowest.0.iter().flat_map(|(op, list)| list.iter().map(move |s| (op, s)));
-        let entry = |(op, slow): (&usize, &Slow)| SlowRequest {
+        let entry = |(op, slow): (&usize, &SlowSample)| SlowRequest {
             op: self.ops.get(*op).map(|o| o.0.clone()).unwrap_or_default(),
             at_us: slow.began_us.saturating_sub(start_us).max(0).unsigned_abs(),
             took_us: slow.took_us,

@@ -7,17 +7,17 @@
 use std::borrow::Cow;
 use std::io::{BufRead, Read};
 
-use crate::input::{HEAD, Pieces, Source};
-use crate::reading::{Reading, Readings};
-use crate::rows::{Allowance, Bounded};
+use crate::input::{ChunkReader, ChunkSource, HEAD_BYTES};
+use crate::reading::{ImportOverrides, Interpretation};
+use crate::rows::{RecordBudget, RecordLimitedReader};
 use crate::tools::{self, Importer};
 
 /// Most lines above a table.
-const ABOVE_MAX: usize = 12;
+const MAX_LINES_BEFORE_HEADER: usize = 12;
 /// Rows that are examined to find out how a table writes its numbers.
-const ROWS_LOOKED_AT: usize = 200;
+const DETECTION_ROWS: usize = 200;
 /// Columns that contain text: a name may look like a number.
-const TEXTS: [&str; 12] = [
+const TEXT_COLUMNS: [&str; 12] = [
     "label",
     "name",
     "type",
@@ -32,7 +32,7 @@ const TEXTS: [&str; 12] = [
     "metric_name",
 ];
 /// Columns in which the tools write whole numbers only. There, `1.200` is a thousand two hundred.
-const WHOLE: [&str; 13] = [
+const INTEGER_COLUMNS: [&str; 13] = [
     "elapsed",
     "Latency",
     "Connect",
@@ -50,70 +50,83 @@ const WHOLE: [&str; 13] = [
 
 /// How a table is written.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Table {
+pub(crate) struct CsvStyle {
     /// Lines above its header.
-    pub above: usize,
+    pub lines_before_header: usize,
     /// Whether these lines contain text.
-    title: bool,
+    has_title: bool,
     delimiter: u8,
-    numbers: Numbers,
+    number_format: NumberFormat,
 }
 
 /// Signs between thousands; in Switzerland, that is an apostrophe.
-const THOUSANDS: [char; 7] = ['.', ',', ' ', '\u{a0}', '\u{202f}', '\'', '’'];
+const THOUSANDS_SEPARATORS: [char; 7] = ['.', ',', ' ', '\u{a0}', '\u{202f}', '\'', '’'];
 
 /// A whole number with signs between thousands (`1.200`, `12'345`), without them. `None` for any
 /// other text.
-pub(crate) fn grouped(text: &str) -> Option<String> {
-    let sign = text.chars().find(|c| !c.is_ascii_digit()).filter(|c| THOUSANDS.contains(c))?;
-    let mut groups = text.split(sign);
+pub(crate) fn strip_thousands_separators(text: &str) -> Option<String> {
+    let separator =
+        text.chars().find(|c| !c.is_ascii_digit()).filter(|c| THOUSANDS_SEPARATORS.contains(c))?;
+    let mut groups = text.split(separator);
     let first = groups.next()?;
     let digits = |text: &str| text.bytes().all(|b| b.is_ascii_digit());
     let valid = (1..=3).contains(&first.len())
         && !first.starts_with('0')
         && digits(first)
         && groups.all(|group| group.len() == 3 && digits(group));
-    valid.then(|| text.replace(sign, ""))
+    valid.then(|| text.replace(separator, ""))
 }
 
 /// How numbers are written.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-struct Numbers {
+struct NumberFormat {
     decimal_comma: bool,
     /// Whether columns of whole numbers have fractions after all, so that `1.200` is one.
-    fractions: bool,
+    integer_columns_have_fractions: bool,
     /// The first number whose decimal sign is ambiguous, if no other number shows the sign.
-    unsure: Option<String>,
+    ambiguous_number: Option<String>,
 }
 
-impl Table {
+impl CsvStyle {
     /// How the table in a file is written. `None` if its tool writes it like this, or if it is not
     /// a table. `known`: an importer recognizes the file as it is.
-    pub(crate) fn of_head(head: &[u8], known: bool, readings: &Readings) -> Option<Table> {
-        let most = if known { 0 } else { ABOVE_MAX };
+    pub(crate) fn detect(
+        head: &[u8],
+        known: bool,
+        overrides: &ImportOverrides,
+    ) -> Option<CsvStyle> {
+        let max_skipped = if known { 0 } else { MAX_LINES_BEFORE_HEADER };
         let mut from = head;
         let mut title = false;
-        for above in 0..=most {
+        for above in 0..=max_skipped {
             let line = from.split(|b| *b == b'\n').next().unwrap_or_default();
             for delimiter in [b',', b';', b'\t', b'|'] {
                 if line.iter().filter(|b| **b == delimiter).count() < 2 {
                     continue;
                 }
-                let (mut numbers, odd) = Numbers::of(from, delimiter);
+                let (mut numbers, is_nonstandard) = NumberFormat::infer_from_rows(from, delimiter);
                 // The tools don't quote the first name.
-                let odd = odd || line.starts_with(b"\"");
-                if let (Some(number), Some(comma)) = (&numbers.unsure, readings.decimal_comma()) {
-                    numbers.fractions = number.contains(',') == comma;
+                let is_nonstandard = is_nonstandard || line.starts_with(b"\"");
+                if let (Some(number), Some(comma)) =
+                    (&numbers.ambiguous_number, overrides.decimal_comma())
+                {
+                    numbers.integer_columns_have_fractions = number.contains(',') == comma;
                     numbers.decimal_comma = comma;
                 }
-                if (above, delimiter, odd) == (0, b',', false) {
+                if (above, delimiter, is_nonstandard) == (0, b',', false) {
                     continue;
                 }
-                let table = Table { above, title, delimiter, numbers };
+                let table = CsvStyle {
+                    lines_before_header: above,
+                    has_title: title,
+                    delimiter,
+                    number_format: numbers,
+                };
                 let mut plain = Vec::new();
                 // The last row may be cut off here.
-                let _ = table.reader(from).take(HEAD as u64).read_to_end(&mut plain);
-                if tools::of_head(&plain).is_some_and(Importer::is_table) {
+                let _ =
+                    table.normalizing_reader(from).take(HEAD_BYTES as u64).read_to_end(&mut plain);
+                if tools::detect_importer(&plain).is_some_and(Importer::is_table) {
                     return Some(table);
                 }
             }
@@ -127,12 +140,14 @@ impl Table {
     /// Warnings about the table.
     pub(crate) fn warnings(&self) -> Vec<String> {
         let mut all = Vec::new();
-        if self.title {
-            all.push(format!("Lines above the table were left out: {}.", self.above));
+        if self.has_title {
+            all.push(format!("Lines above the table were left out: {}.", self.lines_before_header));
         }
-        if let Some(number) = &self.numbers.unsure {
-            let whole = grouped(number).filter(|_| !self.numbers.fractions);
-            let read = whole.or_else(|| self.numbers.plain(number)).unwrap_or_default();
+        if let Some(number) = &self.number_format.ambiguous_number {
+            let whole = strip_thousands_separators(number)
+                .filter(|_| !self.number_format.integer_columns_have_fractions);
+            let read =
+                whole.or_else(|| self.number_format.normalize_number(number)).unwrap_or_default();
             all.push(format!(
                 "“{number}” was read as {read}: no other number of the file shows what its sign means."
             ));
@@ -141,64 +156,64 @@ impl Table {
     }
 
     /// The decimal sign that was assumed for an ambiguous number.
-    pub(crate) fn unsure_sign(&self) -> Option<Reading> {
-        let comma = Reading::DecimalComma(self.numbers.decimal_comma);
-        self.numbers.unsure.as_ref().map(|_| comma)
+    pub(crate) fn assumed_decimal_separator(&self) -> Option<Interpretation> {
+        let comma = Interpretation::DecimalComma(self.number_format.decimal_comma);
+        self.number_format.ambiguous_number.as_ref().map(|_| comma)
     }
 
     /// The table as its tool writes it, starting with its header.
-    pub(crate) fn reader<R: BufRead>(&self, from: R) -> Pieces<Respelt<R>> {
-        let (from, allowance) = Bounded::new(from);
-        Pieces::new(Respelt {
-            rows: reader(from, self.delimiter),
-            allowance,
-            table: self.clone(),
-            names: None,
+    pub(crate) fn normalizing_reader<R: BufRead>(&self, from: R) -> ChunkReader<CsvNormalizer<R>> {
+        let (from, budget) = RecordLimitedReader::new(from);
+        ChunkReader::new(CsvNormalizer {
+            rows: csv_reader(from, self.delimiter),
+            budget,
+            style: self.clone(),
+            column_masks: None,
             row: csv::StringRecord::new(),
         })
     }
 }
 
-fn reader<R: Read>(from: R, delimiter: u8) -> csv::Reader<R> {
+fn csv_reader<R: Read>(from: R, delimiter: u8) -> csv::Reader<R> {
     let mut builder = csv::ReaderBuilder::new();
     builder.flexible(true).has_headers(false).delimiter(delimiter).from_reader(from)
 }
 
 /// Whether two names of columns differ only in capitals, spaces and signs.
-pub(crate) fn same_name(a: &str, b: &str) -> bool {
-    fn letters(name: &str) -> impl Iterator<Item = char> {
+pub(crate) fn is_same_column_name(a: &str, b: &str) -> bool {
+    fn lowercase_alphanumerics(name: &str) -> impl Iterator<Item = char> {
         name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase)
     }
-    letters(a).eq(letters(b))
+    lowercase_alphanumerics(a).eq(lowercase_alphanumerics(b))
 }
 
 /// Which columns have one of these names.
-fn named(header: &csv::StringRecord, names: &[&str]) -> Vec<bool> {
-    header.iter().map(|column| names.iter().any(|name| same_name(column, name))).collect()
+fn column_mask(header: &csv::StringRecord, names: &[&str]) -> Vec<bool> {
+    header.iter().map(|column| names.iter().any(|name| is_same_column_name(column, name))).collect()
 }
 
 /// The numbers of a column of whole numbers.
 #[derive(Clone, Debug, Default)]
-struct Whole {
+struct IntegerColumnEvidence {
     /// The first number with a sign that is followed by three digits.
-    unsure: Option<String>,
+    ambiguous_number: Option<String>,
     /// Whether it has numbers without a sign: below 1,000, and above.
-    plain: [bool; 2],
+    saw_unseparated: [bool; 2],
     /// Whether a number shows a decimal sign: `12.5`.
-    fraction: bool,
+    saw_fraction: bool,
 }
 
-impl Whole {
-    fn see(&mut self, cell: &str) {
-        match decimal(cell) {
-            Some(Sign::Unsure) => {
-                self.unsure.get_or_insert_with(|| cell.to_string());
+impl IntegerColumnEvidence {
+    fn observe_cell(&mut self, cell: &str) {
+        match detect_decimal_separator(cell) {
+            Some(DecimalSeparator::Ambiguous) => {
+                self.ambiguous_number.get_or_insert_with(|| cell.to_string());
             }
             // `404.0` is a whole number.
-            Some(_) => self.fraction |= !cell.ends_with(".0") && !cell.ends_with(",0"),
+            Some(_) => self.saw_fraction |= !cell.ends_with(".0") && !cell.ends_with(",0"),
             None => {
                 if let Ok(number) = cell.parse::<u64>() {
-                    self.plain[usize::from(number >= 1_000)] = true;
+                    self.saw_unseparated[usize::from(number >= 1_000)] = true;
                 }
             }
         }
@@ -206,10 +221,10 @@ impl Whole {
 
     /// What the sign of the unsure numbers is: whether it is a comma, and a decimal sign. `None` if
     /// nothing shows it.
-    fn sign(&self) -> Option<(bool, bool)> {
-        let comma = self.unsure.as_ref()?.contains(',');
-        match self.plain {
-            _ if self.fraction => Some((comma, true)),
+    fn infer_separator(&self) -> Option<(bool, bool)> {
+        let comma = self.ambiguous_number.as_ref()?.contains(',');
+        match self.saw_unseparated {
+            _ if self.saw_fraction => Some((comma, true)),
             [_, true] => Some((comma, true)),
             [true, false] => Some((comma, false)),
             [false, false] => None,
@@ -217,71 +232,84 @@ impl Whole {
     }
 }
 
-impl Numbers {
+impl NumberFormat {
     /// How the first rows write numbers, and whether a cell differs from what tools write.
-    fn of(head: &[u8], delimiter: u8) -> (Numbers, bool) {
-        let mut rows = reader(head, delimiter);
+    fn infer_from_rows(head: &[u8], delimiter: u8) -> (NumberFormat, bool) {
+        let mut rows = csv_reader(head, delimiter);
         let mut row = csv::StringRecord::new();
         let mut names = None::<[Vec<bool>; 2]>;
-        let mut whole = Vec::<Whole>::new();
-        let (mut points, mut commas, mut unsure, mut odd) = (0_u32, 0_u32, None, false);
-        for _ in 0..ROWS_LOOKED_AT {
+        let mut whole = Vec::<IntegerColumnEvidence>::new();
+        let (mut points, mut commas, mut ambiguous, mut is_nonstandard) =
+            (0_u32, 0_u32, None, false);
+        for _ in 0..DETECTION_ROWS {
             if !rows.read_record(&mut row).unwrap_or(false) {
                 break;
             }
-            let [texts, wholes] =
-                names.get_or_insert_with(|| [&TEXTS[..], &WHOLE].map(|names| named(&row, names)));
-            whole.resize_with(wholes.len(), Whole::default);
+            let [text_columns, integer_columns] = names.get_or_insert_with(|| {
+                [&TEXT_COLUMNS[..], &INTEGER_COLUMNS].map(|names| column_mask(&row, names))
+            });
+            whole.resize_with(integer_columns.len(), IntegerColumnEvidence::default);
             for (i, cell) in row.iter().enumerate() {
-                if texts.get(i) == Some(&true) {
+                if text_columns.get(i) == Some(&true) {
                     continue;
                 }
-                if let (Some(true), Some(whole)) = (wholes.get(i), whole.get_mut(i)) {
-                    whole.see(cell.trim());
+                if let (Some(true), Some(whole)) = (integer_columns.get(i), whole.get_mut(i)) {
+                    whole.observe_cell(cell.trim());
                 }
-                match decimal(cell.trim()) {
-                    Some(Sign::Point) => points += 1,
-                    Some(Sign::Comma) => commas += 1,
-                    Some(Sign::Unsure) if cell.contains(',') => {
-                        unsure.get_or_insert_with(|| cell.trim().to_string());
+                match detect_decimal_separator(cell.trim()) {
+                    Some(DecimalSeparator::Point) => points += 1,
+                    Some(DecimalSeparator::Comma) => commas += 1,
+                    Some(DecimalSeparator::Ambiguous) if cell.contains(',') => {
+                        ambiguous.get_or_insert_with(|| cell.trim().to_string());
                     }
                     _ => {}
                 }
-                let separated = |c: char| c != '.' && THOUSANDS.contains(&c);
-                odd |= truth(cell.trim()).is_some()
+                let separated = |c: char| c != '.' && THOUSANDS_SEPARATORS.contains(&c);
+                is_nonstandard |= normalize_boolean(cell.trim()).is_some()
                     || cell.trim().ends_with(".0")
                     || (cell.contains(separated)
-                        && (decimal(cell.trim()).is_some() || grouped(cell.trim()).is_some()));
+                        && (detect_decimal_separator(cell.trim()).is_some()
+                            || strip_thousands_separators(cell.trim()).is_some()));
             }
-            odd |= row.iter().all(|cell| cell.trim().is_empty());
+            is_nonstandard |= row.iter().all(|cell| cell.trim().is_empty());
         }
-        for sign in whole.iter().filter_map(Whole::sign) {
+        for separator in whole.iter().filter_map(IntegerColumnEvidence::infer_separator) {
             // The decimal sign is a comma if commas are decimal signs, or points are not.
-            let (comma, is_decimal) = sign;
+            let (comma, is_decimal) = separator;
             if comma == is_decimal { commas += 1 } else { points += 1 }
         }
         let decided = points + commas > 0;
-        let fractions = whole.iter().any(|whole| matches!(whole.sign(), Some((_, true))));
-        let first = whole.into_iter().find_map(|whole| whole.unsure);
-        odd |= first.is_some();
-        let decimal_comma = match (&first, &unsure) {
+        let fractions =
+            whole.iter().any(|whole| matches!(whole.infer_separator(), Some((_, true))));
+        let first = whole.into_iter().find_map(|whole| whole.ambiguous_number);
+        is_nonstandard |= first.is_some();
+        let decimal_comma = match (&first, &ambiguous) {
             _ if decided => commas > points,
             (Some(number), _) => number.contains('.'),
             (None, Some(_)) => delimiter == b';',
             (None, None) => false,
         };
-        let unsure = first.or(unsure).filter(|_| !decided);
-        (Numbers { decimal_comma, fractions, unsure }, odd)
+        let ambiguous = first.or(ambiguous).filter(|_| !decided);
+        (
+            NumberFormat {
+                decimal_comma,
+                integer_columns_have_fractions: fractions,
+                ambiguous_number: ambiguous,
+            },
+            is_nonstandard,
+        )
     }
 
     /// A number as tools write it. `None` if the text is not a number, or needs no change.
-    fn plain(&self, text: &str) -> Option<String> {
+    fn normalize_number(&self, text: &str) -> Option<String> {
         if !text.starts_with(|c: char| c.is_ascii_digit() || c == '-') {
             return None;
         }
         let (decimal, group) = if self.decimal_comma { (',', '.') } else { ('.', ',') };
-        let compact: String =
-            text.chars().filter(|c| matches!(c, '.' | ',') || !THOUSANDS.contains(c)).collect();
+        let compact: String = text
+            .chars()
+            .filter(|c| matches!(c, '.' | ',') || !THOUSANDS_SEPARATORS.contains(c))
+            .collect();
         let (mantissa, exponent) = match compact.split_once(['e', 'E']) {
             Some((mantissa, exponent)) => (mantissa, exponent),
             None => (compact.as_str(), ""),
@@ -316,11 +344,11 @@ impl Numbers {
     }
 
     /// A cell of a column of whole numbers.
-    fn whole<'c>(&self, cell: &'c str) -> Cow<'c, str> {
-        match grouped(cell.trim()) {
-            None => self.cell(cell),
-            Some(number) if !self.fractions => number.into(),
-            Some(_) => match self.cell(cell) {
+    fn normalize_integer_cell<'c>(&self, cell: &'c str) -> Cow<'c, str> {
+        match strip_thousands_separators(cell.trim()) {
+            None => self.normalize_cell(cell),
+            Some(number) if !self.integer_columns_have_fractions => number.into(),
+            Some(_) => match self.normalize_cell(cell) {
                 // A fourth decimal keeps importers from reading it as a thousand.
                 number if number.contains('.') => format!("{number}0").into(),
                 number => number,
@@ -328,9 +356,9 @@ impl Numbers {
         }
     }
 
-    fn cell<'c>(&self, cell: &'c str) -> Cow<'c, str> {
+    fn normalize_cell<'c>(&self, cell: &'c str) -> Cow<'c, str> {
         let text = cell.trim();
-        match (truth(text), self.plain(text)) {
+        match (normalize_boolean(text), self.normalize_number(text)) {
             (Some(value), _) => value.into(),
             (None, Some(number)) => number.into(),
             (None, None) => text.into(),
@@ -339,21 +367,22 @@ impl Numbers {
 }
 
 /// The decimal sign that a number shows.
-enum Sign {
+enum DecimalSeparator {
     Point,
     Comma,
     /// `1,234` or `1.234`.
-    Unsure,
+    Ambiguous,
 }
 
-fn decimal(text: &str) -> Option<Sign> {
+fn detect_decimal_separator(text: &str) -> Option<DecimalSeparator> {
     let mantissa = text.split(['e', 'E']).next().unwrap_or_default().trim_start_matches('-');
-    let known = |c: char| c.is_ascii_digit() || THOUSANDS.contains(&c);
+    let known = |c: char| c.is_ascii_digit() || THOUSANDS_SEPARATORS.contains(&c);
     if !mantissa.starts_with(|c: char| c.is_ascii_digit()) || !mantissa.chars().all(known) {
         return None;
     }
     let count = |c: char| mantissa.matches(c).count();
-    let sign_of = |c: char| if c == ',' { Sign::Comma } else { Sign::Point };
+    let sign_of =
+        |c: char| if c == ',' { DecimalSeparator::Comma } else { DecimalSeparator::Point };
     match (count(','), count('.')) {
         (0, 0) => None,
         // With both signs, the last one is the decimal sign.
@@ -361,23 +390,23 @@ fn decimal(text: &str) -> Option<Sign> {
             mantissa.rfind([',', '.']).and_then(|at| mantissa[at..].chars().next()).map(sign_of)
         }
         (0, 2..) | (2.., 0) => {
-            let sign = if count(',') > 0 { ',' } else { '.' };
+            let separator = if count(',') > 0 { ',' } else { '.' };
             // The groups of an IP address have other lengths.
-            let groups = mantissa.split(sign).skip(1).all(|part| part.len() == 3);
-            groups.then(|| sign_of(if sign == ',' { '.' } else { ',' }))
+            let groups = mantissa.split(separator).skip(1).all(|part| part.len() == 3);
+            groups.then(|| sign_of(if separator == ',' { '.' } else { ',' }))
         }
         (commas, _) => {
-            let sign = if commas > 0 { ',' } else { '.' };
-            let (whole, fraction) = mantissa.split_once(sign)?;
+            let separator = if commas > 0 { ',' } else { '.' };
+            let (whole, fraction) = mantissa.split_once(separator)?;
             let group = fraction.len() == 3 && whole.len() <= 3 && whole != "0";
-            Some(if group { Sign::Unsure } else { sign_of(sign) })
+            Some(if group { DecimalSeparator::Ambiguous } else { sign_of(separator) })
         }
     }
 }
 
 /// Truth values as Python and the spreadsheets of many languages write them.
-fn truth(text: &str) -> Option<&'static str> {
-    const TRUE: [&str; 18] = [
+fn normalize_boolean(text: &str) -> Option<&'static str> {
+    const TRUE_SPELLINGS: [&str; 18] = [
         "TRUE",
         "WAHR",
         "VRAI",
@@ -397,7 +426,7 @@ fn truth(text: &str) -> Option<&'static str> {
         "TOSI",
         "ADEVĂRAT",
     ];
-    const FALSE: [&str; 16] = [
+    const FALSE_SPELLINGS: [&str; 16] = [
         "FALSE",
         "FALSCH",
         "FAUX",
@@ -421,22 +450,22 @@ fn truth(text: &str) -> Option<&'static str> {
     }
     let text = text.to_uppercase();
     let one_of = |words: &[&str]| words.contains(&text.as_str());
-    one_of(&TRUE).then_some("true").or(one_of(&FALSE).then_some("false"))
+    one_of(&TRUE_SPELLINGS).then_some("true").or(one_of(&FALSE_SPELLINGS).then_some("false"))
 }
 
 /// Reads a table, converted to the form in which its tool writes it.
-pub(crate) struct Respelt<R: BufRead> {
-    rows: csv::Reader<Bounded<R>>,
-    allowance: Allowance,
-    table: Table,
+pub(crate) struct CsvNormalizer<R: BufRead> {
+    rows: csv::Reader<RecordLimitedReader<R>>,
+    budget: RecordBudget,
+    style: CsvStyle,
     /// Which columns contain text, and which whole numbers.
-    names: Option<[Vec<bool>; 2]>,
+    column_masks: Option<[Vec<bool>; 2]>,
     row: csv::StringRecord,
 }
 
-impl<R: BufRead> Source for Respelt<R> {
-    fn piece(&mut self, out: &mut Vec<u8>) -> std::io::Result<bool> {
-        self.allowance.renew();
+impl<R: BufRead> ChunkSource for CsvNormalizer<R> {
+    fn next_chunk(&mut self, out: &mut Vec<u8>) -> std::io::Result<bool> {
+        self.budget.reset();
         let more =
             self.rows.read_record(&mut self.row).map_err(|error| match error.into_kind() {
                 csv::ErrorKind::Io(error) => error,
@@ -448,17 +477,20 @@ impl<R: BufRead> Source for Respelt<R> {
         if self.row.iter().all(|cell| cell.trim().is_empty()) {
             return Ok(true);
         }
-        let header = self.names.is_none();
-        let [texts, wholes] =
-            self.names.get_or_insert_with(|| [&TEXTS[..], &WHOLE].map(|n| named(&self.row, n)));
-        let numbers = &self.table.numbers;
-        let cells = self.row.iter().enumerate().map(|(i, cell)| match texts.get(i) {
+        let header = self.column_masks.is_none();
+        let [text_columns, integer_columns] = self.column_masks.get_or_insert_with(|| {
+            [&TEXT_COLUMNS[..], &INTEGER_COLUMNS].map(|n| column_mask(&self.row, n))
+        });
+        let numbers = &self.style.number_format;
+        let cells = self.row.iter().enumerate().map(|(i, cell)| match text_columns.get(i) {
             Some(true) if !header => Cow::Borrowed(cell),
-            _ if !header && wholes.get(i) == Some(&true) => numbers.whole(cell),
+            _ if !header && integer_columns.get(i) == Some(&true) => {
+                numbers.normalize_integer_cell(cell)
+            }
             // Also `99,9%` in a header.
             _ => match cell.trim().strip_suffix('%') {
-                Some(number) => Cow::Owned(format!("{}%", numbers.cell(number))),
-                None => numbers.cell(cell),
+                Some(number) => Cow::Owned(format!("{}%", numbers.normalize_cell(number))),
+                None => numbers.normalize_cell(cell),
             },
         });
         let mut writer = csv::Writer::from_writer(out);
@@ -473,10 +505,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_are_read_in_every_spelling() {
-        let comma = Numbers { decimal_comma: true, ..Numbers::default() };
-        let point = Numbers::default();
-        for (numbers, text, wanted) in [
+    fn normalizes_all_number_formats() {
+        let comma = NumberFormat { decimal_comma: true, ..NumberFormat::default() };
+        let point = NumberFormat::default();
+        for (numbers, text, expected) in [
             (&point, "404.0", "404"),
             (&point, "1,234.5", "1234.5"),
             (&point, "2E+02", "200"),
@@ -493,15 +525,15 @@ mod tests {
             (&comma, "20.11.2026 10:00", "20.11.2026 10:00"),
             (&comma, "-3,0", "-3"),
         ] {
-            assert_eq!(numbers.cell(text), wanted, "{text}");
+            assert_eq!(numbers.normalize_cell(text), expected, "{text}");
         }
     }
 
     #[test]
-    fn other_rows_decide_what_a_sign_means() {
+    fn other_rows_resolve_ambiguous_separator() {
         let numbers = |cells: &str, delimiter: u8| {
             let text = cells.replace(' ', "\n");
-            Numbers::of(format!("a\n{text}\n").as_bytes(), delimiter).0
+            NumberFormat::infer_from_rows(format!("a\n{text}\n").as_bytes(), delimiter).0
         };
         for (cells, delimiter, comma) in [
             ("1,234 0,5", b';', true),
@@ -510,16 +542,16 @@ mod tests {
         ] {
             assert_eq!(
                 numbers(cells, delimiter),
-                Numbers { decimal_comma: comma, ..Numbers::default() }
+                NumberFormat { decimal_comma: comma, ..NumberFormat::default() }
             );
         }
-        assert_eq!(numbers("1,234", b';').unsure.as_deref(), Some("1,234"));
-        assert_eq!(numbers("1.234", b',').unsure, None);
+        assert_eq!(numbers("1,234", b';').ambiguous_number.as_deref(), Some("1,234"));
+        assert_eq!(numbers("1.234", b',').ambiguous_number, None);
     }
 
     #[test]
-    fn columns_of_whole_numbers_show_the_sign_of_thousands() {
-        for (cells, decimal_comma, unsure) in [
+    fn integer_columns_reveal_thousands_separator() {
+        for (cells, decimal_comma, ambiguous) in [
             ("850 1.200", true, None),
             ("850 1,200", false, None),
             ("1.200", true, Some("1.200")),
@@ -530,10 +562,10 @@ mod tests {
             ("850.0 1200.0", false, None),
         ] {
             let text = format!("label;elapsed\na;{}\n", cells.replace(' ', "\na;"));
-            let found = Numbers::of(text.as_bytes(), b';').0;
+            let found = NumberFormat::infer_from_rows(text.as_bytes(), b';').0;
             assert_eq!(
-                (found.decimal_comma, found.unsure.as_deref()),
-                (decimal_comma, unsure),
+                (found.decimal_comma, found.ambiguous_number.as_deref()),
+                (decimal_comma, ambiguous),
                 "{cells}"
             );
         }

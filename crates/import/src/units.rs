@@ -3,41 +3,41 @@
 //! Invariant: a negative or infinite value, or one above [`LONGEST_US`], is not a duration.
 //! Tests: beside the code.
 
-pub use fwit_run::moment::{rfc3339, to_rfc3339};
+pub use fwit_run::moment::{format_rfc3339, parse_rfc3339};
 
 /// A unit's name, and its length in µs.
-pub type Unit = (&'static str, f64);
-pub const SECONDS: Unit = ("s", 1e6);
-pub const MILLISECONDS: Unit = ("ms", 1e3);
-pub const MICROSECONDS: Unit = ("µs", 1.0);
-pub const NANOSECONDS: Unit = ("ns", 1e-3);
+pub type TimeUnit = (&'static str, f64);
+pub const SECONDS: TimeUnit = ("s", 1e6);
+pub const MILLISECONDS: TimeUnit = ("ms", 1e3);
+pub const MICROSECONDS: TimeUnit = ("µs", 1.0);
+pub const NANOSECONDS: TimeUnit = ("ns", 1e-3);
 
 /// Longest accepted latency: a week, µs.
-pub const LONGEST_US: f64 = 7.0 * 86_400.0 * 1e6;
+pub const MAX_LATENCY_US: f64 = 7.0 * 86_400.0 * 1e6;
 
 /// A duration in µs. `unit_us`: the unit in µs. `None` if the value is not valid.
-pub fn micros(value: f64, unit_us: f64) -> Option<u64> {
+pub fn to_micros(value: f64, unit_us: f64) -> Option<u64> {
     let us = value * unit_us;
-    (us.is_finite() && (0.0..=LONGEST_US).contains(&us)).then_some(us.round() as u64)
+    (us.is_finite() && (0.0..=MAX_LATENCY_US).contains(&us)).then_some(us.round() as u64)
 }
 
 /// A duration in seconds.
-pub fn from_s(s: f64) -> Option<u64> {
-    micros(s, 1e6)
+pub fn secs_to_micros(s: f64) -> Option<u64> {
+    to_micros(s, 1e6)
 }
 
 /// A duration in milliseconds.
-pub fn from_ms(ms: f64) -> Option<u64> {
-    micros(ms, 1e3)
+pub fn millis_to_micros(ms: f64) -> Option<u64> {
+    to_micros(ms, 1e3)
 }
 
 /// A duration in nanoseconds.
-pub fn from_ns(ns: f64) -> Option<u64> {
-    micros(ns, 1e-3)
+pub fn nanos_to_micros(ns: f64) -> Option<u64> {
+    to_micros(ns, 1e-3)
 }
 
 /// A duration as Go prints it (`1h2m3.5s`, `535.11µs`, `12ms`), in µs.
-pub fn go_duration(text: &str) -> Option<f64> {
+pub fn parse_go_duration_us(text: &str) -> Option<f64> {
     let mut rest = text.trim();
     if rest == "0" {
         return Some(0.0);
@@ -66,7 +66,7 @@ pub fn go_duration(text: &str) -> Option<f64> {
 }
 
 /// Converts seconds since 1970 (with a fraction) to µs, if the time is between 1970 and 2200.
-pub fn unix_s(s: f64) -> Option<i64> {
+pub fn epoch_secs_to_micros(s: f64) -> Option<i64> {
     (s.is_finite() && (0.0..7.3e9).contains(&s)).then_some((s * 1e6) as i64)
 }
 
@@ -85,18 +85,28 @@ mod tests {
             ("0", 0.0),
             ("0s", 0.0),
         ] {
-            let read = go_duration(text).unwrap();
+            let read = parse_go_duration_us(text).unwrap();
             assert!((read - us).abs() < 1e-6, "{text}: {read}");
         }
         for text in ["", "12", "ms", "1x", "-1s", "1..2s", "n/a", "é"] {
-            assert_eq!(go_duration(text), None, "{text}");
+            assert_eq!(parse_go_duration_us(text), None, "{text}");
         }
     }
 
     #[test]
-    fn times_are_read_and_written() {
-        assert_eq!(unix_s(1_793_613_601.5), Some(1_793_613_601_500_000));
-        assert_eq!((unix_s(-1.0), unix_s(f64::NAN), unix_s(1e30)), (None, None, None));
-        assert_eq!((from_ms(-1.0), from_s(f64::INFINITY), from_ns(1_500.0)), (None, None, Some(2)));
+    fn converts_valid_times_and_rejects_invalid_ones() {
+        assert_eq!(epoch_secs_to_micros(1_793_613_601.5), Some(1_793_613_601_500_000));
+        assert_eq!(
+            (
+                epoch_secs_to_micros(-1.0),
+                epoch_secs_to_micros(f64::NAN),
+                epoch_secs_to_micros(1e30)
+            ),
+            (None, None, None)
+        );
+        assert_eq!(
+            (millis_to_micros(-1.0), secs_to_micros(f64::INFINITY), nanos_to_micros(1_500.0)),
+            (None, None, Some(2))
+        );
     }
 }

@@ -9,40 +9,42 @@ use std::io::{BufRead, BufReader, Cursor, Read, Seek};
 use flate2::bufread::MultiGzDecoder;
 use ruzstd::decoding::errors::{FrameDecoderError, ReadFrameHeaderError};
 
-use crate::error::{ImportError, clip};
-use crate::input::failed;
+use crate::error::{ImportError, truncate_to_line};
+use crate::input::convert_io_error;
 
 /// A file that can be read from any position.
 pub trait ReadSeek: Read + Seek {}
 impl<T: Read + Seek> ReadSeek for T {}
 
 /// Most files in an archive.
-pub const FILES_MAX: usize = 2_000;
+pub const MAX_ARCHIVE_FILES: usize = 2_000;
 /// Largest unpacked size of one file, bytes.
-const UNPACKED_MAX: u64 = 16 * 1024 * 1024 * 1024;
+const MAX_UNPACKED_BYTES: u64 = 16 * 1024 * 1024 * 1024;
 
 /// Called with the name and the text of each file. Unpacking stops when it returns `false`.
-pub type Each<'e> = dyn FnMut(&str, Result<Box<dyn Read + '_>, ImportError>) -> bool + 'e;
+pub type EntryCallback<'e> = dyn FnMut(&str, Result<Box<dyn Read + '_>, ImportError>) -> bool + 'e;
 
 /// Unpacks a file, and calls `each` for every file in it.
-pub fn unpack(name: &str, mut from: impl ReadSeek, each: &mut Each<'_>) {
+pub fn unpack(name: &str, mut reader: impl ReadSeek, on_entry: &mut EntryCallback<'_>) {
     let mut magic = [0; 4];
-    let read = read_up_to(&mut from, &mut magic).and_then(|n| from.rewind().map(|()| n));
+    let read = read_up_to(&mut reader, &mut magic).and_then(|n| reader.rewind().map(|()| n));
     match read {
         Err(error) => {
-            each(name, Err(failed(&error)));
+            on_entry(name, Err(convert_io_error(&error)));
         }
-        Ok(4..) if magic == *b"PK\x03\x04" || magic == *b"PK\x05\x06" => zip(name, from, each),
+        Ok(4..) if magic == *b"PK\x03\x04" || magic == *b"PK\x05\x06" => {
+            unpack_zip(name, reader, on_entry)
+        }
         Ok(_) => {
-            stream(name, Box::new(from), 0, each);
+            unpack_stream(name, Box::new(reader), 0, on_entry);
         }
     }
 }
 
-fn read_up_to(from: &mut impl Read, buffer: &mut [u8]) -> std::io::Result<usize> {
+fn read_up_to(reader: &mut impl Read, buffer: &mut [u8]) -> std::io::Result<usize> {
     let mut at = 0;
     while let Some(rest) = buffer.get_mut(at..).filter(|rest| !rest.is_empty()) {
-        match from.read(rest)? {
+        match reader.read(rest)? {
             0 => break,
             n => at += n,
         }
@@ -50,32 +52,33 @@ fn read_up_to(from: &mut impl Read, buffer: &mut [u8]) -> std::io::Result<usize>
     Ok(at)
 }
 
-fn zip(name: &str, from: impl ReadSeek, each: &mut Each<'_>) {
-    let broken = |what: String| match what.as_str() {
-        what if what.contains("EOCD") => {
-            ImportError::Refused("This zip file is cut off: copy or download it again.".into())
+fn unpack_zip(name: &str, reader: impl ReadSeek, on_entry: &mut EntryCallback<'_>) {
+    let broken = |reason: String| match reason.as_str() {
+        reason if reason.contains("EOCD") => {
+            ImportError::Unsupported("This zip file is cut off: copy or download it again.".into())
         }
-        what if what.contains("Password") => {
-            ImportError::Refused("This zip file has a password: unpack it first.".into())
+        reason if reason.contains("Password") => {
+            ImportError::Unsupported("This zip file has a password: unpack it first.".into())
         }
-        what => ImportError::broken("zip", "its directory", what),
+        reason => ImportError::malformed("zip", "its directory", reason),
     };
-    let mut archive = match zip::ZipArchive::new(from) {
+    let mut archive = match zip::ZipArchive::new(reader) {
         Ok(archive) => archive,
         Err(error) => {
-            each(name, Err(broken(error.to_string())));
+            on_entry(name, Err(broken(error.to_string())));
             return;
         }
     };
     let has = |name: &str| archive.index_for_name(name).is_some();
     if has("[Content_Types].xml") || (has("mimetype") && has("content.xml")) {
-        let what = "This is a workbook of a spreadsheet program: save its table as CSV.";
-        each(name, Err(ImportError::Refused(what.into())));
+        let reason = "This is a workbook of a spreadsheet program: save its table as CSV.";
+        on_entry(name, Err(ImportError::Unsupported(reason.into())));
         return;
     }
-    if archive.len() > FILES_MAX {
-        let what = format!("the archive has {} files, more than {FILES_MAX}", archive.len());
-        each(name, Err(ImportError::TooLarge(what)));
+    if archive.len() > MAX_ARCHIVE_FILES {
+        let reason =
+            format!("the archive has {} files, more than {MAX_ARCHIVE_FILES}", archive.len());
+        on_entry(name, Err(ImportError::TooLarge(reason)));
         return;
     }
     for i in 0..archive.len() {
@@ -83,7 +86,7 @@ fn zip(name: &str, from: impl ReadSeek, each: &mut Each<'_>) {
             Ok(file) => file,
             Err(error) => {
                 let entry_name = format!("{name}, file {}", i + 1);
-                if !each(&entry_name, Err(broken(clip(&error.to_string())))) {
+                if !on_entry(&entry_name, Err(broken(truncate_to_line(&error.to_string())))) {
                     return;
                 }
                 continue;
@@ -92,8 +95,8 @@ fn zip(name: &str, from: impl ReadSeek, each: &mut Each<'_>) {
         if file.is_dir() || is_hidden(file.name()) {
             continue;
         }
-        let entry_name = clip(file.name());
-        if !stream(&entry_name, Box::new(file), 1, each) {
+        let entry_name = truncate_to_line(file.name());
+        if !unpack_stream(&entry_name, Box::new(file), 1, on_entry) {
             return;
         }
     }
@@ -106,30 +109,30 @@ fn is_hidden(name: &str) -> bool {
 }
 
 /// Unpacks a tar archive. Returns whether to continue after it.
-fn tar(name: &str, from: impl Read, depth: u32, each: &mut Each<'_>) -> bool {
-    let broken = |error: std::io::Error| match failed(&error) {
-        ImportError::Read(what) => ImportError::broken("tar", "a file's header", what),
+fn unpack_tar(name: &str, reader: impl Read, depth: u32, on_entry: &mut EntryCallback<'_>) -> bool {
+    let broken = |error: std::io::Error| match convert_io_error(&error) {
+        ImportError::Read(reason) => ImportError::malformed("tar", "a file's header", reason),
         other => other,
     };
-    let mut archive = tar::Archive::new(from);
+    let mut archive = tar::Archive::new(reader);
     let entries = match archive.entries() {
         Ok(entries) => entries,
-        Err(error) => return each(name, Err(broken(error))),
+        Err(error) => return on_entry(name, Err(broken(error))),
     };
     for (i, entry) in entries.enumerate() {
         let entry = match entry {
-            _ if i >= FILES_MAX => {
-                let what = format!("the archive has more than {FILES_MAX} files");
-                return each(name, Err(ImportError::TooLarge(what)));
+            _ if i >= MAX_ARCHIVE_FILES => {
+                let reason = format!("the archive has more than {MAX_ARCHIVE_FILES} files");
+                return on_entry(name, Err(ImportError::TooLarge(reason)));
             }
             Ok(entry) => entry,
-            Err(error) => return each(name, Err(broken(error))),
+            Err(error) => return on_entry(name, Err(broken(error))),
         };
-        let entry_name = clip(&String::from_utf8_lossy(&entry.path_bytes()));
+        let entry_name = truncate_to_line(&String::from_utf8_lossy(&entry.path_bytes()));
         if !entry.header().entry_type().is_file() || is_hidden(&entry_name) {
             continue;
         }
-        if !stream(&entry_name, Box::new(entry), depth, each) {
+        if !unpack_stream(&entry_name, Box::new(entry), depth, on_entry) {
             return false;
         }
     }
@@ -137,7 +140,7 @@ fn tar(name: &str, from: impl Read, depth: u32, each: &mut Each<'_>) -> bool {
 }
 
 /// What a file is that can't have results, from its first bytes.
-fn other_kind(head: &[u8]) -> Option<&'static str> {
+fn non_result_file_kind(head: &[u8]) -> Option<&'static str> {
     match head {
         [0x89, b'P', b'N', b'G'] | [0xff, 0xd8, 0xff, _] | [b'G', b'I', b'F', b'8'] => {
             Some("a picture")
@@ -149,7 +152,7 @@ fn other_kind(head: &[u8]) -> Option<&'static str> {
 }
 
 /// The format of a packed file that is not supported, from the file's first bytes.
-fn other_packer(head: &[u8]) -> Option<&'static str> {
+fn unsupported_compression_name(head: &[u8]) -> Option<&'static str> {
     match head {
         [0xfd, b'7', b'z', b'X'] => Some("xz"),
         [b'B', b'Z', b'h', b'1'..=b'9'] => Some("bzip2"),
@@ -160,85 +163,111 @@ fn other_packer(head: &[u8]) -> Option<&'static str> {
 }
 
 /// Unpacks one layer of a stream. Returns whether to continue after it.
-fn stream(name: &str, from: Box<dyn Read + '_>, depth: u32, each: &mut Each<'_>) -> bool {
-    let mut from = BufReader::new(from);
-    let head = match from.fill_buf() {
+fn unpack_stream(
+    name: &str,
+    reader: Box<dyn Read + '_>,
+    depth: u32,
+    on_entry: &mut EntryCallback<'_>,
+) -> bool {
+    let mut reader = BufReader::new(reader);
+    let head = match reader.fill_buf() {
         Ok(head) => head.get(..head.len().min(4)).unwrap_or_default().to_vec(),
         Err(error) => {
-            return each(name, Err(failed(&error)));
+            return on_entry(name, Err(convert_io_error(&error)));
         }
     };
     match head.as_slice() {
-        _ if depth > 3 => {
-            each(name, Err(ImportError::Refused("It is packed more than three times.".into())))
-        }
+        _ if depth > 3 => on_entry(
+            name,
+            Err(ImportError::Unsupported("It is packed more than three times.".into())),
+        ),
         [0x1f, 0x8b, ..] => {
-            let plain = Limit { from: MultiGzDecoder::new(from), left: UNPACKED_MAX };
-            stream(without(name, &[".gz", ".gzip"]), Box::new(plain), depth + 1, each)
+            let plain = SizeLimitedReader {
+                inner: MultiGzDecoder::new(reader),
+                remaining: MAX_UNPACKED_BYTES,
+            };
+            unpack_stream(
+                strip_extension(name, &[".gz", ".gzip"]),
+                Box::new(plain),
+                depth + 1,
+                on_entry,
+            )
         }
         // Zstandard: a frame, or a skippable frame.
         [0x28, 0xb5, 0x2f, 0xfd] | [0x50..=0x5f, 0x2a, 0x4d, 0x18] => {
-            let plain = Limit { from: Frames { from, frame: None }, left: UNPACKED_MAX };
-            stream(without(name, &[".zst", ".zstd"]), Box::new(plain), depth + 1, each)
+            let plain = SizeLimitedReader {
+                inner: ZstdFrameReader { inner: reader, frame: None },
+                remaining: MAX_UNPACKED_BYTES,
+            };
+            unpack_stream(
+                strip_extension(name, &[".zst", ".zstd"]),
+                Box::new(plain),
+                depth + 1,
+                on_entry,
+            )
         }
         [b'P', b'K', 3, 4] if depth > 0 => {
-            let what = "It is a zip in an archive: unpack that first.";
-            each(name, Err(ImportError::Refused(what.into())))
+            let reason = "It is a zip in an archive: unpack that first.";
+            on_entry(name, Err(ImportError::Unsupported(reason.into())))
         }
         [0xff, 0xfe, ..] | [0xfe, 0xff, ..] => {
-            let text = utf16(from);
-            each(name, text.map(|text| Box::new(Cursor::new(text)) as Box<dyn Read>))
+            let text = transcode_utf16(reader);
+            on_entry(name, text.map(|text| Box::new(Cursor::new(text)) as Box<dyn Read>))
         }
         other => {
-            if let Some(packer) = other_packer(other) {
-                let what = format!("It is packed with {packer}: unpack it first.");
-                return each(name, Err(ImportError::Refused(what)));
+            if let Some(packer) = unsupported_compression_name(other) {
+                let reason = format!("It is packed with {packer}: unpack it first.");
+                return on_entry(name, Err(ImportError::Unsupported(reason)));
             }
-            if let Some(kind) = other_kind(other) {
-                let what = format!("This is {kind}: open the file that the load tester wrote.");
-                return each(name, Err(ImportError::Refused(what)));
+            if let Some(kind) = non_result_file_kind(other) {
+                let reason = format!("This is {kind}: open the file that the load tester wrote.");
+                return on_entry(name, Err(ImportError::Unsupported(reason)));
             }
             let mut block = [0; 512];
-            let read = match read_up_to(&mut from, &mut block) {
+            let read = match read_up_to(&mut reader, &mut block) {
                 Ok(read) => read,
-                Err(error) => return each(name, Err(failed(&error))),
+                Err(error) => return on_entry(name, Err(convert_io_error(&error))),
             };
             let is_tar = block.get(257..262) == Some(b"ustar");
             let first = block.get(..read).unwrap_or_default().to_vec();
-            let all = Cursor::new(first).chain(from);
-            if is_tar { tar(name, all, depth + 1, each) } else { each(name, Ok(Box::new(all))) }
+            let all = Cursor::new(first).chain(reader);
+            if is_tar {
+                unpack_tar(name, all, depth + 1, on_entry)
+            } else {
+                on_entry(name, Ok(Box::new(all)))
+            }
         }
     }
 }
 
-fn without<'n>(name: &'n str, endings: &[&str]) -> &'n str {
-    endings.iter().find_map(|ending| name.strip_suffix(ending)).unwrap_or(name)
+fn strip_extension<'n>(name: &'n str, extensions: &[&str]) -> &'n str {
+    extensions.iter().find_map(|extension| name.strip_suffix(extension)).unwrap_or(name)
 }
 
-fn utf16(from: impl Read) -> Result<Vec<u8>, ImportError> {
-    let max = crate::input::TEXT_MAX;
+fn transcode_utf16(reader: impl Read) -> Result<Vec<u8>, ImportError> {
+    let max = crate::input::MAX_TEXT_BYTES;
     let mut bytes = Vec::new();
-    from.take(max + 1).read_to_end(&mut bytes).map_err(|e| failed(&e))?;
+    reader.take(max + 1).read_to_end(&mut bytes).map_err(|e| convert_io_error(&e))?;
     if bytes.len() as u64 > max {
         return Err(ImportError::TooLarge("UTF-16 of more than 256 MB".into()));
     }
-    match fwit_model::text::utf8(&bytes) {
+    match fwit_model::text::to_utf8_without_bom(&bytes) {
         Ok(text) => Ok(text.into_owned()),
-        Err(error) => Err(ImportError::broken("text", "its encoding", error.to_string())),
+        Err(error) => Err(ImportError::malformed("text", "its encoding", error.to_string())),
     }
 }
 
 /// A reader that fails once it has returned this many bytes.
-struct Limit<R> {
-    from: R,
-    left: u64,
+struct SizeLimitedReader<R> {
+    inner: R,
+    remaining: u64,
 }
 
-impl<R: Read> Read for Limit<R> {
+impl<R: Read> Read for SizeLimitedReader<R> {
     fn read(&mut self, out: &mut [u8]) -> std::io::Result<usize> {
-        let read = self.from.read(out)?;
-        self.left = self.left.checked_sub(read as u64).ok_or_else(|| {
-            let gigabytes = UNPACKED_MAX >> 30;
+        let read = self.inner.read(out)?;
+        self.remaining = self.remaining.checked_sub(read as u64).ok_or_else(|| {
+            let gigabytes = MAX_UNPACKED_BYTES >> 30;
             std::io::Error::other(format!("it unfolds to more than {gigabytes} GB"))
         })?;
         Ok(read)
@@ -246,25 +275,25 @@ impl<R: Read> Read for Limit<R> {
 }
 
 /// The frames of a Zstandard file, one after another.
-struct Frames<R: Read> {
-    from: BufReader<R>,
+struct ZstdFrameReader<R: Read> {
+    inner: BufReader<R>,
     frame: Option<Box<ruzstd::decoding::FrameDecoder>>,
 }
 
-impl<R: Read> Read for Frames<R> {
+impl<R: Read> Read for ZstdFrameReader<R> {
     fn read(&mut self, out: &mut [u8]) -> std::io::Result<usize> {
         loop {
             if self.frame.is_none() {
-                if self.from.fill_buf()?.is_empty() {
+                if self.inner.fill_buf()?.is_empty() {
                     return Ok(0);
                 }
                 let mut frame = Box::new(ruzstd::decoding::FrameDecoder::new());
-                match frame.reset(&mut self.from) {
+                match frame.reset(&mut self.inner) {
                     Ok(()) => self.frame = Some(frame),
                     Err(FrameDecoderError::ReadFrameHeaderError(
                         ReadFrameHeaderError::SkipFrame { length, .. },
                     )) => {
-                        let mut skipped = self.from.by_ref().take(u64::from(length));
+                        let mut skipped = self.inner.by_ref().take(u64::from(length));
                         std::io::copy(&mut skipped, &mut std::io::sink())?;
                     }
                     Err(error) => return Err(std::io::Error::other(error)),
@@ -274,7 +303,7 @@ impl<R: Read> Read for Frames<R> {
             let Some(frame) = &mut self.frame else { return Ok(0) };
             while !frame.is_finished() && frame.can_collect() < out.len().min(1 << 16) {
                 let some = ruzstd::decoding::BlockDecodingStrategy::UptoBlocks(1);
-                frame.decode_blocks(&mut self.from, some).map_err(std::io::Error::other)?;
+                frame.decode_blocks(&mut self.inner, some).map_err(std::io::Error::other)?;
             }
             let read = frame.read(out)?;
             if read > 0 || out.is_empty() {
@@ -291,18 +320,18 @@ mod tests {
 
     use super::*;
 
-    fn gz(text: &[u8]) -> Vec<u8> {
+    fn gzip_bytes(text: &[u8]) -> Vec<u8> {
         let mut z = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
         z.write_all(text).unwrap();
         z.finish().unwrap()
     }
 
-    fn all(bytes: Vec<u8>) -> Vec<(String, Result<String, ImportError>)> {
+    fn unpack_to_strings(bytes: Vec<u8>) -> Vec<(String, Result<String, ImportError>)> {
         let mut found = Vec::new();
         unpack("a.gz", Cursor::new(bytes), &mut |name, text| {
             let text = text.and_then(|mut text| {
                 let mut all = String::new();
-                text.read_to_string(&mut all).map_err(|e| failed(&e))?;
+                text.read_to_string(&mut all).map_err(|e| convert_io_error(&e))?;
                 Ok(all)
             });
             found.push((name.to_string(), text));
@@ -312,30 +341,30 @@ mod tests {
     }
 
     #[test]
-    fn gzip_of_several_members_is_one_text() {
-        let found = all([gz(b"one "), gz(b"two")].concat());
+    fn concatenates_gzip_members() {
+        let found = unpack_to_strings([gzip_bytes(b"one "), gzip_bytes(b"two")].concat());
         assert_eq!(found, [("a".to_string(), Ok("one two".to_string()))]);
     }
 
     #[test]
-    fn frames_of_zstandard_are_one_text() {
+    fn concatenates_zstandard_frames() {
         let frame = ruzstd::encoding::compress_to_vec(
             &b"one "[..],
             ruzstd::encoding::CompressionLevel::Fastest,
         );
         // Skippable frames may be anywhere.
         let skip = b"\x53\x2a\x4d\x18\x03\x00\x00\x00abc".to_vec();
-        let found = all([skip.clone(), frame.clone(), frame, skip].concat());
+        let found = unpack_to_strings([skip.clone(), frame.clone(), frame, skip].concat());
         assert_eq!(found, [("a.gz".to_string(), Ok("one one ".to_string()))]);
     }
 
     #[test]
-    fn a_zip_gives_its_files_and_what_is_packed_in_them() {
+    fn unpacks_zip_entries_recursively() {
         let mut zip = zip::ZipWriter::new(Cursor::new(Vec::new()));
         let options = zip::write::SimpleFileOptions::default();
         for (name, text) in [
             ("runs/a.json", b"{}".to_vec()),
-            ("runs/b.csv.gz", gz(b"x,y")),
+            ("runs/b.csv.gz", gzip_bytes(b"x,y")),
             ("__MACOSX/._a.json", b"no".to_vec()),
         ] {
             zip.start_file(name, options).unwrap();
@@ -343,37 +372,38 @@ mod tests {
         }
         let bytes = zip.finish().unwrap().into_inner();
         let texts = [("runs/a.json", "{}"), ("runs/b.csv", "x,y")];
-        let wanted = texts.map(|(n, t)| (n.to_string(), Ok(t.to_string())));
-        assert_eq!(all(bytes.clone()), wanted);
+        let expected = texts.map(|(n, t)| (n.to_string(), Ok(t.to_string())));
+        assert_eq!(unpack_to_strings(bytes.clone()), expected);
         for cut in 0..bytes.len() {
-            all(bytes[..cut].to_vec());
+            unpack_to_strings(bytes[..cut].to_vec());
         }
     }
 
     #[test]
-    fn a_packed_tar_gives_its_files() {
+    fn unpacks_gzipped_tar() {
         let mut tar = tar::Builder::new(Vec::new());
         for (name, text) in [("a.json", "{}"), ("._a.json", "no"), ("b/c.csv", "x,y")] {
             let mut header = tar::Header::new_gnu();
             header.set_size(text.len() as u64);
             tar.append_data(&mut header, name, text.as_bytes()).unwrap();
         }
-        let bytes = gz(&tar.into_inner().unwrap());
-        let names: Vec<_> = all(bytes.clone()).into_iter().map(|(n, t)| (n, t.unwrap())).collect();
-        let wanted = [("a.json", "{}"), ("b/c.csv", "x,y")];
-        assert_eq!(names, wanted.map(|(n, t)| (n.to_string(), t.to_string())));
+        let bytes = gzip_bytes(&tar.into_inner().unwrap());
+        let names: Vec<_> =
+            unpack_to_strings(bytes.clone()).into_iter().map(|(n, t)| (n, t.unwrap())).collect();
+        let expected = [("a.json", "{}"), ("b/c.csv", "x,y")];
+        assert_eq!(names, expected.map(|(n, t)| (n.to_string(), t.to_string())));
         for cut in 0..bytes.len() {
-            all(bytes[..cut].to_vec());
+            unpack_to_strings(bytes[..cut].to_vec());
         }
     }
 
     #[test]
-    fn what_is_not_unpacked_is_named() {
-        for (bytes, what) in
+    fn error_names_unsupported_compression() {
+        for (bytes, reason) in
             [(&b"\xfd7zXZ\0"[..], "xz"), (b"BZh91AY", "bzip2"), (b"Rar!\x1a", "RAR")]
         {
-            let message = all(bytes.to_vec()).remove(0).1.unwrap_err().to_string();
-            assert!(message.contains(what) && message.contains("unpack it first"), "{message}");
+            let message = unpack_to_strings(bytes.to_vec()).remove(0).1.unwrap_err().to_string();
+            assert!(message.contains(reason) && message.contains("unpack it first"), "{message}");
         }
     }
 
@@ -383,11 +413,14 @@ mod tests {
             .into_iter()
             .chain("h\u{e9}".encode_utf16().flat_map(u16::to_le_bytes))
             .collect();
-        assert_eq!(all(text), [("a.gz".to_string(), Ok("h\u{e9}".to_string()))]);
+        assert_eq!(unpack_to_strings(text), [("a.gz".to_string(), Ok("h\u{e9}".to_string()))]);
         let mut bytes = b"x".to_vec();
         for _ in 0..6 {
-            bytes = gz(&bytes);
+            bytes = gzip_bytes(&bytes);
         }
-        assert!(matches!(all(bytes).as_slice(), [(_, Err(ImportError::Refused(_)))]));
+        assert!(matches!(
+            unpack_to_strings(bytes).as_slice(),
+            [(_, Err(ImportError::Unsupported(_)))]
+        ));
     }
 }

@@ -13,17 +13,22 @@
 
 #![allow(clippy::panic, reason = "a test says what is wrong")]
 
-use crate::common::{self, Fixture, fixtures, golden, imported, runs};
-use fwit_import::{Found, ImportError, Item, tools};
+use crate::common::{
+    self, Fixture, format_golden_summary, import_bytes, import_fixture_runs, load_fixtures,
+};
+use fwit_import::{ImportEntry, ImportError, ImportedItem, tools};
 use fwit_run::wire::RunFile;
 
 #[test]
-fn each_fixture_is_its_importers_alone() {
-    for fixture in fixtures() {
+fn exactly_one_importer_recognizes_each_fixture() {
+    for fixture in load_fixtures() {
         let head = &fixture.bytes[..fixture.bytes.len().min(64 * 1024)];
         let knows = |i: &&&tools::Importer| (i.recognizes)(head);
-        let who: Vec<String> =
-            tools::ALL.iter().filter(knows).map(|i| format!("{} {}", i.tool, i.form)).collect();
+        let who: Vec<String> = tools::ALL_IMPORTERS
+            .iter()
+            .filter(knows)
+            .map(|i| format!("{} {}", i.tool, i.format))
+            .collect();
         assert_eq!(who.len(), 1, "{}: {who:?}", fixture.name);
         let folder = fixture.folder.replace('-', "").to_lowercase();
         let tool = who[0].to_lowercase().replace(['-', ' '], "");
@@ -32,23 +37,24 @@ fn each_fixture_is_its_importers_alone() {
 }
 
 #[test]
-fn each_fixture_gives_what_the_tool_printed() {
-    for fixture in fixtures() {
-        let runs = runs(&fixture);
-        let Some(truth) = &fixture.truth else { continue };
+fn fixtures_match_figures_printed_by_tool() {
+    for fixture in load_fixtures() {
+        let runs = import_fixture_runs(&fixture);
+        let Some(truth) = &fixture.expected else { continue };
         for (i, truth) in truth.iter().enumerate() {
             let run = runs.get(i).unwrap_or_else(|| panic!("{}: no run {i}", fixture.name));
-            truth.check(&format!("{}, run {}", fixture.name, i + 1), run);
+            truth.assert_matches_run(&format!("{}, run {}", fixture.name, i + 1), run);
         }
         assert_eq!(runs.len(), truth.len(), "{}: runs", fixture.name);
     }
 }
 
 #[test]
-fn each_fixture_gives_its_golden_summary() {
+fn fixtures_match_golden_summaries() {
     let mut wrong = Vec::new();
-    for fixture in fixtures() {
-        let now: Vec<String> = runs(&fixture).iter().map(golden).collect();
+    for fixture in load_fixtures() {
+        let now: Vec<String> =
+            import_fixture_runs(&fixture).iter().map(format_golden_summary).collect();
         let now = now.join("\n");
         if std::env::var("UPDATE_GOLDEN").is_ok() {
             std::fs::write(fixture.path.with_file_name(format!("{}.golden", fixture.name)), &now)
@@ -61,30 +67,38 @@ fn each_fixture_gives_its_golden_summary() {
 }
 
 #[test]
-fn a_name_and_a_wrapping_change_nothing() {
-    for fixture in fixtures() {
-        let plain = runs(&fixture);
+fn file_name_compression_and_bom_do_not_change_run() {
+    for fixture in load_fixtures() {
+        let plain = import_fixture_runs(&fixture);
         let mut bom = b"\xef\xbb\xbf".to_vec();
         bom.extend(&fixture.bytes);
         let text = std::str::from_utf8(&fixture.bytes).ok();
-        for (what, bytes) in
-            [("gzip", common::gzip(&fixture.bytes)), ("zip", common::zip(&fixture.bytes))]
-                .into_iter()
-                .chain(text.map(|_| ("byte order mark", bom)))
+        for (wrapping, bytes) in [
+            ("gzip", common::gzip_bytes(&fixture.bytes)),
+            ("zip", common::wrap_in_zip(&fixture.bytes)),
+        ]
+        .into_iter()
+        .chain(text.map(|_| ("byte order mark", bom)))
         {
-            let again: Vec<RunFile> = imported("x", &bytes).into_iter().map(common::run).collect();
-            assert_eq!(again.len(), plain.len(), "{} in {what}", fixture.name);
+            let again: Vec<RunFile> =
+                import_bytes("x", &bytes).into_iter().map(common::expect_run).collect();
+            assert_eq!(again.len(), plain.len(), "{} in {wrapping}", fixture.name);
             for (a, b) in plain.iter().zip(&again) {
-                assert_eq!(without_names(a), without_names(b), "{} in {what}", fixture.name);
+                assert_eq!(
+                    run_without_names(a),
+                    run_without_names(b),
+                    "{} in {wrapping}",
+                    fixture.name
+                );
                 // It must be recognized as the run that is there already.
-                let [a, b] = [a, b].map(fwit_model::json::write);
-                assert!(fwit_run::rename::same_run(&a, &b), "{} in {what}", fixture.name);
+                let [a, b] = [a, b].map(fwit_model::json::to_compact_string);
+                assert!(fwit_run::rename::is_same_run(&a, &b), "{} in {wrapping}", fixture.name);
             }
         }
     }
 }
 
-fn without_names(run: &RunFile) -> RunFile {
+fn run_without_names(run: &RunFile) -> RunFile {
     let mut run = run.clone();
     run.name.clear();
     run.plan.name.clear();
@@ -95,11 +109,11 @@ fn without_names(run: &RunFile) -> RunFile {
 }
 
 #[test]
-fn what_is_written_is_read_again() {
-    for fixture in fixtures() {
-        for run in runs(&fixture) {
-            let json = fwit_model::json::write(&run);
-            let (again, view) = fwit_report::run::open(json.as_bytes())
+fn imported_runs_round_trip_through_json() {
+    for fixture in load_fixtures() {
+        for run in import_fixture_runs(&fixture) {
+            let json = fwit_model::json::to_compact_string(&run);
+            let (again, view) = fwit_report::run::open_run(json.as_bytes())
                 .unwrap_or_else(|error| panic!("{}: {error}", fixture.name));
             assert_eq!(again, run, "{}", fixture.name);
             assert_eq!(view.warnings, Vec::<String>::new(), "{}", fixture.name);
@@ -111,43 +125,43 @@ fn what_is_written_is_read_again() {
 /// A file that is cut off anywhere gives an error or fewer runs. It causes no panic, and complete
 /// runs stay.
 #[test]
-fn files_that_are_cut_off_are_errors_or_shorter() {
-    for fixture in fixtures() {
+fn truncated_files_yield_errors_or_valid_runs() {
+    for fixture in load_fixtures() {
         let whole = fixture.bytes.len();
-        let step = |bytes: usize| (bytes / common::rounds() as usize).max(1);
+        let step = |bytes: usize| (bytes / common::fuzz_rounds() as usize).max(1);
         // More cuts at the beginning, which importers use to recognize a file.
         for cut in (0..whole.min(400)).step_by(step(200)).chain((0..whole).step_by(step(whole))) {
-            look_at(&fixture, &fixture.bytes[..cut], &format!("cut at {cut}"));
+            assert_valid_runs_or_errors(&fixture, &fixture.bytes[..cut], &format!("cut at {cut}"));
         }
     }
 }
 
 /// Changes bytes, doubles and removes lines, and makes numbers huge, negative or invalid.
 #[test]
-fn damaged_files_are_errors_or_runs() {
-    for fixture in fixtures() {
-        let mut random = common::Random::new(fixture.bytes.len() as u64);
-        for round in 0..common::rounds() {
-            let bytes = random.damage(&fixture.bytes);
-            look_at(&fixture, &bytes, &format!("damage {round}"));
+fn corrupted_files_yield_errors_or_valid_runs() {
+    for fixture in load_fixtures() {
+        let mut random = common::Fuzzer::new(fixture.bytes.len() as u64);
+        for round in 0..common::fuzz_rounds() {
+            let bytes = random.corrupt(&fixture.bytes);
+            assert_valid_runs_or_errors(&fixture, &bytes, &format!("damage {round}"));
         }
     }
 }
 
 /// Every run that results must be valid.
 #[allow(clippy::panic, reason = "it fails the test that calls it")]
-fn look_at(fixture: &Fixture, bytes: &[u8], how: &str) {
-    let seen = imported(&fixture.name, bytes);
-    for Found { item, .. } in seen {
+fn assert_valid_runs_or_errors(fixture: &Fixture, bytes: &[u8], how: &str) {
+    let seen = import_bytes(&fixture.name, bytes);
+    for ImportEntry { item, .. } in seen {
         match item {
-            Ok(Item::Run(run)) => {
-                let json = fwit_model::json::write(&run);
-                if let Err(error) = fwit_report::run::open(json.as_bytes()) {
+            Ok(ImportedItem::Run(run)) => {
+                let json = fwit_model::json::to_compact_string(&run);
+                if let Err(error) = fwit_report::run::open_run(json.as_bytes()) {
                     panic!("{}, {how}: its run is invalid: {error}", fixture.name);
                 }
             }
             Ok(_) => {}
-            Err(ImportError::Broken { place, what, .. }) => {
+            Err(ImportError::Malformed { location: place, reason: what, .. }) => {
                 assert!(!place.is_empty() && !what.is_empty(), "{}, {how}", fixture.name);
             }
             Err(error) => assert!(!error.to_string().is_empty()),

@@ -6,28 +6,33 @@
     reason = "a test fails there"
 )]
 
-use crate::common::{Fixture, fixtures, imported, runs};
-use fwit_import::Item;
+use crate::common::{Fixture, import_bytes, import_fixture_runs, load_fixtures};
+use fwit_import::ImportedItem;
 use fwit_run::wire::RunFile;
 
-fn fixture(name: &str) -> Option<Fixture> {
-    fixtures().into_iter().find(|f| f.folder == "fwit-t" && f.name == name)
+fn find_fwit_t_fixture(name: &str) -> Option<Fixture> {
+    load_fixtures().into_iter().find(|f| f.folder == "fwit-t" && f.name == name)
 }
 
 #[test]
-fn means_of_clients_show_who_asks_a_follower() {
-    let Some(fixture) = fixture("three-runs.markdown") else { return };
-    let view = |run: &RunFile| fwit_report::run::summary::view(run).latency_groups;
-    let found: Vec<_> = runs(&fixture).iter().map(view).collect();
+fn client_means_reveal_latency_groups() {
+    let Some(fixture) = find_fwit_t_fixture("three-runs.markdown") else { return };
+    let view = |run: &RunFile| fwit_report::run::summary::build_run_view(run).latency_groups;
+    let found: Vec<_> = import_fixture_runs(&fixture).iter().map(view).collect();
     let sizes: Vec<usize> = found[0].groups.iter().map(|g| g.clients.len()).collect();
-    assert_eq!((found[0].found(), sizes), (true, vec![30, 20]), "{}", found[0].headline);
-    assert!(!found[1].found(), "{}", found[1].headline);
+    assert_eq!(
+        (found[0].has_multiple_groups(), sizes),
+        (true, vec![30, 20]),
+        "{}",
+        found[0].headline
+    );
+    assert!(!found[1].has_multiple_groups(), "{}", found[1].headline);
 }
 
 #[test]
-fn subscribers_are_kept_with_what_they_lost() {
-    let Some(fixture) = fixture("three-runs.markdown") else { return };
-    let lists: Vec<_> = runs(&fixture).into_iter().map(|r| r.subscribers).collect();
+fn imports_subscribers_with_lost_events() {
+    let Some(fixture) = find_fwit_t_fixture("three-runs.markdown") else { return };
+    let lists: Vec<_> = import_fixture_runs(&fixture).into_iter().map(|r| r.subscribers).collect();
     let lost = |run: usize| lists[run].list.iter().map(|s| s.lost).collect::<Vec<u64>>();
     assert_eq!((lost(0), lost(1), lost(2)), (vec![0, 0], vec![3, 0], vec![0, 0]));
     assert_eq!(lists[0].list[0].node, "entity-33 at red.example:443");
@@ -37,21 +42,23 @@ fn subscribers_are_kept_with_what_they_lost() {
 
 /// Wherever the text is cut off, the runs before and the complete rows stay.
 #[test]
-fn runs_before_the_cut_are_as_they_were() {
-    let Some(fixture) = fixture("three-runs.markdown") else { return };
-    let whole = runs(&fixture);
+fn truncation_leaves_earlier_runs_unchanged() {
+    let Some(fixture) = find_fwit_t_fixture("three-runs.markdown") else { return };
+    let whole = import_fixture_runs(&fixture);
     let text = std::str::from_utf8(&fixture.bytes).unwrap();
     let second = text.find("# After the update").unwrap();
     for cut in (second..text.len()).step_by(211) {
-        let found = imported("three-runs.markdown", &fixture.bytes[..cut]);
-        let Ok(Item::Run(first)) = &found[0].item else { panic!("cut at {cut}: {:?}", found[0]) };
+        let found = import_bytes("three-runs.markdown", &fixture.bytes[..cut]);
+        let Ok(ImportedItem::Run(first)) = &found[0].item else {
+            panic!("cut at {cut}: {:?}", found[0])
+        };
         let same = |a: &RunFile, b: &RunFile| {
             a.totals == b.totals && a.given == b.given && a.clients == b.clients
         };
         assert!(same(first, &whole[0]), "cut at {cut}");
-        let kept = found.iter().skip(1).filter_map(|f| f.item.as_ref().ok());
-        for (item, run) in kept.zip(&whole[1..]) {
-            let Item::Run(part) = item else { continue };
+        let later_runs = found.iter().skip(1).filter_map(|f| f.item.as_ref().ok());
+        for (item, run) in later_runs.zip(&whole[1..]) {
+            let ImportedItem::Run(part) = item else { continue };
             for (a, b) in part.clients.iter().zip(&run.clients).filter(|(a, _)| !a.ops.is_empty()) {
                 assert_eq!(a.ops, b.ops, "cut at {cut}");
             }

@@ -1,14 +1,14 @@
 //! Tables that were saved again with a spreadsheet or a script must give the same run.
 #![allow(clippy::panic, reason = "a test says what is wrong")]
 
-use crate::common::{self, fixtures, imported, runs};
+use crate::common::{self, import_bytes, import_fixture_runs, load_fixtures};
 use fwit_import::tools;
 use fwit_run::wire::RunFile;
 
 /// Changes a row's cells to the notation of another program.
-type Cells = fn(Vec<String>) -> Vec<String>;
+type RowTransform = fn(Vec<String>) -> Vec<String>;
 
-fn german(cells: Vec<String>) -> Vec<String> {
+fn to_german_notation(cells: Vec<String>) -> Vec<String> {
     let converted = |cell: String| match cell.as_str() {
         "true" => "WAHR".into(),
         "false" => "FALSCH".into(),
@@ -20,7 +20,7 @@ fn german(cells: Vec<String>) -> Vec<String> {
     cells.into_iter().map(converted).collect()
 }
 
-fn python(cells: Vec<String>) -> Vec<String> {
+fn to_python_notation(cells: Vec<String>) -> Vec<String> {
     let converted = |cell: String| match cell.as_str() {
         "true" => "True".into(),
         "false" => "False".into(),
@@ -30,12 +30,18 @@ fn python(cells: Vec<String>) -> Vec<String> {
     cells.into_iter().map(converted).collect()
 }
 
-fn backwards(mut cells: Vec<String>) -> Vec<String> {
+fn reverse_columns(mut cells: Vec<String>) -> Vec<String> {
     cells.reverse();
     cells
 }
 
-fn saved_again(text: &[u8], above: &str, delimiter: u8, quoted: bool, cells: Cells) -> Vec<u8> {
+fn resave_csv(
+    text: &[u8],
+    preamble: &str,
+    delimiter: u8,
+    quoted: bool,
+    transform: RowTransform,
+) -> Vec<u8> {
     let mut reader = csv::ReaderBuilder::new().has_headers(false).flexible(true).from_reader(text);
     let style = if quoted { csv::QuoteStyle::Always } else { csv::QuoteStyle::Necessary };
     let mut writer = csv::WriterBuilder::new()
@@ -43,15 +49,15 @@ fn saved_again(text: &[u8], above: &str, delimiter: u8, quoted: bool, cells: Cel
         .delimiter(delimiter)
         .quote_style(style)
         .terminator(csv::Terminator::CRLF)
-        .from_writer(above.as_bytes().to_vec());
+        .from_writer(preamble.as_bytes().to_vec());
     for row in reader.records() {
-        writer.write_record(cells(row.unwrap().iter().map(Into::into).collect())).unwrap();
+        writer.write_record(transform(row.unwrap().iter().map(Into::into).collect())).unwrap();
     }
     writer.into_inner().unwrap()
 }
 
 /// The part of a run that does not depend on the file's name and notation.
-fn content(mut run: RunFile) -> RunFile {
+fn run_without_source_and_names(mut run: RunFile) -> RunFile {
     run.source = None;
     run.id.clear();
     run.name.clear();
@@ -60,30 +66,34 @@ fn content(mut run: RunFile) -> RunFile {
 }
 
 #[test]
-fn a_table_that_was_saved_again_gives_the_same_run() {
+fn resaved_table_yields_same_run() {
     let mut tried = 0;
-    for fixture in fixtures() {
+    for fixture in load_fixtures() {
         let head = &fixture.bytes[..fixture.bytes.len().min(64 * 1024)];
-        if !tools::of_head(head).is_some_and(tools::Importer::is_table) {
+        if !tools::detect_importer(head).is_some_and(tools::Importer::is_table) {
             continue;
         }
-        let wanted: Vec<RunFile> = runs(&fixture).into_iter().map(content).collect();
+        let expected: Vec<RunFile> =
+            import_fixture_runs(&fixture).into_iter().map(run_without_source_and_names).collect();
         let has_header = !head.starts_with(b"1");
-        let mut ways: Vec<(&str, &str, u8, bool, Cells)> = vec![
-            ("semicolons and decimal commas", "", b';', false, german),
+        let mut variants: Vec<(&str, &str, u8, bool, RowTransform)> = vec![
+            ("semicolons and decimal commas", "", b';', false, to_german_notation),
             ("tabs and quotes", "", b'\t', true, |cells| cells),
             ("quotes", "", b',', true, |cells| cells),
-            ("numbers and truth values of Python", "", b',', false, python),
+            ("numbers and truth values of Python", "", b',', false, to_python_notation),
             ("a title and an empty row", "Results of Monday\r\n\r\n", b',', false, |cells| cells),
         ];
         if has_header {
-            ways.push(("other columns first", "", b',', false, backwards));
+            variants.push(("other columns first", "", b',', false, reverse_columns));
         }
-        for (how, above, delimiter, quoted, cells) in ways {
-            let bytes = saved_again(&fixture.bytes, above, delimiter, quoted, cells);
-            let found = imported("x.csv", &bytes).into_iter().map(common::run).map(content);
+        for (how, preamble, delimiter, quoted, cells) in variants {
+            let bytes = resave_csv(&fixture.bytes, preamble, delimiter, quoted, cells);
+            let found = import_bytes("x.csv", &bytes)
+                .into_iter()
+                .map(common::expect_run)
+                .map(run_without_source_and_names);
             let found: Vec<RunFile> = found.collect();
-            assert!(found == wanted, "{} with {how} is another run", fixture.name);
+            assert!(found == expected, "{} with {how} is another run", fixture.name);
             tried += 1;
         }
     }
@@ -91,27 +101,28 @@ fn a_table_that_was_saved_again_gives_the_same_run() {
 }
 
 #[test]
-fn capitals_and_bars_give_the_same_run() {
+fn header_case_and_pipe_delimiters_yield_same_run() {
     let mut tried = 0;
-    for fixture in fixtures() {
+    for fixture in load_fixtures() {
         let head = &fixture.bytes[..fixture.bytes.len().min(64 * 1024)];
         let text = String::from_utf8_lossy(&fixture.bytes);
-        let is_table = tools::of_head(head).is_some_and(tools::Importer::is_table);
+        let is_table = tools::detect_importer(head).is_some_and(tools::Importer::is_table);
         let Some((header, rows)) = text.split_once('\n').filter(|_| is_table) else { continue };
-        let wanted: Vec<RunFile> = runs(&fixture).into_iter().map(content).collect();
-        let mut ways = Vec::new();
+        let expected: Vec<RunFile> =
+            import_fixture_runs(&fixture).into_iter().map(run_without_source_and_names).collect();
+        let mut variants = Vec::new();
         if !header.starts_with('1') {
-            ways.push(format!("{}\n{rows}", header.to_uppercase()));
-            ways.push(format!("{}\n{rows}", header.replace(['-', '_'], " ").to_lowercase()));
+            variants.push(format!("{}\n{rows}", header.to_uppercase()));
+            variants.push(format!("{}\n{rows}", header.replace(['-', '_'], " ").to_lowercase()));
         }
         if !text.contains('"') {
-            ways.push(text.replace(',', "|"));
-            ways.push(format!("Results of Monday\n\n{}", text.replace(',', " | ")));
+            variants.push(text.replace(',', "|"));
+            variants.push(format!("Results of Monday\n\n{}", text.replace(',', " | ")));
         }
-        for text in ways {
-            let found = imported("x.csv", text.as_bytes()).into_iter().map(common::run);
-            let found: Vec<RunFile> = found.map(content).collect();
-            assert!(found == wanted, "{} is another run: {}", fixture.name, &text[..100]);
+        for text in variants {
+            let found = import_bytes("x.csv", text.as_bytes()).into_iter().map(common::expect_run);
+            let found: Vec<RunFile> = found.map(run_without_source_and_names).collect();
+            assert!(found == expected, "{} is another run: {}", fixture.name, &text[..100]);
             tried += 1;
         }
     }
@@ -120,25 +131,27 @@ fn capitals_and_bars_give_the_same_run() {
 
 /// Logs write the name of a container or a step before each line, or before a result only.
 #[test]
-fn a_result_after_a_name_and_a_colon_gives_the_same_run() {
+fn log_prefixed_result_yields_same_run() {
     let mut tried = 0;
-    for fixture in fixtures() {
+    for fixture in load_fixtures() {
         let is_small = fixture.bytes.len() < 100_000 && fixture.bytes.starts_with(b"{");
         let text = String::from_utf8_lossy(&fixture.bytes);
         if !is_small
-            || tools::of_head(&fixture.bytes).is_none_or(|i| i.layout == tools::Layout::Lines)
+            || tools::detect_importer(&fixture.bytes)
+                .is_none_or(|i| i.layout == tools::RecordLayout::JsonLines)
         {
             continue;
         }
-        let wanted: Vec<RunFile> = runs(&fixture).into_iter().map(content).collect();
+        let expected: Vec<RunFile> =
+            import_fixture_runs(&fixture).into_iter().map(run_without_source_and_names).collect();
         let named = |line: &str| format!("    run-benchmark:\t{line}\n");
         for text in [
             named("started, 3 of 3 ready") + &text.lines().map(named).collect::<String>(),
             format!("Started at 10:00.\nresult: {text}\nDone.\n"),
         ] {
-            let found = imported("x.log", text.as_bytes()).into_iter().map(common::run);
-            let found: Vec<RunFile> = found.map(content).collect();
-            assert!(found == wanted, "{}: {}", fixture.name, &text[..100]);
+            let found = import_bytes("x.log", text.as_bytes()).into_iter().map(common::expect_run);
+            let found: Vec<RunFile> = found.map(run_without_source_and_names).collect();
+            assert!(found == expected, "{}: {}", fixture.name, &text[..100]);
             tried += 1;
         }
     }
@@ -147,7 +160,7 @@ fn a_result_after_a_name_and_a_colon_gives_the_same_run() {
 
 /// Requests, errors, maximum in ms, and a part of the warnings.
 #[test]
-fn small_files_have_their_right_figures() {
+fn small_files_yield_expected_figures() {
     let jmeter = "timeStamp,elapsed,label,responseCode,responseMessage,threadName,success\n";
     let german = jmeter.replace(',', ";");
     let two = |first: &str, second: &str| {
@@ -261,8 +274,8 @@ fn small_files_have_their_right_figures() {
         (artillery.into(), 20, 2, 41.0, "methods"),
         (k6, 2, 0, 22.0, ""),
     ] {
-        let run = common::run(imported("x", text.as_bytes()).remove(0));
-        let view = fwit_report::run::summary::view(&run);
+        let run = common::expect_run(import_bytes("x", text.as_bytes()).remove(0));
+        let view = fwit_report::run::summary::build_run_view(&run);
         let total = &view.total;
         assert_eq!((total.issued, total.errors()), (requests, errors), "{text}");
         assert!((total.cluster.max_us as f64 / 1e3 - max_ms).abs() < 0.1, "{text}");
@@ -272,25 +285,25 @@ fn small_files_have_their_right_figures() {
 }
 
 #[test]
-fn names_in_a_code_page_are_read() {
+fn decodes_windows_1252_names() {
     let text = b"timeStamp,elapsed,label,success\n1795814721000,20,Caf\xe9 \xf6ffnen,true\n";
-    let run = common::run(imported("x", text).remove(0));
+    let run = common::expect_run(import_bytes("x", text).remove(0));
     assert!(run.totals.contains_key("Caf\u{e9} \u{f6}ffnen"), "{:?}", run.totals);
     assert!(run.source.unwrap().warnings.concat().contains("Windows-1252"));
 }
 
 /// The requests per second of a JMeter file whose rows have these times.
-fn rate(times: [&str; 3]) -> f64 {
+fn rate_for_timestamps(times: [&str; 3]) -> f64 {
     let row = |time: &str| format!("{time},10,a,200,T 1,true\n");
     let header = "timeStamp,elapsed,label,responseCode,threadName,success\n";
     let text = format!("{header}{}", times.map(row).concat());
-    let run = common::run(imported("x", text.as_bytes()).remove(0));
+    let run = common::expect_run(import_bytes("x", text.as_bytes()).remove(0));
     run.totals["a"].issued as f64 / run.window.measured_s
 }
 
 #[test]
-fn notations_of_time_do_not_change_the_rate() {
-    let wanted = rate(["1795814721500", "1795814722500", "1795814723500"]);
+fn timestamp_format_does_not_change_rate() {
+    let expected = rate_for_timestamps(["1795814721500", "1795814722500", "1795814723500"]);
     for times in [
         ["1795814721.5", "1795814722.5", "1795814723.5"],
         ["27.11.2026 21:25:21,5", "27.11.2026 21:25:22,5", "27.11.2026 21:25:23,5"],
@@ -298,8 +311,8 @@ fn notations_of_time_do_not_change_the_rate() {
         ["59:58.5", "59:59.5", "00:00.5"],
     ] {
         let rows = times.map(|time| format!("\"{time}\""));
-        let found = rate([&rows[0], &rows[1], &rows[2]]);
-        assert!((found / wanted - 1.0).abs() < 1e-6, "{times:?}: {found}, not {wanted}");
+        let found = rate_for_timestamps([&rows[0], &rows[1], &rows[2]]);
+        assert!((found / expected - 1.0).abs() < 1e-6, "{times:?}: {found}, not {expected}");
     }
 }
 
@@ -307,23 +320,26 @@ fn notations_of_time_do_not_change_the_rate() {
 #[test]
 fn json_from_a_terminal_or_from_jq_gives_the_same_run() {
     let mut tried = 0;
-    for fixture in fixtures() {
+    for fixture in load_fixtures() {
         let is_small = fixture.bytes.len() < 300_000 && fixture.bytes.starts_with(b"{");
-        let Some(importer) = tools::of_head(&fixture.bytes).filter(|_| is_small) else { continue };
+        let Some(importer) = tools::detect_importer(&fixture.bytes).filter(|_| is_small) else {
+            continue;
+        };
         let documents = serde_json::Deserializer::from_slice(&fixture.bytes).into_iter();
         let Ok(documents) = documents.collect::<Result<Vec<serde_json::Value>, _>>() else {
             continue;
         };
         let spread: String = documents.iter().map(|document| format!("{document:#}\n")).collect();
-        let mut ways = vec![format!("[10:00:01] INFO started\n{spread}$ \n")];
-        if importer.layout == tools::Layout::Lines {
-            ways.extend([spread, format!("{:#}", serde_json::Value::from(documents))]);
+        let mut variants = vec![format!("[10:00:01] INFO started\n{spread}$ \n")];
+        if importer.layout == tools::RecordLayout::JsonLines {
+            variants.extend([spread, format!("{:#}", serde_json::Value::from(documents))]);
         }
-        let wanted: Vec<RunFile> = runs(&fixture).into_iter().map(content).collect();
-        for text in ways {
-            let found = imported("x.json", text.as_bytes()).into_iter().map(common::run);
-            let found: Vec<RunFile> = found.map(content).collect();
-            assert!(found == wanted, "{}: {}", fixture.name, &text[..200]);
+        let expected: Vec<RunFile> =
+            import_fixture_runs(&fixture).into_iter().map(run_without_source_and_names).collect();
+        for text in variants {
+            let found = import_bytes("x.json", text.as_bytes()).into_iter().map(common::expect_run);
+            let found: Vec<RunFile> = found.map(run_without_source_and_names).collect();
+            assert!(found == expected, "{}: {}", fixture.name, &text[..200]);
             tried += 1;
         }
     }

@@ -3,14 +3,14 @@
 use std::io::{Cursor, Write as _};
 use std::path::{Path, PathBuf};
 
-use fwit_import::joined_files::groups;
-use fwit_import::{Found, ImportError, Item, open};
+use fwit_import::joined_files::group_files_by_run;
+use fwit_import::{ImportEntry, ImportError, ImportedItem, import_file};
 use fwit_run::wire::RunFile;
 
 use crate::common;
 
 /// All files of the run.
-const FILES: [&str; 5] = [
+const LOCUST_RUN_FILES: [&str; 5] = [
     "run.json",
     "run_exceptions.csv",
     "run_failures.csv",
@@ -18,17 +18,17 @@ const FILES: [&str; 5] = [
     "run_stats_history.csv",
 ];
 
-fn folder() -> PathBuf {
+fn fixture_dir() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/together")
 }
 
 /// Opens these files of the run in one archive.
-fn opened(files: &[&str]) -> Vec<Found> {
-    let read = |file: &&str| (file.to_string(), std::fs::read(folder().join(file)).unwrap());
-    packed(files.iter().map(read).collect())
+fn import_fixtures_as_zip(files: &[&str]) -> Vec<ImportEntry> {
+    let read = |file: &&str| (file.to_string(), std::fs::read(fixture_dir().join(file)).unwrap());
+    import_as_zip(files.iter().map(read).collect())
 }
 
-fn packed(files: Vec<(String, Vec<u8>)>) -> Vec<Found> {
+fn import_as_zip(files: Vec<(String, Vec<u8>)>) -> Vec<ImportEntry> {
     let mut zip = zip::ZipWriter::new(Cursor::new(Vec::new()));
     for (name, bytes) in files {
         zip.start_file(name, zip::write::SimpleFileOptions::default()).unwrap();
@@ -36,20 +36,20 @@ fn packed(files: Vec<(String, Vec<u8>)>) -> Vec<Found> {
     }
     let mut found = Vec::new();
     let archive = Cursor::new(zip.finish().unwrap().into_inner());
-    open("a.zip", archive, &mut |_| true, &mut |file| found.push(file));
+    import_file("a.zip", archive, &mut |_| true, &mut |file| found.push(file));
     found
 }
 
-fn one_run(files: &[&str]) -> RunFile {
-    let mut found = opened(files);
+fn import_as_single_run(files: &[&str]) -> RunFile {
+    let mut found = import_fixtures_as_zip(files);
     assert_eq!(found.len(), 1, "{found:?}");
-    common::run(found.remove(0))
+    common::expect_run(found.remove(0))
 }
 
 #[test]
 fn all_files_of_a_locust_run_are_one_run() {
-    let alone = one_run(&["run.json"]);
-    let run = one_run(&FILES);
+    let alone = import_as_single_run(&["run.json"]);
+    let run = import_as_single_run(&LOCUST_RUN_FILES);
     // Latencies come from the JSON file; users, percentiles and reasons of failures from the
     // others.
     assert_eq!((&run.latency, &run.plan.name), (&alone.latency, &alone.plan.name));
@@ -66,8 +66,8 @@ fn all_files_of_a_locust_run_are_one_run() {
 }
 
 #[test]
-fn tables_without_latencies_are_one_run_with_a_time() {
-    let run = one_run(&["run_stats.csv", "run_stats_history.csv"]);
+fn stats_and_history_join_into_run_with_start_time() {
+    let run = import_as_single_run(&["run_stats.csv", "run_stats_history.csv"]);
     assert_eq!(run.plan.name, "Locust: run");
     assert!(run.started_at.starts_with("2026-12-22") && run.series.seconds.len() > 3);
     assert_eq!(run.totals["GET /nowhere/[id]"].issued, 47);
@@ -77,36 +77,36 @@ fn tables_without_latencies_are_one_run_with_a_time() {
 
 /// Locust's default history: by second, it has only the sums of all requests.
 #[test]
-fn a_short_history_makes_no_zeros_of_single_operations() {
-    let read = |file: &str| std::fs::read_to_string(folder().join(file)).unwrap();
+fn short_history_creates_no_per_operation_series() {
+    let read = |file: &str| std::fs::read_to_string(fixture_dir().join(file)).unwrap();
     let all = |line: &&str| line.contains("Aggregated") || line.starts_with("Timestamp");
     let history = read("run_stats_history.csv");
     let history: Vec<&str> = history.lines().filter(all).collect();
-    let mut found = packed(vec![
+    let mut found = import_as_zip(vec![
         ("run_stats.csv".into(), read("run_stats.csv").into_bytes()),
         ("run_stats_history.csv".into(), format!("{}\n", history.join("\n")).into_bytes()),
     ]);
     assert_eq!(found.len(), 1, "{found:?}");
-    let view = fwit_report::run::summary::view(&common::run(found.remove(0)));
+    let view = fwit_report::run::summary::build_run_view(&common::expect_run(found.remove(0)));
     assert!(view.op_seconds.is_empty() && view.seconds.iter().any(|second| second.answers > 50));
     assert!(view.by_op.iter().any(|row| row.op.as_deref() == Some("GET /nowhere/[id]")));
 }
 
 #[test]
-fn failures_alone_are_refused_and_other_runs_stay_apart() {
-    let found = opened(&["run_failures.csv", "run_exceptions.csv"]);
+fn rejects_failures_alone_and_keeps_other_runs_separate() {
+    let found = import_fixtures_as_zip(&["run_failures.csv", "run_exceptions.csv"]);
     for file in &found {
-        let Err(ImportError::Refused(why)) = &file.item else { panic!("{file:?}") };
-        assert!(why.contains("_stats.csv"), "{why}");
+        let Err(ImportError::Unsupported(reason)) = &file.item else { panic!("{file:?}") };
+        assert!(reason.contains("_stats.csv"), "{reason}");
     }
     assert_eq!(found.len(), 2);
     let names = ["b.json", "x/a.json", "a_stats.csv", "c.csv", "x/a_failures.csv", "b.json"];
-    assert_eq!(groups(&names), [vec![0], vec![1, 4], vec![2], vec![3], vec![5]]);
+    assert_eq!(group_files_by_run(&names), [vec![0], vec![1, 4], vec![2], vec![3], vec![5]]);
 }
 
 #[test]
-fn files_of_one_name_are_all_opened() {
-    let file = std::fs::read(folder().join("run.json")).unwrap();
+fn imports_all_archive_entries_with_same_name() {
+    let file = std::fs::read(fixture_dir().join("run.json")).unwrap();
     let mut archive = tar::Builder::new(Vec::new());
     for _ in 0..80 {
         let mut header = tar::Header::new_ustar();
@@ -116,21 +116,22 @@ fn files_of_one_name_are_all_opened() {
     }
     let archive = Cursor::new(archive.into_inner().unwrap());
     let mut found = 0;
-    open("a.tar", archive, &mut |_| true, &mut |file| found += u32::from(file.item.is_ok()));
+    import_file("a.tar", archive, &mut |_| true, &mut |file| found += u32::from(file.item.is_ok()));
     assert_eq!(found, 80);
 }
 
 #[test]
 fn damaged_files_of_a_run_are_errors_or_valid_runs() {
-    let whole = FILES.map(|file| (file, std::fs::read(folder().join(file)).unwrap()));
-    let mut random = common::Random::new(1);
+    let whole =
+        LOCUST_RUN_FILES.map(|file| (file, std::fs::read(fixture_dir().join(file)).unwrap()));
+    let mut random = common::Fuzzer::new(1);
     let mut runs = 0;
-    for round in 0..common::rounds() {
-        let damaged = whole.iter().map(|(file, bytes)| (file.to_string(), random.damage(bytes)));
-        for found in packed(damaged.collect()) {
-            let Ok(Item::Run(run)) = found.item else { continue };
-            let json = fwit_model::json::write(&*run);
-            let opened = fwit_report::run::open(json.as_bytes());
+    for round in 0..common::fuzz_rounds() {
+        let damaged = whole.iter().map(|(file, bytes)| (file.to_string(), random.corrupt(bytes)));
+        for found in import_as_zip(damaged.collect()) {
+            let Ok(ImportedItem::Run(run)) = found.item else { continue };
+            let json = fwit_model::json::to_compact_string(&*run);
+            let opened = fwit_report::run::open_run(json.as_bytes());
             assert!(opened.is_ok(), "round {round}: {:?}", opened.err());
             runs += 1;
         }

@@ -16,40 +16,40 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use serde::{Deserialize, Serialize};
 
 use fwit_engine::capacity;
-use fwit_engine::check::NodeCheck;
-use fwit_engine::controls::Control;
-use fwit_engine::live_run::CannotStart;
+use fwit_engine::check::NodeConnectionCheck;
+use fwit_engine::controls::RunControl;
+use fwit_engine::live_run::RunStartError;
 use fwit_engine::trial::TrialStep;
-use fwit_report::experiment::view::{ExperimentView, Progress};
+use fwit_report::experiment::view::{ExperimentProgress, ExperimentView};
 use fwit_report::run::intervals::RunIntervals;
-use fwit_report::run::pairs::Pairs;
-use fwit_report::run::select::{Selected, Selection};
-use fwit_report::run::view::{Calibration, Disturbance, Live, Measure, RunView};
+use fwit_report::run::pairs::OperationAliases;
+use fwit_report::run::select::{RunSelection, SelectionView};
+use fwit_report::run::view::{BrowserCalibration, DisturbanceKind, LiveSnapshot, Measure, RunView};
 
 /// Differs between builds whose messages may differ.
-pub const BUILD: &str = env!("FWIT_MESSAGES");
+pub const BUILD_ID: &str = env!("FWIT_MESSAGES");
 
 /// Messages from the page to a worker.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum ToWorker {
     /// A question with one answer, which has the same number.
-    Ask { number: u32, question: Question },
+    Query { number: u32, question: Question },
     /// Run a plan.
-    Start(Box<Start>),
+    Start(Box<StartRequest>),
     /// Run an experiment: `plan_json` is its file.
-    Experiment(Box<Start>),
+    Experiment(Box<StartRequest>),
     /// End the run or the experiment now, and keep what was measured.
     Stop,
     /// An action of the user on the current run.
-    Control(Control),
+    Control(RunControl),
     /// A disturbance of the run begins or ends in the page.
-    Note {
-        trouble: Disturbance,
+    Disturbance {
+        kind: DisturbanceKind,
         /// Whether it begins.
-        begins: bool,
+        is_active: bool,
     },
     /// Send the next [`FromWorker::RunKept`] from the first second on.
-    KeepWhole,
+    RequestFullCheckpoint,
     /// Read the file that comes with the message, of any tool and in any packing. Messages about
     /// the progress and the items follow. The last one is [`FromWorker::ImportOver`].
     Import {
@@ -68,30 +68,30 @@ pub enum ToWorker {
         runs: Vec<RunKey>,
     },
     /// A run that the worker asked for. There is one message per run.
-    Add {
+    ProvideRun {
         /// The number of the comparison.
         request: u32,
         /// Its place among the runs.
-        place: u32,
+        index: u32,
         /// The run file.
         json: String,
     },
     /// The page no longer needs this comparison.
-    Cancel {
+    CancelComparison {
         /// The number of the request.
         request: u32,
     },
 }
 
 /// A question to a worker.
-pub trait Ask: Into<Question> {
+pub trait WorkerQuery: Into<Question> {
     /// What the worker answers if it does not fail.
     type Reply;
 
-    fn answer(reply: Result<Self::Reply, String>) -> Answer;
+    fn wrap_reply(reply: Result<Self::Reply, String>) -> Answer;
 
     /// `None` if it is the answer to another question.
-    fn reply(answer: Answer) -> Option<Result<Self::Reply, String>>;
+    fn unwrap_reply(answer: Answer) -> Option<Result<Self::Reply, String>>;
 }
 
 /// Defines questions with their fields and their replies.
@@ -121,14 +121,14 @@ macro_rules! questions {
                 }
             }
 
-            impl Ask for $name {
+            impl WorkerQuery for $name {
                 type Reply = $reply;
 
-                fn answer(reply: Result<$reply, String>) -> Answer {
+                fn wrap_reply(reply: Result<$reply, String>) -> Answer {
                     Answer::$name(reply)
                 }
 
-                fn reply(answer: Answer) -> Option<Result<$reply, String>> {
+                fn unwrap_reply(answer: Answer) -> Option<Result<$reply, String>> {
                     match answer {
                         Answer::$name(reply) => Some(reply),
                         _ => None,
@@ -144,13 +144,13 @@ questions! {
     Calibrate {
         /// The plan whose protocol and connections are used, as JSON text.
         plan_json: String,
-    } -> Calibration;
+    } -> BrowserCalibration;
     /// Check every address of a plan's nodes.
     Check {
         plan_json: String,
         /// Never saved.
         api_key: Option<String>,
-    } -> Vec<NodeCheck>;
+    } -> Vec<NodeConnectionCheck>;
     /// Check for about a second whether the extra addresses of a plan's nodes lead to them. The
     /// reply is empty if no requests could be sent.
     FindAddresses {
@@ -158,13 +158,13 @@ questions! {
         plan_json: String,
         /// Only if the user asked for extra addresses. Never saved.
         api_key: Option<String>,
-    } -> Vec<NodeCheck>;
+    } -> Vec<NodeConnectionCheck>;
     /// Ask the only node of a plan for its status, for a few seconds at most.
     Identify {
         plan_json: String,
         /// Never saved.
         api_key: Option<String>,
-    } -> Vec<NodeCheck>;
+    } -> Vec<NodeConnectionCheck>;
     /// Send one request of each operation of a plan.
     Try {
         plan_json: String,
@@ -191,28 +191,28 @@ questions! {
         head: String,
         /// Its parts, in the order in which they were saved.
         parts: Vec<String>,
-    } -> Box<Opened>;
+    } -> Box<OpenedRun>;
     /// Compute the numbers of a part of a run.
     Select {
         run: RunKey,
         /// The run's file, if the worker has not cached it ([`crate::run_cache`]).
         json: Option<String>,
-        selection: Selection,
-    } -> Box<Selected>;
+        selection: RunSelection,
+    } -> Box<SelectionView>;
     /// Make a run from a part of a run.
     Part {
         run: RunKey,
         /// The run's file, as in [`Select`].
         json: Option<String>,
-        selection: Selection,
-    } -> Box<Opened>;
+        selection: RunSelection,
+    } -> Box<OpenedRun>;
     /// Give a run's operations the names that they have in the baseline of a comparison.
     Paired {
         run: RunKey,
         /// The run's file, as in [`Select`].
         json: Option<String>,
-        pairs: Pairs,
-    } -> Box<Opened>;
+        pairs: OperationAliases,
+    } -> Box<OpenedRun>;
     /// Write a run in another format.
     Export {
         run: RunKey,
@@ -235,17 +235,17 @@ impl std::fmt::Debug for Question {
 pub struct RunKey {
     pub id: String,
     /// A hash of its file.
-    pub content: u64,
+    pub content_hash: u64,
 }
 
 impl RunKey {
-    pub fn of(run: &Opened) -> RunKey {
-        RunKey { id: run.view.id.clone(), content: run.content }
+    pub fn from_run(run: &OpenedRun) -> RunKey {
+        RunKey { id: run.view.id.clone(), content_hash: run.content_hash }
     }
 }
 
 /// The format of [`Export`] that is not a file: the run as a part of an address.
-pub const LINK: &str = "link";
+pub const LINK_FORMAT: &str = "link";
 
 /// A run in another format.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -257,7 +257,7 @@ pub struct ExportedFile {
 
 /// The data that a run needs to start.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
-pub struct Start {
+pub struct StartRequest {
     /// The plan, as JSON text.
     pub plan_json: String,
     /// Never saved, never printed.
@@ -269,14 +269,14 @@ pub struct Start {
     /// Labels and texts about the browser and the machine.
     pub environment: Vec<(String, String)>,
     /// How fast this browser is, if that was measured.
-    pub calibration: Option<Calibration>,
+    pub calibration: Option<BrowserCalibration>,
     /// When the load begins, ms since 1970 by this browser's clock; `None` is as soon as possible.
     pub begin_at_ms: Option<f64>,
     /// Search for the capacity with the plan's mix, instead of running the plan as it is.
-    pub capacity: Option<capacity::Question>,
+    pub capacity: Option<capacity::CapacityOptions>,
 }
 
-impl std::fmt::Debug for Start {
+impl std::fmt::Debug for StartRequest {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         // The API key must not appear in any log.
         f.debug_struct("Start").field("run_id", &self.run_id).finish_non_exhaustive()
@@ -285,27 +285,27 @@ impl std::fmt::Debug for Start {
 
 /// Why a run could not start or continue.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Failure {
+pub struct RunFailure {
     /// All problems, one sentence each.
     pub messages: Vec<String>,
     /// Reported origins of the leader. The run could start if the plan trusted them.
-    pub untrusted: Vec<String>,
+    pub untrusted_origins: Vec<String>,
 }
 
-impl From<Vec<String>> for Failure {
-    fn from(messages: Vec<String>) -> Failure {
-        Failure { messages, untrusted: Vec::new() }
+impl From<Vec<String>> for RunFailure {
+    fn from(messages: Vec<String>) -> RunFailure {
+        RunFailure { messages, untrusted_origins: Vec::new() }
     }
 }
 
-impl From<String> for Failure {
-    fn from(message: String) -> Failure {
+impl From<String> for RunFailure {
+    fn from(message: String) -> RunFailure {
         message.lines().map(ToString::to_string).collect::<Vec<_>>().into()
     }
 }
 
-impl From<&str> for Failure {
-    fn from(message: &str) -> Failure {
+impl From<&str> for RunFailure {
+    fn from(message: &str) -> RunFailure {
         message.to_string().into()
     }
 }
@@ -321,26 +321,26 @@ pub enum FromWorker {
         run_id: String,
     },
     /// Sent about once per second during a run.
-    Snapshot(Box<Live>),
+    Snapshot(Box<LiveSnapshot>),
     /// The state of a run over the network, to be saved until the run is over. Sent every five
     /// seconds.
-    RunKept(Box<KeptRun>),
+    RunCheckpoint(Box<RunCheckpointData>),
     /// The run is over.
-    Finished(Box<Opened>),
+    Finished(Box<OpenedRun>),
     /// A period of an experiment begins. Its snapshots follow.
-    Period(Progress),
+    PeriodStarted(ExperimentProgress),
     /// A pair of an experiment is over. Has all pairs so far, to be saved.
-    ExperimentKept(Box<OpenedExperiment>),
+    ExperimentCheckpoint(Box<OpenedExperiment>),
     /// The experiment is over.
     ExperimentFinished(Box<OpenedExperiment>),
     /// The run could not start or continue.
-    Failed(Failure),
+    Failed(RunFailure),
     /// The answer to a [`ToWorker::Ask`].
-    Answer { number: u32, answer: Answer },
+    QueryResponse { number: u32, answer: Answer },
     /// The progress of a [`ToWorker::Import`].
-    Importing {
+    ImportProgress {
         /// Bytes of the file that were read.
-        read: u64,
+        bytes_read: u64,
     },
     /// An item that a [`ToWorker::Import`] found.
     Imported {
@@ -350,60 +350,60 @@ pub enum FromWorker {
         item: Result<OpenedItem, String>,
     },
     /// A [`ToWorker::Import`] is over.
-    ImportOver,
+    ImportFinished,
     /// Runs of a [`ToWorker::CompareRuns`] that the worker needs.
-    Wanted {
+    RunsNeeded {
         /// The number of the request.
         request: u32,
         /// Their places in the list of runs.
-        places: Vec<u32>,
+        indices: Vec<u32>,
     },
     /// The progress of a [`ToWorker::CompareRuns`].
-    Progress {
+    ComparisonProgress {
         /// The number of the request.
         request: u32,
         /// The share that is done, 0 to 1.
-        done: f64,
+        fraction_done: f64,
     },
     /// Answer to [`ToWorker::CompareRuns`]. The first answer has only all operations together, the
     /// last one has each operation too.
-    Compared {
+    ComparisonResult {
         /// The number of the request.
         request: u32,
         /// The intervals, or why there are none.
         result: Result<Box<RunIntervals>, String>,
         /// Whether it is the last answer.
-        over: bool,
+        is_final: bool,
     },
 }
 
 /// The saved state of a run in progress: see `fwit_report::run::recovery`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct KeptRun {
+pub struct RunCheckpointData {
     /// Its head, which replaces the one before.
     pub head: String,
     /// Its newest seconds, which are one more part.
     pub part: String,
     /// Whether the part begins with the first second.
-    pub whole: bool,
+    pub starts_at_first_second: bool,
 }
 
 /// A run: its file and its view.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Opened {
+pub struct OpenedRun {
     /// The run file, JSON text.
     pub json: String,
     /// Hash of the file. It is computed once, mostly in a worker, because files have megabytes.
-    content: u64,
+    content_hash: u64,
     pub view: RunView,
 }
 
-impl Opened {
+impl OpenedRun {
     /// A run with this file.
-    pub fn new(json: String, view: RunView) -> Opened {
+    pub fn new(json: String, view: RunView) -> OpenedRun {
         let mut hash = DefaultHasher::new();
         json.hash(&mut hash);
-        Opened { json, content: hash.finish(), view }
+        OpenedRun { json, content_hash: hash.finish(), view }
     }
 }
 
@@ -411,7 +411,7 @@ impl Opened {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum OpenedItem {
     /// A run of fwit or another tool.
-    Run(Box<Opened>),
+    Run(Box<OpenedRun>),
     Experiment(Box<OpenedExperiment>),
     /// The text of a plan.
     Plan(String),
@@ -428,25 +428,26 @@ pub struct OpenedExperiment {
 /// A message that could not be read.
 #[derive(Debug, thiserror::Error)]
 #[error("A message between page and worker could not be read ({0}). Reload the page.")]
-pub struct ProtocolError(#[from] postcard::Error);
+pub struct MessageCodecError(#[from] postcard::Error);
 
 /// Encodes a message.
 ///
 /// # Errors
 /// When a type can't be encoded, which is not the case for these messages.
-pub fn encode<T: Serialize>(message: &T) -> Result<Vec<u8>, ProtocolError> {
+pub fn encode_message<T: Serialize>(message: &T) -> Result<Vec<u8>, MessageCodecError> {
     Ok(postcard::to_stdvec(message)?)
 }
 
 /// Decodes a message.
-pub fn decode<T: for<'a> Deserialize<'a>>(bytes: &[u8]) -> Result<T, ProtocolError> {
+pub fn decode_message<T: for<'a> Deserialize<'a>>(bytes: &[u8]) -> Result<T, MessageCodecError> {
     Ok(postcard::from_bytes(bytes)?)
 }
 
-impl From<CannotStart> for Failure {
-    fn from(error: CannotStart) -> Failure {
-        let mut failure = Failure { untrusted: error.untrusted(), ..error.to_string().into() };
-        if error == CannotStart::NobodyAnswers {
+impl From<RunStartError> for RunFailure {
+    fn from(error: RunStartError) -> RunFailure {
+        let mut failure =
+            RunFailure { untrusted_origins: error.untrusted_origins(), ..error.to_string().into() };
+        if error == RunStartError::NoNodeResponds {
             failure.messages.push(
                 "If they are running, this page may not read their answers (CORS): “Check \
                  connections” shows the cause."
@@ -462,24 +463,29 @@ mod tests {
     use super::*;
 
     #[test]
-    fn messages_survive_the_way() {
+    fn messages_round_trip_through_encoding() {
         let message = FromWorker::Snapshot(Box::default());
-        assert_eq!(decode::<FromWorker>(&encode(&message).unwrap()).unwrap(), message);
+        assert_eq!(
+            decode_message::<FromWorker>(&encode_message(&message).unwrap()).unwrap(),
+            message
+        );
     }
 
     #[test]
-    fn broken_messages_are_errors() {
-        let bytes =
-            encode(&ToWorker::Ask { number: 1, question: Open { bytes: vec![1; 50] }.into() })
-                .unwrap();
+    fn truncated_messages_fail_to_decode() {
+        let bytes = encode_message(&ToWorker::Query {
+            number: 1,
+            question: Open { bytes: vec![1; 50] }.into(),
+        })
+        .unwrap();
         for cut in 0..bytes.len() {
-            assert!(decode::<ToWorker>(&bytes[..cut]).is_err());
+            assert!(decode_message::<ToWorker>(&bytes[..cut]).is_err());
         }
     }
 
     #[test]
-    fn the_key_is_not_printed() {
-        let start = Start {
+    fn debug_output_omits_the_api_key() {
+        let start = StartRequest {
             plan_json: String::new(),
             api_key: Some("secret".into()),
             run_id: "r".into(),

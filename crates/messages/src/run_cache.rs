@@ -4,42 +4,43 @@
 use crate::RunKey;
 
 /// Maximum size of the cached files together, bytes. The last file is always kept.
-const ROOM: usize = 24 * 1024 * 1024;
+const MAX_CACHE_BYTES: usize = 24 * 1024 * 1024;
 
 /// A list of runs. The last one was used most recently.
 #[derive(Debug)]
 pub struct RunCache<T> {
-    list: Vec<(RunKey, usize, T)>,
+    entries: Vec<(RunKey, usize, T)>,
 }
 
 impl<T> Default for RunCache<T> {
     fn default() -> Self {
-        RunCache { list: Vec::new() }
+        RunCache { entries: Vec::new() }
     }
 }
 
 impl<T> RunCache<T> {
     /// Caches the value of a run whose file has `size` bytes. The runs that were not used for the
     /// longest time are removed if there is no room.
-    pub fn keep(&mut self, key: RunKey, size: usize, value: T) {
-        self.forget(&key);
-        self.list.push((key, size, value));
-        while self.list.len() > 1 && self.list.iter().map(|(_, size, _)| size).sum::<usize>() > ROOM
+    pub fn insert(&mut self, key: RunKey, size: usize, value: T) {
+        self.remove(&key);
+        self.entries.push((key, size, value));
+        while self.entries.len() > 1
+            && self.entries.iter().map(|(_, size, _)| size).sum::<usize>() > MAX_CACHE_BYTES
         {
-            self.list.remove(0);
+            self.entries.remove(0);
         }
     }
 
     /// Returns the value of a run, which becomes the most recently used one.
     pub fn get(&mut self, key: &RunKey) -> Option<&T> {
-        let place = self.list.iter().position(|(known, ..)| known == key)?;
-        let used = self.list.remove(place);
-        self.list.push(used);
-        self.list.last().map(|(.., value)| value)
+        let index = self.entries.iter().position(|(known, ..)| known == key)?;
+        let used = self.entries.remove(index);
+        self.entries.push(used);
+        self.entries.last().map(|(.., value)| value)
     }
 
-    pub fn forget(&mut self, key: &RunKey) {
-        self.list.retain(|(known, ..)| known != key);
+    pub fn remove(&mut self, key: &RunKey) {
+        self.entries.retain(|(known, ..)| known != key);
     }
 }
 
@@ -48,21 +49,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_used_least_lately_makes_room() {
-        let key = |id: &str| RunKey { id: id.into(), content: 0 };
-        let mut list = RunCache::default();
-        list.keep(key("a"), ROOM / 2, 'a');
-        list.keep(key("b"), ROOM / 2, 'b');
-        assert_eq!(list.get(&key("a")), Some(&'a'));
-        list.keep(key("c"), 1, 'c');
+    fn evicts_least_recently_used_run() {
+        let key = |id: &str| RunKey { id: id.into(), content_hash: 0 };
+        let mut cache = RunCache::default();
+        cache.insert(key("a"), MAX_CACHE_BYTES / 2, 'a');
+        cache.insert(key("b"), MAX_CACHE_BYTES / 2, 'b');
+        assert_eq!(cache.get(&key("a")), Some(&'a'));
+        cache.insert(key("c"), 1, 'c');
         assert_eq!(
-            ["a", "b", "c"].map(|id| list.get(&key(id)).copied()),
+            ["a", "b", "c"].map(|id| cache.get(&key(id)).copied()),
             [Some('a'), None, Some('c')]
         );
-        list.keep(key("large"), 2 * ROOM, 'l');
-        assert_eq!(list.get(&key("large")), Some(&'l'));
-        assert_eq!(list.list.len(), 1);
-        list.forget(&key("large"));
-        assert_eq!(list.get(&key("large")), None);
+        cache.insert(key("large"), 2 * MAX_CACHE_BYTES, 'l');
+        assert_eq!(cache.get(&key("large")), Some(&'l'));
+        assert_eq!(cache.entries.len(), 1);
+        cache.remove(&key("large"));
+        assert_eq!(cache.get(&key("large")), None);
     }
 }

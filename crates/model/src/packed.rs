@@ -10,17 +10,17 @@ use flate2::write::DeflateEncoder;
 
 /// Why a text can't be unpacked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Unpackable {
+pub enum DecompressError {
     /// The text is damaged or cut off.
     #[error("it is cut off or changed")]
-    Broken,
+    Corrupt,
     /// The decompressed text exceeds the limit.
     #[error("it is too large")]
     TooLarge,
 }
 
 /// Compresses a text. The result has only letters, digits, `-` and `_`.
-pub fn pack(text: &str) -> String {
+pub fn compress_for_url(text: &str) -> String {
     let mut deflate = DeflateEncoder::new(Vec::new(), Compression::best());
     let packed =
         deflate.write_all(text.as_bytes()).and_then(|()| deflate.finish()).unwrap_or_default();
@@ -28,21 +28,22 @@ pub fn pack(text: &str) -> String {
 }
 
 /// Decompresses a text from [`pack`]. `max`: the largest accepted size, bytes.
-pub fn unpack(packed: &str, max: usize) -> Result<String, Unpackable> {
-    let packed =
-        URL_SAFE_NO_PAD.decode(without_surroundings(packed)).map_err(|_| Unpackable::Broken)?;
+pub fn decompress_from_url(packed: &str, max_bytes: usize) -> Result<String, DecompressError> {
+    let packed = URL_SAFE_NO_PAD
+        .decode(strip_paste_artifacts(packed))
+        .map_err(|_| DecompressError::Corrupt)?;
     let mut text = String::new();
-    let mut inflate = DeflateDecoder::new(packed.as_slice()).take(max as u64 + 1);
+    let mut inflate = DeflateDecoder::new(packed.as_slice()).take(max_bytes as u64 + 1);
     // Text that is cut off at the limit may also be invalid UTF-8, so the limit is checked first.
     let read = inflate.read_to_string(&mut text);
     if inflate.limit() == 0 {
-        return Err(Unpackable::TooLarge);
+        return Err(DecompressError::TooLarge);
     }
-    read.map(|_| text).map_err(|_| Unpackable::Broken)
+    read.map(|_| text).map_err(|_| DecompressError::Corrupt)
 }
 
 /// A link's data without the line breaks and the final punctuation that a message may add.
-pub fn without_surroundings(data: &str) -> String {
+pub fn strip_paste_artifacts(data: &str) -> String {
     let data: String = data.split_whitespace().collect();
     data.trim_end_matches(['.', ',', ';', ':', '!', '?', ')', ']', '>', '"', '\'']).to_string()
 }
@@ -52,13 +53,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn texts_survive_and_bombs_do_not_unfold() {
+    fn round_trips_text_and_rejects_decompression_bombs() {
         for text in ["", "é", &"{\"a\":1}".repeat(1_000)] {
-            assert_eq!(unpack(&pack(text), text.len()).as_deref(), Ok(text));
+            assert_eq!(
+                decompress_from_url(&compress_for_url(text), text.len()).as_deref(),
+                Ok(text)
+            );
         }
-        let bomb = pack(&"é".repeat(100_000));
-        assert_eq!(unpack(&bomb, 99_999), Err(Unpackable::TooLarge));
-        assert_eq!(unpack(&bomb[..bomb.len() - 4], 1_000_000), Err(Unpackable::Broken));
-        assert_eq!(unpack("%%%", 9), Err(Unpackable::Broken));
+        let bomb = compress_for_url(&"é".repeat(100_000));
+        assert_eq!(decompress_from_url(&bomb, 99_999), Err(DecompressError::TooLarge));
+        assert_eq!(
+            decompress_from_url(&bomb[..bomb.len() - 4], 1_000_000),
+            Err(DecompressError::Corrupt)
+        );
+        assert_eq!(decompress_from_url("%%%", 9), Err(DecompressError::Corrupt));
     }
 }

@@ -8,15 +8,15 @@ use base64::engine::general_purpose::{STANDARD_NO_PAD, URL_SAFE_NO_PAD};
 use serde_json::Value;
 
 /// Replaces the key.
-const MARK: &str = "…";
+const REDACTED_KEY: &str = "…";
 /// Shorter keys are only searched for as they are: their encoded forms would match by chance.
-const FORMS_FROM: usize = 6;
+const MIN_KEY_BYTES_FOR_ENCODED_MATCH: usize = 6;
 
 /// Replaces the value of a header.
-const LEFT_OUT: &str = "left out";
+const REDACTED_HEADER_VALUE: &str = "left out";
 
 /// Words before `key` or `token` with which it is data, not a secret.
-const OF_DATA: [&str; 30] = [
+const NON_SECRET_QUALIFIERS: [&str; 30] = [
     "cache",
     "continuation",
     "end",
@@ -50,13 +50,13 @@ const OF_DATA: [&str; 30] = [
 ];
 
 /// Whether a header or a parameter with this name contains a secret.
-pub fn is_secret(name: &str) -> bool {
-    let words = words(name);
+pub fn is_secret_name(name: &str) -> bool {
+    let words = split_into_lowercase_words(name);
     let before = |i: usize| i.checked_sub(1).and_then(|i| words.get(i)).map(String::as_str);
     words.iter().enumerate().any(|(i, word)| match word.as_str() {
         // A parameter `key` is usually the key in a key-value store.
-        "key" => before(i).is_some_and(|before| !OF_DATA.contains(&before)),
-        "token" => before(i).is_none_or(|before| !OF_DATA.contains(&before)),
+        "key" => before(i).is_some_and(|before| !NON_SECRET_QUALIFIERS.contains(&before)),
+        "token" => before(i).is_none_or(|before| !NON_SECRET_QUALIFIERS.contains(&before)),
         "pass" | "passphrase" | "pwd" | "passwd" | "sig" | "session" => true,
         word => {
             word.starts_with("auth")
@@ -82,7 +82,7 @@ pub fn is_secret(name: &str) -> bool {
 }
 
 /// The words of a name, in lower case: `api` and `key` of `X-Api-Key`, `api_key` and `apiKey`.
-fn words(name: &str) -> Vec<String> {
+fn split_into_lowercase_words(name: &str) -> Vec<String> {
     let (mut words, mut before) = (vec![String::new()], ' ');
     for c in name.chars() {
         if !c.is_alphanumeric() || c.is_uppercase() && before.is_lowercase() {
@@ -100,17 +100,17 @@ fn words(name: &str) -> Vec<String> {
 /// Replaces the values of headers that contain secrets in the JSON of a plan or run. Only protocols
 /// of the user's own can have such values. Places (`${…}`) are kept. Returns whether there were
 /// any secrets.
-pub fn without_secret_headers(json: &mut Value) -> bool {
+pub fn redact_secret_headers(json: &mut Value) -> bool {
     match json {
         Value::Array(list) => {
-            list.iter_mut().fold(false, |any, value| without_secret_headers(value) | any)
+            list.iter_mut().fold(false, |any, value| redact_secret_headers(value) | any)
         }
         Value::Object(fields) => fields.iter_mut().fold(false, |any, (name, value)| {
             let found = match value {
-                Value::Object(headers) if name == "headers" => {
-                    headers.iter_mut().fold(false, |any, header| take_out(header) | any)
-                }
-                value => without_secret_headers(value),
+                Value::Object(headers) if name == "headers" => headers
+                    .iter_mut()
+                    .fold(false, |any, header| redact_header_if_secret(header) | any),
+                value => redact_secret_headers(value),
             };
             found | any
         }),
@@ -119,90 +119,93 @@ pub fn without_secret_headers(json: &mut Value) -> bool {
 }
 
 /// Like [`without_secret_headers`], for JSON text. Text without secrets is returned unchanged.
-pub fn without_secrets(text: &str) -> Cow<'_, str> {
-    let json = crate::json::read::<Value>(text.as_bytes()).ok();
-    let clean = json.and_then(|mut json| without_secret_headers(&mut json).then_some(json));
-    clean.map_or(Cow::Borrowed(text), |json| Cow::Owned(crate::json::pretty(&json)))
+pub fn redact_secrets_in_json(text: &str) -> Cow<'_, str> {
+    let json = crate::json::parse_json::<Value>(text.as_bytes()).ok();
+    let clean = json.and_then(|mut json| redact_secret_headers(&mut json).then_some(json));
+    clean.map_or(Cow::Borrowed(text), |json| Cow::Owned(crate::json::to_pretty_string(&json)))
 }
 
-fn take_out((header, value): (&String, &mut Value)) -> bool {
+fn redact_header_if_secret((header, value): (&String, &mut Value)) -> bool {
     // A parameter `key` is data, but a header `Key` is not.
     let is_named =
-        is_secret(header) || ["key", "cookie"].iter().any(|n| header.eq_ignore_ascii_case(n));
+        is_secret_name(header) || ["key", "cookie"].iter().any(|n| header.eq_ignore_ascii_case(n));
     let is_secret = is_named && value.as_str().is_some_and(|text| !text.contains("${"));
     if is_secret {
-        *value = LEFT_OUT.into();
+        *value = REDACTED_HEADER_VALUE.into();
     }
     is_secret
 }
 
 /// Why an API key can't be sent in a header; `None` if it can.
-pub fn key_problem(key: &str) -> Option<String> {
-    let wrong = key.chars().find(|c| c.is_control() || u32::from(*c) > 0xff)?;
-    let what = match wrong {
+pub fn api_key_problem(key: &str) -> Option<String> {
+    let invalid_char = key.chars().find(|c| c.is_control() || u32::from(*c) > 0xff)?;
+    let description = match invalid_char {
         '\n' | '\r' => "a line break".to_string(),
         c if c.is_control() => format!("a control character (U+{:04X})", u32::from(c)),
         c => format!("“{c}” (U+{:04X})", u32::from(c)),
     };
-    Some(format!("holds {what}, which an HTTP header can't. Check that it was copied whole"))
+    Some(format!("holds {description}, which an HTTP header can't. Check that it was copied whole"))
 }
 
 /// Removes an API key from texts.
 #[derive(Clone, Default, PartialEq, Eq)]
-pub struct Redactor {
+pub struct ApiKeyRedactor {
     /// The key in all forms except percent-encoded, longest first.
     forms: Vec<String>,
     /// The key, if percent-encoded forms are searched for too.
     key: Option<String>,
 }
 
-impl fmt::Debug for Redactor {
+impl fmt::Debug for ApiKeyRedactor {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         // The forms contain the key, so they are not printed.
         f.debug_struct("Redactor").field("forms", &self.forms.len()).finish()
     }
 }
 
-impl Redactor {
+impl ApiKeyRedactor {
     /// `key`: the key to remove, if there is one.
-    pub fn new(key: Option<&str>) -> Redactor {
+    pub fn new(key: Option<&str>) -> ApiKeyRedactor {
         let Some(key) = key.map(str::trim).filter(|key| !key.is_empty()) else {
-            return Redactor::default();
+            return ApiKeyRedactor::default();
         };
         let mut forms = vec![key.to_string()];
-        if key.len() >= FORMS_FROM {
+        if key.len() >= MIN_KEY_BYTES_FOR_ENCODED_MATCH {
             // The key as written within a JSON string.
-            let json = crate::json::write(key);
+            let json = crate::json::to_compact_string(key);
             forms.push(json.trim_matches('"').to_string());
-            forms.extend(base64_forms(key));
+            forms.extend(base64_variants(key));
         }
         forms.sort_by(|a, b| b.len().cmp(&a.len()).then_with(|| a.cmp(b)));
         forms.dedup();
-        Redactor { forms, key: (key.len() >= FORMS_FROM).then(|| key.to_string()) }
+        ApiKeyRedactor {
+            forms,
+            key: (key.len() >= MIN_KEY_BYTES_FOR_ENCODED_MATCH).then(|| key.to_string()),
+        }
     }
 
     /// The text without the key.
-    pub fn clean<'a>(&self, text: &'a str) -> Cow<'a, str> {
+    pub fn redact<'a>(&self, text: &'a str) -> Cow<'a, str> {
         let mut out = Cow::Borrowed(text);
         for form in &self.forms {
             if out.contains(form.as_str()) {
-                out = Cow::Owned(out.replace(form.as_str(), MARK));
+                out = Cow::Owned(out.replace(form.as_str(), REDACTED_KEY));
             }
         }
         while let Some((from, to)) = self
             .key
             .as_ref()
             .filter(|_| out.contains('%'))
-            .and_then(|key| percent_encoded(&out, key))
+            .and_then(|key| find_percent_encoded_key(&out, key))
         {
-            out.to_mut().replace_range(from..to, MARK);
+            out.to_mut().replace_range(from..to, REDACTED_KEY);
         }
         out
     }
 
     /// Like [`Redactor::clean`], for an owned text.
-    pub fn cleaned(&self, text: String) -> String {
-        match self.clean(&text) {
+    pub fn redact_owned(&self, text: String) -> String {
+        match self.redact(&text) {
             Cow::Owned(clean) => clean,
             Cow::Borrowed(_) => text,
         }
@@ -211,15 +214,15 @@ impl Redactor {
 
 /// Start and end of the percent-encoded key in a text. Any of its characters may be encoded,
 /// because programs differ in which ones they encode, and in the case of the digits.
-fn percent_encoded(text: &str, key: &str) -> Option<(usize, usize)> {
+fn find_percent_encoded_key(text: &str, key: &str) -> Option<(usize, usize)> {
     let bytes = text.as_bytes();
-    let after_byte = |at: usize, wanted: u8| match bytes.get(at..) {
-        Some([b, ..]) if *b == wanted => Some(at + 1),
-        Some([b'+', ..]) if wanted == b' ' => Some(at + 1),
+    let after_byte = |at: usize, expected: u8| match bytes.get(at..) {
+        Some([b, ..]) if *b == expected => Some(at + 1),
+        Some([b'+', ..]) if expected == b' ' => Some(at + 1),
         Some([b'%', high, low, ..]) => {
             let digit = |b: u8| char::from(b).to_digit(16);
             let value = digit(*high)? * 16 + digit(*low)?;
-            (value == u32::from(wanted)).then_some(at + 3)
+            (value == u32::from(expected)).then_some(at + 3)
         }
         _ => None,
     };
@@ -229,7 +232,7 @@ fn percent_encoded(text: &str, key: &str) -> Option<(usize, usize)> {
 
 /// The key in Base64, plain and URL-safe, at any offset in the encoded text (`user:key`): only the
 /// characters that depend on nothing but the key.
-fn base64_forms(key: &str) -> Vec<String> {
+fn base64_variants(key: &str) -> Vec<String> {
     let mut forms = Vec::new();
     for before in 0..3 {
         let bytes = [vec![0; before], key.as_bytes().to_vec()].concat();
@@ -251,9 +254,9 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn a_key_is_taken_out_in_every_form() {
+    fn redacts_key_in_every_encoding() {
         let key = "s3cr/t+key=1 \"x\"";
-        let redactor = Redactor::new(Some(key));
+        let redactor = ApiKeyRedactor::new(Some(key));
         let forms = [
             key.to_string(),
             format!("bad key: Bearer {key}!"),
@@ -268,48 +271,48 @@ mod tests {
             format!("Basic {}", STANDARD.encode(format!("a:{key}"))),
         ];
         for text in forms {
-            let clean = redactor.clean(&text);
+            let clean = redactor.redact(&text);
             assert!(clean.contains('…'), "{text} -> {clean}");
             assert!(!clean.contains("s3cr") && !clean.contains("key=1"), "{text} -> {clean}");
         }
-        assert_eq!(redactor.clean("nothing of it"), "nothing of it");
+        assert_eq!(redactor.redact("nothing of it"), "nothing of it");
         assert!(!format!("{redactor:?}").contains("s3cr"));
     }
 
     #[test]
-    fn without_a_key_texts_stay() {
+    fn leaves_text_unchanged_without_a_key() {
         for key in [None, Some(""), Some("  ")] {
-            assert_eq!(Redactor::new(key).clean("any text"), "any text");
+            assert_eq!(ApiKeyRedactor::new(key).redact("any text"), "any text");
         }
-        assert_eq!(Redactor::new(Some("abc")).clean("YWJj abc"), "YWJj …");
+        assert_eq!(ApiKeyRedactor::new(Some("abc")).redact("YWJj abc"), "YWJj …");
     }
 
     #[test]
-    fn what_headers_cannot_hold_is_said() {
-        assert_eq!(key_problem("sk-1234 abc:é"), None);
-        assert!(key_problem("ключ").unwrap().contains("“к”"));
-        assert!(key_problem("bad\nkey").unwrap().contains("a line break"));
-        assert!(key_problem("\0x").unwrap().contains("U+0000"));
+    fn reports_characters_invalid_in_headers() {
+        assert_eq!(api_key_problem("sk-1234 abc:é"), None);
+        assert!(api_key_problem("ключ").unwrap().contains("“к”"));
+        assert!(api_key_problem("bad\nkey").unwrap().contains("a line break"));
+        assert!(api_key_problem("\0x").unwrap().contains("U+0000"));
     }
 
     proptest! {
         #[test]
-        fn no_text_around_a_key_lets_it_through(
+        fn redacts_key_in_any_surrounding_text(
             key in "[ -~]{6,40}", before in "[ -~]{0,9}", after in "[ -~]{0,9}",
         ) {
             let key = key.trim();
             prop_assume!(key.len() >= 6);
-            let redactor = Redactor::new(Some(key));
+            let redactor = ApiKeyRedactor::new(Some(key));
             let text = format!("{before}{key}{after}");
-            prop_assert!(!redactor.clean(&text).contains(key));
+            prop_assert!(!redactor.redact(&text).contains(key));
             let encoded = STANDARD.encode(&text);
-            let clean = redactor.cleaned(encoded.clone());
+            let clean = redactor.redact_owned(encoded.clone());
             prop_assert!(clean.len() < encoded.len() - key.len() / 2, "{} {}", encoded, clean);
         }
     }
 
     #[test]
-    fn whole_words_make_a_secret() {
+    fn secret_names_match_whole_words() {
         for name in [
             "Authorization",
             "X-Api-Key",
@@ -332,7 +335,7 @@ mod tests {
             "sessionid",
             "X-AuthToken",
         ] {
-            assert!(is_secret(name), "{name}");
+            assert!(is_secret_name(name), "{name}");
         }
         for name in [
             "keyword",
@@ -351,12 +354,12 @@ mod tests {
             "X-Trace",
             "",
         ] {
-            assert!(!is_secret(name), "{name}");
+            assert!(!is_secret_name(name), "{name}");
         }
     }
 
     #[test]
-    fn headers_of_a_protocol_lose_their_secrets_and_nothing_else() {
+    fn redacts_only_secret_protocol_headers() {
         let protocol = |token: &str| {
             serde_json::json!({
                 "headers": { "X-Consul-Token": token, "Accept": "a/b" },
@@ -365,13 +368,13 @@ mod tests {
             })
         };
         let mut plan = serde_json::json!({ "cluster": { "custom": protocol("abc") } });
-        assert!(without_secret_headers(&mut plan));
-        assert_eq!(plan["cluster"]["custom"], protocol(LEFT_OUT));
+        assert!(redact_secret_headers(&mut plan));
+        assert_eq!(plan["cluster"]["custom"], protocol(REDACTED_HEADER_VALUE));
         let text = r#"{"b": 1, "a": {"headers": {"Accept": "a"}}}"#;
-        assert_eq!(without_secrets(text), text);
+        assert_eq!(redact_secrets_in_json(text), text);
         for header in ["authorization", "Key", "cookie"] {
             let text = format!(r#"{{"headers": {{"{header}": "me"}}}}"#);
-            assert!(!without_secrets(&text).contains("me"), "{header}");
+            assert!(!redact_secrets_in_json(&text).contains("me"), "{header}");
         }
     }
 }

@@ -5,11 +5,11 @@ use std::borrow::Cow;
 /// The file's UTF-16 is invalid, from this position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("it says that it is UTF-16, and is not from byte {0} on")]
-pub struct NotUtf16(pub usize);
+pub struct InvalidUtf16Error(pub usize);
 
 /// Converts a file to UTF-8 without a byte order mark. Text with the byte order mark of UTF-16,
 /// which some editors save, is converted.
-pub fn utf8(bytes: &[u8]) -> Result<Cow<'_, [u8]>, NotUtf16> {
+pub fn to_utf8_without_bom(bytes: &[u8]) -> Result<Cow<'_, [u8]>, InvalidUtf16Error> {
     if let Some(rest) = bytes.strip_prefix(&[0xef, 0xbb, 0xbf]) {
         return Ok(rest.into());
     }
@@ -25,36 +25,42 @@ pub fn utf8(bytes: &[u8]) -> Result<Cow<'_, [u8]>, NotUtf16> {
     let mut at = 2;
     let (pairs, odd) = rest.as_chunks::<2>();
     for letter in char::decode_utf16(pairs.iter().map(|pair| unit(*pair))) {
-        let letter = letter.map_err(|_| NotUtf16(at))?;
+        let letter = letter.map_err(|_| InvalidUtf16Error(at))?;
         at += 2 * letter.len_utf16();
         text.push(letter);
     }
-    if odd.is_empty() { Ok(text.into_bytes().into()) } else { Err(NotUtf16(at)) }
+    if odd.is_empty() { Ok(text.into_bytes().into()) } else { Err(InvalidUtf16Error(at)) }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn utf16(text: &str, mark: [u8; 2], unit: fn(u16) -> [u8; 2]) -> Vec<u8> {
+    fn encode_utf16_with_bom(text: &str, mark: [u8; 2], unit: fn(u16) -> [u8; 2]) -> Vec<u8> {
         mark.into_iter().chain(text.encode_utf16().flat_map(unit)).collect()
     }
 
     #[test]
-    fn marks_are_taken_off_and_utf16_is_read() {
+    fn strips_bom_and_decodes_utf16() {
         let text = "{\"name\":\"日本 🙂\"}";
-        assert_eq!(utf8(text.as_bytes()).unwrap(), text.as_bytes());
+        assert_eq!(to_utf8_without_bom(text.as_bytes()).unwrap(), text.as_bytes());
         let marked = format!("\u{feff}{text}");
-        assert_eq!(utf8(marked.as_bytes()).unwrap(), text.as_bytes());
+        assert_eq!(to_utf8_without_bom(marked.as_bytes()).unwrap(), text.as_bytes());
         for file in [
-            utf16(text, [0xff, 0xfe], u16::to_le_bytes),
-            utf16(text, [0xfe, 0xff], u16::to_be_bytes),
+            encode_utf16_with_bom(text, [0xff, 0xfe], u16::to_le_bytes),
+            encode_utf16_with_bom(text, [0xfe, 0xff], u16::to_be_bytes),
         ] {
-            assert_eq!(utf8(&file).unwrap(), text.as_bytes());
-            assert_eq!(utf8(&file[..file.len() - 1]), Err(NotUtf16(file.len() - 2)));
+            assert_eq!(to_utf8_without_bom(&file).unwrap(), text.as_bytes());
+            assert_eq!(
+                to_utf8_without_bom(&file[..file.len() - 1]),
+                Err(InvalidUtf16Error(file.len() - 2))
+            );
         }
         // One half of a surrogate pair.
-        assert_eq!(utf8(&[0xff, 0xfe, 0x3d, 0xd8, 0x41, 0x00]), Err(NotUtf16(2)));
-        assert!(utf8(&[]).unwrap().is_empty());
+        assert_eq!(
+            to_utf8_without_bom(&[0xff, 0xfe, 0x3d, 0xd8, 0x41, 0x00]),
+            Err(InvalidUtf16Error(2))
+        );
+        assert!(to_utf8_without_bom(&[]).unwrap().is_empty());
     }
 }

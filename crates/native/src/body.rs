@@ -6,21 +6,21 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use brotli_decompressor::DecompressorWriter;
 use flate2::write::{DeflateDecoder, MultiGzDecoder, ZlibDecoder};
-use fwit_engine::environment::{BODY_MAX, NoAnswer};
+use fwit_engine::environment::{MAX_BODY_BYTES, TransportError};
 use hyper::header::{self, HeaderMap};
 
 /// Most bytes of responses that all threads keep at a time.
-pub(crate) const KEPT_MAX: u64 = 256 * 1024 * 1024;
+pub(crate) const MAX_BUFFERED_BYTES: u64 = 256 * 1024 * 1024;
 /// Size of a decoder's own buffer, bytes.
-const BUFFER: usize = 4096;
+const DECODER_BUFFER_BYTES: usize = 4096;
 
 /// Counts the bytes of the responses that are kept. Clones share the count.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Memory(Arc<AtomicU64>);
+pub(crate) struct BodyMemoryBudget(Arc<AtomicU64>);
 
 /// Why a text ended early.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Limit {
+pub(crate) enum ExceededBodyLimit {
     /// It is longer than [`BODY_MAX`].
     TooLong,
     /// All texts together need more than [`KEPT_MAX`].
@@ -29,32 +29,37 @@ pub(crate) enum Limit {
 
 /// Bytes that count as kept until they are dropped.
 #[derive(Debug)]
-pub(crate) struct Kept {
+pub(crate) struct BudgetedBuffer {
     bytes: Vec<u8>,
-    counted: u64,
-    memory: Memory,
-    full: Option<Limit>,
+    reserved_bytes: u64,
+    memory: BodyMemoryBudget,
+    exceeded_limit: Option<ExceededBodyLimit>,
 }
 
-impl Kept {
-    fn new(memory: &Memory) -> Kept {
-        Kept { bytes: Vec::new(), counted: 0, memory: memory.clone(), full: None }
+impl BudgetedBuffer {
+    fn new(memory: &BodyMemoryBudget) -> BudgetedBuffer {
+        BudgetedBuffer {
+            bytes: Vec::new(),
+            reserved_bytes: 0,
+            memory: memory.clone(),
+            exceeded_limit: None,
+        }
     }
 
     /// Makes room for more bytes.
-    fn reserve(&mut self, more: usize) -> Result<(), Limit> {
-        let needed = self.bytes.len() + more;
-        if needed as u64 > BODY_MAX {
-            return Err(Limit::TooLong);
+    fn reserve(&mut self, additional: usize) -> Result<(), ExceededBodyLimit> {
+        let needed = self.bytes.len() + additional;
+        if needed as u64 > MAX_BODY_BYTES {
+            return Err(ExceededBodyLimit::TooLong);
         }
         if needed > self.bytes.capacity() {
-            let size = needed.max((2 * self.bytes.capacity()).min(BODY_MAX as usize));
-            let grows = size as u64 - self.counted;
-            if self.memory.0.fetch_add(grows, Ordering::Relaxed) + grows > KEPT_MAX {
-                self.memory.0.fetch_sub(grows, Ordering::Relaxed);
-                return Err(Limit::Memory);
+            let size = needed.max((2 * self.bytes.capacity()).min(MAX_BODY_BYTES as usize));
+            let growth = size as u64 - self.reserved_bytes;
+            if self.memory.0.fetch_add(growth, Ordering::Relaxed) + growth > MAX_BUFFERED_BYTES {
+                self.memory.0.fetch_sub(growth, Ordering::Relaxed);
+                return Err(ExceededBodyLimit::Memory);
             }
-            self.counted += grows;
+            self.reserved_bytes += growth;
             self.bytes.reserve_exact(size - self.bytes.len());
         }
         Ok(())
@@ -62,20 +67,20 @@ impl Kept {
 
     fn clear(&mut self) {
         self.bytes = Vec::new();
-        self.memory.0.fetch_sub(std::mem::take(&mut self.counted), Ordering::Relaxed);
+        self.memory.0.fetch_sub(std::mem::take(&mut self.reserved_bytes), Ordering::Relaxed);
     }
 }
 
-impl Drop for Kept {
+impl Drop for BudgetedBuffer {
     fn drop(&mut self) {
         self.clear();
     }
 }
 
-impl Write for Kept {
+impl Write for BudgetedBuffer {
     fn write(&mut self, data: &[u8]) -> io::Result<usize> {
-        if let Err(full) = self.reserve(data.len()) {
-            self.full = Some(full);
+        if let Err(exceeded_limit) = self.reserve(data.len()) {
+            self.exceeded_limit = Some(exceeded_limit);
             return Err(io::ErrorKind::OutOfMemory.into());
         }
         self.bytes.extend_from_slice(data);
@@ -88,144 +93,152 @@ impl Write for Kept {
 }
 
 /// Decodes a body's content encoding piece by piece.
-enum Decoder {
-    Plain(Kept),
-    Gzip(Box<MultiGzDecoder<Kept>>),
-    Zlib(Box<ZlibDecoder<Kept>>),
+enum ContentDecoder {
+    Plain(BudgetedBuffer),
+    Gzip(Box<MultiGzDecoder<BudgetedBuffer>>),
+    Zlib(Box<ZlibDecoder<BudgetedBuffer>>),
     /// Some servers send `deflate` without the header of zlib. Browsers read both.
-    Deflate(Box<DeflateDecoder<Kept>>),
-    Brotli(Box<DecompressorWriter<Kept>>),
+    Deflate(Box<DeflateDecoder<BudgetedBuffer>>),
+    Brotli(Box<DecompressorWriter<BudgetedBuffer>>),
     /// The packed bytes, and the text. It is decoded at the end.
-    Zstd(Kept, Kept),
+    Zstd(BudgetedBuffer, BudgetedBuffer),
 }
 
-impl Decoder {
+impl ContentDecoder {
     /// A decoder for a body that begins with these bytes. `None` if the encoding is unknown.
-    fn new(encoding: &str, first: &[u8], memory: &Memory) -> Option<Decoder> {
-        let kept = Kept::new(memory);
+    fn new(encoding: &str, first: &[u8], memory: &BodyMemoryBudget) -> Option<ContentDecoder> {
+        let buffer = BudgetedBuffer::new(memory);
         let has_header = first.first().is_some_and(|byte| byte & 0x8f == 8);
         Some(match encoding {
-            "" | "identity" => Decoder::Plain(kept),
-            "gzip" | "x-gzip" => Decoder::Gzip(Box::new(MultiGzDecoder::new(kept))),
-            "deflate" if has_header => Decoder::Zlib(Box::new(ZlibDecoder::new(kept))),
-            "deflate" => Decoder::Deflate(Box::new(DeflateDecoder::new(kept))),
-            "br" => Decoder::Brotli(Box::new(DecompressorWriter::new(kept, BUFFER))),
-            "zstd" => Decoder::Zstd(kept, Kept::new(memory)),
+            "" | "identity" => ContentDecoder::Plain(buffer),
+            "gzip" | "x-gzip" => ContentDecoder::Gzip(Box::new(MultiGzDecoder::new(buffer))),
+            "deflate" if has_header => ContentDecoder::Zlib(Box::new(ZlibDecoder::new(buffer))),
+            "deflate" => ContentDecoder::Deflate(Box::new(DeflateDecoder::new(buffer))),
+            "br" => ContentDecoder::Brotli(Box::new(DecompressorWriter::new(
+                buffer,
+                DECODER_BUFFER_BYTES,
+            ))),
+            "zstd" => ContentDecoder::Zstd(buffer, BudgetedBuffer::new(memory)),
             _ => return None,
         })
     }
 
-    fn push(&mut self, data: &[u8]) -> io::Result<()> {
-        let to: &mut dyn Write = match self {
-            Decoder::Plain(to) | Decoder::Zstd(to, _) => to,
-            Decoder::Gzip(to) => to,
-            Decoder::Zlib(to) => to,
-            Decoder::Deflate(to) => to,
-            Decoder::Brotli(to) => to,
+    fn decode_chunk(&mut self, data: &[u8]) -> io::Result<()> {
+        let writer: &mut dyn Write = match self {
+            ContentDecoder::Plain(writer) | ContentDecoder::Zstd(writer, _) => writer,
+            ContentDecoder::Gzip(writer) => writer,
+            ContentDecoder::Zlib(writer) => writer,
+            ContentDecoder::Deflate(writer) => writer,
+            ContentDecoder::Brotli(writer) => writer,
         };
-        to.write_all(data)?;
-        to.flush()
+        writer.write_all(data)?;
+        writer.flush()
     }
 
     /// Checks that the body is complete.
-    fn end(&mut self) -> io::Result<()> {
+    fn finish(&mut self) -> io::Result<()> {
         match self {
-            Decoder::Plain(_) => Ok(()),
-            Decoder::Gzip(all) => all.try_finish(),
-            Decoder::Zlib(all) => all.try_finish(),
-            Decoder::Deflate(all) => all.try_finish(),
-            Decoder::Brotli(all) => all.close(),
-            Decoder::Zstd(packed, text) => {
-                let mut from = packed.bytes.as_slice();
+            ContentDecoder::Plain(_) => Ok(()),
+            ContentDecoder::Gzip(decoder) => decoder.try_finish(),
+            ContentDecoder::Zlib(decoder) => decoder.try_finish(),
+            ContentDecoder::Deflate(decoder) => decoder.try_finish(),
+            ContentDecoder::Brotli(decoder) => decoder.close(),
+            ContentDecoder::Zstd(compressed, text) => {
+                let mut from = compressed.bytes.as_slice();
                 while !from.is_empty() {
                     let frame = ruzstd::decoding::StreamingDecoder::new(&mut from);
                     io::copy(&mut frame.map_err(io::Error::other)?, text)?;
                 }
-                packed.clear();
+                compressed.clear();
                 Ok(())
             }
         }
     }
 
-    fn text(&mut self) -> &mut Kept {
+    fn output_buffer_mut(&mut self) -> &mut BudgetedBuffer {
         match self {
-            Decoder::Plain(text) | Decoder::Zstd(_, text) => text,
-            Decoder::Gzip(all) => all.get_mut(),
-            Decoder::Zlib(all) => all.get_mut(),
-            Decoder::Deflate(all) => all.get_mut(),
-            Decoder::Brotli(all) => all.get_mut(),
+            ContentDecoder::Plain(text) | ContentDecoder::Zstd(_, text) => text,
+            ContentDecoder::Gzip(decoder) => decoder.get_mut(),
+            ContentDecoder::Zlib(decoder) => decoder.get_mut(),
+            ContentDecoder::Deflate(decoder) => decoder.get_mut(),
+            ContentDecoder::Brotli(decoder) => decoder.get_mut(),
         }
     }
 
-    fn full(&mut self) -> Option<Limit> {
+    fn exceeded_limit(&mut self) -> Option<ExceededBodyLimit> {
         match self {
-            Decoder::Zstd(packed, text) => packed.full.or(text.full),
-            _ => self.text().full,
+            ContentDecoder::Zstd(compressed, text) => {
+                compressed.exceeded_limit.or(text.exceeded_limit)
+            }
+            _ => self.output_buffer_mut().exceeded_limit,
         }
     }
 }
 
 /// The text of a response while it arrives.
-pub(crate) struct Text {
-    memory: Memory,
+pub(crate) struct BodyTextReader {
+    memory: BodyMemoryBudget,
     encoding: String,
     /// `None` before the first byte, and for a text that did not fit.
-    decoder: Option<Decoder>,
-    full: Option<Limit>,
+    decoder: Option<ContentDecoder>,
+    exceeded_limit: Option<ExceededBodyLimit>,
 }
 
-impl Text {
+impl BodyTextReader {
     /// The text of a response with these headers.
-    pub(crate) fn new(headers: &HeaderMap, memory: &Memory) -> Text {
+    pub(crate) fn new(headers: &HeaderMap, memory: &BodyMemoryBudget) -> BodyTextReader {
         let encodings = headers.get_all(header::CONTENT_ENCODING).iter();
         let encodings: Vec<&str> = encodings.filter_map(|value| value.to_str().ok()).collect();
         let encoding = encodings.join(",").trim().to_ascii_lowercase();
-        Text { memory: memory.clone(), encoding, decoder: None, full: None }
+        BodyTextReader { memory: memory.clone(), encoding, decoder: None, exceeded_limit: None }
     }
 
     /// Adds the next bytes of the body.
-    pub(crate) fn push(&mut self, data: &[u8]) -> Result<(), NoAnswer> {
-        if self.full.is_some() || data.is_empty() {
+    pub(crate) fn push_chunk(&mut self, data: &[u8]) -> Result<(), TransportError> {
+        if self.exceeded_limit.is_some() || data.is_empty() {
             return Ok(());
         }
         if self.decoder.is_none() {
-            self.decoder = Decoder::new(&self.encoding, data, &self.memory);
+            self.decoder = ContentDecoder::new(&self.encoding, data, &self.memory);
         }
         let Some(decoder) = &mut self.decoder else {
-            return Err(NoAnswer(format!("the body is encoded as “{}”", self.encoding)));
+            return Err(TransportError(format!("the body is encoded as “{}”", self.encoding)));
         };
-        let pushed = decoder.push(data);
-        self.judge(pushed)
+        let pushed = decoder.decode_chunk(data);
+        self.handle_decode_result(pushed)
     }
 
     /// Ends the body. Afterwards, [`Text::take`] returns the rest.
-    pub(crate) fn end(&mut self) -> Result<(), NoAnswer> {
-        let ended = self.decoder.as_mut().map_or(Ok(()), Decoder::end);
-        self.judge(ended)
+    pub(crate) fn finish(&mut self) -> Result<(), TransportError> {
+        let ended = self.decoder.as_mut().map_or(Ok(()), ContentDecoder::finish);
+        self.handle_decode_result(ended)
     }
 
-    fn judge(&mut self, done: io::Result<()>) -> Result<(), NoAnswer> {
-        let Err(why) = done else { return Ok(()) };
-        self.full = self.decoder.as_mut().and_then(Decoder::full);
-        if self.full.is_none() {
-            return Err(NoAnswer(format!("the body is not valid {}: {why}", self.encoding)));
+    fn handle_decode_result(&mut self, result: io::Result<()>) -> Result<(), TransportError> {
+        let Err(error) = result else { return Ok(()) };
+        self.exceeded_limit = self.decoder.as_mut().and_then(ContentDecoder::exceeded_limit);
+        if self.exceeded_limit.is_none() {
+            return Err(TransportError(format!(
+                "the body is not valid {}: {error}",
+                self.encoding
+            )));
         }
         self.decoder = None;
         Ok(())
     }
 
     /// Why it ended early.
-    pub(crate) fn full(&self) -> Option<Limit> {
-        self.full
+    pub(crate) fn exceeded_limit(&self) -> Option<ExceededBodyLimit> {
+        self.exceeded_limit
     }
 
     /// The bytes that were decoded since the last call, and what counts them as kept.
-    pub(crate) fn take(&mut self) -> (Vec<u8>, Kept) {
-        let mut kept = Kept::new(&self.memory);
+    pub(crate) fn take_decoded(&mut self) -> (Vec<u8>, BudgetedBuffer) {
+        let mut buffer = BudgetedBuffer::new(&self.memory);
         if let Some(decoder) = &mut self.decoder {
-            std::mem::swap(decoder.text(), &mut kept);
+            std::mem::swap(decoder.output_buffer_mut(), &mut buffer);
         }
-        (std::mem::take(&mut kept.bytes), kept)
+        (std::mem::take(&mut buffer.bytes), buffer)
     }
 }
 
@@ -235,86 +248,95 @@ mod tests {
 
     use super::*;
 
-    fn text(encoding: &'static str, memory: &Memory) -> Text {
+    fn reader_for_encoding(encoding: &'static str, memory: &BodyMemoryBudget) -> BodyTextReader {
         let value = HeaderValue::from_static(encoding);
-        Text::new(&HeaderMap::from_iter([(header::CONTENT_ENCODING, value)]), memory)
+        BodyTextReader::new(&HeaderMap::from_iter([(header::CONTENT_ENCODING, value)]), memory)
     }
 
     /// “data data data …”, 1,000 times.
-    fn packed(encoding: &str) -> Vec<u8> {
+    fn compressed_sample(encoding: &str) -> Vec<u8> {
         let plain = "data ".repeat(1_000);
         let level = flate2::Compression::fast();
         match encoding {
             "gzip" => {
-                let mut all = flate2::write::GzEncoder::new(Vec::new(), level);
-                all.write_all(plain.as_bytes()).unwrap();
-                all.finish().unwrap()
+                let mut encoder = flate2::write::GzEncoder::new(Vec::new(), level);
+                encoder.write_all(plain.as_bytes()).unwrap();
+                encoder.finish().unwrap()
             }
             "deflate" => {
-                let mut all = flate2::write::ZlibEncoder::new(Vec::new(), level);
-                all.write_all(plain.as_bytes()).unwrap();
-                all.finish().unwrap()
+                let mut encoder = flate2::write::ZlibEncoder::new(Vec::new(), level);
+                encoder.write_all(plain.as_bytes()).unwrap();
+                encoder.finish().unwrap()
             }
             "zstd" => {
                 let level = ruzstd::encoding::CompressionLevel::Fastest;
                 ruzstd::encoding::compress_to_vec(plain.as_bytes(), level)
             }
             // Made with `brotli`, because there is no encoder here.
-            "br" => BROTLI.to_vec(),
+            "br" => BROTLI_SAMPLE.to_vec(),
             _ => plain.into_bytes(),
         }
     }
 
-    const BROTLI: &[u8] =
+    const BROTLI_SAMPLE: &[u8] =
         &[27, 135, 19, 248, 165, 65, 194, 200, 232, 196, 107, 81, 64, 207, 2, 64, 46];
 
     #[test]
-    fn each_encoding_of_a_browser_is_decoded_in_any_pieces() {
+    fn decodes_every_browser_encoding_in_any_chunk_size() {
         for encoding in ["identity", "gzip", "deflate", "br", "zstd"] {
             for size in [1, 7, 100_000] {
-                let memory = Memory::default();
-                let mut text = text(encoding, &memory);
-                packed(encoding).chunks(size).for_each(|piece| text.push(piece).unwrap());
-                text.end().unwrap();
-                let (bytes, kept) = text.take();
+                let memory = BodyMemoryBudget::default();
+                let mut text = reader_for_encoding(encoding, &memory);
+                compressed_sample(encoding)
+                    .chunks(size)
+                    .for_each(|piece| text.push_chunk(piece).unwrap());
+                text.finish().unwrap();
+                let (bytes, buffer) = text.take_decoded();
                 assert_eq!(String::from_utf8(bytes).unwrap(), "data ".repeat(1_000), "{encoding}");
                 assert!(memory.0.load(Ordering::Relaxed) >= 5_000);
-                drop((kept, text));
+                drop((buffer, text));
                 assert_eq!(memory.0.load(Ordering::Relaxed), 0, "{encoding}");
             }
         }
     }
 
     #[test]
-    fn broken_and_unknown_encodings_are_named() {
-        let memory = Memory::default();
+    fn errors_name_the_broken_or_unknown_encoding() {
+        let memory = BodyMemoryBudget::default();
         for encoding in ["gzip", "br", "zstd"] {
-            let mut text = text(encoding, &memory);
-            let all = packed(encoding);
-            let cut = text.push(&all[..all.len() - 6]).and_then(|()| text.end());
+            let mut text = reader_for_encoding(encoding, &memory);
+            let all = compressed_sample(encoding);
+            let cut = text.push_chunk(&all[..all.len() - 6]).and_then(|()| text.finish());
             assert!(cut.unwrap_err().0.contains(encoding), "{encoding}");
         }
-        assert!(text("pack200", &memory).push(b"x").unwrap_err().0.contains("pack200"));
+        assert!(
+            reader_for_encoding("pack200", &memory)
+                .push_chunk(b"x")
+                .unwrap_err()
+                .0
+                .contains("pack200")
+        );
         // A response without a body may have the header, too.
-        assert_eq!(text("gzip", &memory).end(), Ok(()));
+        assert_eq!(reader_for_encoding("gzip", &memory).finish(), Ok(()));
     }
 
     #[test]
-    fn a_text_and_the_sum_of_all_have_limits() {
-        let memory = Memory::default();
+    fn enforces_per_body_and_total_memory_limits() {
+        let memory = BodyMemoryBudget::default();
         let mut bomb = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
         let piece = vec![0; 1 << 20];
         (0..20).for_each(|_| bomb.write_all(&piece).unwrap());
-        let mut bomb_text = text("gzip", &memory);
-        bomb_text.push(&bomb.finish().unwrap()).unwrap();
-        assert_eq!(bomb_text.full(), Some(Limit::TooLong));
-        let mut all: Vec<Text> = (0..40).map(|_| text("", &memory)).collect();
+        let mut bomb_text = reader_for_encoding("gzip", &memory);
+        bomb_text.push_chunk(&bomb.finish().unwrap()).unwrap();
+        assert_eq!(bomb_text.exceeded_limit(), Some(ExceededBodyLimit::TooLong));
+        let mut all: Vec<BodyTextReader> =
+            (0..40).map(|_| reader_for_encoding("", &memory)).collect();
         for text in &mut all {
-            (0..10).for_each(|_| text.push(&piece).unwrap());
+            (0..10).for_each(|_| text.push_chunk(&piece).unwrap());
         }
-        assert!(all.iter().any(|text| text.full() == Some(Limit::Memory)));
-        assert!(all.iter().all(|text| text.full() != Some(Limit::TooLong)));
-        assert!(memory.0.load(Ordering::Relaxed) <= KEPT_MAX);
+        assert!(all.iter().any(|text| text.exceeded_limit() == Some(ExceededBodyLimit::Memory)));
+        assert!(all.iter().all(|text| text.exceeded_limit() != Some(ExceededBodyLimit::TooLong)));
+        assert!(memory.0.load(Ordering::Relaxed) <= MAX_BUFFERED_BYTES);
         drop(all);
         assert_eq!(memory.0.load(Ordering::Relaxed), 0);
     }

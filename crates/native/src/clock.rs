@@ -6,7 +6,7 @@ use fwit_engine::environment::Clock;
 use fwit_quantities::units::Micros;
 
 /// A wait that is longer than any run.
-const FOREVER: Duration = Duration::from_secs(400 * 86_400);
+const MAX_SLEEP: Duration = Duration::from_secs(400 * 86_400);
 
 /// Microseconds since the clock was created.
 #[derive(Clone, Copy, Debug)]
@@ -27,7 +27,7 @@ impl Clock for NativeClock {
     async fn sleep_until(&self, at: Micros) {
         // A timer takes at least a millisecond, so a client without a pause must not use one.
         if at > self.now() {
-            let after = Duration::from_micros(at.0).min(FOREVER);
+            let after = Duration::from_micros(at.0).min(MAX_SLEEP);
             tokio::time::sleep_until((self.0 + after).into()).await;
         }
     }

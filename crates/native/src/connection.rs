@@ -8,7 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
-use fwit_engine::environment::NoAnswer;
+use fwit_engine::environment::TransportError;
 use fwit_quantities::sample::HttpVersion;
 use http_body_util::Full;
 use hyper::body::Incoming;
@@ -24,38 +24,38 @@ use tokio::task::spawn_local;
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 
-use crate::lack::Lack;
-use crate::origin::Origin;
+use crate::lack::ExhaustedResource;
+use crate::origin::OriginEndpoint;
 
 /// Time after which the next address of a name is tried, too.
-const NEXT_AFTER: Duration = Duration::from_millis(300);
+const NEXT_ADDRESS_DELAY: Duration = Duration::from_millis(300);
 /// Most bytes that an HTTP/1.1 connection buffers.
-const BUFFER_MAX: usize = 64 * 1024;
+const MAX_HTTP1_BUFFER_BYTES: usize = 64 * 1024;
 
 /// TCP, with or without TLS.
-pub(crate) trait Wire: AsyncRead + AsyncWrite + Unpin {}
-impl<T: AsyncRead + AsyncWrite + Unpin> Wire for T {}
+pub(crate) trait SocketStream: AsyncRead + AsyncWrite + Unpin {}
+impl<T: AsyncRead + AsyncWrite + Unpin> SocketStream for T {}
 
 /// An HTTP/1.1 or HTTP/2 connection.
 #[derive(Debug)]
-pub(crate) enum Channel {
-    One(http1::SendRequest<Full<Bytes>>),
-    Two(http2::SendRequest<Full<Bytes>>),
+pub(crate) enum HttpConnection {
+    Http1(http1::SendRequest<Full<Bytes>>),
+    Http2(http2::SendRequest<Full<Bytes>>),
 }
 
 /// Runs the tasks that HTTP/2 spawns on the current thread.
 #[derive(Clone, Copy, Debug)]
-struct Here;
+struct LocalExecutor;
 
-impl<F: Future<Output = ()> + 'static> hyper::rt::Executor<F> for Here {
-    fn execute(&self, work: F) {
-        spawn_local(work);
+impl<F: Future<Output = ()> + 'static> hyper::rt::Executor<F> for LocalExecutor {
+    fn execute(&self, task: F) {
+        spawn_local(task);
     }
 }
 
 /// Why a request has no answer.
-pub(crate) struct Unanswered {
-    pub(crate) why: NoAnswer,
+pub(crate) struct SendFailure {
+    pub(crate) error: TransportError,
     /// Whether the node may have received it.
     pub(crate) was_sent: bool,
 }
@@ -65,37 +65,44 @@ pub(crate) struct Unanswered {
 /// # Errors
 /// If nothing listens at the address, the certificate is not trusted, or this machine lacks
 /// something.
-pub(crate) async fn connect(
-    origin: &Origin,
+pub(crate) async fn connect_socket(
+    origin: &OriginEndpoint,
     tls: Option<&Arc<ClientConfig>>,
-) -> Result<(Box<dyn Wire>, bool), NoAnswer> {
-    let failed = |why: std::io::Error| {
-        Lack::from_error(&why, origin.is_known.get()).map_or_else(
-            || NoAnswer(format!("can't connect to {}: {why}", origin.root)),
-            Lack::failure,
+) -> Result<(Box<dyn SocketStream>, bool), TransportError> {
+    let failed = |error: std::io::Error| {
+        ExhaustedResource::from_error(&error, origin.was_reached.get()).map_or_else(
+            || TransportError(format!("can't connect to {}: {error}", origin.root)),
+            ExhaustedResource::to_transport_error,
         )
     };
-    let tcp = first_of(&origin.addresses().await?).await.map_err(failed)?;
-    origin.is_known.set(true);
+    let tcp = connect_to_first_reachable(&origin.resolve_socket_addresses().await?)
+        .await
+        .map_err(failed)?;
+    origin.was_reached.set(true);
     tcp.set_nodelay(true).map_err(failed)?;
     if !origin.base.is_secure() {
         return Ok((Box::new(tcp), false));
     }
-    let tls = tls.ok_or_else(|| NoAnswer("no certificates were loaded for https".into()))?;
-    let name = ServerName::try_from(origin.host.clone())
-        .map_err(|_| NoAnswer(format!("{} is no name that a certificate can have", origin.host)))?;
-    let secure = TlsConnector::from(tls.clone()).connect(name, tcp).await;
-    let secure = secure.map_err(|why| {
-        NoAnswer(format!("no TLS connection to {}: {why}{}", origin.root, remedy(&why)))
+    let tls = tls.ok_or_else(|| TransportError("no certificates were loaded for https".into()))?;
+    let name = ServerName::try_from(origin.host.clone()).map_err(|_| {
+        TransportError(format!("{} is no name that a certificate can have", origin.host))
     })?;
-    let two = secure.get_ref().1.alpn_protocol() == Some(b"h2");
-    Ok((Box::new(secure), two))
+    let secure = TlsConnector::from(tls.clone()).connect(name, tcp).await;
+    let secure = secure.map_err(|error| {
+        TransportError(format!(
+            "no TLS connection to {}: {error}{}",
+            origin.root,
+            certificate_advice(&error)
+        ))
+    })?;
+    let is_http2 = secure.get_ref().1.alpn_protocol() == Some(b"h2");
+    Ok((Box::new(secure), is_http2))
 }
 
 /// What to do if a certificate is not trusted.
-fn remedy(why: &std::io::Error) -> &'static str {
-    let why = why.get_ref().and_then(|why| why.downcast_ref::<rustls::Error>());
-    match why {
+fn certificate_advice(error: &std::io::Error) -> &'static str {
+    let error = error.get_ref().and_then(|error| error.downcast_ref::<rustls::Error>());
+    match error {
         Some(rustls::Error::InvalidCertificate(
             CertificateError::UnknownIssuer | CertificateError::Other(_),
         )) => {
@@ -108,105 +115,108 @@ fn remedy(why: &std::io::Error) -> &'static str {
 
 /// Connects to the first address that answers. If one takes long, the next one is tried too, as in
 /// a browser.
-async fn first_of(addresses: &[SocketAddr]) -> std::io::Result<TcpStream> {
+async fn connect_to_first_reachable(addresses: &[SocketAddr]) -> std::io::Result<TcpStream> {
     let mut rest = addresses.iter();
-    let mut tries = FuturesUnordered::new();
+    let mut attempts = FuturesUnordered::new();
     let mut failed: Option<std::io::Error> = None;
     loop {
         match rest.next() {
-            Some(address) => tries.push(TcpStream::connect(address)),
-            None if tries.is_empty() => {
+            Some(address) => attempts.push(TcpStream::connect(address)),
+            None if attempts.is_empty() => {
                 return Err(failed.unwrap_or_else(|| ErrorKind::NotFound.into()));
             }
             None => {}
         }
-        let patience = if rest.len() > 0 { NEXT_AFTER } else { Duration::MAX };
-        match timeout(patience, tries.next()).await {
+        let delay = if rest.len() > 0 { NEXT_ADDRESS_DELAY } else { Duration::MAX };
+        match timeout(delay, attempts.next()).await {
             Ok(Some(Ok(connected))) => return Ok(connected),
             // If this machine has no IPv6, the other address has the better reason.
-            Ok(Some(Err(why))) => {
-                let is_vague = why.kind() == ErrorKind::AddrNotAvailable;
-                failed = Some(failed.filter(|_| is_vague).unwrap_or(why));
+            Ok(Some(Err(error))) => {
+                let is_vague = error.kind() == ErrorKind::AddrNotAvailable;
+                failed = Some(failed.filter(|_| is_vague).unwrap_or(error));
             }
             Ok(None) | Err(_) => {}
         }
     }
 }
 
-impl Channel {
+impl HttpConnection {
     pub(crate) async fn open(
-        origin: &Origin,
+        origin: &OriginEndpoint,
         tls: Option<&Arc<ClientConfig>>,
-    ) -> Result<Channel, NoAnswer> {
-        let (wire, two) = connect(origin, tls).await?;
-        let wire = TokioIo::new(wire);
-        let failed = |why: hyper::Error| NoAnswer(words(&why));
+    ) -> Result<HttpConnection, TransportError> {
+        let (socket, is_http2) = connect_socket(origin, tls).await?;
+        let socket = TokioIo::new(socket);
+        let failed = |error: hyper::Error| TransportError(format_error_chain(&error));
         // The error of a connection is reported by its request.
-        if two {
-            let (sender, work) = http2::handshake(Here, wire).await.map_err(failed)?;
-            spawn_local(async { drop(work.await) });
-            return Ok(Channel::Two(sender));
+        if is_http2 {
+            let (sender, task) = http2::handshake(LocalExecutor, socket).await.map_err(failed)?;
+            spawn_local(async { drop(task.await) });
+            return Ok(HttpConnection::Http2(sender));
         }
         let mut settings = http1::Builder::new();
-        settings.max_buf_size(BUFFER_MAX);
-        let (sender, work) = settings.handshake(wire).await.map_err(failed)?;
-        spawn_local(async { drop(work.await) });
-        Ok(Channel::One(sender))
+        settings.max_buf_size(MAX_HTTP1_BUFFER_BYTES);
+        let (sender, task) = settings.handshake(socket).await.map_err(failed)?;
+        spawn_local(async { drop(task.await) });
+        Ok(HttpConnection::Http1(sender))
     }
 
     pub(crate) fn http_version(&self) -> HttpVersion {
         match self {
-            Channel::One(_) => HttpVersion::Http1,
-            Channel::Two(_) => HttpVersion::Http2,
+            HttpConnection::Http1(_) => HttpVersion::Http1,
+            HttpConnection::Http2(_) => HttpVersion::Http2,
         }
     }
 
     /// Whether it can send a request; `false` after the node has closed it.
     pub(crate) async fn is_ready(&mut self) -> bool {
         match self {
-            Channel::One(sender) => sender.ready().await.is_ok(),
-            Channel::Two(sender) => sender.ready().await.is_ok(),
+            HttpConnection::Http1(sender) => sender.ready().await.is_ok(),
+            HttpConnection::Http2(sender) => sender.ready().await.is_ok(),
         }
     }
 
     /// Sets a request's URI: HTTP/2 needs the whole URL, and no `Host` header.
-    pub(crate) fn direct(
+    pub(crate) fn set_request_target(
         &self,
         request: &mut Request<Full<Bytes>>,
-        origin: &Origin,
+        origin: &OriginEndpoint,
         path: &str,
-    ) -> Result<(), NoAnswer> {
+    ) -> Result<(), TransportError> {
         let uri = match self {
-            Channel::One(_) => {
+            HttpConnection::Http1(_) => {
                 request.headers_mut().entry(HOST).or_insert_with(|| origin.authority.clone());
                 Uri::try_from(path)
             }
-            Channel::Two(_) => {
+            HttpConnection::Http2(_) => {
                 request.headers_mut().remove(HOST);
                 Uri::try_from(format!("{}{path}", origin.root))
             }
         };
-        *request.uri_mut() = uri.map_err(|why| NoAnswer(format!("{path}: {why}")))?;
+        *request.uri_mut() = uri.map_err(|error| TransportError(format!("{path}: {error}")))?;
         Ok(())
     }
 
     pub(crate) async fn send(
         &mut self,
         request: Request<Full<Bytes>>,
-    ) -> Result<Response<Incoming>, Unanswered> {
+    ) -> Result<Response<Incoming>, SendFailure> {
         let sent = match self {
-            Channel::One(sender) => sender.try_send_request(request).await,
-            Channel::Two(sender) => sender.try_send_request(request).await,
+            HttpConnection::Http1(sender) => sender.try_send_request(request).await,
+            HttpConnection::Http2(sender) => sender.try_send_request(request).await,
         };
         sent.map_err(|mut failed| {
             let was_sent = failed.take_message().is_none();
-            Unanswered { why: NoAnswer(words(&failed.into_error())), was_sent }
+            SendFailure {
+                error: TransportError(format_error_chain(&failed.into_error())),
+                was_sent,
+            }
         })
     }
 }
 
 /// An error with its causes.
-pub(crate) fn words(error: &dyn std::error::Error) -> String {
+pub(crate) fn format_error_chain(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut cause = error.source();
     while let Some(next) = cause {
@@ -223,20 +233,23 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn an_address_that_does_not_answer_costs_little() {
+    async fn falls_back_quickly_from_unresponsive_address() {
         let socket = TcpSocket::new_v4().unwrap();
         socket.bind("127.0.0.1:0".parse().unwrap()).unwrap();
         // Its queue is full after two connections, so the next ones wait for minutes.
         let listener = socket.listen(0).unwrap();
-        let silent = listener.local_addr().unwrap();
+        let unresponsive = listener.local_addr().unwrap();
         let mut waiting = Vec::new();
-        while let Ok(connection) = timeout(Duration::from_secs(1), TcpStream::connect(silent)).await
+        while let Ok(connection) =
+            timeout(Duration::from_secs(1), TcpStream::connect(unresponsive)).await
         {
             waiting.push(connection.unwrap());
         }
         let good = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let good = good.local_addr().unwrap();
-        let connected = timeout(Duration::from_secs(30), first_of(&[silent, good])).await;
+        let connected =
+            timeout(Duration::from_secs(30), connect_to_first_reachable(&[unresponsive, good]))
+                .await;
         assert_eq!(connected.unwrap().unwrap().peer_addr().unwrap(), good);
     }
 }

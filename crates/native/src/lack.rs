@@ -2,31 +2,32 @@
 
 use std::io;
 
-use fwit_engine::environment::NoAnswer;
+use fwit_engine::environment::TransportError;
 
 /// What this machine lacks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Lack {
+pub(crate) enum ExhaustedResource {
     Files,
     Ports,
     Memory,
 }
 
-impl Lack {
-    const ALL: [Lack; 3] = [Lack::Files, Lack::Ports, Lack::Memory];
+impl ExhaustedResource {
+    const ALL: [ExhaustedResource; 3] =
+        [ExhaustedResource::Files, ExhaustedResource::Ports, ExhaustedResource::Memory];
 
     /// The reason, and what to do.
-    fn words(self) -> &'static str {
+    fn error_message(self) -> &'static str {
         match self {
-            Lack::Files => {
+            ExhaustedResource::Files => {
                 "this machine allows fwit no more open files. Raise `ulimit -n`, or limit the \
                  connections with --connections"
             }
-            Lack::Ports => {
+            ExhaustedResource::Ports => {
                 "this machine has no free port for another connection. Lower the rate, or let the \
                  nodes keep connections open"
             }
-            Lack::Memory => {
+            ExhaustedResource::Memory => {
                 "fwit has no memory for more responses at a time. Use fewer clients, or smaller \
                  values"
             }
@@ -35,30 +36,30 @@ impl Lack {
 
     /// What was lacking, if a connection failed for this reason. `is_known`: the address was
     /// reached before. Otherwise, the same error means that this machine has no route to it.
-    pub(crate) fn from_error(error: &io::Error, is_known: bool) -> Option<Lack> {
+    pub(crate) fn from_error(error: &io::Error, was_reached: bool) -> Option<ExhaustedResource> {
         #[cfg(unix)]
         {
             use rustix::io::Errno;
             match Errno::from_io_error(error) {
-                Some(Errno::MFILE | Errno::NFILE) => return Some(Lack::Files),
-                Some(Errno::NOBUFS) => return Some(Lack::Memory),
+                Some(Errno::MFILE | Errno::NFILE) => return Some(ExhaustedResource::Files),
+                Some(Errno::NOBUFS) => return Some(ExhaustedResource::Memory),
                 _ => {}
             }
         }
         match error.kind() {
-            io::ErrorKind::AddrNotAvailable if is_known => Some(Lack::Ports),
-            io::ErrorKind::OutOfMemory => Some(Lack::Memory),
+            io::ErrorKind::AddrNotAvailable if was_reached => Some(ExhaustedResource::Ports),
+            io::ErrorKind::OutOfMemory => Some(ExhaustedResource::Memory),
             _ => None,
         }
     }
 
-    pub(crate) fn failure(self) -> NoAnswer {
-        NoAnswer(self.words().into())
+    pub(crate) fn to_transport_error(self) -> TransportError {
+        TransportError(self.error_message().into())
     }
 
     /// Whether a request failed for want of something.
-    pub(crate) fn caused(why: &NoAnswer) -> bool {
-        Lack::ALL.iter().any(|lack| lack.words() == why.0)
+    pub(crate) fn is_cause_of(error: &TransportError) -> bool {
+        ExhaustedResource::ALL.iter().any(|resource| resource.error_message() == error.0)
     }
 }
 
@@ -68,14 +69,19 @@ mod tests {
 
     #[cfg(unix)]
     #[test]
-    fn limits_of_this_machine_are_told_from_failures_of_a_node() {
+    fn distinguishes_local_exhaustion_from_node_failures() {
         use rustix::io::Errno;
-        let lack = |errno: Errno, is_known| Lack::from_error(&errno.into(), is_known);
-        assert_eq!(lack(Errno::MFILE, false), Some(Lack::Files));
-        assert_eq!(lack(Errno::ADDRNOTAVAIL, true), Some(Lack::Ports));
-        assert_eq!(lack(Errno::ADDRNOTAVAIL, false), None, "IPv6 may be off");
-        assert_eq!(lack(Errno::CONNREFUSED, true), None);
-        assert!(Lack::ALL.iter().all(|lack| Lack::caused(&lack.failure())));
-        assert!(!Lack::caused(&NoAnswer("connection refused".into())));
+        let resource =
+            |errno: Errno, was_reached| ExhaustedResource::from_error(&errno.into(), was_reached);
+        assert_eq!(resource(Errno::MFILE, false), Some(ExhaustedResource::Files));
+        assert_eq!(resource(Errno::ADDRNOTAVAIL, true), Some(ExhaustedResource::Ports));
+        assert_eq!(resource(Errno::ADDRNOTAVAIL, false), None, "IPv6 may be off");
+        assert_eq!(resource(Errno::CONNREFUSED, true), None);
+        assert!(
+            ExhaustedResource::ALL
+                .iter()
+                .all(|resource| ExhaustedResource::is_cause_of(&resource.to_transport_error()))
+        );
+        assert!(!ExhaustedResource::is_cause_of(&TransportError("connection refused".into())));
     }
 }

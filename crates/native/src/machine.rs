@@ -5,63 +5,63 @@ use std::fs;
 
 /// Reads the CPU times of all cores (`/proc/stat`) and of this program's threads.
 #[derive(Debug, Default)]
-pub struct Machine {
+pub struct CpuUsageSampler {
     /// The previous reading.
-    last: Option<Cores>,
+    last: Option<CpuTicks>,
     /// CPU ticks of each thread, by its id.
     threads: HashMap<String, u64>,
 }
 
 /// Ticks of all cores together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Cores {
-    worked: u64,
-    all: u64,
-    count: u64,
+struct CpuTicks {
+    busy: u64,
+    total: u64,
+    core_count: u64,
 }
 
-impl Machine {
+impl CpuUsageSampler {
     /// CPU usage since the last call, from 0 to 1: that of all cores, or that of this program's
     /// busiest thread if it is higher, because a thread can't use more than one core. `None` at the
     /// first call, and if the system does not report it.
-    pub fn busy(&mut self) -> Option<f64> {
-        let now = cores(&fs::read_to_string("/proc/stat").ok()?)?;
-        let busiest = self.busiest_thread();
+    pub fn sample_cpu_usage(&mut self) -> Option<f64> {
+        let now = parse_cpu_ticks(&fs::read_to_string("/proc/stat").ok()?)?;
+        let busiest = self.busiest_thread_ticks();
         let last = self.last.replace(now)?;
-        let passed = now.all.checked_sub(last.all).filter(|passed| *passed > 0)? as f64;
-        let all = now.worked.saturating_sub(last.worked) as f64 / passed;
-        let thread = busiest as f64 * now.count as f64 / passed;
+        let elapsed = now.total.checked_sub(last.total).filter(|elapsed| *elapsed > 0)? as f64;
+        let all = now.busy.saturating_sub(last.busy) as f64 / elapsed;
+        let thread = busiest as f64 * now.core_count as f64 / elapsed;
         Some(all.max(thread).min(1.0))
     }
 
     /// CPU ticks of the busiest thread since the last call.
-    fn busiest_thread(&mut self) -> u64 {
-        let mut most = 0;
+    fn busiest_thread_ticks(&mut self) -> u64 {
+        let mut max_ticks = 0;
         for entry in fs::read_dir("/proc/self/task").into_iter().flatten().flatten() {
             let stat = fs::read_to_string(entry.path().join("stat")).ok();
-            let Some(worked) = stat.as_deref().and_then(thread) else { continue };
+            let Some(busy_ticks) = stat.as_deref().and_then(parse_thread_ticks) else { continue };
             let name = entry.file_name().to_string_lossy().into_owned();
-            if let Some(last) = self.threads.insert(name, worked) {
-                most = most.max(worked.saturating_sub(last));
+            if let Some(last) = self.threads.insert(name, busy_ticks) {
+                max_ticks = max_ticks.max(busy_ticks.saturating_sub(last));
             }
         }
-        most
+        max_ticks
     }
 }
 
-fn cores(stat: &str) -> Option<Cores> {
+fn parse_cpu_ticks(stat: &str) -> Option<CpuTicks> {
     let line = stat.lines().next()?.strip_prefix("cpu ")?;
     let ticks: Vec<u64> = line.split_whitespace().map_while(|n| n.parse().ok()).take(8).collect();
     // user nice system idle iowait irq softirq steal
     let idle = ticks.get(3)? + ticks.get(4)?;
     let all: u64 = ticks.iter().sum();
     let count = stat.lines().skip(1).take_while(|line| line.starts_with("cpu")).count() as u64;
-    Some(Cores { worked: all - idle, all, count: count.max(1) })
+    Some(CpuTicks { busy: all - idle, total: all, core_count: count.max(1) })
 }
 
 /// A thread's CPU ticks in user and kernel mode. Its name may contain any characters, so the line
 /// is parsed from the last bracket on.
-fn thread(stat: &str) -> Option<u64> {
+fn parse_thread_ticks(stat: &str) -> Option<u64> {
     let (_, rest) = stat.rsplit_once(')')?;
     let mut ticks = rest.split_whitespace().skip(11).map_while(|n| n.parse::<u64>().ok());
     Some(ticks.next()? + ticks.next()?)
@@ -72,31 +72,34 @@ mod tests {
     use super::*;
 
     #[test]
-    fn idle_cores_do_not_work() {
+    fn idle_ticks_are_not_counted_as_busy() {
         let stat = "cpu  100 0 50 800 40 0 10 0 5 5\ncpu0 1 1 1 1\ncpu1 1 1 1 1\nintr 5\n";
-        assert_eq!(cores(stat), Some(Cores { worked: 160, all: 1_000, count: 2 }));
-        assert_eq!(cores("intr 5"), None);
+        assert_eq!(
+            parse_cpu_ticks(stat),
+            Some(CpuTicks { busy: 160, total: 1_000, core_count: 2 })
+        );
+        assert_eq!(parse_cpu_ticks("intr 5"), None);
     }
 
     #[test]
-    fn a_thread_may_have_any_name() {
+    fn parses_thread_name_with_brackets() {
         let stat = "7 (a) 1 b) R 1 7 7 0 -1 4194304 99 0 0 0 12 30 0 0 20 0 9 0 5 6";
-        assert_eq!(thread(stat), Some(42));
-        assert_eq!(thread("7 (a"), None);
+        assert_eq!(parse_thread_ticks(stat), Some(42));
+        assert_eq!(parse_thread_ticks("7 (a"), None);
     }
 
     #[cfg(target_os = "linux")]
     #[test]
-    fn a_thread_that_never_waits_is_seen() {
-        let mut machine = Machine::default();
-        machine.busy();
+    fn detects_a_busy_thread() {
+        let mut sampler = CpuUsageSampler::default();
+        sampler.sample_cpu_usage();
         let began = std::time::Instant::now();
         let idle = std::thread::spawn(|| std::thread::sleep(std::time::Duration::from_millis(300)));
         while !idle.is_finished() {
             std::hint::spin_loop();
         }
-        let most = machine.busiest_thread() as f64;
+        let max_ticks = sampler.busiest_thread_ticks() as f64;
         // A tick is 10 ms; other programs may have had the core for a part of the time.
-        assert!(most >= 3.0, "{most} ticks in {:?}", began.elapsed());
+        assert!(max_ticks >= 3.0, "{max_ticks} ticks in {:?}", began.elapsed());
     }
 }

@@ -4,17 +4,17 @@ use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
-use fwit_engine::environment::NoAnswer;
+use fwit_engine::environment::TransportError;
 use fwit_model::plan::BaseUrl;
 use fwit_quantities::units::Micros;
 use hyper::header::{HeaderMap, HeaderValue};
 
-use crate::connection::Channel;
-use crate::lack::Lack;
+use crate::connection::HttpConnection;
+use crate::lack::ExhaustedResource;
 
 /// A parsed base URL.
 #[derive(Debug)]
-pub(crate) struct Origin {
+pub(crate) struct OriginEndpoint {
     pub(crate) base: BaseUrl,
     /// Without the brackets of IPv6.
     pub(crate) host: String,
@@ -27,44 +27,44 @@ pub(crate) struct Origin {
     /// Cache of the headers of a protocol's sets, with and without the API key.
     pub(crate) headers: RefCell<HashMap<(u16, bool), HeaderMap>>,
     /// Idle connections. The one that was used last is taken first.
-    pub(crate) idle: RefCell<Vec<Idle>>,
+    pub(crate) idle: RefCell<Vec<IdleConnection>>,
     /// Whether a connection was opened before.
-    pub(crate) is_known: Cell<bool>,
+    pub(crate) was_reached: Cell<bool>,
 }
 
 /// An open connection without a request.
 #[derive(Debug)]
-pub(crate) struct Idle {
-    pub(crate) channel: Channel,
+pub(crate) struct IdleConnection {
+    pub(crate) connection: HttpConnection,
     pub(crate) since: Micros,
     /// When the node will close it, if it has said so.
-    pub(crate) until: Micros,
+    pub(crate) expires_at: Micros,
 }
 
-impl Origin {
-    pub(crate) fn new(base: &str) -> Result<Origin, NoAnswer> {
-        let base = BaseUrl::parse(base).map_err(NoAnswer)?;
+impl OriginEndpoint {
+    pub(crate) fn new(base: &str) -> Result<OriginEndpoint, TransportError> {
+        let base = BaseUrl::parse(base).map_err(TransportError)?;
         let root = base.origin();
         let authority = root.split_once("://").map_or(root.as_str(), |(_, rest)| rest);
         let authority = HeaderValue::from_str(authority)
-            .map_err(|_| NoAnswer(format!("{root} can't be sent as a header")))?;
+            .map_err(|_| TransportError(format!("{root} can't be sent as a header")))?;
         let path = base.path().trim_end_matches('/').to_owned();
         let host = base.host().trim_matches(['[', ']']).to_owned();
-        Ok(Origin {
+        Ok(OriginEndpoint {
             host,
             authority,
             root,
             path,
             headers: RefCell::default(),
             idle: RefCell::default(),
-            is_known: Cell::default(),
+            was_reached: Cell::default(),
             base,
         })
     }
 
     /// The IP addresses of its host, resolved as in a browser: names under `localhost` mean this
     /// machine.
-    pub(crate) async fn addresses(&self) -> Result<Vec<SocketAddr>, NoAnswer> {
+    pub(crate) async fn resolve_socket_addresses(&self) -> Result<Vec<SocketAddr>, TransportError> {
         let (host, port) = (self.host.as_str(), self.base.port());
         if host == "localhost" || host.ends_with(".localhost") {
             let ips = [IpAddr::V4(Ipv4Addr::LOCALHOST), IpAddr::V6(Ipv6Addr::LOCALHOST)];
@@ -74,9 +74,9 @@ impl Origin {
             return Ok(vec![SocketAddr::new(ip, port)]);
         }
         let found = tokio::net::lookup_host((host, port)).await;
-        let found = found.map_err(|why| match Lack::from_error(&why, false) {
-            Some(lack) => lack.failure(),
-            None => NoAnswer(format!("the name {host} is unknown: {why}")),
+        let found = found.map_err(|error| match ExhaustedResource::from_error(&error, false) {
+            Some(resource) => resource.to_transport_error(),
+            None => TransportError(format!("the name {host} is unknown: {error}")),
         })?;
         Ok(found.collect())
     }

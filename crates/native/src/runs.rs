@@ -4,10 +4,10 @@
 //! it is fully optimized although the program `fwit` is not (see Cargo.toml).
 
 use futures_util::future::LocalBoxFuture;
-use fwit_engine::live_run::{CannotStart, LiveRun};
-use fwit_report::experiment::{Carried, Event, Experiment};
-use fwit_report::run::view::Ended;
-use fwit_runner::experiment::{ExperimentEnvironment, carry_out};
+use fwit_engine::live_run::{LiveRun, RunStartError};
+use fwit_report::experiment::{Experiment, ExperimentEvent, ExperimentOutcome};
+use fwit_report::run::view::RunEndReason;
+use fwit_runner::experiment::{ExperimentEnvironment, run_experiment};
 
 use crate::clock::NativeClock;
 use crate::transport::NativeTransport;
@@ -16,18 +16,18 @@ use crate::transport::NativeTransport;
 pub type NativeRun = LiveRun<NativeTransport, NativeClock>;
 
 /// [`LiveRun::carry_out`].
-pub fn plan<'a>(
+pub fn execute_native_run<'a>(
     run: &'a NativeRun,
     on_snapshot: &'a dyn Fn(&NativeRun),
-) -> LocalBoxFuture<'a, Result<Ended, CannotStart>> {
-    Box::pin(run.carry_out(on_snapshot))
+) -> LocalBoxFuture<'a, Result<RunEndReason, RunStartError>> {
+    Box::pin(run.execute(on_snapshot))
 }
 
 /// [`carry_out`] of an experiment.
-pub fn experiment<'a>(
+pub fn execute_native_experiment<'a>(
     experiment: &'a Experiment,
-    world: ExperimentEnvironment<'a, NativeTransport, NativeClock>,
-    on: &'a dyn Fn(Event<'_>),
-) -> LocalBoxFuture<'a, Result<Carried, CannotStart>> {
-    Box::pin(carry_out(experiment, world, on))
+    environment: ExperimentEnvironment<'a, NativeTransport, NativeClock>,
+    on_event: &'a dyn Fn(ExperimentEvent<'_>),
+) -> LocalBoxFuture<'a, Result<ExperimentOutcome, RunStartError>> {
+    Box::pin(run_experiment(experiment, environment, on_event))
 }

@@ -9,19 +9,19 @@ use std::sync::Arc;
 use std::thread;
 
 use futures_util::future::{Either, select};
-use fwit_engine::environment::{Call, NoAnswer};
-use fwit_model::protocol::{HeaderSet, Method, Request};
+use fwit_engine::environment::{TransportError, TransportRequest};
+use fwit_model::protocol::{HeaderSet, HttpMethod, ProtocolRequest};
 use tokio::runtime::Builder;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::oneshot;
 use tokio::task::{LocalSet, spawn_local};
 
-use crate::transport::{Answered, Inner, Settings};
+use crate::transport::{CompletedResponse, HttpClientSettings, ThreadHttpClient};
 
 /// The threads. Each has its own connections.
 #[derive(Debug)]
-pub(crate) struct Threads {
-    jobs: Vec<UnboundedSender<Job>>,
+pub(crate) struct SenderThreadPool {
+    jobs: Vec<UnboundedSender<RequestJob>>,
     /// For each base URL, the threads that have an idle connection there. They are used first, so
     /// that there are no more connections than with one thread.
     idle: RefCell<HashMap<String, Vec<usize>>>,
@@ -32,30 +32,33 @@ pub(crate) struct Threads {
 
 /// A request on its way to a thread.
 #[derive(Debug)]
-struct Job {
+struct RequestJob {
     base: String,
-    method: Method,
+    method: HttpMethod,
     path: String,
     body: String,
     headers: Arc<HeaderSet>,
     safe: bool,
     /// The lowest status whose text may be needed.
-    text_from: u16,
+    min_status_needing_text: u16,
     follow: bool,
-    answer: oneshot::Sender<Result<Answered, NoAnswer>>,
+    response_sender: oneshot::Sender<Result<CompletedResponse, TransportError>>,
 }
 
-impl Threads {
+impl SenderThreadPool {
     /// Starts up to `count` threads. `None` if there are none.
-    pub(crate) fn start(count: usize, settings: &Settings) -> Option<Threads> {
+    pub(crate) fn spawn_threads(
+        count: usize,
+        settings: &HttpClientSettings,
+    ) -> Option<SenderThreadPool> {
         let start = |_| {
             let (jobs, received) = unbounded_channel();
             let settings = settings.clone();
-            thread::Builder::new().spawn(move || carry(received, settings)).ok()?;
+            thread::Builder::new().spawn(move || run_sender_thread(received, settings)).ok()?;
             Some(jobs)
         };
         let jobs: Vec<_> = (0..count).map_while(start).collect();
-        (!jobs.is_empty()).then(|| Threads {
+        (!jobs.is_empty()).then(|| SenderThreadPool {
             jobs,
             idle: RefCell::default(),
             next: Cell::default(),
@@ -64,7 +67,7 @@ impl Threads {
     }
 
     /// Chooses the thread for the next request to an address.
-    fn take(&self, base: &str) -> usize {
+    fn pick_thread(&self, base: &str) -> usize {
         if let Some(thread) = self.idle.borrow_mut().get_mut(base).and_then(Vec::pop) {
             return thread;
         }
@@ -73,63 +76,86 @@ impl Threads {
         next
     }
 
-    fn headers(&self, set: &HeaderSet) -> Arc<HeaderSet> {
+    fn shared_header_set(&self, set: &HeaderSet) -> Arc<HeaderSet> {
         let mut known = self.headers.borrow_mut();
         known.entry(set.index).or_insert_with(|| Arc::new(set.clone())).clone()
     }
 
-    pub(crate) async fn send(&self, call: &Call<'_>) -> Result<Answered, NoAnswer> {
-        let ended = || NoAnswer("the thread that sends requests has ended".into());
+    pub(crate) async fn send_on_pool_thread(
+        &self,
+        call: &TransportRequest<'_>,
+    ) -> Result<CompletedResponse, TransportError> {
+        let ended = || TransportError("the thread that sends requests has ended".into());
         let (request, base) = (call.request, call.base);
-        let (answer, answered) = oneshot::channel();
-        let job = Job {
+        let (response_sender, response) = oneshot::channel();
+        let job = RequestJob {
             base: base.to_owned(),
             method: request.method,
             path: String::from(&*request.path),
             body: String::from(&*request.body),
-            headers: self.headers(request.headers),
+            headers: self.shared_header_set(request.headers),
             safe: request.safe,
-            text_from: call.text_from(),
-            follow: call.follow,
-            answer,
+            min_status_needing_text: call.min_status_needing_text(),
+            follow: call.follow_redirects,
+            response_sender,
         };
-        let thread = self.take(base);
+        let thread = self.pick_thread(base);
         self.jobs.get(thread).ok_or_else(ended)?.send(job).map_err(|_| ended())?;
-        let reply = answered.await.map_err(|_| ended())?;
+        let reply = response.await.map_err(|_| ended())?;
         let mut idle = self.idle.borrow_mut();
         match idle.get_mut(base) {
             Some(threads) => threads.push(thread),
             None => drop(idle.insert(base.to_owned(), vec![thread])),
         }
-        let mut answered = reply?;
-        if !(call.wants_text)(answered.reply.status) {
-            answered.reply.text = None;
+        let mut response = reply?;
+        if !(call.wants_text)(response.reply.status) {
+            response.reply.text = None;
         }
-        Ok(answered)
+        Ok(response)
     }
 }
 
 /// Sends the requests that it receives, until the channel is closed.
-fn carry(mut jobs: UnboundedReceiver<Job>, settings: Settings) {
+fn run_sender_thread(mut jobs: UnboundedReceiver<RequestJob>, settings: HttpClientSettings) {
     // Without a runtime the jobs are dropped, and their senders get an error.
     let Ok(runtime) = Builder::new_current_thread().enable_all().build() else { return };
     LocalSet::new().block_on(&runtime, async move {
-        let inner = Rc::new(Inner::new(settings));
+        let inner = Rc::new(ThreadHttpClient::new(settings));
         while let Some(job) = jobs.recv().await {
-            spawn_local(carry_one(inner.clone(), job));
+            spawn_local(execute_request_job(inner.clone(), job));
         }
     });
 }
 
-async fn carry_one(inner: Rc<Inner>, job: Job) {
-    let Job { base, method, path, body, headers, safe, text_from, follow, mut answer } = job;
-    let request = Request { method, path: path.into(), body: body.into(), headers: &headers, safe };
-    let wants_text = &|status| status >= text_from;
-    let call = Call { address: 0, base: &base, request: &request, wants_text, follow };
-    let reply = match select(pin!(inner.send(&call)), pin!(answer.closed())).await {
-        Either::Left((reply, _)) => reply,
-        // The request timed out, or the load ended.
-        Either::Right(_) => return,
+async fn execute_request_job(inner: Rc<ThreadHttpClient>, job: RequestJob) {
+    let RequestJob {
+        base,
+        method,
+        path,
+        body,
+        headers,
+        safe,
+        min_status_needing_text,
+        follow,
+        mut response_sender,
+    } = job;
+    let request =
+        ProtocolRequest { method, path: path.into(), body: body.into(), headers: &headers, safe };
+    let wants_text = &|status| status >= min_status_needing_text;
+    let call = TransportRequest {
+        address: 0,
+        base: &base,
+        request: &request,
+        wants_text,
+        follow_redirects: follow,
     };
-    drop(answer.send(reply));
+    let reply =
+        match select(pin!(inner.send_and_read_response(&call)), pin!(response_sender.closed()))
+            .await
+        {
+            Either::Left((reply, _)) => reply,
+            // The request timed out, or the load ended.
+            Either::Right(_) => return,
+        };
+    drop(response_sender.send(reply));
 }

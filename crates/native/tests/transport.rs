@@ -18,10 +18,10 @@ use axum::routing::{any, get};
 use futures_util::SinkExt as _;
 use futures_util::future::join_all;
 use fwit_engine::environment::{
-    BODY_MAX, EventStream as _, NoAnswer, Reply, StreamItem, Transport as _,
+    EventStream as _, MAX_BODY_BYTES, StreamItem, Transport as _, TransportError, TransportResponse,
 };
 use fwit_model::plan::BaseUrl;
-use fwit_model::protocol::{Request, Stream, StreamKind};
+use fwit_model::protocol::{EventStreamKind, EventSubscription, ProtocolRequest};
 use fwit_native::transport::NativeTransport;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::ring;
@@ -33,9 +33,9 @@ use tokio::sync::Notify;
 use tokio::task::LocalSet;
 use tokio::time::timeout;
 
-use common::transport;
+use common::single_node_transport;
 
-async fn serve(router: Router) -> String {
+async fn start_test_server(router: Router) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
     let router = router.into_make_service_with_connect_info::<SocketAddr>();
@@ -43,64 +43,67 @@ async fn serve(router: Router) -> String {
     url
 }
 
-async fn ask(
+async fn send_get(
     transport: &NativeTransport,
     base: &str,
     path: &str,
     follow: bool,
-) -> Result<Reply, NoAnswer> {
-    common::send(transport, base, &Request::get(path), follow).await
+) -> Result<TransportResponse, TransportError> {
+    common::send_request(transport, base, &ProtocolRequest::get(path), follow).await
 }
 
-fn stream(kind: StreamKind, path: &str, send: &str) -> Stream {
-    Stream {
+fn stream_spec(kind: EventStreamKind, path: &str, send: &str) -> EventSubscription {
+    EventSubscription {
         kind,
         path: path.into(),
-        headers: Request::get("").headers.clone(),
+        headers: ProtocolRequest::get("").headers.clone(),
         send: send.into(),
         position_header: String::new(),
         last_event_id: String::new(),
     }
 }
 
-fn why(reply: Result<Reply, NoAnswer>) -> String {
+fn expect_error_message(reply: Result<TransportResponse, TransportError>) -> String {
     reply.unwrap_err().0
 }
 
 /// A server that redirects all requests to another one, that server, and its count of requests.
-async fn stranger() -> (String, String, Arc<AtomicU32>) {
+async fn start_redirect_to_untrusted_server() -> (String, String, Arc<AtomicU32>) {
     let seen = Arc::new(AtomicU32::new(0));
-    let inside = seen.clone();
-    let count = any(move || async move { inside.fetch_add(1, Ordering::Relaxed).to_string() });
-    let far = serve(Router::new().fallback(count)).await;
-    let to = far.clone();
-    let away = any(move |uri: axum::http::Uri| async move {
+    let counter = seen.clone();
+    let count = any(move || async move { counter.fetch_add(1, Ordering::Relaxed).to_string() });
+    let untrusted = start_test_server(Router::new().fallback(count)).await;
+    let to = untrusted.clone();
+    let redirect = any(move |uri: axum::http::Uri| async move {
         (StatusCode::TEMPORARY_REDIRECT, [(header::LOCATION, format!("{to}{uri}"))])
     });
-    (serve(Router::new().fallback(away)).await, far, seen)
+    (start_test_server(Router::new().fallback(redirect)).await, untrusted, seen)
 }
 
 #[tokio::test]
 async fn nothing_is_sent_to_an_address_that_the_plan_does_not_name() {
-    let (node, far, seen) = stranger().await;
+    let (node, untrusted, seen) = start_redirect_to_untrusted_server().await;
     for (key, threads) in [(None, 0), (Some("s3cret"), 0), (None, 2)] {
-        let transport = transport(&node, key, threads);
+        let transport = single_node_transport(&node, key, threads);
         LocalSet::new()
             .run_until(async {
-                let reply = ask(&transport, &node, "/get?key=a", false).await.unwrap();
+                let reply = send_get(&transport, &node, "/get?key=a", false).await.unwrap();
                 assert!(
-                    reply.redirect && reply.leader.as_deref() == Some(far.as_str()),
+                    reply.redirect && reply.leader.as_deref() == Some(untrusted.as_str()),
                     "{reply:?}"
                 );
                 for refused in [
-                    ask(&transport, &node, "/get", true).await,
-                    ask(&transport, &far, "/get", false).await,
+                    send_get(&transport, &node, "/get", true).await,
+                    send_get(&transport, &untrusted, "/get", false).await,
                 ] {
-                    let why = why(refused);
-                    assert!(why.contains(&far) && why.contains("does not name it"), "{why}");
+                    let message = expect_error_message(refused);
+                    assert!(
+                        message.contains(&untrusted) && message.contains("does not name it"),
+                        "{message}"
+                    );
                 }
-                let stream = stream(StreamKind::Sse, "/", "");
-                let mut events = transport.subscribe(&BaseUrl::parse(&far).unwrap(), &stream);
+                let stream = stream_spec(EventStreamKind::Sse, "/", "");
+                let mut events = transport.subscribe(&BaseUrl::parse(&untrusted).unwrap(), &stream);
                 assert!(events.next().await.unwrap_err().0.contains("does not name it"));
             })
             .await;
@@ -109,7 +112,7 @@ async fn nothing_is_sent_to_an_address_that_the_plan_does_not_name() {
 }
 
 #[tokio::test]
-async fn answers_are_read_and_failures_named() {
+async fn reads_responses_and_describes_failures() {
     let endless = || async {
         let piece = bytes::Bytes::from(vec![b'x'; 1 << 20]);
         Body::from_stream(futures_util::stream::repeat_with(move || {
@@ -128,22 +131,22 @@ async fn answers_are_read_and_failures_named() {
         .route("/headers", get(headers))
         .route("/busy", get(busy))
         .route("/round", get(|| async { axum::response::Redirect::temporary("/round") }));
-    let node = serve(router).await;
+    let node = start_test_server(router).await;
     for threads in [0, 2] {
-        let transport = transport(&node, None, threads);
+        let transport = single_node_transport(&node, None, threads);
         let work = async {
-            let endless = ask(&transport, &node, "/endless", false).await.unwrap();
-            assert!(endless.too_long && endless.bytes > BODY_MAX && endless.text.is_none());
+            let endless = send_get(&transport, &node, "/endless", false).await.unwrap();
+            assert!(endless.too_long && endless.bytes > MAX_BODY_BYTES && endless.text.is_none());
             // A connection that the node closes is replaced, and no request fails.
             for _ in 0..20 {
-                let reply = ask(&transport, &node, "/closes", false).await.unwrap();
+                let reply = send_get(&transport, &node, "/closes", false).await.unwrap();
                 assert_eq!((reply.status, reply.text.as_deref()), (200, Some("bye")));
             }
-            let text = ask(&transport, &node, "/headers", false).await.unwrap().text.unwrap();
+            let text = send_get(&transport, &node, "/headers", false).await.unwrap().text.unwrap();
             assert_eq!(text, format!("None Some({:?})", node.trim_start_matches("http://")));
-            let busy = ask(&transport, &node, "/busy", false).await.unwrap();
+            let busy = send_get(&transport, &node, "/busy", false).await.unwrap();
             assert_eq!((busy.status, busy.retry_after.unwrap().0), (503, 3_000_000));
-            let round = why(ask(&transport, &node, "/round", true).await);
+            let round = expect_error_message(send_get(&transport, &node, "/round", true).await);
             assert!(round.contains("redirected more than"), "{round}");
         };
         LocalSet::new().run_until(work).await;
@@ -151,8 +154,7 @@ async fn answers_are_read_and_failures_named() {
 }
 
 #[tokio::test]
-async fn there_are_no_more_connections_than_requests_in_flight_and_a_request_that_is_given_up_ends()
-{
+async fn reuses_connections_and_closes_cancelled_requests() {
     let seen = Arc::new(Mutex::new(BTreeSet::new()));
     let (asked, ended) = (Arc::new(Notify::new()), Arc::new(Notify::new()));
     let (peers, begun, given_up) = (seen.clone(), asked.clone(), ended.clone());
@@ -160,30 +162,30 @@ async fn there_are_no_more_connections_than_requests_in_flight_and_a_request_tha
         peers.lock().unwrap().insert(peer.port());
     });
     /// Notifies when it is dropped, which means that the client has closed the connection.
-    struct Gone(Arc<Notify>);
-    impl Drop for Gone {
+    struct NotifyOnDrop(Arc<Notify>);
+    impl Drop for NotifyOnDrop {
         fn drop(&mut self) {
             self.0.notify_one();
         }
     }
     let hang = get(move || async move {
-        let _gone = Gone(given_up.clone());
+        let _gone = NotifyOnDrop(given_up.clone());
         begun.notify_one();
         std::future::pending::<()>().await;
     });
-    let node = serve(Router::new().route("/", count).route("/hang", hang)).await;
+    let node = start_test_server(Router::new().route("/", count).route("/hang", hang)).await;
     for threads in [0, 1, 3] {
-        let transport = transport(&node, None, threads);
+        let transport = single_node_transport(&node, None, threads);
         let client = async || {
             for _ in 0..30 {
-                assert_eq!(ask(&transport, &node, "/", false).await.unwrap().status, 200);
+                assert_eq!(send_get(&transport, &node, "/", false).await.unwrap().status, 200);
             }
         };
         let work = async {
             join_all((0..8).map(|_| client())).await;
             tokio::select! {
                 () = asked.notified() => {}
-                reply = ask(&transport, &node, "/hang", false) => panic!("{reply:?}"),
+                reply = send_get(&transport, &node, "/hang", false) => panic!("{reply:?}"),
             }
             // The server does not answer, so only the client can end the request.
             timeout(Duration::from_secs(60), ended.notified()).await.unwrap();
@@ -195,7 +197,7 @@ async fn there_are_no_more_connections_than_requests_in_flight_and_a_request_tha
 }
 
 /// Resets each connection, every second one after sending half of an answer.
-async fn breaks_off() -> String {
+async fn start_resetting_server() -> String {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
     tokio::spawn(async move {
@@ -213,13 +215,13 @@ async fn breaks_off() -> String {
 }
 
 #[tokio::test]
-async fn connections_that_break_off_are_failures_with_a_reason() {
-    let node = breaks_off().await;
+async fn reset_connections_fail_with_a_message() {
+    let node = start_resetting_server().await;
     for threads in [0, 2] {
-        let transport = transport(&node, None, threads);
+        let transport = single_node_transport(&node, None, threads);
         let work = async {
             for _ in 0..10 {
-                let message = why(ask(&transport, &node, "/", true).await);
+                let message = expect_error_message(send_get(&transport, &node, "/", true).await);
                 assert!(!message.is_empty() && message.len() < 200, "{message}");
             }
         };
@@ -228,18 +230,18 @@ async fn connections_that_break_off_are_failures_with_a_reason() {
 }
 
 #[tokio::test]
-async fn a_node_that_does_not_listen_is_named() {
+async fn connection_refused_error_names_the_node() {
     // Bound and dropped: nobody listens there now.
     let port = TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap().port();
     let node = format!("http://127.0.0.1:{port}");
-    let transport = transport(&node, None, 0);
-    let work = async { why(ask(&transport, &node, "/", false).await) };
-    let why = LocalSet::new().run_until(work).await;
-    assert!(why.contains(&node) && why.contains("refused"), "{why}");
+    let transport = single_node_transport(&node, None, 0);
+    let work = async { expect_error_message(send_get(&transport, &node, "/", false).await) };
+    let message = LocalSet::new().run_until(work).await;
+    assert!(message.contains(&node) && message.contains("refused"), "{message}");
 }
 
 #[tokio::test]
-async fn events_come_by_socket_and_by_body() {
+async fn receives_events_over_websocket_and_sse() {
     let socket = |upgrade: WebSocketUpgrade| async {
         upgrade.on_upgrade(async |mut socket| {
             let first = socket.recv().await.unwrap().unwrap();
@@ -248,15 +250,17 @@ async fn events_come_by_socket_and_by_body() {
         })
     };
     let body = || async { "id: 7\ndata: one\n\ndata: two\n\n" };
-    let node = serve(Router::new().route("/socket", get(socket)).route("/sse", get(body))).await;
-    let transport = transport(&node, None, 0);
+    let node =
+        start_test_server(Router::new().route("/socket", get(socket)).route("/sse", get(body)))
+            .await;
+    let transport = single_node_transport(&node, None, 0);
     let base = BaseUrl::parse(&node).unwrap();
     LocalSet::new()
         .run_until(async {
             for (kind, path, send) in
-                [(StreamKind::Websocket, "/socket", "one"), (StreamKind::Sse, "/sse", "")]
+                [(EventStreamKind::Websocket, "/socket", "one"), (EventStreamKind::Sse, "/sse", "")]
             {
-                let stream = stream(kind, path, send);
+                let stream = stream_spec(kind, path, send);
                 let mut events = transport.subscribe(&base, &stream);
                 let mut texts = Vec::new();
                 assert_eq!(events.next().await, Ok(StreamItem::Open));
@@ -276,9 +280,9 @@ async fn events_come_by_socket_and_by_body() {
 
 /// Accepts any certificate.
 #[derive(Debug)]
-struct Anything;
+struct AcceptAnyCertificate;
 
-impl ServerCertVerifier for Anything {
+impl ServerCertVerifier for AcceptAnyCertificate {
     fn verify_server_cert(
         &self,
         _: &CertificateDer<'_>,
@@ -341,12 +345,12 @@ async fn a_websocket_opens_at_a_node_that_prefers_http_2() {
         .with_safe_default_protocol_versions()
         .unwrap()
         .dangerous()
-        .with_custom_certificate_verifier(Arc::new(Anything))
+        .with_custom_certificate_verifier(Arc::new(AcceptAnyCertificate))
         .with_no_client_auth();
     tls.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
-    let transport = common::transport_with(&node, None, 0, Some(Arc::new(tls)));
+    let transport = common::single_node_transport_with_tls(&node, None, 0, Some(Arc::new(tls)));
     let work = async {
-        let stream = stream(StreamKind::Websocket, "/", "");
+        let stream = stream_spec(EventStreamKind::Websocket, "/", "");
         let mut events = transport.subscribe(&BaseUrl::parse(&node).unwrap(), &stream);
         assert_eq!(events.next().await, Ok(StreamItem::Open));
         assert!(matches!(events.next().await, Ok(StreamItem::Message(text, _)) if text == "one"));

@@ -3,22 +3,24 @@
 
 use fwit_model::plan::BaseUrl;
 use fwit_quantities::units::Micros;
-use fwit_report::run::view::{Calibration, Measure, PERCENTILES, Row, RunView, Shown, shown};
+use fwit_report::run::view::{
+    BrowserCalibration, Measure, PERCENTILES, PercentileVisibility, RunView, StatsRow, shown,
+};
 
-use crate::table::Column;
+use crate::table::StatColumn;
 
 /// Percentiles below this multiple of the browser's share are marked.
-const TIMES: u64 = 10;
+const OVERHEAD_MARK_FACTOR: u64 = 10;
 /// The mark, after a figure.
-pub const MARK: &str = "†";
+pub const OVERHEAD_MARK: &str = "†";
 /// What the mark means, for screen readers and in a figure's title.
-pub const MARK_WORDS: &str = "less than ten times what this browser adds";
+pub const OVERHEAD_MARK_DESCRIPTION: &str = "less than ten times what this browser adds";
 
 /// What a request costs in this browser, against a server that does nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct BrowserShare {
+pub struct BrowserOverhead {
     /// p50, µs.
-    pub us: u64,
+    pub p50_us: u64,
     /// Number of simultaneous requests in the measurement.
     pub in_flight: u32,
     /// Whether it was measured with the page's clock, like the run's times. Otherwise with the
@@ -26,43 +28,46 @@ pub struct BrowserShare {
     pub by_page_clock: bool,
 }
 
-impl BrowserShare {
+impl BrowserOverhead {
     /// The browser's share, from a calibration. `by_page_clock`: whether the run's times are from
     /// the page's clock. Older files have no figures for simultaneous requests; for them, that of a
     /// single request is used.
-    pub fn of(calibration: &Calibration, by_page_clock: bool) -> BrowserShare {
+    pub fn from_calibration(
+        calibration: &BrowserCalibration,
+        by_page_clock: bool,
+    ) -> BrowserOverhead {
         let wire = calibration.service_p50_us.filter(|_| !by_page_clock);
         let page = calibration.page_p50_us;
         let (us, in_flight) = match wire.or(page) {
             Some(us) => (us, calibration.in_flight),
             None => (calibration.overhead_p50_us, 1),
         };
-        BrowserShare { us, in_flight, by_page_clock: wire.is_none() }
+        BrowserOverhead { p50_us: us, in_flight, by_page_clock: wire.is_none() }
     }
 
     /// Whether a figure is so small that the browser's share matters: a percentile of a latency
     /// that includes the service time.
-    pub fn marks(self, column: Column, row: &Row, measure: Measure) -> bool {
-        let Column::Percentile(i) = column else { return false };
-        let summary = row.measure(measure);
+    pub fn should_mark(self, column: StatColumn, row: &StatsRow, measure: Measure) -> bool {
+        let StatColumn::Percentile(i) = column else { return false };
+        let summary = row.latency(measure);
         let (Some(&p), Some(&value)) = (PERCENTILES.get(i), summary.at_us.get(i)) else {
             return false;
         };
         measure != Measure::Wait
-            && shown(p, summary.count) != Shown::Hidden
-            && value < TIMES * self.us
+            && shown(p, summary.count) != PercentileVisibility::Hidden
+            && value < OVERHEAD_MARK_FACTOR * self.p50_us
     }
 
     /// The explanation below a table with marks.
-    pub fn legend(self) -> String {
+    pub fn legend_text(self) -> String {
         format!(
-            "{MARK} marks percentiles below {}, ten times what this browser adds: a good part of \
+            "{OVERHEAD_MARK} marks percentiles below {}, ten times what this browser adds: a good part of \
              them may be the browser's.",
-            Micros(TIMES * self.us)
+            Micros(OVERHEAD_MARK_FACTOR * self.p50_us)
         )
     }
 
-    fn sentence(self) -> String {
+    fn description(self) -> String {
         let how = match self.in_flight {
             1 => "one at a time".to_string(),
             6 => "at six in flight".into(),
@@ -71,23 +76,24 @@ impl BrowserShare {
         let clock = if self.by_page_clock { ", by the page's clock" } else { "" };
         format!(
             "This browser adds about {} to a request, measured {how} against its own server{clock}.",
-            Micros(self.us)
+            Micros(self.p50_us)
         )
     }
 }
 
 /// The browser's share in a run's times. `None` if it is unknown, or if no browser sent the
 /// requests (a simulated cluster).
-pub fn of_run(run: &RunView) -> Option<BrowserShare> {
+pub fn run_browser_overhead(run: &RunView) -> Option<BrowserOverhead> {
     let calibration = run.health.calibration.as_ref().filter(|_| !is_simulated(run))?;
     let sources = run.time_sources;
-    Some(BrowserShare::of(calibration, sources.page_clock > sources.wire))
+    Some(BrowserOverhead::from_calibration(calibration, sources.page_clock > sources.wire))
 }
 
 /// The sentence for the service times. `None` for a simulated cluster.
-pub fn sentence(run: &RunView) -> Option<String> {
+pub fn describe_browser_overhead(run: &RunView) -> Option<String> {
     let unknown = "The browser's own delay is unknown. “Measure browser overhead” measures it.";
-    let known = of_run(run).map_or_else(|| unknown.into(), BrowserShare::sentence);
+    let known =
+        run_browser_overhead(run).map_or_else(|| unknown.into(), BrowserOverhead::description);
     (!is_simulated(run) && !run.is_native()).then_some(known)
 }
 
@@ -97,7 +103,7 @@ fn is_simulated(run: &RunView) -> bool {
 
 /// Whether a page from `host` (with its port) may send load to its own server: only if this is the
 /// local machine.
-pub fn may_measure(host: &str) -> Result<(), String> {
+pub fn check_calibration_allowed(host: &str) -> Result<(), String> {
     let url = BaseUrl::parse(&format!("http://{host}"));
     if url.is_ok_and(|url| url.is_loopback()) {
         return Ok(());
@@ -111,69 +117,82 @@ pub fn may_measure(host: &str) -> Result<(), String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_report::run::sample::sample;
-    use fwit_report::run::view::TimeSources;
+    use fwit_report::run::sample::sample_run_view;
+    use fwit_report::run::view::TimeSourceCounts;
 
-    fn calibration() -> Calibration {
-        Calibration {
+    fn sample_calibration() -> BrowserCalibration {
+        BrowserCalibration {
             requests_per_s: 1_450.0,
             overhead_p50_us: 610,
             overhead_p99_us: 1_900,
             in_flight: 6,
             service_p50_us: Some(900),
             page_p50_us: Some(4_000),
-            ..Calibration::default()
+            ..BrowserCalibration::default()
         }
     }
 
     #[test]
-    fn only_a_page_of_this_machine_measures() {
+    fn allows_calibration_only_on_loopback_hosts() {
         for host in ["localhost:8080", "127.0.0.1:8290", "[::1]:80", "l1.localhost", "127.0.0.1"] {
-            assert_eq!(may_measure(host), Ok(()), "{host}");
+            assert_eq!(check_calibration_allowed(host), Ok(()), "{host}");
         }
         for host in ["fwit.example.org", "192.168.1.7:8080", "localhost.example.org", "127.a.org"] {
-            let why = may_measure(host).unwrap_err();
-            assert!(why.contains(&format!("comes from {host},")) && why.contains("xtask demo"));
+            let message = check_calibration_allowed(host).unwrap_err();
+            assert!(
+                message.contains(&format!("comes from {host},")) && message.contains("xtask demo")
+            );
         }
-        assert!(may_measure("").is_err());
+        assert!(check_calibration_allowed("").is_err());
     }
 
     #[test]
-    fn the_share_is_said_as_it_was_measured() {
-        let mut run = sample("a", 1.0);
-        let unknown = sentence(&run).unwrap();
-        assert!(unknown.contains("is unknown") && of_run(&run).is_none());
-        run.health.calibration = Some(calibration());
+    fn description_states_how_overhead_was_measured() {
+        let mut run = sample_run_view("a", 1.0);
+        let unknown = describe_browser_overhead(&run).unwrap();
+        assert!(unknown.contains("is unknown") && run_browser_overhead(&run).is_none());
+        run.health.calibration = Some(sample_calibration());
         assert_eq!(
-            sentence(&run).unwrap(),
+            describe_browser_overhead(&run).unwrap(),
             "This browser adds about 900 µs to a request, measured at six in flight against its \
              own server."
         );
-        run.time_sources = TimeSources { wire: 1, page_clock: 1_999 };
-        let text = sentence(&run).unwrap();
+        run.time_sources = TimeSourceCounts { wire: 1, page_clock: 1_999 };
+        let text = describe_browser_overhead(&run).unwrap();
         assert!(text.contains("about 4.00 ms") && text.ends_with("by the page's clock."), "{text}");
         // An older file has the figure of a single request only.
-        let old = Calibration { service_p50_us: None, page_p50_us: None, ..calibration() };
+        let old =
+            BrowserCalibration { service_p50_us: None, page_p50_us: None, ..sample_calibration() };
         run.health.calibration = Some(old);
-        assert!(sentence(&run).unwrap().contains("610 µs to a request, measured one at a time"));
+        assert!(
+            describe_browser_overhead(&run)
+                .unwrap()
+                .contains("610 µs to a request, measured one at a time")
+        );
         run.environment.insert("cluster".into(), "simulated".into());
-        assert_eq!((sentence(&run), of_run(&run)), (None, None));
+        assert_eq!((describe_browser_overhead(&run), run_browser_overhead(&run)), (None, None));
     }
 
     #[test]
-    fn percentiles_below_ten_times_the_share_are_marked() {
-        let mut run = sample("a", 1.0);
-        run.health.calibration = Some(calibration());
-        let share = of_run(&run).unwrap();
+    fn marks_percentiles_below_ten_times_overhead() {
+        let mut run = sample_run_view("a", 1.0);
+        run.health.calibration = Some(sample_calibration());
+        let overhead = run_browser_overhead(&run).unwrap();
         // 4, 8, 9, 20 and 50 ms, against 9 ms.
-        let marks = |measure| Column::ALL.map(|column| share.marks(column, &run.total, measure));
-        let marked = [Column::Percentile(0), Column::Percentile(1)];
-        assert_eq!(marks(Measure::Service), Column::ALL.map(|c| marked.contains(&c)));
+        let marks = |measure| {
+            StatColumn::ALL.map(|column| overhead.should_mark(column, &run.total, measure))
+        };
+        let marked = [StatColumn::Percentile(0), StatColumn::Percentile(1)];
+        assert_eq!(marks(Measure::Service), StatColumn::ALL.map(|c| marked.contains(&c)));
         assert_eq!(marks(Measure::Cluster), marks(Measure::Service));
         // A wait does not include the browser's share, and hidden figures have no mark.
         assert!(!marks(Measure::Wait).contains(&true));
-        let empty = Row::default();
-        assert!(!Column::ALL.iter().any(|c| share.marks(*c, &empty, Measure::Service)));
-        assert!(share.legend().contains("below 9.00 ms"));
+        let empty = StatsRow::default();
+        assert!(!StatColumn::ALL.iter().any(|c| overhead.should_mark(
+            *c,
+            &empty,
+            Measure::Service
+        )));
+        assert!(overhead.legend_text().contains("below 9.00 ms"));
     }
 }

@@ -1,56 +1,59 @@
 //! A cluster's capacity: the answer in two sentences, and latency over rate.
 
-use fwit_chart::axis::Axis;
+use fwit_chart::axis::ChartAxis;
 use fwit_chart::figure::ChartError;
 use fwit_chart::line::LineChart;
-use fwit_chart::number::Quantity;
-use fwit_chart::region::{Marks, Region, RegionKind};
-use fwit_model::plan::threshold::{Metric, Threshold, parse};
-use fwit_quantities::units::{Micros, three_digits};
-use fwit_report::run::view::{Capacity, CapacityStep, Found, GaveWay};
+use fwit_chart::number::AxisQuantity;
+use fwit_chart::region::{HighlightKind, HighlightedRange, TimeAnnotations};
+use fwit_model::plan::threshold::{Threshold, ThresholdMetric, parse_threshold};
+use fwit_quantities::units::{Micros, format_three_digits};
+use fwit_report::run::view::{Bottleneck, CapacityFinding, CapacityResult, CapacityStep};
 
-use crate::charts::{Drawn, drawn};
-use crate::figure::count;
-use crate::sentence::span;
+use crate::charts::{OptionalChart, some_chart};
+use crate::figure::format_integer;
+use crate::sentence::format_planned_duration;
 
 /// Most nodes that are named.
-const NODES: usize = 5;
+const MAX_NAMED_NODES: usize = 5;
 
 /// Steps whose rates have a smaller ratio are shown as one.
-const NEAR: f64 = 1.01;
+const SAME_RATE_RATIO: f64 = 1.01;
 
 /// A rate with three digits, or as a whole number from 100 on.
-fn rate(per_s: f64) -> String {
-    if per_s >= 100.0 { count(per_s.round() as u64) } else { three_digits(per_s) }
+fn format_rate(per_s: f64) -> String {
+    if per_s >= 100.0 { format_integer(per_s.round() as u64) } else { format_three_digits(per_s) }
 }
 
 /// The result in one sentence.
-pub fn answer(capacity: &Capacity) -> String {
-    let Capacity { limit, per_s, .. } = capacity;
+pub fn capacity_headline(capacity: &CapacityResult) -> String {
+    let CapacityResult { limit, per_s, .. } = capacity;
     match (capacity.found, capacity.interval_per_s) {
-        (Found::Nothing, _) => "No rate was tried to its end.".into(),
-        (Found::Missed, _) => {
-            format!("{limit} does not hold even at {} requests/s.", rate(*per_s))
+        (CapacityFinding::Nothing, _) => "No rate was tried to its end.".into(),
+        (CapacityFinding::Missed, _) => {
+            format!("{limit} does not hold even at {} requests/s.", format_rate(*per_s))
         }
-        (Found::Between, Some([low, high])) => format!(
+        (CapacityFinding::Between, Some([low, high])) => format!(
             "The cluster sustains {} requests/s ({} to {}) with {limit}.",
-            rate(*per_s),
-            rate(low),
-            rate(high)
+            format_rate(*per_s),
+            format_rate(low),
+            format_rate(high)
         ),
-        _ => format!("The cluster sustains at least {} requests/s with {limit}.", rate(*per_s)),
+        _ => format!(
+            "The cluster sustains at least {} requests/s with {limit}.",
+            format_rate(*per_s)
+        ),
     }
 }
 
 /// What limits the capacity, and how to find out more. `None` if it is unknown.
-pub fn cause(capacity: &Capacity) -> Option<String> {
-    if capacity.found == Found::Missed {
+pub fn describe_bottleneck(capacity: &CapacityResult) -> Option<String> {
+    if capacity.found == CapacityFinding::Missed {
         let step = capacity.steps.iter().min_by(|a, b| a.rate_per_s.total_cmp(&b.rate_per_s))?;
         return Some(format!("A request takes {} there (median).", Micros(step.p50_us)));
     }
-    let above = match &capacity.gave_way {
-        None if capacity.found == Found::AtLeast => {
-            let most = rate(capacity.at_most_per_s);
+    let above = match &capacity.bottleneck {
+        None if capacity.found == CapacityFinding::AtLeast => {
+            let most = format_rate(capacity.at_most_per_s);
             return Some(if capacity.per_s < capacity.at_most_per_s {
                 "The search ended before a rate was too high.".into()
             } else {
@@ -58,31 +61,31 @@ pub fn cause(capacity: &Capacity) -> Option<String> {
             });
         }
         None => return None,
-        Some(GaveWay::Client) => {
+        Some(Bottleneck::Client) => {
             return Some(
                 "Above that, the client was too slow: it can't send more, or other programs kept \
                  this computer busy. `fwit capacity` sends more than a page."
                     .into(),
             );
         }
-        Some(GaveWay::Errors(outcome)) => {
+        Some(Bottleneck::Errors(outcome)) => {
             format!("requests fail first: {}", outcome.label())
         }
-        Some(GaveWay::Node { name, leads: true }) => {
+        Some(Bottleneck::Node { name, leads: true }) => {
             format!("requests to {name}, the leader, take too long first")
         }
-        Some(GaveWay::Node { name, leads: false }) => {
+        Some(Bottleneck::Node { name, leads: false }) => {
             format!("requests to {name} take too long first")
         }
-        Some(GaveWay::Operation(op)) => format!("“{op}” takes too long first"),
-        Some(GaveWay::Cluster) => "requests to all nodes take too long".into(),
+        Some(Bottleneck::Operation(op)) => format!("“{op}” takes too long first"),
+        Some(Bottleneck::Cluster) => "requests to all nodes take too long".into(),
     };
     Some(format!("Above that, {above}."))
 }
 
 /// A step with the usual latencies at the capacity: the median of those just below it, else the
 /// nearest. A step above the capacity is overloaded, so it is the last choice.
-pub fn step_at(capacity: &Capacity) -> Option<&CapacityStep> {
+pub fn representative_step(capacity: &CapacityResult) -> Option<&CapacityStep> {
     let share = |step: &CapacityStep| step.rate_per_s / capacity.per_s;
     let mut below: Vec<_> =
         capacity.steps.iter().filter(|step| (0.9..=1.0).contains(&share(step))).collect();
@@ -94,49 +97,58 @@ pub fn step_at(capacity: &Capacity) -> Option<&CapacityStep> {
 }
 
 /// Answer and cause.
-pub fn sentences(capacity: &Capacity) -> String {
-    [answer(capacity)].into_iter().chain(cause(capacity)).collect::<Vec<_>>().join(" ")
+pub fn capacity_summary(capacity: &CapacityResult) -> String {
+    [capacity_headline(capacity)]
+        .into_iter()
+        .chain(describe_bottleneck(capacity))
+        .collect::<Vec<_>>()
+        .join(" ")
 }
 
 /// The load that a search will send, shown before it starts.
-pub fn warning(at_most_per_s: f64, nodes: &[&str], length: Micros) -> String {
-    let more = nodes.len().saturating_sub(NODES);
-    let mut names: Vec<String> = nodes.iter().take(NODES).map(ToString::to_string).collect();
+pub fn search_load_warning(at_most_per_s: f64, nodes: &[&str], length: Micros) -> String {
+    let more = nodes.len().saturating_sub(MAX_NAMED_NODES);
+    let mut names: Vec<String> =
+        nodes.iter().take(MAX_NAMED_NODES).map(ToString::to_string).collect();
     names.extend((more > 0).then(|| format!("{more} more")));
     format!(
         "Sends up to {} requests/s to {}, for at most {}.",
-        rate(at_most_per_s),
+        format_rate(at_most_per_s),
         names.join(", "),
-        span(length)
+        format_planned_duration(length)
     )
 }
 
 /// What the search is doing.
-pub fn progress(capacity: &Capacity, wanted: f64) -> String {
-    let now = if wanted < 0.1 {
+pub fn search_progress_message(capacity: &CapacityResult, target_per_s: f64) -> String {
+    let now = if target_per_s < 0.1 {
         "Waiting for the cluster to recover".to_string()
     } else {
-        format!("Trying {} requests/s", rate(wanted))
+        format!("Trying {} requests/s", format_rate(target_per_s))
     };
     match capacity.interval_per_s {
         Some([low, high]) => {
-            format!("{now}. The capacity is between {} and {}.", rate(low), rate(high))
+            format!(
+                "{now}. The capacity is between {} and {}.",
+                format_rate(low),
+                format_rate(high)
+            )
         }
-        None if capacity.found == Found::AtLeast => {
-            format!("{now}. {} holds up to {}.", capacity.limit, rate(capacity.per_s))
+        None if capacity.found == CapacityFinding::AtLeast => {
+            format!("{now}. {} holds up to {}.", capacity.limit, format_rate(capacity.per_s))
         }
         None => format!("{now}."),
     }
 }
 
 /// Latency over rate, with the interval of the capacity marked.
-pub fn chart(capacity: &Capacity) -> Result<Drawn, ChartError> {
+pub fn latency_by_rate_chart(capacity: &CapacityResult) -> Result<OptionalChart, ChartError> {
     let mut steps: Vec<CapacityStep> = capacity.steps.clone();
     steps.retain(|step| step.rate_per_s.is_finite() && step.answers_per_s > 0.0);
     steps.sort_by(|a, b| a.rate_per_s.total_cmp(&b.rate_per_s));
     // Steps near the estimate differ by chance, so those with almost the same rate are shown as
     // their median.
-    let near = |a: &CapacityStep, b: &CapacityStep| b.rate_per_s < NEAR * a.rate_per_s;
+    let near = |a: &CapacityStep, b: &CapacityStep| b.rate_per_s < SAME_RATE_RATIO * a.rate_per_s;
     let median = |group: &[CapacityStep]| {
         let mut group = group.to_vec();
         group.sort_by_key(|step| step.p99_us);
@@ -148,24 +160,27 @@ pub fn chart(capacity: &Capacity) -> Result<Drawn, ChartError> {
         return Ok(None);
     }
     let us = |us: u64| (us > 0).then_some(us as f64);
-    let interval = capacity.interval_per_s.map(|[from, to]| Region {
+    let interval = capacity.interval_per_s.map(|[from, to]| HighlightedRange {
         from,
         to,
         label: "capacity".into(),
-        kind: RegionKind::Event,
+        kind: HighlightKind::Event,
     });
-    let marks = Marks { regions: interval.into_iter().collect(), ..Marks::default() };
+    let marks = TimeAnnotations {
+        highlights: interval.into_iter().collect(),
+        ..TimeAnnotations::default()
+    };
     let chart = LineChart::new(
         "Latency by rate",
-        Axis::linear("requests", Quantity::PerSecond),
-        Axis::log("latency", Quantity::Micros),
+        ChartAxis::linear("requests", AxisQuantity::PerSecond),
+        ChartAxis::log("latency", AxisQuantity::Micros),
         steps.iter().map(|step| step.rate_per_s).collect(),
     )?
     .with_values("p50", steps.iter().map(|step| us(step.p50_us)))?
     .with_values("p99", steps.iter().map(|step| us(step.p99_us)))?
-    .with_marks(marks);
-    Ok(drawn(match parse(&capacity.limit, &[]) {
-        Ok(Threshold { metric: Metric::Latency(..), limit, .. }) => {
+    .with_annotations(marks);
+    Ok(some_chart(match parse_threshold(&capacity.limit, &[]) {
+        Ok(Threshold { metric: ThresholdMetric::Latency(..), limit, .. }) => {
             chart.with_values("limit", steps.iter().map(|_| Some(limit)))?
         }
         _ => chart,
@@ -175,55 +190,58 @@ pub fn chart(capacity: &Capacity) -> Result<Drawn, ChartError> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_quantities::sample::Outcome;
+    use fwit_quantities::sample::RequestOutcome;
 
     #[test]
-    fn each_end_has_its_sentence() {
-        let mut capacity = Capacity {
+    fn describes_each_search_outcome() {
+        let mut capacity = CapacityResult {
             skipped_checks: Vec::new(),
             limit: "cluster.p99 < 200ms".into(),
             at_most_per_s: 5_000.0,
-            found: Found::Between,
+            found: CapacityFinding::Between,
             per_s: 1_840.4,
             interval_per_s: Some([1_790.0, 1_881.0]),
-            gave_way: Some(GaveWay::Node { name: "n1".into(), leads: true }),
+            bottleneck: Some(Bottleneck::Node { name: "n1".into(), leads: true }),
             steps: Vec::new(),
         };
         assert_eq!(
-            answer(&capacity),
+            capacity_headline(&capacity),
             "The cluster sustains 1840 requests/s (1790 to 1881) with cluster.p99 < 200ms."
         );
-        let cause_of = |capacity: &Capacity| cause(capacity).unwrap();
+        let cause_of = |capacity: &CapacityResult| describe_bottleneck(capacity).unwrap();
         assert_eq!(
             cause_of(&capacity),
             "Above that, requests to n1, the leader, take too long first."
         );
-        capacity.gave_way = Some(GaveWay::Errors(Outcome::RateLimited));
+        capacity.bottleneck = Some(Bottleneck::Errors(RequestOutcome::RateLimited));
         assert_eq!(cause_of(&capacity), "Above that, requests fail first: rate limited.");
-        (capacity.found, capacity.interval_per_s, capacity.gave_way) =
-            (Found::AtLeast, None, Some(GaveWay::Client));
-        assert!(answer(&capacity).contains("at least 1840 requests/s"));
+        (capacity.found, capacity.interval_per_s, capacity.bottleneck) =
+            (CapacityFinding::AtLeast, None, Some(Bottleneck::Client));
+        assert!(capacity_headline(&capacity).contains("at least 1840 requests/s"));
         assert!(cause_of(&capacity).starts_with("Above that, the client was too slow"));
-        (capacity.found, capacity.per_s) = (Found::Missed, 2.5);
+        (capacity.found, capacity.per_s) = (CapacityFinding::Missed, 2.5);
         capacity.steps =
             vec![CapacityStep { rate_per_s: 2.5, p50_us: 413_000, ..Default::default() }];
         assert_eq!(cause_of(&capacity), "A request takes 413 ms there (median).");
-        assert_eq!(answer(&capacity), "cluster.p99 < 200ms does not hold even at 2.50 requests/s.");
+        assert_eq!(
+            capacity_headline(&capacity),
+            "cluster.p99 < 200ms does not hold even at 2.50 requests/s."
+        );
     }
 
     #[test]
-    fn the_numbers_at_capacity_are_not_those_of_higher_rates() {
+    fn representative_step_is_not_above_capacity() {
         let step =
             |(rate_per_s, p99_us)| CapacityStep { rate_per_s, p99_us, ..CapacityStep::default() };
         let steps =
             [(100.0, 5), (540.0, 300), (550.0, 900), (555.0, 400), (559.0, 3_441)].map(step).into();
-        let capacity = Capacity { per_s: 558.0, steps, ..Capacity::default() };
-        assert_eq!(step_at(&capacity).unwrap().p99_us, 400);
+        let capacity = CapacityResult { per_s: 558.0, steps, ..CapacityResult::default() };
+        assert_eq!(representative_step(&capacity).unwrap().p99_us, 400);
         let far = |share: f64| CapacityStep {
             rate_per_s: share * capacity.per_s,
             ..CapacityStep::default()
         };
-        let coarse = Capacity { steps: vec![far(0.6), far(1.2)], ..capacity };
-        assert_eq!(step_at(&coarse), coarse.steps.first());
+        let coarse = CapacityResult { steps: vec![far(0.6), far(1.2)], ..capacity };
+        assert_eq!(representative_step(&coarse), coarse.steps.first());
     }
 }

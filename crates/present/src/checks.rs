@@ -1,14 +1,14 @@
 //! The list of checks in words: the verdict, and each check.
 
-use fwit_quantities::units::capital;
+use fwit_quantities::units::capitalize;
 use fwit_report::checks::{Check, CheckKind, CheckStatus};
 
-use crate::figure::{count, counted};
+use crate::figure::{format_count, format_integer};
 
 /// How many checks have each status: `1 of 7 checks failed, 2 not checked.`
-pub fn summary(checks: &[Check]) -> String {
+pub fn summarize_checks(checks: &[Check]) -> String {
     let number = |status| checks.iter().filter(|check| check.status == status).count() as u64;
-    let all = counted(checks.len() as u64, "check");
+    let all = format_count(checks.len() as u64, "check");
     let others = [CheckStatus::Failed, CheckStatus::NotChecked, CheckStatus::Inconclusive];
     let mut others = others.into_iter().filter(|status| number(*status) > 0);
     let Some(worst) = others.next() else {
@@ -17,12 +17,13 @@ pub fn summary(checks: &[Check]) -> String {
             _ => format!("All {all} passed."),
         };
     };
-    let rest: String = others.map(|s| format!(", {} {}", count(number(s)), s.label())).collect();
-    format!("{} of {all} {}{rest}.", count(number(worst)), worst.label())
+    let rest: String =
+        others.map(|s| format!(", {} {}", format_integer(number(s)), s.label())).collect();
+    format!("{} of {all} {}{rest}.", format_integer(number(worst)), worst.label())
 }
 
 /// A check's name and evidence, and why it does not count if it is waived.
-pub fn description(check: &Check) -> String {
+pub fn describe_check(check: &Check) -> String {
     let waiver = check.waiver.filter(|_| check.status != CheckStatus::Passed);
     let waiver = waiver.map(|waiver| format!(" ({})", waiver.label())).unwrap_or_default();
     format!("{}: {}{waiver}", check.full_name(), check.detail)
@@ -30,19 +31,21 @@ pub fn description(check: &Check) -> String {
 
 /// A sentence on the most serious check that failed or was not checked. Those that count come
 /// first, and among them faults.
-pub fn worst_problem<'a>(checks: impl DoubleEndedIterator<Item = &'a Check>) -> Option<String> {
-    let problems = checks.filter(|check| check.is_problem()).rev();
+pub fn describe_worst_problem<'a>(
+    checks: impl DoubleEndedIterator<Item = &'a Check>,
+) -> Option<String> {
+    let problems = checks.filter(|check| check.is_failed_or_unchecked()).rev();
     let worst =
         problems.max_by_key(|c| (c.waiver.is_none(), c.kind == CheckKind::Fault, c.status))?;
-    Some(format!("{}: {}.", capital(worst.status.label()), description(worst)))
+    Some(format!("{}: {}.", capitalize(worst.status.label()), describe_check(worst)))
 }
 
 /// The first sentence of a result, if a check says more than its speed does: a fault that did not
 /// happen, or wrong data.
-pub fn headline(checks: &[Check]) -> Option<String> {
+pub fn failed_check_headline(checks: &[Check]) -> Option<String> {
     let in_variant = |check: &Check, sentence: &str| match &check.variant {
         Some(variant) => format!("With {variant}, {sentence}."),
-        None => format!("{}.", capital(sentence)),
+        None => format!("{}.", capitalize(sentence)),
     };
     if let Some(fault) = checks.iter().find(|c| c.is_failed_fault()) {
         return Some(in_variant(fault, &format!("“{}”: {}", fault.name, fault.detail)));
@@ -75,20 +78,26 @@ mod tests {
 
     #[test]
     fn only_passed_checks_are_summarized_as_passed() {
-        let of = |statuses: &[CheckStatus]| {
+        let summarize = |statuses: &[CheckStatus]| {
             let check = |s: &CheckStatus| Check::new(CheckKind::Threshold, "x").with_result(*s, "");
-            summary(&statuses.iter().map(check).collect::<Vec<_>>())
+            summarize_checks(&statuses.iter().map(check).collect::<Vec<_>>())
         };
-        assert_eq!(of(&[Passed, Passed]), "All 2 checks passed.");
-        assert_eq!(of(&[Passed, Inconclusive]), "1 of 2 checks inconclusive.");
-        assert_eq!(of(&[NotChecked, Failed, Passed]), "1 of 3 checks failed, 1 not checked.");
+        assert_eq!(summarize(&[Passed, Passed]), "All 2 checks passed.");
+        assert_eq!(summarize(&[Passed, Inconclusive]), "1 of 2 checks inconclusive.");
+        assert_eq!(
+            summarize(&[NotChecked, Failed, Passed]),
+            "1 of 3 checks failed, 1 not checked."
+        );
     }
 
     #[test]
-    fn a_failed_fault_comes_before_lost_writes() {
+    fn headline_prefers_failed_fault_to_lost_writes() {
         let lost = Check::new(CheckKind::WritesKept, "x").with_result(Failed, "");
         let fault = Check::new(CheckKind::Fault, "at 1s: cut n1").with_result(NotChecked, "no");
-        assert_eq!(headline(&[lost.clone(), fault]).unwrap(), "“at 1s: cut n1”: no.");
-        assert_eq!(headline(&[lost]).unwrap(), "The cluster loses acknowledged writes.");
+        assert_eq!(failed_check_headline(&[lost.clone(), fault]).unwrap(), "“at 1s: cut n1”: no.");
+        assert_eq!(
+            failed_check_headline(&[lost]).unwrap(),
+            "The cluster loses acknowledged writes."
+        );
     }
 }

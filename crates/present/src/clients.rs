@@ -1,14 +1,14 @@
 //! Selected clients: groups that can be selected together, and their figures compared with those of
 //! the others.
 
-use fwit_report::run::chosen::{ChosenRow, rows};
-use fwit_report::run::view::{ClientOp, ClientView, RunView};
+use fwit_report::run::chosen::{ClientSelectionRow, client_selection_rows};
+use fwit_report::run::view::{ClientOpStats, ClientView, RunView};
 
 use crate::figure;
 
 /// Clients that can be selected together: a latency group, or those of a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Together {
+pub struct ClientGroup {
     pub name: String,
     /// Indices in the run's list of clients.
     pub clients: Vec<u32>,
@@ -16,25 +16,26 @@ pub struct Together {
 
 /// The latency groups, and the clients of each node: the node to which a client sticks, otherwise
 /// the one it chose.
-pub fn together(run: &RunView) -> Vec<Together> {
-    let mut list: Vec<Together> = Vec::new();
-    let mut put = |name: String, client: usize| {
+pub fn selectable_client_groups(run: &RunView) -> Vec<ClientGroup> {
+    let mut list: Vec<ClientGroup> = Vec::new();
+    let mut add_to_group = |name: String, client: usize| {
         let client = client as u32;
         match list.iter_mut().find(|known| known.name == name) {
             Some(known) => known.clients.push(client),
-            None => list.push(Together { name, clients: vec![client] }),
+            None => list.push(ClientGroup { name, clients: vec![client] }),
         }
     };
-    if run.latency_groups.found() {
-        for (place, group) in run.latency_groups.groups.iter().enumerate() {
+    if run.latency_groups.has_multiple_groups() {
+        for (group_index, group) in run.latency_groups.groups.iter().enumerate() {
             let groups = run.latency_groups.of_client.iter().enumerate();
-            let members = groups.filter(|(_, group)| group.is_some_and(|c| c as usize == place));
-            members.for_each(|(i, _)| put(group.name.clone(), i));
+            let members =
+                groups.filter(|(_, group)| group.is_some_and(|c| c as usize == group_index));
+            members.for_each(|(i, _)| add_to_group(group.name.clone(), i));
         }
     }
     for node in &run.nodes {
-        let members = run.clients.iter().enumerate().filter(|(_, e)| *at(e) == node.name);
-        members.for_each(|(i, _)| put(format!("at {}", node.name), i));
+        let members = run.clients.iter().enumerate().filter(|(_, e)| *client_node(e) == node.name);
+        members.for_each(|(i, _)| add_to_group(format!("at {}", node.name), i));
     }
     // A group with all clients would select nothing.
     list.retain(|group| group.clients.len() < run.clients.len());
@@ -42,12 +43,12 @@ pub fn together(run: &RunView) -> Vec<Together> {
 }
 
 /// A client's node: the one to which it sticks, otherwise the one it chose.
-pub(crate) fn at(client: &ClientView) -> &String {
+pub(crate) fn client_node(client: &ClientView) -> &String {
     client.latched.as_ref().unwrap_or(&client.home)
 }
 
 /// Which clients are selected, as a sentence.
-pub fn about(run: &RunView, chosen: &[u32]) -> String {
+pub fn describe_client_selection(run: &RunView, chosen: &[u32]) -> String {
     let name = |i: &u32| run.clients.get(*i as usize).map(|e| e.name.clone());
     match chosen {
         [] => "Select clients in the chart to compare them with the others.".into(),
@@ -57,19 +58,19 @@ pub fn about(run: &RunView, chosen: &[u32]) -> String {
 }
 
 /// What a run file does not have for single clients.
-pub const LIMITS: &str = "A run file keeps counts and means by client over the whole measured \
+pub const PER_CLIENT_DATA_NOTE: &str = "A run file keeps counts and means by client over the whole measured \
                           window: it has no percentiles and no seconds of single clients.";
 
 /// A row of the table.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ClientsLine {
+pub struct ClientComparisonRow {
     /// The operation, or `all`.
     pub name: String,
     /// Its cells, in the order of [`ClientsLine::HEADINGS`].
     pub cells: [String; 6],
 }
 
-impl ClientsLine {
+impl ClientComparisonRow {
     /// Names and units of the columns.
     pub const HEADINGS: [(&'static str, &'static str); 6] = [
         ("answers", ""),
@@ -82,76 +83,85 @@ impl ClientsLine {
 }
 
 /// The table's rows, for these operations or for all.
-pub fn lines(run: &RunView, chosen: &[u32], ops: &[String]) -> Vec<ClientsLine> {
-    let three = |summary: ClientOp| {
-        let some = |least: u64, us: f64| {
-            if summary.count < least { "–".to_string() } else { figure::ms(us) }
+pub fn client_comparison_rows(
+    run: &RunView,
+    chosen: &[u32],
+    ops: &[String],
+) -> Vec<ClientComparisonRow> {
+    let format_cells = |summary: ClientOpStats| {
+        let format_ms = |min_count: u64, us: f64| {
+            if summary.count < min_count { "–".to_string() } else { figure::format_ms(us) }
         };
-        [figure::count(summary.count), some(1, summary.mean_us), some(2, summary.sd_us)]
+        [
+            figure::format_integer(summary.count),
+            format_ms(1, summary.mean_us),
+            format_ms(2, summary.sd_us),
+        ]
     };
-    let line = |row: ChosenRow| {
-        let ([a, b, c], [d, e, f]) = (three(row.chosen), three(row.others));
+    let line = |row: ClientSelectionRow| {
+        let ([a, b, c], [d, e, f]) = (format_cells(row.selected), format_cells(row.others));
         let name = row.op.unwrap_or_else(|| "all".into());
-        ClientsLine { name, cells: [a, b, c, d, e, f] }
+        ClientComparisonRow { name, cells: [a, b, c, d, e, f] }
     };
-    rows(run, chosen, ops).into_iter().map(line).collect()
+    client_selection_rows(run, chosen, ops).into_iter().map(line).collect()
 }
 
 /// The failed requests of the selected clients and of the others, as a sentence.
-pub fn failed(run: &RunView, chosen: &[u32]) -> String {
+pub fn describe_client_failures(run: &RunView, chosen: &[u32]) -> String {
     let (mut selected, mut others) = (0_u64, 0_u64);
     for (i, client) in run.clients.iter().enumerate() {
         let sum = if chosen.contains(&(i as u32)) { &mut selected } else { &mut others };
         *sum = sum.saturating_add(client.errors);
     }
-    let count = figure::count;
+    let count = figure::format_integer;
     format!("Failed requests: {}; of the others: {}.", count(selected), count(others))
 }
 
 /// Selects these clients, or deselects them if all of them are selected.
-pub fn turned(chosen: &[u32], these: &[u32]) -> Vec<u32> {
-    let mut next: Vec<u32> = chosen.iter().copied().filter(|e| !these.contains(e)).collect();
-    if !are_chosen(chosen, these) {
-        next.extend(these);
+pub fn toggle_clients(selected: &[u32], clients: &[u32]) -> Vec<u32> {
+    let mut next: Vec<u32> = selected.iter().copied().filter(|e| !clients.contains(e)).collect();
+    if !are_all_selected(selected, clients) {
+        next.extend(clients);
         next.sort_unstable();
     }
     next
 }
 
 /// Whether all of these clients are selected.
-pub fn are_chosen(chosen: &[u32], these: &[u32]) -> bool {
-    these.iter().all(|e| chosen.contains(e))
+pub fn are_all_selected(selected: &[u32], clients: &[u32]) -> bool {
+    clients.iter().all(|e| selected.contains(e))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_report::run::sample::sample;
-    use fwit_report::run::view::NodeFile;
+    use fwit_report::run::sample::sample_run_view;
+    use fwit_report::run::view::NodeRecord;
 
     #[test]
-    fn clients_are_chosen_by_node_and_let_go_again() {
-        let mut run = sample("a", 1.0);
+    fn toggles_client_selection_by_node() {
+        let mut run = sample_run_view("a", 1.0);
         let client = |home: &str, latched: Option<&str>, mean_us| ClientView {
             name: format!("of {home}"),
             home: home.into(),
             latched: latched.map(Into::into),
-            ops: vec![ClientOp { count: 3, mean_us, sd_us: 1.0 }],
+            ops: vec![ClientOpStats { count: 3, mean_us, sd_us: 1.0 }],
             errors: 2,
         };
         run.clients =
             vec![client("n1", None, 4e3), client("n2", None, 8e3), client("n2", Some("n1"), 4e3)];
-        run.nodes =
-            ["n1", "n2"].map(|name| NodeFile { name: name.into(), ..NodeFile::default() }).to_vec();
-        let groups = together(&run);
-        assert_eq!(groups[0], Together { name: "at n1".into(), clients: vec![0, 2] });
-        let chosen = turned(&[1], &groups[0].clients);
+        run.nodes = ["n1", "n2"]
+            .map(|name| NodeRecord { name: name.into(), ..NodeRecord::default() })
+            .to_vec();
+        let groups = selectable_client_groups(&run);
+        assert_eq!(groups[0], ClientGroup { name: "at n1".into(), clients: vec![0, 2] });
+        let chosen = toggle_clients(&[1], &groups[0].clients);
         assert_eq!(chosen, [0, 1, 2]);
-        assert_eq!(turned(&chosen, &groups[0].clients), [1]);
-        let lines = lines(&run, &[1], &[]);
+        assert_eq!(toggle_clients(&chosen, &groups[0].clients), [1]);
+        let lines = client_comparison_rows(&run, &[1], &[]);
         assert_eq!(lines[0].cells[..2], ["3", "8.00"]);
         assert_eq!(lines[0].cells[3..5], ["6", "4.00"]);
-        assert_eq!(about(&run, &[1]), "of n2 of 3 clients.");
-        assert_eq!(failed(&run, &[1]), "Failed requests: 2; of the others: 4.");
+        assert_eq!(describe_client_selection(&run, &[1]), "of n2 of 3 clients.");
+        assert_eq!(describe_client_failures(&run, &[1]), "Failed requests: 2; of the others: 4.");
     }
 }

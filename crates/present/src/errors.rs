@@ -1,42 +1,45 @@
 //! Failed requests: over time by kind, advice, and the groups in a selection.
 
-use fwit_chart::axis::Axis;
+use fwit_chart::axis::ChartAxis;
 use fwit_chart::colour::ColourName;
 use fwit_chart::figure::ChartError;
-use fwit_chart::line::Series;
-use fwit_chart::number::Quantity;
-use fwit_quantities::sample::Outcome;
+use fwit_chart::line::LineSeries;
+use fwit_chart::number::AxisQuantity;
+use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
-use fwit_report::run::select::Selection;
-use fwit_report::run::view::{ErrorGroup, RunView, Second};
+use fwit_report::run::select::RunSelection;
+use fwit_report::run::view::{ErrorGroup, RunView, SecondView};
 
-use crate::charts::{Drawn, drawn};
-use crate::figure::count;
-use crate::over_time::{Marks, over_time, whole};
+use crate::charts::{OptionalChart, some_chart};
+use crate::figure::format_integer;
+use crate::over_time::{TimelineMarks, complete_seconds, new_time_series_chart};
 
 /// Most names in a cell. If there are more, the cell has their number.
-const NAMES_MAX: usize = 3;
+const MAX_NAMES_PER_CELL: usize = 3;
 
 /// Failures per second, with one line and colour per kind. Without failures, a line at zero.
-pub fn by_kind(seconds: &[Second], marks: Marks) -> Result<Drawn, ChartError> {
+pub fn errors_by_kind_chart(
+    seconds: &[SecondView],
+    marks: TimelineMarks,
+) -> Result<OptionalChart, ChartError> {
     if seconds.is_empty() {
         return Ok(None);
     }
-    let axis = Axis::linear("failed", Quantity::PerSecond);
-    let mut chart = over_time("Errors by kind", axis, seconds, marks)?;
-    let count_of = |s: &Second, kind: Outcome| {
+    let axis = ChartAxis::linear("failed", AxisQuantity::PerSecond);
+    let mut chart = new_time_series_chart("Errors by kind", axis, seconds, marks)?;
+    let count_of = |s: &SecondView, kind: RequestOutcome| {
         let matching = s.kinds.iter().find(|(k, _)| *k == kind);
         matching.map_or(0.0, |(_, n)| f64::from(*n))
     };
-    let failed = Outcome::ALL.into_iter().filter(|o| o.is_error());
-    let known: Vec<Outcome> =
+    let failed = RequestOutcome::ALL.into_iter().filter(|o| o.is_error());
+    let known: Vec<RequestOutcome> =
         failed.filter(|kind| seconds.iter().any(|s| count_of(s, *kind) > 0.0)).collect();
     for kind in &known {
         let label = kind.label().to_string();
         let y = seconds.iter().map(|s| count_of(s, *kind)).collect();
-        chart = chart.with(Series {
+        chart = chart.with_series(LineSeries {
             label,
-            colour: ColourName::series(kind.index()),
+            colour: ColourName::for_series(kind.index()),
             y,
             band: None,
         })?;
@@ -45,51 +48,56 @@ pub fn by_kind(seconds: &[Second], marks: Marks) -> Result<Drawn, ChartError> {
         let all = seconds.iter().map(|s| Some(f64::from(s.errors)));
         chart = chart.with_values("all kinds", all)?;
     }
-    Ok(drawn(chart))
+    Ok(some_chart(chart))
 }
 
 /// The same chart for a run, of these operations or of all.
-pub fn of_run(run: &RunView, ops: &[String]) -> Result<Drawn, ChartError> {
+pub fn run_errors_chart(run: &RunView, ops: &[String]) -> Result<OptionalChart, ChartError> {
     if ops.is_empty() {
-        return by_kind(whole(run), Marks::of(run));
+        return errors_by_kind_chart(complete_seconds(run), TimelineMarks::from_run(run));
     }
     if run.op_seconds.is_empty() {
         return Ok(None);
     }
     let series: Vec<_> = run.op_seconds.iter().filter(|s| ops.contains(&s.op)).collect();
-    let selected_second = |(i, second): (usize, &Second)| {
+    let selected_second = |(i, second): (usize, &SecondView)| {
         let op_seconds = || series.iter().filter_map(|s| s.seconds.get(i));
-        let kinds = Outcome::ALL.into_iter().map(|kind| {
+        let kinds = RequestOutcome::ALL.into_iter().map(|kind| {
             let all = op_seconds().flat_map(|s| &s.kinds).filter(|(k, _)| *k == kind);
             (kind, all.map(|(_, n)| *n).sum::<u32>())
         });
-        Second {
+        SecondView {
             t_s: second.t_s,
             errors: op_seconds().map(|s| s.errors).sum(),
             kinds: kinds.filter(|(_, n)| *n > 0).collect(),
-            ..Second::default()
+            ..SecondView::default()
         }
     };
-    let seconds: Vec<Second> = whole(run).iter().enumerate().map(selected_second).collect();
-    by_kind(&seconds, Marks::of(run))
+    let seconds: Vec<SecondView> =
+        complete_seconds(run).iter().enumerate().map(selected_second).collect();
+    errors_by_kind_chart(&seconds, TimelineMarks::from_run(run))
 }
 
 /// The groups in a selection: those of its operations and nodes whose span, from the first to the
 /// last failure, overlaps its seconds.
-pub fn selected<'a>(groups: &'a [ErrorGroup], selection: &Selection) -> Vec<&'a ErrorGroup> {
-    let has = |list: &[String], name: &String| list.is_empty() || list.contains(name);
+pub fn error_groups_in_selection<'a>(
+    groups: &'a [ErrorGroup],
+    selection: &RunSelection,
+) -> Vec<&'a ErrorGroup> {
+    let includes = |list: &[String], name: &String| list.is_empty() || list.contains(name);
     let second = |us: u64| (us / 1_000_000) as u32;
-    let meets = |g: &ErrorGroup| {
-        let stretch = selection.seconds.filter(|_| is_timed(g));
-        stretch.is_none_or(|(from, to)| second(g.first_us) < to && second(g.last_us) >= from)
+    let overlaps = |g: &ErrorGroup| {
+        let time_range = selection.seconds.filter(|_| has_timestamps(g));
+        time_range.is_none_or(|(from, to)| second(g.first_us) < to && second(g.last_us) >= from)
     };
-    let all =
-        groups.iter().filter(|g| has(&selection.ops, &g.op) && has(&selection.nodes, &g.node));
-    all.filter(|g| meets(g)).collect()
+    let all = groups
+        .iter()
+        .filter(|g| includes(&selection.ops, &g.op) && includes(&selection.nodes, &g.node));
+    all.filter(|g| overlaps(g)).collect()
 }
 
 /// Parts of known error messages, with their meaning and what to do.
-const ADVICE: [(&str, &str); 4] = [
+const KNOWN_ERROR_ADVICE: [(&str, &str); 4] = [
     (
         "database space exceeded",
         "etcd's database has reached its quota. Compact and defragment it, then disarm the alarm \
@@ -112,23 +120,23 @@ const ADVICE: [(&str, &str); 4] = [
 ];
 
 /// Advice for the messages in these groups, without duplicates.
-pub fn advice(groups: &[ErrorGroup]) -> Vec<&'static str> {
-    let met = |(part, _): &&(&str, &str)| groups.iter().any(|group| group.text.contains(part));
-    ADVICE.iter().filter(met).map(|(_, advice)| *advice).collect()
+pub fn advice_for_errors(groups: &[ErrorGroup]) -> Vec<&'static str> {
+    let occurs = |(part, _): &&(&str, &str)| groups.iter().any(|group| group.text.contains(part));
+    KNOWN_ERROR_ADVICE.iter().filter(occurs).map(|(_, advice)| *advice).collect()
 }
 
 /// Whether the file has the times of these failures. Files of other tools may lack them.
-pub fn is_timed(group: &ErrorGroup) -> bool {
+pub fn has_timestamps(group: &ErrorGroup) -> bool {
     group.last_us > 0 || !group.samples.is_empty()
 }
 
 /// A time since the start of a run, or a dash.
-pub fn when(group: &ErrorGroup, us: u64) -> String {
-    if is_timed(group) { Micros(us).to_string() } else { "–".into() }
+pub fn format_error_time(group: &ErrorGroup, us: u64) -> String {
+    if has_timestamps(group) { Micros(us).to_string() } else { "–".into() }
 }
 
 /// `n1 120, n2 3 and 4 more`.
-pub(crate) fn names<'a>(list: impl Iterator<Item = (&'a str, u64)>) -> String {
+pub(crate) fn format_counts_by_name<'a>(list: impl Iterator<Item = (&'a str, u64)>) -> String {
     let mut sums: Vec<(&str, u64)> = Vec::new();
     for (name, n) in list {
         match sums.iter_mut().find(|(known, _)| *known == name) {
@@ -137,9 +145,9 @@ pub(crate) fn names<'a>(list: impl Iterator<Item = (&'a str, u64)>) -> String {
         }
     }
     sums.sort_by_key(|(_, n)| std::cmp::Reverse(*n));
-    let text = |(name, n): &(&str, u64)| format!("{name} {}", count(*n));
-    let shown: Vec<String> = sums.iter().take(NAMES_MAX).map(text).collect();
-    let more = sums.len().saturating_sub(NAMES_MAX);
+    let text = |(name, n): &(&str, u64)| format!("{name} {}", format_integer(*n));
+    let shown: Vec<String> = sums.iter().take(MAX_NAMES_PER_CELL).map(text).collect();
+    let more = sums.len().saturating_sub(MAX_NAMES_PER_CELL);
     let rest = if more > 0 { format!(" and {more} more") } else { String::new() };
     format!("{}{rest}", shown.join(", "))
 }
@@ -147,24 +155,30 @@ pub(crate) fn names<'a>(list: impl Iterator<Item = (&'a str, u64)>) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_report::run::sample::sample;
+    use fwit_report::run::sample::sample_run_view;
     use fwit_report::run::view::OpSeries;
 
     #[test]
     fn known_messages_come_with_advice() {
         let with = |text: &str| ErrorGroup {
             text: text.into(),
-            ..group(Outcome::Rejected, "n1", 1, 0, 1)
+            ..sample_error_group(RequestOutcome::Rejected, "n1", 1, 0, 1)
         };
         let moved = with(r#"HTTP 200: {"SET":[false,"MOVED 866 127.0.0.1:7002"]}"#);
         let full = with("HTTP 429: etcdserver: mvcc: database space exceeded");
-        let messages = advice(&[moved.clone(), moved, full]);
+        let messages = advice_for_errors(&[moved.clone(), moved, full]);
         assert_eq!(messages.len(), 2);
         assert!(messages[0].contains("defragment") && messages[1].contains("Redis Cluster"));
-        assert!(advice(&[with("HTTP 500")]).is_empty());
+        assert!(advice_for_errors(&[with("HTTP 500")]).is_empty());
     }
 
-    fn group(outcome: Outcome, node: &str, count: u64, from_s: u64, to_s: u64) -> ErrorGroup {
+    fn sample_error_group(
+        outcome: RequestOutcome,
+        node: &str,
+        count: u64,
+        from_s: u64,
+        to_s: u64,
+    ) -> ErrorGroup {
         ErrorGroup {
             outcome,
             op: "get".into(),
@@ -178,14 +192,14 @@ mod tests {
     }
 
     #[test]
-    fn a_selection_leaves_the_groups_that_it_meets() {
+    fn selection_keeps_overlapping_error_groups() {
         let groups = [
-            group(Outcome::Timeout, "n1", 5, 3, 4),
-            group(Outcome::Network, "n1", 1, 8, 9),
-            group(Outcome::Timeout, "n2", 9, 1, 20),
+            sample_error_group(RequestOutcome::Timeout, "n1", 5, 3, 4),
+            sample_error_group(RequestOutcome::Network, "n1", 1, 8, 9),
+            sample_error_group(RequestOutcome::Timeout, "n2", 9, 1, 20),
         ];
-        let count = |selection: &Selection| selected(&groups, selection).len();
-        let mut selection = Selection { seconds: Some((5, 8)), ..Selection::default() };
+        let count = |selection: &RunSelection| error_groups_in_selection(&groups, selection).len();
+        let mut selection = RunSelection { seconds: Some((5, 8)), ..RunSelection::default() };
         assert_eq!(count(&selection), 1);
         selection.seconds = Some((4, 9));
         assert_eq!(count(&selection), 3);
@@ -193,23 +207,26 @@ mod tests {
         assert_eq!(count(&selection), 2);
         selection.ops = vec!["set".into()];
         assert_eq!(count(&selection), 0);
-        assert_eq!(names([("n1", 2), ("n2", 9), ("n1", 3)].into_iter()), "n2 9, n1 5");
+        assert_eq!(
+            format_counts_by_name([("n1", 2), ("n2", 9), ("n1", 3)].into_iter()),
+            "n2 9, n1 5"
+        );
     }
 
     #[test]
-    fn each_kind_has_its_line_and_its_colour() {
-        let mut run = sample("a", 1.0);
-        let second = |t_s, kinds: &[(Outcome, u32)]| Second {
+    fn each_error_kind_has_own_series_and_colour() {
+        let mut run = sample_run_view("a", 1.0);
+        let second = |t_s, kinds: &[(RequestOutcome, u32)]| SecondView {
             t_s,
             errors: kinds.iter().map(|k| k.1).sum(),
             kinds: kinds.to_vec(),
-            ..Second::default()
+            ..SecondView::default()
         };
-        let (network, timeout) = ((Outcome::Network, 2), (Outcome::Timeout, 1));
+        let (network, timeout) = ((RequestOutcome::Network, 2), (RequestOutcome::Timeout, 1));
         run.seconds = vec![second(0, &[]), second(1, &[network, timeout]), second(2, &[])];
         let set = vec![second(0, &[]), second(1, &[timeout]), second(2, &[])];
         run.op_seconds = vec![OpSeries { op: "set".into(), seconds: set }];
-        let legend = |ops: &[String]| of_run(&run, ops).unwrap().unwrap().legend();
+        let legend = |ops: &[String]| run_errors_chart(&run, ops).unwrap().unwrap().legend();
         let all = legend(&[]);
         assert_eq!(
             all.iter().map(|e| e.label.as_str()).collect::<Vec<_>>(),

@@ -2,165 +2,184 @@
 
 use std::sync::Arc;
 
-use super::charts::Drawn;
-use crate::document::Tone;
-use fwit_chart::axis::Axis;
+use super::charts::OptionalChart;
+use crate::document::ColorTone;
+use fwit_chart::axis::ChartAxis;
 use fwit_chart::colour::ColourName;
 use fwit_chart::figure::ChartError;
-use fwit_chart::interval::{Estimate, IntervalChart};
-use fwit_chart::line::{LineChart, Series};
-use fwit_chart::number::Quantity;
-use fwit_chart::paired::{PairedChart, Period};
-use fwit_chart::percentile::{Curve, PercentileChart, trusted};
-use fwit_chart::scale::Kind;
-use fwit_chart::scene::Shape;
-use fwit_quantities::ratio::{ratio_range, ratio_signs};
-use fwit_quantities::units::{Micros, three_digits};
+use fwit_chart::interval::{EstimateRow, IntervalChart};
+use fwit_chart::line::{LineChart, LineSeries};
+use fwit_chart::number::AxisQuantity;
+use fwit_chart::paired::{PairedPeriodsChart, PeriodPoint};
+use fwit_chart::percentile::{PercentileChart, PercentileCurve, max_reliable_rank};
+use fwit_chart::scale::ScaleKind;
+use fwit_chart::scene::MarkerShape;
+use fwit_quantities::ratio::{format_ratio_range, format_ratio_short};
+use fwit_quantities::units::{Micros, format_three_digits};
 use fwit_report::experiment::view::{
-    ComparisonFile, ExperimentView, MetricFile, MetricUnit, Progress, VerdictName,
+    ExperimentProgress, ExperimentView, MetricComparison, MetricUnit, ReportedVerdict,
+    VariantComparison,
 };
-use fwit_report::experiment::{Experiment, Planned, STICKINESS};
+use fwit_report::experiment::{Experiment, RequiredPairs, STICKINESS_PATHS};
 
 /// A value of a metric with its unit.
-pub fn value(unit: MetricUnit, v: f64) -> String {
-    quantity(unit).text(v)
+pub fn format_metric_value(unit: MetricUnit, v: f64) -> String {
+    quantity_for_unit(unit).format_value(v)
 }
 
-fn quantity(unit: MetricUnit) -> Quantity {
+fn quantity_for_unit(unit: MetricUnit) -> AxisQuantity {
     match unit {
-        MetricUnit::PerSecond => Quantity::PerSecond,
-        MetricUnit::Micros => Quantity::Micros,
-        MetricUnit::Plain => Quantity::Plain,
+        MetricUnit::PerSecond => AxisQuantity::PerSecond,
+        MetricUnit::Micros => AxisQuantity::Micros,
+        MetricUnit::Plain => AxisQuantity::Plain,
     }
 }
 
 /// A ratio as a change: `+4.2 %`, `2.00 times`.
-pub fn change(ratio: f64) -> String {
-    ratio_signs(ratio)
+pub fn format_ratio_change(ratio: f64) -> String {
+    format_ratio_short(ratio)
 }
 
 /// An interval of ratios as changes; a dash if there is none.
-pub fn interval(ci: Option<[f64; 2]>) -> String {
-    ci.map_or_else(|| "–".into(), |[low, high]| ratio_range(low, high))
+pub fn format_ratio_interval(ci: Option<[f64; 2]>) -> String {
+    ci.map_or_else(|| "–".into(), |[low, high]| format_ratio_range(low, high))
 }
 
 /// The sentence to act on.
-pub fn answer<'a>(view: &ExperimentView, c: &'a ComparisonFile) -> &'a str {
-    decision(view, c).unwrap_or(c.finding())
+pub fn comparison_verdict<'a>(view: &ExperimentView, c: &'a VariantComparison) -> &'a str {
+    stickiness_recommendation(view, c).unwrap_or(c.headline_without_warnings())
 }
 
 /// An e-value: `21`, `>1000`; a dash if there is none.
-pub fn e_value(e: Option<f64>) -> String {
+pub fn format_e_value(e: Option<f64>) -> String {
     match e {
         None => "–".into(),
         Some(e) if e >= 1_000.0 => ">1000".into(),
-        Some(e) => three_digits(e),
+        Some(e) => format_three_digits(e),
     }
 }
 
 /// The number of further pairs that one metric needs: `read p50: about 12 more pairs would show a
 /// difference of 7.6 % (30 if the spread is as large as it may be)`.
-pub fn more_pairs(m: &MetricFile) -> Option<String> {
+pub fn more_pairs_hint(m: &MetricComparison) -> Option<String> {
     let (more, effect) = (m.more_pairs?, m.planned_effect?);
     // The effect is that of the larger value compared with the smaller one. Nothing falls by more
     // than 100 %, so a large fall is compared with the larger value.
-    let is_fall = m.ratio < 1.0 && effect > 0.25;
-    let effect = if is_fall { 1.0 - 1.0 / (1.0 + effect) } else { effect };
-    let most = m.more_pairs_at_most.filter(|most| *most > more);
-    let most =
-        most.map_or_else(String::new, |n| format!(" ({n} if the spread is as large as it may be)"));
+    let is_large_decrease = m.ratio < 1.0 && effect > 0.25;
+    let effect = if is_large_decrease { 1.0 - 1.0 / (1.0 + effect) } else { effect };
+    let upper_bound = m.more_pairs_at_most.filter(|upper_bound| *upper_bound > more);
+    let upper_bound = upper_bound
+        .map_or_else(String::new, |n| format!(" ({n} if the spread is as large as it may be)"));
     Some(format!(
-        "{}: about {} would show a difference of {} %{most}",
+        "{}: about {} would show a difference of {} %{upper_bound}",
         m.name,
-        fwit_report::experiment::more(more),
-        three_digits(effect * 100.0)
+        fwit_report::experiment::more_pairs_label(more),
+        format_three_digits(effect * 100.0)
     ))
 }
 
-pub fn p_value(p: f64) -> String {
+pub fn format_p_value(p: f64) -> String {
     if p < 0.001 { "<0.001".into() } else { format!("{p:.3}") }
 }
 
 /// The colour of a verdict. Its text has the same meaning.
-pub fn tone(m: &MetricFile) -> Tone {
+pub fn verdict_tone(m: &MetricComparison) -> ColorTone {
     match (m.verdict, m.improves) {
-        (VerdictName::Different | VerdictName::DifferentMarginOpen, true) => Tone::Good,
-        (VerdictName::Different | VerdictName::DifferentMarginOpen, false) => Tone::Bad,
-        (VerdictName::Inconclusive, _) => Tone::Warn,
-        _ => Tone::Plain,
+        (ReportedVerdict::Different | ReportedVerdict::DifferentMarginOpen, true) => {
+            ColorTone::Good
+        }
+        (ReportedVerdict::Different | ReportedVerdict::DifferentMarginOpen, false) => {
+            ColorTone::Bad
+        }
+        (ReportedVerdict::Inconclusive, _) => ColorTone::Warn,
+        _ => ColorTone::Plain,
     }
 }
 
 /// The verdict in words, with the direction of a difference.
-pub fn verdict(m: &MetricFile) -> String {
+pub fn verdict_label(m: &MetricComparison) -> String {
     match (m.verdict, m.improves) {
-        (VerdictName::Different, true) => "better".into(),
-        (VerdictName::Different, false) => "worse".into(),
-        (VerdictName::DifferentMarginOpen, true) => "better, by an uncertain amount".into(),
-        (VerdictName::DifferentMarginOpen, false) => "worse, by an uncertain amount".into(),
-        (VerdictName::SmallerThanMargin, true) => "better, by less than the margin".into(),
-        (VerdictName::SmallerThanMargin, false) => "worse, by less than the margin".into(),
-        (verdict, _) => verdict.words().into(),
+        (ReportedVerdict::Different, true) => "better".into(),
+        (ReportedVerdict::Different, false) => "worse".into(),
+        (ReportedVerdict::DifferentMarginOpen, true) => "better, by an uncertain amount".into(),
+        (ReportedVerdict::DifferentMarginOpen, false) => "worse, by an uncertain amount".into(),
+        (ReportedVerdict::SmallerThanMargin, true) => "better, by less than the margin".into(),
+        (ReportedVerdict::SmallerThanMargin, false) => "worse, by less than the margin".into(),
+        (verdict, _) => verdict.label().into(),
     }
 }
 
 /// Colour and sign of a verdict in a chart.
-fn mark(m: &MetricFile) -> (ColourName, Shape) {
-    match tone(m) {
-        Tone::Good => (ColourName::Good, Shape::Up),
-        Tone::Bad => (ColourName::Bad, Shape::Down),
-        Tone::Warn => (ColourName::Warn, Shape::Diamond),
-        _ => (ColourName::Text, Shape::Square),
+fn verdict_marker(m: &MetricComparison) -> (ColourName, MarkerShape) {
+    match verdict_tone(m) {
+        ColorTone::Good => (ColourName::Good, MarkerShape::TriangleUp),
+        ColorTone::Bad => (ColourName::Bad, MarkerShape::TriangleDown),
+        ColorTone::Warn => (ColourName::Warn, MarkerShape::Diamond),
+        _ => (ColourName::Text, MarkerShape::Square),
     }
 }
 
 /// The intervals of the primary metrics, and below them those of the A/A control.
-pub fn intervals(c: &ComparisonFile) -> Result<Drawn, ChartError> {
-    let row = |m: &MetricFile, control: bool| {
+pub fn confidence_interval_chart(c: &VariantComparison) -> Result<OptionalChart, ChartError> {
+    let row = |m: &MetricComparison, control: bool| {
         let [low, high] = m.ci95?;
-        let (colour, shape) = if control { (ColourName::Muted, Shape::Circle) } else { mark(m) };
-        Some(Estimate {
+        let (colour, shape) =
+            if control { (ColourName::Muted, MarkerShape::Circle) } else { verdict_marker(m) };
+        Some(EstimateRow {
             label: if control { format!("{}, A-A", m.name) } else { m.name.clone() },
             value: m.ratio - 1.0,
             // The interval must include the estimate.
             interval: [low.min(m.ratio) - 1.0, high.max(m.ratio) - 1.0],
             colour,
             shape,
-            note: if control { "the same setting against itself".into() } else { verdict(m) },
+            verdict_label: if control {
+                "the same setting against itself".into()
+            } else {
+                verdict_label(m)
+            },
         })
     };
     let primaries = c.primaries.iter().filter_map(|m| row(m, false));
-    let rows: Vec<Estimate> =
+    let rows: Vec<EstimateRow> =
         primaries.chain(c.control.iter().filter_map(|m| row(m, true))).collect();
     if rows.is_empty() {
         return Ok(None);
     }
     let title = format!("{} against {}, with 95 % intervals", c.b, c.a);
-    let chart =
-        IntervalChart::new(&title, Axis::linear("change", Quantity::Change), rows, 0.0, None)?;
+    let chart = IntervalChart::new(
+        &title,
+        ChartAxis::linear("change", AxisQuantity::Change),
+        rows,
+        0.0,
+        None,
+    )?;
     Ok(Some(Arc::new(chart)))
 }
 
 /// The difference of B at every percentile, with intervals: see [`bands`].
-pub fn shift(c: &ComparisonFile) -> Result<Drawn, ChartError> {
+pub fn shift_function_chart(c: &VariantComparison) -> Result<OptionalChart, ChartError> {
     let Some((_, first)) = c.shift.first() else { return Ok(None) };
     let x: Arc<[f64]> = first.iter().map(|p| p.p).collect();
-    let axis =
-        Axis { title: "percentile".into(), quantity: Quantity::Rank, kind: Kind::Percentile };
+    let axis = ChartAxis {
+        title: "percentile".into(),
+        quantity: AxisQuantity::Rank,
+        kind: ScaleKind::Percentile,
+    };
     let title = format!("Shift function: {} against {}, percentile by percentile", c.b, c.a);
     let mut chart =
-        LineChart::new(&title, axis, Axis::linear("change", Quantity::Change), x)?.from_zero(true);
+        LineChart::new(&title, axis, ChartAxis::linear("change", AxisQuantity::Change), x)?
+            .with_y_from_zero(true);
     for (i, (name, points)) in c.shift.iter().enumerate() {
         let edge = |side: usize| -> Arc<[f64]> {
             let bound = |b: Option<[f64; 2]>| {
                 b.and_then(|b| b.get(side).map(|v| v - 1.0)).unwrap_or(f64::NAN)
             };
-            let together = hold_together(c);
-            points.iter().map(|p| bound(if together { p.band } else { p.ci95 })).collect()
+            let is_simultaneous = has_simultaneous_bands(c);
+            points.iter().map(|p| bound(if is_simultaneous { p.band } else { p.ci95 })).collect()
         };
-        chart = chart.with(Series {
+        chart = chart.with_series(LineSeries {
             label: name.clone(),
-            colour: ColourName::series(i),
+            colour: ColourName::for_series(i),
             y: points.iter().map(|p| p.ratio.map_or(f64::NAN, |r| r - 1.0)).collect(),
             band: Some([edge(0), edge(1)]),
         })?;
@@ -169,14 +188,14 @@ pub fn shift(c: &ComparisonFile) -> Result<Drawn, ChartError> {
 }
 
 /// Whether the bands are simultaneous: valid for all percentiles together. This needs 9 pairs.
-fn hold_together(c: &ComparisonFile) -> bool {
+fn has_simultaneous_bands(c: &VariantComparison) -> bool {
     let mut points = c.shift.iter().flat_map(|(_, points)| points);
     points.all(|p| p.band.is_some() || p.ci95.is_none())
 }
 
 /// An explanation of the bands in [`shift`].
-pub fn bands(c: &ComparisonFile) -> &'static str {
-    if hold_together(c) {
+pub fn describe_confidence_bands(c: &VariantComparison) -> &'static str {
+    if has_simultaneous_bands(c) {
         "the bands hold for all percentiles together."
     } else {
         "each band is valid for its own percentile only. Bands for all percentiles at once need 9 \
@@ -186,11 +205,11 @@ pub fn bands(c: &ComparisonFile) -> &'static str {
 
 /// One primary metric in every period, in order of time. The periods of a pair are joined, and
 /// excluded ones are crossed out.
-pub fn paired(
+pub fn paired_periods_chart(
     view: &ExperimentView,
-    c: &ComparisonFile,
+    c: &VariantComparison,
     metric: usize,
-) -> Result<Drawn, ChartError> {
+) -> Result<OptionalChart, ChartError> {
     let Some((name, unit)) = view.metrics.get(metric) else { return Ok(None) };
     let mut periods = Vec::new();
     for p in &view.periods {
@@ -201,21 +220,22 @@ pub fn paired(
         };
         let value = p.values.get(metric).copied().flatten();
         let none = || value.is_none().then(|| "too few answers for it".to_string());
-        periods.push(Period {
+        periods.push(PeriodPoint {
             variant,
             // A repeated pair is drawn as a separate pair.
             pair: (p.pair + 1_000 * p.attempt) as usize,
             start: p.started_s,
             value: value.unwrap_or(f64::NAN),
-            excluded: p.excluded.clone().or_else(none),
+            exclusion_reason: p.excluded.clone().or_else(none),
         });
     }
     if periods.iter().all(|p| !p.value.is_finite()) {
         return Ok(None);
     }
-    let axis = Axis::linear(name, quantity(*unit));
-    let variants = [(c.a.clone(), ColourName::series(0)), (c.b.clone(), ColourName::series(1))];
-    Ok(Some(Arc::new(PairedChart::new(
+    let axis = ChartAxis::linear(name, quantity_for_unit(*unit));
+    let variants =
+        [(c.a.clone(), ColourName::for_series(0)), (c.b.clone(), ColourName::for_series(1))];
+    Ok(Some(Arc::new(PairedPeriodsChart::new(
         &format!("{name}, period by period"),
         axis,
         variants,
@@ -225,32 +245,35 @@ pub fn paired(
 
 /// Latency by percentile, with one curve per variant: the centre of the percentiles of its periods,
 /// and the interval of that centre.
-pub fn curves(view: &ExperimentView, operations: &str) -> Result<Drawn, ChartError> {
-    let curves: Vec<Curve> = view
+pub fn variant_percentile_chart(
+    view: &ExperimentView,
+    operations: &str,
+) -> Result<OptionalChart, ChartError> {
+    let curves: Vec<PercentileCurve> = view
         .curves
         .iter()
-        .filter(|c| c.of == operations)
+        .filter(|c| c.group == operations)
         .map(|c| {
             let column =
                 |i: usize| c.points.iter().filter_map(|p| p.get(i).copied()).collect::<Vec<f64>>();
-            Curve {
+            PercentileCurve {
                 label: view
                     .variants
                     .get(c.variant as usize)
                     .map_or_else(String::new, |a| a.name.clone()),
-                colour: ColourName::series(c.variant as usize),
+                colour: ColourName::for_series(c.variant as usize),
                 ranks: column(0),
                 values: column(1),
                 band: Some([column(2), column(3)])
                     .filter(|b| b.iter().flatten().all(|v| v.is_finite())),
-                trusted: trusted(c.count, 10),
+                max_reliable_rank: max_reliable_rank(c.count, 10),
             }
         })
         .collect();
     if curves.is_empty() {
         return Ok(None);
     }
-    let axis = Axis::log("latency", Quantity::Micros);
+    let axis = ChartAxis::log("latency", AxisQuantity::Micros);
     Ok(Some(Arc::new(PercentileChart::new(
         &format!("Latency by percentile, centre of the periods, {operations}"),
         axis,
@@ -259,7 +282,7 @@ pub fn curves(view: &ExperimentView, operations: &str) -> Result<Drawn, ChartErr
 }
 
 /// Summarizes an experiment before its start, in one sentence.
-pub fn about(experiment: &Experiment) -> String {
+pub fn describe_experiment_design(experiment: &Experiment) -> String {
     let design = &experiment.file.design;
     let variants: Vec<&str> = experiment.variants.iter().map(|a| a.name.as_str()).collect();
     let order = match (design.extendable, variants.len()) {
@@ -270,32 +293,37 @@ pub fn about(experiment: &Experiment) -> String {
     format!(
         "{}: {} {} of {} s periods in {order}, the first {} s of each excluded; {}.",
         variants.join(" against "),
-        experiment.pairs(),
+        experiment.pair_count(),
         if variants.len() == 2 { "pairs" } else { "rounds" },
         design.period_s,
         design.settle_s,
-        super::simulated::experiment_takes(experiment)
+        super::simulated::describe_experiment_duration(experiment)
     )
 }
 
 /// The number of pairs that a metric needs: `7.6 % in read p50 with 12 pairs (at most 20)`.
-pub fn planned(p: &Planned) -> String {
-    let most =
+pub fn describe_planned_pairs(p: &RequiredPairs) -> String {
+    let upper_bound =
         if p.at_most > p.pairs { format!(" (at most {})", p.at_most) } else { String::new() };
-    format!("{} % in {} with {} pairs{most}", three_digits(p.effect * 100.0), p.metric, p.pairs)
+    format!(
+        "{} % in {} with {} pairs{upper_bound}",
+        format_three_digits(p.effect * 100.0),
+        p.metric,
+        p.pairs
+    )
 }
 
 /// Conclusions that are valid at any time during the experiment. Empty if there are none yet.
-pub fn safe(p: &Progress) -> Vec<String> {
-    let decided = p.claims.iter().filter(|c| c.verdict != VerdictName::Inconclusive);
-    decided.map(|c| fwit_quantities::units::capital(&c.words)).collect()
+pub fn anytime_valid_claims(p: &ExperimentProgress) -> Vec<String> {
+    let decided = p.claims.iter().filter(|c| c.verdict != ReportedVerdict::Inconclusive);
+    decided.map(|c| fwit_quantities::units::capitalize(&c.words)).collect()
 }
 
 /// The current pair and variant, and the number of valid pairs.
-pub fn progress(p: &Progress, variants: &[String]) -> String {
+pub fn experiment_progress_message(p: &ExperimentProgress, variants: &[String]) -> String {
     format!(
         "{} of {} pairs finished; now pair {}: {}",
-        p.good,
+        p.finished_pairs,
         p.pairs,
         p.pair + 1,
         variants.get(p.variant as usize).map_or("", String::as_str)
@@ -304,11 +332,14 @@ pub fn progress(p: &Progress, variants: &[String]) -> String {
 
 /// Advice, if the two variants differ only in whether clients stick to the leader, and the medians
 /// of reads or writes differ.
-pub fn decision(view: &ExperimentView, c: &ComparisonFile) -> Option<&'static str> {
+pub fn stickiness_recommendation(
+    view: &ExperimentView,
+    c: &VariantComparison,
+) -> Option<&'static str> {
     let sticky = |variant: usize| {
         let changes = &view.variants.get(variant)?.changes;
-        let [off, _] = STICKINESS;
-        let only = changes.iter().all(|(path, _)| STICKINESS.contains(&path.as_str()));
+        let [off, _] = STICKINESS_PATHS;
+        let only = changes.iter().all(|(path, _)| STICKINESS_PATHS.contains(&path.as_str()));
         let (_, value) = changes.iter().find(|(path, _)| path == off).filter(|_| only)?;
         Some(value != "true")
     };
@@ -334,7 +365,10 @@ pub fn decision(view: &ExperimentView, c: &ComparisonFile) -> Option<&'static st
 /// valid pairs, or if no latency differs. Also returns whether it names the faster variant. Means
 /// have no interval, so this takes verdicts: throughput differs, or all latencies that differ do so
 /// in favour of that variant.
-pub fn in_this_mix(view: &ExperimentView, c: &ComparisonFile) -> Option<(bool, String)> {
+pub fn describe_mean_latency_for_mix(
+    view: &ExperimentView,
+    c: &VariantComparison,
+) -> Option<(bool, String)> {
     let mean = |variant: usize| {
         let run = view.variants.get(variant)?.run.as_ref()?;
         (run.total.cluster.count > 0).then_some(run.total.cluster.mean_us)
@@ -362,14 +396,16 @@ pub fn in_this_mix(view: &ExperimentView, c: &ComparisonFile) -> Option<(bool, S
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_model::plan::preset;
-    use fwit_model::plan::wire::to_file;
-    use fwit_report::experiment::sample::metric;
-    use fwit_report::experiment::sticky_or_not;
-    use fwit_report::experiment::view::{CurveView, PeriodView, ShiftFile, VariantView};
+    use fwit_model::plan::preset_plan;
+    use fwit_model::plan::wire::to_plan_file;
+    use fwit_report::experiment::sample::sample_latency_metric;
+    use fwit_report::experiment::stickiness_experiment;
+    use fwit_report::experiment::view::{
+        PercentileCurveView, PercentileShift, PeriodView, VariantView,
+    };
 
-    fn view() -> ExperimentView {
-        let shift = |p, ratio| ShiftFile {
+    fn sample_experiment_view() -> ExperimentView {
+        let shift = |p, ratio| PercentileShift {
             p,
             pairs: 10,
             ratio: Some(ratio),
@@ -393,30 +429,34 @@ mod tests {
             checks: Vec::new(),
             id: "x".into(),
             name: "x".into(),
-            labels: fwit_run::labels::Labels::default(),
+            labels: fwit_run::labels::UserLabels::default(),
             started_at: String::new(),
             finished_at: String::new(),
             ended: None,
             trouble: None,
-            lighter: None,
+            half_load_setup: None,
             variants: vec![variant("plain"), variant("sticky")],
             pairs: 10,
             is_benchmark: false,
             pairs_used: 2,
-            claim_from: 6,
+            min_pairs: 6,
             extendable: false,
             period_s: 30.0,
             settle_s: 5.0,
             metrics: vec![("read p50".into(), MetricUnit::Micros)],
-            comparisons: vec![ComparisonFile {
+            comparisons: vec![VariantComparison {
                 a: "plain".into(),
                 b: "sticky".into(),
                 variant: 1,
                 warnings: Vec::new(),
                 headline: String::new(),
-                primaries: vec![metric("read p50", 0.9, VerdictName::Different)],
+                primaries: vec![sample_latency_metric("read p50", 0.9, ReportedVerdict::Different)],
                 exploratory: vec![],
-                control: vec![metric("read p50", 1.0, VerdictName::Inconclusive)],
+                control: vec![sample_latency_metric(
+                    "read p50",
+                    1.0,
+                    ReportedVerdict::Inconclusive,
+                )],
                 orders: [1, 1],
                 excluded: [[0, 2], [0, 1]],
                 shift: vec![(
@@ -426,30 +466,36 @@ mod tests {
             }],
             periods: vec![period(0, 0, Some(10.0)), period(0, 1, Some(9.0)), period(1, 0, None)],
             drift: vec![],
-            curves: vec![CurveView {
+            curves: vec![PercentileCurveView {
                 variant: 1,
-                of: "reads".into(),
+                group: "reads".into(),
                 count: 5_000,
                 points: vec![[0.0, 1.0, 0.9, 1.1], [0.5, 2.0, 1.9, 2.1]],
             }],
             notes: vec![],
             environment: vec![],
             calibration: vec![],
-            plan: to_file(&preset("quick").unwrap()),
+            plan: to_plan_file(&preset_plan("quick").unwrap()),
         }
     }
 
     #[test]
-    fn a_question_about_the_leader_ends_in_a_decision() {
-        let mut view = view();
+    fn stickiness_experiment_yields_recommendation() {
+        let mut view = sample_experiment_view();
         let decide = |view: &ExperimentView, reads: f64, writes: f64| {
             let metric_of = |name, ratio: f64| {
-                let verdict =
-                    if ratio == 1.0 { VerdictName::Inconclusive } else { VerdictName::Different };
-                metric(name, ratio, verdict)
+                let verdict = if ratio == 1.0 {
+                    ReportedVerdict::Inconclusive
+                } else {
+                    ReportedVerdict::Different
+                };
+                sample_latency_metric(name, ratio, verdict)
             };
             let primaries = vec![metric_of("read p50", reads), metric_of("write p50", writes)];
-            decision(view, &ComparisonFile { primaries, ..view.comparisons[0].clone() })
+            stickiness_recommendation(
+                view,
+                &VariantComparison { primaries, ..view.comparisons[0].clone() },
+            )
         };
         assert_eq!(decide(&view, 0.5, 0.5), None, "the variants differ in something else");
         let sticky = "disable_leader_stickiness".to_string();
@@ -467,97 +513,122 @@ mod tests {
 
     /// Reads are slower with “sticky”, and writes faster.
     #[test]
-    fn only_verdicts_name_the_faster_variant() {
-        let mut view = view();
+    fn names_faster_variant_only_if_verdicts_support_it() {
+        let mut view = sample_experiment_view();
         let run = |mean_us| {
-            let mut run = fwit_report::run::sample::sample("x", 1.0);
+            let mut run = fwit_report::run::sample::sample_run_view("x", 1.0);
             (run.total.cluster.count, run.total.cluster.mean_us) = (100, mean_us);
             run
         };
-        let mut say = |sticky_us: f64, throughput: VerdictName, reads: f64| {
+        let mut describe = |sticky_us: f64, throughput: ReportedVerdict, reads: f64| {
             view.variants[0].run = Some(run(478_000.0));
             view.variants[1].run = Some(run(sticky_us));
             let primaries = vec![
-                MetricFile { latency: false, ..metric("throughput", 0.9, throughput) },
-                metric("read p50", reads, VerdictName::Different),
-                metric("write p50", 0.8, VerdictName::Different),
+                MetricComparison {
+                    latency: false,
+                    ..sample_latency_metric("throughput", 0.9, throughput)
+                },
+                sample_latency_metric("read p50", reads, ReportedVerdict::Different),
+                sample_latency_metric("write p50", 0.8, ReportedVerdict::Different),
             ];
-            let c = ComparisonFile { primaries, ..view.comparisons[0].clone() };
-            in_this_mix(&view, &c).unwrap()
+            let c = VariantComparison { primaries, ..view.comparisons[0].clone() };
+            describe_mean_latency_for_mix(&view, &c).unwrap()
         };
-        let (named, text) = say(474_000.0, VerdictName::Inconclusive, 6.0);
+        let (named, text) = describe(474_000.0, ReportedVerdict::Inconclusive, 6.0);
         assert!(!named && text.contains("about as long with both: 474 ms with “sticky”"), "{text}");
-        assert!(!say(300_000.0, VerdictName::Inconclusive, 6.0).0);
-        assert!(say(300_000.0, VerdictName::Different, 6.0).0);
-        let (named, text) = say(300_000.0, VerdictName::Inconclusive, 0.7);
+        assert!(!describe(300_000.0, ReportedVerdict::Inconclusive, 6.0).0);
+        assert!(describe(300_000.0, ReportedVerdict::Different, 6.0).0);
+        let (named, text) = describe(300_000.0, ReportedVerdict::Inconclusive, 0.7);
         assert!(named && text.contains("“sticky” is faster"), "{text}");
     }
 
     #[test]
-    fn every_chart_can_be_drawn_and_says_what_it_shows() {
-        let view = view();
+    fn every_chart_builds_and_has_description() {
+        let view = sample_experiment_view();
         let c = &view.comparisons[0];
-        let sentence = |d: Drawn| d.unwrap().sentence();
-        let intervals = sentence(intervals(c).unwrap());
+        let sentence = |d: OptionalChart| d.unwrap().summary_text();
+        let intervals = sentence(confidence_interval_chart(c).unwrap());
         assert!(intervals.contains("read p50") && intervals.contains("A-A"), "{intervals}");
-        assert!(sentence(shift(c).unwrap()).contains("Shift function"));
+        assert!(sentence(shift_function_chart(c).unwrap()).contains("Shift function"));
         assert!(
-            sentence(paired(&view, c, 0).unwrap()).contains("sticky below plain in 1 of 1 pairs")
+            sentence(paired_periods_chart(&view, c, 0).unwrap())
+                .contains("sticky below plain in 1 of 1 pairs")
         );
-        assert!(sentence(curves(&view, "reads").unwrap()).contains("sticky"));
+        assert!(sentence(variant_percentile_chart(&view, "reads").unwrap()).contains("sticky"));
         assert!(
-            curves(&view, "writes").unwrap().is_none() && paired(&view, c, 7).unwrap().is_none()
+            variant_percentile_chart(&view, "writes").unwrap().is_none()
+                && paired_periods_chart(&view, c, 7).unwrap().is_none()
         );
     }
 
     #[test]
-    fn a_caption_says_that_bands_hold_together_only_where_all_do() {
-        let mut c = view().comparisons[0].clone();
-        let points = |c: &mut ComparisonFile, band: Option<[f64; 2]>| {
+    fn caption_claims_simultaneous_bands_only_if_all_are() {
+        let mut c = sample_experiment_view().comparisons[0].clone();
+        let points = |c: &mut VariantComparison, band: Option<[f64; 2]>| {
             c.shift[0].1.iter_mut().for_each(|p| {
                 p.ci95 = Some([0.9, 1.1]);
                 p.band = band;
             });
         };
         points(&mut c, Some([0.8, 1.2]));
-        assert!(bands(&c).contains("for all percentiles together"), "{}", bands(&c));
+        assert!(
+            describe_confidence_bands(&c).contains("for all percentiles together"),
+            "{}",
+            describe_confidence_bands(&c)
+        );
         // With 7 pairs, each percentile has an interval, but there is no simultaneous band.
         points(&mut c, None);
         assert!(
-            bands(&c).starts_with("each band is valid for its own percentile"),
+            describe_confidence_bands(&c).starts_with("each band is valid for its own percentile"),
             "{}",
-            bands(&c)
+            describe_confidence_bands(&c)
         );
         points(&mut c, Some([0.8, 1.2]));
         c.shift[0].1[2].band = None;
-        assert!(bands(&c).starts_with("each band is"), "one kind of band a chart");
+        assert!(
+            describe_confidence_bands(&c).starts_with("each band is"),
+            "one kind of band a chart"
+        );
     }
 
     #[test]
-    fn figures_read_as_changes() {
-        let m = metric("read p50", 0.9, VerdictName::Different);
-        assert_eq!((change(1.042).as_str(), change(2.0).as_str()), ("+4.2 %", "2.00 times"));
-        assert_eq!(interval(None), "–");
-        assert_eq!((verdict(&m).as_str(), tone(&m)), ("better", Tone::Good));
-        let worse = metric("throughput", 1.1, VerdictName::Different);
-        assert_eq!((verdict(&worse).as_str(), tone(&worse)), ("worse", Tone::Bad));
-        assert_eq!((e_value(None).as_str(), e_value(Some(21.0)).as_str()), ("–", "21.0"));
-        assert_eq!(more_pairs(&m), None);
-        let planned = MetricFile {
+    fn formats_changes_verdicts_and_design() {
+        let m = sample_latency_metric("read p50", 0.9, ReportedVerdict::Different);
+        assert_eq!(
+            (format_ratio_change(1.042).as_str(), format_ratio_change(2.0).as_str()),
+            ("+4.2 %", "2.00 times")
+        );
+        assert_eq!(format_ratio_interval(None), "–");
+        assert_eq!((verdict_label(&m).as_str(), verdict_tone(&m)), ("better", ColorTone::Good));
+        let worse = sample_latency_metric("throughput", 1.1, ReportedVerdict::Different);
+        assert_eq!(
+            (verdict_label(&worse).as_str(), verdict_tone(&worse)),
+            ("worse", ColorTone::Bad)
+        );
+        assert_eq!(
+            (format_e_value(None).as_str(), format_e_value(Some(21.0)).as_str()),
+            ("–", "21.0")
+        );
+        assert_eq!(more_pairs_hint(&m), None);
+        let planned = MetricComparison {
             more_pairs: Some(4),
             more_pairs_at_most: Some(9),
             planned_effect: Some(0.076),
             ..m.clone()
         };
-        let message = more_pairs(&planned).unwrap();
+        let message = more_pairs_hint(&planned).unwrap();
         assert!(
             message.starts_with("read p50: about 4 more pairs would show a difference of 7.60 %"),
             "{message}"
         );
-        assert_ne!(mark(&m).1, mark(&worse).1, "not by colour only");
-        assert_eq!((tone(&m), p_value(0.0001).as_str()), (Tone::Good, "<0.001"));
-        let experiment = Experiment::from_file(&sticky_or_not(&preset("quick").unwrap())).unwrap();
-        let about = about(&experiment);
+        assert_ne!(verdict_marker(&m).1, verdict_marker(&worse).1, "not by colour only");
+        assert_eq!(
+            (verdict_tone(&m), format_p_value(0.0001).as_str()),
+            (ColorTone::Good, "<0.001")
+        );
+        let experiment =
+            Experiment::from_file(&stickiness_experiment(&preset_plan("quick").unwrap())).unwrap();
+        let about = describe_experiment_design(&experiment);
         assert!(about.contains("not sticky against sticky: 10 pairs of 8 s"), "{about}");
         assert!(about.contains("about 3 min"), "{about}");
     }

@@ -1,43 +1,54 @@
 //! What happened during a run, in words: leaders, elections, gaps, and the figures before, during
 //! and after each event.
 
-use fwit_quantities::units::{Micros, three_digits};
+use fwit_quantities::units::{Micros, format_three_digits};
 use fwit_report::run::view::{
-    Election, Episode, EventKind, Leadership, Recovery, RunView, Stretch,
+    EventImpact, LeaderElection, LeadershipHistory, RunView, ThroughputRecovery, TimeRangeStats,
+    TimelineEventKind,
 };
 
-use super::figure::{clock, count, percent};
+use super::figure::{format_clock_time, format_integer, format_percent};
 
 /// A time without writes belongs to a fault if it begins at most this long after its end, s.
-const TAKES_EFFECT_S: f64 = 2.0;
+const MAX_FAULT_EFFECT_DELAY_S: f64 = 2.0;
 
 /// The effect of the worst fault in the measured time. Elections count as faults if the run caused
 /// none itself.
-pub(crate) fn fault(run: &RunView) -> Option<String> {
-    let of_kind = |wanted| {
-        let measured = run.episodes.iter().filter(|e| e.until_s >= run.window.warmup_s);
-        measured.filter(|e| e.kind == wanted).collect::<Vec<_>>()
+pub(crate) fn describe_worst_fault(run: &RunView) -> Option<String> {
+    let of_kind = |kind| {
+        let measured = run.event_impacts.iter().filter(|e| e.until_s >= run.window.warmup_s);
+        measured.filter(|e| e.kind == kind).collect::<Vec<_>>()
     };
-    let faults =
-        [Some(EventKind::Fault), None].into_iter().map(of_kind).find(|list| !list.is_empty())?;
-    let no_writes_s = |e: &Episode| {
+    let faults = [Some(TimelineEventKind::Fault), None]
+        .into_iter()
+        .map(of_kind)
+        .find(|list| !list.is_empty())?;
+    let no_writes_s = |e: &EventImpact| {
         let gaps = run.leadership.iter().flat_map(|leadership| &leadership.gaps);
-        let near =
-            gaps.filter(|gap| gap.until_s >= e.at_s && gap.from_s <= e.until_s + TAKES_EFFECT_S);
+        let near = gaps.filter(|gap| {
+            gap.until_s >= e.at_s && gap.from_s <= e.until_s + MAX_FAULT_EFFECT_DELAY_S
+        });
         near.map(|gap| gap.until_s - gap.from_s).reduce(f64::max)
     };
-    let harm = |e: &Episode| match e.recovery {
-        Recovery::Never => f64::INFINITY,
-        Recovery::After(s) => s.max(no_writes_s(e).unwrap_or_default()),
-        Recovery::Undisturbed | Recovery::Unknown => no_writes_s(e).unwrap_or_default(),
+    let outage_s = |e: &EventImpact| match e.recovery {
+        ThroughputRecovery::Never => f64::INFINITY,
+        ThroughputRecovery::After(s) => s.max(no_writes_s(e).unwrap_or_default()),
+        ThroughputRecovery::Undisturbed | ThroughputRecovery::Unknown => {
+            no_writes_s(e).unwrap_or_default()
+        }
     };
-    let worst = faults.iter().max_by(|a, b| harm(a).total_cmp(&harm(b)))?;
-    let writes = no_writes_s(worst).map(|s| format!("no write was acknowledged for {}", length(s)));
+    let worst = faults.iter().max_by(|a, b| outage_s(a).total_cmp(&outage_s(b)))?;
+    let writes =
+        no_writes_s(worst).map(|s| format!("no write was acknowledged for {}", format_duration(s)));
     let throughput = match worst.recovery {
-        Recovery::Unknown => None,
-        Recovery::Undisturbed => writes.is_none().then(|| "throughput stayed above 90 %".into()),
-        Recovery::After(s) => Some(format!("throughput recovered in {}", rough_length(s))),
-        Recovery::Never => Some("throughput did not recover by the end".into()),
+        ThroughputRecovery::Unknown => None,
+        ThroughputRecovery::Undisturbed => {
+            writes.is_none().then(|| "throughput stayed above 90 %".into())
+        }
+        ThroughputRecovery::After(s) => {
+            Some(format!("throughput recovered in {}", format_approximate_duration(s)))
+        }
+        ThroughputRecovery::Never => Some("throughput did not recover by the end".into()),
     };
     let effects: Vec<String> = writes.into_iter().chain(throughput).collect();
     let others = match faults.len() {
@@ -48,31 +59,31 @@ pub(crate) fn fault(run: &RunView) -> Option<String> {
         format!(
             "After “{}” at {}, {}.{others}",
             worst.words,
-            at(worst.at_s),
+            format_elapsed(worst.at_s),
             effects.join(", and ")
         )
     })
 }
 
 /// The leaders, and the effects of elections; one sentence each.
-pub fn leadership(leadership: &Leadership) -> Vec<String> {
+pub fn describe_leadership(leadership: &LeadershipHistory) -> Vec<String> {
     let mut sentences = Vec::new();
-    sentences.extend(led(leadership));
+    sentences.extend(describe_leader_sequence(leadership));
     let elections = leadership.elections();
-    sentences.extend(elections.iter().take(20).map(election));
+    sentences.extend(elections.iter().take(20).map(describe_election));
     if elections.len() > 20 {
         sentences.push(format!("{} more changes of the leader.", elections.len() - 20));
     }
-    let alone = |gap: &&fwit_report::run::view::Gap| {
-        let of_election = |e: &Election| e.no_writes_s == Some(gap.until_s - gap.from_s);
+    let is_outside_election = |gap: &&fwit_report::run::view::WriteGap| {
+        let of_election = |e: &LeaderElection| e.no_writes_s == Some(gap.until_s - gap.from_s);
         !elections.iter().any(of_election)
     };
-    let gaps: Vec<_> = leadership.gaps.iter().filter(alone).collect();
+    let gaps: Vec<_> = leadership.gaps.iter().filter(is_outside_election).collect();
     sentences.extend(gaps.iter().take(10).map(|gap| {
         format!(
             "No write was acknowledged for {} from {} on.",
-            length(gap.until_s - gap.from_s),
-            at(gap.from_s)
+            format_duration(gap.until_s - gap.from_s),
+            format_elapsed(gap.from_s)
         )
     }));
     if gaps.len() > 10 {
@@ -82,18 +93,18 @@ pub fn leadership(leadership: &Leadership) -> Vec<String> {
         let share = leadership.to_leader as f64 / leadership.writes as f64;
         let unknown = match leadership.unknown {
             0 => String::new(),
-            n => format!("; {} more were issued while no leader was known", count(n)),
+            n => format!("; {} more were issued while no leader was known", format_integer(n)),
         };
         sentences.push(format!(
             "{} of {} writes were issued to the leader itself{unknown}.",
-            percent(share),
-            count(leadership.writes)
+            format_percent(share),
+            format_integer(leadership.writes)
         ));
     }
     sentences
 }
 
-fn led(leadership: &Leadership) -> Option<String> {
+fn describe_leader_sequence(leadership: &LeadershipHistory) -> Option<String> {
     let mut names: Vec<&String> = leadership.spans.iter().filter_map(|s| s.node.as_ref()).collect();
     names.dedup();
     let (first, rest) = names.split_first()?;
@@ -103,29 +114,29 @@ fn led(leadership: &Leadership) -> Option<String> {
         (Some(a), Some(b)) => format!(" (terms {a} to {b})"),
         _ => String::new(),
     };
-    let without: f64 =
+    let leaderless_s: f64 =
         leadership.spans.iter().filter(|s| s.node.is_none()).map(|s| s.until_s - s.from_s).sum();
-    let none = if without > 0.0 {
-        format!("; for {} no node said that it leads", length(without))
+    let leaderless_text = if leaderless_s > 0.0 {
+        format!("; for {} no node said that it leads", format_duration(leaderless_s))
     } else {
         String::new()
     };
-    Some(if rest.is_empty() && without == 0.0 {
+    Some(if rest.is_empty() && leaderless_s == 0.0 {
         format!("{first} led throughout{term}.")
     } else if rest.is_empty() {
-        format!("{first} led{term}{none}.")
+        format!("{first} led{term}{leaderless_text}.")
     } else {
         let shown: Vec<&str> = rest.iter().take(8).map(|name| name.as_str()).collect();
         let more = match rest.len().saturating_sub(8) {
             0 => String::new(),
             n => format!(" and so on, {n} more times"),
         };
-        format!("{first} led first, then {}{more}{term}{none}.", shown.join(", "))
+        format!("{first} led first, then {}{more}{term}{leaderless_text}.", shown.join(", "))
     })
 }
 
 /// The result of an election.
-pub(super) fn outcome(e: &Election) -> String {
+pub(super) fn describe_election_outcome(e: &LeaderElection) -> String {
     match &e.to {
         Some(to) if *to == e.from => format!("{to} leads again"),
         Some(to) => format!("{to} took over from {}", e.from),
@@ -133,27 +144,27 @@ pub(super) fn outcome(e: &Election) -> String {
     }
 }
 
-fn election(e: &Election) -> String {
-    let to = outcome(e);
+fn describe_election(e: &LeaderElection) -> String {
+    let to = describe_election_outcome(e);
     let term = e.term.map(|term| format!(", term {term}")).unwrap_or_default();
     let mut cost = Vec::new();
     if e.no_leader_s > 0.0 {
-        cost.push(format!("no leader seen for {}", length(e.no_leader_s)));
+        cost.push(format!("no leader seen for {}", format_duration(e.no_leader_s)));
     }
-    cost.extend(e.no_writes_s.map(|s| format!("no acknowledged write for {}", length(s))));
+    cost.extend(e.no_writes_s.map(|s| format!("no acknowledged write for {}", format_duration(s))));
     let cost = if cost.is_empty() { String::new() } else { format!(": {}", cost.join(", ")) };
     // A new leader takes over at the end of the time without one.
     let at_s = if e.to.is_some() { e.at_s + e.no_leader_s } else { e.at_s };
-    format!("At {} {to}{term}{cost}.", at(at_s))
+    format!("At {} {to}{term}{cost}.", format_elapsed(at_s))
 }
 
 /// The cost of redirects. `None` if there were no redirects.
-pub fn redirect_tax(run: &RunView) -> Option<String> {
+pub fn describe_redirect_cost(run: &RunView) -> Option<String> {
     let (redirected, issued) = (run.total.redirected, run.total.issued);
     if redirected == 0 || issued == 0 {
         return None;
     }
-    let share = percent(redirected as f64 / issued as f64);
+    let share = format_percent(redirected as f64 / issued as f64);
     // Requests that were not redirected may have searched for the leader, so this is not per
     // redirect.
     let cost = run.total.parts.as_ref().map(|parts| {
@@ -169,30 +180,30 @@ pub fn redirect_tax(run: &RunView) -> Option<String> {
 }
 
 /// A time since the start.
-pub fn at(s: f64) -> String {
-    clock(1_000_000 * (s.max(0.0) as u64))
+pub fn format_elapsed(s: f64) -> String {
+    format_clock_time(1_000_000 * (s.max(0.0) as u64))
 }
 
-fn length(s: f64) -> String {
+fn format_duration(s: f64) -> String {
     Micros((s.max(0.0) * 1e6) as u64).to_string()
 }
 
 /// A duration that was measured in whole seconds.
-fn rough_length(s: f64) -> String {
+fn format_approximate_duration(s: f64) -> String {
     format!("about {:.0} s", s.max(1.0))
 }
 
 /// The time of an episode: `0:08 to 0:11`.
-pub fn time(e: &Episode) -> String {
+pub fn format_episode_time(e: &EventImpact) -> String {
     if e.until_s - e.at_s < 0.5 {
-        at(e.at_s)
+        format_elapsed(e.at_s)
     } else {
-        format!("{} to {}", at(e.at_s), at(e.until_s))
+        format!("{} to {}", format_elapsed(e.at_s), format_elapsed(e.until_s))
     }
 }
 
 /// Answers per second, failed requests, p50 and p99 of a part of a run, for a table.
-pub fn stretch(s: Option<&Stretch>) -> String {
+pub fn format_range_metrics(s: Option<&TimeRangeStats>) -> String {
     let Some(s) = s else { return "–".into() };
     let latency = s.cluster_us.map(|[p50, p99]| {
         format!(", p50 {}, p99 {}", Micros(u64::from(p50)), Micros(u64::from(p99)))
@@ -200,62 +211,65 @@ pub fn stretch(s: Option<&Stretch>) -> String {
     let errors = match s.errors {
         0 => String::new(),
         1 => ", 1 error".into(),
-        n => format!(", {} errors", count(n)),
+        n => format!(", {} errors", format_integer(n)),
     };
-    format!("{}/s{}{errors}", three_digits(s.rate_per_s), latency.unwrap_or_default())
+    format!("{}/s{}{errors}", format_three_digits(s.rate_per_s), latency.unwrap_or_default())
 }
 
 /// How the throughput recovered, for a table.
-pub fn recovery(e: &Episode) -> String {
+pub fn recovery_label(e: &EventImpact) -> String {
     match e.recovery {
-        Recovery::Unknown => "–".into(),
-        Recovery::Undisturbed => "no dip below 90 %".into(),
-        Recovery::After(s) => format!("after {}", rough_length(s)),
-        Recovery::Never => "not by the end".into(),
+        ThroughputRecovery::Unknown => "–".into(),
+        ThroughputRecovery::Undisturbed => "no dip below 90 %".into(),
+        ThroughputRecovery::After(s) => format!("after {}", format_approximate_duration(s)),
+        ThroughputRecovery::Never => "not by the end".into(),
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_report::run::view::{Gap, LeaderSpan};
+    use fwit_report::run::view::{LeaderSpan, WriteGap};
 
-    fn span(from_s: f64, until_s: f64, node: Option<&str>, term: Option<u64>) -> LeaderSpan {
+    fn leader_span(from_s: f64, until_s: f64, node: Option<&str>, term: Option<u64>) -> LeaderSpan {
         LeaderSpan { from_s, until_s, node: node.map(Into::into), term }
     }
 
     #[test]
-    fn a_leader_that_stays_is_one_sentence() {
-        let mut l = Leadership {
-            spans: vec![span(0.0, 60.0, Some("n1"), Some(2))],
+    fn describes_stable_leader_in_one_sentence() {
+        let mut l = LeadershipHistory {
+            spans: vec![leader_span(0.0, 60.0, Some("n1"), Some(2))],
             writes: 2_000,
             to_leader: 1_900,
-            ..Leadership::default()
+            ..LeadershipHistory::default()
         };
         assert_eq!(
-            leadership(&l),
+            describe_leadership(&l),
             [
                 "n1 led throughout (term 2).",
                 "95.0\u{202f}% of 2000 writes were issued to the leader itself."
             ]
         );
         (l.writes, l.spans) = (0, Vec::new());
-        assert!(leadership(&l).is_empty());
+        assert!(describe_leadership(&l).is_empty());
     }
 
     #[test]
-    fn elections_and_gaps_are_told_with_their_cost() {
-        let l = Leadership {
+    fn describes_elections_and_write_outages_with_durations() {
+        let l = LeadershipHistory {
             spans: vec![
-                span(0.0, 10.0, Some("n1"), Some(1)),
-                span(10.0, 12.5, None, Some(1)),
-                span(12.5, 60.0, Some("n2"), Some(2)),
+                leader_span(0.0, 10.0, Some("n1"), Some(1)),
+                leader_span(10.0, 12.5, None, Some(1)),
+                leader_span(12.5, 60.0, Some("n2"), Some(2)),
             ],
-            gaps: vec![Gap { from_s: 9.5, until_s: 12.5 }, Gap { from_s: 40.0, until_s: 42.0 }],
-            ..Leadership::default()
+            gaps: vec![
+                WriteGap { from_s: 9.5, until_s: 12.5 },
+                WriteGap { from_s: 40.0, until_s: 42.0 },
+            ],
+            ..LeadershipHistory::default()
         };
         assert_eq!(
-            leadership(&l),
+            describe_leadership(&l),
             [
                 "n1 led first, then n2 (terms 1 to 2); for 2.50 s no node said that it leads.",
                 "At 0:12 n2 took over from n1, term 2: no leader seen for 2.50 s, no acknowledged \
@@ -266,18 +280,21 @@ mod tests {
     }
 
     #[test]
-    fn stretches_and_recovery_fit_in_cells() {
-        let s = Stretch {
+    fn formats_range_metrics_and_recovery_for_cells() {
+        let s = TimeRangeStats {
             seconds: 10,
             rate_per_s: 123.4,
             errors: 2,
             cluster_us: Some([5_000, 12_000]),
         };
-        assert_eq!(stretch(Some(&s)), "123/s, p50 5.00 ms, p99 12.0 ms, 2 errors");
-        assert_eq!(stretch(None), "–");
-        let mut e = Episode { at_s: 8.0, until_s: 11.0, ..Episode::default() };
-        assert_eq!((time(&e).as_str(), recovery(&e).as_str()), ("0:08 to 0:11", "–"));
-        e.recovery = Recovery::After(3.5);
-        assert_eq!(recovery(&e), "after about 4 s");
+        assert_eq!(format_range_metrics(Some(&s)), "123/s, p50 5.00 ms, p99 12.0 ms, 2 errors");
+        assert_eq!(format_range_metrics(None), "–");
+        let mut e = EventImpact { at_s: 8.0, until_s: 11.0, ..EventImpact::default() };
+        assert_eq!(
+            (format_episode_time(&e).as_str(), recovery_label(&e).as_str()),
+            ("0:08 to 0:11", "–")
+        );
+        e.recovery = ThroughputRecovery::After(3.5);
+        assert_eq!(recovery_label(&e), "after about 4 s");
     }
 }

@@ -4,15 +4,15 @@ use std::collections::BTreeSet;
 
 /// The selected runs, by ID.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Choice {
+pub struct LibrarySelection {
     ids: BTreeSet<String>,
     /// The run that was selected or deselected last, where a range begins.
-    last: Option<String>,
+    range_anchor: Option<String>,
 }
 
-impl Choice {
+impl LibrarySelection {
     /// Whether a run is selected.
-    pub fn has(&self, id: &str) -> bool {
+    pub fn contains(&self, id: &str) -> bool {
         self.ids.contains(id)
     }
 
@@ -27,56 +27,56 @@ impl Choice {
     }
 
     /// Number of selected runs that are not shown.
-    pub fn hidden(&self, shown: &[String]) -> usize {
-        self.len() - shown.iter().filter(|id| self.has(id)).count()
+    pub fn hidden_count(&self, visible_ids: &[String]) -> usize {
+        self.len() - visible_ids.iter().filter(|id| self.contains(id)).count()
     }
 
     /// Whether all runs shown are selected; `None` if only some are.
-    pub fn has_all(&self, shown: &[String]) -> Option<bool> {
-        let chosen = shown.iter().filter(|id| self.has(id)).count();
-        match chosen {
+    pub fn select_all_state(&self, visible_ids: &[String]) -> Option<bool> {
+        let selected_count = visible_ids.iter().filter(|id| self.contains(id)).count();
+        match selected_count {
             0 => Some(false),
-            n if n == shown.len() => Some(true),
+            n if n == visible_ids.len() => Some(true),
             _ => None,
         }
     }
 
     /// The run to focus when the selected ones are deleted: the next one after them, otherwise the
     /// last one before.
-    pub fn next(&self, shown: &[String]) -> Option<String> {
-        let first = shown.iter().position(|id| self.has(id)).unwrap_or_default();
-        let (before, behind) = shown.split_at_checked(first)?;
-        behind.iter().find(|id| !self.has(id)).or_else(|| before.last()).cloned()
+    pub fn focus_after_delete(&self, visible_ids: &[String]) -> Option<String> {
+        let first = visible_ids.iter().position(|id| self.contains(id)).unwrap_or_default();
+        let (before, after) = visible_ids.split_at_checked(first)?;
+        after.iter().find(|id| !self.contains(id)).or_else(|| before.last()).cloned()
     }
 
     /// Selects or deselects a run. With `range`, all runs shown between the last one and this get
     /// the same state.
-    pub fn toggle(&mut self, id: &str, range: bool, shown: &[String]) {
-        let choose = !self.has(id);
-        let place = |id: &str| shown.iter().position(|other| other == id);
-        let from = self.last.as_deref().filter(|_| range).and_then(place);
-        let ids = match (from, place(id)) {
-            (Some(a), Some(b)) => shown.get(a.min(b)..=a.max(b)).unwrap_or_default(),
+    pub fn toggle(&mut self, id: &str, range: bool, visible_ids: &[String]) {
+        let select = !self.contains(id);
+        let position_of = |id: &str| visible_ids.iter().position(|other| other == id);
+        let from = self.range_anchor.as_deref().filter(|_| range).and_then(position_of);
+        let ids = match (from, position_of(id)) {
+            (Some(a), Some(b)) => visible_ids.get(a.min(b)..=a.max(b)).unwrap_or_default(),
             _ => &[id.to_string()],
         };
         for id in ids {
-            self.set(id, choose);
+            self.set_selected(id, select);
         }
-        self.last = Some(id.to_string());
+        self.range_anchor = Some(id.to_string());
     }
 
     /// Selects or deselects all of these runs.
-    pub fn set_all(&mut self, shown: &[String], chosen: bool) {
-        shown.iter().for_each(|id| self.set(id, chosen));
+    pub fn set_all_selected(&mut self, visible_ids: &[String], is_selected: bool) {
+        visible_ids.iter().for_each(|id| self.set_selected(id, is_selected));
     }
 
     /// Deselects all runs.
     pub fn clear(&mut self) {
-        *self = Choice::default();
+        *self = LibrarySelection::default();
     }
 
-    fn set(&mut self, id: &str, chosen: bool) {
-        if chosen {
+    fn set_selected(&mut self, id: &str, is_selected: bool) {
+        if is_selected {
             self.ids.insert(id.to_string());
         } else {
             self.ids.remove(id);
@@ -93,54 +93,59 @@ impl Choice {
 mod tests {
     use super::*;
 
-    fn shown() -> Vec<String> {
+    fn sample_ids() -> Vec<String> {
         ["a", "b", "c", "d", "e"].map(String::from).to_vec()
     }
 
-    fn chosen(choice: &Choice) -> String {
-        choice.ids.iter().map(String::as_str).collect()
+    fn joined_selected_ids(selection: &LibrarySelection) -> String {
+        selection.ids.iter().map(String::as_str).collect()
     }
 
     #[test]
-    fn a_range_becomes_as_its_end() {
-        let (shown, mut choice) = (shown(), Choice::default());
-        choice.toggle("d", true, &shown);
-        choice.toggle("b", true, &shown);
-        assert_eq!(chosen(&choice), "bcd");
-        choice.toggle("c", true, &shown);
-        assert_eq!(chosen(&choice), "d");
+    fn range_takes_state_of_clicked_run() {
+        let (visible_ids, mut selection) = (sample_ids(), LibrarySelection::default());
+        selection.toggle("d", true, &visible_ids);
+        selection.toggle("b", true, &visible_ids);
+        assert_eq!(joined_selected_ids(&selection), "bcd");
+        selection.toggle("c", true, &visible_ids);
+        assert_eq!(joined_selected_ids(&selection), "d");
         // Without `range`, only this run changes.
-        choice.toggle("a", false, &shown);
-        assert_eq!(chosen(&choice), "ad");
+        selection.toggle("a", false, &visible_ids);
+        assert_eq!(joined_selected_ids(&selection), "ad");
         // The start of the range is no longer shown.
-        choice.toggle("e", true, &shown[1..]);
-        assert_eq!(chosen(&choice), "ade");
+        selection.toggle("e", true, &visible_ids[1..]);
+        assert_eq!(joined_selected_ids(&selection), "ade");
     }
 
     #[test]
-    fn all_shown_are_chosen_and_hidden_ones_stay() {
-        let (shown, mut choice) = (shown(), Choice::default());
-        assert_eq!(choice.has_all(&shown), Some(false));
-        choice.toggle("a", false, &shown);
-        assert_eq!(choice.has_all(&shown), None);
-        choice.set_all(&shown[1..3], true);
+    fn selecting_visible_runs_leaves_hidden_runs_unchanged() {
+        let (visible_ids, mut selection) = (sample_ids(), LibrarySelection::default());
+        assert_eq!(selection.select_all_state(&visible_ids), Some(false));
+        selection.toggle("a", false, &visible_ids);
+        assert_eq!(selection.select_all_state(&visible_ids), None);
+        selection.set_all_selected(&visible_ids[1..3], true);
         assert_eq!(
-            (choice.len(), choice.hidden(&shown[1..]), chosen(&choice)),
+            (
+                selection.len(),
+                selection.hidden_count(&visible_ids[1..]),
+                joined_selected_ids(&selection)
+            ),
             (3, 1, "abc".into())
         );
-        assert_eq!(choice.has_all(&shown[1..3]), Some(true));
-        assert_eq!(choice.next(&shown).as_deref(), Some("d"));
-        assert_eq!(choice.next(&shown[..3]), None);
+        assert_eq!(selection.select_all_state(&visible_ids[1..3]), Some(true));
+        assert_eq!(selection.focus_after_delete(&visible_ids).as_deref(), Some("d"));
+        assert_eq!(selection.focus_after_delete(&visible_ids[..3]), None);
         assert_eq!(
-            Choice { ids: BTreeSet::from(["e".into()]), last: None }.next(&shown),
+            LibrarySelection { ids: BTreeSet::from(["e".into()]), range_anchor: None }
+                .focus_after_delete(&visible_ids),
             Some("d".into())
         );
-        choice.set_all(&shown[1..], false);
-        assert_eq!(chosen(&choice), "a");
-        choice.retain(&["b"]);
-        assert!(choice.is_empty());
-        choice.toggle("a", false, &shown);
-        choice.clear();
-        assert_eq!(choice, Choice::default());
+        selection.set_all_selected(&visible_ids[1..], false);
+        assert_eq!(joined_selected_ids(&selection), "a");
+        selection.retain(&["b"]);
+        assert!(selection.is_empty());
+        selection.toggle("a", false, &visible_ids);
+        selection.clear();
+        assert_eq!(selection, LibrarySelection::default());
     }
 }

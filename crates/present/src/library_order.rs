@@ -2,15 +2,15 @@
 
 use std::cmp::Ordering;
 
-use crate::library::Card;
-use crate::library_search::fold;
+use crate::library::LibraryCard;
+use crate::library_search::fold_case_and_accents;
 
 /// A column that the list can be sorted by.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Column {
+pub enum LibrarySortColumn {
     Name,
     /// When it began.
-    When,
+    StartTime,
     /// Answers per second.
     Rate,
     /// The median.
@@ -25,53 +25,66 @@ pub enum Column {
 
 /// An order of the list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Order {
+pub struct LibrarySortOrder {
     /// The column that the list is sorted by.
-    pub column: Column,
+    pub column: LibrarySortColumn,
     /// Largest or newest first.
     pub descending: bool,
 }
 
-impl Default for Order {
+impl Default for LibrarySortOrder {
     /// Newest first.
-    fn default() -> Order {
-        Order { column: Column::When, descending: true }
+    fn default() -> LibrarySortOrder {
+        LibrarySortOrder { column: LibrarySortColumn::StartTime, descending: true }
     }
 }
 
-impl Order {
+impl LibrarySortOrder {
     /// The order after a click on a column's heading. If it was sorted by this column, the order is
     /// reversed. Otherwise the largest comes first, but names are sorted from A to Z.
-    pub fn clicked(self, column: Column) -> Order {
-        let descending =
-            if self.column == column { !self.descending } else { column != Column::Name };
-        Order { column, descending }
+    pub fn after_header_click(self, column: LibrarySortColumn) -> LibrarySortOrder {
+        let descending = if self.column == column {
+            !self.descending
+        } else {
+            column != LibrarySortColumn::Name
+        };
+        LibrarySortOrder { column, descending }
     }
 
     /// The value of `aria-sort` for a column's heading. `None` if the list is not sorted by this
     /// column.
-    pub fn aria(self, column: Column) -> Option<&'static str> {
-        let way = if self.descending { "descending" } else { "ascending" };
-        (self.column == column).then_some(way)
+    pub fn aria_sort(self, column: LibrarySortColumn) -> Option<&'static str> {
+        let direction = if self.descending { "descending" } else { "ascending" };
+        (self.column == column).then_some(direction)
     }
 
     /// Sorts the cards. Runs without a value come last in both directions, and equal ones keep
     /// their order.
-    pub fn sort(self, cards: &mut [&Card]) {
+    pub fn sort_cards(self, cards: &mut [&LibraryCard]) {
         match self.column {
-            Column::Name => self.by(cards, |c| Some(fold(&c.name))),
-            Column::When => {
-                self.by(cards, |c| (!c.started_at.is_empty()).then(|| c.started_at.clone()));
+            LibrarySortColumn::Name => {
+                self.sort_cards_by_key(cards, |c| Some(fold_case_and_accents(&c.name)))
             }
-            Column::Rate => self.by(cards, |c| Some(Number(c.rate_per_s))),
-            Column::P50 => self.by(cards, |c| c.p50_us),
-            Column::P99 => self.by(cards, |c| c.p99_us),
-            Column::Errors => self.by(cards, |c| Some(c.errors)),
-            Column::Size => self.by(cards, |c| Some(c.bytes)),
+            LibrarySortColumn::StartTime => {
+                self.sort_cards_by_key(cards, |c| {
+                    (!c.started_at.is_empty()).then(|| c.started_at.clone())
+                });
+            }
+            LibrarySortColumn::Rate => {
+                self.sort_cards_by_key(cards, |c| Some(TotalOrderF64(c.rate_per_s)))
+            }
+            LibrarySortColumn::P50 => self.sort_cards_by_key(cards, |c| c.p50_us),
+            LibrarySortColumn::P99 => self.sort_cards_by_key(cards, |c| c.p99_us),
+            LibrarySortColumn::Errors => self.sort_cards_by_key(cards, |c| Some(c.errors)),
+            LibrarySortColumn::Size => self.sort_cards_by_key(cards, |c| Some(c.bytes)),
         }
     }
 
-    fn by<K: Ord>(self, cards: &mut [&Card], value_of: impl Fn(&Card) -> Option<K>) {
+    fn sort_cards_by_key<K: Ord>(
+        self,
+        cards: &mut [&LibraryCard],
+        value_of: impl Fn(&LibraryCard) -> Option<K>,
+    ) {
         cards.sort_by(|a, b| match (value_of(a), value_of(b)) {
             (Some(a), Some(b)) if self.descending => b.cmp(&a),
             (Some(a), Some(b)) => a.cmp(&b),
@@ -81,39 +94,39 @@ impl Order {
 }
 
 /// A number with a total order.
-struct Number(f64);
+struct TotalOrderF64(f64);
 
-impl Ord for Number {
-    fn cmp(&self, other: &Number) -> Ordering {
+impl Ord for TotalOrderF64 {
+    fn cmp(&self, other: &TotalOrderF64) -> Ordering {
         self.0.total_cmp(&other.0)
     }
 }
 
-impl PartialOrd for Number {
-    fn partial_cmp(&self, other: &Number) -> Option<Ordering> {
+impl PartialOrd for TotalOrderF64 {
+    fn partial_cmp(&self, other: &TotalOrderF64) -> Option<Ordering> {
         Some(self.cmp(other))
     }
 }
 
-impl PartialEq for Number {
-    fn eq(&self, other: &Number) -> bool {
+impl PartialEq for TotalOrderF64 {
+    fn eq(&self, other: &TotalOrderF64) -> bool {
         self.cmp(other) == Ordering::Equal
     }
 }
 
-impl Eq for Number {}
+impl Eq for TotalOrderF64 {}
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_report::run::sample::sample;
+    use fwit_report::run::sample::sample_run_view;
 
-    fn cards() -> Vec<Card> {
-        let card = |id: &str, name: &str, p50_us, at: &str| Card {
+    fn sample_cards() -> Vec<LibraryCard> {
+        let card = |id: &str, name: &str, p50_us, started_at: &str| LibraryCard {
             name: name.into(),
             p50_us,
-            started_at: at.into(),
-            ..Card::of(&sample(id, 1.0), 0)
+            started_at: started_at.into(),
+            ..LibraryCard::from_run(&sample_run_view(id, 1.0), 0)
         };
         vec![
             card("a", "Émile", Some(5), "2026-01-02"),
@@ -123,36 +136,47 @@ mod tests {
         ]
     }
 
-    fn order(column: Column, descending: bool) -> String {
-        let cards = cards();
-        let mut list: Vec<&Card> = cards.iter().collect();
-        Order { column, descending }.sort(&mut list);
+    fn sorted_ids(column: LibrarySortColumn, descending: bool) -> String {
+        let cards = sample_cards();
+        let mut list: Vec<&LibraryCard> = cards.iter().collect();
+        LibrarySortOrder { column, descending }.sort_cards(&mut list);
         list.iter().map(|c| c.id.as_str()).collect()
     }
 
     #[test]
-    fn what_is_missing_comes_last_both_ways() {
-        assert_eq!(order(Column::P50, true), "cdab");
-        assert_eq!(order(Column::P50, false), "adcb");
-        assert_eq!(order(Column::When, true), "cadb");
-        assert_eq!(order(Column::When, false), "dacb");
+    fn sorts_missing_values_last_in_both_directions() {
+        assert_eq!(sorted_ids(LibrarySortColumn::P50, true), "cdab");
+        assert_eq!(sorted_ids(LibrarySortColumn::P50, false), "adcb");
+        assert_eq!(sorted_ids(LibrarySortColumn::StartTime, true), "cadb");
+        assert_eq!(sorted_ids(LibrarySortColumn::StartTime, false), "dacb");
     }
 
     #[test]
-    fn names_are_sorted_as_people_read_them_and_equal_ones_stay() {
-        assert_eq!(order(Column::Name, false), "dacb");
-        assert_eq!(order(Column::Size, true), "abcd");
-        assert_eq!(order(Column::Rate, false), "abcd");
+    fn sort_ignores_case_and_accents_and_is_stable() {
+        assert_eq!(sorted_ids(LibrarySortColumn::Name, false), "dacb");
+        assert_eq!(sorted_ids(LibrarySortColumn::Size, true), "abcd");
+        assert_eq!(sorted_ids(LibrarySortColumn::Rate, false), "abcd");
     }
 
     #[test]
-    fn a_click_sorts_numbers_by_the_largest_and_turns_the_order_round() {
-        let order = Order::default();
-        let rate = order.clicked(Column::Rate);
-        assert_eq!(rate.aria(Column::Rate), Some("descending"));
-        assert_eq!(rate.clicked(Column::Rate).aria(Column::Rate), Some("ascending"));
-        assert_eq!(rate.aria(Column::When), None);
-        assert_eq!(rate.clicked(Column::Name).aria(Column::Name), Some("ascending"));
-        assert_eq!(order.clicked(Column::When).aria(Column::When), Some("ascending"));
+    fn click_sorts_descending_and_second_click_reverses() {
+        let order = LibrarySortOrder::default();
+        let rate = order.after_header_click(LibrarySortColumn::Rate);
+        assert_eq!(rate.aria_sort(LibrarySortColumn::Rate), Some("descending"));
+        assert_eq!(
+            rate.after_header_click(LibrarySortColumn::Rate).aria_sort(LibrarySortColumn::Rate),
+            Some("ascending")
+        );
+        assert_eq!(rate.aria_sort(LibrarySortColumn::StartTime), None);
+        assert_eq!(
+            rate.after_header_click(LibrarySortColumn::Name).aria_sort(LibrarySortColumn::Name),
+            Some("ascending")
+        );
+        assert_eq!(
+            order
+                .after_header_click(LibrarySortColumn::StartTime)
+                .aria_sort(LibrarySortColumn::StartTime),
+            Some("ascending")
+        );
     }
 }

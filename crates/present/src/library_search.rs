@@ -2,19 +2,19 @@
 //!
 //! `sticky tag:"base line" is:experiment`: case and accents are ignored.
 
-use crate::library::{Card, CardKind};
+use crate::library::{LibraryCard, LibraryCardKind};
 use crate::library_words;
-use fwit_report::run::view::Ended;
+use fwit_report::run::view::RunEndReason;
 
 /// The values of the filter `is:`.
-pub const KINDS: [&str; 7] =
+pub const IS_FILTER_VALUES: [&str; 7] =
     ["experiment", "run", "simulated", "imported", "doubtful", "stopped", "recovered"];
 
 /// A parsed search.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Search {
+pub struct LibraryQuery {
     /// Texts that must be found.
-    words: Vec<String>,
+    terms: Vec<String>,
     /// Tags that the run must have.
     tags: Vec<String>,
     /// Parts of the tool's name.
@@ -23,18 +23,18 @@ pub struct Search {
     kinds: Vec<String>,
 }
 
-impl Search {
+impl LibraryQuery {
     /// Parses a search: words separated by spaces. Quotes keep several words together. `tag:`,
     /// `tool:` and `is:` are filters.
-    pub fn parse(text: &str) -> Search {
-        let mut search = Search::default();
-        for word in split(text) {
-            let word = fold(&word);
-            let list = match word.split_once(':') {
+    pub fn parse(text: &str) -> LibraryQuery {
+        let mut search = LibraryQuery::default();
+        for term in split_query_terms(text) {
+            let term = fold_case_and_accents(&term);
+            let list = match term.split_once(':') {
                 Some(("tag", tag)) if !tag.is_empty() => (&mut search.tags, tag),
                 Some(("tool", tool)) if !tool.is_empty() => (&mut search.tools, tool),
-                Some(("is", kind)) if KINDS.contains(&kind) => (&mut search.kinds, kind),
-                _ => (&mut search.words, word.as_str()),
+                Some(("is", kind)) if IS_FILTER_VALUES.contains(&kind) => (&mut search.kinds, kind),
+                _ => (&mut search.terms, term.as_str()),
             };
             list.0.push(list.1.to_string());
         }
@@ -42,81 +42,82 @@ impl Search {
     }
 
     /// Whether a run matches.
-    pub fn finds(&self, card: &Card) -> bool {
-        let tags = || card.labels.tags.iter().map(|tag| fold(&tag.replace('"', "")));
-        let tool = fold(if card.tool.is_empty() { "fwit" } else { &card.tool });
-        self.tags.iter().all(|wanted| tags().any(|tag| tag == *wanted))
-            && self.tools.iter().all(|wanted| tool.contains(wanted))
-            && self.kinds.iter().all(|kind| is(card, kind))
-            && (self.words.is_empty() || {
-                let text = text_of(card);
-                self.words.iter().all(|word| text.contains(word))
+    pub fn matches(&self, card: &LibraryCard) -> bool {
+        let tags =
+            || card.labels.tags.iter().map(|tag| fold_case_and_accents(&tag.replace('"', "")));
+        let tool = fold_case_and_accents(if card.tool.is_empty() { "fwit" } else { &card.tool });
+        self.tags.iter().all(|required| tags().any(|tag| tag == *required))
+            && self.tools.iter().all(|required| tool.contains(required))
+            && self.kinds.iter().all(|kind| card_has_kind(card, kind))
+            && (self.terms.is_empty() || {
+                let text = searchable_text(card);
+                self.terms.iter().all(|term| text.contains(term))
             })
     }
 }
 
 /// Adds a filter for this tag to a search.
-pub fn with_tag(search: &str, tag: &str) -> String {
+pub fn add_tag_filter(search: &str, tag: &str) -> String {
     let tag = tag.replace('"', "");
-    if Search::parse(search).tags.contains(&fold(&tag)) {
+    if LibraryQuery::parse(search).tags.contains(&fold_case_and_accents(&tag)) {
         return search.to_string();
     }
     let quoted = if tag.contains(char::is_whitespace) { format!("\"{tag}\"") } else { tag };
     format!("{search} tag:{quoted}").trim().to_string()
 }
 
-fn is(card: &Card, kind: &str) -> bool {
+fn card_has_kind(card: &LibraryCard, kind: &str) -> bool {
     match kind {
-        "experiment" => card.kind == CardKind::Experiment,
-        "run" => card.kind == CardKind::Run,
+        "experiment" => card.kind == LibraryCardKind::Experiment,
+        "run" => card.kind == LibraryCardKind::Run,
         "simulated" => card.simulated,
         "imported" => !card.tool.is_empty(),
-        "doubtful" => card.doubts > 0,
-        "stopped" => card.ended == Ended::Stopped,
-        "recovered" => card.ended == Ended::Recovered,
+        "doubtful" => card.warning_count > 0,
+        "stopped" => card.ended == RunEndReason::Stopped,
+        "recovered" => card.ended == RunEndReason::Recovered,
         _ => false,
     }
 }
 
 /// The text in which words are searched. Line breaks separate its parts, so that no match spans two
 /// of them.
-fn text_of(card: &Card) -> String {
+fn searchable_text(card: &LibraryCard) -> String {
     let parts = [
         card.name.as_str(),
         &card.labels.tags.join("\n"),
         &card.labels.note,
         &card.tool,
-        &card.words,
-        &library_words::plan(card),
+        &card.search_text,
+        &library_words::card_plan_summary(card),
         &card.id,
         &card.answer,
         &card.started_at,
         // The badges.
-        if card.kind == CardKind::Experiment { "experiment" } else { "" },
+        if card.kind == LibraryCardKind::Experiment { "experiment" } else { "" },
         if card.simulated { "simulated" } else { "" },
-        if card.doubts > 0 { "warnings" } else { "" },
+        if card.warning_count > 0 { "warnings" } else { "" },
     ];
-    fold(&parts.join("\n"))
+    fold_case_and_accents(&parts.join("\n"))
 }
 
 /// Splits at spaces outside quotes, and removes the quotes.
-fn split(text: &str) -> Vec<String> {
-    let (mut words, mut word, mut quoted) = (Vec::new(), String::new(), false);
+fn split_query_terms(text: &str) -> Vec<String> {
+    let (mut terms, mut term, mut quoted) = (Vec::new(), String::new(), false);
     for c in text.chars().chain([' ']) {
         match c {
             '"' => quoted = !quoted,
-            c if c.is_whitespace() && !quoted => words.push(std::mem::take(&mut word)),
-            c => word.push(c),
+            c if c.is_whitespace() && !quoted => terms.push(std::mem::take(&mut term)),
+            c => term.push(c),
         }
     }
     // A quote that is not closed extends to the end.
-    words.push(word.trim_end().to_string());
-    words.retain(|word| !word.is_empty());
-    words
+    terms.push(term.trim_end().to_string());
+    terms.retain(|term| !term.is_empty());
+    terms
 }
 
 /// Converts to lower case, and removes the accents of European alphabets.
-pub fn fold(text: &str) -> String {
+pub fn fold_case_and_accents(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for c in text.chars().flat_map(char::to_lowercase) {
         match c {
@@ -149,20 +150,26 @@ pub fn fold(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_report::run::sample::sample;
-    use fwit_run::labels::Labels;
+    use fwit_report::run::sample::sample_run_view;
+    use fwit_run::labels::UserLabels;
 
-    fn card() -> Card {
-        let labels = Labels::typed("Base line, größe", "After the\nupdate to 1.2").unwrap();
-        Card { name: "Señor Sticky".into(), labels, doubts: 0, ..Card::of(&sample("r1", 1.0), 1) }
+    fn sample_card() -> LibraryCard {
+        let labels =
+            UserLabels::from_user_input("Base line, größe", "After the\nupdate to 1.2").unwrap();
+        LibraryCard {
+            name: "Señor Sticky".into(),
+            labels,
+            warning_count: 0,
+            ..LibraryCard::from_run(&sample_run_view("r1", 1.0), 1)
+        }
     }
 
-    fn finds(text: &str) -> bool {
-        Search::parse(text).finds(&card())
+    fn matches_sample_card(text: &str) -> bool {
+        LibraryQuery::parse(text).matches(&sample_card())
     }
 
     #[test]
-    fn all_words_must_be_found_wherever_they_stand() {
+    fn every_term_must_match_some_field() {
         for text in [
             "",
             "  ",
@@ -180,45 +187,57 @@ mod tests {
             "50 clients",
             "sen\u{303}or",
         ] {
-            assert!(finds(text), "{text}");
+            assert!(matches_sample_card(text), "{text}");
         }
         for text in ["stucky", "sticky nothing", "\"sticky base\"", "\"the update\""] {
-            assert!(!finds(text), "{text}");
+            assert!(!matches_sample_card(text), "{text}");
         }
     }
 
     #[test]
-    fn filters_narrow() {
+    fn filters_by_tag_tool_and_kind() {
         for text in
             ["tag:\"base line\"", "tag:grosse", "is:run", "is:run tag:GRÖßE sticky", "TAG:größe"]
         {
-            assert!(finds(text), "{text}");
+            assert!(matches_sample_card(text), "{text}");
         }
         for text in ["tag:base", "is:experiment", "is:simulated", "tool:k6", "is:nothing", "tag:x"]
         {
-            assert!(!finds(text), "{text}");
+            assert!(!matches_sample_card(text), "{text}");
         }
-        let k6 = Card { tool: "k6".into(), simulated: true, doubts: 1, ..card() };
+        let k6 =
+            LibraryCard { tool: "k6".into(), simulated: true, warning_count: 1, ..sample_card() };
         for text in ["tool:K6", "is:imported", "is:simulated is:doubtful", "k6"] {
-            assert!(Search::parse(text).finds(&k6), "{text}");
+            assert!(LibraryQuery::parse(text).matches(&k6), "{text}");
         }
         let all = |kind: &str| {
-            let card = Card { ended: Ended::Stopped, kind: CardKind::Experiment, ..card() };
-            Search::parse(&format!("is:{kind}")).finds(&card)
+            let card = LibraryCard {
+                ended: RunEndReason::Stopped,
+                kind: LibraryCardKind::Experiment,
+                ..sample_card()
+            };
+            LibraryQuery::parse(&format!("is:{kind}")).matches(&card)
         };
-        assert_eq!(KINDS.map(all), [true, false, false, false, false, true, false]);
+        assert_eq!(IS_FILTER_VALUES.map(all), [true, false, false, false, false, true, false]);
         // An address is not a filter, and an incomplete filter is a word.
-        assert!(finds("http://127.0.0.1") && !finds("tag:") && !finds("is:"));
+        assert!(
+            matches_sample_card("http://127.0.0.1")
+                && !matches_sample_card("tag:")
+                && !matches_sample_card("is:")
+        );
     }
 
     #[test]
-    fn a_tag_is_put_into_the_search_once() {
-        let search = with_tag("sticky", "Base line");
+    fn adds_tag_filter_only_once() {
+        let search = add_tag_filter("sticky", "Base line");
         assert_eq!(search, "sticky tag:\"Base line\"");
-        assert_eq!(with_tag(&search, "base LINE"), search);
-        assert_eq!(with_tag("", "größe"), "tag:größe");
-        assert!(finds(&search));
-        let quotes = Card { labels: Labels::typed("a\"b", "").unwrap(), ..card() };
-        assert!(Search::parse(&with_tag("", "a\"b")).finds(&quotes));
+        assert_eq!(add_tag_filter(&search, "base LINE"), search);
+        assert_eq!(add_tag_filter("", "größe"), "tag:größe");
+        assert!(matches_sample_card(&search));
+        let quotes = LibraryCard {
+            labels: UserLabels::from_user_input("a\"b", "").unwrap(),
+            ..sample_card()
+        };
+        assert!(LibraryQuery::parse(&add_tag_filter("", "a\"b")).matches(&quotes));
     }
 }

@@ -1,19 +1,19 @@
 //! Texts in the list of runs, about one or several of them.
 
 use crate::figure;
-use crate::library::{Card, CardKind};
+use crate::library::{LibraryCard, LibraryCardKind};
 use crate::sentence;
 use fwit_quantities::units::Micros;
 
 /// A summary of the plan: clients, nodes, duration; for an experiment, its variants.
-pub fn plan(card: &Card) -> String {
-    if card.kind == CardKind::Experiment {
+pub fn card_plan_summary(card: &LibraryCard) -> String {
+    if card.kind == LibraryCardKind::Experiment {
         return card.about.clone();
     }
     if card.measured_s <= 0.0 && !card.tool.is_empty() {
         return String::new();
     }
-    let span = sentence::span(Micros::from_secs(card.measured_s.round()));
+    let span = sentence::format_planned_duration(Micros::from_secs(card.measured_s.round()));
     match (card.tool.is_empty(), card.clients) {
         (false, 0) => span,
         (false, n) => format!("{n} clients, {span}"),
@@ -26,46 +26,48 @@ pub fn plan(card: &Card) -> String {
 }
 
 /// The failed requests and their share.
-pub fn errors(card: &Card) -> String {
+pub fn card_errors_label(card: &LibraryCard) -> String {
     match card.errors {
         0 => "0".to_string(),
-        n => format!("{} ({})", figure::count(n), figure::percent(card.error_share)),
+        n => {
+            format!("{} ({})", figure::format_integer(n), figure::format_percent(card.error_share))
+        }
     }
 }
 
 /// `1 run`, `2 runs`.
-pub fn runs(n: usize) -> String {
+pub fn run_count_label(n: usize) -> String {
     if n == 1 { "1 run".into() } else { format!("{n} runs") }
 }
 
 /// How many of all runs are shown.
-pub fn shown(shown: usize, all: usize) -> String {
-    match (shown, all) {
+pub fn visible_count_label(visible: usize, all: usize) -> String {
+    match (visible, all) {
         (0, _) => "None found".into(),
-        _ if shown == all => runs(all),
-        _ => format!("{shown} of {}", runs(all)),
+        _ if visible == all => run_count_label(all),
+        _ => format!("{visible} of {}", run_count_label(all)),
     }
 }
 
 /// How many runs are selected, and how many of them the search hides.
-pub fn chosen(chosen: usize, hidden: usize) -> String {
+pub fn selected_count_label(selected: usize, hidden: usize) -> String {
     match hidden {
-        0 => format!("{chosen} chosen"),
-        _ => format!("{chosen} chosen, {hidden} of them not shown"),
+        0 => format!("{selected} chosen"),
+        _ => format!("{selected} chosen, {hidden} of them not shown"),
     }
 }
 
 /// The message after runs were deleted.
-pub fn deleted(cards: &[Card]) -> String {
+pub fn deleted_message(cards: &[LibraryCard]) -> String {
     match cards {
-        [one] => format!("“{}” was deleted.", one.name),
-        many => format!("{} deleted.", runs(many.len())),
+        [card] => format!("“{}” was deleted.", card.name),
+        many => format!("{} deleted.", run_count_label(many.len())),
     }
 }
 
 /// What the browser reports about the page's storage.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub struct Storage {
+pub struct BrowserStorageInfo {
     /// Bytes used by the page's data.
     pub usage: Option<f64>,
     /// Most bytes that the page may use.
@@ -75,12 +77,12 @@ pub struct Storage {
 }
 
 /// The size of the runs, and the limit that the browser sets for the page.
-pub fn storage(cards: &[Card], storage: Storage) -> String {
+pub fn describe_storage_usage(cards: &[LibraryCard], storage: BrowserStorageInfo) -> String {
     let sum = cards.iter().fold(0_u64, |sum, card| sum.saturating_add(card.bytes));
-    let summary = format!("{}, {}", runs(cards.len()), figure::bytes(sum));
+    let summary = format!("{}, {}", run_count_label(cards.len()), figure::format_bytes(sum));
     match (storage.usage, storage.quota) {
         (Some(usage), Some(quota)) if quota > 0.0 => {
-            let text = |bytes: f64| figure::bytes(bytes as u64);
+            let text = |bytes: f64| figure::format_bytes(bytes as u64);
             format!(
                 "{summary}. The browser has {} stored, of {} at most.",
                 text(usage),
@@ -92,7 +94,7 @@ pub fn storage(cards: &[Card], storage: Storage) -> String {
 }
 
 /// How long the browser keeps the page's data.
-pub fn lasts(storage: Storage, secure: bool) -> &'static str {
+pub fn describe_storage_persistence(storage: BrowserStorageInfo, secure: bool) -> &'static str {
     match (storage.persistent, secure) {
         (Some(true), _) => "The browser keeps them until you delete them.",
         (Some(false), _) => {
@@ -108,8 +110,8 @@ pub fn lasts(storage: Storage, secure: bool) -> &'static str {
 }
 
 /// The browser's answer to the request to keep the page's data.
-pub fn answer(kept: Option<bool>) -> &'static str {
-    match kept {
+pub fn persistence_request_message(granted: Option<bool>) -> &'static str {
+    match granted {
         Some(true) => "The browser keeps your runs until you delete them.",
         Some(false) => {
             "The browser said no. Many allow it once the page is a bookmark, is installed, or was \
@@ -122,46 +124,62 @@ pub fn answer(kept: Option<bool>) -> &'static str {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_report::run::sample::sample;
+    use fwit_report::run::sample::sample_run_view;
 
-    fn card() -> Card {
-        Card { nodes: 3, ..Card::of(&sample("a", 1.0), 2_000_000) }
+    fn sample_card() -> LibraryCard {
+        LibraryCard { nodes: 3, ..LibraryCard::from_run(&sample_run_view("a", 1.0), 2_000_000) }
     }
 
     #[test]
-    fn a_card_is_told_in_short() {
-        let run = card();
-        assert_eq!(plan(&run), "50 clients, 3 nodes, 20 s, sticky");
-        let tool = Card { tool: "k6".into(), clients: 0, ..run.clone() };
-        assert_eq!(plan(&tool), "20 s");
-        let experiment = Card { kind: CardKind::Experiment, about: "A / B".into(), ..run.clone() };
-        assert_eq!(plan(&experiment), "A / B");
-        assert_eq!(errors(&Card { errors: 0, ..run.clone() }), "0");
-        let failed = errors(&Card { errors: 12, error_share: 0.05, ..run });
-        assert_eq!(failed, format!("12 ({})", figure::percent(0.05)));
+    fn summarizes_card_plan_and_errors() {
+        let run = sample_card();
+        assert_eq!(card_plan_summary(&run), "50 clients, 3 nodes, 20 s, sticky");
+        let tool = LibraryCard { tool: "k6".into(), clients: 0, ..run.clone() };
+        assert_eq!(card_plan_summary(&tool), "20 s");
+        let experiment =
+            LibraryCard { kind: LibraryCardKind::Experiment, about: "A / B".into(), ..run.clone() };
+        assert_eq!(card_plan_summary(&experiment), "A / B");
+        assert_eq!(card_errors_label(&LibraryCard { errors: 0, ..run.clone() }), "0");
+        let failed = card_errors_label(&LibraryCard { errors: 12, error_share: 0.05, ..run });
+        assert_eq!(failed, format!("12 ({})", figure::format_percent(0.05)));
     }
 
     #[test]
-    fn counts_are_told_as_people_say_them() {
-        assert_eq!((shown(0, 3), shown(3, 3)), ("None found".into(), "3 runs".into()));
-        assert_eq!((shown(1, 1), shown(1, 3)), ("1 run".into(), "1 of 3 runs".into()));
+    fn count_labels_are_pluralized() {
         assert_eq!(
-            (chosen(2, 0), chosen(2, 1)),
+            (visible_count_label(0, 3), visible_count_label(3, 3)),
+            ("None found".into(), "3 runs".into())
+        );
+        assert_eq!(
+            (visible_count_label(1, 1), visible_count_label(1, 3)),
+            ("1 run".into(), "1 of 3 runs".into())
+        );
+        assert_eq!(
+            (selected_count_label(2, 0), selected_count_label(2, 1)),
             ("2 chosen".into(), "2 chosen, 1 of them not shown".into())
         );
-        assert_eq!(deleted(&[card()]), "“run a” was deleted.");
-        assert_eq!(deleted(&[card(), card(), card()]), "3 runs deleted.");
+        assert_eq!(deleted_message(&[sample_card()]), "“run a” was deleted.");
+        assert_eq!(
+            deleted_message(&[sample_card(), sample_card(), sample_card()]),
+            "3 runs deleted."
+        );
     }
 
     #[test]
-    fn storage_is_told_with_what_is_known_of_it() {
-        let cards = [card(), card()];
-        assert_eq!(storage(&cards, Storage::default()), "2 runs, 4.00 MB.");
-        let known = Storage { usage: Some(5e6), quota: Some(1e10), persistent: Some(false) };
-        let text = storage(&cards, known);
+    fn describes_storage_with_available_details() {
+        let cards = [sample_card(), sample_card()];
+        assert_eq!(
+            describe_storage_usage(&cards, BrowserStorageInfo::default()),
+            "2 runs, 4.00 MB."
+        );
+        let known =
+            BrowserStorageInfo { usage: Some(5e6), quota: Some(1e10), persistent: Some(false) };
+        let text = describe_storage_usage(&cards, known);
         assert!(text.contains("5.00 MB stored, of 10.0 GB at most"), "{text}");
-        assert!(lasts(known, true).contains("may delete"));
-        assert!(lasts(Storage::default(), false).contains("https"));
-        assert_ne!(answer(Some(false)), answer(None));
+        assert!(describe_storage_persistence(known, true).contains("may delete"));
+        assert!(
+            describe_storage_persistence(BrowserStorageInfo::default(), false).contains("https")
+        );
+        assert_ne!(persistence_request_message(Some(false)), persistence_request_message(None));
     }
 }

@@ -6,13 +6,13 @@ use fwit_report::run::view::RunView;
 use super::figure;
 
 /// Several chat programs cut messages at this length, characters.
-const SHORT: usize = 4_000;
+const CHAT_MESSAGE_LIMIT_CHARS: usize = 4_000;
 
 /// Most node addresses that are listed.
-const NODES_SHOWN: usize = 4;
+const MAX_LISTED_NODES: usize = 4;
 
 /// What everyone with the link can see, one sentence each.
-pub fn holds(run: &RunView) -> Vec<String> {
+pub fn describe_link_contents(run: &RunView) -> Vec<String> {
     let mut lines = vec![
         "The link holds the result itself: who opens it needs no file, and nothing is uploaded. It \
          holds no API key."
@@ -21,11 +21,11 @@ pub fn holds(run: &RunView) -> Vec<String> {
     let urls: Vec<&str> =
         run.nodes.iter().map(|n| n.url.as_str()).filter(|u| !u.is_empty()).collect();
     if !urls.is_empty() && !run.is_simulated() {
-        let more = match urls.len().saturating_sub(NODES_SHOWN) {
+        let more = match urls.len().saturating_sub(MAX_LISTED_NODES) {
             0 => String::new(),
             more => format!(" and {more} more"),
         };
-        let shown: Vec<&str> = urls.into_iter().take(NODES_SHOWN).collect();
+        let shown: Vec<&str> = urls.into_iter().take(MAX_LISTED_NODES).collect();
         lines.push(format!("Its plan names your nodes’ addresses: {}{more}.", shown.join(", ")));
     }
     if !run.labels.is_empty() {
@@ -38,45 +38,46 @@ pub fn holds(run: &RunView) -> Vec<String> {
 }
 
 /// What was left out of a link, as a sentence.
-pub fn left_out(list: &[String]) -> String {
+pub fn omitted_data_message(list: &[String]) -> String {
     format!("Left out for its length: {}.", list.join("; "))
 }
 
 /// The length of a link, and which programs may cut it.
-pub fn length(characters: usize) -> String {
-    let length = figure::count(characters as u64);
-    if characters <= SHORT {
+pub fn describe_link_length(characters: usize) -> String {
+    let length = figure::format_integer(characters as u64);
+    if characters <= CHAT_MESSAGE_LIMIT_CHARS {
         return format!("{length} characters.");
     }
     format!(
         "{length} characters: browsers and mail take that; some chat programs cut messages after \
          {}. A link that was cut says so when it is opened.",
-        figure::count(SHORT as u64)
+        figure::format_integer(CHAT_MESSAGE_LIMIT_CHARS as u64)
     )
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_report::run::sample::sample;
-    use fwit_report::run::view::NodeFile;
+    use fwit_report::run::sample::sample_run_view;
+    use fwit_report::run::view::NodeRecord;
 
     #[test]
-    fn private_things_are_named_before_the_link_is_copied() {
-        let mut run = sample("a", 1.0);
-        assert_eq!(holds(&run).len(), 1);
-        let node = |i: u8| NodeFile { url: format!("http://10.0.0.{i}"), ..NodeFile::default() };
+    fn lists_private_data_contained_in_link() {
+        let mut run = sample_run_view("a", 1.0);
+        assert_eq!(describe_link_contents(&run).len(), 1);
+        let node =
+            |i: u8| NodeRecord { url: format!("http://10.0.0.{i}"), ..NodeRecord::default() };
         run.nodes = (1..=6).map(node).collect();
         run.labels.note = "for Ann".into();
-        let lines = holds(&run).join(" ");
+        let lines = describe_link_contents(&run).join(" ");
         assert!(lines.contains("http://10.0.0.4 and 2 more") && lines.contains("note"), "{lines}");
-        run.plan.cluster.protocol = fwit_model::protocol::SIMULATED.into();
-        assert!(!holds(&run).join(" ").contains("10.0.0"));
+        run.plan.cluster.protocol = fwit_model::protocol::SIMULATED_PROTOCOL.into();
+        assert!(!describe_link_contents(&run).join(" ").contains("10.0.0"));
     }
 
     #[test]
-    fn a_long_link_says_who_cuts_it() {
-        assert_eq!(length(900), "900 characters.");
-        assert!(length(9_000).contains("chat programs cut"));
+    fn warns_that_long_link_may_be_truncated() {
+        assert_eq!(describe_link_length(900), "900 characters.");
+        assert!(describe_link_length(9_000).contains("chat programs cut"));
     }
 }

@@ -2,36 +2,36 @@
 //! docs/statistics.md that explains each.
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Method {
+pub struct StatisticalMethod {
     /// Its section in docs/statistics.md.
     pub anchor: &'static str,
     pub name: &'static str,
     /// What it does, in one sentence.
-    pub words: &'static str,
+    pub description: &'static str,
 }
 
-impl Method {
+impl StatisticalMethod {
     /// The address of its section, relative to the page. The document is built next to the page.
-    pub fn link(&self) -> String {
+    pub fn docs_url(&self) -> String {
         format!("docs/statistics.html#{}", self.anchor)
     }
 
     /// Name and sentence, for a tooltip.
-    pub fn title(&self) -> String {
-        format!("{}: {}", self.name, self.words)
+    pub fn tooltip_text(&self) -> String {
+        format!("{}: {}", self.name, self.description)
     }
 }
 
-macro_rules! methods {
+macro_rules! define_methods {
     ($($id:ident $anchor:literal $name:literal $words:literal)*) => {
         $(#[doc = $name]
-        pub const $id: Method = Method { anchor: $anchor, name: $name, words: $words };)*
+        pub const $id: StatisticalMethod = StatisticalMethod { anchor: $anchor, name: $name, description: $words };)*
         /// All methods, in the order of their sections.
-        pub const ALL: &[Method] = &[$($id),*];
+        pub const ALL: &[StatisticalMethod] = &[$($id),*];
     };
 }
 
-methods! {
+define_methods! {
     RANDOMIZATION "randomization-test" "Randomization test"
         "how often the pairs would differ this much if other orders had been drawn; estimate and \
          interval are of the same statistic."
@@ -78,21 +78,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_method_has_its_section() {
+    fn every_method_has_a_docs_section() {
         let text = include_str!("../../../docs/statistics.md");
         let anchors: Vec<String> = text
             .lines()
             .filter_map(|l| l.strip_prefix("## "))
             .map(|title| {
-                let kept = title.to_ascii_lowercase().replace(' ', "-");
-                kept.chars().filter(|c| c.is_ascii_alphanumeric() || *c == '-').collect()
+                let slug = title.to_ascii_lowercase().replace(' ', "-");
+                slug.chars().filter(|c| c.is_ascii_alphanumeric() || *c == '-').collect()
             })
             .collect();
         for method in ALL {
             assert!(anchors.iter().any(|a| a == method.anchor), "{} has no section", method.anchor);
             assert!(
-                method.words.ends_with('.')
-                    && method.link().ends_with(&format!("#{}", method.anchor))
+                method.description.ends_with('.')
+                    && method.docs_url().ends_with(&format!("#{}", method.anchor))
             );
         }
     }

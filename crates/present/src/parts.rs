@@ -1,26 +1,26 @@
 //! "Where the time goes": the parts of the mean response time, as stacked bars and in words.
 
-use fwit_quantities::units::three_digits;
-use fwit_report::run::view::{PartsView, Row, RunView};
+use fwit_quantities::units::format_three_digits;
+use fwit_report::run::view::{LatencyBreakdown, RunView, StatsRow};
 
 /// Smallest share of the response time at which a part is mentioned as the largest.
-const WORTH_NAMING: f64 = 0.05;
+const MIN_NOTABLE_FRACTION: f64 = 0.05;
 
 /// One part of a bar.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Part {
+pub struct LatencySegment {
     pub name: &'static str,
     /// An explanation, as a part of a sentence.
-    pub about: &'static str,
+    pub description: &'static str,
     /// Its index in [`PARTS`], which determines the colour.
-    pub place: usize,
+    pub index: usize,
     /// Mean, µs.
-    pub us: f64,
+    pub mean_us: f64,
 }
 
 /// The parts in order of time: name and explanation. If nodes report how long they took, "node" and
 /// "way" replace the service.
-pub const PARTS: [(&str, &str); 7] = [
+pub const BROWSER_SEGMENTS: [(&str, &str); 7] = [
     ("wait", "waiting for a connection"),
     ("redirect", "nodes that sent the request on, and looking for the leader"),
     ("browser", "in the browser before it was sent: its queue, a connection, a preflight"),
@@ -31,7 +31,7 @@ pub const PARTS: [(&str, &str); 7] = [
 ];
 
 /// The same for runs without a browser, simulated or not.
-const WITHOUT_BROWSER: [(&str, &str); 7] = [
+const NON_BROWSER_SEGMENTS: [(&str, &str); 7] = [
     ("wait", "waiting for a connection"),
     ("redirect", "nodes that sent the request on, and looking for the leader"),
     ("connection", "setting up a connection"),
@@ -43,96 +43,131 @@ const WITHOUT_BROWSER: [(&str, &str); 7] = [
 
 /// One stacked bar.
 #[derive(Clone, Debug, PartialEq)]
-pub struct PartsBar {
+pub struct LatencyBreakdownBar {
     /// What the bar represents: an operation, or a run.
     pub label: String,
     /// Mean response time, µs.
     pub response_us: f64,
     /// Its parts that are not zero, in order of time.
-    pub parts: Vec<Part>,
+    pub segments: Vec<LatencySegment>,
     /// Number of answers.
-    pub answers: u64,
+    pub successes: u64,
     /// How many of them were timed with the page's clock, which gives no parts.
-    pub not_split: u64,
+    pub unsplit_count: u64,
 }
 
-impl PartsBar {
+impl LatencyBreakdownBar {
     /// The bar for these answers.
-    pub fn new(label: impl Into<String>, view: &PartsView, has_browser: bool) -> PartsBar {
-        let (service, way, node) = match view.server_us {
+    pub fn new(
+        label: impl Into<String>,
+        view: &LatencyBreakdown,
+        has_browser: bool,
+    ) -> LatencyBreakdownBar {
+        let (service, network, server) = match view.server_us {
             // The node's clock may show more than the service time.
-            Some(node) => {
-                (0.0, view.service_us - node.min(view.service_us), node.min(view.service_us))
+            Some(server) => {
+                (0.0, view.service_us - server.min(view.service_us), server.min(view.service_us))
             }
             None => (view.service_us, 0.0, 0.0),
         };
-        let values =
-            [view.wait_us, view.redirect_us, view.browser_us, service, way, node, view.page_us];
-        let parts = if has_browser { &PARTS } else { &WITHOUT_BROWSER }
+        let values = [
+            view.wait_us,
+            view.redirect_us,
+            view.browser_us,
+            service,
+            network,
+            server,
+            view.page_us,
+        ];
+        let parts = if has_browser { &BROWSER_SEGMENTS } else { &NON_BROWSER_SEGMENTS }
             .iter()
             .zip(values)
             .enumerate()
             .filter(|(_, (_, us))| *us > 0.0)
-            .map(|(place, (&(name, about), us))| Part { name, about, place, us });
-        PartsBar {
+            .map(|(index, (&(name, description), us))| LatencySegment {
+                name,
+                description,
+                index,
+                mean_us: us,
+            });
+        LatencyBreakdownBar {
             label: label.into(),
             response_us: view.response_us(),
-            parts: parts.collect(),
-            answers: view.answers,
-            not_split: view.not_split,
+            segments: parts.collect(),
+            successes: view.answers,
+            unsplit_count: view.not_split,
         }
     }
 
     /// The part's share of the response time.
-    pub fn share(&self, part: &Part) -> f64 {
-        if self.response_us > 0.0 { part.us / self.response_us } else { 0.0 }
+    pub fn segment_fraction(&self, part: &LatencySegment) -> f64 {
+        if self.response_us > 0.0 { part.mean_us / self.response_us } else { 0.0 }
     }
 
     /// The bar in words, for screen readers.
-    pub fn words(&self) -> String {
-        let parts: Vec<String> =
-            self.parts.iter().map(|p| format!("{} {} ms", p.name, ms(p.us))).collect();
-        format!("{}: {} ms, of it {}", self.label, ms(self.response_us), parts.join(", "))
+    pub fn accessible_label(&self) -> String {
+        let parts: Vec<String> = self
+            .segments
+            .iter()
+            .map(|p| format!("{} {} ms", p.name, format_segment_ms(p.mean_us)))
+            .collect();
+        format!(
+            "{}: {} ms, of it {}",
+            self.label,
+            format_segment_ms(self.response_us),
+            parts.join(", ")
+        )
     }
 }
 
 /// Milliseconds with three digits.
-pub fn ms(us: f64) -> String {
-    three_digits(us / 1e3)
+pub fn format_segment_ms(us: f64) -> String {
+    format_three_digits(us / 1e3)
 }
 
 /// The meaning of the bars' colours, in order of time: index, name and explanation. If both real
 /// and simulated runs have a part, the name is that of the real run.
-pub fn legend(bars: &[PartsBar]) -> Vec<(usize, &'static str, &'static str)> {
-    let parts = || bars.iter().flat_map(|bar| &bar.parts);
-    (0..PARTS.len())
-        .filter_map(|place| {
-            let here = || parts().filter(|part| part.place == place);
-            let real = here().find(|part| PARTS.get(place).is_some_and(|p| p.0 == part.name));
-            real.or_else(|| here().next()).map(|part| (place, part.name, part.about))
+pub fn legend_entries(bars: &[LatencyBreakdownBar]) -> Vec<(usize, &'static str, &'static str)> {
+    let parts = || bars.iter().flat_map(|bar| &bar.segments);
+    (0..BROWSER_SEGMENTS.len())
+        .filter_map(|index| {
+            let here = || parts().filter(|part| part.index == index);
+            let real =
+                here().find(|part| BROWSER_SEGMENTS.get(index).is_some_and(|p| p.0 == part.name));
+            real.or_else(|| here().next()).map(|part| (index, part.name, part.description))
         })
         .collect()
 }
 
 /// The bars of a run: all operations, then each. Empty if no answer has parts.
-pub fn bars(total: &Row, by_op: &[Row], has_browser: bool) -> Vec<PartsBar> {
-    let bar =
-        |row: &Row, label: &str| row.parts.as_ref().map(|p| PartsBar::new(label, p, has_browser));
+pub fn operation_breakdown_bars(
+    total: &StatsRow,
+    by_op: &[StatsRow],
+    has_browser: bool,
+) -> Vec<LatencyBreakdownBar> {
+    let bar = |row: &StatsRow, label: &str| {
+        row.parts.as_ref().map(|p| LatencyBreakdownBar::new(label, p, has_browser))
+    };
     let all = bar(total, "all");
     let each = by_op.iter().filter_map(|row| bar(row, row.op.as_deref().unwrap_or_default()));
     all.into_iter().chain(each).collect()
 }
 
 /// One bar per run, for all its operations.
-pub fn run_bars<'a>(runs: impl IntoIterator<Item = (String, &'a RunView)>) -> Vec<PartsBar> {
+pub fn run_breakdown_bars<'a>(
+    runs: impl IntoIterator<Item = (String, &'a RunView)>,
+) -> Vec<LatencyBreakdownBar> {
     let bar = |(label, run): (String, &RunView)| {
-        run.total.parts.as_ref().map(|parts| PartsBar::new(label, parts, run.has_browser()))
+        run.total
+            .parts
+            .as_ref()
+            .map(|parts| LatencyBreakdownBar::new(label, parts, run.has_browser()))
     };
     runs.into_iter().filter_map(bar).collect()
 }
 
 /// The largest part apart from the service, if it is large enough to mention: a sentence.
-pub fn largest(view: &PartsView, has_browser: bool) -> Option<String> {
+pub fn describe_largest_component(view: &LatencyBreakdown, has_browser: bool) -> Option<String> {
     let (wait, before, after) = if has_browser {
         (
             "waiting for a connection: the browser has six connections to an address",
@@ -148,31 +183,31 @@ pub fn largest(view: &PartsView, has_browser: bool) -> Option<String> {
         (view.browser_us, before),
         (view.page_us, after),
     ];
-    let (us, what) = parts.into_iter().max_by(|a, b| a.0.total_cmp(&b.0))?;
+    let (us, description) = parts.into_iter().max_by(|a, b| a.0.total_cmp(&b.0))?;
     let response = view.response_us();
-    (us >= WORTH_NAMING * response && us > 0.0).then(|| {
+    (us >= MIN_NOTABLE_FRACTION * response && us > 0.0).then(|| {
         format!(
             "Of a mean response of {} ms, {} ms were service; the largest other part, {} ms, was \
-             {what}.",
-            ms(response),
-            ms(view.service_us),
-            ms(us)
+             {description}.",
+            format_segment_ms(response),
+            format_segment_ms(view.service_us),
+            format_segment_ms(us)
         )
     })
 }
 
 /// A note about answers without parts, for the bar with the largest share of them. `None` if all
 /// answers have parts.
-pub fn not_split(bars: &[PartsBar]) -> Option<String> {
-    let share = |bar: &PartsBar| bar.not_split as f64 / bar.answers.max(1) as f64;
+pub fn unsplit_requests_note(bars: &[LatencyBreakdownBar]) -> Option<String> {
+    let share = |bar: &LatencyBreakdownBar| bar.unsplit_count as f64 / bar.successes.max(1) as f64;
     // If shares are equal, the first bar is used: "all" comes before its operations.
-    let most = bars.iter().rev().max_by(|a, b| share(a).total_cmp(&share(b)))?;
-    (most.not_split > 0).then(|| {
+    let worst = bars.iter().rev().max_by(|a, b| share(a).total_cmp(&share(b)))?;
+    (worst.unsplit_count > 0).then(|| {
         format!(
             "{} of the answers ({}) were timed by the page's clock: their service has the browser's \
              and the page's part in it.",
-            super::figure::percent(share(most)),
-            most.label
+            super::figure::format_percent(share(worst)),
+            worst.label
         )
     })
 }
@@ -181,8 +216,8 @@ pub fn not_split(bars: &[PartsBar]) -> Option<String> {
 mod tests {
     use super::*;
 
-    fn view() -> PartsView {
-        PartsView {
+    fn sample_breakdown() -> LatencyBreakdown {
+        LatencyBreakdown {
             answers: 100,
             not_split: 0,
             wait_us: 45_000.0,
@@ -195,52 +230,84 @@ mod tests {
     }
 
     #[test]
-    fn a_bar_has_all_of_the_response() {
+    fn segments_add_up_to_response_time() {
         for server_us in [Some(20_000.0), None, Some(99_000.0)] {
-            let bar = PartsBar::new("set", &PartsView { server_us, ..view() }, true);
-            let sum: f64 = bar.parts.iter().map(|p| p.us).sum();
+            let bar = LatencyBreakdownBar::new(
+                "set",
+                &LatencyBreakdown { server_us, ..sample_breakdown() },
+                true,
+            );
+            let sum: f64 = bar.segments.iter().map(|p| p.mean_us).sum();
             assert!((sum - 78_000.0).abs() < 1e-6 && bar.response_us == 78_000.0);
-            let shares: f64 = bar.parts.iter().map(|p| bar.share(p)).sum();
+            let shares: f64 = bar.segments.iter().map(|p| bar.segment_fraction(p)).sum();
             assert!((shares - 1.0).abs() < 1e-12);
-            let names: Vec<_> = bar.parts.iter().map(|p| p.name).collect();
-            assert!(names.is_sorted_by_key(|name| PARTS.iter().position(|p| p.0 == *name)));
+            let names: Vec<_> = bar.segments.iter().map(|p| p.name).collect();
+            assert!(
+                names.is_sorted_by_key(|name| BROWSER_SEGMENTS.iter().position(|p| p.0 == *name))
+            );
         }
-        let bar = PartsBar::new("set", &view(), true);
-        assert!(bar.words().starts_with("set: 78.0 ms, of it wait 45.0 ms, redirect 7.00 ms"));
+        let bar = LatencyBreakdownBar::new("set", &sample_breakdown(), true);
+        assert!(
+            bar.accessible_label()
+                .starts_with("set: 78.0 ms, of it wait 45.0 ms, redirect 7.00 ms")
+        );
     }
 
     #[test]
-    fn the_largest_part_beside_service_is_named() {
-        assert!(largest(&view(), true).unwrap().contains("45.0 ms, was waiting for a connection"));
-        let redirected = PartsView { wait_us: 0.0, ..view() };
-        assert!(largest(&redirected, true).unwrap().contains("7.00 ms, was redirects"));
-        let quick = PartsView { wait_us: 0.0, redirect_us: 0.0, ..view() };
-        assert_eq!(largest(&PartsView { page_us: 900.0, ..quick }, true), None);
-        assert_eq!(largest(&PartsView::default(), true), None);
-    }
-
-    #[test]
-    fn bars_say_what_is_not_split() {
-        let row = |op: Option<&str>, parts| Row { op: op.map(Into::into), parts, ..Row::default() };
-        let half = PartsView { not_split: 50, ..view() };
-        let list = bars(&row(None, Some(half)), &[row(Some("get"), Some(view()))], true);
-        assert_eq!(list.iter().map(|b| b.label.as_str()).collect::<Vec<_>>(), ["all", "get"]);
-        assert!(not_split(&list).unwrap().starts_with("50"));
-        assert_eq!(not_split(&list[1..]), None);
-        assert_eq!(bars(&row(None, None), &[], true), Vec::new());
-    }
-
-    #[test]
-    fn a_run_without_a_browser_has_none_in_its_bars() {
-        let bar = |has_browser| PartsBar::new("set", &view(), has_browser);
-        let says = |list: &[PartsBar]| legend(list).iter().map(|l| l.1).collect::<Vec<_>>();
-        assert_eq!(says(&[bar(false)])[..3], ["wait", "redirect", "connection"]);
-        assert!(legend(&[bar(false)]).iter().all(|l| !l.2.contains("browser")));
+    fn names_largest_component_other_than_service() {
+        assert!(
+            describe_largest_component(&sample_breakdown(), true)
+                .unwrap()
+                .contains("45.0 ms, was waiting for a connection")
+        );
+        let redirected = LatencyBreakdown { wait_us: 0.0, ..sample_breakdown() };
+        assert!(
+            describe_largest_component(&redirected, true)
+                .unwrap()
+                .contains("7.00 ms, was redirects")
+        );
+        let quick = LatencyBreakdown { wait_us: 0.0, redirect_us: 0.0, ..sample_breakdown() };
         assert_eq!(
-            says(&[bar(false), bar(true)]),
-            says(&[bar(true)]),
+            describe_largest_component(&LatencyBreakdown { page_us: 900.0, ..quick }, true),
+            None
+        );
+        assert_eq!(describe_largest_component(&LatencyBreakdown::default(), true), None);
+    }
+
+    #[test]
+    fn notes_requests_without_breakdown() {
+        let row = |op: Option<&str>, parts| StatsRow {
+            op: op.map(Into::into),
+            parts,
+            ..StatsRow::default()
+        };
+        let half = LatencyBreakdown { not_split: 50, ..sample_breakdown() };
+        let list = operation_breakdown_bars(
+            &row(None, Some(half)),
+            &[row(Some("get"), Some(sample_breakdown()))],
+            true,
+        );
+        assert_eq!(list.iter().map(|b| b.label.as_str()).collect::<Vec<_>>(), ["all", "get"]);
+        assert!(unsplit_requests_note(&list).unwrap().starts_with("50"));
+        assert_eq!(unsplit_requests_note(&list[1..]), None);
+        assert_eq!(operation_breakdown_bars(&row(None, None), &[], true), Vec::new());
+    }
+
+    #[test]
+    fn non_browser_run_has_no_browser_segment() {
+        let bar = |has_browser| LatencyBreakdownBar::new("set", &sample_breakdown(), has_browser);
+        let legend_names = |list: &[LatencyBreakdownBar]| {
+            legend_entries(list).iter().map(|l| l.1).collect::<Vec<_>>()
+        };
+        assert_eq!(legend_names(&[bar(false)])[..3], ["wait", "redirect", "connection"]);
+        assert!(legend_entries(&[bar(false)]).iter().all(|l| !l.2.contains("browser")));
+        assert_eq!(
+            legend_names(&[bar(false), bar(true)]),
+            legend_names(&[bar(true)]),
             "a browser's bar names them"
         );
-        assert!(!largest(&view(), false).unwrap().contains("browser"));
+        assert!(
+            !describe_largest_component(&sample_breakdown(), false).unwrap().contains("browser")
+        );
     }
 }

@@ -10,17 +10,17 @@ use fwit_report::experiment::view::ExperimentView;
 use fwit_report::run::view::RunView;
 use serde::{Deserialize, Serialize};
 
-use crate::library::Card;
+use crate::library::LibraryCard;
 use crate::{figure, sentence};
 
 /// Version of the list's format.
-pub const VERSION: u32 = 1;
+pub const INDEX_VERSION: u32 = 1;
 
 /// Most runs in a list.
-pub const RUNS_MAX: usize = 1_000;
+pub const MAX_PUBLISHED_RUNS: usize = 1_000;
 
 /// Largest list that is read, bytes. [`RUNS_MAX`] entries need less.
-pub const BYTES_MAX: usize = 1_000_000;
+pub const MAX_INDEX_BYTES: usize = 1_000_000;
 
 /// The list.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -51,7 +51,7 @@ pub struct PublishedRun {
 
 impl Default for PublishedRuns {
     fn default() -> PublishedRuns {
-        PublishedRuns { version: VERSION, runs: Vec::new() }
+        PublishedRuns { version: INDEX_VERSION, runs: Vec::new() }
     }
 }
 
@@ -60,29 +60,32 @@ impl PublishedRuns {
     ///
     /// # Errors
     /// Its format, its version or its length is not valid, or a file is in another folder.
-    pub fn read(text: &str) -> Result<PublishedRuns, String> {
-        if text.len() > BYTES_MAX {
-            return Err(format!("It is longer than {}.", figure::bytes(BYTES_MAX as u64)));
+    pub fn from_json(text: &str) -> Result<PublishedRuns, String> {
+        if text.len() > MAX_INDEX_BYTES {
+            return Err(format!(
+                "It is longer than {}.",
+                figure::format_bytes(MAX_INDEX_BYTES as u64)
+            ));
         }
         let list: PublishedRuns = serde_json::from_slice(text.as_bytes())
             .map_err(|error| format!("It is no such list: {error}."))?;
-        if list.version != VERSION {
-            return Err(format!("It is of version {}, not {VERSION}.", list.version));
+        if list.version != INDEX_VERSION {
+            return Err(format!("It is of version {}, not {INDEX_VERSION}.", list.version));
         }
-        if list.runs.len() > RUNS_MAX {
-            return Err(format!("It has more than {RUNS_MAX} runs."));
+        if list.runs.len() > MAX_PUBLISHED_RUNS {
+            return Err(format!("It has more than {MAX_PUBLISHED_RUNS} runs."));
         }
-        match list.runs.iter().find(|run| !is_file_name(&run.file)) {
+        match list.runs.iter().find(|run| !is_plain_file_name(&run.file)) {
             Some(run) => Err(format!("“{}” is no file of its folder.", run.file)),
             None => Ok(list),
         }
     }
 
     /// Adds a run, and replaces one with the same file. The newest comes first.
-    pub fn put(&mut self, run: PublishedRun) -> Result<(), String> {
+    pub fn insert_run(&mut self, run: PublishedRun) -> Result<(), String> {
         self.runs.retain(|other| other.file != run.file);
-        if self.runs.len() >= RUNS_MAX {
-            return Err(format!("The list has {RUNS_MAX} runs already."));
+        if self.runs.len() >= MAX_PUBLISHED_RUNS {
+            return Err(format!("The list has {MAX_PUBLISHED_RUNS} runs already."));
         }
         self.runs.push(run);
         self.runs.sort_by(|a, b| b.started_at.cmp(&a.started_at).then(a.file.cmp(&b.file)));
@@ -97,20 +100,20 @@ impl PublishedRuns {
 
 impl PublishedRun {
     /// The entry for a run. `bytes`: size of its file.
-    pub fn of(view: &RunView, file: &str, bytes: u64) -> PublishedRun {
+    pub fn from_run(view: &RunView, file: &str, bytes: u64) -> PublishedRun {
         PublishedRun {
             name: view.name.clone(),
             file: file.to_string(),
             bytes,
             started_at: view.started_at.clone(),
-            about: about(view),
+            about: describe_run(view),
             experiment: false,
         }
     }
 
     /// The entry for an experiment. `bytes`: size of its file.
-    pub fn of_experiment(view: &ExperimentView, file: &str, bytes: u64) -> PublishedRun {
-        let card = Card::of_experiment(view, bytes);
+    pub fn from_experiment(view: &ExperimentView, file: &str, bytes: u64) -> PublishedRun {
+        let card = LibraryCard::from_experiment(view, bytes);
         PublishedRun {
             name: card.name,
             file: file.to_string(),
@@ -123,31 +126,32 @@ impl PublishedRun {
 }
 
 /// The runs that the page offers to compare: all of them, if there are two to four.
-pub fn side_by_side(runs: &[PublishedRun]) -> Vec<&PublishedRun> {
+pub fn runs_offered_for_comparison(runs: &[PublishedRun]) -> Vec<&PublishedRun> {
     let plain: Vec<&PublishedRun> = runs.iter().filter(|run| !run.experiment).collect();
     if (2..=4).contains(&plain.len()) { plain } else { Vec::new() }
 }
 
 /// Whether a text is a plain file name: letters, digits, `-`, `_` and `.`. Such a name can't refer
 /// to another folder, and needs no encoding in an address. The list's own name is not allowed.
-pub fn is_file_name(text: &str) -> bool {
-    crate::route::is_id(text) && !text.starts_with('.') && text != "index.json"
+pub fn is_plain_file_name(text: &str) -> bool {
+    crate::route::is_valid_run_id(text) && !text.starts_with('.') && text != "index.json"
 }
 
 /// The measured rate and median of a run, and its load, in one line.
-fn about(view: &RunView) -> String {
+fn describe_run(view: &RunView) -> String {
     let mut parts = Vec::new();
     if view.is_simulated() {
         parts.push("simulated".to_string());
     }
     if view.concurrency.clients > 0 {
-        parts.push(format!("{} clients", figure::count(view.concurrency.clients.into())));
+        parts.push(format!("{} clients", figure::format_integer(view.concurrency.clients.into())));
     }
     if !view.nodes.is_empty() {
         parts.push(format!("{} nodes", view.nodes.len()));
     }
-    parts.push(sentence::span(Micros::from_secs(view.window.measured_s.round())));
-    parts.push(format!("{} requests", figure::count(view.total.answers())));
+    parts
+        .push(sentence::format_planned_duration(Micros::from_secs(view.window.measured_s.round())));
+    parts.push(format!("{} requests", figure::format_integer(view.total.successes())));
     if let Some(tool) = &view.source {
         parts.push(format!("from {}", tool.tool));
     }
@@ -157,52 +161,60 @@ fn about(view: &RunView) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_report::run::sample::sample;
+    use fwit_report::run::sample::sample_run_view;
 
-    fn entry(file: &str, started_at: &str) -> PublishedRun {
-        let mut run = PublishedRun::of(&sample("a", 1.0), file, 1_234);
+    fn sample_entry(file: &str, started_at: &str) -> PublishedRun {
+        let mut run = PublishedRun::from_run(&sample_run_view("a", 1.0), file, 1_234);
         run.started_at = started_at.to_string();
         run
     }
 
     #[test]
-    fn a_list_survives_its_file_and_has_the_newest_first() {
+    fn index_round_trips_and_lists_newest_first() {
         let mut list = PublishedRuns::default();
-        list.put(entry("a.json", "2026-11-21T10:00:00Z")).unwrap();
-        list.put(entry("b.json.gz", "2026-11-22T10:00:00Z")).unwrap();
+        list.insert_run(sample_entry("a.json", "2026-11-21T10:00:00Z")).unwrap();
+        list.insert_run(sample_entry("b.json.gz", "2026-11-22T10:00:00Z")).unwrap();
         // A run with the same file replaces the first.
-        list.put(PublishedRun { bytes: 5, ..entry("a.json", "2026-11-23T10:00:00Z") }).unwrap();
-        let read = PublishedRuns::read(&list.to_json().unwrap()).unwrap();
+        list.insert_run(PublishedRun {
+            bytes: 5,
+            ..sample_entry("a.json", "2026-11-23T10:00:00Z")
+        })
+        .unwrap();
+        let read = PublishedRuns::from_json(&list.to_json().unwrap()).unwrap();
         assert_eq!(read, list);
         let short: Vec<_> = read.runs.iter().map(|r| (r.file.as_str(), r.bytes)).collect();
         assert_eq!(short, [("a.json", 5), ("b.json.gz", 1_234)]);
-        assert_eq!(side_by_side(&read.runs).len(), 2);
+        assert_eq!(runs_offered_for_comparison(&read.runs).len(), 2);
         list.runs[0].experiment = true;
-        assert!(side_by_side(&list.runs).is_empty(), "one alone is not compared");
+        assert!(runs_offered_for_comparison(&list.runs).is_empty(), "one alone is not compared");
         assert_eq!(read.runs[0].name, "run a");
-        let requests = format!(" s, {} requests", figure::count(2_000));
+        let requests = format!(" s, {} requests", figure::format_integer(2_000));
         assert!(read.runs[0].about.ends_with(&requests), "{}", read.runs[0].about);
     }
 
     #[test]
-    fn a_strange_list_is_refused_with_a_reason() {
+    fn rejects_invalid_index_with_a_reason() {
         let list = |file: &str, version: u32| {
-            let runs = vec![entry(file, "2026-11-21T10:00:00Z")];
+            let runs = vec![sample_entry(file, "2026-11-21T10:00:00Z")];
             PublishedRuns { version, runs }.to_json().unwrap()
         };
         for file in ["../a.json", "/a.json", "https://x/a", "", ".hidden", "a b", "index.json"] {
-            let wrong = PublishedRuns::read(&list(file, 1)).unwrap_err();
-            assert!(wrong.contains("no file of its folder"), "{file}: {wrong}");
+            let error = PublishedRuns::from_json(&list(file, 1)).unwrap_err();
+            assert!(error.contains("no file of its folder"), "{file}: {error}");
         }
-        assert!(PublishedRuns::read(&list("a.json", 2)).unwrap_err().contains("version 2"));
-        assert!(PublishedRuns::read("<!DOCTYPE html>").unwrap_err().contains("no such list"));
-        assert!(PublishedRuns::read(&" ".repeat(BYTES_MAX + 1)).unwrap_err().contains("longer"));
-        let runs = vec![entry("a.json", ""); RUNS_MAX];
-        let mut full = PublishedRuns { version: VERSION, runs };
+        assert!(PublishedRuns::from_json(&list("a.json", 2)).unwrap_err().contains("version 2"));
+        assert!(PublishedRuns::from_json("<!DOCTYPE html>").unwrap_err().contains("no such list"));
+        assert!(
+            PublishedRuns::from_json(&" ".repeat(MAX_INDEX_BYTES + 1))
+                .unwrap_err()
+                .contains("longer")
+        );
+        let runs = vec![sample_entry("a.json", ""); MAX_PUBLISHED_RUNS];
+        let mut full = PublishedRuns { version: INDEX_VERSION, runs };
         for (i, run) in full.runs.iter_mut().enumerate() {
             run.file = format!("{i}.json");
         }
-        assert!(full.put(entry("new.json", "")).unwrap_err().contains("already"));
-        full.put(entry("7.json", "")).unwrap();
+        assert!(full.insert_run(sample_entry("new.json", "")).unwrap_err().contains("already"));
+        full.insert_run(sample_entry("7.json", "")).unwrap();
     }
 }

@@ -7,7 +7,7 @@
 
 use std::fmt;
 
-use fwit_model::plan::{BaseUrl, NODES_MAX};
+use fwit_model::plan::{BaseUrl, MAX_NODES};
 use fwit_model::protocol::encode_query;
 
 use crate::compared_runs::ComparedRuns;
@@ -16,7 +16,7 @@ use crate::compared_runs::ComparedRuns;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Route {
     /// `#/`: the plan's form, and the values to fill in.
-    Plan(Prefill),
+    Plan(PlanPrefill),
     /// `#/run`: the current run.
     Live,
     /// `#/watch`: a run in other browsers, which this page's server coordinates.
@@ -31,7 +31,7 @@ pub enum Route {
     /// `#/compare/ID,ID?names=…&colors=…&lines=…`: a comparison of two or more runs.
     Compare(ComparedRuns),
     /// `#/trend/ID,ID` or `#/trend?q=…`: how the figures changed from run to run.
-    Trend(TrendOf),
+    Trend(TrendQuery),
     /// `#/open?run=URL&run=URL&title=…`: files to open from other addresses, and names for their
     /// runs, in order.
     Open {
@@ -49,7 +49,7 @@ pub enum Route {
 
 /// The runs of a trend, and their positions on its axis.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct TrendOf {
+pub struct TrendQuery {
     /// The IDs of the runs. If empty, all runs that match the search.
     pub ids: Vec<String>,
     /// A search in the library; empty for all runs.
@@ -60,7 +60,7 @@ pub struct TrendOf {
 
 /// Values for the plan's form, from the query of `#/`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Prefill {
+pub struct PlanPrefill {
     /// `preset=quick`
     pub preset: Option<String>,
     /// `plan=…`: a plan as [`fwit_model::plan::to_link`] writes it.
@@ -72,31 +72,31 @@ pub struct Prefill {
     pub protocol: Option<String>,
 }
 
-impl Prefill {
+impl PlanPrefill {
     /// Whether there are no values.
     pub fn is_empty(&self) -> bool {
-        *self == Prefill::default()
+        *self == PlanPrefill::default()
     }
 
     /// The problems of its nodes, one sentence each.
     pub fn node_problems(&self) -> Vec<String> {
         if self.has_too_many_nodes() {
             return vec![format!(
-                "The link names {} nodes: up to {NODES_MAX} are possible, and none was taken.",
+                "The link names {} nodes: up to {MAX_NODES} are possible, and none was taken.",
                 self.nodes.len()
             )];
         }
         let problem = |(i, (name, url)): (usize, &(String, String))| {
-            let wrong = BaseUrl::parse(url).err()?;
+            let error = BaseUrl::parse(url).err()?;
             let name = if name.is_empty() { String::new() } else { format!(" “{name}”") };
-            Some(format!("The link's node {}{name}: the address “{url}” {wrong}.", i + 1))
+            Some(format!("The link's node {}{name}: the address “{url}” {error}.", i + 1))
         };
         self.nodes.iter().enumerate().filter_map(problem).collect()
     }
 
     /// Whether it has more nodes than a plan may have.
     pub fn has_too_many_nodes(&self) -> bool {
-        self.nodes.len() > NODES_MAX
+        self.nodes.len() > MAX_NODES
     }
 }
 
@@ -108,31 +108,34 @@ impl Route {
     pub fn parse(hash: &str) -> Route {
         let hash = hash.strip_prefix('#').unwrap_or(hash);
         let (path, query) = hash.split_once('?').unwrap_or((hash, ""));
-        let mut parts = path.split('/').filter(|p| !p.is_empty()).map(decode);
+        let mut parts = path.split('/').filter(|p| !p.is_empty()).map(percent_decode);
         match (parts.next().as_deref(), parts.next(), parts.next()) {
-            (None, _, _) => Route::Plan(read_prefill(query)),
+            (None, _, _) => Route::Plan(parse_prefill(query)),
             (Some("run"), None, _) => Route::Live,
             (Some("watch"), None, _) => Route::Watch,
-            (Some("runs"), None, _) => Route::Library(values(query, "q").concat()),
+            (Some("runs"), None, _) => Route::Library(query_values(query, "q").concat()),
             (Some("open"), None, _) => {
-                let runs: Vec<String> = values(query, "run").into_iter().take(LINKED_MAX).collect();
+                let runs: Vec<String> =
+                    query_values(query, "run").into_iter().take(MAX_FILES_PER_LINK).collect();
                 if runs.is_empty() {
                     Route::Unknown(hash.to_string())
                 } else {
-                    Route::Open { runs, titles: values(query, "title") }
+                    Route::Open { runs, titles: query_values(query, "title") }
                 }
             }
-            (Some("link"), None, _) => Route::Linked(values(query, "run").concat()),
-            (Some("run"), Some(id), None) if is_id(&id) => Route::Result(id),
+            (Some("link"), None, _) => Route::Linked(query_values(query, "run").concat()),
+            (Some("run"), Some(id), None) if is_valid_run_id(&id) => Route::Result(id),
             (Some("experiment"), None, _) => Route::Experiment(None),
-            (Some("experiment"), Some(id), None) if is_id(&id) => Route::Experiment(Some(id)),
+            (Some("experiment"), Some(id), None) if is_valid_run_id(&id) => {
+                Route::Experiment(Some(id))
+            }
             (Some("compare"), Some(list), None) => {
                 let ids: Vec<String> = list.split(',').map(ToString::to_string).collect();
-                if ids.len() >= 2 && ids.iter().all(|id| is_id(id)) {
+                if ids.len() >= 2 && ids.iter().all(|id| is_valid_run_id(id)) {
                     let [names, colors, lines] =
-                        ["names", "colors", "lines"].map(|name| list_of(query, name));
-                    let mut runs = ComparedRuns::read(ids, &names, &colors, &lines);
-                    let pairs = list_of(query, "pairs");
+                        ["names", "colors", "lines"].map(|name| query_list_values(query, name));
+                    let mut runs = ComparedRuns::from_query_values(ids, &names, &colors, &lines);
+                    let pairs = query_list_values(query, "pairs");
                     let pairs = pairs.as_chunks().0.iter().cloned();
                     runs.pairs = pairs.map(|[from, to]| (from, to)).collect();
                     Route::Compare(runs)
@@ -143,9 +146,13 @@ impl Route {
             (Some("trend"), list, None) => {
                 let ids: Vec<String> =
                     list.iter().flat_map(|l| l.split(',')).map(ToString::to_string).collect();
-                let by_time = values(query, "by").iter().any(|by| by == "time");
-                if ids.iter().all(|id| is_id(id)) {
-                    Route::Trend(TrendOf { ids, search: values(query, "q").concat(), by_time })
+                let by_time = query_values(query, "by").iter().any(|by| by == "time");
+                if ids.iter().all(|id| is_valid_run_id(id)) {
+                    Route::Trend(TrendQuery {
+                        ids,
+                        search: query_values(query, "q").concat(),
+                        by_time,
+                    })
                 } else {
                     Route::Unknown(hash.to_string())
                 }
@@ -159,7 +166,7 @@ impl fmt::Display for Route {
     /// The address from `#` on.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Route::Plan(prefill) => write!(f, "#/{}", write_prefill(prefill)),
+            Route::Plan(prefill) => write!(f, "#/{}", format_prefill_query(prefill)),
             Route::Live => write!(f, "#/run"),
             Route::Watch => write!(f, "#/watch"),
             Route::Library(search) if search.is_empty() => write!(f, "#/runs"),
@@ -175,7 +182,7 @@ impl fmt::Display for Route {
             Route::Experiment(None) => write!(f, "#/experiment"),
             Route::Experiment(Some(id)) => write!(f, "#/experiment/{id}"),
             Route::Compare(compared_runs) => write!(f, "#/compare/{compared_runs}"),
-            Route::Trend(TrendOf { ids, search, by_time }) => {
+            Route::Trend(TrendQuery { ids, search, by_time }) => {
                 let ids =
                     if ids.is_empty() { String::new() } else { format!("/{}", ids.join(",")) };
                 let mut pairs = Vec::new();
@@ -194,36 +201,36 @@ impl fmt::Display for Route {
 }
 
 /// Most files that a link may open.
-const LINKED_MAX: usize = 50;
+const MAX_FILES_PER_LINK: usize = 50;
 
 /// Whether a text can be a run's ID: letters, digits, `-`, `_` and `.`, at most 100 characters.
-pub fn is_id(text: &str) -> bool {
+pub fn is_valid_run_id(text: &str) -> bool {
     (1..=100).contains(&text.len())
         && text.bytes().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'-' | b'_' | b'.'))
 }
 
 /// All values of a parameter in a query.
-pub(crate) fn values(query: &str, wanted: &str) -> Vec<String> {
+pub(crate) fn query_values(query: &str, key: &str) -> Vec<String> {
     let pairs = query.split('&').filter_map(|pair| pair.split_once('='));
-    let matching = pairs.filter(|(name, _)| *name == wanted);
-    matching.map(|(_, value)| decode(&value.replace('+', " "))).collect()
+    let matching = pairs.filter(|(name, _)| *name == key);
+    matching.map(|(_, value)| percent_decode(&value.replace('+', " "))).collect()
 }
 
 /// The items of a comma-separated parameter. Commas within an item are percent-encoded.
-fn list_of(query: &str, wanted: &str) -> Vec<String> {
+fn query_list_values(query: &str, key: &str) -> Vec<String> {
     let pairs = query.split('&').filter_map(|pair| pair.split_once('='));
-    let matching = pairs.filter(|(name, _)| *name == wanted);
-    matching.flat_map(|(_, value)| value.split(',')).map(decode).collect()
+    let matching = pairs.filter(|(name, _)| *name == key);
+    matching.flat_map(|(_, value)| value.split(',')).map(percent_decode).collect()
 }
 
-fn read_prefill(query: &str) -> Prefill {
-    let mut prefill = Prefill::default();
+fn parse_prefill(query: &str) -> PlanPrefill {
+    let mut prefill = PlanPrefill::default();
     for (name, value) in query.split('&').filter_map(|pair| pair.split_once('=')) {
         match name {
-            "preset" => prefill.preset = Some(decode(value)),
-            "plan" => prefill.plan = Some(decode(value)),
-            "nodes" => prefill.nodes = read_nodes(value),
-            "dialect" => prefill.protocol = Some(decode(value)),
+            "preset" => prefill.preset = Some(percent_decode(value)),
+            "plan" => prefill.plan = Some(percent_decode(value)),
+            "nodes" => prefill.nodes = parse_node_list(value),
+            "dialect" => prefill.protocol = Some(percent_decode(value)),
             _ => {}
         }
     }
@@ -231,22 +238,22 @@ fn read_prefill(query: &str) -> Prefill {
 }
 
 /// Reads a comma-separated list of nodes. Some tools percent-encode the whole list once more.
-fn read_nodes(list: &str) -> Vec<(String, String)> {
-    let whole = !list.contains('=') && !list.contains("://");
-    let list = if whole { decode(list) } else { list.to_string() };
-    list.split(',').filter(|node| !node.trim().is_empty()).map(read_node).collect()
+fn parse_node_list(list: &str) -> Vec<(String, String)> {
+    let is_double_encoded = !list.contains('=') && !list.contains("://");
+    let list = if is_double_encoded { percent_decode(list) } else { list.to_string() };
+    list.split(',').filter(|node| !node.trim().is_empty()).map(parse_node).collect()
 }
 
 /// Reads `n1=http://…`, or an address without a name. A `=` after `://` belongs to the address.
-fn read_node(text: &str) -> (String, String) {
+fn parse_node(text: &str) -> (String, String) {
     let (name, url) = match text.split_once('=') {
         Some((name, url)) if !name.contains("://") => (name, url),
         _ => ("", text),
     };
-    (decode(name).trim().to_string(), decode(url).trim().to_string())
+    (percent_decode(name).trim().to_string(), percent_decode(url).trim().to_string())
 }
 
-fn write_prefill(prefill: &Prefill) -> String {
+fn format_prefill_query(prefill: &PlanPrefill) -> String {
     let mut pairs = Vec::new();
     if let Some(preset) = &prefill.preset {
         pairs.push(format!("preset={}", encode_query(preset)));
@@ -269,7 +276,7 @@ fn write_prefill(prefill: &Prefill) -> String {
 }
 
 /// Decodes percent-encoding. Invalid escapes are kept, and invalid UTF-8 is replaced.
-fn decode(text: &str) -> String {
+fn percent_decode(text: &str) -> String {
     let bytes = text.as_bytes();
     let mut out = Vec::with_capacity(bytes.len());
     let mut i = 0;
@@ -298,8 +305,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn routes_survive_the_address_bar() {
-        let prefill = Prefill {
+    fn routes_round_trip_through_url() {
+        let prefill = PlanPrefill {
             preset: Some("quick".into()),
             plan: Some("a-b_c".into()),
             nodes: vec![
@@ -309,7 +316,7 @@ mod tests {
             protocol: Some("etcd".into()),
         };
         for route in [
-            Route::Plan(Prefill::default()),
+            Route::Plan(PlanPrefill::default()),
             Route::Plan(prefill),
             Route::Live,
             Route::Watch,
@@ -318,16 +325,22 @@ mod tests {
             Route::Result("20261121-a".into()),
             Route::Linked("1.aB-_.0f".into()),
             Route::Compare(vec!["a".into(), "b".into(), "c".into()].into()),
-            Route::Compare(ComparedRuns::from(vec!["a".into(), "b".into()]).moved(1, 0).with_look(
-                0,
-                |look| {
-                    look.name = "new, 50 % & more".into();
-                    look.color = 7;
-                },
-            )),
-            Route::Trend(TrendOf::default()),
-            Route::Trend(TrendOf { search: "tag:\"a b\"".into(), ..TrendOf::default() }),
-            Route::Trend(TrendOf { ids: vec!["a".into()], by_time: true, ..TrendOf::default() }),
+            Route::Compare(
+                ComparedRuns::from(vec!["a".into(), "b".into()]).with_run_moved(1, 0).with_style(
+                    0,
+                    |look| {
+                        look.name = "new, 50 % & more".into();
+                        look.color = 7;
+                    },
+                ),
+            ),
+            Route::Trend(TrendQuery::default()),
+            Route::Trend(TrendQuery { search: "tag:\"a b\"".into(), ..TrendQuery::default() }),
+            Route::Trend(TrendQuery {
+                ids: vec!["a".into()],
+                by_time: true,
+                ..TrendQuery::default()
+            }),
             Route::Open {
                 runs: vec!["https://a.example/x y.json?z=1&b".into(), "./runs/b.gz".into()],
                 titles: vec!["before + after".into()],
@@ -339,9 +352,9 @@ mod tests {
     }
 
     #[test]
-    fn addresses_as_people_type_them() {
-        assert_eq!(Route::parse(""), Route::Plan(Prefill::default()));
-        assert_eq!(Route::parse("#"), Route::Plan(Prefill::default()));
+    fn parses_hand_typed_urls() {
+        assert_eq!(Route::parse(""), Route::Plan(PlanPrefill::default()));
+        assert_eq!(Route::parse("#"), Route::Plan(PlanPrefill::default()));
         assert_eq!(Route::parse("#/runs/"), Route::LIBRARY);
         let Route::Plan(prefill) =
             Route::parse("#/?nodes=n1=http://127.0.0.1:7101,http://b:1/?x=1&preset=quick")
@@ -354,7 +367,7 @@ mod tests {
     }
 
     #[test]
-    fn nodes_of_any_name_survive_a_link() {
+    fn node_names_with_special_characters_round_trip() {
         for (name, url) in [
             ("a,b=c", "http://a:1/x,y=z"),
             ("", "http://a/%2C?x=1"),
@@ -363,7 +376,7 @@ mod tests {
             ("no address", ""),
         ] {
             let nodes = vec![(name.to_string(), url.to_string()), ("n2".into(), "b:1".into())];
-            let route = Route::Plan(Prefill { nodes, ..Prefill::default() });
+            let route = Route::Plan(PlanPrefill { nodes, ..PlanPrefill::default() });
             assert_eq!(Route::parse(&route.to_string()), route, "{route}");
             // Some tools encode the list as a whole.
             let text = route.to_string();
@@ -381,7 +394,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_with_a_links_nodes_is_named() {
+    fn reports_invalid_nodes_in_link() {
         let problems = |list: &str| match Route::parse(&format!("#/?nodes={list}")) {
             Route::Plan(prefill) => prefill.node_problems(),
             _ => unreachable!(),
@@ -391,13 +404,13 @@ mod tests {
         assert_eq!(found.len(), 2, "{found:?}");
         assert!(found[0].starts_with("The link's node 2 “n2”: the address “ftp://b” has the"));
         assert!(found[1].starts_with("The link's node 3 “n3”: the address “” is empty"));
-        assert_eq!(problems(&vec!["a:1"; NODES_MAX].join(",")), Vec::<String>::new());
-        let many = problems(&vec!["a:1"; NODES_MAX + 1].join(","));
+        assert_eq!(problems(&vec!["a:1"; MAX_NODES].join(",")), Vec::<String>::new());
+        let many = problems(&vec!["a:1"; MAX_NODES + 1].join(","));
         assert!(many.len() == 1 && many[0].contains("65 nodes: up to 64"), "{many:?}");
     }
 
     #[test]
-    fn strange_addresses_are_unknown_and_never_panic() {
+    fn malformed_urls_parse_as_unknown_route() {
         for hash in [
             "#/run/a/b",
             "#/open",
@@ -412,7 +425,7 @@ mod tests {
         ] {
             assert!(matches!(Route::parse(hash), Route::Unknown(_)), "{hash}");
         }
-        assert_eq!(decode("%C3%A9%"), "é%");
-        assert_eq!(decode("%é"), "%é");
+        assert_eq!(percent_decode("%C3%A9%"), "é%");
+        assert_eq!(percent_decode("%é"), "%é");
     }
 }

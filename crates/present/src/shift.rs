@@ -2,57 +2,60 @@
 
 use std::sync::Arc;
 
-use crate::charts::Drawn;
-use crate::compared_runs::Look;
-use fwit_chart::axis::Axis;
+use crate::charts::OptionalChart;
+use crate::compared_runs::RunStyle;
+use fwit_chart::axis::ChartAxis;
 use fwit_chart::colour::ColourName;
 use fwit_chart::figure::ChartError;
-use fwit_chart::number::Quantity;
-use fwit_chart::percentile::{Curve, PercentileChart};
+use fwit_chart::number::AxisQuantity;
+use fwit_chart::percentile::{PercentileChart, PercentileCurve};
 use fwit_report::run::compare::ShiftPoint;
-use fwit_report::run::intervals::{RANKS, RunSpread};
+use fwit_report::run::intervals::{INTERVAL_QUANTILES, RunIntervalEstimates};
 
 /// The difference between each series and `reference` at every percentile: one curve of relative
 /// changes per series, with its band. 0 is no change. Series without points are left out.
-pub fn shift(reference: &str, series: &[(Look, Vec<ShiftPoint>)]) -> Result<Drawn, ChartError> {
-    let (mut curves, mut signs) = (Vec::new(), Vec::new());
+pub fn comparison_shift_chart(
+    reference: &str,
+    series: &[(RunStyle, Vec<ShiftPoint>)],
+) -> Result<OptionalChart, ChartError> {
+    let (mut curves, mut line_styles) = (Vec::new(), Vec::new());
     let (mut first, mut last) = (f64::INFINITY, 0.0_f64);
-    for (look, points) in series.iter().filter(|s| !s.1.is_empty()) {
-        signs.push(look.sign);
+    for (style, points) in series.iter().filter(|s| !s.1.is_empty()) {
+        line_styles.push(style.line_style);
         let list =
             |value_of: fn(&ShiftPoint) -> f64| points.iter().map(value_of).collect::<Vec<f64>>();
         let ranks = list(|s| s.p);
         first = ranks.first().map_or(first, |p| first.min(*p));
         last = ranks.last().map_or(last, |p| last.max(*p));
-        curves.push(Curve {
-            label: look.name.clone(),
-            colour: look.colour(),
+        curves.push(PercentileCurve {
+            label: style.name.clone(),
+            colour: style.colour(),
             ranks,
             values: list(|s| s.ratio - 1.0),
             band: Some([list(|s| s.interval[0] - 1.0), list(|s| s.interval[1] - 1.0)]),
-            trusted: 1.0,
+            max_reliable_rank: 1.0,
         });
     }
     if curves.is_empty() || last <= first {
         return Ok(None);
     }
-    curves.push(Curve {
+    curves.push(PercentileCurve {
         label: format!("{reference} (no change)"),
         colour: ColourName::Muted,
         ranks: vec![first, last],
         values: vec![0.0, 0.0],
         band: None,
-        trusted: 1.0,
+        max_reliable_rank: 1.0,
     });
     let title = format!("Shift function: latency against {reference}, by percentile");
-    let axis = Axis::linear("change", Quantity::Change);
-    Ok(Some(Arc::new(PercentileChart::new(&title, axis, curves)?.with_signs(signs))))
+    let axis = ChartAxis::linear("change", AxisQuantity::Change);
+    Ok(Some(Arc::new(PercentileChart::new(&title, axis, curves)?.with_style_indices(line_styles))))
 }
 
 /// The band of a curve, from a run's intervals. Between percentiles that have an interval, it is
 /// interpolated linearly in the logarithm.
-pub fn band(ranks: &[f64], values: &[f64], run: &RunSpread) -> [Vec<f64>; 2] {
-    let known: Vec<(f64, f64, f64)> = RANKS
+pub fn confidence_band(ranks: &[f64], values: &[f64], run: &RunIntervalEstimates) -> [Vec<f64>; 2] {
+    let known: Vec<(f64, f64, f64)> = INTERVAL_QUANTILES
         .iter()
         .zip(&run.at)
         .filter_map(|(p, s)| {
@@ -87,30 +90,37 @@ pub fn band(ranks: &[f64], values: &[f64], run: &RunSpread) -> [Vec<f64>; 2] {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_report::run::intervals::Spread;
+    use fwit_report::run::intervals::IntervalEstimate;
 
     #[test]
-    fn a_shift_is_a_curve_a_run_and_the_line_of_no_change() {
+    fn shift_chart_has_one_curve_per_run_and_a_zero_line() {
         let point = |p, ratio: f64| ShiftPoint { p, ratio, interval: [ratio * 0.9, ratio * 1.1] };
         let series = [
-            (Look::of_place(0), vec![]),
-            (Look::of_place(1), vec![point(0.1, 0.8), point(0.5, 0.9), point(0.99, 1.2)]),
+            (RunStyle::default_for_index(0), vec![]),
+            (
+                RunStyle::default_for_index(1),
+                vec![point(0.1, 0.8), point(0.5, 0.9), point(0.99, 1.2)],
+            ),
         ];
-        let chart = shift("A", &series).unwrap().unwrap();
+        let chart = comparison_shift_chart("A", &series).unwrap().unwrap();
         let legend: Vec<String> = chart.legend().into_iter().map(|e| e.label).collect();
         assert_eq!(legend, ["B", "A (no change)"]);
-        assert!(chart.sentence().contains("B: \u{2212}10.0 % at 50%"), "{}", chart.sentence());
-        assert!(shift("A", &series[..1]).unwrap().is_none());
+        assert!(
+            chart.summary_text().contains("B: \u{2212}10.0 % at 50%"),
+            "{}",
+            chart.summary_text()
+        );
+        assert!(comparison_shift_chart("A", &series[..1]).unwrap().is_none());
     }
 
     #[test]
-    fn a_band_is_there_between_known_percentiles_only() {
-        let at = RANKS
-            .iter()
-            .map(|p| (*p <= 0.9).then_some(Spread { value: 100.0, low: 80.0, high: 125.0 }));
-        let run = RunSpread { at: at.collect(), ..RunSpread::default() };
+    fn band_exists_only_between_known_percentiles() {
+        let at = INTERVAL_QUANTILES.iter().map(|p| {
+            (*p <= 0.9).then_some(IntervalEstimate { value: 100.0, low: 80.0, high: 125.0 })
+        });
+        let run = RunIntervalEstimates { at: at.collect(), ..RunIntervalEstimates::default() };
         let [low, high] =
-            band(&[0.01, 0.1, 0.45, 0.9, 0.99], &[10.0, 10.0, 50.0, 90.0, 200.0], &run);
+            confidence_band(&[0.01, 0.1, 0.45, 0.9, 0.99], &[10.0, 10.0, 50.0, 90.0, 200.0], &run);
         assert!(low[0].is_nan() && high[4].is_nan());
         assert!(
             (low[2] - 40.0).abs() < 1e-9

@@ -2,33 +2,34 @@
 //!
 //! Tests: beside the code.
 
-use fwit_report::run::view::{Carries, Correction, RunView, Source};
+use fwit_report::run::view::{ImportSource, LatencyDetail, OmissionCorrection, RunView};
 
 /// A badge: its text, an explanation, and whether it is a warning.
 pub type SourceBadge = (String, &'static str, bool);
 
 /// The badges of a source.
-pub fn badges(source: &Source) -> Vec<SourceBadge> {
+pub fn source_badges(source: &ImportSource) -> Vec<SourceBadge> {
     let tool = match &source.version {
         Some(version) => format!("{} {version}, {}", source.tool, source.form),
         None => format!("{}, {}", source.tool, source.form),
     };
-    let (carries, why, coarse) = carries(source.carries);
-    let (corrected, what, doubt) = correction(source.corrected);
+    let (carries, detail_explanation, coarse) = detail_level_badge(source.carries);
+    let (corrected, correction_explanation, is_uncertain) =
+        omission_correction_badge(source.corrected);
     vec![
         (tool, "The tool that made this run, and which of its files was opened.", false),
-        (carries.into(), why, coarse),
+        (carries.into(), detail_explanation, coarse),
         (
             format!("times in {}", source.unit),
             "How the file writes durations: finer differences are not in it.",
             false,
         ),
-        (corrected.into(), what, doubt),
+        (corrected.into(), correction_explanation, is_uncertain),
     ]
 }
 
 /// The label of the button that reads a file differently. `name`: the name of the reading.
-pub fn reading(name: &str) -> Option<&'static str> {
+pub fn reimport_button_label(name: &str) -> Option<&'static str> {
     Some(match name {
         "s" => "Read times as seconds",
         "ms" => "Read times as milliseconds",
@@ -42,35 +43,37 @@ pub fn reading(name: &str) -> Option<&'static str> {
     })
 }
 
-fn carries(carries: Carries) -> (&'static str, &'static str, bool) {
+fn detail_level_badge(carries: LatencyDetail) -> (&'static str, &'static str, bool) {
     match carries {
-        Carries::Samples => ("every request", "The file lists each request.", false),
-        Carries::Histogram => ("histogram", "The file has the latencies as a histogram.", false),
-        Carries::Percentiles => (
+        LatencyDetail::Samples => ("every request", "The file lists each request.", false),
+        LatencyDetail::Histogram => {
+            ("histogram", "The file has the latencies as a histogram.", false)
+        }
+        LatencyDetail::Percentiles => (
             "percentiles only",
             "The file has some percentiles: they can't be added up or split.",
             true,
         ),
-        Carries::Means => {
+        LatencyDetail::Means => {
             ("means only", "The file has counts and means: nothing is known of the spread.", true)
         }
     }
 }
 
-fn correction(corrected: Correction) -> (&'static str, &'static str, bool) {
+fn omission_correction_badge(corrected: OmissionCorrection) -> (&'static str, &'static str, bool) {
     match corrected {
-        Correction::Corrected => (
+        OmissionCorrection::Corrected => (
             "corrected for omission",
             "Latencies are from when each request was due, so waiting for slow ones counts.",
             false,
         ),
-        Correction::Uncorrected => (
+        OmissionCorrection::Uncorrected => (
             "not corrected",
             "Latencies are from when each request was sent: requests that a slow answer held back \
              are not in them (coordinated omission).",
             false,
         ),
-        Correction::Unknown => (
+        OmissionCorrection::Unknown => (
             "correction unknown",
             "The file does not say whether latencies were corrected for coordinated omission.",
             true,
@@ -79,12 +82,12 @@ fn correction(corrected: Correction) -> (&'static str, &'static str, bool) {
 }
 
 /// What the tool measures as latency, in one sentence.
-pub fn about(source: &Source) -> String {
+pub fn describe_latency_definition(source: &ImportSource) -> String {
     format!("What {} measures as latency: {}.", source.tool, source.latency)
 }
 
 /// Views that the file has no data for, each with the reason.
-pub fn missing(view: &RunView) -> Vec<(&'static str, String)> {
+pub fn unavailable_views(view: &RunView) -> Vec<(&'static str, String)> {
     let Some(source) = &view.source else { return Vec::new() };
     let file = "This file";
     let mut list = vec![(
@@ -97,11 +100,11 @@ pub fn missing(view: &RunView) -> Vec<(&'static str, String)> {
         list.push(("Latency over time", format!("{file} has counts by second, no latencies.")));
     }
     match source.carries {
-        Carries::Samples | Carries::Histogram => {}
-        Carries::Percentiles => {
+        LatencyDetail::Samples | LatencyDetail::Histogram => {}
+        LatencyDetail::Percentiles => {
             list.push(("Histogram and heat map", format!("{file} has percentiles only.")));
         }
-        Carries::Means => {
+        LatencyDetail::Means => {
             list.push((
                 "Percentiles, histogram and heat map",
                 format!("{file} has counts and means only."),
@@ -122,37 +125,37 @@ pub fn missing(view: &RunView) -> Vec<(&'static str, String)> {
 }
 
 /// Whether the file has the start of the run.
-pub fn has_time(started_at: &str) -> bool {
+pub fn has_start_time(started_at: &str) -> bool {
     !started_at.starts_with("1970-")
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_report::run::sample::sample;
+    use fwit_report::run::sample::sample_run_view;
 
-    fn foreign(carries: Carries) -> RunView {
-        let source = Source {
+    fn imported_run(carries: LatencyDetail) -> RunView {
+        let source = ImportSource {
             tool: "k6".into(),
             version: Some("1.1.0".into()),
             form: "summary".into(),
             file: "a.json".into(),
             unit: "ms".into(),
             carries,
-            corrected: Correction::Uncorrected,
+            corrected: OmissionCorrection::Uncorrected,
             latency: "from the first byte sent to the last byte received".into(),
             warnings: Vec::new(),
             readings: Vec::new(),
         };
-        let mut run = sample("a", 1.0);
+        let mut run = sample_run_view("a", 1.0);
         run.source = Some(source);
         run
     }
 
     #[test]
-    fn what_a_file_lacks_is_named_with_its_reason() {
-        let view = foreign(Carries::Percentiles);
-        let names: Vec<_> = missing(&view).into_iter().map(|(name, _)| name).collect();
+    fn lists_unavailable_views_with_reasons() {
+        let view = imported_run(LatencyDetail::Percentiles);
+        let names: Vec<_> = unavailable_views(&view).into_iter().map(|(name, _)| name).collect();
         assert_eq!(
             names,
             [
@@ -164,17 +167,23 @@ mod tests {
             ]
         );
         assert!(
-            missing(&view).iter().all(|(_, why)| why.contains("k6") || why.contains("This file"))
+            unavailable_views(&view)
+                .iter()
+                .all(|(_, reason)| reason.contains("k6") || reason.contains("This file"))
         );
-        assert_eq!(missing(&sample("own", 1.0)), []);
+        assert_eq!(unavailable_views(&sample_run_view("own", 1.0)), []);
     }
 
     #[test]
     fn badges_name_tool_unit_and_correction() {
-        let view = foreign(Carries::Means);
-        let texts: Vec<_> =
-            badges(view.source.as_ref().unwrap()).into_iter().map(|(text, ..)| text).collect();
+        let view = imported_run(LatencyDetail::Means);
+        let texts: Vec<_> = source_badges(view.source.as_ref().unwrap())
+            .into_iter()
+            .map(|(text, ..)| text)
+            .collect();
         assert_eq!(texts, ["k6 1.1.0, summary", "means only", "times in ms", "not corrected"]);
-        assert!(!has_time("1970-01-01T00:00:00.000Z") && has_time("2026-11-21T10:00:00Z"));
+        assert!(
+            !has_start_time("1970-01-01T00:00:00.000Z") && has_start_time("2026-11-21T10:00:00Z")
+        );
     }
 }

@@ -1,70 +1,74 @@
 //! The strip chart of the clients' mean latencies, with one dot per client, grouped by latency
 //! group or by node.
 
-use fwit_chart::axis::Axis;
+use fwit_chart::axis::ChartAxis;
 use fwit_chart::colour::ColourName;
 use fwit_chart::figure::ChartError;
-use fwit_chart::number::Quantity;
-use fwit_chart::strip::{Client, Group, Strip, StripChart};
+use fwit_chart::number::AxisQuantity;
+use fwit_chart::strip::{ClientGroup, StripChart, StripClient, StripRow};
 use fwit_report::run::latency_groups::LatencyGroup;
 use fwit_report::run::view::{self, RunView};
 
-use crate::charts::{Drawn, drawn};
-use crate::clients::at;
+use crate::charts::{OptionalChart, some_chart};
+use crate::clients::client_node;
 
 /// Most nodes whose dots can be distinguished.
-const NODES_MAX: usize = 8;
+const MAX_DISTINCT_NODES: usize = 8;
 /// Number of nodes with their own sign if there are more: those with the slowest clients.
-const SLOWEST: usize = 5;
+const SLOWEST_NODES_SHOWN: usize = 5;
 
 /// One dot per client and operation, at its mean latency. Its sign shows the latency group. If
 /// there is only one group, it shows the node: the one to which the client sticks, otherwise the
 /// one it chose.
-pub fn latency_groups(run: &RunView) -> Result<Drawn, ChartError> {
-    strip(run, &[])
+pub fn client_strip_chart(run: &RunView) -> Result<OptionalChart, ChartError> {
+    client_strip_chart_with_selection(run, &[])
 }
 
 /// The same chart, with selected clients highlighted. `chosen`: indices in the run's list of
 /// clients.
-pub fn strip(run: &RunView, chosen: &[u32]) -> Result<Drawn, ChartError> {
+pub fn client_strip_chart_with_selection(
+    run: &RunView,
+    selected: &[u32],
+) -> Result<OptionalChart, ChartError> {
     let latency_groups = &run.latency_groups;
-    let (labels, group_of_client): (Vec<String>, Vec<usize>) = if latency_groups.found() {
-        let alone = latency_groups.groups.len();
-        let label = |c: &LatencyGroup| {
-            if c.place.is_empty() { c.name.clone() } else { format!("{}: {}", c.name, c.place) }
+    let (labels, group_of_client): (Vec<String>, Vec<usize>) =
+        if latency_groups.has_multiple_groups() {
+            let ungrouped = latency_groups.groups.len();
+            let label = |c: &LatencyGroup| {
+                if c.place.is_empty() { c.name.clone() } else { format!("{}: {}", c.name, c.place) }
+            };
+            let mut labels: Vec<String> = latency_groups.groups.iter().map(label).collect();
+            let group_of = |i: usize| {
+                latency_groups
+                    .of_client
+                    .get(i)
+                    .copied()
+                    .flatten()
+                    .map_or(ungrouped, |c| (c as usize).min(ungrouped))
+            };
+            let group_of_client: Vec<usize> = (0..run.clients.len()).map(group_of).collect();
+            if group_of_client.contains(&ungrouped) {
+                labels.push("in no group".into());
+            }
+            (labels, group_of_client)
+        } else {
+            group_clients_by_node(run)
         };
-        let mut labels: Vec<String> = latency_groups.groups.iter().map(label).collect();
-        let group_of = |i: usize| {
-            latency_groups
-                .of_client
-                .get(i)
-                .copied()
-                .flatten()
-                .map_or(alone, |c| (c as usize).min(alone))
-        };
-        let group_of_client: Vec<usize> = (0..run.clients.len()).map(group_of).collect();
-        if group_of_client.contains(&alone) {
-            labels.push("in no group".into());
-        }
-        (labels, group_of_client)
-    } else {
-        nodes(run)
-    };
-    let group = |(i, label)| Group { label, colour: ColourName::series(i) };
-    let groups: Vec<Group> = labels.into_iter().enumerate().map(group).collect();
+    let group = |(i, label)| ClientGroup { label, colour: ColourName::for_series(i) };
+    let groups: Vec<ClientGroup> = labels.into_iter().enumerate().map(group).collect();
     let client = |(e, group): (&view::ClientView, usize)| {
         let node = e.latched.as_ref().unwrap_or(&e.home);
-        Client {
+        StripClient {
             label: if node.is_empty() { e.name.clone() } else { format!("{} on {node}", e.name) },
             group,
         }
     };
     let clients = run.clients.iter().zip(group_of_client).map(client).collect();
-    let strips: Vec<Strip> = run
+    let strips: Vec<StripRow> = run
         .ops
         .iter()
         .enumerate()
-        .map(|(i, (op, _))| Strip {
+        .map(|(i, (op, _))| StripRow {
             label: op.clone(),
             means: run
                 .clients
@@ -77,35 +81,35 @@ pub fn strip(run: &RunView, chosen: &[u32]) -> Result<Drawn, ChartError> {
     if strips.is_empty() {
         return Ok(None);
     }
-    let axis = Axis::log("mean", Quantity::Micros);
-    let title = if latency_groups.found() {
+    let axis = ChartAxis::log("mean", AxisQuantity::Micros);
+    let title = if latency_groups.has_multiple_groups() {
         "Clients’ means, by group"
     } else {
         "Clients’ means, by the node they are at"
     };
     let chart = StripChart::new(title, axis, groups, clients, strips)?;
-    Ok(drawn(chart.with_chosen(chosen.iter().map(|e| *e as usize).collect())))
+    Ok(some_chart(chart.with_highlighted(selected.iter().map(|e| *e as usize).collect())))
 }
 
 /// The nodes of the clients, and for each client the index of its node.
-fn nodes(run: &RunView) -> (Vec<String>, Vec<usize>) {
+fn group_clients_by_node(run: &RunView) -> (Vec<String>, Vec<usize>) {
     let mut nodes: Vec<&String> = run.nodes.iter().map(|n| &n.name).collect();
     for client in &run.clients {
-        if !nodes.contains(&at(client)) {
-            nodes.push(at(client));
+        if !nodes.contains(&client_node(client)) {
+            nodes.push(client_node(client));
         }
     }
-    nodes.retain(|node| run.clients.iter().any(|e| at(e) == *node));
-    let many = nodes.len() > NODES_MAX;
+    nodes.retain(|node| run.clients.iter().any(|e| client_node(e) == *node));
+    let many = nodes.len() > MAX_DISTINCT_NODES;
     if many {
         let slowest = |node: &String| {
-            let clients = run.clients.iter().filter(|e| at(e) == node);
+            let clients = run.clients.iter().filter(|e| client_node(e) == node);
             clients.flat_map(|e| &e.ops).map(|o| o.mean_us).fold(0.0, f64::max)
         };
         nodes.sort_by(|a, b| slowest(b).total_cmp(&slowest(a)));
-        nodes.truncate(SLOWEST);
+        nodes.truncate(SLOWEST_NODES_SHOWN);
     }
-    let node_of = |e: &view::ClientView| nodes.iter().position(|node| *node == at(e));
+    let node_of = |e: &view::ClientView| nodes.iter().position(|node| *node == client_node(e));
     let node_of_client = run.clients.iter().map(|e| node_of(e).unwrap_or(nodes.len())).collect();
     let label = |node: &&String| match node.as_str() {
         "" => "node not known".to_string(),

@@ -7,41 +7,41 @@
 //! one.
 //! Tests: beside the code.
 
-use fwit_chart::axis::Axis;
+use fwit_chart::axis::ChartAxis;
 use fwit_chart::colour::ColourName;
 use fwit_chart::figure::ChartError;
-use fwit_chart::line::{LineChart, Series};
-use fwit_chart::number::Quantity;
-use fwit_chart::region::{Marks, Region, RegionKind, Stretch};
-use fwit_report::run::compare::{differences, letter};
+use fwit_chart::line::{LineChart, LineSeries};
+use fwit_chart::number::AxisQuantity;
+use fwit_chart::region::{HighlightKind, HighlightedRange, LaneSegment, TimeAnnotations};
+use fwit_report::run::compare::{diff_plan_json, run_letter};
 
-use crate::charts::{Drawn, drawn};
-use crate::form::{label, value_words};
-use crate::library::{Card, CardKind};
-use crate::source::has_time;
+use crate::charts::{OptionalChart, some_chart};
+use crate::form::{field_label, format_field_value};
+use crate::library::{LibraryCard, LibraryCardKind};
+use crate::source::has_start_time;
 
 /// Most changes of the plan that are labelled in the charts: more labels would not be readable.
-const NAMED: usize = 8;
+const MAX_LABELLED_CHANGES: usize = 8;
 
 /// A time in the user's time zone.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Moment {
+pub struct LocalTime {
     /// In words: `2026-12-18 14:03:10`.
-    pub words: String,
+    pub text: String,
     /// Seconds since 1970, in that time zone.
     pub seconds: f64,
 }
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct TrendRun {
-    pub card: Card,
+    pub card: LibraryCard,
     /// When it began.
-    pub began: Moment,
+    pub start_time: LocalTime,
     /// A letter for its plan, tool and setting, which equal runs share.
-    pub plan: String,
+    pub plan_letter: String,
     /// How the plan differs from that of the run before: parts of a sentence. Empty if it does not
     /// differ.
-    pub changed: Vec<String>,
+    pub plan_changes: Vec<String>,
     /// Its position on the x axis.
     x: f64,
     /// The number that the letter stands for.
@@ -50,8 +50,8 @@ pub struct TrendRun {
 
 impl TrendRun {
     /// What changed, in short: `Clients: 50 → 100 and 2 more`. Empty if nothing changed.
-    pub fn changed_words(&self) -> String {
-        match self.changed.as_slice() {
+    pub fn summarize_plan_changes(&self) -> String {
+        match self.plan_changes.as_slice() {
             [] => String::new(),
             [one] => one.clone(),
             [first, more @ ..] => format!("{first} and {} more", more.len()),
@@ -61,7 +61,7 @@ impl TrendRun {
 
 /// Runs in the order in which they began.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Trend {
+pub struct RunTrend {
     /// The runs, oldest first.
     pub runs: Vec<TrendRun>,
     /// Number of runs that were left out because their files have no start time.
@@ -69,17 +69,21 @@ pub struct Trend {
     by_time: bool,
 }
 
-impl Trend {
+impl RunTrend {
     /// The trend of these runs, without experiments. `by_time`: positions on the axis follow from
     /// the start times; otherwise, distances are equal. `moment` converts a time (RFC 3339) to the
     /// user's time zone.
-    pub fn of(cards: &[&Card], by_time: bool, moment: impl Fn(&str) -> Moment) -> Trend {
-        let mut cards: Vec<&Card> =
-            cards.iter().copied().filter(|card| card.kind == CardKind::Run).collect();
+    pub fn from_cards(
+        cards: &[&LibraryCard],
+        by_time: bool,
+        to_local_time: impl Fn(&str) -> LocalTime,
+    ) -> RunTrend {
+        let mut cards: Vec<&LibraryCard> =
+            cards.iter().copied().filter(|card| card.kind == LibraryCardKind::Run).collect();
         cards.sort_by(|a, b| (&a.started_at, &a.id).cmp(&(&b.started_at, &b.id)));
         let all = cards.len();
         if by_time {
-            cards.retain(|card| has_time(&card.started_at));
+            cards.retain(|card| has_start_time(&card.started_at));
         }
         let mut settings: Vec<(&str, bool, u64)> = Vec::new();
         let mut runs: Vec<TrendRun> = Vec::with_capacity(cards.len());
@@ -89,42 +93,42 @@ impl Trend {
                 settings.push(setting);
                 settings.len() - 1
             });
-            let began = moment(&card.started_at);
+            let start_time = to_local_time(&card.started_at);
             let last = runs.last().map_or(f64::NEG_INFINITY, |run| run.x);
             runs.push(TrendRun {
                 // Runs that began in the same second get different positions.
-                x: if by_time { began.seconds.max(last + 1.0) } else { n as f64 + 1.0 },
-                changed: match n.checked_sub(1).and_then(|before| cards.get(before)) {
-                    Some(before) => changes(before, card),
+                x: if by_time { start_time.seconds.max(last + 1.0) } else { n as f64 + 1.0 },
+                plan_changes: match n.checked_sub(1).and_then(|before| cards.get(before)) {
+                    Some(before) => describe_setup_changes(before, card),
                     None => Vec::new(),
                 },
                 card: (*card).clone(),
-                began,
-                plan: letter(group),
+                start_time,
+                plan_letter: run_letter(group),
                 group,
             });
         }
-        Trend { runs, without_time: all - cards.len(), by_time }
+        RunTrend { runs, without_time: all - cards.len(), by_time }
     }
 
     /// Number of different plans.
-    pub fn plans(&self) -> usize {
+    pub fn plan_count(&self) -> usize {
         self.runs.iter().map(|run| run.group + 1).max().unwrap_or_default()
     }
 
     /// The number of runs and plans, and notes on them, one sentence each.
-    pub fn words(&self) -> Vec<String> {
+    pub fn describe_runs(&self) -> Vec<String> {
         let (Some(first), Some(last)) = (self.runs.first(), self.runs.last()) else {
             return Vec::new();
         };
         let n = self.runs.len();
-        let has_times = has_time(&first.card.started_at);
+        let has_times = has_start_time(&first.card.started_at);
         let days = if has_times {
-            format!(", from {} to {}", first.began.words, last.began.words)
+            format!(", from {} to {}", first.start_time.text, last.start_time.text)
         } else {
             String::new()
         };
-        let mut words = vec![match self.plans() {
+        let mut lines = vec![match self.plan_count() {
             1 => format!("{n} runs of one plan{days}."),
             plans => format!(
                 "{n} runs of {plans} plans{days}. A line ends where the plan changes, because the \
@@ -132,75 +136,84 @@ impl Trend {
             ),
         }];
         if self.runs.iter().any(|run| !run.card.tool.is_empty()) {
-            words.push(
+            lines.push(
                 "What other tools ran is not known: their plans count as one a tool.".to_string(),
             );
         }
         match self.without_time {
             0 => {}
-            1 => words.push("One run is left out: its file does not say when it ran.".into()),
+            1 => lines.push("One run is left out: its file does not say when it ran.".into()),
             n => {
-                words.push(format!("{n} runs are left out: their files do not say when they ran."));
+                lines.push(format!("{n} runs are left out: their files do not say when they ran."));
             }
         }
-        words
+        lines
     }
 
     /// Answers per second.
-    pub fn throughput(&self) -> Result<Drawn, ChartError> {
-        let axis = Axis::linear("answers", Quantity::PerSecond);
-        self.chart("Throughput", axis, &[("answers", 0)])
+    pub fn throughput_chart(&self) -> Result<OptionalChart, ChartError> {
+        let axis = ChartAxis::linear("answers", AxisQuantity::PerSecond);
+        self.metrics_chart("Throughput", axis, &[("answers", 0)])
     }
 
     /// p50, p95 and p99 of the latency.
-    pub fn latency(&self) -> Result<Drawn, ChartError> {
-        let axis = Axis::log("latency", Quantity::Micros);
-        self.chart("Latency", axis, &[("p50", 1), ("p95", 2), ("p99", 3)])
+    pub fn latency_chart(&self) -> Result<OptionalChart, ChartError> {
+        let axis = ChartAxis::log("latency", AxisQuantity::Micros);
+        self.metrics_chart("Latency", axis, &[("p50", 1), ("p95", 2), ("p99", 3)])
     }
 
     /// The share of failed requests.
-    pub fn errors(&self) -> Result<Drawn, ChartError> {
-        self.chart("Errors", Axis::linear("failed", Quantity::Share), &[("errors", 4)])
+    pub fn error_share_chart(&self) -> Result<OptionalChart, ChartError> {
+        self.metrics_chart(
+            "Errors",
+            ChartAxis::linear("failed", AxisQuantity::Fraction),
+            &[("errors", 4)],
+        )
     }
 
     /// A chart of figures over the runs. Runs that have intervals are shown with error bars.
-    fn chart(&self, title: &str, y: Axis, series: &[(&str, usize)]) -> Result<Drawn, ChartError> {
+    fn metrics_chart(
+        &self,
+        title: &str,
+        y: ChartAxis,
+        series: &[(&str, usize)],
+    ) -> Result<OptionalChart, ChartError> {
         if self.runs.is_empty() {
             return Ok(None);
         }
         let x = self.runs.iter().map(|run| run.x).collect();
-        let along = if self.by_time {
-            Axis::linear("began", Quantity::Date)
+        let x_axis = if self.by_time {
+            ChartAxis::linear("began", AxisQuantity::Date)
         } else {
-            Axis::linear("run", Quantity::Count)
+            ChartAxis::linear("run", AxisQuantity::Count)
         };
-        let name = |run: &TrendRun| format!("{}, {}", run.card.name, run.began.words);
-        let mut chart = LineChart::new(title, along, y, x)?
-            .from_zero(true)
-            .with_names(self.runs.iter().map(name).collect())?
-            .with_marks(self.marks())
-            .with_breaks(self.changes().map(|(n, _, _)| n).collect())
-            .with_whiskers();
-        for (place, (label, figure)) in series.iter().enumerate() {
-            let value = |run: &TrendRun| figures(&run.card)[*figure].unwrap_or(f64::NAN);
-            let ends = |run: &TrendRun| run.card.intervals.get(*figure).copied().flatten();
-            let some = self.runs.iter().any(|run| ends(run).is_some());
+        let name = |run: &TrendRun| format!("{}, {}", run.card.name, run.start_time.text);
+        let mut chart = LineChart::new(title, x_axis, y, x)?
+            .with_y_from_zero(true)
+            .with_x_labels(self.runs.iter().map(name).collect())?
+            .with_annotations(self.plan_change_marks())
+            .with_breaks(self.plan_change_points().map(|(n, _, _)| n).collect())
+            .with_error_bars();
+        for (index, (label, metric)) in series.iter().enumerate() {
+            let value = |run: &TrendRun| card_metrics(&run.card)[*metric].unwrap_or(f64::NAN);
+            let ends = |run: &TrendRun| run.card.intervals.get(*metric).copied().flatten();
+            let has_intervals = self.runs.iter().any(|run| ends(run).is_some());
             let edge = |i: usize| {
                 self.runs.iter().map(|run| ends(run).map_or(f64::NAN, |ends| ends[i])).collect()
             };
-            chart = chart.with(Series {
+            chart = chart.with_series(LineSeries {
                 label: (*label).to_string(),
-                colour: ColourName::series(place),
+                colour: ColourName::for_series(index),
                 y: self.runs.iter().map(value).collect(),
-                band: some.then(|| [edge(0), edge(1)]),
+                band: has_intervals.then(|| [edge(0), edge(1)]),
             })?;
         }
-        Ok(drawn(chart))
+        Ok(some_chart(chart))
     }
 
     /// Where the plan changes: the index of the run, the middle between its position and that of
     /// the run before, and the run.
-    fn changes(&self) -> impl Iterator<Item = (usize, f64, &TrendRun)> {
+    fn plan_change_points(&self) -> impl Iterator<Item = (usize, f64, &TrendRun)> {
         let pairs = self.runs.iter().zip(self.runs.iter().skip(1)).enumerate();
         pairs
             .filter(|(_, (a, b))| a.group != b.group)
@@ -209,36 +222,44 @@ impl Trend {
 
     /// Marks for the charts: a line with a label at each change, and a lane that shows which plan
     /// was run.
-    fn marks(&self) -> Marks {
+    fn plan_change_marks(&self) -> TimeAnnotations {
         let (Some(first), Some(last)) = (self.runs.first(), self.runs.last()) else {
-            return Marks::default();
+            return TimeAnnotations::default();
         };
-        let count = self.changes().count();
+        let count = self.plan_change_points().count();
         if count == 0 {
-            return Marks::default();
+            return TimeAnnotations::default();
         }
-        let thin = (last.x - first.x) * 0.001;
-        let region = |(_, at, run): (usize, f64, &TrendRun)| Region {
-            from: at - thin,
-            to: at + thin,
-            label: if count <= NAMED { run.changed_words() } else { String::new() },
-            kind: RegionKind::Event,
+        let half_width = (last.x - first.x) * 0.001;
+        let region = |(_, at, run): (usize, f64, &TrendRun)| HighlightedRange {
+            from: at - half_width,
+            to: at + half_width,
+            label: if count <= MAX_LABELLED_CHANGES {
+                run.summarize_plan_changes()
+            } else {
+                String::new()
+            },
+            kind: HighlightKind::Event,
         };
-        let starts = std::iter::once((first.x, first)).chain(self.changes().map(|c| (c.1, c.2)));
-        let ends = self.changes().map(|c| c.1).chain([last.x]);
-        let stretch = |((from, run), to): ((f64, &TrendRun), f64)| Stretch {
+        let starts =
+            std::iter::once((first.x, first)).chain(self.plan_change_points().map(|c| (c.1, c.2)));
+        let ends = self.plan_change_points().map(|c| c.1).chain([last.x]);
+        let plan_span = |((from, run), to): ((f64, &TrendRun), f64)| LaneSegment {
             from,
             to,
-            label: run.plan.clone(),
-            colour: Some(ColourName::series(run.group)),
+            label: run.plan_letter.clone(),
+            colour: Some(ColourName::for_series(run.group)),
         };
-        let lane = starts.zip(ends).map(stretch).collect();
-        Marks { regions: self.changes().map(region).collect(), lane: ("plan".into(), lane) }
+        let lane = starts.zip(ends).map(plan_span).collect();
+        TimeAnnotations {
+            highlights: self.plan_change_points().map(region).collect(),
+            lane: ("plan".into(), lane),
+        }
     }
 }
 
 /// Rate, p50, p95, p99 and share of errors; `None` if a run lacks the figure.
-fn figures(card: &Card) -> [Option<f64>; 5] {
+fn card_metrics(card: &LibraryCard) -> [Option<f64>; 5] {
     let us = |us: Option<u64>| us.map(|us| us as f64);
     let ran = card.rate_per_s > 0.0 || card.errors > 0;
     [
@@ -251,9 +272,9 @@ fn figures(card: &Card) -> [Option<f64>; 5] {
 }
 
 /// The differences between two runs that are not due to chance or the cluster.
-fn changes(before: &Card, card: &Card) -> Vec<String> {
+fn describe_setup_changes(before: &LibraryCard, card: &LibraryCard) -> Vec<String> {
     let mut list = Vec::new();
-    let tool = |card: &Card| match (card.tool.as_str(), card.simulated) {
+    let tool = |card: &LibraryCard| match (card.tool.as_str(), card.simulated) {
         ("", true) => "simulated".to_string(),
         ("", false) => "fwit".to_string(),
         (tool, _) => tool.to_string(),
@@ -262,10 +283,11 @@ fn changes(before: &Card, card: &Card) -> Vec<String> {
         list.push(format!("Measured by: {} → {}", tool(before), tool(card)));
     }
     if before.setting != card.setting && before.tool.is_empty() && card.tool.is_empty() {
-        let of_plan = differences(&[&before.plan, &card.plan]);
+        let of_plan = diff_plan_json(&[&before.plan, &card.plan]);
         list.extend(of_plan.iter().filter(|d| d.field != "seed").map(|d| {
-            let words: Vec<String> = d.values.iter().map(|v| value_words(&d.field, v)).collect();
-            format!("{}: {}", label(&d.field), words.join(" → "))
+            let values: Vec<String> =
+                d.values.iter().map(|v| format_field_value(&d.field, v)).collect();
+            format!("{}: {}", field_label(&d.field), values.join(" → "))
         }));
     }
     list
@@ -274,63 +296,76 @@ fn changes(before: &Card, card: &Card) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_report::run::intervals::{RunSpread, Spread};
-    use fwit_report::run::sample::sample;
+    use fwit_report::run::intervals::{IntervalEstimate, RunIntervalEstimates};
+    use fwit_report::run::sample::sample_run_view;
 
     /// A run on the n-th day with this number of clients.
-    fn run(day: usize, clients: usize) -> Card {
-        let mut view = sample(&format!("r{day}"), 1.0 + day as f64 / 10.0);
+    fn card_for_day(day: usize, clients: usize) -> LibraryCard {
+        let mut view = sample_run_view(&format!("r{day}"), 1.0 + day as f64 / 10.0);
         view.started_at = format!("2026-11-{:02}T10:00:00Z", day + 1);
         (view.plan.name, view.plan.seed) = (day.to_string(), day as u64);
         view.plan.load.clients = clients as u32;
-        let rate = Some(Spread { value: 90.0, low: 80.0, high: 99.0 });
-        view.spread = (day == 2).then(|| RunSpread { rate, ..RunSpread::default() });
-        Card::of(&view, 1)
+        let rate = Some(IntervalEstimate { value: 90.0, low: 80.0, high: 99.0 });
+        view.intervals =
+            (day == 2).then(|| RunIntervalEstimates { rate, ..RunIntervalEstimates::default() });
+        LibraryCard::from_run(&view, 1)
     }
 
-    fn trend(cards: &[Card], by_time: bool) -> Trend {
+    fn build_trend(cards: &[LibraryCard], by_time: bool) -> RunTrend {
         let day = |text: &str| text.get(8..10).and_then(|d| d.parse::<f64>().ok());
-        let moment = |text: &str| Moment {
-            words: text.chars().take(10).collect(),
+        let to_local_time = |text: &str| LocalTime {
+            text: text.chars().take(10).collect(),
             seconds: day(text).unwrap_or_default() * 86_400.0,
         };
-        Trend::of(&cards.iter().rev().collect::<Vec<_>>(), by_time, moment)
+        RunTrend::from_cards(&cards.iter().rev().collect::<Vec<_>>(), by_time, to_local_time)
     }
 
     #[test]
-    fn a_change_of_the_plan_is_no_change_of_the_cluster() {
-        let cards = [run(0, 50), run(1, 50), run(2, 100), run(3, 100), run(6, 50)];
-        let trend = trend(&cards, false);
-        let plans: String = trend.runs.iter().map(|run| run.plan.as_str()).collect();
+    fn marks_plan_changes_between_runs() {
+        let cards = [
+            card_for_day(0, 50),
+            card_for_day(1, 50),
+            card_for_day(2, 100),
+            card_for_day(3, 100),
+            card_for_day(6, 50),
+        ];
+        let trend = build_trend(&cards, false);
+        let plans: String = trend.runs.iter().map(|run| run.plan_letter.as_str()).collect();
         assert_eq!(plans, "AABBA", "seed and name are no plan");
-        assert_eq!(trend.runs[2].changed_words(), "Clients: 50 → 100");
-        assert!(trend.words()[0].starts_with("5 runs of 2 plans, from 2026-11-01 to 2026-11-07"));
-        let chart = trend.throughput().unwrap().unwrap();
-        assert!(chart.sentence().contains("Clients: 50 → 100"), "{}", chart.sentence());
-        let table = chart.table();
+        assert_eq!(trend.runs[2].summarize_plan_changes(), "Clients: 50 → 100");
+        assert!(
+            trend.describe_runs()[0]
+                .starts_with("5 runs of 2 plans, from 2026-11-01 to 2026-11-07")
+        );
+        let chart = trend.throughput_chart().unwrap().unwrap();
+        assert!(chart.summary_text().contains("Clients: 50 → 100"), "{}", chart.summary_text());
+        let table = chart.data_table();
         let row = table.rows(2, 1).next().unwrap();
         assert_eq!(row, ["run r2, 2026-11-03", "83.3/s", "80.0/s", "99.0/s"]);
     }
 
     #[test]
-    fn runs_stand_evenly_or_where_they_began() {
-        let mut cards = [run(0, 50), run(1, 50), run(6, 50)];
+    fn positions_runs_evenly_or_by_start_time() {
+        let mut cards = [card_for_day(0, 50), card_for_day(1, 50), card_for_day(6, 50)];
         cards[1].started_at = cards[0].started_at.clone();
-        let places = |trend: &Trend| trend.runs.iter().map(|run| run.x).collect::<Vec<_>>();
-        assert_eq!(places(&trend(&cards, false)), [1.0, 2.0, 3.0]);
-        let spread = trend(&cards, true);
-        assert!(spread.runs[2].x > 86_400.0 * 5.0, "{:?}", places(&spread));
-        assert!(spread.latency().unwrap().is_some() && spread.errors().unwrap().is_some());
+        let positions = |trend: &RunTrend| trend.runs.iter().map(|run| run.x).collect::<Vec<_>>();
+        assert_eq!(positions(&build_trend(&cards, false)), [1.0, 2.0, 3.0]);
+        let spread = build_trend(&cards, true);
+        assert!(spread.runs[2].x > 86_400.0 * 5.0, "{:?}", positions(&spread));
+        assert!(
+            spread.latency_chart().unwrap().is_some()
+                && spread.error_share_chart().unwrap().is_some()
+        );
         cards[0].started_at = "1970-01-01T00:00:00Z".into();
-        assert_eq!(trend(&cards, true).without_time, 1);
-        assert_eq!(trend(&[], true).latency().unwrap().map(|_| ()), None);
+        assert_eq!(build_trend(&cards, true).without_time, 1);
+        assert_eq!(build_trend(&[], true).latency_chart().unwrap().map(|_| ()), None);
     }
 
     #[test]
-    fn other_tools_are_told_apart() {
-        let k6 = Card { tool: "k6".into(), setting: 0, ..run(1, 50) };
-        let trend = trend(&[run(0, 50), k6], false);
-        assert_eq!(trend.runs[1].changed, ["Measured by: fwit → k6"]);
-        assert_eq!(trend.plans(), 2);
+    fn treats_another_tool_as_another_plan() {
+        let k6 = LibraryCard { tool: "k6".into(), setting: 0, ..card_for_day(1, 50) };
+        let trend = build_trend(&[card_for_day(0, 50), k6], false);
+        assert_eq!(trend.runs[1].plan_changes, ["Measured by: fwit → k6"]);
+        assert_eq!(trend.plan_count(), 2);
     }
 }

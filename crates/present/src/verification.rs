@@ -2,52 +2,67 @@
 //! checked under load.
 
 use fwit_quantities::units::Micros;
-use fwit_report::run::view::{Unchecked, Verification, Violation};
-use fwit_run::verification::Linearizable;
+use fwit_report::run::view::{UncheckedCount, VerificationResult, ViolationKind};
+use fwit_run::verification::LinearizabilityResult;
 
-use super::figure::count;
+use super::figure::format_integer;
 
 /// How serious a result is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Sign {
+pub enum VerificationSeverity {
     /// Nothing is wrong.
     Good,
     /// Worth a look, or not checked.
-    Doubt,
+    Warning,
     /// The cluster broke a guarantee.
     Bad,
 }
 
 /// The results, one sentence each.
-pub fn sentences(v: &Verification) -> Vec<(Sign, String)> {
-    let mut sentences: Vec<_> = v.linearizable.iter().map(order).collect();
-    sentences.push(keys(v));
-    sentences.extend(counters(v));
-    sentences.extend(reads(v));
+pub fn describe_verification(v: &VerificationResult) -> Vec<(VerificationSeverity, String)> {
+    let mut sentences: Vec<_> = v.linearizable.iter().map(describe_linearizability).collect();
+    sentences.push(describe_key_read_back(v));
+    sentences.extend(describe_counters(v));
+    sentences.extend(describe_checked_reads(v));
     sentences
 }
 
-fn order(l: &Linearizable) -> (Sign, String) {
-    if let Some(why) = &l.not_checked {
-        return (Sign::Doubt, format!("Whether keys are linearizable was not checked: {why}."));
+fn describe_linearizability(l: &LinearizabilityResult) -> (VerificationSeverity, String) {
+    if let Some(reason) = &l.not_checked {
+        return (
+            VerificationSeverity::Warning,
+            format!("Whether keys are linearizable was not checked: {reason}."),
+        );
     }
-    let checked = format!("{} on {}", counted(l.operations, "operation"), counted(l.keys, "key"));
+    let checked = format!(
+        "{} on {}",
+        format_count_with_noun(l.operations, "operation"),
+        format_count_with_noun(l.keys, "key")
+    );
     match l.broken {
-        0 => (Sign::Good, format!("Linearizable as far as checked: {checked}.")),
-        1 => (Sign::Bad, format!("Not linearizable: 1 key contradicts itself ({checked}).")),
+        0 => (VerificationSeverity::Good, format!("Linearizable as far as checked: {checked}.")),
+        1 => (
+            VerificationSeverity::Bad,
+            format!("Not linearizable: 1 key contradicts itself ({checked})."),
+        ),
         n => {
-            let n = count(n);
-            (Sign::Bad, format!("Not linearizable: {n} keys contradict themselves ({checked})."))
+            let n = format_integer(n);
+            (
+                VerificationSeverity::Bad,
+                format!("Not linearizable: {n} keys contradict themselves ({checked})."),
+            )
         }
     }
 }
 
-fn keys(v: &Verification) -> (Sign, String) {
-    let checked = v.read_back();
-    let mut words = match checked {
+fn describe_key_read_back(v: &VerificationResult) -> (VerificationSeverity, String) {
+    let checked = v.read_back_key_count();
+    let mut message = match checked {
         0 => "No key was read back.".to_string(),
         1 => "1 key that this run wrote was read back after the load".to_string(),
-        n => format!("{} keys that this run wrote were read back after the load", count(n)),
+        n => {
+            format!("{} keys that this run wrote were read back after the load", format_integer(n))
+        }
     };
     if checked > 0 {
         let wrong = [
@@ -60,18 +75,22 @@ fn keys(v: &Verification) -> (Sign, String) {
         let wrong: Vec<String> = wrong
             .iter()
             .filter(|(n, _)| *n > 0)
-            .map(|(n, what)| format!("{} {what}", count(*n)))
+            .map(|(n, problem)| format!("{} {problem}", format_integer(*n)))
             .collect();
         if wrong.is_empty() && v.not_compared > 0 {
-            words.push_str(&format!(": {}.", v.only_existence()));
+            message.push_str(&format!(": {}.", v.existence_only_message()));
         } else if wrong.is_empty() {
-            words.push_str(if checked == 1 {
+            message.push_str(if checked == 1 {
                 ": it is as the acknowledged writes leave it."
             } else {
                 ": all are as the acknowledged writes leave them."
             });
         } else {
-            words.push_str(&format!(": {} right, {}.", count(v.present), wrong.join(", ")));
+            message.push_str(&format!(
+                ": {} right, {}.",
+                format_integer(v.present),
+                wrong.join(", ")
+            ));
         }
     }
     if v.late > 0 {
@@ -79,149 +98,164 @@ fn keys(v: &Verification) -> (Sign, String) {
             " {} correct only when read again a moment later.",
             match v.late {
                 1 => "1 was".to_string(),
-                n => format!("{} were", count(n)),
+                n => format!("{} were", format_integer(n)),
             }
         );
-        words.push_str(&late);
+        message.push_str(&late);
     }
-    words.push_str(&not_checked(&v.reasons, v.unchecked));
+    message.push_str(&describe_unchecked(&v.reasons, v.unchecked));
     let lost = v.missing + v.outdated + v.refused + v.differs;
-    let sign = match (lost, v.foreign + v.unchecked + v.not_compared) {
-        (0, 0) => Sign::Good,
-        (0, _) => Sign::Doubt,
-        _ => Sign::Bad,
+    let severity = match (lost, v.foreign + v.unchecked + v.not_compared) {
+        (0, 0) => VerificationSeverity::Good,
+        (0, _) => VerificationSeverity::Warning,
+        _ => VerificationSeverity::Bad,
     };
-    (sign, words)
+    (severity, message)
 }
 
-fn counters(v: &Verification) -> Option<(Sign, String)> {
+fn describe_counters(v: &VerificationResult) -> Option<(VerificationSeverity, String)> {
     let c = &v.counters;
     let checked = c.right + c.low + c.high;
     let unchecked: u64 = c.unchecked.iter().map(|u| u.count).sum();
     if checked + unchecked == 0 {
         return None;
     }
-    let mut words = match (checked, c.low + c.high) {
+    let mut message = match (checked, c.low + c.high) {
         (0, _) => "No counter was checked.".to_string(),
-        (n, 0) => format!("{} rose by what was acknowledged.", counted(n, "counter")),
+        (n, 0) => {
+            format!("{} rose by what was acknowledged.", format_count_with_noun(n, "counter"))
+        }
         (n, _) => {
-            let low =
-                format!("{} too low ({} missing)", count(c.low), counted(c.lost, "increment"));
-            let extra = counted(c.extra, "increment");
-            let high = format!("{} too high ({extra} more than were sent)", count(c.high));
+            let low = format!(
+                "{} too low ({} missing)",
+                format_integer(c.low),
+                format_count_with_noun(c.lost, "increment")
+            );
+            let extra = format_count_with_noun(c.extra, "increment");
+            let high = format!("{} too high ({extra} more than were sent)", format_integer(c.high));
             let wrong: Vec<String> = [(c.low, low), (c.high, high)]
                 .into_iter()
                 .filter(|w| w.0 > 0)
                 .map(|w| w.1)
                 .collect();
-            format!("Of {}, {}.", counted(n, "counter"), wrong.join(" and "))
+            format!("Of {}, {}.", format_count_with_noun(n, "counter"), wrong.join(" and "))
         }
     };
-    words.push_str(&not_checked(&c.unchecked, unchecked));
-    let sign = match (c.low + c.high, unchecked) {
-        (0, 0) => Sign::Good,
-        (0, _) => Sign::Doubt,
-        _ => Sign::Bad,
+    message.push_str(&describe_unchecked(&c.unchecked, unchecked));
+    let severity = match (c.low + c.high, unchecked) {
+        (0, 0) => VerificationSeverity::Good,
+        (0, _) => VerificationSeverity::Warning,
+        _ => VerificationSeverity::Bad,
     };
-    Some((sign, words))
+    Some((severity, message))
 }
 
-fn reads(v: &Verification) -> Option<(Sign, String)> {
-    let sum = |count_of: fn(&fwit_report::run::view::ReadsFile) -> u64| {
+fn describe_checked_reads(v: &VerificationResult) -> Option<(VerificationSeverity, String)> {
+    let sum = |count_of: fn(&fwit_report::run::view::ReadVerification) -> u64| {
         v.reads.iter().map(count_of).sum::<u64>()
     };
-    let (checked, stale, foreign) = (sum(|r| r.checked), v.stale(), sum(|r| r.foreign));
+    let (checked, stale, foreign) = (sum(|r| r.checked), v.stale_read_count(), sum(|r| r.foreign));
     if checked + sum(|r| r.unjudged) == 0 {
         return None;
     }
-    let most = v.reads.iter().map(|r| r.stale_max_us).max().unwrap_or_default();
-    let mut words = match stale {
-        0 => format!("Of {} checked under load, none was stale.", counted(checked, "read")),
+    let max_staleness_us = v.reads.iter().map(|r| r.stale_max_us).max().unwrap_or_default();
+    let mut message = match stale {
+        0 => format!(
+            "Of {} checked under load, none was stale.",
+            format_count_with_noun(checked, "read")
+        ),
         _ => format!(
             "Of {} checked under load, {} stale: what they found had been replaced before they \
              began, by up to {}.",
-            counted(checked, "read"),
-            if stale == 1 { "1 was".to_string() } else { format!("{} were", count(stale)) },
-            Micros(most)
+            format_count_with_noun(checked, "read"),
+            if stale == 1 {
+                "1 was".to_string()
+            } else {
+                format!("{} were", format_integer(stale))
+            },
+            Micros(max_staleness_us)
         ),
     };
     if foreign > 0 {
         let found = format!(
             " {} found a value that this run did not write, on a key that it had written: another \
              writer, or the value is not where the protocol says.",
-            counted(foreign, "read")
+            format_count_with_noun(foreign, "read")
         );
-        words.push_str(&found);
+        message.push_str(&found);
     }
     let refused = sum(|r| r.refused);
     if refused > 0 {
-        let found = counted(refused, "read");
-        words.push_str(&format!(" {found} found a value whose write was refused."));
+        let found = format_count_with_noun(refused, "read");
+        message.push_str(&format!(" {found} found a value whose write was refused."));
     }
-    let unjudged = sum(|r| r.unjudged);
-    if unjudged > 0 {
-        let found =
-            format!(" {} found a value too old to be remembered.", counted(unjudged, "read"));
-        words.push_str(&found);
+    let unchecked = sum(|r| r.unjudged);
+    if unchecked > 0 {
+        let found = format!(
+            " {} found a value too old to be remembered.",
+            format_count_with_noun(unchecked, "read")
+        );
+        message.push_str(&found);
     }
-    let sign = match (refused, stale + foreign + unjudged) {
-        (0, 0) => Sign::Good,
-        (0, _) => Sign::Doubt,
-        _ => Sign::Bad,
+    let severity = match (refused, stale + foreign + unchecked) {
+        (0, 0) => VerificationSeverity::Good,
+        (0, _) => VerificationSeverity::Warning,
+        _ => VerificationSeverity::Bad,
     };
-    Some((sign, words))
+    Some((severity, message))
 }
 
-fn counted(n: u64, what: &str) -> String {
-    if n == 1 { format!("1 {what}") } else { format!("{} {what}s", count(n)) }
+fn format_count_with_noun(n: u64, noun: &str) -> String {
+    if n == 1 { format!("1 {noun}") } else { format!("{} {noun}s", format_integer(n)) }
 }
 
 /// What could not be checked, and why.
-fn not_checked(reasons: &[Unchecked], total: u64) -> String {
+fn describe_unchecked(reasons: &[UncheckedCount], total: u64) -> String {
     if total == 0 {
         return String::new();
     }
     let reasons: Vec<String> =
-        reasons.iter().map(|u| format!("{}: {}", u.why, count(u.count))).collect();
-    let why = if reasons.is_empty() { String::new() } else { format!(" ({})", reasons.join("; ")) };
-    format!(" {} could not be checked{why}.", count(total))
+        reasons.iter().map(|u| format!("{}: {}", u.why, format_integer(u.count))).collect();
+    let details =
+        if reasons.is_empty() { String::new() } else { format!(" ({})", reasons.join("; ")) };
+    format!(" {} could not be checked{details}.", format_integer(total))
 }
 
 /// The kind of a violation, for a table.
-pub fn violation(what: Violation) -> &'static str {
-    match what {
-        Violation::Missing => "absent",
-        Violation::Outdated => "older value",
-        Violation::Foreign => "unknown value",
-        Violation::Refused => "refused value",
-        Violation::Differs => "nodes differ",
-        Violation::CounterLow => "counter too low",
-        Violation::CounterHigh => "counter too high",
-        Violation::StaleRead => "stale read",
-        Violation::ForeignRead => "read of an unknown value",
-        Violation::RefusedRead => "read of a refused value",
+pub fn violation_label(violation: ViolationKind) -> &'static str {
+    match violation {
+        ViolationKind::Missing => "absent",
+        ViolationKind::Outdated => "older value",
+        ViolationKind::Foreign => "unknown value",
+        ViolationKind::Refused => "refused value",
+        ViolationKind::Differs => "nodes differ",
+        ViolationKind::CounterLow => "counter too low",
+        ViolationKind::CounterHigh => "counter too high",
+        ViolationKind::StaleRead => "stale read",
+        ViolationKind::ForeignRead => "read of an unknown value",
+        ViolationKind::RefusedRead => "read of a refused value",
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_report::run::view::{Counters, ReadsFile};
+    use fwit_report::run::view::{CounterVerification, ReadVerification};
 
-    fn messages(v: &Verification) -> Vec<String> {
-        sentences(v).into_iter().map(|(_, words)| words).collect()
+    fn verification_messages(v: &VerificationResult) -> Vec<String> {
+        describe_verification(v).into_iter().map(|(_, message)| message).collect()
     }
 
     #[test]
-    fn a_word_that_was_kept() {
-        let v = Verification {
+    fn describes_passed_verification() {
+        let v = VerificationResult {
             present: 1_040,
-            counters: Counters { right: 40, ..Counters::default() },
-            reads: vec![ReadsFile { checked: 446, ..ReadsFile::default() }],
-            ..Verification::default()
+            counters: CounterVerification { right: 40, ..CounterVerification::default() },
+            reads: vec![ReadVerification { checked: 446, ..ReadVerification::default() }],
+            ..VerificationResult::default()
         };
         assert_eq!(
-            messages(&v),
+            verification_messages(&v),
             [
                 "1040 keys that this run wrote were read back after the load: all are as the \
                  acknowledged writes leave them.",
@@ -232,25 +266,34 @@ mod tests {
     }
 
     #[test]
-    fn a_word_that_was_broken() {
-        let stale =
-            ReadsFile { checked: 10, stale: 1, stale_max_us: 190_000, ..ReadsFile::default() };
-        let v = Verification {
+    fn describes_violations() {
+        let stale = ReadVerification {
+            checked: 10,
+            stale: 1,
+            stale_max_us: 190_000,
+            ..ReadVerification::default()
+        };
+        let v = VerificationResult {
             present: 7,
             missing: 2,
             outdated: 1,
             unchecked: 3,
-            reasons: vec![Unchecked {
+            reasons: vec![UncheckedCount {
                 why: "no answer from the leader".into(),
                 count: 3,
                 reason: Default::default(),
             }],
-            counters: Counters { right: 1, low: 1, lost: 4, ..Counters::default() },
+            counters: CounterVerification {
+                right: 1,
+                low: 1,
+                lost: 4,
+                ..CounterVerification::default()
+            },
             reads: vec![stale],
-            ..Verification::default()
+            ..VerificationResult::default()
         };
         assert_eq!(
-            messages(&v),
+            verification_messages(&v),
             [
                 "10 keys that this run wrote were read back after the load: 7 right, 2 missing \
                  although the write was acknowledged, 1 with an older value than the one \
@@ -260,13 +303,17 @@ mod tests {
                  before they began, by up to 190 ms.",
             ]
         );
-        let signs: Vec<Sign> = sentences(&v).into_iter().map(|s| s.0).collect();
-        assert_eq!(signs, [Sign::Bad, Sign::Bad, Sign::Doubt]);
+        let severities: Vec<VerificationSeverity> =
+            describe_verification(&v).into_iter().map(|s| s.0).collect();
+        assert_eq!(
+            severities,
+            [VerificationSeverity::Bad, VerificationSeverity::Bad, VerificationSeverity::Warning]
+        );
     }
 
     #[test]
-    fn what_was_not_checked_is_said() {
-        let v = Verification { unchecked: 5, ..Verification::default() };
-        assert_eq!(messages(&v), ["No key was read back. 5 could not be checked."]);
+    fn mentions_unchecked_keys() {
+        let v = VerificationResult { unchecked: 5, ..VerificationResult::default() };
+        assert_eq!(verification_messages(&v), ["No key was read back. 5 could not be checked."]);
     }
 }

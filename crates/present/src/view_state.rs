@@ -9,17 +9,17 @@
 use std::collections::BTreeMap;
 
 use fwit_model::protocol::encode_query;
-use fwit_report::run::select::Selection;
+use fwit_report::run::select::RunSelection;
 use fwit_report::run::view::Measure;
 
-use crate::route::values;
+use crate::route::query_values;
 
 /// Most names that are read from an address.
-const NAMES_MAX: usize = 100;
+const MAX_VALUES_PER_PARAMETER: usize = 100;
 
 /// A tab of a result.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Tab {
+pub enum ResultTab {
     /// The tables by operation, and where the time goes.
     #[default]
     Operations,
@@ -40,70 +40,70 @@ pub enum Tab {
     All,
 }
 
-impl Tab {
+impl ResultTab {
     /// In the order of the page.
-    pub const ALL: [Tab; 9] = [
-        Tab::Operations,
-        Tab::Nodes,
-        Tab::Clients,
-        Tab::Errors,
-        Tab::Events,
-        Tab::Charts,
-        Tab::Statistics,
-        Tab::Details,
-        Tab::All,
+    pub const ALL: [ResultTab; 9] = [
+        ResultTab::Operations,
+        ResultTab::Nodes,
+        ResultTab::Clients,
+        ResultTab::Errors,
+        ResultTab::Events,
+        ResultTab::Charts,
+        ResultTab::Statistics,
+        ResultTab::Details,
+        ResultTab::All,
     ];
 
     /// Its name in addresses, which never changes.
-    fn name(self) -> String {
+    fn url_name(self) -> String {
         format!("{self:?}").to_ascii_lowercase()
     }
 
     /// Its label on the page.
     pub fn label(self) -> &'static str {
         match self {
-            Tab::Operations => "Operations",
-            Tab::Nodes => "Nodes",
-            Tab::Clients => "Clients",
-            Tab::Errors => "Errors",
-            Tab::Events => "Events",
-            Tab::Charts => "Charts",
-            Tab::Statistics => "Statistics",
-            Tab::Details => "Details",
-            Tab::All => "All",
+            ResultTab::Operations => "Operations",
+            ResultTab::Nodes => "Nodes",
+            ResultTab::Clients => "Clients",
+            ResultTab::Errors => "Errors",
+            ResultTab::Events => "Events",
+            ResultTab::Charts => "Charts",
+            ResultTab::Statistics => "Statistics",
+            ResultTab::Details => "Details",
+            ResultTab::All => "All",
         }
     }
 }
 
 /// The state of a result's view.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ViewState {
+pub struct ResultViewState {
     /// `show=nodes`: the selected tab.
-    pub tab: Tab,
+    pub tab: ResultTab,
     /// `measure=response`: the latency in tables and charts.
     pub measure: Measure,
     /// `at=10-20`, `op=get`, `node=n1`: the selection.
-    pub selection: Selection,
+    pub selection: RunSelection,
     /// `hide=p99@Latency`: hidden series, by the title of their chart.
     pub hidden: BTreeMap<String, Vec<String>>,
 }
 
-impl Default for ViewState {
-    fn default() -> ViewState {
-        let selection = Selection::default();
-        let (tab, hidden) = (Tab::default(), BTreeMap::new());
-        ViewState { tab, measure: Measure::Cluster, selection, hidden }
+impl Default for ResultViewState {
+    fn default() -> ResultViewState {
+        let selection = RunSelection::default();
+        let (tab, hidden) = (ResultTab::default(), BTreeMap::new());
+        ResultViewState { tab, measure: Measure::Cluster, selection, hidden }
     }
 }
 
 /// The names of its parameters.
-const NAMES: [&str; 6] = ["show", "measure", "at", "op", "node", "hide"];
+const QUERY_PARAMETERS: [&str; 6] = ["show", "measure", "at", "op", "node", "hide"];
 
-impl ViewState {
+impl ResultViewState {
     /// Reads the state from the part of an address after `#`. Invalid values are ignored.
-    pub fn read(hash: &str) -> ViewState {
+    pub fn from_fragment(hash: &str) -> ResultViewState {
         let query = hash.split_once('?').map_or("", |(_, query)| query);
-        let first = |name: &str| values(query, name).into_iter().next();
+        let first = |name: &str| query_values(query, name).into_iter().next();
         let measure = first("measure")
             .and_then(|name| Measure::ALL.into_iter().find(|measure| measure.name() == name));
         let seconds = first("at").and_then(|at| {
@@ -111,33 +111,35 @@ impl ViewState {
             let (from, to) = (from.parse().ok()?, to.parse().ok()?);
             (from < to).then_some((from, to))
         });
-        let names = |name: &str| values(query, name).into_iter().take(NAMES_MAX).collect();
+        let names = |name: &str| {
+            query_values(query, name).into_iter().take(MAX_VALUES_PER_PARAMETER).collect()
+        };
         let mut hidden: BTreeMap<String, Vec<String>> = BTreeMap::new();
-        for text in values(query, "hide").into_iter().take(NAMES_MAX) {
+        for text in query_values(query, "hide").into_iter().take(MAX_VALUES_PER_PARAMETER) {
             // Titles are defined by the page, and do not contain @.
             if let Some((series, title)) = text.rsplit_once('@') {
                 hidden.entry(title.to_string()).or_default().push(series.to_string());
             }
         }
         let tab = first("show").and_then(|label| {
-            Tab::ALL.into_iter().find(|tab| tab.name().eq_ignore_ascii_case(&label))
+            ResultTab::ALL.into_iter().find(|tab| tab.url_name().eq_ignore_ascii_case(&label))
         });
-        ViewState {
+        ResultViewState {
             tab: tab.unwrap_or_default(),
             measure: measure.unwrap_or(Measure::Cluster),
-            selection: Selection { seconds, ops: names("op"), nodes: names("node") },
+            selection: RunSelection { seconds, ops: names("op"), nodes: names("node") },
             hidden,
         }
     }
 
     /// The address with this state in place of the old one.
-    pub fn write(&self, hash: &str) -> String {
+    pub fn apply_to_fragment(&self, hash: &str) -> String {
         let (path, query) = hash.split_once('?').unwrap_or((hash, ""));
         let mut pairs = Vec::new();
         let mut put =
             |name: &str, value: &str| pairs.push(format!("{name}={}", encode_query(value)));
-        if self.tab != Tab::default() {
-            put("show", &self.tab.name());
+        if self.tab != ResultTab::default() {
+            put("show", &self.tab.url_name());
         }
         if self.measure != Measure::Cluster {
             put("measure", self.measure.name());
@@ -150,11 +152,11 @@ impl ViewState {
         for (title, series) in &self.hidden {
             series.iter().for_each(|series| put("hide", &format!("{series}@{title}")));
         }
-        let other = |pair: &&str| {
+        let is_unrelated = |pair: &&str| {
             let name = pair.split('=').next().unwrap_or_default();
-            !pair.is_empty() && !NAMES.contains(&name)
+            !pair.is_empty() && !QUERY_PARAMETERS.contains(&name)
         };
-        pairs.extend(query.split('&').filter(other).map(ToString::to_string));
+        pairs.extend(query.split('&').filter(is_unrelated).map(ToString::to_string));
         if pairs.is_empty() { path.to_string() } else { format!("{path}?{}", pairs.join("&")) }
     }
 }
@@ -164,33 +166,33 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_looked_at_survives_an_address() {
-        let state = ViewState {
-            tab: Tab::Nodes,
+    fn view_state_round_trips_through_url() {
+        let state = ResultViewState {
+            tab: ResultTab::Nodes,
             measure: Measure::Response,
-            selection: Selection {
+            selection: RunSelection {
                 seconds: Some((3, 20)),
                 ops: vec!["get".into(), "a&b=c".into()],
                 nodes: vec!["n 1".into()],
             },
             hidden: BTreeMap::from([("Latency, 50 %".into(), vec!["p50".into(), "a@b".into()])]),
         };
-        let hash = state.write("#/link?op=old&run=1.abc_-.0f");
+        let hash = state.apply_to_fragment("#/link?op=old&run=1.abc_-.0f");
         assert!(
             hash.starts_with("#/link?show=nodes&measure=response&at=3-20&op=get&op="),
             "{hash}"
         );
         assert!(hash.ends_with("&run=1.abc_-.0f"), "{hash}");
-        assert_eq!(ViewState::read(&hash), state);
-        assert_eq!(ViewState::default().write(&hash), "#/link?run=1.abc_-.0f");
-        assert_eq!(ViewState::default().write("#/run/a?at=1-2"), "#/run/a");
+        assert_eq!(ResultViewState::from_fragment(&hash), state);
+        assert_eq!(ResultViewState::default().apply_to_fragment(&hash), "#/link?run=1.abc_-.0f");
+        assert_eq!(ResultViewState::default().apply_to_fragment("#/run/a?at=1-2"), "#/run/a");
     }
 
     #[test]
-    fn what_makes_no_sense_is_left_out() {
+    fn ignores_invalid_parameters() {
         for query in ["", "?at=9-3&measure=x&hide=Latency", "?at=a-b&hide=", "?at&op&hide=x"] {
-            let state = ViewState::read(&format!("#/run/a{query}"));
-            assert_eq!(state, ViewState::default(), "{query}");
+            let state = ResultViewState::from_fragment(&format!("#/run/a{query}"));
+            assert_eq!(state, ResultViewState::default(), "{query}");
         }
     }
 }

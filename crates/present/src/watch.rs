@@ -1,80 +1,86 @@
 //! The current run of other browsers, in words and cells.
 
-use fwit_quantities::units::{Micros, three_digits};
-use fwit_report::run::view::Phase;
-use fwit_report::run::watch::{Numbers, Progress, Seen, State};
+use fwit_quantities::units::{Micros, format_three_digits};
+use fwit_report::run::view::LiveRunPhase;
+use fwit_report::run::watch::{BrowserProgress, ProgressStats, RemoteBrowserState, RemoteProgress};
 
-use super::figure::{clock, count, ms};
+use super::figure::{format_clock_time, format_integer, format_ms};
 use super::sentence;
 
 /// One browser's cells.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct SeenRow {
+pub struct WatchedBrowserRow {
     pub name: String,
     /// What it is doing, or why it left.
-    pub says: String,
+    pub status: String,
     /// Whether that is a problem.
-    pub doubt: bool,
+    pub is_warning: bool,
     /// Answers, answers per second, failed requests, p50 and p99 in ms, requests in flight.
     pub cells: [String; 6],
 }
 
 /// Headings of [`SeenRow::cells`].
-pub const HEADS: [&str; 6] = ["answers", "per s", "errors", "p50, ms", "p99, ms", "in flight"];
+pub const WATCH_HEADINGS: [&str; 6] =
+    ["answers", "per s", "errors", "p50, ms", "p99, ms", "in flight"];
 
 /// The browsers, in their order.
-pub fn rows(now: &Progress) -> Vec<SeenRow> {
-    now.browsers.iter().map(row).collect()
+pub fn watched_browser_rows(progress: &RemoteProgress) -> Vec<WatchedBrowserRow> {
+    progress.browsers.iter().map(watched_browser_row).collect()
 }
 
-fn row(browser: &Seen) -> SeenRow {
-    let says = match &browser.state {
-        State::Starting => "starting".into(),
-        State::Running => "runs".into(),
-        State::Done => "done".into(),
-        State::Gone(why) => {
-            let why = why.trim_end_matches('.');
-            let kept = if browser.kept { "its part until then counts" } else { "nothing is kept" };
-            format!("went away: {why}; {kept}")
+fn watched_browser_row(browser: &BrowserProgress) -> WatchedBrowserRow {
+    let status = match &browser.state {
+        RemoteBrowserState::Starting => "starting".into(),
+        RemoteBrowserState::Running => "runs".into(),
+        RemoteBrowserState::Done => "done".into(),
+        RemoteBrowserState::Gone(reason) => {
+            let reason = reason.trim_end_matches('.');
+            let data_note = if browser.has_checkpoint {
+                "its part until then counts"
+            } else {
+                "nothing is kept"
+            };
+            format!("went away: {reason}; {data_note}")
         }
     };
-    SeenRow {
+    WatchedBrowserRow {
         name: browser.name.clone(),
-        says,
-        doubt: matches!(browser.state, State::Gone(_)),
-        cells: cells(&browser.numbers),
+        status,
+        is_warning: matches!(browser.state, RemoteBrowserState::Gone(_)),
+        cells: progress_cells(&browser.numbers),
     }
 }
 
 /// The figures of one browser, or of all together, in the order of [`HEADS`].
-pub fn cells(numbers: &Numbers) -> [String; 6] {
-    let time = |time: Option<Micros>| time.map_or_else(|| "–".into(), |time| ms(time.0 as f64));
+pub fn progress_cells(numbers: &ProgressStats) -> [String; 6] {
+    let time =
+        |time: Option<Micros>| time.map_or_else(|| "–".into(), |time| format_ms(time.0 as f64));
     [
-        count(numbers.answers),
-        three_digits(numbers.rate_per_s),
-        count(numbers.errors),
+        format_integer(numbers.answers),
+        format_three_digits(numbers.rate_per_s),
+        format_integer(numbers.errors),
         time(numbers.p50),
         time(numbers.p99),
-        count(numbers.in_flight.into()),
+        format_integer(numbers.in_flight.into()),
     ]
 }
 
 /// The current period of an experiment, as a prefix: `pair 2 of 6, sticky: `. Empty for a plan.
-pub fn period(now: &Progress) -> String {
-    now.period.as_ref().map_or_else(String::new, |period| {
+pub fn period_prefix(progress: &RemoteProgress) -> String {
+    progress.period.as_ref().map_or_else(String::new, |period| {
         format!("pair {} of {}, {}: ", period.pair, period.pairs, period.variant)
     })
 }
 
 /// The progress: `measuring, 0:12 of 0:30`. For an experiment, the pair and the variant come first.
-pub fn place(now: &Progress) -> String {
-    let period = period(now);
-    let phase = sentence::phase(now.phase, false);
-    if now.phase == Phase::Starting {
+pub fn progress_label(progress: &RemoteProgress) -> String {
+    let period = period_prefix(progress);
+    let phase = sentence::phase_label(progress.phase, false);
+    if progress.phase == LiveRunPhase::Starting {
         return format!("{period}{phase}");
     }
-    let (elapsed, total) = (now.elapsed.min(now.total), now.total);
-    format!("{period}{phase}, {} of {}", clock(elapsed.0), clock(total.0))
+    let (elapsed, total) = (progress.elapsed.min(progress.total), progress.total);
+    format!("{period}{phase}, {} of {}", format_clock_time(elapsed.0), format_clock_time(total.0))
 }
 
 #[cfg(test)]
@@ -83,37 +89,37 @@ mod tests {
     use fwit_report::run::watch::PeriodProgress;
 
     #[test]
-    fn browsers_and_their_sum_in_cells() {
-        let numbers = Numbers {
+    fn formats_browser_rows_and_progress() {
+        let numbers = ProgressStats {
             rate_per_s: 12.34,
             answers: 1_234,
             p50: Some(Micros(4_200)),
             in_flight: 3,
-            ..Numbers::default()
+            ..ProgressStats::default()
         };
-        let gone = State::Gone("it did not answer.".into());
-        let seen = |state| Seen {
+        let gone = RemoteBrowserState::Gone("it did not answer.".into());
+        let seen = |state| BrowserProgress {
             name: "browser 1".into(),
             state,
-            phase: Phase::Measuring,
-            kept: true,
+            phase: LiveRunPhase::Measuring,
+            has_checkpoint: true,
             numbers,
         };
-        let now = Progress {
-            phase: Phase::Measuring,
+        let progress = RemoteProgress {
+            phase: LiveRunPhase::Measuring,
             elapsed: Micros::from_secs(12.0),
             total: Micros::from_secs(30.0),
-            browsers: vec![seen(State::Running), seen(gone)],
-            ..Progress::default()
+            browsers: vec![seen(RemoteBrowserState::Running), seen(gone)],
+            ..RemoteProgress::default()
         };
-        let rows = rows(&now);
+        let rows = watched_browser_rows(&progress);
         assert_eq!(rows[0].cells, ["1234", "12.3", "0", "4.20", "–", "3"]);
-        assert!(!rows[0].doubt && rows[1].doubt);
-        assert_eq!(rows[1].says, "went away: it did not answer; its part until then counts");
-        assert_eq!(place(&now), "measuring, 0:12 of 0:30");
+        assert!(!rows[0].is_warning && rows[1].is_warning);
+        assert_eq!(rows[1].status, "went away: it did not answer; its part until then counts");
+        assert_eq!(progress_label(&progress), "measuring, 0:12 of 0:30");
         let period = PeriodProgress { variant: "a".into(), pair: 2, pairs: 6, left: Micros::ZERO };
-        let now = Progress { period: Some(period), ..now };
-        assert_eq!(place(&now), "pair 2 of 6, a: measuring, 0:12 of 0:30");
-        assert_eq!(place(&Progress::default()), "starting");
+        let progress = RemoteProgress { period: Some(period), ..progress };
+        assert_eq!(progress_label(&progress), "pair 2 of 6, a: measuring, 0:12 of 0:30");
+        assert_eq!(progress_label(&RemoteProgress::default()), "starting");
     }
 }

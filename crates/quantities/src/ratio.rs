@@ -5,16 +5,16 @@
 //! Shares are compared by their difference in percentage points, not by a ratio.
 //! Tests: next to the code.
 
-use crate::units::{grouped, three_digits};
+use crate::units::{format_thousands, format_three_digits};
 
 /// From this ratio on, a change is shown as a factor, not in percent.
-const FACTOR_FROM: f64 = 1.5;
+const MIN_FACTOR_RATIO: f64 = 1.5;
 /// Below this ratio, a decrease is shown as a fraction: −95 % and −99 % look too similar.
-const FRACTION_BELOW: f64 = 0.0995;
+const MAX_FRACTION_RATIO: f64 = 0.0995;
 
 /// The words for a kind of value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Kind {
+pub struct ChangeWording {
     /// "12.3 % *slower*".
     more: &'static str,
     /// "11.0 % *faster*".
@@ -23,84 +23,90 @@ pub struct Kind {
     times: &'static str,
 }
 
-impl Kind {
+impl ChangeWording {
     /// Throughput, concurrency: higher, lower, as high.
-    pub const HEIGHT: Kind = Kind { more: "higher", less: "lower", times: "as high" };
+    pub const MAGNITUDE: ChangeWording =
+        ChangeWording { more: "higher", less: "lower", times: "as high" };
     /// Latencies: slower, faster, as long.
-    pub const LATENCY: Kind = Kind { more: "slower", less: "faster", times: "as long" };
+    pub const LATENCY: ChangeWording =
+        ChangeWording { more: "slower", less: "faster", times: "as long" };
 
-    fn is_speed_up(self, ratio: f64) -> bool {
-        self == Kind::LATENCY && ratio > 0.0 && ratio * FACTOR_FROM <= 1.0
+    fn is_large_speedup(self, ratio: f64) -> bool {
+        self == ChangeWording::LATENCY && ratio > 0.0 && ratio * MIN_FACTOR_RATIO <= 1.0
     }
 
     /// A range of ratios in the unit of [`ratio_words`]: `1.92 to 2.22 times as fast`.
-    pub fn range(self, low: f64, high: f64) -> String {
-        if self.is_speed_up(low) && high < 1.0 {
-            format!("{} to {} times as fast", times(1.0 / high), times(1.0 / low))
+    pub fn describe_ratio_range(self, low: f64, high: f64) -> String {
+        if self.is_large_speedup(low) && high < 1.0 {
+            format!(
+                "{} to {} times as fast",
+                format_multiple(1.0 / high),
+                format_multiple(1.0 / low)
+            )
         } else {
-            ratio_range(low, high)
+            format_ratio_range(low, high)
         }
     }
 }
 
 /// Whether a ratio is shown as a multiple: `2.00 times as long`.
-pub fn is_multiple(ratio: f64) -> bool {
-    ratio >= FACTOR_FROM
+pub fn is_shown_as_multiple(ratio: f64) -> bool {
+    ratio >= MIN_FACTOR_RATIO
 }
 
 /// A ratio, b / a, as text about b: `12.3 % slower`, `2.00 times as long`, `2.08 times as fast`,
 /// `52.0 % lower`, `1/21 as high`, `the same`. `–` for a ratio that is negative or not finite.
-pub fn ratio_words(ratio: f64, kind: Kind) -> String {
+pub fn describe_ratio(ratio: f64, kind: ChangeWording) -> String {
     if !ratio.is_finite() || ratio < 0.0 {
         return "–".into();
     }
     if ratio == 0.0 {
         return "down to 0".into();
     }
-    if kind.is_speed_up(ratio) {
-        return format!("{} times as fast", times(1.0 / ratio));
+    if kind.is_large_speedup(ratio) {
+        return format!("{} times as fast", format_multiple(1.0 / ratio));
     }
-    if is_multiple(ratio) || ratio < FRACTION_BELOW {
-        return format!("{} {}", ratio_signs(ratio), kind.times);
+    if is_shown_as_multiple(ratio) || ratio < MAX_FRACTION_RATIO {
+        return format!("{} {}", format_ratio_short(ratio), kind.times);
     }
-    let size = three_digits((ratio - 1.0).abs() * 100.0);
+    let size = format_three_digits((ratio - 1.0).abs() * 100.0);
     let word = if ratio > 1.0 { kind.more } else { kind.less };
     if is_zero(&size) { "the same".into() } else { format!("{size} % {word}") }
 }
 
 /// A ratio in short form, where words are too long: `+12 %`, `−52 %`, `0 %`, `2.00 times`, `1/21`.
-pub fn ratio_signs(ratio: f64) -> String {
+pub fn format_ratio_short(ratio: f64) -> String {
     match ratio {
         _ if !ratio.is_finite() || ratio < 0.0 => "–".into(),
-        FACTOR_FROM.. => format!("{} times", times(ratio)),
-        FRACTION_BELOW.. => percent(ratio),
-        _ => factor(ratio),
+        MIN_FACTOR_RATIO.. => format!("{} times", format_multiple(ratio)),
+        MAX_FRACTION_RATIO.. => format_percent_change(ratio),
+        _ => format_factor(ratio),
     }
 }
 
 /// A range of ratios: `+10 % to +14 %`; if one end is shown as a factor, both are: `0.90 to 1.80
 /// times`.
-pub fn ratio_range(low: f64, high: f64) -> String {
-    if is_multiple(high) || low < FRACTION_BELOW {
-        format!("{} to {} times", factor(low), factor(high))
+pub fn format_ratio_range(low: f64, high: f64) -> String {
+    if is_shown_as_multiple(high) || low < MAX_FRACTION_RATIO {
+        format!("{} to {} times", format_factor(low), format_factor(high))
     } else {
-        format!("{} to {}", percent(low), percent(high))
+        format!("{} to {}", format_percent_change(low), format_percent_change(high))
     }
 }
 
 /// The difference of two shares (0 to 1) in percentage points: `+2.10 points`, `the same`.
-pub fn points_words(difference: f64) -> String {
+pub fn format_percentage_points(difference: f64) -> String {
     let (points, sign) = (difference.abs() * 100.0, if difference < 0.0 { "−" } else { "+" });
     if points == 0.0 {
         "the same".into()
     } else if points < 0.01 {
         format!("{sign}0.01 points at most")
     } else {
-        format!("{sign}{} points", three_digits(points))
+        format!("{sign}{} points", format_three_digits(points))
     }
 }
 
-fn percent(ratio: f64) -> String {
+fn format_percent_change(ratio: f64) -> String {
     let percent = (ratio - 1.0) * 100.0;
     let digits = usize::from(percent.abs() < 9.95);
     let size = format!("{:.digits$}", percent.abs());
@@ -111,18 +117,18 @@ fn percent(ratio: f64) -> String {
 }
 
 /// A factor from 1 on: `2.00`, `21`.
-fn times(factor: f64) -> String {
-    if factor < 9.995 { format!("{factor:.2}") } else { grouped(factor.round() as i64) }
+fn format_multiple(factor: f64) -> String {
+    if factor < 9.995 { format!("{factor:.2}") } else { format_thousands(factor.round() as i64) }
 }
 
 /// Any factor: `2.00`, `0.45`, `1/21`.
-fn factor(ratio: f64) -> String {
+fn format_factor(ratio: f64) -> String {
     if ratio <= 0.0 {
         "0".into()
-    } else if ratio < FRACTION_BELOW {
-        format!("1/{}", times(1.0 / ratio))
+    } else if ratio < MAX_FRACTION_RATIO {
+        format!("1/{}", format_multiple(1.0 / ratio))
     } else {
-        times(ratio)
+        format_multiple(ratio)
     }
 }
 
@@ -135,8 +141,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn changes_read_as_people_say_them() {
-        for (ratio, words) in [
+    fn describes_ratios_in_plain_language() {
+        for (ratio, description) in [
             (1.123, "12.3 % slower"),
             (0.89, "11.0 % faster"),
             (1.00001, "the same"),
@@ -151,17 +157,17 @@ mod tests {
             (f64::NAN, "–"),
             (f64::INFINITY, "–"),
         ] {
-            assert_eq!(ratio_words(ratio, Kind::LATENCY), words, "{ratio}");
+            assert_eq!(describe_ratio(ratio, ChangeWording::LATENCY), description, "{ratio}");
         }
-        assert_eq!(ratio_words(1.2, Kind::HEIGHT), "20.0 % higher");
-        assert_eq!(ratio_words(0.5, Kind::HEIGHT), "50.0 % lower");
-        assert_eq!(ratio_words(0.05, Kind::HEIGHT), "1/20 as high");
+        assert_eq!(describe_ratio(1.2, ChangeWording::MAGNITUDE), "20.0 % higher");
+        assert_eq!(describe_ratio(0.5, ChangeWording::MAGNITUDE), "50.0 % lower");
+        assert_eq!(describe_ratio(0.05, ChangeWording::MAGNITUDE), "1/20 as high");
     }
 
     /// The ratio that a text such as `2.00 times as fast` means.
-    fn ratio_of(words: &str) -> f64 {
+    fn parse_ratio_description(description: &str) -> f64 {
         let number = |text: &str| text.replace('\u{202f}', "").parse::<f64>().unwrap();
-        let (first, rest) = words.split_once(' ').unwrap();
+        let (first, rest) = description.split_once(' ').unwrap();
         match (first, rest) {
             ("the", _) => 1.0,
             (n, "% slower") => 1.0 + number(n) / 100.0,
@@ -172,36 +178,45 @@ mod tests {
     }
 
     #[test]
-    fn words_turn_round() {
+    fn inverse_ratios_have_consistent_descriptions() {
         for i in -4_000..=4_000 {
             let ratio = (f64::from(i) / 1_000.0).exp();
-            let (there, back) =
-                (ratio_words(ratio, Kind::LATENCY), ratio_words(1.0 / ratio, Kind::LATENCY));
-            assert!((ratio_of(&there) * ratio_of(&back) - 1.0).abs() < 0.06, "{there}, {back}");
+            let (there, back) = (
+                describe_ratio(ratio, ChangeWording::LATENCY),
+                describe_ratio(1.0 / ratio, ChangeWording::LATENCY),
+            );
+            assert!(
+                (parse_ratio_description(&there) * parse_ratio_description(&back) - 1.0).abs()
+                    < 0.06,
+                "{there}, {back}"
+            );
             let factors = [&there, &back].map(|w| !w.contains('%') && w.as_str() != "the same");
             assert_eq!(factors[0], factors[1], "{there}, {back}");
         }
     }
 
     #[test]
-    fn intervals_are_told_in_one_way() {
-        assert_eq!(ratio_range(1.1, 1.14), "+10 % to +14 %");
-        assert_eq!(ratio_range(0.969, 1.0), "−3.1 % to 0 %");
-        assert_eq!(ratio_range(0.9, 1.8), "0.90 to 1.80 times");
-        assert_eq!(Kind::LATENCY.range(0.45, 0.52), "1.92 to 2.22 times as fast");
-        assert_eq!(Kind::LATENCY.range(0.45, 1.1), "−55 % to +10 %");
-        assert_eq!(Kind::HEIGHT.range(0.45, 0.52), "−55 % to −48 %");
-        assert_eq!(ratio_range(0.0, 0.05), "0 to 1/20 times");
+    fn both_ends_of_a_range_use_the_same_format() {
+        assert_eq!(format_ratio_range(1.1, 1.14), "+10 % to +14 %");
+        assert_eq!(format_ratio_range(0.969, 1.0), "−3.1 % to 0 %");
+        assert_eq!(format_ratio_range(0.9, 1.8), "0.90 to 1.80 times");
         assert_eq!(
-            [1.12, 2.0, 0.45, 1.0 / 21.0, f64::NAN].map(ratio_signs),
+            ChangeWording::LATENCY.describe_ratio_range(0.45, 0.52),
+            "1.92 to 2.22 times as fast"
+        );
+        assert_eq!(ChangeWording::LATENCY.describe_ratio_range(0.45, 1.1), "−55 % to +10 %");
+        assert_eq!(ChangeWording::MAGNITUDE.describe_ratio_range(0.45, 0.52), "−55 % to −48 %");
+        assert_eq!(format_ratio_range(0.0, 0.05), "0 to 1/20 times");
+        assert_eq!(
+            [1.12, 2.0, 0.45, 1.0 / 21.0, f64::NAN].map(format_ratio_short),
             ["+12 %", "2.00 times", "−55 %", "1/21", "–"]
         );
     }
 
     #[test]
-    fn shares_are_told_in_points() {
+    fn formats_differences_in_percentage_points() {
         assert_eq!(
-            [0.021, -0.5, 0.0, 0.000_01].map(points_words),
+            [0.021, -0.5, 0.0, 0.000_01].map(format_percentage_points),
             ["+2.10 points", "−50.0 points", "the same", "+0.01 points at most"]
         );
     }

@@ -11,7 +11,7 @@ use crate::units::Micros;
 /// How a request ended. Every issued request ends in exactly one of these.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Outcome {
+pub enum RequestOutcome {
     /// The operation succeeded.
     Ok,
     /// The node answered that the key does not exist.
@@ -38,49 +38,49 @@ pub enum Outcome {
     WrongAnswer,
 }
 
-impl Outcome {
-    pub const COUNT: usize = Outcome::ALL.len();
+impl RequestOutcome {
+    pub const COUNT: usize = RequestOutcome::ALL.len();
 
     /// All outcomes, in the order of tables and files. Add new ones at the end, so that counts in
     /// older lists keep their positions.
-    pub const ALL: [Outcome; 11] = [
-        Outcome::Ok,
-        Outcome::NotFound,
-        Outcome::Conflict,
-        Outcome::NotLeader,
-        Outcome::RateLimited,
-        Outcome::Rejected,
-        Outcome::Unavailable,
-        Outcome::Network,
-        Outcome::Timeout,
-        Outcome::Aborted,
-        Outcome::WrongAnswer,
+    pub const ALL: [RequestOutcome; 11] = [
+        RequestOutcome::Ok,
+        RequestOutcome::NotFound,
+        RequestOutcome::Conflict,
+        RequestOutcome::NotLeader,
+        RequestOutcome::RateLimited,
+        RequestOutcome::Rejected,
+        RequestOutcome::Unavailable,
+        RequestOutcome::Network,
+        RequestOutcome::Timeout,
+        RequestOutcome::Aborted,
+        RequestOutcome::WrongAnswer,
     ];
 
     /// The name in files.
     pub fn name(self) -> &'static str {
         match self {
-            Outcome::Ok => "ok",
-            Outcome::NotFound => "not_found",
-            Outcome::Conflict => "conflict",
-            Outcome::NotLeader => "not_leader",
-            Outcome::RateLimited => "rate_limited",
-            Outcome::Rejected => "rejected",
-            Outcome::Unavailable => "unavailable",
-            Outcome::Network => "network",
-            Outcome::Timeout => "timeout",
-            Outcome::Aborted => "aborted",
-            Outcome::WrongAnswer => "wrong_answer",
+            RequestOutcome::Ok => "ok",
+            RequestOutcome::NotFound => "not_found",
+            RequestOutcome::Conflict => "conflict",
+            RequestOutcome::NotLeader => "not_leader",
+            RequestOutcome::RateLimited => "rate_limited",
+            RequestOutcome::Rejected => "rejected",
+            RequestOutcome::Unavailable => "unavailable",
+            RequestOutcome::Network => "network",
+            RequestOutcome::Timeout => "timeout",
+            RequestOutcome::Aborted => "aborted",
+            RequestOutcome::WrongAnswer => "wrong_answer",
         }
     }
 
     /// The name in text for people.
     pub fn label(self) -> &'static str {
         match self {
-            Outcome::NotFound => "not found",
-            Outcome::NotLeader => "not leader",
-            Outcome::RateLimited => "rate limited",
-            Outcome::WrongAnswer => "wrong answer",
+            RequestOutcome::NotFound => "not found",
+            RequestOutcome::NotLeader => "not leader",
+            RequestOutcome::RateLimited => "rate limited",
+            RequestOutcome::WrongAnswer => "wrong answer",
             other => other.name(),
         }
     }
@@ -92,13 +92,13 @@ impl Outcome {
 
     /// Whether the cluster processed the request, so that its latency counts. "Not found" and
     /// "conflict" are answers too.
-    pub fn is_answer(self) -> bool {
-        matches!(self, Outcome::Ok | Outcome::NotFound | Outcome::Conflict)
+    pub fn is_success(self) -> bool {
+        matches!(self, RequestOutcome::Ok | RequestOutcome::NotFound | RequestOutcome::Conflict)
     }
 
     /// Whether it counts as an error. Aborted requests are neither answers nor errors.
     pub fn is_error(self) -> bool {
-        !self.is_answer() && self != Outcome::Aborted
+        !self.is_success() && self != RequestOutcome::Aborted
     }
 }
 
@@ -114,7 +114,7 @@ pub enum TimeSource {
 
 /// Times of a request's last hop, from the network stack. All instants are on the run's clock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct WireTiming {
+pub struct NetworkTiming {
     /// The request was sent (Resource Timing's `requestStart`).
     pub request_start: Micros,
     /// The first byte of the answer arrived; `None` in a simulation, which has no bytes.
@@ -133,9 +133,9 @@ pub struct WireTiming {
     pub http_version: HttpVersion,
 }
 
-impl WireTiming {
+impl NetworkTiming {
     /// Service time: request start to last byte.
-    pub fn service(&self) -> Micros {
+    pub fn service_time(&self) -> Micros {
         self.response_end.since(self.request_start)
     }
 }
@@ -181,22 +181,22 @@ impl HttpVersion {
 /// Size of bodies in bytes, without headers: as handed to the browser, and after it decompressed
 /// them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Bytes {
+pub struct BodyBytes {
     /// Of requests, once for each hop.
     pub sent: u64,
     /// Of answers, once for each hop.
     pub received: u64,
 }
 
-impl Bytes {
+impl BodyBytes {
     /// Adds another value to this one.
-    pub fn merge(&mut self, other: Bytes) {
-        *self = self.and(other);
+    pub fn merge(&mut self, other: BodyBytes) {
+        *self = self.saturating_add(other);
     }
 
     /// The sum of both.
-    pub fn and(self, other: Bytes) -> Bytes {
-        Bytes {
+    pub fn saturating_add(self, other: BodyBytes) -> BodyBytes {
+        BodyBytes {
             sent: self.sent.saturating_add(other.sent),
             received: self.received.saturating_add(other.received),
         }
@@ -206,15 +206,15 @@ impl Bytes {
 /// One finished request. It may have several hops: a node that redirected it, or that answered that
 /// it is not the leader, and the node that it was sent to next.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Sample {
+pub struct RequestSample {
     /// Index of the client that sent it.
     pub client: u32,
     /// Index of the operation in the protocol's table.
     pub op: u8,
     /// Index of the node of its first hop.
-    pub asked: u16,
+    pub first_node: u16,
     /// Index of the node that answered, where known.
-    pub answered: Option<u16>,
+    pub responding_node: Option<u16>,
     /// Whether it had more than one hop.
     pub redirected: bool,
     /// When it was due: the end of the think time, or the arrival's time in the schedule.
@@ -229,42 +229,42 @@ pub struct Sample {
     /// When our code received the answer, or learned of the failure.
     pub done: Micros,
     /// How it ended.
-    pub outcome: Outcome,
+    pub outcome: RequestOutcome,
     /// Size of its bodies.
-    pub bytes: Bytes,
+    pub bytes: BodyBytes,
 }
 
-impl Sample {
+impl RequestSample {
     /// Time in our own queue: waiting for a connection, over all hops.
-    pub fn wait(&self) -> Micros {
+    pub fn wait_time(&self) -> Micros {
         self.sent.since(self.due) - self.redirect
     }
 
     /// Response time: what a user of the cluster would have waited, from due to done.
-    pub fn response(&self) -> Micros {
+    pub fn response_time(&self) -> Micros {
         self.done - self.due
     }
 
     /// Splits the response time into its parts. Each part begins where the previous one ends, so
     /// their sum is the response time, to the clock's resolution.
-    pub fn parts(&self, wire: Option<&WireTiming>) -> Parts {
+    pub fn latency_breakdown(&self, timing: Option<&NetworkTiming>) -> LatencyBreakdown {
         let (sent, done) = (self.sent, self.done.max(self.sent));
-        let (start, first, end) = match wire {
+        let (start, first, end) = match timing {
             // The times of the Resource Timing entry are rounded, and some browsers use another
             // clock for them.
-            Some(wire) => {
-                let start = wire.request_start.clamp(sent, done);
-                let end = wire.response_end.clamp(start, done);
-                (start, wire.response_start.map(|first| first.clamp(start, end)), end)
+            Some(timing) => {
+                let start = timing.request_start.clamp(sent, done);
+                let end = timing.response_end.clamp(start, done);
+                (start, timing.response_start.map(|first| first.clamp(start, end)), end)
             }
             None => (sent, None, done),
         };
-        Parts {
-            wait: self.wait(),
+        LatencyBreakdown {
+            wait: self.wait_time(),
             redirect: self.redirect,
-            browser: start.since(sent),
+            browser_queue: start.since(sent),
             service: end.since(start),
-            page: done.since(end),
+            page_processing: done.since(end),
             first_byte: first.map(|first| first.since(start)),
         }
     }
@@ -273,31 +273,31 @@ impl Sample {
 /// The five parts of a response time, in order. Without times from the network stack, `service`
 /// includes the browser's and the page's part, and those two are zero.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Parts {
+pub struct LatencyBreakdown {
     /// Waiting for a connection: before the first hop, and before each later one.
     pub wait: Micros,
     /// Hops that did not answer, from connection to callback, and looking for the leader.
     pub redirect: Micros,
     /// From handing over the last hop until its request starts: the browser's queue, connection,
     /// preflight.
-    pub browser: Micros,
+    pub browser_queue: Micros,
     /// Request start to last byte.
     pub service: Micros,
     /// From the last byte until our code has the answer.
-    pub page: Micros,
+    pub page_processing: Micros,
     /// The part of the service time before the first byte; `None` without times from the network
     /// stack.
     pub first_byte: Option<Micros>,
 }
 
-impl Parts {
+impl LatencyBreakdown {
     /// Their sum: the response time.
-    pub fn sum(&self) -> Micros {
-        self.wait + self.redirect + self.browser + self.service + self.page
+    pub fn total(&self) -> Micros {
+        self.wait + self.redirect + self.browser_queue + self.service + self.page_processing
     }
 
     /// The latency at the cluster: hops that did not answer, and the one that did.
-    pub fn cluster(&self) -> Micros {
+    pub fn cluster_latency(&self) -> Micros {
         self.redirect + self.service
     }
 }
@@ -345,7 +345,7 @@ impl Measure {
     }
 
     /// What it is, as the end of a sentence.
-    pub fn about(self) -> &'static str {
+    pub fn description(self) -> &'static str {
         match self {
             Measure::Cluster => "redirects and service, what the cluster took in all",
             Measure::Service => "the last hop, request start to last byte",
@@ -360,7 +360,7 @@ impl Measure {
 
 /// How many service times come from each clock.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct TimeSources {
+pub struct TimeSourceCounts {
     /// Answers timed by the browser's network stack.
     pub wire: u64,
     /// Answers timed by the page's clock.
@@ -368,11 +368,11 @@ pub struct TimeSources {
 }
 
 /// Compared runs may differ by this much in their share of answers timed by the page's clock.
-const PAGE_SHARE_APART: f64 = 0.01;
+const MAX_PAGE_CLOCK_FRACTION_GAP: f64 = 0.01;
 
-impl TimeSources {
+impl TimeSourceCounts {
     /// Counts one more answer.
-    pub fn count(&mut self, source: TimeSource) {
+    pub fn increment(&mut self, source: TimeSource) {
         match source {
             TimeSource::Wire => self.wire += 1,
             TimeSource::PageClock => self.page_clock += 1,
@@ -380,13 +380,13 @@ impl TimeSources {
     }
 
     /// Adds other counts to these.
-    pub fn merge(&mut self, other: TimeSources) {
+    pub fn merge(&mut self, other: TimeSourceCounts) {
         self.wire = self.wire.saturating_add(other.wire);
         self.page_clock = self.page_clock.saturating_add(other.page_clock);
     }
 
     /// The share of answers timed by the page's clock (0 to 1); `None` without answers.
-    pub fn page_share(&self) -> Option<f64> {
+    pub fn page_clock_fraction(&self) -> Option<f64> {
         let all = self.wire.saturating_add(self.page_clock);
         (all > 0).then(|| self.page_clock as f64 / all as f64)
     }
@@ -394,9 +394,9 @@ impl TimeSources {
     /// Whether runs with these shares of answers on the page's clock were timed by different
     /// clocks. Only their response times can be compared then: the page's clock measures those for
     /// all answers.
-    pub fn are_two_clocks(shares: impl Iterator<Item = f64>) -> bool {
+    pub fn have_different_clocks(shares: impl Iterator<Item = f64>) -> bool {
         let (least, most) = shares.fold((1.0_f64, 0.0_f64), |(a, b), s| (a.min(s), b.max(s)));
-        most - least > PAGE_SHARE_APART
+        most - least > MAX_PAGE_CLOCK_FRACTION_GAP
     }
 
     /// `wire`, `page clock`, or a mix of both with its share; `none` without answers.
@@ -405,8 +405,8 @@ impl TimeSources {
             (0, 0) => "none".into(),
             (_, 0) => "wire".into(),
             (0, _) => "page clock".into(),
-            (wire, page) => {
-                format!("wire, {:.1}% page clock", 100.0 * page as f64 / (wire + page) as f64)
+            (timing, page) => {
+                format!("wire, {:.1}% page clock", 100.0 * page as f64 / (timing + page) as f64)
             }
         }
     }
@@ -417,33 +417,34 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_outcome_stands_at_its_index_and_is_one_kind() {
-        for (i, outcome) in Outcome::ALL.into_iter().enumerate() {
+    fn each_outcome_matches_its_index_and_has_one_category() {
+        for (i, outcome) in RequestOutcome::ALL.into_iter().enumerate() {
             assert_eq!(outcome.index(), i);
-            let kinds = [outcome.is_answer(), outcome.is_error(), outcome == Outcome::Aborted];
+            let kinds =
+                [outcome.is_success(), outcome.is_error(), outcome == RequestOutcome::Aborted];
             assert_eq!(kinds.iter().filter(|k| **k).count(), 1, "{outcome:?}");
         }
     }
 
-    fn redirected() -> Sample {
-        Sample {
+    fn redirected_sample() -> RequestSample {
+        RequestSample {
             client: 0,
             op: 0,
-            asked: 0,
-            answered: Some(1),
+            first_node: 0,
+            responding_node: Some(1),
             redirected: true,
             due: Micros(10),
             issued: Micros(25),
             sent: Micros(60),
             redirect: Micros(20),
             done: Micros(125),
-            outcome: Outcome::Ok,
-            bytes: Bytes::default(),
+            outcome: RequestOutcome::Ok,
+            bytes: BodyBytes::default(),
         }
     }
 
-    fn wire(request_start: u64, response_end: u64) -> WireTiming {
-        WireTiming {
+    fn network_timing(request_start: u64, response_end: u64) -> NetworkTiming {
+        NetworkTiming {
             request_start: Micros(request_start),
             response_start: Some(Micros(response_end)),
             response_end: Micros(response_end),
@@ -456,29 +457,33 @@ mod tests {
     }
 
     #[test]
-    fn five_parts_are_one_response_time() {
-        let s = redirected();
-        let parts = s.parts(Some(&wire(62, 120)));
-        let expected = Parts {
+    fn latency_parts_sum_to_response_time() {
+        let s = redirected_sample();
+        let parts = s.latency_breakdown(Some(&network_timing(62, 120)));
+        let expected = LatencyBreakdown {
             wait: Micros(30),
             redirect: Micros(20),
-            browser: Micros(2),
+            browser_queue: Micros(2),
             service: Micros(58),
-            page: Micros(5),
+            page_processing: Micros(5),
             first_byte: Some(Micros(58)),
         };
-        assert_eq!((parts, parts.sum()), (expected, s.response()));
-        assert_eq!(parts.cluster(), Micros(78));
-        let unsplit = s.parts(None);
-        assert_eq!((unsplit.service, unsplit.sum()), (Micros(65), s.response()));
+        assert_eq!((parts, parts.total()), (expected, s.response_time()));
+        assert_eq!(parts.cluster_latency(), Micros(78));
+        let unsplit = s.latency_breakdown(None);
+        assert_eq!((unsplit.service, unsplit.total()), (Micros(65), s.response_time()));
         assert_eq!(unsplit.first_byte, None);
     }
 
     #[test]
-    fn instants_of_another_clock_do_not_break_the_sum() {
-        let s = redirected();
+    fn skewed_timestamps_do_not_break_the_sum() {
+        let s = redirected_sample();
         for (start, end) in [(0, 120), (62, 900), (900, 950), (100, 70), (0, 0)] {
-            assert_eq!(s.parts(Some(&wire(start, end))).sum(), s.response(), "{start} {end}");
+            assert_eq!(
+                s.latency_breakdown(Some(&network_timing(start, end))).total(),
+                s.response_time(),
+                "{start} {end}"
+            );
         }
     }
 }

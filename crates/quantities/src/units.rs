@@ -26,12 +26,12 @@ impl Micros {
     /// zero.
     pub fn from_millis(ms: f64) -> Micros {
         // `as` saturates: NaN and negative values become 0, infinity becomes the maximum.
-        Micros(whole(ms * 1_000.0))
+        Micros(round_half_up(ms * 1_000.0))
     }
 
     /// From seconds. Negative values and NaN give zero.
     pub fn from_secs(s: f64) -> Micros {
-        Micros(whole(s * 1_000_000.0))
+        Micros(round_half_up(s * 1_000_000.0))
     }
 
     /// In milliseconds.
@@ -72,14 +72,14 @@ impl Sub for Micros {
 }
 
 /// Rounded, halves up. wasm has no instruction for it, and `f64::round` is a call.
-fn whole(value: f64) -> u64 {
+fn round_half_up(value: f64) -> u64 {
     let below = value as u64;
     below.saturating_add(u64::from(value - below as f64 >= 0.5))
 }
 
 /// Appends a whole number: `write!` takes several times as long, which matters for a million
 /// numbers.
-pub fn push_number(out: &mut String, mut number: u64) {
+pub fn append_integer(out: &mut String, mut number: u64) {
     let mut digits = [b'0'; 20];
     let mut at = digits.len();
     loop {
@@ -101,9 +101,9 @@ impl fmt::Display for Micros {
         if self.0 < 1_000 {
             write!(f, "{} µs", self.0)
         } else if us < 999_500.0 {
-            write!(f, "{} ms", three_digits(us / 1e3))
+            write!(f, "{} ms", format_three_digits(us / 1e3))
         } else if us < 59_950_000.0 {
-            write!(f, "{} s", three_digits(us / 1e6))
+            write!(f, "{} s", format_three_digits(us / 1e6))
         } else {
             let whole = (us / 1e6).round() as u64;
             let (hours, minutes, seconds) = (whole / 3_600, whole / 60 % 60, whole % 60);
@@ -119,12 +119,12 @@ impl fmt::Display for Micros {
 
 /// A number with three significant digits and no trailing zeros beyond them: `1.25`, `12.3`, `123`,
 /// `1 234` (a thin space groups thousands).
-pub fn three_digits(value: f64) -> String {
+pub fn format_three_digits(value: f64) -> String {
     let size = value.abs();
     if !value.is_finite() {
         "–".to_string()
     } else if size >= 99.95 {
-        grouped(value.round() as i64)
+        format_thousands(value.round() as i64)
     } else if size >= 9.995 {
         format!("{value:.1}")
     } else if size == 0.0 {
@@ -136,7 +136,7 @@ pub fn three_digits(value: f64) -> String {
 
 /// A whole number in groups of three digits: `12 345`. Lines do not break at the narrow spaces
 /// between the groups.
-pub fn grouped(value: i64) -> String {
+pub fn format_thousands(value: i64) -> String {
     let digits = value.unsigned_abs().to_string();
     let mut out = String::with_capacity(digits.len() + digits.len() / 3 + 1);
     if value < 0 {
@@ -152,13 +152,13 @@ pub fn grouped(value: i64) -> String {
 }
 
 /// The text with its first letter in upper case.
-pub fn capital(text: &str) -> String {
+pub fn capitalize(text: &str) -> String {
     let mut chars = text.chars();
     chars.next().map_or_else(String::new, |first| first.to_uppercase().chain(chars).collect())
 }
 
 /// A finite number as people write it: `1.5`, `+3`, `-.5`, `2e3`; `None` for anything else.
-pub fn decimal(text: &str) -> Option<f64> {
+pub fn parse_decimal(text: &str) -> Option<f64> {
     text.trim().parse().ok().filter(|number: &f64| number.is_finite())
 }
 
@@ -167,7 +167,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn times_read_as_people_write_them() {
+    fn formats_durations_in_readable_units() {
         for (us, text) in [
             (0, "0 µs"),
             (870, "870 µs"),
@@ -194,7 +194,7 @@ mod tests {
             assert_eq!(Micros::from_millis(us / 1e3).0, (us / 1e3 * 1e3).round() as u64);
         }
         let mut text = "k-".to_string();
-        [0, 7, 10, u64::MAX].into_iter().for_each(|n| push_number(&mut text, n));
+        [0, 7, 10, u64::MAX].into_iter().for_each(|n| append_integer(&mut text, n));
         assert_eq!(text, format!("k-0710{}", u64::MAX));
         assert_eq!(Micros::from_millis(f64::NAN), Micros::ZERO);
         assert_eq!(Micros::from_secs(f64::INFINITY), Micros::MAX);
@@ -204,16 +204,16 @@ mod tests {
 
     #[test]
     fn numbers_are_grouped() {
-        assert_eq!(grouped(1_234), "1234");
-        assert_eq!(grouped(12_345), "12\u{202f}345");
-        assert_eq!(grouped(-1_234_567), "−1\u{202f}234\u{202f}567");
-        assert_eq!(three_digits(0.0), "0");
-        assert_eq!(three_digits(99.96), "100");
-        assert_eq!(three_digits(f64::NAN), "–");
+        assert_eq!(format_thousands(1_234), "1234");
+        assert_eq!(format_thousands(12_345), "12\u{202f}345");
+        assert_eq!(format_thousands(-1_234_567), "−1\u{202f}234\u{202f}567");
+        assert_eq!(format_three_digits(0.0), "0");
+        assert_eq!(format_three_digits(99.96), "100");
+        assert_eq!(format_three_digits(f64::NAN), "–");
     }
 
     #[test]
-    fn numbers_are_read_as_people_write_them() {
+    fn parses_common_decimal_notations() {
         for (text, number) in [
             ("1.5", 1.5),
             (" 12 ", 12.0),
@@ -225,13 +225,13 @@ mod tests {
             ("2e3", 2000.0),
             ("0.25", 0.25),
         ] {
-            assert_eq!(decimal(text), Some(number), "{text}");
+            assert_eq!(parse_decimal(text), Some(number), "{text}");
         }
         for text in [
             "", ".", "-", "e5", "1.5.2", "1,5", "many", "inf", "nan", "1e999", "--1", "0x10",
             "1 2", "1..", "\"1\"",
         ] {
-            assert_eq!(decimal(text), None, "{text}");
+            assert_eq!(parse_decimal(text), None, "{text}");
         }
     }
 }

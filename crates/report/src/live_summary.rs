@@ -5,8 +5,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::experiment::view::Progress;
-use crate::run::view::{Live, Phase, Summary};
+use crate::experiment::view::ExperimentProgress;
+use crate::run::view::{LatencySummary, LiveRunPhase, LiveSnapshot};
 
 /// A run in progress: the numbers of the live view's tiles.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -14,7 +14,7 @@ pub struct LiveSummary {
     /// The id of the run or the experiment.
     pub id: String,
     /// Its current phase.
-    pub phase: Phase,
+    pub phase: LiveRunPhase,
     /// Since the load began, s.
     pub elapsed_s: f64,
     /// Warm-up and measured window, s.
@@ -35,19 +35,23 @@ pub struct LiveSummary {
     /// Requests waiting for a connection now.
     pub waiting: u32,
     /// The current period, if it is an experiment.
-    pub period: Option<Progress>,
+    pub period: Option<ExperimentProgress>,
 }
 
 impl LiveSummary {
     /// The numbers of a snapshot.
-    pub fn of(id: String, live: &Live, period: Option<Progress>) -> LiveSummary {
+    pub fn from_snapshot(
+        id: String,
+        live: &LiveSnapshot,
+        period: Option<ExperimentProgress>,
+    ) -> LiveSummary {
         let [p50_us, p99_us] = p50_and_p99(&live.total.cluster);
         LiveSummary {
             id,
             phase: live.phase,
             elapsed_s: live.elapsed_us as f64 / 1e6,
             total_s: live.total_us as f64 / 1e6,
-            answers: live.total.answers(),
+            answers: live.total.successes(),
             rate_per_s: live.total.rate_per_s,
             errors: live.total.errors(),
             p50_us,
@@ -60,31 +64,36 @@ impl LiveSummary {
 }
 
 /// p50 and p99, µs; `None` without samples.
-pub fn p50_and_p99(summary: &Summary) -> [Option<u64>; 2] {
+pub fn p50_and_p99(summary: &LatencySummary) -> [Option<u64>; 2] {
     // Indexes in `fwit_run::percentiles::PERCENTILES`.
-    [0, 3].map(|i| summary.at_us.get(i).copied().filter(|_| summary.samples() > 0))
+    [0, 3].map(|i| summary.at_us.get(i).copied().filter(|_| summary.sample_count() > 0))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::run::view::Row;
-    use fwit_quantities::sample::Outcome;
+    use crate::run::view::StatsRow;
+    use fwit_quantities::sample::RequestOutcome;
 
     #[test]
-    fn it_has_the_numbers_of_the_tiles() {
-        let mut total = Row { rate_per_s: 12.5, ..Row::default() };
-        total.outcomes[Outcome::Ok.index()] = 20;
-        total.outcomes[Outcome::Timeout.index()] = 2;
-        total.cluster = Summary { count: 20, at_us: [1, 2, 3, 4, 5], ..Summary::default() };
-        let mut live = Live { elapsed_us: 1_500_000, in_flight: 3, ..Live::default() };
+    fn summary_matches_the_live_view_totals() {
+        let mut total = StatsRow { rate_per_s: 12.5, ..StatsRow::default() };
+        total.outcomes[RequestOutcome::Ok.index()] = 20;
+        total.outcomes[RequestOutcome::Timeout.index()] = 2;
+        total.cluster =
+            LatencySummary { count: 20, at_us: [1, 2, 3, 4, 5], ..LatencySummary::default() };
+        let mut live =
+            LiveSnapshot { elapsed_us: 1_500_000, in_flight: 3, ..LiveSnapshot::default() };
         live.total = total;
-        let now = LiveSummary::of("r1".into(), &live, None);
-        assert_eq!((now.answers, now.errors, now.elapsed_s), (20, 2, 1.5));
-        assert_eq!((now.p50_us, now.p99_us), (Some(1), Some(4)));
-        let text = fwit_model::json::write(&now);
+        let summary = LiveSummary::from_snapshot("r1".into(), &live, None);
+        assert_eq!((summary.answers, summary.errors, summary.elapsed_s), (20, 2, 1.5));
+        assert_eq!((summary.p50_us, summary.p99_us), (Some(1), Some(4)));
+        let text = fwit_model::json::to_compact_string(&summary);
         assert!(text.contains(r#""phase":"Starting""#), "{text}");
-        assert_eq!(fwit_model::json::read::<LiveSummary>(text.as_bytes()), Ok(now));
-        assert_eq!(LiveSummary::of(String::new(), &Live::default(), None).p50_us, None);
+        assert_eq!(fwit_model::json::parse_json::<LiveSummary>(text.as_bytes()), Ok(summary));
+        assert_eq!(
+            LiveSummary::from_snapshot(String::new(), &LiveSnapshot::default(), None).p50_us,
+            None
+        );
     }
 }

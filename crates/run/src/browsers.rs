@@ -5,20 +5,20 @@
 
 use std::collections::BTreeMap;
 
-use crate::wire::Ended;
+use crate::wire::RunEndReason;
 use serde::{Deserialize, Serialize};
 
-use crate::percentiles::Summary;
-use crate::verdict::HealthFile;
-use fwit_quantities::sample::TimeSources;
+use crate::percentiles::LatencySummary;
+use crate::verdict::GeneratorHealth;
+use fwit_quantities::sample::TimeSourceCounts;
 
 /// One browser of a merged run. Its counts are in the run's totals.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct BrowserFile {
+pub struct BrowserResult {
     /// `browser 3`, with its host if there are several.
     pub name: String,
     /// How its own run ended; `None` if it gave no result.
-    pub ended: Option<Ended>,
+    pub ended: Option<RunEndReason>,
     /// What went wrong with the browser itself, as text.
     pub trouble: Option<String>,
     /// When its load began, s since the merged run's start, corrected for its clock.
@@ -46,19 +46,19 @@ pub struct BrowserFile {
     /// Requests waiting for a connection, averaged over its measured window.
     pub waiting: f64,
     /// Service times of its answers.
-    pub service: Summary,
+    pub service: LatencySummary,
     /// The clocks that they come from.
-    pub time_sources: TimeSources,
+    pub time_sources: TimeSourceCounts,
     /// Browser and machine: label to text.
     pub environment: BTreeMap<String, String>,
     /// Its warnings about itself. Their times are in the run's own annotations.
-    pub health: HealthFile,
+    pub health: GeneratorHealth,
 }
 
-impl BrowserFile {
+impl BrowserResult {
     /// Whether it ran its part to the end, or was stopped together with the others.
-    pub fn is_whole(&self) -> bool {
-        self.trouble.is_none() && self.ended.is_some_and(|ended| ended != Ended::Recovered)
+    pub fn is_complete(&self) -> bool {
+        self.trouble.is_none() && self.ended.is_some_and(|ended| ended != RunEndReason::Recovered)
     }
 
     /// Answers a second.
@@ -68,9 +68,9 @@ impl BrowserFile {
 }
 
 /// A warning to show before all numbers, if some browsers did not finish their parts.
-pub fn headline(browsers: &[BrowserFile]) -> Option<String> {
+pub fn incomplete_browsers_warning(browsers: &[BrowserResult]) -> Option<String> {
     let broken: Vec<&str> =
-        browsers.iter().filter(|b| !b.is_whole()).map(|b| b.name.as_str()).collect();
+        browsers.iter().filter(|b| !b.is_complete()).map(|b| b.name.as_str()).collect();
     let first = broken.first()?;
     let more =
         if broken.len() > 1 { format!(" and {} more", broken.len() - 1) } else { String::new() };

@@ -1,22 +1,23 @@
 //! The capacity of a cluster: the highest rate at which a limit still holds.
 
-use fwit_quantities::sample::Outcome;
+use fwit_quantities::sample::RequestOutcome;
 use serde::{Deserialize, Serialize};
 
 /// What a search has found so far.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Capacity {
+pub struct CapacityResult {
     /// The limit, as a threshold.
     pub limit: String,
     /// The highest rate that could be tried.
     pub at_most_per_s: f64,
-    pub found: Found,
+    pub found: CapacityFinding,
     /// The estimate. For `at_least` and `missed`, the rate that was tried.
     pub per_s: f64,
     /// The 95 % interval of `between`.
     pub interval_per_s: Option<[f64; 2]>,
     /// What was late or failed first at higher rates.
-    pub gave_way: Option<GaveWay>,
+    #[serde(rename = "gave_way")]
+    pub bottleneck: Option<Bottleneck>,
     pub steps: Vec<CapacityStep>,
     /// The names of the plan's checks that the search skips. Absent in older files.
     #[serde(default)]
@@ -26,7 +27,7 @@ pub struct Capacity {
 /// What is known of the capacity.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Found {
+pub enum CapacityFinding {
     /// Nothing yet.
     #[default]
     Nothing,
@@ -41,11 +42,11 @@ pub enum Found {
 /// What is late or fails first above the capacity.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum GaveWay {
+pub enum Bottleneck {
     /// This machine could not send that many requests.
     Client,
     /// Requests failed with this outcome.
-    Errors(Outcome),
+    Errors(RequestOutcome),
     /// The requests to this node.
     Node { name: String, leads: bool },
     /// The requests of this operation.

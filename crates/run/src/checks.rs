@@ -62,7 +62,7 @@ impl CheckKind {
     }
 
     /// Whether every run has this check, whatever its plan and flags are.
-    pub fn is_default(self) -> bool {
+    pub fn applies_to_every_run(self) -> bool {
         matches!(self, Self::LoadCompleted | Self::Requests | Self::Operations)
     }
 }
@@ -94,18 +94,18 @@ impl CheckStatus {
 /// Why a check is reported, but does not count for the verdict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Waiver {
+pub enum CheckWaiver {
     /// `--allow-findings` was given.
     AllowFindings,
     /// It is about the first variant, with which the others are compared.
     Baseline,
 }
 
-impl Waiver {
+impl CheckWaiver {
     pub fn label(self) -> &'static str {
         match self {
-            Waiver::AllowFindings => "allowed by --allow-findings",
-            Waiver::Baseline => "the baseline does not count",
+            CheckWaiver::AllowFindings => "allowed by --allow-findings",
+            CheckWaiver::Baseline => "the baseline does not count",
         }
     }
 }
@@ -122,7 +122,7 @@ pub struct Check {
     /// The evidence, or why there is none.
     pub detail: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub waiver: Option<Waiver>,
+    pub waiver: Option<CheckWaiver>,
 }
 
 impl Check {
@@ -145,18 +145,18 @@ impl Check {
     }
 
     /// Whether it failed or was not checked.
-    pub fn is_problem(&self) -> bool {
+    pub fn is_failed_or_unchecked(&self) -> bool {
         self.status >= CheckStatus::NotChecked
     }
 
     /// Whether it is a fault that was not injected or not undone. These are reported first.
     pub fn is_failed_fault(&self) -> bool {
-        self.kind == CheckKind::Fault && self.is_problem()
+        self.kind == CheckKind::Fault && self.is_failed_or_unchecked()
     }
 }
 
 /// The worst status among the checks that are not waived. Without such checks, it is `Passed`.
-pub fn verdict<'a>(checks: impl IntoIterator<Item = &'a Check>) -> CheckStatus {
+pub fn overall_status<'a>(checks: impl IntoIterator<Item = &'a Check>) -> CheckStatus {
     let counted = checks.into_iter().filter(|check| check.waiver.is_none());
     counted.map(|check| check.status).max().unwrap_or(CheckStatus::Passed)
 }
@@ -169,11 +169,11 @@ mod tests {
     #[test]
     fn the_worst_check_that_is_not_waived_decides() {
         let check = |status| Check::new(CheckKind::Requests, "x").with_result(status, "");
-        assert_eq!(verdict(&[Check::new(CheckKind::Requests, "x")]), NotChecked);
-        assert_eq!(verdict(&[Inconclusive, Passed].map(check)), Inconclusive);
-        assert_eq!(verdict(&[NotChecked, Inconclusive].map(check)), NotChecked);
-        assert_eq!(verdict(&[Failed, NotChecked].map(check)), Failed);
-        let waived = Check { waiver: Some(Waiver::AllowFindings), ..check(Failed) };
-        assert_eq!(verdict(&[waived, check(Passed)]), Passed);
+        assert_eq!(overall_status(&[Check::new(CheckKind::Requests, "x")]), NotChecked);
+        assert_eq!(overall_status(&[Inconclusive, Passed].map(check)), Inconclusive);
+        assert_eq!(overall_status(&[NotChecked, Inconclusive].map(check)), NotChecked);
+        assert_eq!(overall_status(&[Failed, NotChecked].map(check)), Failed);
+        let waived = Check { waiver: Some(CheckWaiver::AllowFindings), ..check(Failed) };
+        assert_eq!(overall_status(&[waived, check(Passed)]), Passed);
     }
 }

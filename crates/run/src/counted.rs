@@ -1,7 +1,7 @@
 //! Counts in sentences.
 
 /// With commas between the thousands.
-pub fn thousands(n: u64) -> String {
+pub fn format_with_commas(n: u64) -> String {
     let digits = n.to_string();
     let mut out = String::with_capacity(digits.len() + digits.len() / 3);
     for (i, digit) in digits.chars().enumerate() {
@@ -14,6 +14,6 @@ pub fn thousands(n: u64) -> String {
 }
 
 /// A count with its noun: `1 request`, `2 requests`.
-pub fn counted(n: u64, noun: &str) -> String {
-    format!("{} {noun}{}", thousands(n), if n == 1 { "" } else { "s" })
+pub fn format_count(n: u64, noun: &str) -> String {
+    format!("{} {noun}{}", format_with_commas(n), if n == 1 { "" } else { "s" })
 }

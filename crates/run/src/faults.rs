@@ -30,7 +30,7 @@ impl FaultResult {
 }
 
 /// Adds the results of another period or browser, line by line.
-pub fn merge_faults(sums: &mut Vec<FaultResult>, more: &[FaultResult]) {
+pub fn merge_fault_results(sums: &mut Vec<FaultResult>, more: &[FaultResult]) {
     for fault in more {
         match sums.iter_mut().find(|sum| sum.text == fault.text) {
             Some(sum) => sum.merge(fault),

@@ -10,7 +10,7 @@ use flate2::bufread::GzDecoder;
 pub enum GzipError {
     /// It ends too early.
     #[error("it is cut off")]
-    CutOff,
+    Truncated,
     /// It is damaged.
     #[error("{0}")]
     Damaged(String),
@@ -22,7 +22,7 @@ pub enum GzipError {
 impl From<io::Error> for GzipError {
     fn from(error: io::Error) -> GzipError {
         match error.kind() {
-            io::ErrorKind::UnexpectedEof => GzipError::CutOff,
+            io::ErrorKind::UnexpectedEof => GzipError::Truncated,
             _ => GzipError::Damaged(error.to_string()),
         }
     }
@@ -34,13 +34,13 @@ pub fn is_gzip(bytes: &[u8]) -> bool {
 }
 
 /// Unpacks all members, up to `max` bytes in total. Data after the last member is ignored.
-pub fn unpack(mut bytes: &[u8], max: usize) -> Result<Vec<u8>, GzipError> {
+pub fn decompress_gzip(mut bytes: &[u8], max_bytes: usize) -> Result<Vec<u8>, GzipError> {
     let mut plain = Vec::new();
     loop {
         let mut member = GzDecoder::new(bytes);
-        let room = (max - plain.len()) as u64 + 1;
-        member.by_ref().take(room).read_to_end(&mut plain)?;
-        if plain.len() > max {
+        let read_limit = (max_bytes - plain.len()) as u64 + 1;
+        member.by_ref().take(read_limit).read_to_end(&mut plain)?;
+        if plain.len() > max_bytes {
             return Err(GzipError::TooLarge);
         }
         bytes = member.into_inner();
@@ -58,7 +58,7 @@ mod tests {
 
     use super::*;
 
-    fn packed(text: &[u8]) -> Vec<u8> {
+    fn gzip_compress(text: &[u8]) -> Vec<u8> {
         let head = GzBuilder::new().filename("run.json").comment("a run").extra([1, 2, 3]);
         let mut gzip = head.write(Vec::new(), Compression::default());
         gzip.write_all(text).unwrap();
@@ -66,39 +66,42 @@ mod tests {
     }
 
     #[test]
-    fn what_another_gzip_packed_comes_out() {
+    fn decompresses_gzip_with_optional_header_fields() {
         for text in [&b""[..], b"x", &[7; 100_000]] {
-            assert_eq!(unpack(&packed(text), 100_000).unwrap(), text);
+            assert_eq!(decompress_gzip(&gzip_compress(text), 100_000).unwrap(), text);
         }
     }
 
     #[test]
     fn several_members_are_one_file() {
-        let two = [packed(b"{\"a\":"), packed(b"1}"), packed(b"")].concat();
-        assert_eq!(unpack(&two, 100).unwrap(), b"{\"a\":1}");
+        let two = [gzip_compress(b"{\"a\":"), gzip_compress(b"1}"), gzip_compress(b"")].concat();
+        assert_eq!(decompress_gzip(&two, 100).unwrap(), b"{\"a\":1}");
         // Some tools pad files with zeros.
-        assert_eq!(unpack(&[two.clone(), vec![0; 9]].concat(), 100).unwrap(), b"{\"a\":1}");
-        assert_eq!(unpack(&two, 6), Err(GzipError::TooLarge));
-        assert_eq!(unpack(&two[..two.len() - 3], 100), Err(GzipError::CutOff));
+        assert_eq!(
+            decompress_gzip(&[two.clone(), vec![0; 9]].concat(), 100).unwrap(),
+            b"{\"a\":1}"
+        );
+        assert_eq!(decompress_gzip(&two, 6), Err(GzipError::TooLarge));
+        assert_eq!(decompress_gzip(&two[..two.len() - 3], 100), Err(GzipError::Truncated));
     }
 
     #[test]
     fn a_file_cut_anywhere_or_with_a_changed_byte_is_an_error() {
-        let good = packed(b"{\"format\":\"fwit-run\",\"version\":1}");
+        let good = gzip_compress(b"{\"format\":\"fwit-run\",\"version\":1}");
         for cut in 0..good.len() {
-            assert!(unpack(&good[..cut], 1000).is_err(), "cut at {cut}");
+            assert!(decompress_gzip(&good[..cut], 1000).is_err(), "cut at {cut}");
         }
         let head = 10 + 2 + 3 + "run.json".len() + 1 + "a run".len() + 1;
-        for place in head..good.len() {
+        for index in head..good.len() {
             let mut bad = good.clone();
-            bad[place] ^= 1;
-            assert!(unpack(&bad, 1000).is_err(), "changed at {place}");
+            bad[index] ^= 1;
+            assert!(decompress_gzip(&bad, 1000).is_err(), "changed at {index}");
         }
     }
 
     #[test]
-    fn more_than_allowed_is_refused() {
-        assert_eq!(unpack(&packed(&[0; 1001]), 1000), Err(GzipError::TooLarge));
-        assert_eq!(unpack(&packed(&[0; 1000]), 1000).unwrap().len(), 1000);
+    fn rejects_output_above_the_limit() {
+        assert_eq!(decompress_gzip(&gzip_compress(&[0; 1001]), 1000), Err(GzipError::TooLarge));
+        assert_eq!(decompress_gzip(&gzip_compress(&[0; 1000]), 1000).unwrap().len(), 1000);
     }
 }

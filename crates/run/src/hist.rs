@@ -1,7 +1,7 @@
 //! Histograms in files: HdrHistogram V2, deflated, base64. The size of a histogram from a file is
 //! checked before it is decoded.
 
-use fwit_stats::sparse::Sparse;
+use fwit_stats::sparse::SparseHistogram;
 use std::io::Read;
 
 use base64::Engine as _;
@@ -15,10 +15,10 @@ const COOKIE_DEFLATE: u32 = 0x1c84_9314;
 const COOKIE_PLAIN: u32 = 0x1c84_9313;
 /// Most bytes of a decompressed histogram. One with three digits for times up to ten minutes takes
 /// 40 kB at most.
-const PLAIN_MAX: u64 = 4 * 1024 * 1024;
+const MAX_DECOMPRESSED_BYTES: u64 = 4 * 1024 * 1024;
 
 /// Adds the counts of another histogram.
-pub fn add(sum: &mut Histogram<u64>, other: &Histogram<u64>) {
+pub fn add_histogram(sum: &mut Histogram<u64>, other: &Histogram<u64>) {
     // Adding fails only for a histogram that may not grow; this one may.
     sum.add(other).ok();
 }
@@ -26,22 +26,22 @@ pub fn add(sum: &mut Histogram<u64>, other: &Histogram<u64>) {
 /// The same counts in a form that does not depend on the order in which they were recorded, so that
 /// equal counts give equal text. The header of a histogram that grew depends on the steps of its
 /// growth.
-pub fn canonical(histogram: &Histogram<u64>) -> Histogram<u64> {
+pub fn canonical_histogram(histogram: &Histogram<u64>) -> Histogram<u64> {
     let plain = Histogram::new_with_max(histogram.max().max(2), histogram.sigfig());
     let mut plain = plain.unwrap_or_else(|_| histogram.clone());
     if plain.is_empty() {
-        add(&mut plain, histogram);
+        add_histogram(&mut plain, histogram);
     }
     plain
 }
 
 /// Rounds to three decimals, the precision of means in files. Such numbers survive JSON unchanged.
-pub fn short(value: f64) -> f64 {
+pub fn round_to_three_decimals(value: f64) -> f64 {
     (value * 1e3).round() / 1e3
 }
 
 /// A histogram as text.
-pub fn encode(histogram: &Histogram<u64>) -> String {
+pub fn encode_histogram(histogram: &Histogram<u64>) -> String {
     let mut bytes = Vec::new();
     // This fails only for counts above 2^63 and for a writer that fails. Neither happens here.
     match V2DeflateSerializer::new().serialize(histogram, &mut bytes) {
@@ -51,29 +51,29 @@ pub fn encode(histogram: &Histogram<u64>) -> String {
 }
 
 /// A histogram from text.
-pub fn decode(text: &str) -> Result<Histogram<u64>, String> {
+pub fn decode_histogram(text: &str) -> Result<Histogram<u64>, String> {
     let bytes = STANDARD.decode(text.trim()).map_err(|e| format!("its base64 is broken ({e})"))?;
-    let word = |bytes: &[u8], at: usize| {
+    let read_u32 = |bytes: &[u8], at: usize| {
         bytes.get(at..at + 4).and_then(|b| b.try_into().ok()).map(u32::from_be_bytes)
     };
-    if word(&bytes, 0) != Some(COOKIE_DEFLATE) {
+    if read_u32(&bytes, 0) != Some(COOKIE_DEFLATE) {
         return Err("it does not start like an HdrHistogram V2 (deflate)".into());
     }
     let mut plain = Vec::new();
     let packed = bytes.get(8..).unwrap_or_default();
     ZlibDecoder::new(packed)
-        .take(PLAIN_MAX + 1)
+        .take(MAX_DECOMPRESSED_BYTES + 1)
         .read_to_end(&mut plain)
         .map_err(|e| format!("it can't be inflated ({e})"))?;
-    if plain.len() as u64 > PLAIN_MAX {
+    if plain.len() as u64 > MAX_DECOMPRESSED_BYTES {
         return Err("it unfolds to more than 4 MB".into());
     }
     // Header: cookie, payload length, normalizing offset, digits, lowest, highest: the range
     // determines how much memory the histogram takes.
-    let digits = word(&plain, 12);
+    let digits = read_u32(&plain, 12);
     let highest = plain.get(24..32).and_then(|b| b.try_into().ok()).map(u64::from_be_bytes);
-    let payload = word(&plain, 4);
-    if word(&plain, 0) != Some(COOKIE_PLAIN)
+    let payload = read_u32(&plain, 4);
+    if read_u32(&plain, 0) != Some(COOKIE_PLAIN)
         || payload.is_none_or(|n| n as usize > plain.len().saturating_sub(40))
         || digits.is_none_or(|d| d > 3)
         || highest.is_none_or(|h| h > 1 << 40)
@@ -86,8 +86,8 @@ pub fn decode(text: &str) -> Result<Histogram<u64>, String> {
 }
 
 /// p50 and p99 of a second.
-pub fn two_percentiles(sparse: &Sparse) -> Option<[u32; 2]> {
-    let at = |p| sparse.at(p).map(|v| u32::try_from(v).unwrap_or(u32::MAX));
+pub fn p50_and_p99(sparse: &SparseHistogram) -> Option<[u32; 2]> {
+    let at = |p| sparse.value_at_quantile(p).map(|v| u32::try_from(v).unwrap_or(u32::MAX));
     Some([at(0.5)?, at(0.99)?])
 }
 
@@ -100,44 +100,44 @@ mod tests {
 
     proptest! {
         #[test]
-        fn text_keeps_every_count(values in proptest::collection::vec(0..600_000_000_u64, 0..200)) {
+        fn encoding_round_trips_every_count(values in proptest::collection::vec(0..600_000_000_u64, 0..200)) {
             let mut h = new_histogram();
             values.iter().for_each(|v| h.record(*v).unwrap());
-            let back = decode(&encode(&h)).unwrap();
+            let back = decode_histogram(&encode_histogram(&h)).unwrap();
             let list = |h: &Histogram<u64>| h.iter_recorded().map(|v| (v.value_iterated_to(), v.count_at_value())).collect::<Vec<_>>();
             prop_assert_eq!(list(&back), list(&h));
             prop_assert_eq!((back.len(), back.max(), back.value_at_quantile(0.99)), (h.len(), h.max(), h.value_at_quantile(0.99)));
         }
 
         #[test]
-        fn broken_text_is_an_error_or_a_histogram(cut in 0..200_usize, flip in 0..200_usize, bit in 0..8) {
+        fn decodes_corrupt_text_without_panic(cut in 0..200_usize, flip in 0..200_usize, bit in 0..8) {
             let mut h = new_histogram();
             (1..500).for_each(|v| h.record(v * v).unwrap());
-            let text = encode(&h);
-            prop_assert!(decode(&text[..cut.min(text.len() - 1)]).is_err());
+            let text = encode_histogram(&h);
+            prop_assert!(decode_histogram(&text[..cut.min(text.len() - 1)]).is_err());
             let mut bytes = STANDARD.decode(&text).unwrap();
             let at = flip % bytes.len();
             bytes[at] ^= 1_u8 << bit;
-            let _ = decode(&STANDARD.encode(bytes));
+            let _ = decode_histogram(&STANDARD.encode(bytes));
         }
     }
 
     #[test]
-    fn a_length_that_lies_is_refused() {
+    fn rejects_wrong_payload_length() {
         let mut h = new_histogram();
         h.record(5).unwrap();
-        let bytes = STANDARD.decode(encode(&h)).unwrap();
+        let bytes = STANDARD.decode(encode_histogram(&h)).unwrap();
         let mut plain = Vec::new();
         ZlibDecoder::new(&bytes[8..]).read_to_end(&mut plain).unwrap();
         plain[4..8].copy_from_slice(&u32::MAX.to_be_bytes());
         let mut z = flate2::write::ZlibEncoder::new(Vec::new(), flate2::Compression::fast());
         std::io::Write::write_all(&mut z, &plain).unwrap();
         let lying = [&bytes[..8], &z.finish().unwrap()].concat();
-        assert!(decode(&STANDARD.encode(lying)).unwrap_err().contains("header"));
+        assert!(decode_histogram(&STANDARD.encode(lying)).unwrap_err().contains("header"));
     }
 
     #[test]
-    fn a_bomb_is_refused() {
+    fn rejects_decompression_bomb() {
         use std::io::Write;
         let mut z = flate2::write::ZlibEncoder::new(Vec::new(), flate2::Compression::best());
         z.write_all(&vec![0; 64 * 1024 * 1024]).unwrap();
@@ -145,6 +145,6 @@ mod tests {
         let mut bytes = COOKIE_DEFLATE.to_be_bytes().to_vec();
         bytes.extend((packed.len() as u32).to_be_bytes());
         bytes.extend(packed);
-        assert!(decode(&STANDARD.encode(bytes)).unwrap_err().contains("4 MB"));
+        assert!(decode_histogram(&STANDARD.encode(bytes)).unwrap_err().contains("4 MB"));
     }
 }

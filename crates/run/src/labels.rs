@@ -7,17 +7,17 @@
 use serde::{Deserialize, Serialize};
 
 /// Most tags of one run.
-pub const TAGS_MAX: usize = 20;
+pub const MAX_TAGS: usize = 20;
 /// Most characters of a tag.
-pub const TAG_CHARS_MAX: usize = 40;
+pub const MAX_TAG_CHARS: usize = 40;
 /// Most characters of a note.
-pub const NOTE_CHARS_MAX: usize = 2_000;
+pub const MAX_NOTE_CHARS: usize = 2_000;
 
 /// Tags and a note. They are sent between worker and page, so each field is always serialized. A
 /// file omits empty labels as a whole.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Labels {
+pub struct UserLabels {
     /// Tags, each once, in the user's order.
     #[serde(default)]
     pub tags: Vec<String>,
@@ -26,11 +26,11 @@ pub struct Labels {
     pub note: String,
 }
 
-impl Labels {
+impl UserLabels {
     /// From typed text: tags are separated by commas or line breaks. Spaces are normalized, and
     /// duplicate tags are removed, ignoring case.
-    pub fn typed(tags: &str, note: &str) -> Result<Labels, String> {
-        let mut labels = Labels { tags: Vec::new(), note: note.trim().to_string() };
+    pub fn from_user_input(tags: &str, note: &str) -> Result<UserLabels, String> {
+        let mut labels = UserLabels { tags: Vec::new(), note: note.trim().to_string() };
         for tag in tags.split([',', '\n']) {
             let tag = tag.split_whitespace().collect::<Vec<_>>().join(" ");
             let known = |other: &String| other.to_lowercase() == tag.to_lowercase();
@@ -38,7 +38,7 @@ impl Labels {
                 labels.tags.push(tag);
             }
         }
-        match labels.problem() {
+        match labels.limit_violation() {
             Some(problem) => Err(problem),
             None => Ok(labels),
         }
@@ -50,25 +50,25 @@ impl Labels {
     }
 
     /// The tags as they are typed.
-    pub fn tag_text(&self) -> String {
+    pub fn comma_separated_tags(&self) -> String {
         self.tags.join(", ")
     }
 
     /// The limit that they exceed, as a sentence.
-    pub fn problem(&self) -> Option<String> {
-        if self.tags.len() > TAGS_MAX {
-            return Some(format!("{} tags: up to {TAGS_MAX} are possible.", self.tags.len()));
+    pub fn limit_violation(&self) -> Option<String> {
+        if self.tags.len() > MAX_TAGS {
+            return Some(format!("{} tags: up to {MAX_TAGS} are possible.", self.tags.len()));
         }
-        if let Some(tag) = self.tags.iter().find(|tag| tag.chars().count() > TAG_CHARS_MAX) {
-            let start: String = tag.chars().take(TAG_CHARS_MAX).collect();
+        if let Some(tag) = self.tags.iter().find(|tag| tag.chars().count() > MAX_TAG_CHARS) {
+            let start: String = tag.chars().take(MAX_TAG_CHARS).collect();
             return Some(format!(
-                "The tag “{start}…” has {} characters: up to {TAG_CHARS_MAX} are possible.",
+                "The tag “{start}…” has {} characters: up to {MAX_TAG_CHARS} are possible.",
                 tag.chars().count()
             ));
         }
         let chars = self.note.chars().count();
-        (chars > NOTE_CHARS_MAX).then(|| {
-            format!("The note has {chars} characters: up to {NOTE_CHARS_MAX} are possible.")
+        (chars > MAX_NOTE_CHARS).then(|| {
+            format!("The note has {chars} characters: up to {MAX_NOTE_CHARS} are possible.")
         })
     }
 }
@@ -78,27 +78,28 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_typed_is_tidied() {
-        let labels = Labels::typed(" base  line, Base line,\nn1 ,,", " a\nb ").unwrap();
+    fn normalizes_user_input() {
+        let labels =
+            UserLabels::from_user_input(" base  line, Base line,\nn1 ,,", " a\nb ").unwrap();
         assert_eq!(
             labels,
-            Labels { tags: vec!["base line".into(), "n1".into()], note: "a\nb".into() }
+            UserLabels { tags: vec!["base line".into(), "n1".into()], note: "a\nb".into() }
         );
-        assert_eq!(labels.tag_text(), "base line, n1");
-        assert!(Labels::typed(" , ", "\n").unwrap().is_empty());
+        assert_eq!(labels.comma_separated_tags(), "base line, n1");
+        assert!(UserLabels::from_user_input(" , ", "\n").unwrap().is_empty());
     }
 
     #[test]
-    fn bounds_are_told_in_words() {
+    fn limit_violations_have_clear_messages() {
         let many: Vec<String> = (0..21).map(|n| format!("t{n}")).collect();
-        let wrong = Labels::typed(&many.join(","), "").unwrap_err();
-        assert_eq!(wrong, "21 tags: up to 20 are possible.");
-        assert!(Labels::typed(&many[..20].join(","), "").is_ok());
+        let error = UserLabels::from_user_input(&many.join(","), "").unwrap_err();
+        assert_eq!(error, "21 tags: up to 20 are possible.");
+        assert!(UserLabels::from_user_input(&many[..20].join(","), "").is_ok());
         // The limits count characters, not bytes.
-        assert!(Labels::typed(&"é".repeat(40), &"é".repeat(2_000)).is_ok());
-        let wrong = Labels::typed(&"é".repeat(41), "").unwrap_err();
-        assert!(wrong.starts_with("The tag “é") && wrong.contains("41 characters"), "{wrong}");
-        let wrong = Labels::typed("", &"x".repeat(2_001)).unwrap_err();
-        assert_eq!(wrong, "The note has 2001 characters: up to 2000 are possible.");
+        assert!(UserLabels::from_user_input(&"é".repeat(40), &"é".repeat(2_000)).is_ok());
+        let error = UserLabels::from_user_input(&"é".repeat(41), "").unwrap_err();
+        assert!(error.starts_with("The tag “é") && error.contains("41 characters"), "{error}");
+        let error = UserLabels::from_user_input("", &"x".repeat(2_001)).unwrap_err();
+        assert_eq!(error, "The note has 2001 characters: up to 2000 are possible.");
     }
 }

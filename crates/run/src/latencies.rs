@@ -11,37 +11,37 @@ use super::hist;
 /// A latency histogram. It takes little memory, and is written as the same text that it was read
 /// from.
 #[derive(Clone, Default, PartialEq, Eq)]
-pub struct Latencies {
+pub struct EncodedHistogram {
     /// HdrHistogram V2, deflate, base64; µs. Empty if there are no latencies.
     text: String,
     /// The lowest value of each bucket in use, µs, and its count; rising.
     buckets: Vec<(u64, u64)>,
 }
 
-impl Latencies {
+impl EncodedHistogram {
     /// From a histogram.
-    pub fn of(histogram: &Histogram<u64>) -> Latencies {
-        Latencies::with(hist::encode(histogram), histogram)
+    pub fn from_histogram(histogram: &Histogram<u64>) -> EncodedHistogram {
+        EncodedHistogram::from_text_and_histogram(hist::encode_histogram(histogram), histogram)
     }
 
     /// Decodes a file's text.
-    pub fn read(text: String) -> Result<Latencies, String> {
+    pub fn from_encoded(text: String) -> Result<EncodedHistogram, String> {
         if text.is_empty() {
-            return Ok(Latencies::default());
+            return Ok(EncodedHistogram::default());
         }
-        let histogram = hist::decode(&text)?;
-        Ok(Latencies::with(text, &histogram))
+        let histogram = hist::decode_histogram(&text)?;
+        Ok(EncodedHistogram::from_text_and_histogram(text, &histogram))
     }
 
-    fn with(text: String, histogram: &Histogram<u64>) -> Latencies {
+    fn from_text_and_histogram(text: String, histogram: &Histogram<u64>) -> EncodedHistogram {
         let bucket = |value: u64| histogram.lowest_equivalent(value);
         let all = histogram.iter_recorded();
         let buckets = all.map(|v| (bucket(v.value_iterated_to()), v.count_at_value())).collect();
-        Latencies { text, buckets }
+        EncodedHistogram { text, buckets }
     }
 
     /// The text in files.
-    pub fn text(&self) -> &str {
+    pub fn as_encoded(&self) -> &str {
         &self.text
     }
 
@@ -65,33 +65,36 @@ impl Latencies {
     }
 
     /// As a histogram.
-    pub fn histogram(&self) -> Histogram<u64> {
-        Latencies::sum([self])
+    pub fn to_histogram(&self) -> Histogram<u64> {
+        EncodedHistogram::sum_histograms([self])
     }
 
     /// The sum of several histograms.
-    pub fn sum<'a>(all: impl IntoIterator<Item = &'a Latencies>) -> Histogram<u64> {
+    pub fn sum_histograms<'a>(
+        all: impl IntoIterator<Item = &'a EncodedHistogram>,
+    ) -> Histogram<u64> {
         let mut sum = new_histogram();
         all.into_iter().for_each(|latencies| latencies.add_to(&mut sum));
         sum
     }
 }
 
-impl fmt::Debug for Latencies {
+impl fmt::Debug for EncodedHistogram {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} latencies", self.count())
     }
 }
 
-impl Serialize for Latencies {
-    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        to.serialize_str(&self.text)
+impl Serialize for EncodedHistogram {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(&self.text)
     }
 }
 
-impl<'de> Deserialize<'de> for Latencies {
-    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Latencies, D::Error> {
-        Latencies::read(String::deserialize(from)?).map_err(de::Error::custom)
+impl<'de> Deserialize<'de> for EncodedHistogram {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<EncodedHistogram, D::Error> {
+        EncodedHistogram::from_encoded(String::deserialize(deserializer)?)
+            .map_err(de::Error::custom)
     }
 }
 
@@ -103,16 +106,16 @@ mod tests {
 
     proptest! {
         #[test]
-        fn nothing_changes_on_the_way_through_a_file(
+        fn histogram_round_trips_through_json(
             values in proptest::collection::vec(0..600_000_000_u64, 1..200)
         ) {
             let mut histogram = new_histogram();
             values.iter().for_each(|value| histogram.record(*value).unwrap());
-            let latencies = Latencies::of(&histogram);
+            let latencies = EncodedHistogram::from_histogram(&histogram);
             let text = serde_json::to_string(&latencies).unwrap();
-            let back: Latencies = serde_json::from_str(&text).unwrap();
+            let back: EncodedHistogram = serde_json::from_str(&text).unwrap();
             prop_assert_eq!(&back, &latencies);
-            let again = back.histogram();
+            let again = back.to_histogram();
             prop_assert_eq!(again.len(), histogram.len());
             prop_assert_eq!((again.max(), again.mean()), (histogram.max(), histogram.mean()));
             for p in [0.1, 0.5, 0.99] {
@@ -122,8 +125,8 @@ mod tests {
     }
 
     #[test]
-    fn a_broken_text_is_refused() {
-        let error = serde_json::from_str::<Latencies>("\"HIST!\"").unwrap_err();
+    fn rejects_invalid_base64() {
+        let error = serde_json::from_str::<EncodedHistogram>("\"HIST!\"").unwrap_err();
         assert!(error.to_string().contains("base64"), "{error}");
     }
 }

@@ -4,14 +4,14 @@ use serde::{Deserialize, Serialize};
 
 /// Which node led when, and how that affected writes.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Leadership {
+pub struct LeadershipHistory {
     /// How often all nodes were asked for their role; 0 if the protocol has no leader.
     pub polls: u64,
     /// Which node led when, in order, up to the end of the load. Nodes are asked once a second, so
     /// a change is seen up to a second late.
     pub spans: Vec<LeaderSpan>,
     /// Times without an acknowledged write that are too long to be chance.
-    pub gaps: Vec<Gap>,
+    pub gaps: Vec<WriteGap>,
     /// Writes and publishes of the measured window that were issued while a leader was known.
     pub writes: u64,
     /// How many of `writes` were issued to the leader itself.
@@ -35,7 +35,7 @@ pub struct LeaderSpan {
 
 /// A time without an acknowledged write.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Gap {
+pub struct WriteGap {
     /// Since the start, s.
     pub from_s: f64,
     /// Since the start, s.
@@ -44,7 +44,7 @@ pub struct Gap {
 
 /// A change of the leader.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Election {
+pub struct LeaderElection {
     /// When the previous leader was last seen leading, s since the start.
     pub at_s: f64,
     /// The previous leader.
@@ -58,37 +58,37 @@ pub struct Election {
     pub no_writes_s: Option<f64>,
 }
 
-impl Leadership {
+impl LeadershipHistory {
     /// The changes of the leader, in order.
-    pub fn elections(&self) -> Vec<Election> {
+    pub fn elections(&self) -> Vec<LeaderElection> {
         let mut list = Vec::new();
         let mut before: Option<&LeaderSpan> = None;
         for span in &self.spans {
             let Some(node) = &span.node else { continue };
             if let Some(last) = before {
-                list.push(self.election(last, span.from_s, Some(node), span.term));
+                list.push(self.build_election(last, span.from_s, Some(node), span.term));
             }
             before = Some(span);
         }
         let last = self.spans.last().filter(|span| span.node.is_none());
         if let (Some(gone), Some(before)) = (last, before) {
-            list.push(self.election(before, gone.until_s, None, None));
+            list.push(self.build_election(before, gone.until_s, None, None));
         }
         list
     }
 
-    fn election(
+    fn build_election(
         &self,
         before: &LeaderSpan,
         until_s: f64,
         to: Option<&String>,
         term: Option<u64>,
-    ) -> Election {
+    ) -> LeaderElection {
         // The old leader may have failed up to one poll before that was noticed.
         let around =
-            |gap: &&Gap| gap.from_s <= until_s + 1.0 && gap.until_s >= before.until_s - 2.0;
+            |gap: &&WriteGap| gap.from_s <= until_s + 1.0 && gap.until_s >= before.until_s - 2.0;
         let longest = self.gaps.iter().filter(around).map(|gap| gap.until_s - gap.from_s);
-        Election {
+        LeaderElection {
             at_s: before.until_s,
             from: before.node.clone().unwrap_or_default(),
             to: to.cloned(),
@@ -103,22 +103,22 @@ impl Leadership {
 mod tests {
     use super::*;
 
-    fn span(from_s: f64, until_s: f64, node: Option<&str>, term: u64) -> LeaderSpan {
+    fn leader_span(from_s: f64, until_s: f64, node: Option<&str>, term: u64) -> LeaderSpan {
         LeaderSpan { from_s, until_s, node: node.map(Into::into), term: Some(term) }
     }
 
     #[test]
-    fn elections_have_their_gaps() {
-        let leadership = Leadership {
+    fn elections_include_leaderless_time_and_write_gaps() {
+        let leadership = LeadershipHistory {
             spans: vec![
-                span(0.0, 10.0, Some("n1"), 1),
-                span(10.0, 12.5, None, 1),
-                span(12.5, 20.0, Some("n2"), 2),
-                span(20.0, 30.0, Some("n2"), 3),
-                span(30.0, 33.0, None, 3),
+                leader_span(0.0, 10.0, Some("n1"), 1),
+                leader_span(10.0, 12.5, None, 1),
+                leader_span(12.5, 20.0, Some("n2"), 2),
+                leader_span(20.0, 30.0, Some("n2"), 3),
+                leader_span(30.0, 33.0, None, 3),
             ],
-            gaps: vec![Gap { from_s: 9.1, until_s: 12.7 }],
-            ..Leadership::default()
+            gaps: vec![WriteGap { from_s: 9.1, until_s: 12.7 }],
+            ..LeadershipHistory::default()
         };
         let elections: Vec<_> = leadership
             .elections()
@@ -134,6 +134,6 @@ mod tests {
                 (30.0, "n2".into(), None, 3.0, None),
             ]
         );
-        assert!(Leadership::default().elections().is_empty());
+        assert!(LeadershipHistory::default().elections().is_empty());
     }
 }

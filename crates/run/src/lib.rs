@@ -38,5 +38,8 @@ pub mod vitals;
 pub mod warning;
 pub mod wire;
 
-pub use read::{FILE_MAX, RunError, checked, parsed, read, unpacked};
-pub use upgrade::upgrade;
+pub use read::{
+    MAX_RUN_FILE_BYTES, RunFileError, decompress_and_decode, into_validated_run, parse_run,
+    read_run_file,
+};
+pub use upgrade::upgrade_run;

@@ -10,11 +10,14 @@ use std::collections::BTreeMap;
 use hdrhistogram::Histogram;
 
 use crate::hist;
-use crate::latencies::Latencies;
-use crate::parts::PartSums;
-use crate::times::Times;
-use crate::wire::{CensoredFile, CountsFile, LatencyFile, NodeCountsFile, PartsFile, RunFile};
-use fwit_quantities::sample::{Bytes, Measure, Outcome, TimeSources};
+use crate::latencies::EncodedHistogram;
+use crate::parts::LatencyBreakdownSums;
+use crate::times::LatencyHistograms;
+use crate::wire::{
+    CensoredLatencyRecord, LatencyBreakdownRecord, LatencyRecord, NodeCountsRecord, OutcomeCounts,
+    RunFile,
+};
+use fwit_quantities::sample::{BodyBytes, Measure, RequestOutcome, TimeSourceCounts};
 use fwit_stats::histogram::new_histogram;
 
 /// The name of a node that stands for all nodes, for sums that are not known by node.
@@ -22,7 +25,7 @@ pub const ALL_NODES: &str = "";
 
 /// The part of the run in which a request was issued.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Window {
+pub enum RunPhase {
     /// The warm-up, before the measured window.
     Warmup,
     /// The measured window, which the tables show.
@@ -31,11 +34,11 @@ pub enum Window {
 
 /// Counts of requests.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Counts {
+pub struct RequestCounts {
     /// Requests issued in the window.
     pub issued: u64,
     /// How they ended, in the order of [`Outcome::ALL`].
-    pub outcomes: [u64; Outcome::COUNT],
+    pub outcomes: [u64; RequestOutcome::COUNT],
     /// Those with more than one hop.
     pub redirected: u64,
     /// CORS preflights that the browser sent for them.
@@ -43,18 +46,18 @@ pub struct Counts {
     /// Answers received in the window, even if their requests were issued before it.
     pub completed: u64,
     /// Size of the bodies of these answers and their requests.
-    pub bytes: Bytes,
+    pub bytes: BodyBytes,
     /// Whether `bytes` is unknown for some of them.
     pub lacks_bytes: bool,
 }
 
 /// The requests of one operation whose first hop was to one node.
 #[derive(Clone, Debug, Default)]
-pub struct Place {
+pub struct OperationNodeStats {
     /// By [`Window`].
-    counts: [Counts; 2],
+    counts: [RequestCounts; 2],
     /// Those with one hop, and redirected ones.
-    times: [Option<Box<Times>>; 2],
+    times: [Option<Box<LatencyHistograms>>; 2],
 }
 
 /// The sums of a run.
@@ -65,25 +68,25 @@ pub struct Measurements {
     /// Names of the nodes asked.
     pub nodes: Vec<String>,
     /// By operation, then by node. Created when needed.
-    places: Vec<Vec<Option<Box<Place>>>>,
+    cells: Vec<Vec<Option<Box<OperationNodeStats>>>>,
     /// The clocks that service times come from.
-    pub time_sources: TimeSources,
+    pub time_sources: TimeSourceCounts,
 }
 
 /// Selects places by the names of operation and node.
-pub type Wanted<'a> = &'a dyn Fn(&str, &str) -> bool;
+pub type OperationNodeFilter<'a> = &'a dyn Fn(&str, &str) -> bool;
 
-impl Counts {
+impl RequestCounts {
     /// Adds requests that were issued and ended in the window. Their size is unknown.
-    pub fn add(&mut self, outcome: Outcome, n: u64) {
-        let mut more = Counts { issued: n, lacks_bytes: true, ..Counts::default() };
+    pub fn add_outcomes(&mut self, outcome: RequestOutcome, n: u64) {
+        let mut more = RequestCounts { issued: n, lacks_bytes: true, ..RequestCounts::default() };
         more.outcomes[outcome.index()] = n;
-        more.completed = more.answers();
+        more.completed = more.successes();
         self.merge(&more);
     }
 
     /// Adds other counts to these.
-    pub fn merge(&mut self, more: &Counts) {
+    pub fn merge(&mut self, more: &RequestCounts) {
         for (sum, more) in [
             (&mut self.issued, more.issued),
             (&mut self.redirected, more.redirected),
@@ -98,47 +101,47 @@ impl Counts {
     }
 
     /// Requests that were answered.
-    pub fn answers(&self) -> u64 {
-        self.sum(Outcome::is_answer)
+    pub fn successes(&self) -> u64 {
+        self.count_outcomes_where(RequestOutcome::is_success)
     }
 
     /// Requests that failed.
     pub fn errors(&self) -> u64 {
-        self.sum(Outcome::is_error)
+        self.count_outcomes_where(RequestOutcome::is_error)
     }
 
-    fn sum(&self, is_counted: fn(Outcome) -> bool) -> u64 {
-        let all = Outcome::ALL.into_iter().zip(self.outcomes);
+    fn count_outcomes_where(&self, is_counted: fn(RequestOutcome) -> bool) -> u64 {
+        let all = RequestOutcome::ALL.into_iter().zip(self.outcomes);
         all.filter(|(outcome, _)| is_counted(*outcome))
             .fold(0, |sum: u64, (_, n)| sum.saturating_add(n))
     }
 }
 
-impl From<&NodeCountsFile> for Counts {
-    fn from(entry: &NodeCountsFile) -> Counts {
-        Counts {
+impl From<&NodeCountsRecord> for RequestCounts {
+    fn from(entry: &NodeCountsRecord) -> RequestCounts {
+        RequestCounts {
             issued: entry.counts.issued,
             outcomes: entry.counts.outcomes(),
             redirected: entry.redirected,
             preflights: entry.preflights,
-            completed: entry.completed(),
+            completed: entry.completed_count(),
             bytes: entry.bytes.unwrap_or_default(),
             lacks_bytes: entry.bytes.is_none(),
         }
     }
 }
 
-impl Place {
-    pub fn counts(&mut self, window: Window) -> &mut Counts {
+impl OperationNodeStats {
+    pub fn counts_mut(&mut self, window: RunPhase) -> &mut RequestCounts {
         &mut self.counts[window as usize]
     }
 
     /// The latencies of the measured window.
-    pub fn times(&mut self, redirected: bool) -> &mut Times {
+    pub fn latencies_mut(&mut self, redirected: bool) -> &mut LatencyHistograms {
         self.times[usize::from(redirected)].get_or_insert_default()
     }
 
-    fn all_times(&self) -> impl Iterator<Item = (bool, &Times)> {
+    fn latencies_by_redirect(&self) -> impl Iterator<Item = (bool, &LatencyHistograms)> {
         let both = [false, true].into_iter().zip(&self.times);
         both.filter_map(|(redirected, times)| Some((redirected, times.as_deref()?)))
     }
@@ -146,9 +149,9 @@ impl Place {
 
 impl Measurements {
     /// The sums of a run.
-    pub fn of(run: &RunFile) -> Measurements {
+    pub fn from_run(run: &RunFile) -> Measurements {
         let mut sums = Measurements::default();
-        sums.add(run);
+        sums.add_run(run);
         sums
     }
 
@@ -158,11 +161,11 @@ impl Measurements {
     }
 
     /// The place of an operation and a node, by their indexes in the lists of names.
-    pub fn place(&mut self, op: usize, node: usize) -> &mut Place {
-        if self.places.len() <= op {
-            self.places.resize_with(op + 1, Vec::new);
+    pub fn stats_mut(&mut self, op: usize, node: usize) -> &mut OperationNodeStats {
+        if self.cells.len() <= op {
+            self.cells.resize_with(op + 1, Vec::new);
         }
-        let nodes = &mut self.places[op];
+        let nodes = &mut self.cells[op];
         if nodes.len() <= node {
             nodes.resize_with(node + 1, || None);
         }
@@ -170,7 +173,7 @@ impl Measurements {
     }
 
     /// The place of an operation and a node, by their names.
-    pub fn place_of(&mut self, op: &str, node: &str) -> &mut Place {
+    pub fn stats_by_name_mut(&mut self, op: &str, node: &str) -> &mut OperationNodeStats {
         let index = |names: &mut Vec<String>, name: &str| {
             names.iter().position(|known| known == name).unwrap_or_else(|| {
                 names.push(name.to_string());
@@ -178,148 +181,180 @@ impl Measurements {
             })
         };
         let (op, node) = (index(&mut self.operations, op), index(&mut self.nodes, node));
-        self.place(op, node)
+        self.stats_mut(op, node)
     }
 
     /// Adds a run.
-    pub fn add(&mut self, run: &RunFile) {
+    pub fn add_run(&mut self, run: &RunFile) {
         self.time_sources.merge(run.time_sources);
         for (op, counts) in &run.warmup_totals {
             let (issued, outcomes) = (counts.issued, counts.outcomes());
-            let more = Counts { issued, outcomes, ..Counts::default() };
-            self.place_of(op, ALL_NODES).counts(Window::Warmup).merge(&more);
+            let more = RequestCounts { issued, outcomes, ..RequestCounts::default() };
+            self.stats_by_name_mut(op, ALL_NODES).counts_mut(RunPhase::Warmup).merge(&more);
         }
         for entry in &run.counts {
-            self.place_of(&entry.op, &entry.node).counts(Window::Measured).merge(&entry.into());
+            self.stats_by_name_mut(&entry.op, &entry.node)
+                .counts_mut(RunPhase::Measured)
+                .merge(&entry.into());
         }
-        for PartsFile { op, node, redirected, sums } in &run.parts {
-            self.place_of(op, node).times(*redirected).parts.merge(sums);
+        for LatencyBreakdownRecord { op, node, redirected, sums } in &run.parts {
+            self.stats_by_name_mut(op, node).latencies_mut(*redirected).breakdown.merge(sums);
         }
         for entry in &run.latency {
-            let times = self.place_of(&entry.op, &entry.node).times(entry.redirected);
-            for (measure, latencies) in entry.latencies() {
-                latencies.add_to(times.answers_mut(measure));
+            let times =
+                self.stats_by_name_mut(&entry.op, &entry.node).latencies_mut(entry.redirected);
+            for (measure, latencies) in entry.histograms() {
+                latencies.add_to(times.observed_histogram_mut(measure));
             }
         }
-        for CensoredFile { op, node, redirected, measure, hist, .. } in &run.censored {
-            hist.add_to(self.place_of(op, node).times(*redirected).censored_mut(*measure));
+        for CensoredLatencyRecord { op, node, redirected, measure, hist, .. } in &run.censored {
+            hist.add_to(
+                self.stats_by_name_mut(op, node)
+                    .latencies_mut(*redirected)
+                    .censored_histogram_mut(*measure),
+            );
         }
     }
 
     /// The places with their operation and node, in the order of the names.
-    fn places(&self) -> impl Iterator<Item = (&str, &str, &Place)> {
-        self.operations.iter().zip(&self.places).flat_map(|(op, nodes)| {
+    fn iter_stats(&self) -> impl Iterator<Item = (&str, &str, &OperationNodeStats)> {
+        self.operations.iter().zip(&self.cells).flat_map(|(op, nodes)| {
             let some = self.nodes.iter().zip(nodes);
-            some.filter_map(move |(node, place)| Some((&**op, &**node, place.as_deref()?)))
+            some.filter_map(move |(node, stats)| Some((&**op, &**node, stats.as_deref()?)))
         })
     }
 
-    fn wanted<'a>(&'a self, wanted: Wanted<'a>) -> impl Iterator<Item = &'a Place> {
-        self.places().filter(|(op, node, _)| wanted(op, node)).map(|(.., place)| place)
+    fn filtered_stats<'a>(
+        &'a self,
+        is_selected: OperationNodeFilter<'a>,
+    ) -> impl Iterator<Item = &'a OperationNodeStats> {
+        self.iter_stats().filter(|(op, node, _)| is_selected(op, node)).map(|(.., stats)| stats)
     }
 
     /// The sum of some counts.
-    pub fn counts(&self, window: Window, wanted: Wanted<'_>) -> Counts {
-        self.wanted(wanted).fold(Counts::default(), |mut sum, place| {
-            sum.merge(&place.counts[window as usize]);
+    pub fn total_counts(
+        &self,
+        window: RunPhase,
+        is_selected: OperationNodeFilter<'_>,
+    ) -> RequestCounts {
+        self.filtered_stats(is_selected).fold(RequestCounts::default(), |mut sum, stats| {
+            sum.merge(&stats.counts[window as usize]);
             sum
         })
     }
 
     /// The sum of some parts of response times.
-    pub fn parts(&self, wanted: Wanted<'_>) -> PartSums {
-        let times = self.wanted(wanted).flat_map(Place::all_times);
-        times.fold(PartSums::default(), |mut sum, (_, times)| {
-            sum.merge(&times.parts);
+    pub fn total_breakdown(&self, is_selected: OperationNodeFilter<'_>) -> LatencyBreakdownSums {
+        let times =
+            self.filtered_stats(is_selected).flat_map(OperationNodeStats::latencies_by_redirect);
+        times.fold(LatencyBreakdownSums::default(), |mut sum, (_, times)| {
+            sum.merge(&times.breakdown);
             sum
         })
     }
 
     /// The exact sum of all latencies at the cluster, µs, where the histograms are less exact.
-    pub fn exact_sum_us(&self) -> f64 {
-        let times = self.places().flat_map(|(.., place)| place.all_times());
-        times.filter_map(|(_, times)| times.exact(Measure::Cluster)).map(|(sum_us, _)| sum_us).sum()
+    pub fn exact_cluster_latency_sum_us(&self) -> f64 {
+        let times = self.iter_stats().flat_map(|(.., stats)| stats.latencies_by_redirect());
+        times
+            .filter_map(|(_, times)| times.exact_sum_and_max(Measure::Cluster))
+            .map(|(sum_us, _)| sum_us)
+            .sum()
     }
 
     /// Some latencies of answers.
-    pub fn answers(&self, measure: Measure, wanted: Wanted<'_>) -> Cow<'_, Histogram<u64>> {
-        self.histogram(wanted, |times| times.answers(measure))
+    pub fn success_histogram(
+        &self,
+        measure: Measure,
+        is_selected: OperationNodeFilter<'_>,
+    ) -> Cow<'_, Histogram<u64>> {
+        self.merged_histogram(is_selected, |times| times.observed_histogram(measure))
     }
 
     /// Some lower bounds of latencies that are not known exactly: of timeouts, of requests that
     /// were aborted at the end of the run, and of requests that never got a connection.
-    pub fn censored(&self, measure: Measure, wanted: Wanted<'_>) -> Cow<'_, Histogram<u64>> {
-        self.histogram(wanted, |times| times.censored(measure))
+    pub fn censored_histogram(
+        &self,
+        measure: Measure,
+        is_selected: OperationNodeFilter<'_>,
+    ) -> Cow<'_, Histogram<u64>> {
+        self.merged_histogram(is_selected, |times| times.censored_histogram(measure))
     }
 
-    fn histogram(
+    fn merged_histogram(
         &self,
-        wanted: Wanted<'_>,
-        histogram_of: impl Fn(&Times) -> Option<&Histogram<u64>>,
+        is_selected: OperationNodeFilter<'_>,
+        histogram_of: impl Fn(&LatencyHistograms) -> Option<&Histogram<u64>>,
     ) -> Cow<'_, Histogram<u64>> {
-        let places = self.places().filter(|(op, node, _)| wanted(op, node));
-        let mut list =
-            places.flat_map(|(.., place)| place.all_times()).filter_map(|(_, t)| histogram_of(t));
+        let entries = self.iter_stats().filter(|(op, node, _)| is_selected(op, node));
+        let mut list = entries
+            .flat_map(|(.., stats)| stats.latencies_by_redirect())
+            .filter_map(|(_, t)| histogram_of(t));
         let Some(first) = list.next() else { return Cow::Owned(new_histogram()) };
         // A single histogram is not copied.
         let mut sum = Cow::Borrowed(first);
-        list.for_each(|more| hist::add(sum.to_mut(), more));
+        list.for_each(|more| hist::add_histogram(sum.to_mut(), more));
         sum
     }
 
     /// The same sums in a form that does not depend on the order in which runs were added.
     #[must_use]
-    pub fn canonical(&self) -> Measurements {
-        let mut places: Vec<(&str, &str, &Place)> = self.places().collect();
-        places.sort_by_key(|(op, node, _)| (*op, *node));
+    pub fn to_canonical(&self) -> Measurements {
+        let mut entries: Vec<(&str, &str, &OperationNodeStats)> = self.iter_stats().collect();
+        entries.sort_by_key(|(op, node, _)| (*op, *node));
         let mut nodes = self.nodes.clone();
         nodes.sort_unstable();
         let mut sorted =
             Measurements { nodes, time_sources: self.time_sources, ..Measurements::default() };
-        for (op, node, place) in places {
-            let copy = sorted.place_of(op, node);
-            copy.clone_from(place);
+        for (op, node, stats) in entries {
+            let copy = sorted.stats_by_name_mut(op, node);
+            copy.clone_from(stats);
             let times = copy.times.iter_mut().flatten();
-            times.flat_map(|t| t.histograms_mut()).for_each(|h| *h = hist::canonical(h));
+            times.flat_map(|t| t.histograms_mut()).for_each(|h| *h = hist::canonical_histogram(h));
         }
         sorted
     }
 
     /// Writes the sums into a run, in place of those that it has.
-    pub fn write(&self, run: &mut RunFile) {
+    pub fn write_to_run(&self, run: &mut RunFile) {
         run.time_sources = self.time_sources;
         (run.totals, run.warmup_totals) = (BTreeMap::new(), BTreeMap::new());
         (run.counts, run.latency) = (Vec::new(), Vec::new());
         (run.censored, run.parts) = (Vec::new(), Vec::new());
-        for (op, node, place) in self.places() {
+        for (op, node, stats) in self.iter_stats() {
             let key = || (op.to_string(), node.to_string());
-            let [warmup, measured] = &place.counts;
+            let [warmup, measured] = &stats.counts;
             for (totals, more) in [(&mut run.warmup_totals, warmup), (&mut run.totals, measured)] {
-                let more = CountsFile::new(more.issued, more.outcomes);
+                let more = OutcomeCounts::new(more.issued, more.outcomes);
                 totals.entry(op.to_string()).or_default().merge(&more);
             }
             if measured.issued + measured.completed > 0 {
                 let (op, node) = key();
-                run.counts.push(NodeCountsFile {
+                run.counts.push(NodeCountsRecord {
                     op,
                     node,
                     redirected: measured.redirected,
                     preflights: measured.preflights,
                     completed: Some(measured.completed),
                     bytes: (!measured.lacks_bytes).then_some(measured.bytes),
-                    counts: CountsFile::new(measured.issued, measured.outcomes),
+                    counts: OutcomeCounts::new(measured.issued, measured.outcomes),
                 });
             }
-            for (redirected, times) in place.all_times() {
-                run.latency.extend(latencies(key(), redirected, times));
+            for (redirected, times) in stats.latencies_by_redirect() {
+                run.latency.extend(latency_records(key(), redirected, times));
                 run.censored.extend(Measure::ALL.into_iter().filter_map(|measure| {
-                    let (times, (op, node)) = (times.censored(measure)?, key());
-                    let (count, hist) = (times.len(), Latencies::of(times));
-                    Some(CensoredFile { op, node, redirected, measure, count, hist })
+                    let (times, (op, node)) = (times.censored_histogram(measure)?, key());
+                    let (count, hist) = (times.len(), EncodedHistogram::from_histogram(times));
+                    Some(CensoredLatencyRecord { op, node, redirected, measure, count, hist })
                 }));
-                if times.parts.answers > 0 {
+                if times.breakdown.answers > 0 {
                     let (op, node) = key();
-                    run.parts.push(PartsFile { op, node, redirected, sums: times.parts });
+                    run.parts.push(LatencyBreakdownRecord {
+                        op,
+                        node,
+                        redirected,
+                        sums: times.breakdown,
+                    });
                 }
             }
         }
@@ -328,30 +363,30 @@ impl Measurements {
 
 /// The entries of a run for these latencies. Times to first byte belong to the entry of their
 /// service times.
-fn latencies(
+fn latency_records(
     (op, node): (String, String),
     redirected: bool,
-    times: &Times,
-) -> impl Iterator<Item = LatencyFile> {
-    let histogram_of = |measure| times.answers(measure).filter(|h| !h.is_empty());
+    times: &LatencyHistograms,
+) -> impl Iterator<Item = LatencyRecord> {
+    let histogram_of = |measure| times.observed_histogram(measure).filter(|h| !h.is_empty());
     let measures = Measure::ALL.into_iter().filter(|measure| *measure != Measure::FirstByte);
     measures.filter_map(move |measure| {
         let histogram = histogram_of(measure)?;
         let first_byte = histogram_of(Measure::FirstByte).filter(|_| measure == Measure::Service);
-        let (mean_us, max_us) = match times.exact(measure) {
+        let (mean_us, max_us) = match times.exact_sum_and_max(measure) {
             Some((sum_us, max_us)) => (sum_us / histogram.len() as f64, max_us),
             None => (histogram.mean(), histogram.max()),
         };
-        Some(LatencyFile {
+        Some(LatencyRecord {
             op: op.clone(),
             node: node.clone(),
             redirected,
             measure,
             count: histogram.len(),
-            mean_us: hist::short(mean_us),
+            mean_us: hist::round_to_three_decimals(mean_us),
             max_us,
-            hist: Latencies::of(histogram),
-            first_byte: first_byte.map(Latencies::of).unwrap_or_default(),
+            hist: EncodedHistogram::from_histogram(histogram),
+            first_byte: first_byte.map(EncodedHistogram::from_histogram).unwrap_or_default(),
         })
     })
 }

@@ -2,12 +2,12 @@
 
 use serde::{Deserialize, Serialize};
 
-use fwit_quantities::sample::{Parts, TimeSource};
+use fwit_quantities::sample::{LatencyBreakdown, TimeSource};
 use fwit_quantities::units::Micros;
 
 /// Exact sums over some answers. The five parts add up to the response times.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PartSums {
+pub struct LatencyBreakdownSums {
     /// Number of answers.
     pub answers: u64,
     /// Answers that were not timed by the network stack. Their service time includes the browser's
@@ -29,9 +29,9 @@ pub struct PartSums {
     pub server_us: u64,
 }
 
-impl PartSums {
+impl LatencyBreakdownSums {
     /// All sums, in the order of the fields.
-    pub fn to_list(self) -> [u64; 9] {
+    pub fn to_array(self) -> [u64; 9] {
         [
             self.answers,
             self.not_split,
@@ -46,10 +46,10 @@ impl PartSums {
     }
 
     /// The inverse of [`PartSums::to_list`].
-    pub fn of_list(list: [u64; 9]) -> PartSums {
+    pub fn from_array(list: [u64; 9]) -> LatencyBreakdownSums {
         let [answers, not_split, wait_us, redirect_us, browser_us, service_us, page_us, ..] = list;
         let [.., server_answers, server_us] = list;
-        PartSums {
+        LatencyBreakdownSums {
             answers,
             not_split,
             wait_us,
@@ -63,24 +63,29 @@ impl PartSums {
     }
 
     /// Adds an answer.
-    pub fn add(&mut self, parts: Parts, server: Option<Micros>, source: TimeSource) {
-        self.merge(&PartSums {
+    pub fn add_request(
+        &mut self,
+        parts: LatencyBreakdown,
+        server: Option<Micros>,
+        source: TimeSource,
+    ) {
+        self.merge(&LatencyBreakdownSums {
             answers: 1,
             not_split: u64::from(source == TimeSource::PageClock),
             wait_us: parts.wait.0,
             redirect_us: parts.redirect.0,
-            browser_us: parts.browser.0,
+            browser_us: parts.browser_queue.0,
             service_us: parts.service.0,
-            page_us: parts.page.0,
+            page_us: parts.page_processing.0,
             server_answers: u64::from(server.is_some()),
             server_us: server.unwrap_or_default().0,
         });
     }
 
     /// Adds other sums to these.
-    pub fn merge(&mut self, other: &PartSums) {
-        let mut sums = self.to_list();
-        sums.iter_mut().zip(other.to_list()).for_each(|(a, b)| *a = a.saturating_add(b));
-        *self = PartSums::of_list(sums);
+    pub fn merge(&mut self, other: &LatencyBreakdownSums) {
+        let mut sums = self.to_array();
+        sums.iter_mut().zip(other.to_array()).for_each(|(a, b)| *a = a.saturating_add(b));
+        *self = LatencyBreakdownSums::from_array(sums);
     }
 }

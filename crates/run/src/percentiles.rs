@@ -2,14 +2,14 @@
 
 use serde::{Deserialize, Serialize};
 
-pub use fwit_stats::buckets::{Shown, displayable as shown};
+pub use fwit_stats::buckets::{PercentileVisibility, percentile_visibility as shown};
 
 /// The percentiles of every table, in order.
 pub const PERCENTILES: [f64; 5] = [0.5, 0.9, 0.95, 0.99, 0.999];
 
 /// Count, mean and percentiles of one latency.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Summary {
+pub struct LatencySummary {
     /// Number of samples.
     pub count: u64,
     /// Mean, µs.
@@ -22,15 +22,15 @@ pub struct Summary {
     pub at_us: [u64; 5],
     /// Censored requests, if there were any.
     #[serde(default)]
-    pub censored: Option<Censored>,
+    pub censored: Option<CensoredLatencies>,
     /// Which of the figures are known, if another tool reported figures but no distribution.
     #[serde(default)]
-    pub given: Option<Given>,
+    pub given: Option<ReportedStatistics>,
 }
 
 /// Which figures of a latency are known. The others are 0.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Given {
+pub struct ReportedStatistics {
     pub mean: bool,
     /// The largest.
     pub max: bool,
@@ -40,7 +40,7 @@ pub struct Given {
 
 /// Requests whose latency has only a lower bound: timeouts and aborted requests.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Censored {
+pub struct CensoredLatencies {
     /// Number of these requests.
     pub count: u64,
     /// For each percentile, whether it falls among these requests: the true value is higher than
@@ -52,14 +52,14 @@ pub struct Censored {
     pub answers_at_us: [u64; 5],
 }
 
-impl Summary {
+impl LatencySummary {
     /// Number of samples behind the percentiles: answers and censored requests.
-    pub fn samples(&self) -> u64 {
+    pub fn sample_count(&self) -> u64 {
         self.count.saturating_add(self.censored.map_or(0, |c| c.count))
     }
 
     /// Whether percentile number `i` is known.
-    pub fn has(&self, i: usize) -> bool {
+    pub fn has_percentile(&self, i: usize) -> bool {
         self.given.is_none_or(|given| given.at.get(i).copied().unwrap_or_default())
     }
 
@@ -74,12 +74,12 @@ impl Summary {
     }
 
     /// Whether the true percentile number `i` is higher than its value.
-    pub fn is_beyond(&self, i: usize) -> bool {
+    pub fn is_percentile_lower_bound(&self, i: usize) -> bool {
         self.censored.is_some_and(|c| c.beyond.get(i).copied().unwrap_or_default())
     }
 
     /// Whether the true maximum is higher than its value.
-    pub fn is_max_beyond(&self) -> bool {
+    pub fn is_max_lower_bound(&self) -> bool {
         self.censored.is_some_and(|c| c.max_beyond)
     }
 }
@@ -97,10 +97,10 @@ mod tests {
             (0.99, 1_000, 300),
             (0.999, 10_000, 3_000),
         ] {
-            assert_eq!(shown(p, full), Shown::Full);
-            assert_eq!(shown(p, full - 1), Shown::Greyed);
-            assert_eq!(shown(p, greyed), Shown::Greyed);
-            assert_eq!(shown(p, greyed - 1), Shown::Hidden);
+            assert_eq!(shown(p, full), PercentileVisibility::Full);
+            assert_eq!(shown(p, full - 1), PercentileVisibility::Greyed);
+            assert_eq!(shown(p, greyed), PercentileVisibility::Greyed);
+            assert_eq!(shown(p, greyed - 1), PercentileVisibility::Hidden);
         }
     }
 }

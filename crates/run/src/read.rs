@@ -3,23 +3,23 @@
 use std::borrow::Cow;
 
 use fwit_model::json::{self, JsonError};
-use fwit_model::text::{NotUtf16, utf8};
+use fwit_model::text::{InvalidUtf16Error, to_utf8_without_bom};
 use serde::Deserialize;
 use serde_json::Value;
 
 use crate::gzip::{self, GzipError};
-use crate::plausible::Implausible;
-use crate::wire::{RunFile, VERSION};
+use crate::plausible::ImplausibleValue;
+use crate::wire::{RUN_FORMAT_VERSION, RunFile};
 
 /// The `format` field of a run file.
-const FORMAT: &str = "fwit-run";
+const RUN_FORMAT_NAME: &str = "fwit-run";
 
 /// Largest run file, unpacked, in bytes.
-pub const FILE_MAX: usize = 256 * 1024 * 1024;
+pub const MAX_RUN_FILE_BYTES: usize = 256 * 1024 * 1024;
 
 /// Why a file can't be opened as a run.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum RunError {
+pub enum RunFileError {
     /// It is something else.
     #[error("This is not a fwit run: {0}.")]
     NotARun(String),
@@ -35,35 +35,35 @@ pub enum RunError {
         known: u32,
     },
     /// It is larger than anything fwit writes.
-    #[error("This file is too large: more than {} MB unpacked.", FILE_MAX / 1024 / 1024)]
+    #[error("This file is too large: more than {} MB unpacked.", MAX_RUN_FILE_BYTES / 1024 / 1024)]
     TooLarge,
     /// It is a damaged run.
-    #[error("This run is damaged at {place}: {what}.")]
-    Broken {
+    #[error("This run is damaged at {location}: {message}.")]
+    Corrupt {
         /// Where.
-        place: String,
-        what: String,
+        location: String,
+        message: String,
     },
 }
 
-impl From<Implausible> for RunError {
-    fn from(Implausible { place, what }: Implausible) -> RunError {
-        RunError::Broken { place, what }
+impl From<ImplausibleValue> for RunFileError {
+    fn from(ImplausibleValue { location, message }: ImplausibleValue) -> RunFileError {
+        RunFileError::Corrupt { location, message }
     }
 }
 
 /// Reads a run file; gzip is unpacked.
-pub fn read(bytes: &[u8]) -> Result<RunFile, RunError> {
-    let mut file = parsed(&unpacked(bytes)?)?;
+pub fn read_run_file(bytes: &[u8]) -> Result<RunFile, RunFileError> {
+    let mut file = parse_run(&decompress_and_decode(bytes)?)?;
     // Not in `parsed`: links are in UTC already, and their first screen loads no date library.
     crate::moment::convert_to_utc(&mut file.started_at);
     crate::moment::convert_to_utc(&mut file.finished_at);
-    checked(file)
+    into_validated_run(file)
 }
 
 /// The run, if its numbers are plausible.
-pub fn checked(file: RunFile) -> Result<RunFile, RunError> {
-    crate::plausible::check(&file)?;
+pub fn into_validated_run(file: RunFile) -> Result<RunFile, RunFileError> {
+    crate::plausible::validate_run(&file)?;
     Ok(file)
 }
 
@@ -72,72 +72,88 @@ pub fn checked(file: RunFile) -> Result<RunFile, RunError> {
 ///
 /// # Errors
 /// If it is too large, or its gzip or UTF-16 is damaged.
-pub fn unpacked(bytes: &[u8]) -> Result<Cow<'_, [u8]>, RunError> {
+pub fn decompress_and_decode(bytes: &[u8]) -> Result<Cow<'_, [u8]>, RunFileError> {
     // UTF-16 takes two bytes per letter.
-    if bytes.len() > 2 * FILE_MAX {
-        return Err(RunError::TooLarge);
+    if bytes.len() > 2 * MAX_RUN_FILE_BYTES {
+        return Err(RunFileError::TooLarge);
     }
-    let broken = |place: &str, what: String| RunError::Broken { place: place.into(), what };
-    let encoding = |e: NotUtf16| broken("its encoding", e.to_string());
+    let broken = |location: &str, message: String| RunFileError::Corrupt {
+        location: location.into(),
+        message,
+    };
+    let encoding = |e: InvalidUtf16Error| broken("its encoding", e.to_string());
     let plain = if gzip::is_gzip(bytes) {
-        let plain = gzip::unpack(bytes, FILE_MAX).map_err(|e| match e {
-            GzipError::TooLarge => RunError::TooLarge,
+        let plain = gzip::decompress_gzip(bytes, MAX_RUN_FILE_BYTES).map_err(|e| match e {
+            GzipError::TooLarge => RunFileError::TooLarge,
             other => broken("its gzip", other.to_string()),
         })?;
-        match utf8(&plain).map_err(encoding)? {
+        match to_utf8_without_bom(&plain).map_err(encoding)? {
             Cow::Owned(text) => Cow::Owned(text),
             Cow::Borrowed(text) if text.len() == plain.len() => Cow::Owned(plain),
             Cow::Borrowed(text) => Cow::Owned(text.to_vec()),
         }
     } else {
-        utf8(bytes).map_err(encoding)?
+        to_utf8_without_bom(bytes).map_err(encoding)?
     };
-    if plain.len() > FILE_MAX { Err(RunError::TooLarge) } else { Ok(plain) }
+    if plain.len() > MAX_RUN_FILE_BYTES { Err(RunFileError::TooLarge) } else { Ok(plain) }
 }
 
 /// A run of any version, before its numbers are checked.
-pub fn parsed(bytes: &[u8]) -> Result<RunFile, RunError> {
-    let file = json::read_file::<RunFile>(bytes);
-    if !file.as_ref().is_ok_and(|f| f.format == FORMAT && (1..=VERSION).contains(&f.version)) {
-        known(bytes)?;
+pub fn parse_run(bytes: &[u8]) -> Result<RunFile, RunFileError> {
+    let file = json::parse_object::<RunFile>(bytes);
+    if !file
+        .as_ref()
+        .is_ok_and(|f| f.format == RUN_FORMAT_NAME && (1..=RUN_FORMAT_VERSION).contains(&f.version))
+    {
+        check_format_and_version(bytes)?;
     }
-    let mut file = file.map_err(broken)?;
-    crate::upgrade::upgrade(&mut file);
+    let mut file = file.map_err(corrupt_json_error)?;
+    crate::upgrade::upgrade_run(&mut file);
     Ok(file)
 }
 
-fn broken(e: JsonError) -> RunError {
-    RunError::Broken { place: e.place, what: clip(&e.what) }
+fn corrupt_json_error(e: JsonError) -> RunFileError {
+    RunFileError::Corrupt { location: e.location, message: truncate_for_message(&e.message) }
 }
 
 /// Checks by its head alone that a file is a run of a known version. A wrong type or version is
 /// reported before any other error in the file.
-fn known(bytes: &[u8]) -> Result<(), RunError> {
-    let head: Head = json::read_file(bytes).map_err(|e| {
+fn check_format_and_version(bytes: &[u8]) -> Result<(), RunFileError> {
+    let head: FormatHeader = json::parse_object(bytes).map_err(|e| {
         if looks_like_a_run(bytes) {
-            broken(e)
+            corrupt_json_error(e)
         } else {
-            RunError::NotARun(format!("it is not valid JSON: {}", clip(&e.to_string())))
+            RunFileError::NotARun(format!(
+                "it is not valid JSON: {}",
+                truncate_for_message(&e.to_string())
+            ))
         }
     })?;
     match head.format.as_ref().map(|f| f.as_str().unwrap_or("?")) {
-        Some(FORMAT) => {}
-        Some(other) => return Err(RunError::NotARun(format!("it calls itself “{}”", clip(other)))),
-        None => return Err(RunError::NotARun("it has no “format”".into())),
+        Some(RUN_FORMAT_NAME) => {}
+        Some(other) => {
+            return Err(RunFileError::NotARun(format!(
+                "it calls itself “{}”",
+                truncate_for_message(other)
+            )));
+        }
+        None => return Err(RunFileError::NotARun("it has no “format”".into())),
     }
     match head.version.as_ref().and_then(Value::as_u64) {
-        Some(v) if v > u64::from(VERSION) => Err(RunError::TooNew { found: v, known: VERSION }),
+        Some(v) if v > u64::from(RUN_FORMAT_VERSION) => {
+            Err(RunFileError::TooNew { found: v, known: RUN_FORMAT_VERSION })
+        }
         Some(1..) => Ok(()),
-        _ => Err(RunError::Broken {
-            place: "version".into(),
-            what: "it is missing, or not a version".into(),
+        _ => Err(RunFileError::Corrupt {
+            location: "version".into(),
+            message: "it is missing, or not a version".into(),
         }),
     }
 }
 
 /// Fields that all of fwit's files have.
 #[derive(Deserialize)]
-struct Head {
+struct FormatHeader {
     format: Option<Value>,
     version: Option<Value>,
 }
@@ -147,6 +163,6 @@ fn looks_like_a_run(bytes: &[u8]) -> bool {
     head.windows(10).any(|w| w == b"\"fwit-run\"")
 }
 
-fn clip(text: &str) -> String {
+fn truncate_for_message(text: &str) -> String {
     text.chars().take(200).collect()
 }

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use fwit_quantities::sample::Outcome;
+use fwit_quantities::sample::RequestOutcome;
 
 /// One of the slowest requests of its operation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -23,8 +23,8 @@ pub struct SlowRequest {
     pub answered: String,
     #[serde(default)]
     pub key: String,
-    #[serde(default = "ok")]
-    pub outcome: Outcome,
+    #[serde(default = "default_outcome")]
+    pub outcome: RequestOutcome,
     /// The request's id, as reported by the node.
     #[serde(default)]
     pub id: String,
@@ -34,8 +34,8 @@ pub struct SlowRequest {
     pub parts_us: [u64; 5],
 }
 
-fn ok() -> Outcome {
-    Outcome::Ok
+fn default_outcome() -> RequestOutcome {
+    RequestOutcome::Ok
 }
 
 /// The slowest request that ended in a second: operation, node asked, and µs.

@@ -2,14 +2,14 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::percentiles::{Given, PERCENTILES, Summary};
+use crate::percentiles::{LatencySummary, PERCENTILES, ReportedStatistics};
 
 /// The protocol in the plan of an imported run.
-pub const IMPORTED: &str = "imported";
+pub const IMPORTED_PROTOCOL: &str = "imported";
 
 /// Another tool's file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Source {
+pub struct ImportSource {
     /// `k6`, `Locust` …
     pub tool: String,
     /// Its version, if the file has it.
@@ -21,9 +21,9 @@ pub struct Source {
     /// The unit of the file's times: `ms`, `µs`, `s` …
     pub unit: String,
     /// How detailed its latencies are.
-    pub carries: Carries,
+    pub carries: LatencyDetail,
     /// Whether latencies were corrected for coordinated omission.
-    pub corrected: Correction,
+    pub corrected: OmissionCorrection,
     /// The tool's definition of latency: from when to when, and for which requests.
     pub latency: String,
     /// What was skipped or is doubtful, one sentence each.
@@ -37,7 +37,7 @@ pub struct Source {
 /// allow.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Carries {
+pub enum LatencyDetail {
     /// The latency of each request.
     Samples,
     /// The number of requests per value.
@@ -51,7 +51,7 @@ pub enum Carries {
 /// Whether a tool corrected its latencies for coordinated omission.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Correction {
+pub enum OmissionCorrection {
     /// Measured from when each request was due.
     Corrected,
     /// Measured from when each request was sent, so requests that had to wait for a slow one look
@@ -63,7 +63,7 @@ pub enum Correction {
 
 /// Latencies for which a file has figures, but no distribution.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct GivenFile {
+pub struct ReportedSummary {
     /// The operation, null for all.
     pub op: Option<String>,
     /// The node asked, null for all.
@@ -78,28 +78,28 @@ pub struct GivenFile {
     pub percentiles: Vec<(f64, u64)>,
 }
 
-impl GivenFile {
+impl ReportedSummary {
     /// The value at a percentile, if the file has it.
-    pub fn at(&self, p: f64) -> Option<u64> {
+    pub fn percentile_us(&self, p: f64) -> Option<u64> {
         self.percentiles.iter().find(|(known, _)| (known - p).abs() < 1e-9).map(|(_, us)| *us)
     }
 }
 
 /// The figures for a table.
-pub fn summary(given: &GivenFile) -> Summary {
+pub fn to_latency_summary(reported: &ReportedSummary) -> LatencySummary {
     // The tool may have rounded them up.
-    let longest = given.max_us.unwrap_or(u64::MAX);
-    let at = PERCENTILES.map(|p| given.at(p).map(|us| us.min(longest)));
-    Summary {
-        count: given.count,
-        mean_us: given.mean_us.unwrap_or_default(),
-        max_us: given.max_us.unwrap_or_default(),
-        at_us: at.map(Option::unwrap_or_default),
+    let longest = reported.max_us.unwrap_or(u64::MAX);
+    let values_us = PERCENTILES.map(|p| reported.percentile_us(p).map(|us| us.min(longest)));
+    LatencySummary {
+        count: reported.count,
+        mean_us: reported.mean_us.unwrap_or_default(),
+        max_us: reported.max_us.unwrap_or_default(),
+        at_us: values_us.map(Option::unwrap_or_default),
         censored: None,
-        given: Some(Given {
-            mean: given.mean_us.is_some(),
-            max: given.max_us.is_some(),
-            at: at.map(|us| us.is_some()),
+        given: Some(ReportedStatistics {
+            mean: reported.mean_us.is_some(),
+            max: reported.max_us.is_some(),
+            at: values_us.map(|us| us.is_some()),
         }),
     }
 }

@@ -2,39 +2,39 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::percentiles::Summary;
+use crate::percentiles::LatencySummary;
 
 /// What subscribers received.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct SubscribersFile {
+pub struct SubscriberResults {
     /// One for each subscriber.
-    pub list: Vec<SubscriberFile>,
+    pub list: Vec<SubscriberStats>,
     /// Events whose publishing was answered with success.
     pub published: u64,
     /// Time from publishing to receipt, µs, over all subscribers.
-    pub delivery: Summary,
+    pub delivery: LatencySummary,
 }
 
-impl SubscribersFile {
+impl SubscriberResults {
     /// Events that were received, summed over the subscribers.
-    pub fn delivered(&self) -> u64 {
+    pub fn total_delivered(&self) -> u64 {
         self.list.iter().map(|subscriber| subscriber.received).fold(0, u64::saturating_add)
     }
 
     /// Events that were not received, summed over the subscribers.
-    pub fn lost(&self) -> u64 {
+    pub fn total_lost(&self) -> u64 {
         self.list.iter().map(|subscriber| subscriber.lost).fold(0, u64::saturating_add)
     }
 }
 
-impl SubscriberFile {
+impl SubscriberStats {
     /// Whether its stream was ever open.
     pub fn has_connected(&self) -> bool {
         self.connected.unwrap_or(self.received > 0 || self.lost > 0 || self.disconnects > 0)
     }
 
     /// Adds the counts of the same subscriber in another period.
-    pub fn merge(&mut self, other: &SubscriberFile) {
+    pub fn merge(&mut self, other: &SubscriberStats) {
         self.connected = Some(self.has_connected() || other.has_connected());
         let overdue = self.overdue.get_or_insert_default();
         for (sum, more) in [
@@ -55,7 +55,7 @@ impl SubscriberFile {
 
 /// What one subscriber received.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct SubscriberFile {
+pub struct SubscriberStats {
     /// The node that it listens to.
     pub node: String,
     /// Events received, each counted once.

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 /// The kind of an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum EventKind {
+pub enum TimelineEventKind {
     /// A fault, even if causing it failed.
     Fault,
     /// A note of the user.
@@ -21,14 +21,15 @@ pub struct TimelineEvent {
     pub at_s: f64,
     /// Its end, s since the start; for a single moment, the same as `at_s`.
     pub until_s: f64,
-    pub kind: EventKind,
+    pub kind: TimelineEventKind,
     /// Description.
-    pub words: String,
+    #[serde(rename = "words")]
+    pub description: String,
 }
 
 /// The current phase of a run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Phase {
+pub enum LiveRunPhase {
     /// Connections open, subscribers connect.
     #[default]
     Starting,

@@ -1,19 +1,19 @@
 //! Upgrades run files from older versions.
 
 use crate::faults::FaultResult;
-use crate::timeline::EventKind;
-use crate::verdict::HealthFile;
-use crate::verification::{UncheckedReason, Verification};
-use crate::warning::{Warning, WarningKind, WarningLevel};
-use crate::wire::{LatencyFile, RunFile, VERSION};
+use crate::timeline::TimelineEventKind;
+use crate::verdict::GeneratorHealth;
+use crate::verification::{UncheckedReason, VerificationResult};
+use crate::warning::{RunWarning, WarningKind, WarningLevel};
+use crate::wire::{LatencyRecord, RUN_FORMAT_VERSION, RunFile};
 use fwit_quantities::sample::Measure;
 
 /// Upgrades a file of any known version to the newest one.
-pub fn upgrade(file: &mut RunFile) {
+pub fn upgrade_run(file: &mut RunFile) {
     if file.version == 1 {
-        from_1(file);
+        upgrade_from_v1(file);
     }
-    file.version = VERSION;
+    file.version = RUN_FORMAT_VERSION;
     if file.checks.is_empty() && file.source.is_none() {
         add_typed_evidence(file);
     }
@@ -22,12 +22,12 @@ pub fn upgrade(file: &mut RunFile) {
 /// Files without `checks` have some evidence only as text. The texts of those releases are fixed,
 /// so they are converted here, and no other code has to read them.
 fn add_typed_evidence(file: &mut RunFile) {
-    type_warnings(&mut file.health);
-    file.browsers.iter_mut().for_each(|browser| type_warnings(&mut browser.health));
-    file.verification.iter_mut().for_each(type_verification);
-    let faults = || file.timeline.iter().filter(|event| event.kind == EventKind::Fault);
+    add_typed_warnings(&mut file.health);
+    file.browsers.iter_mut().for_each(|browser| add_typed_warnings(&mut browser.health));
+    file.verification.iter_mut().for_each(add_typed_verification);
+    let faults = || file.timeline.iter().filter(|event| event.kind == TimelineEventKind::Fault);
     if file.faults.is_empty() {
-        file.faults = faults().filter_map(|event| failed_fault(&event.words)).collect();
+        file.faults = faults().filter_map(|event| parse_failed_fault(&event.description)).collect();
     }
     // These files do not say which events a fault or a disconnect explains.
     let has_outage = faults().next().is_some()
@@ -38,28 +38,29 @@ fn add_typed_evidence(file: &mut RunFile) {
     }
 }
 
-fn type_warnings(health: &mut HealthFile) {
+fn add_typed_warnings(health: &mut GeneratorHealth) {
     if !health.warnings.is_empty() {
         return;
     }
     for (level, texts) in [
         (WarningLevel::Limit, &health.limits),
-        (WarningLevel::Warning, &health.signs),
+        (WarningLevel::Warning, &health.timing_warnings),
         (WarningLevel::Hint, &health.hints),
     ] {
         health.warnings.extend(texts.iter().map(|text| {
             let is_short = text.starts_with("Less than 3 s were measured");
             let kind = if is_short { WarningKind::TooShort } else { WarningKind::Unknown };
-            Warning { kind, level, text: text.clone() }
+            RunWarning { kind, level, text: text.clone() }
         }));
     }
 }
 
-fn type_verification(found: &mut Verification) {
-    let under_load = found.reads.iter().map(|reads| reads.checked).fold(0, u64::saturating_add);
-    let after_load = found.present.saturating_sub(found.not_compared);
-    found.values_compared.get_or_insert(after_load.saturating_add(under_load));
-    let all = found.reasons.iter_mut().chain(&mut found.counters.unchecked);
+fn add_typed_verification(verification: &mut VerificationResult) {
+    let under_load =
+        verification.reads.iter().map(|reads| reads.checked).fold(0, u64::saturating_add);
+    let after_load = verification.present.saturating_sub(verification.not_compared);
+    verification.values_compared.get_or_insert(after_load.saturating_add(under_load));
+    let all = verification.reasons.iter_mut().chain(&mut verification.counters.unchecked);
     for unchecked in all.filter(|unchecked| unchecked.reason == UncheckedReason::Unknown) {
         let limits = [
             ("writes to more keys", UncheckedReason::KeyLimit),
@@ -72,8 +73,8 @@ fn type_verification(found: &mut Verification) {
 }
 
 /// The timeline has a failed fault as `pause n1: ERROR`.
-fn failed_fault(description: &str) -> Option<FaultResult> {
-    const ERRORS: [&str; 6] = [
+fn parse_failed_fault(description: &str) -> Option<FaultResult> {
+    const FAULT_ERROR_PREFIXES: [&str; 6] = [
         "the command ",
         "no answer came",
         "refused with HTTP",
@@ -82,7 +83,7 @@ fn failed_fault(description: &str) -> Option<FaultResult> {
         "no process of the build",
     ];
     let (text, error) = description.split_once(": ")?;
-    let failed = u32::from(ERRORS.iter().any(|start| error.starts_with(start)));
+    let failed = u32::from(FAULT_ERROR_PREFIXES.iter().any(|start| error.starts_with(start)));
     let not_undone = u32::from(error.contains("could not be undone"));
     (failed + not_undone > 0).then(|| FaultResult {
         text: text.into(),
@@ -97,10 +98,10 @@ fn failed_fault(description: &str) -> Option<FaultResult> {
 /// In version 1, `service` was the whole latency at the cluster, redirects included. For redirected
 /// requests the service time of the last hop is unknown, so both measures get the same values, and
 /// `parts` stays empty.
-fn from_1(file: &mut RunFile) {
-    let cluster = |entry: &LatencyFile| {
+fn upgrade_from_v1(file: &mut RunFile) {
+    let cluster = |entry: &LatencyRecord| {
         let of_service = entry.measure == Measure::Service;
-        of_service.then(|| LatencyFile { measure: Measure::Cluster, ..entry.clone() })
+        of_service.then(|| LatencyRecord { measure: Measure::Cluster, ..entry.clone() })
     };
     let latency = std::mem::take(&mut file.latency);
     file.latency = latency.into_iter().flat_map(|e| cluster(&e).into_iter().chain([e])).collect();

@@ -5,12 +5,12 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::warning::{Warning, WarningKind, WarningLevel};
+use crate::warning::{RunWarning, WarningKind, WarningLevel};
 
 /// What can disturb the instrument.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Disturbance {
+pub enum DisturbanceKind {
     /// The tab was hidden. Workers continue, so this is a note and not a warning.
     Hidden,
     /// The browser froze the page.
@@ -29,7 +29,7 @@ pub enum Disturbance {
 
 /// The speed of the browser, measured with its own origin as a server that does no work.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Calibration {
+pub struct BrowserCalibration {
     /// Highest rate, requests per second.
     pub requests_per_s: f64,
     /// Latency of single requests there: p50, µs.
@@ -83,15 +83,17 @@ impl HealthVerdict {
 
 /// The load generator's report on itself.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct HealthFile {
+pub struct GeneratorHealth {
     #[serde(default)]
     pub verdict: HealthVerdict,
     /// Warnings: what makes the numbers doubtful, one sentence each. Empty for a healthy run.
-    pub signs: Vec<String>,
+    #[serde(rename = "signs")]
+    pub timing_warnings: Vec<String>,
     /// The warnings among `signs` that the cluster can't cause: a suspended page, late timers, CPU
     /// pressure.
     #[serde(default)]
-    pub instrument: Vec<String>,
+    #[serde(rename = "instrument")]
+    pub client_side_warnings: Vec<String>,
     /// How the load was less than the plan asks for, one sentence each. This does not make its
     /// latencies doubtful.
     #[serde(default)]
@@ -104,40 +106,40 @@ pub struct HealthFile {
     pub facts: Vec<(String, String)>,
     /// Disturbances, with their times.
     #[serde(default)]
-    pub annotations: Vec<Annotation>,
+    pub annotations: Vec<DisturbanceSpan>,
     /// Suggestions for the next run. They do not make the numbers doubtful.
     #[serde(default)]
     pub hints: Vec<String>,
     /// How fast this browser is, if that was measured.
     #[serde(default)]
-    pub calibration: Option<Calibration>,
+    pub calibration: Option<BrowserCalibration>,
     /// All of `limits`, `signs` and `hints`, with their kinds.
     #[serde(default)]
-    pub warnings: Vec<Warning>,
+    pub warnings: Vec<RunWarning>,
 }
 
-impl HealthFile {
+impl GeneratorHealth {
     /// Adds a warning, and adds its text to the list that earlier releases and scripts read.
-    pub fn warn(&mut self, level: WarningLevel, kind: WarningKind, text: impl Into<String>) {
+    pub fn add_warning(&mut self, level: WarningLevel, kind: WarningKind, text: impl Into<String>) {
         let text = text.into();
         match level {
             WarningLevel::Limit => self.limits.push(text.clone()),
-            WarningLevel::Warning => self.signs.push(text.clone()),
+            WarningLevel::Warning => self.timing_warnings.push(text.clone()),
             WarningLevel::Hint => self.hints.push(text.clone()),
         }
         if level == WarningLevel::Warning && kind.is_client_side() {
-            self.instrument.push(text.clone());
+            self.client_side_warnings.push(text.clone());
         }
-        self.warnings.push(Warning { kind, level, text });
+        self.warnings.push(RunWarning { kind, level, text });
     }
 
-    pub fn hint(&mut self, kind: WarningKind, text: impl Into<String>) {
-        self.warn(WarningLevel::Hint, kind, text);
+    pub fn add_hint(&mut self, kind: WarningKind, text: impl Into<String>) {
+        self.add_warning(WarningLevel::Hint, kind, text);
     }
 
     /// The verdict that follows from the warnings, for a run in which something was measured.
-    pub fn verdict_of_warnings(&self) -> HealthVerdict {
-        match self.signs.len() {
+    pub fn verdict_from_warnings(&self) -> HealthVerdict {
+        match self.timing_warnings.len() {
             _ if !self.limits.is_empty() => HealthVerdict::ClientLimited,
             0 => HealthVerdict::Healthy,
             1 => HealthVerdict::Doubtful,
@@ -148,15 +150,16 @@ impl HealthFile {
 
 /// A time span in which something disturbed the load generator.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Annotation {
+pub struct DisturbanceSpan {
     /// Since the start of the run, s.
     pub at_s: f64,
     /// Its end, s; for a single moment, the same as `at_s`.
     pub until_s: f64,
     /// What.
-    pub kind: Disturbance,
+    pub kind: DisturbanceKind,
     /// For people.
-    pub words: String,
+    #[serde(rename = "words")]
+    pub description: String,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -167,7 +170,8 @@ pub struct ThresholdResult {
     /// enough samples.
     pub value: Option<f64>,
     /// The value as text.
-    pub words: String,
+    #[serde(rename = "words")]
+    pub value_text: String,
     /// Whether the run kept it; `None` without a value.
     pub pass: Option<bool>,
     /// Whether it ended the run.
@@ -175,17 +179,17 @@ pub struct ThresholdResult {
     pub stopped: bool,
 }
 
-impl Disturbance {
+impl DisturbanceKind {
     /// A disturbance in a few words.
     pub fn label(self) -> &'static str {
         match self {
-            Disturbance::Hidden => "tab hidden",
-            Disturbance::Frozen => "page frozen",
-            Disturbance::Late => "timers late",
-            Disturbance::StoodStill => "fwit was frozen",
-            Disturbance::ClockStep => "clock step",
-            Disturbance::Pressure => "CPU under pressure",
-            Disturbance::NotClosed => "Little's law does not hold",
+            DisturbanceKind::Hidden => "tab hidden",
+            DisturbanceKind::Frozen => "page frozen",
+            DisturbanceKind::Late => "timers late",
+            DisturbanceKind::StoodStill => "fwit was frozen",
+            DisturbanceKind::ClockStep => "clock step",
+            DisturbanceKind::Pressure => "CPU under pressure",
+            DisturbanceKind::NotClosed => "Little's law does not hold",
         }
     }
 }

@@ -4,15 +4,15 @@
 use fwit_quantities::units::Micros;
 use serde::{Deserialize, Serialize};
 
-use crate::counted::thousands;
+use crate::counted::format_with_commas;
 
 /// Most findings of each kind that are kept.
-pub const KEPT_MAX: usize = 20;
+pub const MAX_FINDINGS_PER_KIND: usize = 20;
 
 /// What can be wrong with a key, a counter or a read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Violation {
+pub enum ViolationKind {
     /// An acknowledged write is missing: the key does not exist.
     Missing,
     /// The key has a value that an acknowledged write or delete had replaced.
@@ -61,7 +61,7 @@ pub enum UncheckedReason {
 
 impl UncheckedReason {
     /// Whether it is a documented limit of fwit, and so no sign of a problem in the cluster.
-    pub fn is_own_limit(self) -> bool {
+    pub fn is_fwit_limit(self) -> bool {
         matches!(
             self,
             Self::TimeLimit | Self::KeyLimit | Self::HistoryLimit | Self::NoReadOperation
@@ -87,7 +87,7 @@ impl UncheckedReason {
 
 /// Keys or counters that could not be checked, and why.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Unchecked {
+pub struct UncheckedCount {
     /// Absent in older files.
     #[serde(default)]
     pub reason: UncheckedReason,
@@ -96,13 +96,13 @@ pub struct Unchecked {
     pub count: u64,
 }
 
-impl Unchecked {
-    pub fn new(reason: UncheckedReason, count: u64) -> Unchecked {
-        Unchecked { reason, why: reason.description().into(), count }
+impl UncheckedCount {
+    pub fn new(reason: UncheckedReason, count: u64) -> UncheckedCount {
+        UncheckedCount { reason, why: reason.description().into(), count }
     }
 
     /// Adds itself to a list that has one entry per reason.
-    pub fn add_to(self, list: &mut Vec<Unchecked>) {
+    pub fn merge_into(self, list: &mut Vec<UncheckedCount>) {
         match list.iter_mut().find(|entry| entry.reason == self.reason) {
             Some(entry) => entry.count = entry.count.saturating_add(self.count),
             None if self.count > 0 => list.push(self),
@@ -113,7 +113,7 @@ impl Unchecked {
 
 /// What the checks of a run found.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Verification {
+pub struct VerificationResult {
     /// Keys with the state that the acknowledged writes left.
     pub present: u64,
     /// How many of `present` were correct only when read again, a second or two later.
@@ -150,26 +150,26 @@ pub struct Verification {
     pub unchecked: u64,
     /// Why they could not be checked. The counts add up to `unchecked`.
     #[serde(default)]
-    pub reasons: Vec<Unchecked>,
+    pub reasons: Vec<UncheckedCount>,
     /// Some of the missing keys.
     pub examples: Vec<String>,
     /// The counters; empty in older files.
     #[serde(default)]
-    pub counters: Counters,
+    pub counters: CounterVerification,
     /// Reads under load.
     #[serde(default)]
-    pub reads: Vec<ReadsFile>,
+    pub reads: Vec<ReadVerification>,
     /// Violations, the first ones of each kind.
     #[serde(default)]
-    pub findings: Vec<FindingFile>,
+    pub findings: Vec<VerificationFinding>,
     /// Whether the keys are linearizable; null in older files, and if no operation was recorded.
     #[serde(default)]
-    pub linearizable: Option<Linearizable>,
+    pub linearizable: Option<LinearizabilityResult>,
 }
 
 /// The counters that a run incremented, read before and after.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Counters {
+pub struct CounterVerification {
     /// Counters that rose by the acknowledged increments, or by more, up to the increments that
     /// were sent without an answer.
     pub right: u64,
@@ -182,12 +182,12 @@ pub struct Counters {
     /// Increments beyond all those that were sent.
     pub extra: u64,
     /// Counters that could not be checked, and why.
-    pub unchecked: Vec<Unchecked>,
+    pub unchecked: Vec<UncheckedCount>,
 }
 
 /// Whether, for each key, some order of its operations explains all values that were read.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Linearizable {
+pub struct LinearizabilityResult {
     /// Number of checked keys.
     pub keys: u64,
     /// Number of their writes and reads.
@@ -199,20 +199,20 @@ pub struct Linearizable {
     /// Operations on values that were no longer in memory.
     pub forgotten: u64,
     /// Operations that contradict each other, for up to 20 keys.
-    pub contradictions: Vec<Contradiction>,
+    pub contradictions: Vec<NonLinearizableHistory>,
 }
 
 /// Operations on a key that no order explains.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Contradiction {
+pub struct NonLinearizableHistory {
     pub key: String,
     /// In the order in which they began.
-    pub operations: Vec<OperationFile>,
+    pub operations: Vec<HistoryOperation>,
 }
 
 /// A write, or a read that found a value.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct OperationFile {
+pub struct HistoryOperation {
     /// Its name.
     pub op: String,
     /// Whether it writes the value.
@@ -231,7 +231,7 @@ pub struct OperationFile {
 
 /// Reads under load, for one operation and the node that answered.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct ReadsFile {
+pub struct ReadVerification {
     pub op: String,
     /// The node that answered.
     pub node: String,
@@ -262,8 +262,8 @@ pub struct ReadsFile {
 
 /// One violation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FindingFile {
-    pub what: Violation,
+pub struct VerificationFinding {
+    pub what: ViolationKind,
     pub key: String,
     /// The operation that found it.
     pub op: String,
@@ -277,7 +277,8 @@ pub struct FindingFile {
     /// For a stale read: how long ago the value had been replaced, at least, µs.
     pub stale_us: Option<u64>,
     /// What was found, for people.
-    pub words: String,
+    #[serde(rename = "words")]
+    pub message: String,
     /// The write or delete that the result contradicts. Absent in older files.
     #[serde(default)]
     pub acknowledged: Option<AcknowledgedWrite>,
@@ -296,48 +297,49 @@ pub struct AcknowledgedWrite {
     pub at_us: u64,
 }
 
-impl FindingFile {
+impl VerificationFinding {
     /// What was found, and which acknowledged operation it contradicts.
     pub fn description(&self) -> String {
         match &self.acknowledged {
             Some(AcknowledgedWrite { op, node, at_us }) => {
-                format!("{} ({node} acknowledged “{op}” at {})", self.words, Micros(*at_us))
+                format!("{} ({node} acknowledged “{op}” at {})", self.message, Micros(*at_us))
             }
-            None => self.words.clone(),
+            None => self.message.clone(),
         }
     }
 }
 
-impl Verification {
+impl VerificationResult {
     /// Reads under load that found a replaced value.
-    pub fn stale(&self) -> u64 {
+    pub fn stale_read_count(&self) -> u64 {
         self.reads.iter().map(|r| r.stale).sum()
     }
 
     /// Keys and reads with a value whose write was refused.
-    pub fn refused(&self) -> u64 {
+    pub fn refused_value_count(&self) -> u64 {
         self.reads.iter().map(|r| r.refused).fold(self.refused, u64::saturating_add)
     }
 
     /// Keys and increments whose acknowledged writes are gone.
-    pub fn lost(&self) -> u64 {
+    pub fn lost_write_count(&self) -> u64 {
         self.missing.saturating_add(self.outdated).saturating_add(self.counters.lost)
     }
 
     /// Stale reads although the protocol promises the newest value.
-    pub fn broken(&self) -> u64 {
+    pub fn forbidden_stale_read_count(&self) -> u64 {
         self.reads.iter().map(|r| r.broken.min(r.stale)).sum()
     }
 
     /// Keys that were read after the load.
-    pub fn read_back(&self) -> u64 {
+    pub fn read_back_key_count(&self) -> u64 {
         let wrong = [self.missing, self.outdated, self.foreign, self.refused, self.differs];
         wrong.into_iter().fold(self.present, u64::saturating_add)
     }
 
     /// That only the existence of keys was checked, and why.
-    pub fn only_existence(&self) -> String {
-        let (not_compared, all) = (thousands(self.not_compared), thousands(self.present));
+    pub fn existence_only_message(&self) -> String {
+        let (not_compared, all) =
+            (format_with_commas(self.not_compared), format_with_commas(self.present));
         let keys = if self.not_compared == self.present {
             all
         } else {

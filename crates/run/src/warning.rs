@@ -72,7 +72,7 @@ impl WarningKind {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Warning {
+pub struct RunWarning {
     pub kind: WarningKind,
     pub level: WarningLevel,
     pub text: String,

@@ -5,39 +5,39 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::browsers::BrowserFile;
-use crate::capacity::Capacity;
+use crate::browsers::BrowserResult;
+use crate::capacity::CapacityResult;
 use crate::checks::Check;
 use crate::faults::FaultResult;
-use crate::labels::Labels;
-use crate::latencies::Latencies;
-use crate::leadership::Leadership;
-use crate::parts::PartSums;
+use crate::labels::UserLabels;
+use crate::latencies::EncodedHistogram;
+use crate::leadership::LeadershipHistory;
+use crate::parts::LatencyBreakdownSums;
 use crate::slowest::{SlowRequest, SlowestOfSecond};
-use crate::source::{GivenFile, Source};
-use crate::subscribers::SubscribersFile;
+use crate::source::{ImportSource, ReportedSummary};
+use crate::subscribers::SubscriberResults;
 use crate::timeline::TimelineEvent;
-use crate::verdict::{HealthFile, ThresholdResult};
-use crate::verification::Verification;
-use crate::vitals::Vitals;
+use crate::verdict::{GeneratorHealth, ThresholdResult};
+use crate::verification::VerificationResult;
+use crate::vitals::ServerMetrics;
 use fwit_model::plan::wire::PlanFile;
-use fwit_model::protocol::Kind;
-use fwit_quantities::sample::{Bytes, Outcome};
-use fwit_quantities::sample::{Measure, TimeSources};
+use fwit_model::protocol::OperationKind;
+use fwit_quantities::sample::{BodyBytes, RequestOutcome};
+use fwit_quantities::sample::{Measure, TimeSourceCounts};
 use fwit_stats::errors::ErrorSample;
-use fwit_stats::sparse::Sparse;
+use fwit_stats::sparse::SparseHistogram;
 
 /// The newest version of the file format.
-pub const VERSION: u32 = 2;
+pub const RUN_FORMAT_VERSION: u32 = 2;
 
 /// The maximum number of buckets for all seconds together: about 130 MB of memory, and at most 110
 /// MB of a run file. A day with 400 requests per second needs fewer.
-pub const CELLS_MAX: usize = 16_000_000;
+pub const MAX_SERIES_BUCKETS: usize = 16_000_000;
 
 /// How a run ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Ended {
+pub enum RunEndReason {
     /// It ran for its full duration.
     Completed,
     /// Stop was pressed. The results until then are kept.
@@ -56,52 +56,52 @@ pub struct RunFile {
     pub id: String,
     pub name: String,
     /// The user's tags and note; omitted if empty.
-    #[serde(default, skip_serializing_if = "Labels::is_empty")]
-    pub labels: Labels,
+    #[serde(default, skip_serializing_if = "UserLabels::is_empty")]
+    pub labels: UserLabels,
     pub plan: PlanFile,
     /// RFC 3339, UTC.
     pub started_at: String,
     /// RFC 3339, UTC.
     pub finished_at: String,
-    pub ended: Ended,
+    pub ended: RunEndReason,
     /// Actual lengths of warm-up and measured window.
-    pub window: WindowFile,
+    pub window: WindowDurations,
     /// Browser and machine: label to text.
     pub environment: BTreeMap<String, String>,
-    pub time_sources: TimeSources,
-    pub operations: Vec<OperationFile>,
-    pub nodes: Vec<NodeFile>,
+    pub time_sources: TimeSourceCounts,
+    pub operations: Vec<OperationRecord>,
+    pub nodes: Vec<NodeRecord>,
     /// Operation to counts, of the measured window.
-    pub totals: BTreeMap<String, CountsFile>,
+    pub totals: BTreeMap<String, OutcomeCounts>,
     /// Operation to counts, of the warm-up.
-    pub warmup_totals: BTreeMap<String, CountsFile>,
+    pub warmup_totals: BTreeMap<String, OutcomeCounts>,
     /// The measured window's counts by operation and node asked.
-    pub counts: Vec<NodeCountsFile>,
-    pub latency: Vec<LatencyFile>,
+    pub counts: Vec<NodeCountsRecord>,
+    pub latency: Vec<LatencyRecord>,
     /// Latencies of another tool that reports no distribution.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub given: Vec<GivenFile>,
+    pub given: Vec<ReportedSummary>,
     /// Latencies that have only a lower bound.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub censored: Vec<CensoredFile>,
+    pub censored: Vec<CensoredLatencyRecord>,
     /// The parts of the response times of the measured window's answers. Empty in files of version
     /// 1, which do not have them.
     #[serde(default)]
-    pub parts: Vec<PartsFile>,
-    pub series: SeriesFile,
+    pub parts: Vec<LatencyBreakdownRecord>,
+    pub series: TimeSeriesRecord,
     #[serde(rename = "entities")]
-    pub clients: Vec<ClientFile>,
-    pub subscribers: SubscribersFile,
+    pub clients: Vec<ClientRecord>,
+    pub subscribers: SubscriberResults,
     /// Time from publishing to receipt, over all subscribers. Absent without events, and in older
     /// files.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub deliveries: Option<Latencies>,
+    pub deliveries: Option<EncodedHistogram>,
     pub errors: Vec<ErrorGroup>,
     /// The slowest requests of each operation, the slowest first. Absent in older files.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub slowest: Vec<SlowRequest>,
-    pub concurrency: ConcurrencyFile,
-    pub health: HealthFile,
+    pub concurrency: ConcurrencyStats,
+    pub health: GeneratorHealth,
     /// The checks that were planned before the load. Their results are computed again whenever the
     /// file is opened. Absent in older files.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -113,25 +113,25 @@ pub struct RunFile {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub thresholds: Vec<ThresholdResult>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub verification: Option<Verification>,
+    pub verification: Option<VerificationResult>,
     /// Which node led when; absent in older files.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub leadership: Option<Leadership>,
+    pub leadership: Option<LeadershipHistory>,
     /// Faults, notes, changes of the load; absent in older files.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub timeline: Vec<TimelineEvent>,
     /// The nodes' vitals; absent in older files, and if no node reported any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub vitals: Option<Vitals>,
+    pub vitals: Option<ServerMetrics>,
     /// The result of the capacity search, if the run was one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub capacity: Option<Capacity>,
+    pub capacity: Option<CapacityResult>,
     /// The other tool's file that the run was imported from.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub source: Option<Source>,
+    pub source: Option<ImportSource>,
     /// The browsers that ran it, if there were several.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub browsers: Vec<BrowserFile>,
+    pub browsers: Vec<BrowserResult>,
     /// Parts of the run that are missing because it was opened from a link.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub left_out: Vec<String>,
@@ -142,17 +142,17 @@ impl RunFile {
     pub fn new(plan: PlanFile) -> RunFile {
         RunFile {
             format: "fwit-run".into(),
-            version: VERSION,
+            version: RUN_FORMAT_VERSION,
             id: String::new(),
             name: plan.name.clone(),
-            labels: Labels::default(),
+            labels: UserLabels::default(),
             plan,
             started_at: String::new(),
             finished_at: String::new(),
-            ended: Ended::Completed,
-            window: WindowFile::default(),
+            ended: RunEndReason::Completed,
+            window: WindowDurations::default(),
             environment: BTreeMap::new(),
-            time_sources: TimeSources::default(),
+            time_sources: TimeSourceCounts::default(),
             operations: Vec::new(),
             nodes: Vec::new(),
             totals: BTreeMap::new(),
@@ -162,14 +162,14 @@ impl RunFile {
             given: Vec::new(),
             censored: Vec::new(),
             parts: Vec::new(),
-            series: SeriesFile { interval_s: 1, seconds: Vec::new() },
+            series: TimeSeriesRecord { interval_s: 1, seconds: Vec::new() },
             clients: Vec::new(),
-            subscribers: SubscribersFile::default(),
+            subscribers: SubscriberResults::default(),
             deliveries: None,
             errors: Vec::new(),
             slowest: Vec::new(),
-            concurrency: ConcurrencyFile::default(),
-            health: HealthFile::default(),
+            concurrency: ConcurrencyStats::default(),
+            health: GeneratorHealth::default(),
             checks: Vec::new(),
             faults: Vec::new(),
             thresholds: Vec::new(),
@@ -219,19 +219,19 @@ impl RunFile {
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct WindowFile {
+pub struct WindowDurations {
     pub warmup_s: f64,
     pub measured_s: f64,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct OperationFile {
+pub struct OperationRecord {
     pub name: String,
-    pub kind: Kind,
+    pub kind: OperationKind,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct NodeFile {
+pub struct NodeRecord {
     pub name: String,
     pub url: String,
     #[serde(rename = "lanes")]
@@ -254,14 +254,15 @@ pub struct NodeFile {
     /// Round-trip time: the shortest time of an answer to a status request, µs. Absent in older
     /// files.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub away_us: Option<u64>,
+    #[serde(rename = "away_us")]
+    pub rtt_us: Option<u64>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub discovered: bool,
 }
 
 /// `issued` is the sum of the rest.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct CountsFile {
+pub struct OutcomeCounts {
     pub issued: u64,
     pub ok: u64,
     pub not_found: u64,
@@ -274,19 +275,19 @@ pub struct CountsFile {
     pub timeout: u64,
     pub aborted: u64,
     /// Omitted if 0, as in older files.
-    #[serde(default, skip_serializing_if = "is_no_count")]
+    #[serde(default, skip_serializing_if = "is_zero_count")]
     pub wrong_answer: u64,
 }
 
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "serde asks so")]
-fn is_no_count(count: &u64) -> bool {
+fn is_zero_count(count: &u64) -> bool {
     *count == 0
 }
 
-impl CountsFile {
+impl OutcomeCounts {
     /// From counts in the order of `Outcome::ALL`.
-    pub fn new(issued: u64, c: [u64; Outcome::COUNT]) -> CountsFile {
-        CountsFile {
+    pub fn new(issued: u64, c: [u64; RequestOutcome::COUNT]) -> OutcomeCounts {
+        OutcomeCounts {
             issued,
             ok: c[0],
             not_found: c[1],
@@ -303,7 +304,7 @@ impl CountsFile {
     }
 
     /// In the order of `Outcome::ALL`.
-    pub fn outcomes(&self) -> [u64; Outcome::COUNT] {
+    pub fn outcomes(&self) -> [u64; RequestOutcome::COUNT] {
         [
             self.ok,
             self.not_found,
@@ -320,32 +321,32 @@ impl CountsFile {
     }
 
     /// Adds other counts to these.
-    pub fn merge(&mut self, more: &CountsFile) {
+    pub fn merge(&mut self, more: &OutcomeCounts) {
         let mut outcomes = self.outcomes();
         outcomes.iter_mut().zip(more.outcomes()).for_each(|(a, b)| *a = a.saturating_add(b));
-        *self = CountsFile::new(self.issued.saturating_add(more.issued), outcomes);
+        *self = OutcomeCounts::new(self.issued.saturating_add(more.issued), outcomes);
     }
 
     /// Requests that were answered.
-    pub fn answers(&self) -> u64 {
-        let all = Outcome::ALL.into_iter().zip(self.outcomes());
-        all.filter(|(o, _)| o.is_answer()).fold(0_u64, |sum, (_, n)| sum.saturating_add(n))
+    pub fn successes(&self) -> u64 {
+        let all = RequestOutcome::ALL.into_iter().zip(self.outcomes());
+        all.filter(|(o, _)| o.is_success()).fold(0_u64, |sum, (_, n)| sum.saturating_add(n))
     }
 
     /// Requests that failed.
     pub fn errors(&self) -> u64 {
-        let all = Outcome::ALL.into_iter().zip(self.outcomes());
+        let all = RequestOutcome::ALL.into_iter().zip(self.outcomes());
         all.filter(|(o, _)| o.is_error()).fold(0_u64, |sum, (_, n)| sum.saturating_add(n))
     }
 
     /// Whether the outcomes add up to `issued`.
-    pub fn is_conserved(&self) -> bool {
+    pub fn outcomes_sum_to_issued(&self) -> bool {
         self.outcomes().iter().fold(0_u64, |a, b| a.saturating_add(*b)) == self.issued
     }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct NodeCountsFile {
+pub struct NodeCountsRecord {
     pub op: String,
     pub node: String,
     pub redirected: u64,
@@ -358,13 +359,13 @@ pub struct NodeCountsFile {
     pub completed: Option<u64>,
     /// Size of the bodies of those answers and their requests. Absent in older files.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub bytes: Option<Bytes>,
+    pub bytes: Option<BodyBytes>,
     #[serde(flatten)]
-    pub counts: CountsFile,
+    pub counts: OutcomeCounts,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct LatencyFile {
+pub struct LatencyRecord {
     pub op: String,
     /// The node asked.
     pub node: String,
@@ -373,31 +374,31 @@ pub struct LatencyFile {
     pub count: u64,
     pub mean_us: f64,
     pub max_us: u64,
-    pub hist: Latencies,
+    pub hist: EncodedHistogram,
     /// For service times: request start to first byte. Absent in older files.
-    #[serde(default, skip_serializing_if = "Latencies::is_empty")]
-    pub first_byte: Latencies,
+    #[serde(default, skip_serializing_if = "EncodedHistogram::is_empty")]
+    pub first_byte: EncodedHistogram,
 }
 
-impl LatencyFile {
+impl LatencyRecord {
     /// Its histograms: its own measure, and the time to first byte.
-    pub fn latencies(&self) -> impl Iterator<Item = (Measure, &Latencies)> {
+    pub fn histograms(&self) -> impl Iterator<Item = (Measure, &EncodedHistogram)> {
         let all = [(self.measure, &self.hist), (Measure::FirstByte, &self.first_byte)];
         all.into_iter().filter(|(_, latencies)| !latencies.is_empty())
     }
 }
 
-impl NodeCountsFile {
+impl NodeCountsRecord {
     /// The answers that the rate of the measured window is computed from.
-    pub fn completed(&self) -> u64 {
-        self.completed.unwrap_or_else(|| self.counts.answers())
+    pub fn completed_count(&self) -> u64 {
+        self.completed.unwrap_or_else(|| self.counts.successes())
     }
 }
 
 /// Censored latencies: timeouts, requests aborted by Stop, and requests that never got a
 /// connection.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct CensoredFile {
+pub struct CensoredLatencyRecord {
     pub op: String,
     /// The node asked.
     pub node: String,
@@ -405,29 +406,29 @@ pub struct CensoredFile {
     pub measure: Measure,
     pub count: u64,
     /// Lower bounds.
-    pub hist: Latencies,
+    pub hist: EncodedHistogram,
 }
 
 /// Sums over some answers, in microseconds. The five parts add up to the response times.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PartsFile {
+pub struct LatencyBreakdownRecord {
     pub op: String,
     /// The node asked.
     pub node: String,
     pub redirected: bool,
     #[serde(flatten)]
-    pub sums: PartSums,
+    pub sums: LatencyBreakdownSums,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct SeriesFile {
+pub struct TimeSeriesRecord {
     /// Always 1.
     pub interval_s: u32,
-    pub seconds: Vec<SecondFile>,
+    pub seconds: Vec<PerSecondRecord>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct SecondFile {
+pub struct PerSecondRecord {
     /// Since the start, warm-up included.
     pub t_s: u32,
     pub in_flight: f32,
@@ -443,7 +444,7 @@ pub struct SecondFile {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub given_us: Option<[u32; 2]>,
     /// Operations with requests that ended in this second.
-    pub ops: BTreeMap<String, SecondOp>,
+    pub ops: BTreeMap<String, OperationSecondStats>,
     /// Nodes whose requests ended in this second, by the node asked: answers, failures, and mean
     /// latency at the cluster, µs. Absent in older files.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -452,14 +453,14 @@ pub struct SecondFile {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub slowest: Option<SlowestOfSecond>,
     /// The parts of its answers' response times: [`PartSums`] as a list. Zeros in older files.
-    #[serde(default, skip_serializing_if = "is_nothing")]
+    #[serde(default, skip_serializing_if = "is_all_zeros")]
     pub parts: [u64; 9],
 }
 
-impl SecondFile {
+impl PerSecondRecord {
     /// All operations together.
-    pub fn sum(&self) -> SecondOp {
-        self.ops.values().fold(SecondOp::default(), |mut sum, op| {
+    pub fn total_of_operations(&self) -> OperationSecondStats {
+        self.ops.values().fold(OperationSecondStats::default(), |mut sum, op| {
             sum.merge(op);
             sum
         })
@@ -468,29 +469,29 @@ impl SecondFile {
 
 /// One second of the requests to one node, while it is added up.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct NodeSecond {
-    pub answers: u32,
+pub struct NodeSecondStats {
+    pub successes: u32,
     /// Failed requests.
     pub errors: u32,
     /// Sum of the latencies of these answers at the cluster, µs.
     pub cluster_us: u64,
 }
 
-impl NodeSecond {
+impl NodeSecondStats {
     /// From the numbers in a file.
-    pub fn of([answers, errors, mean_us]: [u32; 3]) -> NodeSecond {
-        NodeSecond { answers, errors, cluster_us: u64::from(answers) * u64::from(mean_us) }
+    pub fn from_array([successes, errors, mean_us]: [u32; 3]) -> NodeSecondStats {
+        NodeSecondStats { successes, errors, cluster_us: u64::from(successes) * u64::from(mean_us) }
     }
 
     /// The numbers in a file: answers, failures, and mean latency, µs.
-    pub fn to_list(self) -> [u32; 3] {
-        let mean_us = self.cluster_us / u64::from(self.answers.max(1));
-        [self.answers, self.errors, u32::try_from(mean_us).unwrap_or(u32::MAX)]
+    pub fn to_array(self) -> [u32; 3] {
+        let mean_us = self.cluster_us / u64::from(self.successes.max(1));
+        [self.successes, self.errors, u32::try_from(mean_us).unwrap_or(u32::MAX)]
     }
 
     /// Adds other requests of the same second.
-    pub fn merge(&mut self, more: NodeSecond) {
-        self.answers = self.answers.saturating_add(more.answers);
+    pub fn merge(&mut self, more: NodeSecondStats) {
+        self.successes = self.successes.saturating_add(more.successes);
         self.errors = self.errors.saturating_add(more.errors);
         self.cluster_us = self.cluster_us.saturating_add(more.cluster_us);
     }
@@ -498,30 +499,35 @@ impl NodeSecond {
 
 /// One second of an operation.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SecondOp {
+pub struct OperationSecondStats {
     pub answers: u32,
     #[serde(default, skip_serializing_if = "is_zero")]
     pub errors: u32,
     /// The failures by kind. Absent in older files.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub kinds: BTreeMap<Outcome, u32>,
+    pub kinds: BTreeMap<RequestOutcome, u32>,
     #[serde(default, skip_serializing_if = "is_zero")]
     pub aborted: u32,
     /// Latency at the cluster. Version 1 called it `service`.
-    #[serde(default, alias = "service", with = "gaps", skip_serializing_if = "Sparse::is_empty")]
-    pub cluster: Sparse,
+    #[serde(
+        default,
+        alias = "service",
+        with = "gap_encoding",
+        skip_serializing_if = "SparseHistogram::is_empty"
+    )]
+    pub cluster: SparseHistogram,
     /// Response times.
-    #[serde(default, with = "gaps", skip_serializing_if = "Sparse::is_empty")]
-    pub response: Sparse,
+    #[serde(default, with = "gap_encoding", skip_serializing_if = "SparseHistogram::is_empty")]
+    pub response: SparseHistogram,
 }
 
-impl SecondOp {
+impl OperationSecondStats {
     /// Counts a request that ended in this second.
-    pub fn ended(&mut self, outcome: Outcome) {
+    pub fn count_outcome(&mut self, outcome: RequestOutcome) {
         if outcome.is_error() {
             self.errors += 1;
             *self.kinds.entry(outcome).or_default() += 1;
-        } else if outcome.is_answer() {
+        } else if outcome.is_success() {
             self.answers += 1;
         } else {
             self.aborted += 1;
@@ -529,7 +535,7 @@ impl SecondOp {
     }
 
     /// Adds other requests of the same second.
-    pub fn merge(&mut self, more: &SecondOp) {
+    pub fn merge(&mut self, more: &OperationSecondStats) {
         for (sum, more) in [
             (&mut self.answers, more.answers),
             (&mut self.errors, more.errors),
@@ -552,27 +558,32 @@ impl SecondOp {
 }
 
 /// The format of histograms in files: see docs/format.md, "Sparse histograms".
-mod gaps {
+mod gap_encoding {
     use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
-    use super::Sparse;
+    use super::SparseHistogram;
 
-    pub(super) fn serialize<S: Serializer>(sparse: &Sparse, to: S) -> Result<S::Ok, S::Error> {
-        sparse.to_gaps().serialize(to)
+    pub(super) fn serialize<S: Serializer>(
+        sparse: &SparseHistogram,
+        serializer: S,
+    ) -> Result<S::Ok, S::Error> {
+        sparse.to_delta_encoded().serialize(serializer)
     }
 
-    pub(super) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Sparse, D::Error> {
-        let gaps = Vec::deserialize(from)?;
-        let what = "its numbers are not a sparse histogram";
-        Sparse::from_gaps(&gaps).ok_or_else(|| de::Error::custom(what))
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(
+        deserializer: D,
+    ) -> Result<SparseHistogram, D::Error> {
+        let gaps = Vec::deserialize(deserializer)?;
+        let message = "its numbers are not a sparse histogram";
+        SparseHistogram::from_delta_encoded(&gaps).ok_or_else(|| de::Error::custom(message))
     }
 }
 
-fn is_none_of_them(n: &u64) -> bool {
+fn is_zero_u64(n: &u64) -> bool {
     *n == 0
 }
 
-fn is_nothing(list: &[u64; 9]) -> bool {
+fn is_all_zeros(list: &[u64; 9]) -> bool {
     *list == [0; 9]
 }
 
@@ -581,18 +592,19 @@ fn is_zero(n: &u32) -> bool {
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct ClientFile {
+pub struct ClientRecord {
     pub name: String,
     pub home: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub latched: Option<String>,
+    #[serde(rename = "latched")]
+    pub sticky_node: Option<String>,
     pub errors: u64,
     /// Operations that it got answers for.
-    pub ops: BTreeMap<String, ClientOpFile>,
+    pub ops: BTreeMap<String, ClientOperationStats>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
-pub struct ClientOpFile {
+pub struct ClientOperationStats {
     pub count: u64,
     /// Latency at the cluster: redirects and service.
     pub mean_us: f64,
@@ -600,7 +612,7 @@ pub struct ClientOpFile {
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct ConcurrencyFile {
+pub struct ConcurrencyStats {
     #[serde(rename = "entities")]
     pub clients: u32,
     pub effective: f64,
@@ -611,7 +623,7 @@ pub struct ConcurrencyFile {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub due: Option<u64>,
     /// Open model: arrivals that were dropped in the whole run, because the queue was full.
-    #[serde(default, skip_serializing_if = "is_none_of_them")]
+    #[serde(default, skip_serializing_if = "is_zero_u64")]
     pub dropped: u64,
     /// Open model: arrivals per second that were due in the measured window.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -622,7 +634,7 @@ pub struct ConcurrencyFile {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ErrorGroup {
     /// How the requests ended.
-    pub outcome: Outcome,
+    pub outcome: RequestOutcome,
     pub op: String,
     /// The node asked.
     pub node: String,

@@ -16,14 +16,20 @@ mod power;
 #[path = "../../stats/examples/common/share.rs"]
 mod share;
 
-use power::{Busy, CASE, Case, Judged, Verdicts, run_case};
-use share::share;
+use power::{
+    CpuContention, DEFAULT_CASE, ExperimentCase, ExperimentVerdicts, MetricVerdict, run_case,
+};
+use share::format_proportion_with_interval;
 
 /// All experiments of a case, on two threads. Each row of the tables has its own seeds.
-fn many(case: Case, each: u64, row: u64) -> Vec<Verdicts> {
+fn run_experiments(
+    case: ExperimentCase,
+    experiment_count: u64,
+    row: u64,
+) -> Vec<ExperimentVerdicts> {
     let part = |from: u64| {
-        let seeds = (from..each).step_by(2).map(|number| 1_000_000 * row + number);
-        seeds.map(|seed| run_case(case, seed)).collect::<Vec<Verdicts>>()
+        let seeds = (from..experiment_count).step_by(2).map(|number| 1_000_000 * row + number);
+        seeds.map(|seed| run_case(case, seed)).collect::<Vec<ExperimentVerdicts>>()
     };
     std::thread::scope(|scope| {
         let other = scope.spawn(|| part(1));
@@ -33,14 +39,14 @@ fn many(case: Case, each: u64, row: u64) -> Vec<Verdicts> {
     })
 }
 
-fn count(found: impl Iterator) -> u64 {
+fn count_items(found: impl Iterator) -> u64 {
     found.count() as u64
 }
 
 fn main() {
     let number = |n: usize| std::env::args().nth(n).and_then(|n| n.parse().ok());
-    let without: u64 = number(1).unwrap_or(1_000);
-    let with: u64 = number(2).unwrap_or(without.min(300));
+    let null_count: u64 = number(1).unwrap_or(1_000);
+    let effect_count: u64 = number(2).unwrap_or(null_count.min(300));
     let pairs = number(3).map(|pairs| pairs as u32);
     let orders: &[bool] = if pairs.is_some() { &[false] } else { &[false, true] };
     println!(
@@ -49,58 +55,72 @@ fn main() {
     );
     println!("| --- | --- | --- | --- | --- | --- | --- |");
     let mut row = 0;
-    for (factor, each) in [(1.0, without), (1.05, with)] {
+    for (factor, experiment_count) in [(1.0, null_count), (1.05, effect_count)] {
         for drifting in [false, true] {
             for &random_order in orders {
                 let pairs = pairs.unwrap_or(10);
-                let case = Case { factor, drifting, pairs, random_order, ..CASE };
+                let case = ExperimentCase { factor, drifting, pairs, random_order, ..DEFAULT_CASE };
                 row += 1;
-                let verdicts = many(case, each, row);
+                let verdicts = run_experiments(case, experiment_count, row);
                 let metrics = || verdicts.iter().flat_map(|s| &s.metrics);
-                let throughput = count(metrics().filter(|m| m.name == "throughput" && m.differs));
+                let throughput =
+                    count_items(metrics().filter(|m| m.name == "throughput" && m.differs));
                 println!(
-                    "| {} | {} | {} | {each} | {} | {} | {} |",
+                    "| {} | {} | {} | {experiment_count} | {} | {} | {} |",
                     if factor == 1.0 { "none" } else { "5 %, of all times" },
                     if drifting { "drifting" } else { "steady" },
                     if random_order { "coins" } else { "balanced" },
-                    share(count(verdicts.iter().filter(|s| s.any())), each),
-                    share(throughput, each),
-                    share(count(metrics().filter(|m| m.holds)), count(metrics())),
+                    format_proportion_with_interval(
+                        count_items(verdicts.iter().filter(|s| s.any_differs())),
+                        experiment_count
+                    ),
+                    format_proportion_with_interval(throughput, experiment_count),
+                    format_proportion_with_interval(
+                        count_items(metrics().filter(|m| m.covers_truth)),
+                        count_items(metrics())
+                    ),
                 );
             }
         }
     }
     if pairs.is_none() {
-        busy(with, row);
+        print_busy_machine_table(effect_count, row);
     }
 }
 
 /// Experiments beside other programs. A difference of 25 % is larger than the margin of each
 /// metric.
-fn busy(each: u64, mut row: u64) {
+fn print_busy_machine_table(experiment_count: u64, mut row: u64) {
     println!(
         "\n| machine | true difference | experiments | any of five claimed | “no relevant \
          difference” for any of five |"
     );
     println!("| --- | --- | --- | --- | --- |");
     let machines = [
-        (Busy::Never, "idle"),
-        (Busy::Bursts, "busy for 5 of 25 s"),
-        (Busy::Always, "always busy"),
-        (Busy::WithB, "busy with B only"),
+        (CpuContention::Never, "idle"),
+        (CpuContention::Bursts, "busy for 5 of 25 s"),
+        (CpuContention::Always, "always busy"),
+        (CpuContention::DuringVariantB, "busy with B only"),
     ];
     for (busy, name) in machines {
         for factor in [1.0, 1.25] {
             row += 1;
-            let verdicts = many(Case { factor, drifting: true, busy, ..CASE }, each, row);
-            let any = |is: fn(&Judged) -> bool| {
-                share(count(verdicts.iter().filter(|s| s.metrics.iter().any(is))), each)
+            let verdicts = run_experiments(
+                ExperimentCase { factor, drifting: true, contention: busy, ..DEFAULT_CASE },
+                experiment_count,
+                row,
+            );
+            let any = |predicate: fn(&MetricVerdict) -> bool| {
+                format_proportion_with_interval(
+                    count_items(verdicts.iter().filter(|s| s.metrics.iter().any(predicate))),
+                    experiment_count,
+                )
             };
             println!(
-                "| {name} | {} | {each} | {} | {} |",
+                "| {name} | {} | {experiment_count} | {} | {} |",
                 if factor == 1.0 { "none" } else { "25 %, of all times" },
                 any(|m| m.differs),
-                any(|m| m.equal),
+                any(|m| m.is_equivalent),
             );
         }
     }

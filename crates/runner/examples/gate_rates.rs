@@ -14,20 +14,20 @@
 mod share;
 
 use fwit_model::plan::wire;
-use fwit_report::run::intervals::regression::{self, Judgement, Rule, Side};
-use fwit_report::run::summary::view;
+use fwit_report::run::intervals::regression::{self, BaselineRule, RuleVerdict, RunWithView};
+use fwit_report::run::summary::build_run_view;
 use fwit_report::run::view::RunView;
 use fwit_run::wire::RunFile;
-use fwit_runner::report::About;
+use fwit_runner::report::RunMetadata;
 use fwit_test_support::simulated;
-use share::share;
+use share::format_proportion_with_interval;
 
 const RULES: [&str; 4] =
     ["get.cluster.p95 +5 %", "get.cluster.p95 +10 %", "get.cluster.p95 +20 %", "rate -5 %"];
 
 /// Runs twelve clients for a minute; all times at the cluster are multiplied by `factor`.
-fn run(seed: u64, factor: f64) -> (RunFile, RunView) {
-    let mut plan = wire::read(
+fn simulate_run(seed: u64, factor: f64) -> (RunFile, RunView) {
+    let mut plan = wire::parse_plan(
         r#"{"cluster":{"dialect":"sim","sim":{"preset":"no difference"}},"mix":{"get":2,"set":1},"subscribers":0,
             "load":{"entities":12,"think_ms":20,"think_jitter_ms":20,"warmup_s":2,"duration_s":62}}"#,
     )
@@ -42,24 +42,31 @@ fn run(seed: u64, factor: f64) -> (RunFile, RunView) {
     }
     sim.between.mean_ms *= factor;
     sim.fsync.mean_ms *= factor;
-    let file = simulated::run(plan, "r", None, &About::default());
-    let view = view(&file);
+    let file = simulated::simulate_plan(plan, "r", None, &RunMetadata::default());
+    let view = build_run_view(&file);
     (file, view)
 }
 
 /// For each rule: how often it failed the second run, and how often it could not decide.
-fn pairs(factor: f64, each: u64) -> Vec<[u64; 2]> {
-    let rules: Vec<Rule> =
-        RULES.iter().map(|rule| regression::parse(rule, &["get", "set"]).unwrap()).collect();
+fn count_rule_outcomes(factor: f64, pair_count: u64) -> Vec<[u64; 2]> {
+    let rules: Vec<BaselineRule> = RULES
+        .iter()
+        .map(|rule| regression::parse_baseline_rule(rule, &["get", "set"]).unwrap())
+        .collect();
     let part = |from: u64| {
         let mut counts = vec![[0, 0]; rules.len()];
-        for pair in (from..each).step_by(2) {
-            let (a, b) = (run(2 * pair + 1, 1.0), run(2 * pair + 2, factor));
-            let (before, now) = (Side { file: &a.0, view: &a.1 }, Side { file: &b.0, view: &b.1 });
-            for (count, judged) in counts.iter_mut().zip(regression::judge(&rules, before, now)) {
-                count[0] += u64::from(judged.judgement == Judgement::Worse);
-                count[1] +=
-                    u64::from(!matches!(judged.judgement, Judgement::Worse | Judgement::Holds));
+        for pair in (from..pair_count).step_by(2) {
+            let (a, b) = (simulate_run(2 * pair + 1, 1.0), simulate_run(2 * pair + 2, factor));
+            let (before, now) =
+                (RunWithView { file: &a.0, view: &a.1 }, RunWithView { file: &b.0, view: &b.1 });
+            for (count, result) in
+                counts.iter_mut().zip(regression::evaluate_baseline_rules(&rules, before, now))
+            {
+                count[0] += u64::from(result.verdict == RuleVerdict::Regressed);
+                count[1] += u64::from(!matches!(
+                    result.verdict,
+                    RuleVerdict::Regressed | RuleVerdict::Passed
+                ));
             }
         }
         counts
@@ -80,12 +87,15 @@ fn main() {
     let slower: u64 = number(2).unwrap_or(300);
     println!("| all times of the cluster | rule | pairs of runs | failed | not decided |");
     println!("| --- | --- | ---: | ---: | ---: |");
-    for (factor, what, each) in [(1.0, "the same", unchanged), (1.15, "15 % longer", slower)] {
-        for (rule, [failed, open]) in RULES.iter().zip(pairs(factor, each)) {
+    for (factor, label, pair_count) in [(1.0, "the same", unchanged), (1.15, "15 % longer", slower)]
+    {
+        for (rule, [failed, inconclusive]) in
+            RULES.iter().zip(count_rule_outcomes(factor, pair_count))
+        {
             println!(
-                "| {what} | `{rule}` | {each} | {} | {} |",
-                share(failed, each),
-                share(open, each)
+                "| {label} | `{rule}` | {pair_count} | {} | {} |",
+                format_proportion_with_interval(failed, pair_count),
+                format_proportion_with_interval(inconclusive, pair_count)
             );
         }
     }

@@ -8,16 +8,16 @@
 
 use std::time::Duration;
 
-use fwit_model::plan::{Plan, preset, split::split};
+use fwit_model::plan::{Plan, preset_plan, split::split_plan};
 use fwit_quantities::units::Micros;
-use fwit_report::run::merge::{ClockOffset, Merge, Part};
-use fwit_run::read;
-use fwit_runner::report::About;
+use fwit_report::run::merge::{ClockOffset, RunMerger, RunPart};
+use fwit_run::read_run_file;
+use fwit_runner::report::RunMetadata;
 use fwit_test_support::simulated;
 
 /// Number of browsers, clients per browser, seconds, and operations.
 #[derive(Clone, Copy)]
-struct Case(u32, u32, u32, usize);
+struct MergeCase(u32, u32, u32, usize);
 
 fn main() {
     let number = |n: usize| std::env::args().nth(n).and_then(|n| n.parse().ok());
@@ -27,20 +27,20 @@ fn main() {
     );
     println!("| ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |");
     for case in [
-        Case(browsers / 100, 10, 60, 9),
-        Case(browsers / 10, 10, 60, 9),
-        Case(browsers, 10, 60, 9),
-        Case(browsers / 10, 10, 60, 1),
-        Case(8, 50, longest / 60, 9),
-        Case(8, 50, longest / 6, 9),
-        Case(8, 50, longest, 9),
+        MergeCase(browsers / 100, 10, 60, 9),
+        MergeCase(browsers / 10, 10, 60, 9),
+        MergeCase(browsers, 10, 60, 9),
+        MergeCase(browsers / 10, 10, 60, 1),
+        MergeCase(8, 50, longest / 60, 9),
+        MergeCase(8, 50, longest / 6, 9),
+        MergeCase(8, 50, longest, 9),
     ] {
-        measure(case);
+        measure_merge(case);
     }
 }
 
-fn plan(Case(browsers, clients, seconds, operations): Case) -> Plan {
-    let mut plan = preset("three regions").unwrap();
+fn plan_for_case(MergeCase(browsers, clients, seconds, operations): MergeCase) -> Plan {
+    let mut plan = preset_plan("three regions").unwrap();
     plan.load.clients = browsers.max(2) * clients;
     plan.load.warmup = Micros(0);
     plan.load.duration = Micros::from_secs(f64::from(seconds.max(2)));
@@ -49,32 +49,32 @@ fn plan(Case(browsers, clients, seconds, operations): Case) -> Plan {
     plan
 }
 
-fn measure(case: Case) {
-    let plan = plan(case);
+fn measure_merge(case: MergeCase) {
+    let plan = plan_for_case(case);
     let browsers = case.0.max(2);
-    let before = memory();
-    let mut merge = Merge::new(&plan, browsers).unwrap();
+    let before = resident_memory_bytes();
+    let mut merge = RunMerger::new(&plan, browsers).unwrap();
     let (mut reading, mut merging, mut bytes) = (Duration::ZERO, Duration::ZERO, 0);
-    for (number, part) in (0..).zip(split(&plan, browsers).unwrap().parts) {
-        let file = simulated(&part);
+    for (number, part) in (0..).zip(split_plan(&plan, browsers).unwrap().parts) {
+        let file = simulated_run_json(&part);
         bytes += file.len();
-        let began = busy();
-        let run = read(&file).unwrap();
-        reading += busy() - began;
+        let began = thread_cpu_time();
+        let run = read_run_file(&file).unwrap();
+        reading += thread_cpu_time() - began;
         drop(file);
         let name = format!("browser {}", number + 1);
-        let began = busy();
+        let began = thread_cpu_time();
         merge
-            .add(Part { number, name, clock: ClockOffset::default(), trouble: None, run })
+            .add_part(RunPart { number, name, clock: ClockOffset::default(), error: None, run })
             .unwrap();
-        merging += busy() - began;
+        merging += thread_cpu_time() - began;
     }
-    let taken = memory().saturating_sub(before);
-    let began = busy();
-    let merged = merge.finish("merged").unwrap();
-    let finishing = busy() - began;
+    let taken = resident_memory_bytes().saturating_sub(before);
+    let began = thread_cpu_time();
+    let merged = merge.into_merged_run("merged").unwrap();
+    let finishing = thread_cpu_time() - began;
     let requests: u64 = merged.totals.values().map(|counts| counts.issued).sum();
-    assert!(merged.totals.values().all(fwit_run::wire::CountsFile::is_conserved));
+    assert!(merged.totals.values().all(fwit_run::wire::OutcomeCounts::outcomes_sum_to_issued));
     let size = serde_json::to_vec(&merged).unwrap().len();
     let mb = |bytes: usize| format!("{:.1} MB", bytes as f64 / 1e6);
     println!(
@@ -92,19 +92,20 @@ fn measure(case: Case) {
 }
 
 /// The file of one browser's run.
-fn simulated(plan: &Plan) -> Vec<u8> {
-    let about = About { started_at: "2026-11-21T10:00:00.000Z".into(), ..About::default() };
-    serde_json::to_vec(&simulated::run(plan.clone(), "part", None, &about)).unwrap()
+fn simulated_run_json(plan: &Plan) -> Vec<u8> {
+    let about =
+        RunMetadata { started_at: "2026-11-21T10:00:00.000Z".into(), ..RunMetadata::default() };
+    serde_json::to_vec(&simulated::simulate_plan(plan.clone(), "part", None, &about)).unwrap()
 }
 
 /// CPU time of this thread so far. Other load on the machine changes it little.
-fn busy() -> Duration {
+fn thread_cpu_time() -> Duration {
     let text = std::fs::read_to_string("/proc/thread-self/schedstat").unwrap_or_default();
     Duration::from_nanos(text.split(' ').next().and_then(|ns| ns.parse().ok()).unwrap_or_default())
 }
 
 /// Resident memory of this process, bytes; 0 if the system does not report it.
-fn memory() -> usize {
+fn resident_memory_bytes() -> usize {
     let statm = std::fs::read_to_string("/proc/self/statm").unwrap_or_default();
     statm.split(' ').nth(1).and_then(|pages| pages.parse::<usize>().ok()).unwrap_or_default()
         * 4_096

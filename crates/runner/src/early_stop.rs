@@ -9,141 +9,156 @@ use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::LiveRun;
 use fwit_engine::recorder::Recorder;
 use fwit_model::plan::Threshold;
-use fwit_model::plan::threshold::{Metric, Sign, Stat};
-use fwit_quantities::units::{Micros, three_digits};
-use fwit_stats::sequential::{self, Batches, Bounds};
+use fwit_model::plan::threshold::{ComparisonOperator, LatencyStatistic, ThresholdMetric};
+use fwit_quantities::units::{Micros, format_three_digits};
+use fwit_stats::sequential::{self, ConfidenceBounds, RatioBatches};
 use hdrhistogram::Histogram;
 
 use crate::report::RunReport;
 use fwit_report::run::compare::percentile_name;
-use fwit_report::run::view::{Live, Phase, Row};
+use fwit_report::run::view::{LiveRunPhase, LiveSnapshot, StatsRow};
 use fwit_run::verdict::ThresholdResult;
 
 /// A threshold can't end a run before this much was measured.
-const GRACE: Micros = Micros(1_000_000);
+const CHECK_INTERVAL: Micros = Micros(1_000_000);
 
 /// State of the checks of a run, kept between them.
 #[derive(Debug, Default)]
-pub struct Looks {
+pub struct EarlyStopState {
     /// Whole seconds of the measured window at the last check.
-    seconds: u64,
+    last_checked_second: u64,
     /// One entry per threshold of the plan.
-    batches: Vec<Batches>,
+    batches: Vec<RatioBatches>,
     /// Whether a request of the measured window had ended at the last check.
-    ended: bool,
+    had_finished_request: bool,
 }
 
 impl<T: Transport, C: Clock> RunReport<'_, T, C> {
     /// Ends the run if a threshold that may end it is certainly exceeded. Checks at most once per
     /// second of the measured window, however often it is called.
-    pub fn enforce(&self, live: &Live, looks: &mut Looks) {
+    pub fn enforce_abort_thresholds(&self, live: &LiveSnapshot, state: &mut EarlyStopState) {
         let run: &LiveRun<T, C> = self.run;
         let recorder = run.shared.recorder.borrow();
-        let (start, from, to) = recorder.windows();
+        let (start, from, to) = recorder.window_bounds();
         let measured = Micros(live.elapsed_us).since(from.since(start));
-        let seconds = measured.0 / GRACE.0;
-        let over = run.stopped_by.borrow().is_some();
-        if live.phase != Phase::Measuring || seconds <= looks.seconds || over {
+        let seconds = measured.0 / CHECK_INTERVAL.0;
+        let is_stopped = run.stopped_by.borrow().is_some();
+        if live.phase != LiveRunPhase::Measuring
+            || seconds <= state.last_checked_second
+            || is_stopped
+        {
             return;
         }
-        looks.seconds = seconds;
+        state.last_checked_second = seconds;
         let thresholds = &run.shared.plan.thresholds;
-        let may_end = thresholds.iter().filter(|t| t.abort).count();
-        let planned = to.since(from).0.div_ceil(GRACE.0);
-        let alpha = sequential::alpha_of_a_look(planned, may_end);
-        let ended = live.total.answers() + live.total.errors() > 0;
-        let begins = ended && !looks.ended;
-        looks.ended = ended;
-        looks.batches.resize(thresholds.len(), Batches::default());
-        let list = thresholds.iter().zip(&live.thresholds).zip(&mut looks.batches);
+        let aborting_count = thresholds.iter().filter(|t| t.abort).count();
+        let planned = to.since(from).0.div_ceil(CHECK_INTERVAL.0);
+        let alpha = sequential::bonferroni_alpha_per_look(planned, aborting_count);
+        let has_finished_request = live.total.successes() + live.total.errors() > 0;
+        let is_first_with_data = has_finished_request && !state.had_finished_request;
+        state.had_finished_request = has_finished_request;
+        state.batches.resize(thresholds.len(), RatioBatches::default());
+        let list = thresholds.iter().zip(&live.thresholds).zip(&mut state.batches);
         let mut failed = None;
         for ((threshold, result), batches) in list.filter(|((t, _), _)| t.abort) {
-            let look = Look { recorder: &recorder, live, measured, ended, begins, alpha };
-            let bounds = look.bounds(threshold, result, batches);
+            let check = SequentialCheck {
+                recorder: &recorder,
+                live,
+                measured,
+                has_finished_request,
+                is_first_with_data,
+                alpha,
+            };
+            let bounds = check.update_confidence_bounds(threshold, result, batches);
             if let (None, Some(bounds)) = (&failed, bounds)
-                && past(threshold.sign, threshold.limit, bounds)
+                && is_certainly_violated(threshold.operator, threshold.limit, bounds)
             {
-                failed = Some((threshold.text.clone(), words(threshold, bounds)));
+                failed = Some((threshold.text.clone(), describe_violated_bound(threshold, bounds)));
             }
         }
         drop(recorder);
         if failed.is_some() {
             run.stopped_by.replace(failed);
-            run.stop();
+            run.request_stop();
         }
     }
 }
 
 /// One check of a run.
-struct Look<'a> {
+struct SequentialCheck<'a> {
     recorder: &'a Recorder,
-    live: &'a Live,
+    live: &'a LiveSnapshot,
     measured: Micros,
     /// Whether a request of the measured window has ended.
-    ended: bool,
+    has_finished_request: bool,
     /// Whether this is the first check at which one had.
-    begins: bool,
+    is_first_with_data: bool,
     alpha: f64,
 }
 
-impl Look<'_> {
+impl SequentialCheck<'_> {
     /// Adds the current data, and returns confidence bounds for the figure; `None` if there are
     /// none yet.
-    fn bounds(
+    fn update_confidence_bounds(
         &self,
         threshold: &Threshold,
         result: &ThresholdResult,
-        batches: &mut Batches,
-    ) -> Option<Bounds> {
-        let none = Row::default();
+        batches: &mut RatioBatches,
+    ) -> Option<ConfidenceBounds> {
+        let empty_row = StatsRow::default();
         let row = match &threshold.op {
             None => &self.live.total,
-            Some(op) => self.live.by_op.iter().find(|r| r.op.as_ref() == Some(op)).unwrap_or(&none),
+            Some(op) => {
+                self.live.by_op.iter().find(|r| r.op.as_ref() == Some(op)).unwrap_or(&empty_row)
+            }
         };
         match threshold.metric {
-            Metric::Latency(measure, stat) => {
-                let wanted =
+            ThresholdMetric::Latency(measure, stat) => {
+                let matches_op =
                     |op: &str, _: &str| threshold.op.as_ref().is_none_or(|name| name == op);
-                let histogram = self.recorder.measurements().answers(measure, &wanted);
+                let histogram =
+                    self.recorder.measurements().success_histogram(measure, &matches_op);
                 let n = histogram.len() as f64;
                 match stat {
                     // The maximum can only grow.
-                    Stat::Max => (n > 0.0)
-                        .then(|| Bounds { low: histogram.max() as f64, high: f64::INFINITY }),
-                    Stat::Mean => {
-                        batches.look(histogram.mean() * n, n);
-                        sequential::mean(&histogram, batches, self.alpha)
+                    LatencyStatistic::Max => (n > 0.0).then(|| ConfidenceBounds {
+                        low: histogram.max() as f64,
+                        high: f64::INFINITY,
+                    }),
+                    LatencyStatistic::Mean => {
+                        batches.record_sums(histogram.mean() * n, n);
+                        sequential::mean_bounds(&histogram, batches, self.alpha)
                     }
-                    Stat::Percentile(p) => {
-                        batches.look(above(&histogram, threshold.limit), n);
-                        sequential::quantile(&histogram, p, batches, self.alpha)
+                    LatencyStatistic::Percentile(p) => {
+                        batches.record_sums(count_at_or_above(&histogram, threshold.limit), n);
+                        sequential::quantile_bounds(&histogram, p, batches, self.alpha)
                     }
                 }
             }
-            Metric::Errors => {
-                let (errors, answers) = (row.errors() as f64, row.answers() as f64);
-                batches.look(errors, errors + answers);
-                sequential::share(batches, self.alpha)
+            ThresholdMetric::Errors => {
+                let (errors, successes) = (row.errors() as f64, row.successes() as f64);
+                batches.record_sums(errors, errors + successes);
+                sequential::proportion_bounds(batches, self.alpha)
             }
             // The rate is measured from the end of the window's first request on: the time before
             // that depends on how long requests take, not on the rate.
-            Metric::Rate => {
-                let (answers, seconds) = (row.answers() as f64, self.measured.as_secs());
-                if self.begins || !self.ended {
-                    batches.begin(answers, seconds);
+            ThresholdMetric::Rate => {
+                let (successes, seconds) = (row.successes() as f64, self.measured.as_secs());
+                if self.is_first_with_data || !self.has_finished_request {
+                    batches.set_initial_sums(successes, seconds);
                 } else {
-                    batches.look(answers, seconds);
+                    batches.record_sums(successes, seconds);
                 }
-                sequential::rate(batches, self.alpha)
+                sequential::rate_bounds(batches, self.alpha)
             }
-            Metric::Health => result.value.map(|v| Bounds { low: v, high: v }),
-            Metric::LostEvents | Metric::LostEventShare => None,
+            ThresholdMetric::Health => result.value.map(|v| ConfidenceBounds { low: v, high: v }),
+            ThresholdMetric::LostEvents | ThresholdMetric::LostEventShare => None,
         }
     }
 }
 
 /// Number of values that are at the limit or above.
-fn above(histogram: &Histogram<u64>, limit: f64) -> f64 {
+fn count_at_or_above(histogram: &Histogram<u64>, limit: f64) -> f64 {
     let at_least = |value: u64| histogram.lowest_equivalent(value) as f64 >= limit;
     let cells = histogram.iter_recorded();
     let counts = cells.filter(|c| at_least(c.value_iterated_to())).map(|c| c.count_at_value());
@@ -151,73 +166,87 @@ fn above(histogram: &Histogram<u64>, limit: f64) -> f64 {
 }
 
 /// Whether all values between the bounds violate the threshold.
-fn past(sign: Sign, limit: f64, Bounds { low, high }: Bounds) -> bool {
+fn is_certainly_violated(
+    sign: ComparisonOperator,
+    limit: f64,
+    ConfidenceBounds { low, high }: ConfidenceBounds,
+) -> bool {
     match sign {
-        Sign::Less => low >= limit,
-        Sign::AtMost => low > limit,
-        Sign::More => high <= limit,
-        Sign::AtLeast => high < limit,
-        Sign::Equal => low > limit || high < limit,
+        ComparisonOperator::Less => low >= limit,
+        ComparisonOperator::AtMost => low > limit,
+        ComparisonOperator::More => high <= limit,
+        ComparisonOperator::AtLeast => high < limit,
+        ComparisonOperator::Equal => low > limit || high < limit,
     }
 }
 
 /// The bound that ended the run, as text: “p95 at least 51.2 ms, with the limit 50.0 ms”.
-fn words(threshold: &Threshold, Bounds { low, high }: Bounds) -> String {
-    let below = match threshold.sign {
-        Sign::Less | Sign::AtMost => false,
-        Sign::More | Sign::AtLeast => true,
-        Sign::Equal => high < threshold.limit,
+fn describe_violated_bound(
+    threshold: &Threshold,
+    ConfidenceBounds { low, high }: ConfidenceBounds,
+) -> String {
+    let below = match threshold.operator {
+        ComparisonOperator::Less | ComparisonOperator::AtMost => false,
+        ComparisonOperator::More | ComparisonOperator::AtLeast => true,
+        ComparisonOperator::Equal => high < threshold.limit,
     };
     let (bound, side) = if below { (high, "at most") } else { (low, "at least") };
-    let figure = |value: f64| match threshold.metric {
-        Metric::Latency(..) => Micros(value.round() as u64).to_string(),
-        Metric::Errors => format!("{}%", three_digits(100.0 * value)),
-        _ => format!("{}/s", three_digits(value)),
+    let format_value = |value: f64| match threshold.metric {
+        ThresholdMetric::Latency(..) => Micros(value.round() as u64).to_string(),
+        ThresholdMetric::Errors => format!("{}%", format_three_digits(100.0 * value)),
+        _ => format!("{}/s", format_three_digits(value)),
     };
     let name = match threshold.metric {
-        Metric::Latency(_, Stat::Percentile(p)) => percentile_name(p),
-        Metric::Latency(_, Stat::Mean) => "mean".into(),
-        Metric::Latency(_, Stat::Max) => "max".into(),
-        Metric::Errors => "errors".into(),
-        Metric::Rate => "rate".into(),
+        ThresholdMetric::Latency(_, LatencyStatistic::Percentile(p)) => percentile_name(p),
+        ThresholdMetric::Latency(_, LatencyStatistic::Mean) => "mean".into(),
+        ThresholdMetric::Latency(_, LatencyStatistic::Max) => "max".into(),
+        ThresholdMetric::Errors => "errors".into(),
+        ThresholdMetric::Rate => "rate".into(),
         // These have no bound, and the threshold's own text is enough.
-        Metric::Health | Metric::LostEvents | Metric::LostEventShare => return String::new(),
+        ThresholdMetric::Health | ThresholdMetric::LostEvents | ThresholdMetric::LostEventShare => {
+            return String::new();
+        }
     };
-    format!("{name} {side} {}, with the limit {}", figure(bound), figure(threshold.limit))
+    format!(
+        "{name} {side} {}, with the limit {}",
+        format_value(bound),
+        format_value(threshold.limit)
+    )
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_model::plan::threshold::parse;
+    use fwit_model::plan::threshold::parse_threshold;
     use fwit_stats::histogram::new_histogram;
 
     #[test]
-    fn a_bound_and_not_the_value_is_held_against_the_limit() {
-        let words_if_past = |text: &str, low: f64, high: f64| {
-            let t = parse(text, &["get"]).unwrap();
-            let bounds = Bounds { low, high };
-            past(t.sign, t.limit, bounds).then(|| words(&t, bounds))
+    fn compares_confidence_bound_with_limit() {
+        let message_if_violated = |text: &str, low: f64, high: f64| {
+            let t = parse_threshold(text, &["get"]).unwrap();
+            let bounds = ConfidenceBounds { low, high };
+            is_certainly_violated(t.operator, t.limit, bounds)
+                .then(|| describe_violated_bound(&t, bounds))
         };
-        assert_eq!(words_if_past("service.p95 < 50ms", 49e3, 70e3), None);
-        let text = words_if_past("get.service.p95 < 50ms", 51_234.0, 70e3).unwrap();
+        assert_eq!(message_if_violated("service.p95 < 50ms", 49e3, 70e3), None);
+        let text = message_if_violated("get.service.p95 < 50ms", 51_234.0, 70e3).unwrap();
         assert_eq!(text, "p95 at least 51.2 ms, with the limit 50.0 ms");
-        assert_eq!(words_if_past("service.mean <= 50ms", 50e3, 70e3), None);
+        assert_eq!(message_if_violated("service.mean <= 50ms", 50e3, 70e3), None);
         // For a minimum, the upper bound is compared.
-        assert_eq!(words_if_past("rate > 200/s", 150.0, 210.0), None);
-        let text = words_if_past("rate > 200/s", 150.0, 180.0).unwrap();
+        assert_eq!(message_if_violated("rate > 200/s", 150.0, 210.0), None);
+        let text = message_if_violated("rate > 200/s", 150.0, 180.0).unwrap();
         assert_eq!(text, "rate at most 180/s, with the limit 200/s");
         // The maximum may still grow.
-        assert_eq!(words_if_past("service.max >= 50ms", 20e3, f64::INFINITY), None);
-        let text = words_if_past("errors = 0", 0.012, 0.03).unwrap();
+        assert_eq!(message_if_violated("service.max >= 50ms", 20e3, f64::INFINITY), None);
+        let text = message_if_violated("errors = 0", 0.012, 0.03).unwrap();
         assert_eq!(text, "errors at least 1.20%, with the limit 0%");
-        assert_eq!(words_if_past("health = healthy", 1.0, 1.0), Some(String::new()));
+        assert_eq!(message_if_violated("health = healthy", 1.0, 1.0), Some(String::new()));
     }
 
     #[test]
     fn values_at_the_limit_count_as_above() {
         let mut histogram = new_histogram();
         [10, 50, 51, 90].into_iter().for_each(|v| histogram.record(v).unwrap());
-        assert_eq!(above(&histogram, 50.0), 3.0);
+        assert_eq!(count_at_or_above(&histogram, 50.0), 3.0);
     }
 }

@@ -3,47 +3,48 @@
 
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::LiveRun;
-use fwit_engine::timeline::Happening;
-use fwit_engine::vitals::Reading;
+use fwit_engine::timeline::RunTimelineEntry;
+use fwit_engine::vitals::ServerMetricsSample;
 use fwit_quantities::units::Micros;
-use fwit_run::hist::short;
-use fwit_run::leadership::{Gap, LeaderSpan, Leadership};
+use fwit_run::hist::round_to_three_decimals;
+use fwit_run::leadership::{LeaderSpan, LeadershipHistory, WriteGap};
 use fwit_run::timeline::TimelineEvent;
-use fwit_run::vitals::{NodeVitals, Vitals};
+use fwit_run::vitals::{NodeMetricSeries, ServerMetrics};
 
 /// The leadership of a run, up to `to` at the latest. `None` if nothing is known.
-pub(crate) fn leadership<T: Transport, C: Clock>(
+pub(crate) fn collect_leadership<T: Transport, C: Clock>(
     run: &LiveRun<T, C>,
     to: Micros,
-) -> Option<Leadership> {
+) -> Option<LeadershipHistory> {
     let shared = &run.shared;
     let (start, _, _) = shared.windows.get();
-    let roles = shared.roles.borrow();
+    let roles = shared.leadership.borrow();
     let end = shared.clock.now().min(to);
-    let seconds = |at: Micros| short(at.min(end).since(start).as_secs());
-    let until = roles.spans().iter().skip(1).map(|span| span.from).chain([end]);
+    let seconds = |at: Micros| round_to_three_decimals(at.min(end).since(start).as_secs());
+    let until = roles.leader_spans().iter().skip(1).map(|span| span.from).chain([end]);
     let spans: Vec<LeaderSpan> = roles
-        .spans()
+        .leader_spans()
         .iter()
         .zip(until)
         .filter(|(span, until)| *until > span.from && span.from < end)
         .map(|(span, until)| LeaderSpan {
             from_s: seconds(span.from),
             until_s: seconds(until),
-            node: span.leader.map(|node| shared.name_of(node)),
+            node: span.leader.map(|node| shared.node_name(node)),
             term: span.term,
         })
         .collect();
     // If the load itself changes, a pause in writes does not mean an outage.
-    let changes = !shared.plan.load.stages.is_empty() || shared.level.get().is_some();
-    let gaps = if changes { Vec::new() } else { roles.gaps(end.since(start)) };
-    let gaps: Vec<Gap> = gaps
+    let load_varies = !shared.plan.load.stages.is_empty() || shared.load_override.get().is_some();
+    let gaps =
+        if load_varies { Vec::new() } else { roles.significant_write_gaps(end.since(start)) };
+    let gaps: Vec<WriteGap> = gaps
         .into_iter()
-        .map(|(from, to)| Gap { from_s: seconds(from), until_s: seconds(to) })
+        .map(|(from, to)| WriteGap { from_s: seconds(from), until_s: seconds(to) })
         .collect();
-    let leads = shared.protocol.finds_leader();
-    (leads || !gaps.is_empty()).then(|| Leadership {
-        polls: if leads { roles.polls } else { 0 },
+    let finds_leader = shared.protocol.supports_leader_discovery();
+    (finds_leader || !gaps.is_empty()).then(|| LeadershipHistory {
+        polls: if finds_leader { roles.polls } else { 0 },
         spans,
         gaps,
         writes: roles.writes.known,
@@ -53,58 +54,67 @@ pub(crate) fn leadership<T: Transport, C: Clock>(
 }
 
 /// The events so far, up to `to`.
-pub(crate) fn timeline<T: Transport, C: Clock>(
+pub(crate) fn collect_timeline<T: Transport, C: Clock>(
     run: &LiveRun<T, C>,
     to: Micros,
 ) -> Vec<TimelineEvent> {
     let shared = &run.shared;
     let (start, _, _) = shared.windows.get();
     let end = shared.clock.now().min(to);
-    let seconds = |at: Micros| short(at.since(start).as_secs());
+    let seconds = |at: Micros| round_to_three_decimals(at.since(start).as_secs());
     let timeline = shared.timeline.borrow();
-    let event = |happening: &Happening| TimelineEvent {
+    let event = |happening: &RunTimelineEntry| TimelineEvent {
         at_s: seconds(happening.at),
         until_s: seconds(happening.until.unwrap_or(end).max(happening.at)),
         kind: happening.kind,
-        words: happening.words.clone(),
+        description: happening.message.clone(),
     };
-    timeline.list().iter().map(event).collect()
+    timeline.entries().iter().map(event).collect()
 }
 
 /// What the user is asked to do: its index in the list, and the text.
-pub(crate) fn asked<T: Transport, C: Clock>(run: &LiveRun<T, C>) -> Vec<(u32, String)> {
-    let asked = run.shared.asked.borrow();
-    (0..).zip(asked.iter()).filter_map(|(place, words)| Some((place, words.clone()?))).collect()
+pub(crate) fn pending_user_prompts<T: Transport, C: Clock>(
+    run: &LiveRun<T, C>,
+) -> Vec<(u32, String)> {
+    let prompts = run.shared.manual_actions.borrow();
+    (0..)
+        .zip(prompts.iter())
+        .filter_map(|(index, message)| Some((index, message.clone()?)))
+        .collect()
 }
 
 /// The vitals of a run, up to `to` at the latest; `None` if no node reported any.
-pub(crate) fn vitals<T: Transport, C: Clock>(run: &LiveRun<T, C>, to: Micros) -> Option<Vitals> {
+pub(crate) fn collect_server_metrics<T: Transport, C: Clock>(
+    run: &LiveRun<T, C>,
+    to: Micros,
+) -> Option<ServerMetrics> {
     let shared = &run.shared;
     let (start, _, _) = shared.windows.get();
-    let vitals = shared.vitals.borrow();
-    let rounds = vitals.rounds();
+    let vitals = shared.server_metrics.borrow();
+    let rounds = vitals.round_start_times();
     let count = rounds.iter().take_while(|at| **at <= to).count();
     let rounds = rounds.get(..count)?;
-    let value = |v: f64| Some(short(v)).filter(|v| v.is_finite());
-    let node_vitals = |(node, readings): (u16, &[Option<Reading>])| {
+    let value = |v: f64| Some(round_to_three_decimals(v)).filter(|v| v.is_finite());
+    let node_vitals = |(node, readings): (u16, &[Option<ServerMetricsSample>])| {
         let at = |i: usize| readings.get(i).copied().flatten();
-        let all =
-            |which: usize| (0..count).map(|i| at(i).and_then(|r| value(r.values[which]))).collect();
+        let all = |metric: usize| {
+            (0..count).map(|i| at(i).and_then(|r| value(r.values[metric]))).collect()
+        };
         let cpu = (0..count).map(|i| {
             let (before, now) = (at(i.checked_sub(1)?)?, at(i)?);
-            let passed = now.at.since(before.at).as_secs();
+            let elapsed_s = now.at.since(before.at).as_secs();
             // The CPU time of a restarted node begins again at 0.
-            value((now.values[0] - before.values[0]) / passed).filter(|cores| *cores >= 0.0)
+            value((now.values[0] - before.values[0]) / elapsed_s).filter(|cores| *cores >= 0.0)
         });
-        NodeVitals {
-            node: shared.name_of(node),
+        NodeMetricSeries {
+            node: shared.node_name(node),
             cpu: cpu.collect(),
             memory_bytes: all(1),
             tasks: all(2),
             open_files: all(3),
         }
     };
-    let nodes: Vec<NodeVitals> = vitals.nodes().map(node_vitals).collect();
-    let t_s = rounds.iter().map(|at| short(at.since(start).as_secs())).collect();
-    (!nodes.is_empty()).then_some(Vitals { t_s, nodes })
+    let nodes: Vec<NodeMetricSeries> = vitals.samples_by_node().map(node_vitals).collect();
+    let t_s = rounds.iter().map(|at| round_to_three_decimals(at.since(start).as_secs())).collect();
+    (!nodes.is_empty()).then_some(ServerMetrics { t_s, nodes })
 }

@@ -9,65 +9,67 @@ use std::collections::BTreeMap;
 use hdrhistogram::Histogram;
 
 use crate::littles_law;
-use fwit_engine::environment::Room;
-use fwit_engine::failover::Paused;
-use fwit_engine::instrument::Instrument;
+use fwit_engine::environment::ConcurrencyLimits;
+use fwit_engine::failover::PauseTotals;
+use fwit_engine::instrument::DisturbanceMonitor;
 use fwit_engine::recorder::Recorder;
-use fwit_engine::trust::Trust;
-use fwit_model::plan::{Model, Node, Plan};
-use fwit_model::protocol::Kind;
-use fwit_quantities::sample::Outcome;
-use fwit_quantities::units::{Micros, three_digits};
-use fwit_run::counted::thousands;
-use fwit_run::hist::short;
-use fwit_run::measurements::{Counts, Window};
-use fwit_run::verdict::{Annotation, Calibration, Disturbance, HealthFile, HealthVerdict};
+use fwit_engine::trust::OriginTrust;
+use fwit_model::plan::{LoadModel, NodeConfig, Plan};
+use fwit_model::protocol::OperationKind;
+use fwit_quantities::sample::RequestOutcome;
+use fwit_quantities::units::{Micros, format_three_digits};
+use fwit_run::counted::format_with_commas;
+use fwit_run::hist::round_to_three_decimals;
+use fwit_run::measurements::{RequestCounts, RunPhase};
+use fwit_run::verdict::{
+    BrowserCalibration, DisturbanceKind, DisturbanceSpan, GeneratorHealth, HealthVerdict,
+};
 use fwit_run::warning::{WarningKind, WarningLevel};
 
 /// If more than this share of the clients wait, connections limit the load, not the cluster.
-const WAITING_SHARE: f64 = 0.05;
+const MAX_WAITING_CLIENT_FRACTION: f64 = 0.05;
 /// There is a warning if more than this share of the service times come from the page's clock.
-const PAGE_CLOCK_SHARE: f64 = 0.01;
+const MAX_PAGE_CLOCK_FRACTION: f64 = 0.01;
 /// A delay in the browser matters if its p50 is above this share of the service p50 …
-const OF_SERVICE: f64 = 0.1;
+const MAX_DELAY_FRACTION_OF_P50: f64 = 0.1;
 /// … or its p99 above this share of the service p99. Delay and service time are independent: a
 /// delay whose p99 is half of the service p99 increases the p99 of the sum by about a seventh. A
 /// tenth of the p50 does the same to the p50 of the sum.
-const OF_SERVICE_P99: f64 = 0.5;
+const MAX_DELAY_FRACTION_OF_P99: f64 = 0.5;
 /// A p50 and a p99 below these are the normal cost of timers and of starting a request, µs.
-const DELAY_FLOOR: [u64; 2] = [5_000, 10_000];
+const DELAY_FLOOR_US: [u64; 2] = [5_000, 10_000];
 /// A warning needs at least this many late heartbeats. A late heartbeat is counted once for each
 /// one that was missed, so a single stall of 150 ms is 1 % of the first ten seconds, and every
 /// machine has one now and then.
-const LATE_BEATS: u64 = 3;
+const MIN_LATE_HEARTBEATS: u64 = 3;
 /// If more than this share of the requests open new connections, connections are not kept open.
-const CONNECTIONS_SHARE: f64 = 0.01;
+const MAX_NEW_CONNECTION_FRACTION: f64 = 0.01;
 /// Up to this many new connections are normal, however few requests there are.
-const CONNECTIONS_FLOOR: u64 = 20;
+const TOLERATED_NEW_CONNECTIONS: u64 = 20;
 /// There is a warning if the CPU is under pressure for more than this share of the time. A busy
 /// page alone causes a tenth.
-const PRESSURE_SHARE: f64 = 0.25;
+const MAX_CPU_PRESSURE_FRACTION: f64 = 0.25;
 /// The same, if the page's timers were on time. A local cluster and the page alone cause a half.
-const PRESSURE_SHARE_IN_TIME: f64 = 0.75;
+const MAX_CPU_PRESSURE_FRACTION_IF_ON_TIME: f64 = 0.75;
 /// There is a warning above this share of the browser's maximum rate.
-const OF_CEILING: f64 = 0.5;
+const MAX_FRACTION_OF_BROWSER_RATE: f64 = 0.5;
 /// In the open model, the load may fall short of its rate by this share.
-const OFFERED_SHARE: f64 = 0.01;
+const MAX_RATE_SHORTFALL: f64 = 0.01;
 /// Tolerance for Little's law over the whole window, because clocks are rounded.
-const LITTLES_LAW: f64 = 0.02;
+const LITTLES_LAW_TOLERANCE: f64 = 0.02;
 /// Pauses are mentioned next to the result if they are at least this part of the measured time.
-const PAUSED_SHARE: u64 = 20;
+const NOTABLE_PAUSE_DIVISOR: u64 = 20;
 /// Fewest timers that say how late they usually were.
-const DELAYS_MIN: u64 = 20;
+const MIN_DELAY_SAMPLES: u64 = 20;
 /// Rates and shares are not judged before this much was measured.
-const EARLY: Micros = Micros(3_000_000);
+const MIN_EVALUATION_TIME: Micros = Micros(3_000_000);
 
 /// The data to judge.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Facts<'a> {
+pub(crate) struct HealthInput<'a> {
     pub plan: &'a Plan,
     pub recorder: &'a Recorder,
-    pub instrument: &'a Instrument,
+    pub instrument: &'a DisturbanceMonitor,
     pub now: Micros,
     /// Open model: arrivals due in the measured window.
     pub due: u64,
@@ -77,200 +79,209 @@ pub(crate) struct Facts<'a> {
     pub service_p50_us: u64,
     /// The same at the p99.
     pub service_p99_us: u64,
-    pub calibration: Option<&'a Calibration>,
-    pub trust: &'a Trust,
+    pub calibration: Option<&'a BrowserCalibration>,
+    pub trust: &'a OriginTrust,
     /// Whether every request has ended and is recorded.
-    pub over: bool,
+    pub is_finished: bool,
     /// How many requests the transport can send at a time.
-    pub room: Room,
+    pub concurrency_limits: ConcurrencyLimits,
     /// Whether a browser sends the requests. It may send a write twice.
     pub in_browser: bool,
     /// How many connections the load needed.
-    pub needed: u32,
+    pub connections_needed: u32,
     /// What this machine lacked, and for how many requests.
-    pub lacks: &'a BTreeMap<String, u64>,
+    pub resource_shortages: &'a BTreeMap<String, u64>,
     /// How long a client paused on average.
-    pub paused: Paused,
+    pub paused: PauseTotals,
 }
 
 /// Judges a run up to `now`.
-pub(crate) fn judge(facts: &Facts) -> HealthFile {
-    let Facts { recorder, now, .. } = *facts;
-    let mut health = HealthFile {
-        annotations: annotations(facts),
-        calibration: facts.calibration.cloned(),
-        own_delay_us: own_delay(facts.instrument.lag()),
-        ..HealthFile::default()
+pub(crate) fn evaluate_health(input: &HealthInput) -> GeneratorHealth {
+    let HealthInput { recorder, now, .. } = *input;
+    let mut health = GeneratorHealth {
+        annotations: disturbance_annotations(input),
+        calibration: input.calibration.cloned(),
+        own_delay_us: client_delay_us(input.instrument.heartbeat_lag()),
+        ..GeneratorHealth::default()
     };
-    let (start, from, _) = recorder.windows();
+    let (start, from, _) = recorder.window_bounds();
     if now <= from || from < start {
         health.verdict = HealthVerdict::NotJudged;
         return health;
     }
-    let counts = recorder.counts_of(Window::Measured);
+    let counts = recorder.counts_in_window(RunPhase::Measured);
     if counts.issued + counts.completed == 0 {
         health.verdict = HealthVerdict::NotJudged;
         return health;
     }
-    for (why, count) in facts.lacks {
-        let count = thousands(*count);
-        let text =
-            format!("{count} requests count as aborted, and not as the cluster's errors: {why}.");
-        health.warn(WarningLevel::Limit, WarningKind::ResourceLimit, text);
+    for (reason, count) in input.resource_shortages {
+        let count = format_with_commas(*count);
+        let text = format!(
+            "{count} requests count as aborted, and not as the cluster's errors: {reason}."
+        );
+        health.add_warning(WarningLevel::Limit, WarningKind::ResourceLimit, text);
     }
-    if let Some(text) = slots(facts) {
-        health.warn(WarningLevel::Limit, WarningKind::ConnectionLimit, text);
+    if let Some(text) = connection_limit_warning(input) {
+        health.add_warning(WarningLevel::Limit, WarningKind::ConnectionLimit, text);
     }
     // In the order of importance.
     let warnings = [
-        (WarningKind::UntrustedLeader, stranger(facts)),
-        (WarningKind::DroppedRequests, dropped(facts)),
-        (WarningKind::RateNotSustained, offered(facts)),
-        (WarningKind::PageClock, sources(facts)),
-        (WarningKind::Suspended, stood_still(facts)),
-        (WarningKind::LateTimers, lag(facts)),
-        (WarningKind::SendDelay, stall(facts)),
-        (WarningKind::NewConnections, connections(facts)),
-        (WarningKind::CachedResponses, cached(facts)),
-        (WarningKind::BrowserOverhead, ceiling(facts)),
-        (WarningKind::LittlesLaw, littles_law_sign(facts, &health.annotations)),
-        (WarningKind::CpuPressure, pressure(facts)),
+        (WarningKind::UntrustedLeader, untrusted_leader_warning(input)),
+        (WarningKind::DroppedRequests, dropped_requests_warning(input)),
+        (WarningKind::RateNotSustained, rate_not_sustained_warning(input)),
+        (WarningKind::PageClock, page_clock_warning(input)),
+        (WarningKind::Suspended, suspension_warning(input)),
+        (WarningKind::LateTimers, late_timers_warning(input)),
+        (WarningKind::SendDelay, send_delay_warning(input)),
+        (WarningKind::NewConnections, new_connections_warning(input)),
+        (WarningKind::CachedResponses, cached_responses_warning(input)),
+        (WarningKind::BrowserOverhead, browser_overhead_warning(input)),
+        (WarningKind::LittlesLaw, littles_law_warning(input, &health.annotations)),
+        (WarningKind::CpuPressure, cpu_pressure_warning(input)),
     ];
     for (kind, text) in warnings {
-        text.into_iter().for_each(|text| health.warn(WarningLevel::Warning, kind, text));
+        text.into_iter().for_each(|text| health.add_warning(WarningLevel::Warning, kind, text));
     }
-    health.verdict = health.verdict_of_warnings();
-    health.facts = figures(facts);
-    if pauses(facts).iter().any(|(time, _)| time.0 * PAUSED_SHARE >= facts.measured().0) {
-        health.hint(WarningKind::ClientsPaused, paused(facts));
+    health.verdict = health.verdict_from_warnings();
+    health.facts = health_facts(input);
+    if mean_pauses_by_reason(input)
+        .iter()
+        .any(|(time, _)| time.0 * NOTABLE_PAUSE_DIVISOR >= input.measured_duration().0)
+    {
+        health.add_hint(WarningKind::ClientsPaused, clients_paused_hint(input));
     }
-    if let Some(text) = repeated(facts) {
-        health.hint(WarningKind::RepeatedWrites, text);
+    if let Some(text) = repeated_writes_hint(input) {
+        health.add_hint(WarningKind::RepeatedWrites, text);
     }
-    if let Some(second) = recorder.full_from_s() {
+    if let Some(second) = recorder.first_truncated_second() {
         let text = format!(
             "From second {second} on, the run was too long to keep latencies second by second. \
              Those of the whole run are complete."
         );
-        health.hint(WarningKind::SeriesTruncated, text);
+        health.add_hint(WarningKind::SeriesTruncated, text);
     }
-    if facts.is_early() && facts.now >= recorder.windows().2 {
+    if input.is_too_short_to_evaluate() && input.now >= recorder.window_bounds().2 {
         let text = "Less than 3 s were measured: too little to judge the measurement.";
-        health.hint(WarningKind::TooShort, text);
+        health.add_hint(WarningKind::TooShort, text);
     }
     health
 }
 
-impl Facts<'_> {
+impl HealthInput<'_> {
     /// The counts of the measured window.
-    fn counts(&self) -> Counts {
-        self.recorder.counts_of(Window::Measured)
+    fn measured_counts(&self) -> RequestCounts {
+        self.recorder.counts_in_window(RunPhase::Measured)
     }
 
-    fn window(&self) -> (Micros, Micros) {
-        let (_, from, to) = self.recorder.windows();
+    fn measured_window(&self) -> (Micros, Micros) {
+        let (_, from, to) = self.recorder.window_bounds();
         (from, self.now.min(to))
     }
 
-    fn measured(&self) -> Micros {
-        let (from, to) = self.window();
+    fn measured_duration(&self) -> Micros {
+        let (from, to) = self.measured_window();
         to.since(from)
     }
 
     /// The share of the measured window so far during which there was such a disturbance.
-    fn share_of(&self, trouble: Disturbance) -> f64 {
-        let time = self.instrument.time_of(trouble, self.window(), self.now);
-        time.as_secs() / self.measured().as_secs().max(1e-9)
+    fn disturbed_fraction(&self, disturbance: DisturbanceKind) -> f64 {
+        let time =
+            self.instrument.disturbance_duration(disturbance, self.measured_window(), self.now);
+        time.as_secs() / self.measured_duration().as_secs().max(1e-9)
     }
 
-    fn is_early(&self) -> bool {
-        self.measured() < EARLY
+    fn is_too_short_to_evaluate(&self) -> bool {
+        self.measured_duration() < MIN_EVALUATION_TIME
     }
 
     /// The p50 and p99 above which a delay in the browser matters, for these service times, µs.
-    fn limits(&self) -> [u64; 2] {
+    fn delay_limits_us(&self) -> [u64; 2] {
         let scaled = |share: f64, us: u64| (share * us as f64) as u64;
-        let limits =
-            [scaled(OF_SERVICE, self.service_p50_us), scaled(OF_SERVICE_P99, self.service_p99_us)];
-        std::array::from_fn(|i| limits[i].max(DELAY_FLOOR[i]))
+        let limits = [
+            scaled(MAX_DELAY_FRACTION_OF_P50, self.service_p50_us),
+            scaled(MAX_DELAY_FRACTION_OF_P99, self.service_p99_us),
+        ];
+        std::array::from_fn(|i| limits[i].max(DELAY_FLOOR_US[i]))
     }
 
     /// Whether a delay matters.
-    fn matters(&self, delay: &Histogram<u64>) -> bool {
-        let [p50, p99] = self.limits();
+    fn is_significant_delay(&self, delay: &Histogram<u64>) -> bool {
+        let [p50, p99] = self.delay_limits_us();
         delay.value_at_quantile(0.5) > p50 || delay.value_at_quantile(0.99) > p99
     }
 }
 
 /// The reported leader is at an address to which the API key may not be sent, so fwit itself let
 /// requests fail.
-fn stranger(f: &Facts) -> Option<String> {
-    let origins: Vec<_> = f.trust.strangers().iter().map(|s| s.origin.as_str()).collect();
-    (f.trust.failed > 0).then(|| {
+fn untrusted_leader_warning(input: &HealthInput) -> Option<String> {
+    let origins: Vec<_> =
+        input.trust.untrusted_leaders().iter().map(|s| s.origin.as_str()).collect();
+    (input.trust.failed_requests > 0).then(|| {
         format!(
             "Nodes name a leader at {}, which the plan does not name: the API key was not \
              sent there ({} requests failed as not leader). Add the node, or trust its origin{}.",
             origins.join(", "),
-            f.trust.failed,
-            if f.in_browser { "" } else { " (--trust)" }
+            input.trust.failed_requests,
+            if input.in_browser { "" } else { " (--trust)" }
         )
     })
 }
 
 /// Closed model: clients that wait for connections.
-fn slots(f: &Facts) -> Option<String> {
-    let (effective, waiting) = f.recorder.concurrency(f.now);
-    let active = f.recorder.active(f.now);
-    (active > 0.0 && waiting > WAITING_SHARE * active).then(|| {
-        let (limit, remedy) = match f.plan.cluster.sim {
+fn connection_limit_warning(input: &HealthInput) -> Option<String> {
+    let (effective, waiting) = input.recorder.mean_in_flight_and_waiting(input.now);
+    let active = input.recorder.mean_active_clients(input.now);
+    (active > 0.0 && waiting > MAX_WAITING_CLIENT_FRACTION * active).then(|| {
+        let (limit, remedy) = match input.plan.cluster.sim {
             Some(_) => ("the simulation's limit of connections", "Raise it"),
-            None if f.room == Room::BROWSER => {
+            None if input.concurrency_limits == ConcurrencyLimits::BROWSER => {
                 ("the browser's connections", "Give the nodes extra addresses")
             }
-            None if f.room.address == Room::UNBOUNDED.address => {
+            None if input.concurrency_limits.per_address == ConcurrencyLimits::UNBOUNDED.per_address => {
                 ("this machine's limit of open files", "Raise it (`ulimit -n`)")
             }
             None => ("the limit of connections", "Raise it"),
         };
         // If clients are added or removed during the run, their average is not a whole number.
         let whole = (active - active.round()).abs() < 0.05;
-        let all = if whole { format!("{active:.0}") } else { three_digits(active) };
+        let all = if whole { format!("{active:.0}") } else { format_three_digits(active) };
         format!(
             "{} of {all} clients waited for a connection on average: {limit} limited the load. The load was {} \
              requests at a time. {remedy}, or take the wait into account.",
-            three_digits(waiting),
-            three_digits(effective),
+            format_three_digits(waiting),
+            format_three_digits(effective),
         )
     })
 }
 
 /// Open model: requests that were dropped because the queue was full.
-fn dropped(f: &Facts) -> Option<String> {
-    (f.dropped > 0).then(|| {
+fn dropped_requests_warning(input: &HealthInput) -> Option<String> {
+    (input.dropped > 0).then(|| {
         format!(
             "{} of {} requests were dropped when they were due: {} waited for a connection already. \
              They are in no latency. Lower the rate, or raise the queue.",
-            f.dropped, f.due, f.plan.load.queue_max
+            input.dropped, input.due, input.plan.load.queue_max
         )
     })
 }
 
 /// Open model: compares the requests that were due with those that ended.
-fn offered(f: &Facts) -> Option<String> {
-    let seconds = f.measured().as_secs();
-    if !matches!(f.plan.load.model, Model::Open { .. }) || f.is_early() {
+fn rate_not_sustained_warning(input: &HealthInput) -> Option<String> {
+    let seconds = input.measured_duration().as_secs();
+    if !matches!(input.plan.load.model, LoadModel::Open { .. }) || input.is_too_short_to_evaluate()
+    {
         return None;
     }
-    let ended = f.counts().completed + f.counts().errors();
-    let (due, missing) = (f.due as f64, f.due.saturating_sub(ended) as f64);
+    let ended = input.measured_counts().completed + input.measured_counts().errors();
+    let (due, missing) = (input.due as f64, input.due.saturating_sub(ended) as f64);
     // Requests that are in flight now have not ended yet. Their number in a healthy cluster is
     // allowed for. Requests that were in flight when the window began have ended in it.
-    let under_way = due / seconds * f.service_p50_us as f64 / 1e6 + 1.0;
-    let (effective, waiting) = f.recorder.concurrency(f.now);
-    (missing > OFFERED_SHARE * due + under_way).then(|| {
-        let why = if waiting > effective && f.plan.cluster.sim.is_some() {
+    let expected_in_flight = due / seconds * input.service_p50_us as f64 / 1e6 + 1.0;
+    let (effective, waiting) = input.recorder.mean_in_flight_and_waiting(input.now);
+    (missing > MAX_RATE_SHORTFALL * due + expected_in_flight).then(|| {
+        let reason = if waiting > effective && input.plan.cluster.sim.is_some() {
             "Requests waited for the simulation's connections."
-        } else if waiting > effective && f.room == Room::BROWSER {
+        } else if waiting > effective && input.concurrency_limits == ConcurrencyLimits::BROWSER {
             "Requests waited for the browser's connections: give the nodes extra addresses."
         } else if waiting > effective {
             "Requests waited for a connection: allow more."
@@ -278,19 +289,19 @@ fn offered(f: &Facts) -> Option<String> {
             "The cluster could not answer more."
         };
         format!(
-            "Offered {}/s, reached {}/s: the rate was not sustained. {why} Response times grow \
+            "Offered {}/s, reached {}/s: the rate was not sustained. {reason} Response times grow \
              with the length of such a run.",
-            three_digits(due / seconds),
-            three_digits(ended as f64 / seconds),
+            format_three_digits(due / seconds),
+            format_three_digits(ended as f64 / seconds),
         )
     })
 }
 
 /// Browsers lose a timing entry now and then. For a node without the header, there are none at all.
-fn sources(f: &Facts) -> Option<String> {
-    let sources = f.recorder.measurements().time_sources;
+fn page_clock_warning(input: &HealthInput) -> Option<String> {
+    let sources = input.recorder.measurements().time_sources;
     let all = sources.page_clock + sources.wire;
-    (sources.page_clock as f64 > PAGE_CLOCK_SHARE * all as f64).then(|| {
+    (sources.page_clock as f64 > MAX_PAGE_CLOCK_FRACTION * all as f64).then(|| {
         format!(
             "{} of {all} service times come from the page's clock: they \
              include what the browser itself costs. Let every node send “Timing-Allow-Origin: *”.",
@@ -299,20 +310,23 @@ fn sources(f: &Facts) -> Option<String> {
     })
 }
 
-fn stood_still(f: &Facts) -> Option<String> {
-    let window = f.window();
-    let frozen = f.instrument.time_of(Disturbance::Frozen, window, f.now);
-    let stood = f.instrument.time_of(Disturbance::StoodStill, window, f.now).max(frozen);
-    let step =
-        f.instrument.spans(f.now).into_iter().any(|s| {
-            s.trouble == Disturbance::ClockStep && (window.0..=window.1).contains(&s.from)
+fn suspension_warning(input: &HealthInput) -> Option<String> {
+    let window = input.measured_window();
+    let frozen = input.instrument.disturbance_duration(DisturbanceKind::Frozen, window, input.now);
+    let suspended = input
+        .instrument
+        .disturbance_duration(DisturbanceKind::StoodStill, window, input.now)
+        .max(frozen);
+    let has_clock_step =
+        input.instrument.disturbance_spans(input.now).into_iter().any(|s| {
+            s.kind == DisturbanceKind::ClockStep && (window.0..=window.1).contains(&s.from)
         });
-    if stood > Micros::ZERO {
+    if suspended > Micros::ZERO {
         Some(format!(
-            "fwit was frozen for {stood}, or the machine slept. \
+            "fwit was frozen for {suspended}, or the machine slept. \
              Requests that were under way then look slow, but were not."
         ))
-    } else if step {
+    } else if has_clock_step {
         Some(
             "The machine's clock was set, or it slept, during the run: see the marked times."
                 .into(),
@@ -324,14 +338,15 @@ fn stood_still(f: &Facts) -> Option<String> {
 
 /// Missed heartbeats are included, so a p99 above the limit means that for 1 % of the time a timer
 /// would have been late by more than the limit.
-fn lag(f: &Facts) -> Option<String> {
-    let lag = f.instrument.lag();
-    let again = f.instrument.late_beats(Micros(f.limits()[0])) >= LATE_BEATS;
-    (lag.len() >= 100 && again && f.matters(lag)).then(|| {
+fn late_timers_warning(input: &HealthInput) -> Option<String> {
+    let lag = input.instrument.heartbeat_lag();
+    let is_repeated = input.instrument.count_late_heartbeats(Micros(input.delay_limits_us()[0]))
+        >= MIN_LATE_HEARTBEATS;
+    (lag.len() >= 100 && is_repeated && input.is_significant_delay(lag)).then(|| {
         // Clients that wait for answers send less if these come late.
-        let rate = match f.plan.load.model {
-            Model::Closed { .. } => ", and the throughput too low",
-            Model::Open { .. } => "",
+        let rate = match input.plan.load.model {
+            LoadModel::Closed { .. } => ", and the throughput too low",
+            LoadModel::Open { .. } => "",
         };
         format!(
             "The sending machine was busy: latencies can be {} too long (p50), or {} (p99){rate}. fwit's own \
@@ -344,16 +359,16 @@ fn lag(f: &Facts) -> Option<String> {
 }
 
 /// How late timers were: mean and p99, without the part that is always there, µs.
-fn own_delay(lag: &Histogram<u64>) -> Option<[u64; 2]> {
+fn client_delay_us(lag: &Histogram<u64>) -> Option<[u64; 2]> {
     let delays = [lag.mean() as u64, lag.value_at_quantile(0.99)];
-    (lag.len() >= DELAYS_MIN).then(|| delays.map(|us| us.saturating_sub(lag.min())))
+    (lag.len() >= MIN_DELAY_SAMPLES).then(|| delays.map(|us| us.saturating_sub(lag.min())))
 }
 
-fn stall(f: &Facts) -> Option<String> {
-    let (stall, _, _) = f.recorder.wire_histograms();
-    let proxy = proxy(&f.plan.cluster.nodes);
-    (stall.len() >= 300 && f.matters(stall)).then(|| {
-        if !f.in_browser {
+fn send_delay_warning(input: &HealthInput) -> Option<String> {
+    let (stall, _, _) = input.recorder.stall_server_redirect_histograms();
+    let proxy = proxy_limit_hint(&input.plan.cluster.nodes);
+    (stall.len() >= 300 && input.is_significant_delay(stall)).then(|| {
+        if !input.in_browser {
             return format!(
                 "Requests waited for a new connection or a busy machine before they were sent: p50 \
                  {}, p99 {}. Service times do not include this wait.",
@@ -372,7 +387,7 @@ fn stall(f: &Facts) -> Option<String> {
 }
 
 /// Chromium opens 32 connections through a proxy, over all nodes.
-fn proxy(nodes: &[Node]) -> &'static str {
+fn proxy_limit_hint(nodes: &[NodeConfig]) -> &'static str {
     let remote = nodes.iter().filter(|n| !n.url.is_loopback());
     if remote.map(|n| 6 * n.address_urls().count()).sum::<usize>() > 32 {
         " Through a proxy, the browser opens only 32 connections: let it reach the nodes directly."
@@ -382,8 +397,8 @@ fn proxy(nodes: &[Node]) -> &'static str {
 }
 
 /// Answers from the cache are always a warning, however few there are.
-fn cached(f: &Facts) -> Option<String> {
-    let cached: u64 = f.recorder.nodes().iter().map(|n| n.cached).sum();
+fn cached_responses_warning(input: &HealthInput) -> Option<String> {
+    let cached: u64 = input.recorder.node_tallies().iter().map(|n| n.cached).sum();
     (cached > 0).then(|| {
         format!(
             "{cached} answers came out of the browser's cache and not from the nodes: with an API \
@@ -393,13 +408,15 @@ fn cached(f: &Facts) -> Option<String> {
 }
 
 /// More new connections than the load needed, and than requests without an answer have cost.
-fn connections(f: &Facts) -> Option<String> {
-    let new: u64 = f.recorder.nodes().iter().map(|n| n.new_connections).sum();
-    let timed = f.recorder.measurements().time_sources.wire;
-    let unanswered = [Outcome::Timeout, Outcome::Network, Outcome::Aborted];
-    let unanswered: u64 = unanswered.map(|o| f.counts().outcomes[o.index()]).iter().sum();
-    let closed = new.saturating_sub(u64::from(f.needed) + unanswered);
-    (closed > CONNECTIONS_FLOOR && closed as f64 > CONNECTIONS_SHARE * timed as f64).then(|| {
+fn new_connections_warning(input: &HealthInput) -> Option<String> {
+    let new: u64 = input.recorder.node_tallies().iter().map(|n| n.new_connections).sum();
+    let timed = input.recorder.measurements().time_sources.wire;
+    let without_response =
+        [RequestOutcome::Timeout, RequestOutcome::Network, RequestOutcome::Aborted];
+    let without_response: u64 =
+        without_response.map(|o| input.measured_counts().outcomes[o.index()]).iter().sum();
+    let closed = new.saturating_sub(u64::from(input.connections_needed) + without_response);
+    (closed > TOLERATED_NEW_CONNECTIONS && closed as f64 > MAX_NEW_CONNECTION_FRACTION * timed as f64).then(|| {
         format!(
             "{new} of {timed} requests opened a new connection: something closes them (keep-alive \
              off or short, a proxy). Each one costs a round trip or more."
@@ -408,26 +425,30 @@ fn connections(f: &Facts) -> Option<String> {
 }
 
 /// How long a client paused on average, and why.
-fn pauses(f: &Facts) -> Vec<(Micros, &'static str)> {
-    let Paused { after_failures, asked } = f.paused;
+fn mean_pauses_by_reason(input: &HealthInput) -> Vec<(Micros, &'static str)> {
+    let PauseTotals { after_failures, retry_after: asked } = input.paused;
     let all = [(after_failures, "after failed connections"), (asked, "because nodes asked for it")];
     all.into_iter().filter(|(time, _)| *time > Micros::ZERO).collect()
 }
 
-fn paused(f: &Facts) -> String {
-    let all: Vec<String> = pauses(f).iter().map(|(time, why)| format!("{time} {why}")).collect();
+fn clients_paused_hint(input: &HealthInput) -> String {
+    let all: Vec<String> = mean_pauses_by_reason(input)
+        .iter()
+        .map(|(time, reason)| format!("{time} {reason}"))
+        .collect();
     format!("On average, each client paused for {}.", all.join(", and for "))
 }
 
 /// Chromium repeats a POST if its reused connection was reset before the answer. A page can't
 /// detect that.
-fn repeated(f: &Facts) -> Option<String> {
-    let operations = f.plan.cluster.protocol.operations();
-    let writes = |op: u8| operations.get(usize::from(op)).is_some_and(|o| o.kind != Kind::Read);
-    let broken = f.recorder.errors.sorted().into_iter();
-    let broken = broken.filter(|(key, _)| key.outcome == Outcome::Network && writes(key.op));
+fn repeated_writes_hint(input: &HealthInput) -> Option<String> {
+    let operations = input.plan.cluster.protocol.operations();
+    let writes =
+        |op: u8| operations.get(usize::from(op)).is_some_and(|o| o.kind != OperationKind::Read);
+    let broken = input.recorder.errors.groups_by_frequency().into_iter();
+    let broken = broken.filter(|(key, _)| key.outcome == RequestOutcome::Network && writes(key.op));
     let count: u64 = broken.map(|(_, tally)| tally.count).sum();
-    (count > 0 && f.in_browser).then(|| {
+    (count > 0 && input.in_browser).then(|| {
         format!(
             "{count} writes broke off with their connection. When a connection that it used \
              before is reset, Chromium sends a POST again by itself: the cluster may have done \
@@ -437,36 +458,42 @@ fn repeated(f: &Facts) -> Option<String> {
 }
 
 /// Compares the run with the calibration of the same browser, against a server that does nothing.
-fn ceiling(f: &Facts) -> Option<String> {
-    let calibration = f.calibration?;
-    if f.is_early() || calibration.requests_per_s <= 0.0 {
+fn browser_overhead_warning(input: &HealthInput) -> Option<String> {
+    let calibration = input.calibration?;
+    if input.is_too_short_to_evaluate() || calibration.requests_per_s <= 0.0 {
         return None;
     }
-    let rate = (f.counts().answers() + f.counts().errors()) as f64 / f.measured().as_secs();
+    let rate = (input.measured_counts().successes() + input.measured_counts().errors()) as f64
+        / input.measured_duration().as_secs();
     let overhead = calibration.overhead_p50_us;
-    if rate > OF_CEILING * calibration.requests_per_s {
+    if rate > MAX_FRACTION_OF_BROWSER_RATE * calibration.requests_per_s {
         Some(format!(
             "{}/s is more than half of what this browser reaches against a server that does \
              nothing ({}/s): the browser itself may be the limit.",
-            three_digits(rate),
-            three_digits(calibration.requests_per_s)
+            format_three_digits(rate),
+            format_three_digits(calibration.requests_per_s)
         ))
-    } else if f.service_p50_us > 0 && overhead as f64 > OF_SERVICE * f.service_p50_us as f64 {
+    } else if input.service_p50_us > 0
+        && overhead as f64 > MAX_DELAY_FRACTION_OF_P50 * input.service_p50_us as f64
+    {
         Some(format!(
             "A request to a server that does nothing takes {} here, against a service p50 of {}: \
              a good part of the time may be the browser's.",
             Micros(overhead),
-            Micros(f.service_p50_us)
+            Micros(input.service_p50_us)
         ))
     } else {
         None
     }
 }
 
-fn littles_law_sign(f: &Facts, annotations: &[Annotation]) -> Option<String> {
-    let failing = annotations.iter().filter(|a| a.kind == Disturbance::NotClosed).count();
-    let ratio = f.recorder.littles_law_ratio(f.now).filter(|_| f.over && !f.is_early());
-    let whole = ratio.filter(|ratio| (ratio - 1.0).abs() > LITTLES_LAW);
+fn littles_law_warning(input: &HealthInput, annotations: &[DisturbanceSpan]) -> Option<String> {
+    let failing = annotations.iter().filter(|a| a.kind == DisturbanceKind::NotClosed).count();
+    let ratio = input
+        .recorder
+        .littles_law_ratio(input.now)
+        .filter(|_| input.is_finished && !input.is_too_short_to_evaluate());
+    let whole = ratio.filter(|ratio| (ratio - 1.0).abs() > LITTLES_LAW_TOLERANCE);
     match (whole, failing) {
         (Some(littles_law_ratio), _) => Some(format!(
             "Little's law does not hold: the recorded times make {littles_law_ratio:.2} of the time that \
@@ -481,53 +508,61 @@ fn littles_law_sign(f: &Facts, annotations: &[Annotation]) -> Option<String> {
     }
 }
 
-fn pressure(f: &Facts) -> Option<String> {
-    let share = f.share_of(Disturbance::Pressure);
-    let lag = f.instrument.lag();
+fn cpu_pressure_warning(input: &HealthInput) -> Option<String> {
+    let share = input.disturbed_fraction(DisturbanceKind::Pressure);
+    let lag = input.instrument.heartbeat_lag();
     // If timers were hardly late, the page itself kept up.
-    let in_time = lag.len() >= 100 && !f.matters(lag);
-    let most = if in_time { PRESSURE_SHARE_IN_TIME } else { PRESSURE_SHARE };
-    (share > most && !f.is_early()).then(|| {
+    let timers_on_time = lag.len() >= 100 && !input.is_significant_delay(lag);
+    let max_fraction = if timers_on_time {
+        MAX_CPU_PRESSURE_FRACTION_IF_ON_TIME
+    } else {
+        MAX_CPU_PRESSURE_FRACTION
+    };
+    (share > max_fraction && !input.is_too_short_to_evaluate()).then(|| {
         format!(
             "The computer that sends the load was busy for {}% of the time: latencies can be too long. \
              Close other programs and run again.",
-            three_digits(100.0 * share)
+            format_three_digits(100.0 * share)
         )
     })
 }
 
 /// The disturbances, with their times in seconds since the start.
-fn annotations(f: &Facts) -> Vec<Annotation> {
-    let (start, _, to) = f.recorder.windows();
-    let end = f.now.min(to);
-    let mut list: Vec<Annotation> = Vec::new();
-    for span in f.instrument.spans(f.now) {
+fn disturbance_annotations(input: &HealthInput) -> Vec<DisturbanceSpan> {
+    let (start, _, to) = input.recorder.window_bounds();
+    let end = input.now.min(to);
+    let mut list: Vec<DisturbanceSpan> = Vec::new();
+    for span in input.instrument.disturbance_spans(input.now) {
         let (from, until) = (span.from.max(start), span.until.min(end));
         if from <= until && span.until >= start {
-            list.push(Annotation {
-                at_s: short(from.since(start).as_secs()),
-                until_s: short(until.since(start).as_secs()),
-                kind: span.trouble,
-                words: span.trouble.label().into(),
+            list.push(DisturbanceSpan {
+                at_s: round_to_three_decimals(from.since(start).as_secs()),
+                until_s: round_to_three_decimals(until.since(start).as_secs()),
+                kind: span.kind,
+                description: span.kind.label().into(),
             });
         }
     }
-    let failing = if f.over { littles_law::failing(f.recorder, f.now) } else { Vec::new() };
+    let failing = if input.is_finished {
+        littles_law::violating_intervals(input.recorder, input.now)
+    } else {
+        Vec::new()
+    };
     for (second, littles_law_ratio) in failing {
-        list.push(Annotation {
+        list.push(DisturbanceSpan {
             at_s: second as f64,
-            until_s: (second + littles_law::INTERVAL) as f64,
-            kind: Disturbance::NotClosed,
-            words: format!("{}: {littles_law_ratio:.2}", Disturbance::NotClosed.label()),
+            until_s: (second + littles_law::INTERVAL_S) as f64,
+            kind: DisturbanceKind::NotClosed,
+            description: format!("{}: {littles_law_ratio:.2}", DisturbanceKind::NotClosed.label()),
         });
     }
     list
 }
 
 /// Figures to display.
-fn figures(f: &Facts) -> Vec<(String, String)> {
-    let (stall, server, redirect) = f.recorder.wire_histograms();
-    let two = |h: &Histogram<u64>| {
+fn health_facts(input: &HealthInput) -> Vec<(String, String)> {
+    let (stall, server, redirect) = input.recorder.stall_server_redirect_histograms();
+    let format_p50_p99 = |h: &Histogram<u64>| {
         format!(
             "p50 {}, p99 {}",
             Micros(h.value_at_quantile(0.5)),
@@ -536,38 +571,40 @@ fn figures(f: &Facts) -> Vec<(String, String)> {
     };
     let mut list = Vec::new();
     for (label, histogram) in [
-        (if f.in_browser { "stall in the browser" } else { "wait for new connections" }, stall),
+        (if input.in_browser { "stall in the browser" } else { "wait for new connections" }, stall),
         ("time by the nodes' own word (Server-Timing)", server),
         ("cost of redirects", redirect),
-        ("lateness of the engine's heartbeat", f.instrument.lag()),
+        ("lateness of the engine's heartbeat", input.instrument.heartbeat_lag()),
     ] {
         if !histogram.is_empty() {
-            list.push((label.into(), two(histogram)));
+            list.push((label.into(), format_p50_p99(histogram)));
         }
     }
     list.extend(
-        pauses(f)
+        mean_pauses_by_reason(input)
             .into_iter()
-            .map(|(time, why)| (format!("pauses of a client {why}"), time.to_string())),
+            .map(|(time, reason)| (format!("pauses of a client {reason}"), time.to_string())),
     );
-    let connections: u64 = f.recorder.nodes().iter().map(|n| n.new_connections).sum();
+    let connections: u64 = input.recorder.node_tallies().iter().map(|n| n.new_connections).sum();
     list.push(("new connections in the measured window".into(), connections.to_string()));
-    let Counts { redirected, preflights, .. } = f.counts();
+    let RequestCounts { redirected, preflights, .. } = input.measured_counts();
     list.push(("redirected requests".into(), redirected.to_string()));
     if preflights > 0 {
         let text = format!("{preflights}, which the nodes served too");
         list.push(("CORS preflights in the measured window".into(), text));
     }
-    if f.instrument.knows_pressure {
-        let share =
-            format!("{}% of the time", three_digits(100.0 * f.share_of(Disturbance::Pressure)));
+    if input.instrument.reports_cpu_pressure {
+        let share = format!(
+            "{}% of the time",
+            format_three_digits(100.0 * input.disturbed_fraction(DisturbanceKind::Pressure))
+        );
         list.push(("CPU under critical pressure".into(), share));
     }
-    if let Some(c) = f.calibration {
+    if let Some(c) = input.calibration {
         let service = c.service_p50_us.map(|us| format!(" (service p50 {})", Micros(us)));
         let text = format!(
             "{}/s with {} at a time{}; one alone p50 {}, p99 {}",
-            three_digits(c.requests_per_s),
+            format_three_digits(c.requests_per_s),
             c.in_flight,
             service.unwrap_or_default(),
             Micros(c.overhead_p50_us),
@@ -585,13 +622,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_proxy_is_named_where_the_plan_wants_more_connections_than_it_gets() {
-        let nodes = |host: &str, count: usize| -> Vec<Node> {
+    fn mentions_proxy_limit_above_32_remote_connections() {
+        let nodes = |host: &str, count: usize| -> Vec<NodeConfig> {
             let url = BaseUrl::parse(&format!("http://{host}")).unwrap();
-            vec![Node { name: "n1".into(), url, extra_addresses: Vec::new() }; count]
+            vec![NodeConfig { name: "n1".into(), url, extra_addresses: Vec::new() }; count]
         };
-        assert!(proxy(&nodes("db.example", 6)).contains("32 connections"));
-        assert_eq!(proxy(&nodes("db.example", 5)), "");
-        assert_eq!(proxy(&nodes("127.0.0.1:7101", 20)), "");
+        assert!(proxy_limit_hint(&nodes("db.example", 6)).contains("32 connections"));
+        assert_eq!(proxy_limit_hint(&nodes("db.example", 5)), "");
+        assert_eq!(proxy_limit_hint(&nodes("127.0.0.1:7101", 20)), "");
     }
 }

@@ -9,33 +9,37 @@ use fwit_engine::recorder::Recorder;
 use fwit_quantities::units::Micros;
 
 /// Length of an interval, s.
-pub const INTERVAL: usize = 5;
+pub const INTERVAL_S: usize = 5;
 /// Tolerance per interval, because clocks are rounded.
 const TOLERANCE: f64 = 0.1;
 /// Intervals with less load than this, in request-seconds, are not judged.
-const LEAST: f64 = 0.05;
+const MIN_REQUEST_SECONDS: f64 = 0.05;
 
 /// The ratio of recorded to counted time over the [`INTERVAL`] seconds that end with this one;
 /// `None` if there were almost no requests in the system.
-pub fn at(recorder: &Recorder, second: usize) -> Option<f64> {
-    ratio(recorder, (second + 1).saturating_sub(INTERVAL)..second + 1)
+pub fn ratio_ending_at_second(recorder: &Recorder, second: usize) -> Option<f64> {
+    recorded_to_counted_ratio(recorder, (second + 1).saturating_sub(INTERVAL_S)..second + 1)
 }
 
-fn ratio(recorder: &Recorder, seconds: std::ops::Range<usize>) -> Option<f64> {
+fn recorded_to_counted_ratio(recorder: &Recorder, seconds: std::ops::Range<usize>) -> Option<f64> {
     let (recorded, area) = seconds
-        .map(|s| recorder.second_in_system(s))
+        .map(|s| recorder.littles_law_terms_for_second(s))
         .fold((0.0, 0.0), |a, b| (a.0 + b.0, a.1 + b.1));
-    (area > LEAST).then(|| recorded / area)
+    (area > MIN_REQUEST_SECONDS).then(|| recorded / area)
 }
 
 /// The intervals (first second, ratio) up to `now` in which the law does not hold. All requests of
 /// the run must have ended.
-pub fn failing(recorder: &Recorder, now: Micros) -> Vec<(usize, f64)> {
-    let (start, _, to) = recorder.windows();
-    let over = (now.min(to).since(start).0 / 1_000_000) as usize / INTERVAL;
-    let interval_ratio =
-        |i: usize| Some((i * INTERVAL, ratio(recorder, i * INTERVAL..(i + 1) * INTERVAL)?));
-    (0..over)
+pub fn violating_intervals(recorder: &Recorder, now: Micros) -> Vec<(usize, f64)> {
+    let (start, _, to) = recorder.window_bounds();
+    let complete_intervals = (now.min(to).since(start).0 / 1_000_000) as usize / INTERVAL_S;
+    let interval_ratio = |i: usize| {
+        Some((
+            i * INTERVAL_S,
+            recorded_to_counted_ratio(recorder, i * INTERVAL_S..(i + 1) * INTERVAL_S)?,
+        ))
+    };
+    (0..complete_intervals)
         .filter_map(interval_ratio)
         .filter(|(_, ratio)| (ratio - 1.0).abs() > TOLERANCE)
         .collect()
@@ -44,87 +48,95 @@ pub fn failing(recorder: &Recorder, now: Micros) -> Vec<(usize, f64)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_quantities::sample::{Bytes, HttpVersion, Outcome, Sample, WireTiming};
+    use fwit_quantities::sample::{
+        BodyBytes, HttpVersion, NetworkTiming, RequestOutcome, RequestSample,
+    };
 
-    const S: u64 = 1_000_000;
+    const SECOND_US: u64 = 1_000_000;
 
     /// Consecutive requests of 100 ms. The cluster hangs during `hang`, and the page does not run
     /// during `away`. `recorded` converts a request's true time to the recorded one.
-    fn run(
+    fn record_sequential_requests(
         hang: std::ops::Range<u64>,
-        away: std::ops::Range<u64>,
+        suspended: std::ops::Range<u64>,
         recorded: impl Fn(u64) -> u64,
     ) -> Recorder {
-        let within = |at: u64, span: &std::ops::Range<u64>| span.contains(&(at / S));
+        let within = |at: u64, span: &std::ops::Range<u64>| span.contains(&(at / SECOND_US));
         let mut r = Recorder::new(
             vec!["get".into()],
             vec!["n1".into()],
             1,
             Micros(0),
-            (Micros(0), Micros(60 * S)),
+            (Micros(0), Micros(60 * SECOND_US)),
         );
         let mut at = 0;
-        while at < 60 * S {
-            let answered = if within(at, &hang) { hang.end * S } else { at } + 100_000;
-            let done = if within(answered, &away) { away.end * S } else { answered };
-            r.enters_system(Micros(at), Micros(at));
-            r.issued(0, 0, Micros(at));
-            r.leaves_system(Micros(done));
-            let sample = Sample {
+        while at < 60 * SECOND_US {
+            let responded = if within(at, &hang) { hang.end * SECOND_US } else { at } + 100_000;
+            let done =
+                if within(responded, &suspended) { suspended.end * SECOND_US } else { responded };
+            r.record_system_entry(Micros(at), Micros(at));
+            r.record_issued(0, 0, Micros(at));
+            r.record_system_exit(Micros(done));
+            let sample = RequestSample {
                 client: 0,
                 op: 0,
-                asked: 0,
-                answered: Some(0),
+                first_node: 0,
+                responding_node: Some(0),
                 redirected: false,
                 due: Micros(at),
                 issued: Micros(at),
                 sent: Micros(at),
                 redirect: Micros(0),
                 done: Micros(at + recorded(done - at)),
-                outcome: Outcome::Ok,
-                bytes: Bytes::default(),
+                outcome: RequestOutcome::Ok,
+                bytes: BodyBytes::default(),
             };
-            let wire = WireTiming {
+            let wire = NetworkTiming {
                 request_start: Micros(at),
-                response_start: Some(Micros(answered)),
-                response_end: Micros(answered),
+                response_start: Some(Micros(responded)),
+                response_end: Micros(responded),
                 connect: Micros(0),
                 new_connection: false,
                 from_cache: false,
                 server: None,
                 http_version: HttpVersion::Http1,
             };
-            r.ended(sample, Some(0), Some(wire), None);
+            r.record_ended(sample, Some(0), Some(wire), None);
             at = done;
         }
-        r.advance(Micros(60 * S));
+        r.advance_gauges(Micros(60 * SECOND_US));
         r
     }
 
-    fn whole(r: &Recorder) -> f64 {
-        r.littles_law_ratio(Micros(60 * S)).unwrap()
+    fn overall_ratio(r: &Recorder) -> f64 {
+        r.littles_law_ratio(Micros(60 * SECOND_US)).unwrap()
     }
 
     #[test]
-    fn a_hang_of_the_cluster_does_not_break_it() {
-        let r = run(20..29, 0..0, |t| t);
-        assert!((whole(&r) - 1.0).abs() < 1e-6, "{}", whole(&r));
-        assert_eq!(failing(&r, Micros(60 * S)), []);
-        assert!((0..60).all(|s| at(&r, s).is_none_or(|ratio| (ratio - 1.0).abs() < 1e-6)));
+    fn cluster_hang_does_not_violate_law() {
+        let r = record_sequential_requests(20..29, 0..0, |t| t);
+        assert!((overall_ratio(&r) - 1.0).abs() < 1e-6, "{}", overall_ratio(&r));
+        assert_eq!(violating_intervals(&r, Micros(60 * SECOND_US)), []);
+        assert!(
+            (0..60)
+                .all(|s| ratio_ending_at_second(&r, s)
+                    .is_none_or(|ratio| (ratio - 1.0).abs() < 1e-6))
+        );
     }
 
     #[test]
-    fn latencies_recorded_at_half_break_it() {
-        let r = run(0..0, 0..0, |t| t / 2);
-        assert!((whole(&r) - 0.5).abs() < 1e-3, "{}", whole(&r));
-        assert_eq!(failing(&r, Micros(60 * S)).len(), 12);
+    fn halved_latencies_violate_law() {
+        let r = record_sequential_requests(0..0, 0..0, |t| t / 2);
+        assert!((overall_ratio(&r) - 0.5).abs() < 1e-3, "{}", overall_ratio(&r));
+        assert_eq!(violating_intervals(&r, Micros(60 * SECOND_US)).len(), 12);
     }
 
     #[test]
-    fn a_tab_that_was_suspended_for_six_seconds_breaks_it() {
-        let r = run(0..0, 20..26, |t| t);
-        assert!((whole(&r) - 54.0 / 60.0).abs() < 0.01, "{}", whole(&r));
-        let seconds: Vec<_> = failing(&r, Micros(60 * S)).into_iter().map(|(s, _)| s).collect();
+    fn suspended_tab_violates_law() {
+        let r = record_sequential_requests(0..0, 20..26, |t| t);
+        assert!((overall_ratio(&r) - 54.0 / 60.0).abs() < 0.01, "{}", overall_ratio(&r));
+        let seconds: Vec<_> =
+            violating_intervals(&r, Micros(60 * SECOND_US)).into_iter().map(|(s, _)| s).collect();
         assert_eq!(seconds, [20, 25]);
     }
 }

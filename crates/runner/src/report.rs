@@ -1,38 +1,40 @@
 //! Creates the file of a finished run, and snapshots of a run in progress for the page.
 
 use crate::happened;
-use crate::verified::verification;
-use fwit_engine::client::Client;
+use crate::verified::collect_verification;
+use fwit_engine::client::SimulatedClient;
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::LiveRun;
 use fwit_engine::recorder::{ClientTally, Recorder};
-use fwit_model::plan::{Model, wire as plan_wire};
+use fwit_model::plan::{LoadModel, wire as plan_wire};
 use fwit_quantities::sample::{HttpVersion, Measure};
 use fwit_quantities::units::Micros;
 use fwit_report::checks;
 use fwit_report::run::view::{
-    Ended, ErrorGroup, Live, Phase, RunView, SubscriberFile, SubscribersFile,
+    ErrorGroup, LiveRunPhase, LiveSnapshot, RunEndReason, RunView, SubscriberResults,
+    SubscriberStats,
 };
 use fwit_report::run::{settled, summary};
-use fwit_run::hist::short;
-use fwit_run::latencies::Latencies;
-use fwit_run::measurements::Window;
+use fwit_run::hist::round_to_three_decimals;
+use fwit_run::latencies::EncodedHistogram;
+use fwit_run::measurements::RunPhase;
 use fwit_run::slowest::SlowRequest;
 use fwit_run::warning::WarningKind;
 use fwit_run::wire::{
-    ClientFile, ClientOpFile, ConcurrencyFile, NodeFile, OperationFile, RunFile, WindowFile,
+    ClientOperationStats, ClientRecord, ConcurrencyStats, NodeRecord, OperationRecord, RunFile,
+    WindowDurations,
 };
-use fwit_stats::slowest::Slow;
+use fwit_stats::slowest::SlowRequestRecord;
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::rc::Rc;
 
 /// Most groups of errors that a running test shows.
-const ERRORS_SHOWN: usize = 20;
+const MAX_LIVE_ERROR_GROUPS: usize = 20;
 
 /// Data of a run that only the page has.
 #[derive(Clone, Debug, Default)]
-pub struct About {
+pub struct RunMetadata {
     /// RFC 3339, UTC.
     pub started_at: String,
     /// RFC 3339, UTC.
@@ -48,22 +50,24 @@ pub struct RunReport<'a, T: Transport, C: Clock> {
 }
 
 impl<'a, T: Transport, C: Clock> RunReport<'a, T, C> {
-    pub fn of(run: &'a LiveRun<T, C>) -> RunReport<'a, T, C> {
+    pub fn new(run: &'a LiveRun<T, C>) -> RunReport<'a, T, C> {
         RunReport { run }
     }
 }
 
 impl<T: Transport, C: Clock> RunReport<'_, T, C> {
     /// The file of a finished run.
-    pub fn file(&self, ended: Ended, about: &About) -> RunFile {
-        let (start, from, to) = self.run.shared.recorder.borrow().windows();
-        let mut file = self.assemble(ended, about, to, 0);
+    pub fn to_run_file(&self, ended: RunEndReason, metadata: &RunMetadata) -> RunFile {
+        let (start, from, to) = self.run.shared.recorder.borrow().window_bounds();
+        let mut file = self.assemble_run_file(ended, metadata, to, 0);
         // If the rate changes, the latencies change too, so the hint would be wrong.
         if self.run.shared.plan.load.stages.is_empty() && file.capacity.is_none() {
             let whole = file.series.seconds.iter().take((to.since(start).0 / 1_000_000) as usize);
-            let seconds: Vec<_> = whole.map(|cell| summary::second(cell, &cell.sum())).collect();
-            if let Some(hint) = settled::hint(&seconds, from.since(start).as_secs()) {
-                file.health.hint(WarningKind::NotSettled, hint);
+            let seconds: Vec<_> = whole
+                .map(|cell| summary::build_second_view(cell, &cell.total_of_operations()))
+                .collect();
+            if let Some(hint) = settled::short_warmup_hint(&seconds, from.since(start).as_secs()) {
+                file.health.add_hint(WarningKind::NotSettled, hint);
             }
         }
         file
@@ -71,40 +75,51 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
 
     /// The file of a run in progress, with its seconds from `from_second` on. It is saved in case
     /// the run is interrupted. `recovery::recovered` handles the requests that have not ended.
-    pub fn so_far(&self, about: &About, from_second: usize) -> RunFile {
-        let (_, from, to) = self.run.shared.recorder.borrow().windows();
+    pub fn to_recovery_file(&self, metadata: &RunMetadata, from_second: usize) -> RunFile {
+        let (_, from, to) = self.run.shared.recorder.borrow().window_bounds();
         let now = self.run.shared.clock.now().min(to).max(from);
-        self.assemble(Ended::Recovered, about, now, from_second)
+        self.assemble_run_file(RunEndReason::Recovered, metadata, now, from_second)
     }
 
     /// The file with all measurements up to `to`.
-    fn assemble(&self, ended: Ended, about: &About, to: Micros, from_second: usize) -> RunFile {
+    fn assemble_run_file(
+        &self,
+        ended: RunEndReason,
+        metadata: &RunMetadata,
+        to: Micros,
+        from_second: usize,
+    ) -> RunFile {
         let shared = &self.run.shared;
-        let mut run = self.overview(to, self.subscribers()).run;
+        let mut run = self.view_without_seconds(to, self.subscriber_stats()).run;
         let recorder = shared.recorder.borrow();
-        recorder.measurements().write(&mut run);
+        recorder.measurements().write_to_run(&mut run);
         // Files list the counts by node first.
-        let place = |node: &str| run.nodes.iter().position(|known| known.name == node);
-        run.counts.sort_by_key(|entry| place(&entry.node));
-        let seconds = from_second..recorder.seconds().len();
-        run.series.seconds = seconds.map(|second| self.second(&recorder, second)).collect();
+        let node_index = |node: &str| run.nodes.iter().position(|known| known.name == node);
+        run.counts.sort_by_key(|entry| node_index(&entry.node));
+        let seconds = from_second..recorder.second_tallies().len();
+        run.series.seconds = seconds.map(|second| self.second_record(&recorder, second)).collect();
         let ledger = shared.ledger.borrow();
-        let delivery = ledger.delivery();
+        let delivery = ledger.delivery_latency();
         let mut file = RunFile {
             checks: self.planned_checks(),
             faults: shared.fault_results.borrow().clone(),
-            started_at: about.started_at.clone(),
-            finished_at: about.finished_at.clone(),
+            started_at: metadata.started_at.clone(),
+            finished_at: metadata.finished_at.clone(),
             ended,
-            environment: BTreeMap::from_iter(about.environment.iter().cloned()),
+            environment: BTreeMap::from_iter(metadata.environment.iter().cloned()),
             clients: self.client_files(&recorder),
-            deliveries: (!delivery.is_empty()).then(|| Latencies::of(delivery)),
-            slowest: recorder.slowest.sorted().into_iter().map(|slow| self.slow(slow)).collect(),
-            verification: verification(self.run, ended),
-            vitals: happened::vitals(self.run, to),
+            deliveries: (!delivery.is_empty()).then(|| EncodedHistogram::from_histogram(delivery)),
+            slowest: recorder
+                .slowest
+                .slowest_first()
+                .into_iter()
+                .map(|slow| self.to_slow_request(slow))
+                .collect(),
+            verification: collect_verification(self.run, ended),
+            vitals: happened::collect_server_metrics(self.run, to),
             ..run
         };
-        file.checks = checks::evaluate(&file);
+        file.checks = checks::evaluate_checks(&file);
         file
     }
 
@@ -112,7 +127,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
     /// of errors.
     fn planned_checks(&self) -> Vec<checks::Check> {
         let mut planned = checks::planned_checks(&self.run.shared.plan);
-        if let Some(capacity) = self.run.found_capacity() {
+        if let Some(capacity) = self.run.capacity_result() {
             planned.retain(|check| check.kind != checks::CheckKind::Requests);
             planned.push(checks::Check::new(checks::CheckKind::CapacityLimit, capacity.limit));
         }
@@ -121,19 +136,19 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
 
     /// The view of the run up to `to`, without seconds. During the warm-up, its tables are those of
     /// the warm-up. The latencies of a node are only those at the cluster.
-    fn overview(&self, to: Micros, subscribers: SubscribersFile) -> RunView {
+    fn view_without_seconds(&self, to: Micros, subscribers: SubscriberResults) -> RunView {
         let shared = &self.run.shared;
         let recorder = shared.recorder.borrow();
         let operations = shared.protocol.operations();
-        let (start, from, end) = recorder.windows();
+        let (start, from, end) = recorder.window_bounds();
         let (window, length) = if to < from {
-            (Window::Warmup, to.since(start))
+            (RunPhase::Warmup, to.since(start))
         } else {
-            (Window::Measured, to.min(end).since(from))
+            (RunPhase::Measured, to.min(end).since(from))
         };
         let measured = recorder.measurements();
         let row = |latencies: &[Measure], op, node| {
-            summary::row(measured, window, latencies, op, node, length.as_secs())
+            summary::build_row(measured, window, latencies, op, node, length.as_secs())
         };
         let total = row(&Measure::ALL, None, None);
         let has_weight = |op: usize| shared.plan.mix.get(op).is_some_and(|(_, weight)| *weight > 0);
@@ -142,29 +157,29 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
             (row.issued > 0 || has_weight(i)).then_some(row)
         });
         let by_op: Vec<_> = by_op.collect();
-        let health = self.health(&recorder, to, &total);
+        let health = self.current_health(&recorder, to, &total);
         let stopped_in_warmup = shared.clock.now().min(from).since(start);
         let run = RunFile {
             id: shared.run_id.clone(),
-            window: WindowFile {
+            window: WindowDurations {
                 warmup_s: if to > from { from.since(start) } else { stopped_in_warmup }.as_secs(),
                 measured_s: to.since(from).as_secs(),
             },
             time_sources: measured.time_sources,
             operations: operations
                 .iter()
-                .map(|o| OperationFile { name: o.name.clone(), kind: o.kind })
+                .map(|o| OperationRecord { name: o.name.clone(), kind: o.kind })
                 .collect(),
             nodes: self.node_files(&recorder, to),
-            errors: self.errors(&recorder),
-            concurrency: self.concurrency(&recorder, to),
-            thresholds: self.thresholds(&total, &by_op, &health, &subscribers, to),
+            errors: self.error_groups(&recorder),
+            concurrency: self.concurrency_stats(&recorder, to),
+            thresholds: self.evaluate_thresholds(&total, &by_op, &health, &subscribers, to),
             subscribers,
             health,
-            leadership: happened::leadership(self.run, to),
-            timeline: happened::timeline(self.run, to),
-            capacity: self.run.found_capacity(),
-            ..RunFile::new(plan_wire::to_file(&shared.plan))
+            leadership: happened::collect_leadership(self.run, to),
+            timeline: happened::collect_timeline(self.run, to),
+            capacity: self.run.capacity_result(),
+            ..RunFile::new(plan_wire::to_plan_file(&shared.plan))
         };
         let nodes = run.nodes.iter();
         let by_node = nodes.map(|node| row(&[Measure::Cluster], None, Some(&node.name))).collect();
@@ -173,96 +188,105 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
 
     /// Returns a snapshot of the run so far. `from_second` is the first second that the page does
     /// not have yet.
-    pub fn live(&self, from_second: usize) -> Live {
+    pub fn live_snapshot(&self, from_second: usize) -> LiveSnapshot {
         let shared = &self.run.shared;
         let now = shared.clock.now();
         // Events that are still on their way would count as lost.
-        let mut view = self.overview(now, SubscribersFile::default());
+        let mut view = self.view_without_seconds(now, SubscriberResults::default());
         view.checks = view.thresholds.iter().map(checks::threshold_check).collect();
         let recorder = shared.recorder.borrow();
-        view.errors.truncate(ERRORS_SHOWN);
-        view.headlines = self.headlines(&recorder, now, &view.total, &view.errors);
+        view.errors.truncate(MAX_LIVE_ERROR_GROUPS);
+        view.headlines = self.headline_warnings(&recorder, now, &view.total, &view.errors);
         let new = self.finished_seconds(&recorder, from_second, now);
-        let new = new.map(|second| self.second(&recorder, second));
-        view.seconds = new.map(|cell| summary::second(&cell, &cell.sum())).collect();
+        let new = new.map(|second| self.second_record(&recorder, second));
+        view.seconds = new
+            .map(|cell| summary::build_second_view(&cell, &cell.total_of_operations()))
+            .collect();
         // The nodes' answers before the start are older than what polls have found since.
-        if let Some(leader) = shared.roles.borrow().leader() {
+        if let Some(leader) = shared.leadership.borrow().current_leader() {
             let nodes = view.nodes.iter_mut().enumerate();
             nodes.for_each(|(i, node)| node.leads = Some(usize::from(leader) == i));
         }
-        Live {
+        LiveSnapshot {
             view,
             phase: self.run.phase.get(),
-            elapsed_us: now.since(recorder.windows().0).0,
-            total_us: shared.plan.load.total().0,
-            in_flight: recorder.gauges().0.value(),
-            waiting: recorder.gauges().1.value(),
-            latched: self.latched(),
-            events_received: shared.ledger.borrow().received_by_all(),
-            asked: happened::asked(self.run),
-            wanted: shared.wanted(),
+            elapsed_us: now.since(recorder.window_bounds().0).0,
+            total_us: shared.plan.load.total_duration().0,
+            in_flight: recorder.in_flight_and_waiting_gauges().0.value(),
+            waiting: recorder.in_flight_and_waiting_gauges().1.value(),
+            latched: self.sticky_clients_by_node(),
+            events_received: shared.ledger.borrow().total_received(),
+            pending_user_actions: happened::pending_user_prompts(self.run),
+            target_load: shared.target_load(),
         }
     }
 
     /// The finished seconds from `from` on, after allowing time for their wire timings to arrive.
     fn finished_seconds(&self, recorder: &Recorder, from: usize, now: Micros) -> Range<usize> {
-        let (start, _, _) = recorder.windows();
+        let (start, _, _) = recorder.window_bounds();
         match self.run.phase.get() {
             // Time starts with the load. Before that, there are no seconds.
-            Phase::Starting => 0..0,
-            Phase::Draining => from..recorder.seconds().len(),
+            LiveRunPhase::Starting => 0..0,
+            LiveRunPhase::Draining => from..recorder.second_tallies().len(),
             _ => from..((now - Micros(400_000)).since(start).0 / 1_000_000) as usize,
         }
     }
 
-    fn slow(&self, slow: &Slow) -> SlowRequest {
+    fn to_slow_request(&self, slow: &SlowRequestRecord) -> SlowRequest {
         let shared = &self.run.shared;
-        let Slow { sample, parts, key, id } = slow;
+        let SlowRequestRecord { sample, parts, key, id } = slow;
         let parts = parts.unwrap_or_default();
         let operation = shared.protocol.operations().get(usize::from(sample.op));
         SlowRequest {
             op: operation.map(|op| op.name.clone()).unwrap_or_default(),
             at_us: sample.issued.since(shared.windows.get().0).0,
-            took_us: slow.took().0,
+            took_us: slow.latency().0,
             client: Some(sample.client),
-            node: shared.name_of(sample.asked),
+            node: shared.node_name(sample.first_node),
             answered: sample
-                .answered
-                .filter(|node| *node != sample.asked)
-                .map(|node| shared.name_of(node))
+                .responding_node
+                .filter(|node| *node != sample.first_node)
+                .map(|node| shared.node_name(node))
                 .unwrap_or_default(),
             key: key.clone(),
             outcome: sample.outcome,
             id: id.clone().unwrap_or_default(),
-            parts_us: [parts.wait, parts.redirect, parts.browser, parts.service, parts.page]
-                .map(|part| part.0),
+            parts_us: [
+                parts.wait,
+                parts.redirect,
+                parts.browser_queue,
+                parts.service,
+                parts.page_processing,
+            ]
+            .map(|part| part.0),
         }
     }
 
     /// The number of clients that stick to each node. Clients whose home node is the leader are
     /// never redirected, and are counted there.
-    fn latched(&self) -> Vec<(String, u32)> {
+    fn sticky_clients_by_node(&self) -> Vec<(String, u32)> {
         let shared = &self.run.shared;
         let topology = shared.topology.borrow();
         let mut counts = vec![0_u32; topology.nodes.len()];
         // Clients that were removed, or that the user may still add, are not counted.
-        let present = || self.run.clients.iter().filter(|c| shared.parking.wants(c.number));
-        for latch in present().filter_map(|c| c.latch.get()) {
+        let present = || self.run.clients.iter().filter(|c| shared.parking.is_active(c.number));
+        for latch in present().filter_map(|c| c.sticky_node.get()) {
             if let Some(count) = counts.get_mut(usize::from(latch)) {
                 *count += 1;
             }
         }
         // If the leader is unknown, because nobody searched for it, the node with the most
         // redirected clients is used.
-        let most = || (0..counts.len()).rev().max_by_key(|n| counts[*n]).filter(|n| counts[*n] > 0);
-        let leader = shared.leader.known().map(usize::from).or_else(most);
+        let most_latched =
+            || (0..counts.len()).rev().max_by_key(|n| counts[*n]).filter(|n| counts[*n] > 0);
+        let leader = shared.leader_cache.cached_leader().map(usize::from).or_else(most_latched);
         if !shared.plan.disable_leader_stickiness
             && let Some((leader, count)) = leader.and_then(|n| Some((n, counts.get_mut(n)?)))
         {
             let at_home = |home: u16, latch: Option<u16>| {
                 u32::from(latch.is_none() && usize::from(home) == leader)
             };
-            *count += present().map(|c| at_home(c.home, c.latch.get())).sum::<u32>();
+            *count += present().map(|c| at_home(c.home, c.sticky_node.get())).sum::<u32>();
         }
         topology
             .nodes
@@ -273,24 +297,24 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
             .collect()
     }
 
-    fn concurrency(&self, recorder: &Recorder, to: Micros) -> ConcurrencyFile {
+    fn concurrency_stats(&self, recorder: &Recorder, to: Micros) -> ConcurrencyStats {
         let load = &self.run.shared.plan.load;
-        let (effective, waiting) = recorder.concurrency(to);
-        ConcurrencyFile {
+        let (effective, waiting) = recorder.mean_in_flight_and_waiting(to);
+        ConcurrencyStats {
             clients: load.clients,
-            effective: short(effective),
-            waiting: short(waiting),
-            littles_law_ratio: self.littles_law_ratio(recorder, to).map(short),
-            offered_per_s: self.offered_per_s(recorder, to).map(short),
+            effective: round_to_three_decimals(effective),
+            waiting: round_to_three_decimals(waiting),
+            littles_law_ratio: self.littles_law_ratio(recorder, to).map(round_to_three_decimals),
+            offered_per_s: self.offered_per_s(recorder, to).map(round_to_three_decimals),
             dropped: self.run.dropped.get(),
-            due: matches!(load.model, Model::Open { .. }).then(|| self.run.due.get()),
+            due: matches!(load.model, LoadModel::Open { .. }).then(|| self.run.due.get()),
         }
     }
 
-    fn errors(&self, recorder: &Recorder) -> Vec<ErrorGroup> {
+    fn error_groups(&self, recorder: &Recorder) -> Vec<ErrorGroup> {
         let topology = self.run.shared.topology.borrow();
         let operations = self.run.shared.protocol.operations();
-        let list = recorder.errors.sorted().into_iter();
+        let list = recorder.errors.groups_by_frequency().into_iter();
         list.map(|(key, tally)| ErrorGroup {
             outcome: key.outcome,
             op: operations.get(usize::from(key.op)).map_or_else(String::new, |o| o.name.clone()),
@@ -307,16 +331,16 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
         .collect()
     }
 
-    fn subscribers(&self) -> SubscribersFile {
+    fn subscriber_stats(&self) -> SubscriberResults {
         let ledger = self.run.shared.ledger.borrow();
         let topology = self.run.shared.topology.borrow();
         let subscriber = |s: usize| {
-            let counts = ledger.of_all(s, self.run.shared.clock.now());
-            let (disconnects, trouble, connected) = ledger.stream(s);
-            SubscriberFile {
+            let counts = ledger.counts_for_subscriber(s, self.run.shared.clock.now());
+            let (disconnects, last_error, connected) = ledger.stream_status(s);
+            SubscriberStats {
                 node: topology
                     .nodes
-                    .get(self.run.shared.node_of_subscriber(s))
+                    .get(self.run.shared.subscriber_node(s))
                     .map_or_else(String::new, |n| n.name.clone()),
                 received: counts.received,
                 duplicates: counts.duplicates,
@@ -325,26 +349,28 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
                 missed: counts.missed,
                 overdue: Some(counts.overdue),
                 connected: Some(connected),
-                down_s: short(ledger.down(s, self.run.shared.clock.now()).as_secs()),
+                down_s: round_to_three_decimals(
+                    ledger.stream_downtime(s, self.run.shared.clock.now()).as_secs(),
+                ),
                 disconnects,
-                trouble: trouble.map(ToString::to_string),
+                trouble: last_error.map(ToString::to_string),
             }
         };
-        SubscribersFile {
+        SubscriberResults {
             list: (0..self.run.shared.plan.subscribers as usize).map(subscriber).collect(),
-            published: ledger.acknowledged_by_all(),
-            delivery: summary::summarize(ledger.delivery()),
+            published: ledger.total_acknowledged(),
+            delivery: summary::summarize_histogram(ledger.delivery_latency()),
         }
     }
 
-    fn node_files(&self, recorder: &Recorder, to: Micros) -> Vec<NodeFile> {
+    fn node_files(&self, recorder: &Recorder, to: Micros) -> Vec<NodeRecord> {
         let topology = self.run.shared.topology.borrow();
-        let leads = self.run.shared.leads.borrow();
+        let leads = self.run.shared.leader_claims.borrow();
         let list = topology.nodes.iter().enumerate();
         list.map(|(i, node)| {
-            let tally = recorder.nodes().get(i);
-            let answered = tally.filter(|t| t.sources.wire + t.sources.page_clock > 0);
-            NodeFile {
+            let tally = recorder.node_tallies().get(i);
+            let with_responses = tally.filter(|t| t.sources.wire + t.sources.page_clock > 0);
+            NodeRecord {
                 name: node.name.clone(),
                 url: node.url.to_string(),
                 addresses: node
@@ -355,39 +381,61 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
                     .collect(),
                 leads: leads.get(i).copied().flatten(),
                 http_version: tally.map_or(HttpVersion::Unknown, |t| t.http_version).label().into(),
-                timing_header: answered.map(|t| t.timing_header),
-                in_flight: tally.map_or(0.0, |t| short(t.in_flight.mean(to))),
-                slots: node.addresses.iter().map(|l| self.run.shared.slots.limit(*l)).sum(),
+                timing_header: with_responses.map(|t| t.timing_header),
+                in_flight: tally
+                    .map_or(0.0, |t| round_to_three_decimals(t.in_flight.mean_until(to))),
+                slots: node
+                    .addresses
+                    .iter()
+                    .map(|l| self.run.shared.permits.address_limit(*l))
+                    .sum(),
                 new_connections: tally.map_or(0, |t| t.new_connections),
                 hops: tally.map_or(0, |t| t.hops),
                 status_requests: tally.map_or(0, |t| t.status_requests),
-                away_us: tally.and_then(|t| t.away).map(|away| away.0),
+                rtt_us: tally.and_then(|t| t.min_rtt).map(|away| away.0),
                 discovered: node.discovered,
             }
         })
         .collect()
     }
 
-    fn client_files(&self, recorder: &Recorder) -> Vec<ClientFile> {
+    fn client_files(&self, recorder: &Recorder) -> Vec<ClientRecord> {
         let measured = recorder.measurements();
         let name = |names: &[String], i: usize| names.get(i).cloned().unwrap_or_default();
-        let client_file = |(client, tally): (&Rc<Client<T, C>>, &ClientTally)| ClientFile {
-            name: format!("entity-{}", client.number),
-            home: name(&measured.nodes, client.home.into()),
-            latched: client.latch.get().map(|node| name(&measured.nodes, node.into())),
-            errors: tally.errors,
-            ops: BTreeMap::from_iter(
-                tally.ops.iter().enumerate().filter(|(_, m)| m.count() > 0).map(|(op, m)| {
-                    let (count, mean_us, sd_us) = (m.count(), short(m.mean()), short(m.sd()));
-                    (name(&measured.operations, op), ClientOpFile { count, mean_us, sd_us })
-                }),
-            ),
-        };
+        let client_file =
+            |(client, tally): (&Rc<SimulatedClient<T, C>>, &ClientTally)| ClientRecord {
+                name: format!("entity-{}", client.number),
+                home: name(&measured.nodes, client.home.into()),
+                sticky_node: client
+                    .sticky_node
+                    .get()
+                    .map(|node| name(&measured.nodes, node.into())),
+                errors: tally.errors,
+                ops: BTreeMap::from_iter(
+                    tally.ops.iter().enumerate().filter(|(_, m)| m.count() > 0).map(|(op, m)| {
+                        let (count, mean_us, sd_us) = (
+                            m.count(),
+                            round_to_three_decimals(m.mean()),
+                            round_to_three_decimals(m.sd()),
+                        );
+                        (
+                            name(&measured.operations, op),
+                            ClientOperationStats { count, mean_us, sd_us },
+                        )
+                    }),
+                ),
+            };
         // Clients beyond the plan are included only if the user added them.
         let planned = self.run.shared.plan.load.clients;
-        let took_part = |(client, tally): &(&Rc<Client<T, C>>, &ClientTally)| {
+        let took_part = |(client, tally): &(&Rc<SimulatedClient<T, C>>, &ClientTally)| {
             client.number < planned || tally.errors > 0 || tally.ops.iter().any(|m| m.count() > 0)
         };
-        self.run.clients.iter().zip(recorder.clients()).filter(took_part).map(client_file).collect()
+        self.run
+            .clients
+            .iter()
+            .zip(recorder.client_tallies())
+            .filter(took_part)
+            .map(client_file)
+            .collect()
     }
 }

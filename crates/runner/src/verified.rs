@@ -2,45 +2,50 @@
 
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::LiveRun;
-use fwit_engine::order::Event;
-use fwit_engine::verify::ReadBack;
+use fwit_engine::order::TimedOperation;
+use fwit_engine::verify::ReadBackResult;
 use fwit_model::plan::MIN_UNIQUE_VALUE_BYTES;
-use fwit_model::protocol::Pool;
-use fwit_run::hist::short;
+use fwit_model::protocol::KeyPool;
+use fwit_run::hist::round_to_three_decimals;
 use fwit_run::verification::{
-    AcknowledgedWrite, Contradiction, Counters, FindingFile, Linearizable, OperationFile,
-    ReadsFile, Unchecked, UncheckedReason, Verification, Violation,
+    AcknowledgedWrite, CounterVerification, HistoryOperation, LinearizabilityResult,
+    NonLinearizableHistory, ReadVerification, UncheckedCount, UncheckedReason, VerificationFinding,
+    VerificationResult, ViolationKind,
 };
-use fwit_run::wire::Ended;
+use fwit_run::wire::RunEndReason;
 
 /// Why the keys of an interrupted run are not checked.
-const CUT_OFF: &str = "not read back: the run was cut off";
+const INTERRUPTED_REASON: &str = "not read back: the run was cut off";
 
 /// What a run's checks found; `None` if the plan asks for no checks, or they are not finished.
 /// For an interrupted run, the results of its reads until then.
-pub(crate) fn verification<T: Transport, C: Clock>(
+pub(crate) fn collect_verification<T: Transport, C: Clock>(
     run: &LiveRun<T, C>,
-    ended: Ended,
-) -> Option<Verification> {
+    ended: RunEndReason,
+) -> Option<VerificationResult> {
     let history = run.shared.history.borrow();
     let read_back = run.read_back.borrow();
-    let cut_off;
+    let interrupted;
     let found = match read_back.as_ref() {
         Some(found) => found,
-        None if ended == Ended::Recovered && history.is_on() => {
-            let (keys, counters) = history.to_read_back();
+        None if ended == RunEndReason::Recovered && history.is_enabled() => {
+            let (keys, counters) = history.read_back_counts();
             let unchecked = |count| match count {
                 0 => Vec::new(),
                 count => {
-                    vec![Unchecked { reason: UncheckedReason::Stopped, why: CUT_OFF.into(), count }]
+                    vec![UncheckedCount {
+                        reason: UncheckedReason::Stopped,
+                        why: INTERRUPTED_REASON.into(),
+                        count,
+                    }]
                 }
             };
-            cut_off = ReadBack {
+            interrupted = ReadBackResult {
                 unchecked: unchecked(keys),
                 counters_unchecked: unchecked(counters),
-                ..ReadBack::default()
+                ..ReadBackResult::default()
             };
-            &cut_off
+            &interrupted
         }
         None => return None,
     };
@@ -53,36 +58,37 @@ pub(crate) fn verification<T: Transport, C: Clock>(
         let entry = topology.nodes.get(usize::from(node));
         entry.map_or_else(|| format!("#{node}"), |n| n.name.clone())
     };
-    let findings = history.findings.list();
+    let findings = history.findings.as_slice();
     let mut examples: Vec<String> = findings
         .iter()
-        .filter(|f| f.violation == Violation::Missing)
+        .filter(|f| f.violation == ViolationKind::Missing)
         .map(|f| f.key.clone())
         .collect();
     examples.sort_unstable();
     let protocol = &run.shared.protocol;
-    let mut readers = [Pool::Values, Pool::Blobs].into_iter().filter_map(|pool| {
-        let is_written = run.shared.plan.operations_in_mix().any(|o| o.stored_pool() == Some(pool));
-        protocol.read_back_op(pool).filter(|_| is_written)
+    let mut readers = [KeyPool::Values, KeyPool::Blobs].into_iter().filter_map(|pool| {
+        let is_written =
+            run.shared.plan.operations_in_mix().any(|o| o.written_key_pool() == Some(pool));
+        protocol.read_back_operation_index(pool).filter(|_| is_written)
     });
     let (start, _, _) = run.shared.windows.get();
     let mean = |sum: u64, count: u64| if count == 0 { 0.0 } else { sum as f64 / count as f64 };
-    Some(Verification {
+    Some(VerificationResult {
         present: found.present,
         late: found.late,
         missing: found.missing,
         outdated: found.outdated,
         foreign: found.foreign,
-        refused: found.refused,
+        refused: found.rejected,
         differs: found.differs,
         not_compared: found.not_compared,
         values_compared: Some(found.values_compared + history.values_compared),
-        has_value_location: readers.any(|op| protocol.has_value(op)),
+        has_value_location: readers.any(|op| protocol.response_has_value(op)),
         compared_across_nodes: found.compared_across_nodes,
         unchecked: found.unchecked.iter().map(|u| u.count).sum(),
         reasons: found.unchecked.clone(),
         examples,
-        counters: Counters {
+        counters: CounterVerification {
             right: found.counters_right,
             low: found.counters_low,
             high: found.counters_high,
@@ -91,24 +97,24 @@ pub(crate) fn verification<T: Transport, C: Clock>(
             unchecked: found.counters_unchecked.clone(),
         },
         reads: history
-            .reads()
-            .map(|((op, node), r)| ReadsFile {
+            .read_counts()
+            .map(|((op, node), r)| ReadVerification {
                 op: op_name(op),
                 node: node_name(node),
                 checked: r.checked,
                 stale: r.stale,
-                broken: r.broken,
+                broken: r.stale_violations,
                 foreign: r.foreign,
-                refused: r.refused,
-                unjudged: r.unjudged,
+                refused: r.rejected,
+                unjudged: r.not_checked,
                 stale_foreign: r.stale_foreign,
-                stale_mean_us: short(mean(r.stale_sum_us, r.stale)),
+                stale_mean_us: round_to_three_decimals(mean(r.stale_sum_us, r.stale)),
                 stale_max_us: r.stale_max_us,
             })
             .collect(),
         findings: findings
             .iter()
-            .map(|f| FindingFile {
+            .map(|f| VerificationFinding {
                 what: f.violation,
                 key: f.key.clone(),
                 op: op_name(f.op),
@@ -116,7 +122,7 @@ pub(crate) fn verification<T: Transport, C: Clock>(
                 client: f.client,
                 at_us: f.at_us,
                 stale_us: f.stale_us,
-                words: f.words.clone(),
+                message: f.description.clone(),
                 acknowledged: f.acknowledged.map(|write| AcknowledgedWrite {
                     op: op_name(write.op),
                     node: node_name(write.node),
@@ -125,52 +131,53 @@ pub(crate) fn verification<T: Transport, C: Clock>(
                 is_allowed: f.is_allowed,
             })
             .collect(),
-        linearizable: linearizable(run, &op_name, &node_name),
+        linearizable: linearizability_result(run, &op_name, &node_name),
     })
 }
 
 /// The engine's check of the order of operations.
-fn linearizable<T: Transport, C: Clock>(
+fn linearizability_result<T: Transport, C: Clock>(
     run: &LiveRun<T, C>,
     op_name: &impl Fn(u8) -> String,
     node_name: &impl Fn(u16) -> String,
-) -> Option<Linearizable> {
+) -> Option<LinearizabilityResult> {
     let history = run.shared.history.borrow();
-    let orders = &history.orders;
+    let orders = &history.linearizability;
     if orders.checked == 0 {
         return None;
     }
     let not_checked = if run.shared.plan.keys.value_bytes < MIN_UNIQUE_VALUE_BYTES {
         Some(format!("values of fewer than {MIN_UNIQUE_VALUE_BYTES} bytes repeat"))
-    } else if history.findings.has_refused() {
+    } else if history.findings.has_applied_rejected_write() {
         Some("refused writes took effect".to_string())
-    } else if orders.found == 0 {
+    } else if orders.reads_of_own_values == 0 {
         Some("no read returned a value of this run that could be compared".to_string())
-    } else if orders.newest == 0 {
+    } else if orders.linearizable_reads == 0 {
         Some("no read promised the newest value: none was answered by a known leader".to_string())
     } else {
         None
     };
     let (start, _, _) = run.shared.windows.get();
-    let operation = |(value, event): &(usize, Event)| OperationFile {
+    let operation = |(value, event): &(usize, TimedOperation)| HistoryOperation {
         op: op_name(event.op),
-        writes: event.writes,
+        writes: event.is_write,
         value: if *value == 0 { "A" } else { "B" }.to_string(),
         client: event.client,
         node: node_name(event.node),
         began_us: event.began.since(start).0,
-        ended_us: event.ended().map(|ended| ended.since(start).0),
+        ended_us: event.ended_at().map(|ended| ended.since(start).0),
     };
-    let judged = not_checked.is_none();
-    let contradictions = orders.contradictions().iter().filter(|_| judged).map(|c| Contradiction {
-        key: c.key.clone(),
-        operations: c.events.iter().map(operation).collect(),
-    });
-    Some(Linearizable {
-        keys: orders.keys(),
+    let is_checked = not_checked.is_none();
+    let contradictions =
+        orders.contradictions().iter().filter(|_| is_checked).map(|c| NonLinearizableHistory {
+            key: c.key.clone(),
+            operations: c.events.iter().map(operation).collect(),
+        });
+    Some(LinearizabilityResult {
+        keys: orders.key_count(),
         operations: orders.checked,
         not_checked,
-        broken: if judged { orders.wrong() } else { 0 },
+        broken: if is_checked { orders.violating_key_count() } else { 0 },
         forgotten: orders.forgotten,
         contradictions: contradictions.collect(),
     })

@@ -10,21 +10,21 @@
 use std::collections::BTreeSet;
 
 use fwit_model::plan::wire as plan;
-use fwit_report::experiment::benchmark::Benchmark;
-use fwit_report::experiment::view::ComparisonFile;
+use fwit_report::experiment::benchmark::BenchmarkResults;
+use fwit_report::experiment::view::VariantComparison;
 use fwit_report::experiment::wire::PeriodFile;
-use fwit_report::run::view::BrowserFile;
+use fwit_report::run::view::BrowserResult;
 use fwit_report::{experiment, run};
-use fwit_stats::sparse::{Sparse, bucket};
+use fwit_stats::sparse::{SparseHistogram, bucket_index};
 use serde_json::Value;
 
-const FORMAT: &str = include_str!("../../../docs/format.md");
-const PLAN: &str = include_str!("../../../docs/plan.md");
-const RUN: &str = include_str!("../../../docs/examples/run.json");
+const FORMAT_PAGE: &str = include_str!("../../../docs/format.md");
+const PLAN_PAGE: &str = include_str!("../../../docs/plan.md");
+const EXAMPLE_RUN: &str = include_str!("../../../docs/examples/run.json");
 
 /// The examples that are files, each with its type and JSON.
-const FILES: [(&str, &str); 6] = [
-    ("json run", RUN),
+const EXAMPLE_FILES: [(&str, &str); 6] = [
+    ("json run", EXAMPLE_RUN),
     ("json run", include_str!("../../../docs/examples/imported-run.json")),
     ("json browser", include_str!("../../../docs/examples/browser.json")),
     ("json period", include_str!("../../../docs/examples/period.json")),
@@ -33,10 +33,10 @@ const FILES: [(&str, &str); 6] = [
 ];
 
 /// The pages' text without their examples, and the examples, each with its type and JSON.
-fn pages() -> (String, Vec<(String, String)>) {
+fn split_prose_and_examples() -> (String, Vec<(String, String)>) {
     let (mut text, mut examples) = (String::new(), Vec::new());
     let mut inside: Option<(String, String)> = None;
-    for line in FORMAT.lines().chain(PLAN.lines()) {
+    for line in FORMAT_PAGE.lines().chain(PLAN_PAGE.lines()) {
         inside = match (inside, line.strip_prefix("```")) {
             (None, Some(info)) => Some((info.into(), String::new())),
             (None, None) => {
@@ -56,54 +56,55 @@ fn pages() -> (String, Vec<(String, String)>) {
 }
 
 /// Reads an example and writes it again, with every field.
-fn written_again(info: &str, body: &str) -> Value {
-    let failed = |why: &dyn std::fmt::Debug| -> ! { panic!("the example `{info}`: {why:?}") };
+fn reserialize_example(info: &str, body: &str) -> Value {
+    let failed = |error: &dyn std::fmt::Debug| -> ! { panic!("the example `{info}`: {error:?}") };
     match info {
         "json plan" => {
-            let read = plan::read(body).unwrap_or_else(|e| failed(&e));
-            serde_json::to_value(plan::to_file(&read)).unwrap()
+            let read = plan::parse_plan(body).unwrap_or_else(|e| failed(&e));
+            serde_json::to_value(plan::to_plan_file(&read)).unwrap()
         }
         "json run" => {
-            let (read, view) = run::open(body.as_bytes()).unwrap_or_else(|e| failed(&e));
+            let (read, view) = run::open_run(body.as_bytes()).unwrap_or_else(|e| failed(&e));
             assert_eq!(view.warnings, Vec::<String>::new());
-            let (mut given, mut written) = (BTreeSet::new(), BTreeSet::new());
-            let again = serde_json::to_value(read).unwrap();
-            names(&serde_json::from_str(body).unwrap(), &mut given);
+            let (mut provided, mut written) = (BTreeSet::new(), BTreeSet::new());
+            let reserialized = serde_json::to_value(read).unwrap();
+            collect_field_names(&serde_json::from_str(body).unwrap(), &mut provided);
             if view.source.is_some() {
                 // Another tool's run omits fields that the first example has.
-                names(&serde_json::from_str(RUN).unwrap(), &mut given);
+                collect_field_names(&serde_json::from_str(EXAMPLE_RUN).unwrap(), &mut provided);
             }
-            names(&again, &mut written);
-            let lacks: Vec<&String> = written.difference(&given).collect();
-            assert!(lacks.is_empty(), "a run in docs/examples lacks the fields {lacks:?}");
-            again
+            collect_field_names(&reserialized, &mut written);
+            let missing: Vec<&String> = written.difference(&provided).collect();
+            assert!(missing.is_empty(), "a run in docs/examples lacks the fields {missing:?}");
+            reserialized
         }
         "json sparse" => {
             let gaps: Vec<u32> = serde_json::from_str(body).unwrap_or_else(|e| failed(&e));
-            let sparse = Sparse::from_gaps(&gaps).unwrap_or_else(|| failed(&gaps));
-            assert_eq!(sparse.cells(), [(300, 2), (301, 5)]);
-            assert_eq!((bucket(344), bucket(345), bucket(346)), (300, 300, 301));
+            let sparse =
+                SparseHistogram::from_delta_encoded(&gaps).unwrap_or_else(|| failed(&gaps));
+            assert_eq!(sparse.bucket_counts(), [(300, 2), (301, 5)]);
+            assert_eq!((bucket_index(344), bucket_index(345), bucket_index(346)), (300, 300, 301));
             Value::Null
         }
         "json experiment" => {
-            let read = experiment::open(body.as_bytes()).unwrap_or_else(|e| failed(&e));
+            let read = experiment::open_experiment(body.as_bytes()).unwrap_or_else(|e| failed(&e));
             serde_json::to_value(read.0).unwrap()
         }
         "json period" => {
-            let whole = body.replace("\"<run>\"", RUN);
+            let whole = body.replace("\"<run>\"", EXAMPLE_RUN);
             let read: PeriodFile = serde_json::from_str(&whole).unwrap_or_else(|e| failed(&e));
             serde_json::to_value(read).unwrap()
         }
         "json browser" => {
-            let read: BrowserFile = serde_json::from_str(body).unwrap_or_else(|e| failed(&e));
+            let read: BrowserResult = serde_json::from_str(body).unwrap_or_else(|e| failed(&e));
             serde_json::to_value(read).unwrap()
         }
         "json comparison" => {
-            let read: ComparisonFile = serde_json::from_str(body).unwrap_or_else(|e| failed(&e));
+            let read: VariantComparison = serde_json::from_str(body).unwrap_or_else(|e| failed(&e));
             serde_json::to_value(read).unwrap()
         }
         "json benchmark" => {
-            let read: Benchmark = serde_json::from_str(body).unwrap_or_else(|e| failed(&e));
+            let read: BenchmarkResults = serde_json::from_str(body).unwrap_or_else(|e| failed(&e));
             serde_json::to_value(read).unwrap()
         }
         other => panic!("no reader is known for ```{other}"),
@@ -112,32 +113,32 @@ fn written_again(info: &str, body: &str) -> Value {
 
 /// Collects the names of all fields, at any depth. Names below `environment` and `changes` are
 /// data, and docs/simulation.md describes those below `sim`.
-fn names(value: &Value, found: &mut BTreeSet<String>) {
+fn collect_field_names(value: &Value, found: &mut BTreeSet<String>) {
     match value {
         Value::Object(fields) => {
             for (name, value) in fields {
                 found.insert(name.clone());
                 if !matches!(name.as_str(), "environment" | "changes" | "sim") {
-                    names(value, found);
+                    collect_field_names(value, found);
                 }
             }
         }
-        Value::Array(items) => items.iter().for_each(|item| names(item, found)),
+        Value::Array(items) => items.iter().for_each(|item| collect_field_names(item, found)),
         _ => {}
     }
 }
 
 #[test]
-fn examples_open_and_their_fields_are_described() {
-    let (text, mut examples) = pages();
-    examples.extend(FILES.map(|(info, body)| (info.to_owned(), body.to_owned())));
+fn examples_parse_and_all_fields_are_documented() {
+    let (text, mut examples) = split_prose_and_examples();
+    examples.extend(EXAMPLE_FILES.map(|(info, body)| (info.to_owned(), body.to_owned())));
     let kinds: Vec<&str> = examples.iter().map(|(info, _)| info.as_str()).collect();
     for kind in ["plan", "run", "sparse", "experiment", "period", "comparison"] {
         assert!(kinds.contains(&format!("json {kind}").as_str()), "no example of a {kind}");
     }
     let mut fields = BTreeSet::new();
     for (info, body) in &examples {
-        names(&written_again(info, body), &mut fields);
+        collect_field_names(&reserialize_example(info, body), &mut fields);
     }
     let described: BTreeSet<&str> =
         text.split(|c: char| !c.is_alphanumeric() && c != '_').collect();

@@ -4,7 +4,7 @@
 use fwit_model::plan::wire;
 use fwit_model::protocol;
 use fwit_report::experiment;
-use fwit_report::run::{self, link::from_link};
+use fwit_report::run::{self, link::decode_run_link};
 
 macro_rules! fixture {
     ($name:literal) => {
@@ -12,37 +12,41 @@ macro_rules! fixture {
     };
 }
 
-fn text(bytes: &[u8]) -> &str {
+fn as_utf8(bytes: &[u8]) -> &str {
     std::str::from_utf8(bytes).unwrap()
 }
 
 #[test]
 fn plans_and_protocols_open() {
-    let plan = wire::read(text(fixture!("plan-1.json"))).unwrap();
+    let plan = wire::parse_plan(as_utf8(fixture!("plan-1.json"))).unwrap();
     assert_eq!((plan.cluster.nodes.len(), plan.thresholds.is_empty()), (3, false));
-    let protocol = protocol::read("custom", text(fixture!("dialect-1.json"))).unwrap();
-    assert!(protocol.operations().len() > 3 && protocol.finds_leader() && protocol.has_events());
+    let protocol = protocol::parse_protocol("custom", as_utf8(fixture!("dialect-1.json"))).unwrap();
+    assert!(
+        protocol.operations().len() > 3
+            && protocol.supports_leader_discovery()
+            && protocol.has_events()
+    );
 }
 
 #[test]
-fn runs_open_with_all_that_they_had() {
-    let (_, first) = run::open(fixture!("run-1.json")).unwrap();
+fn old_run_versions_open_without_data_loss() {
+    let (_, first) = run::open_run(fixture!("run-1.json")).unwrap();
     // The service time of version 1 is the latency at the cluster.
-    assert_eq!(first.total.cluster.count, first.total.answers());
+    assert_eq!(first.total.cluster.count, first.total.successes());
     assert!(first.verification.is_some() && first.thresholds.len() == 2, "{:?}", first.thresholds);
-    let (_, second) = run::open(fixture!("run-2.json.gz")).unwrap();
-    assert!(second.total.answers() > 20 && second.verification.is_some());
+    let (_, second) = run::open_run(fixture!("run-2.json.gz")).unwrap();
+    assert!(second.total.successes() > 20 && second.verification.is_some());
     assert_eq!((second.nodes.len(), second.thresholds.len()), (3, 1));
-    let linked = from_link(text(fixture!("link-1.txt")).trim()).unwrap();
-    assert_eq!(run::summary::view(&linked).total.outcomes, second.total.outcomes);
+    let linked = decode_run_link(as_utf8(fixture!("link-1.txt")).trim()).unwrap();
+    assert_eq!(run::summary::build_run_view(&linked).total.outcomes, second.total.outcomes);
 }
 
 #[test]
-fn experiments_open_and_are_written_in_todays_version() {
-    let (file, stopped) = experiment::open(fixture!("experiment-1.json")).unwrap();
+fn old_experiment_versions_open_and_are_upgraded() {
+    let (file, stopped) = experiment::open_experiment(fixture!("experiment-1.json")).unwrap();
     assert!(file.version == 3 && stopped.pairs_used == 0 && !stopped.periods.is_empty());
-    let (_, second) = experiment::open(fixture!("experiment-2.json.gz")).unwrap();
-    let (_, third) = experiment::open(fixture!("experiment-3.json.gz")).unwrap();
+    let (_, second) = experiment::open_experiment(fixture!("experiment-2.json.gz")).unwrap();
+    let (_, third) = experiment::open_experiment(fixture!("experiment-3.json.gz")).unwrap();
     assert_eq!((second.pairs_used, third.pairs_used), (4, 4));
     let medians = |view: &experiment::view::ExperimentView| {
         let run = view.variants.iter().filter_map(|variant| variant.run.as_ref());
@@ -54,8 +58,8 @@ fn experiments_open_and_are_written_in_todays_version() {
 /// A load must not be sent to an address that browsers interpret differently, but existing results
 /// can be read.
 #[test]
-fn what_was_carried_out_on_an_address_that_is_refused_today_opens() {
-    let (mut file, _) = experiment::open(fixture!("experiment-3.json.gz")).unwrap();
+fn results_with_now_rejected_addresses_still_open() {
+    let (mut file, _) = experiment::open_experiment(fixture!("experiment-3.json.gz")).unwrap();
     file.base.cluster.protocol = "insi".into();
     file.base.cluster.sim = None;
     file.base.cluster.nodes = serde_json::from_str(
@@ -63,23 +67,24 @@ fn what_was_carried_out_on_an_address_that_is_refused_today_opens() {
     )
     .unwrap();
     let bytes = serde_json::to_vec(&file).unwrap();
-    let (again, view) = experiment::open(&bytes).unwrap();
+    let (again, view) = experiment::open_experiment(&bytes).unwrap();
     assert_eq!(again.base, file.base);
     assert_eq!(view.pairs_used, 4);
-    assert!(experiment::read(&bytes).is_err(), "it can't be carried out again");
+    assert!(experiment::read_experiment(&bytes).is_err(), "it can't be carried out again");
     file.periods.clear();
-    assert!(experiment::open(&serde_json::to_vec(&file).unwrap()).is_err());
+    assert!(experiment::open_experiment(&serde_json::to_vec(&file).unwrap()).is_err());
 }
 
 /// Files as the release of December 2026 wrote them.
 #[test]
 fn files_of_the_last_release_open_with_their_checks() {
-    use fwit_report::checks::{CheckKind, CheckStatus, verdict};
-    wire::read(text(fixture!("release-2026-12/plan.json"))).unwrap();
-    protocol::read("custom", text(fixture!("release-2026-12/protocol.json"))).unwrap();
-    let (_, plain) = run::open(fixture!("release-2026-12/run.fwit.json")).unwrap();
-    assert_eq!(verdict(&plain.checks), CheckStatus::Passed, "{:?}", plain.checks);
-    let (_, verified) = run::open(fixture!("release-2026-12/run-verify-fault.fwit.json")).unwrap();
+    use fwit_report::checks::{CheckKind, CheckStatus, overall_status};
+    wire::parse_plan(as_utf8(fixture!("release-2026-12/plan.json"))).unwrap();
+    protocol::parse_protocol("custom", as_utf8(fixture!("release-2026-12/protocol.json"))).unwrap();
+    let (_, plain) = run::open_run(fixture!("release-2026-12/run.fwit.json")).unwrap();
+    assert_eq!(overall_status(&plain.checks), CheckStatus::Passed, "{:?}", plain.checks);
+    let (_, verified) =
+        run::open_run(fixture!("release-2026-12/run-verify-fault.fwit.json")).unwrap();
     for kind in [CheckKind::ReadsAreFresh, CheckKind::WritesKept] {
         let check = verified.checks.iter().find(|check| check.kind == kind);
         assert_eq!(
@@ -89,34 +94,37 @@ fn files_of_the_last_release_open_with_their_checks() {
             verified.checks
         );
     }
-    let (_, search) = run::open(fixture!("release-2026-12/capacity.fwit.json.gz")).unwrap();
+    let (_, search) = run::open_run(fixture!("release-2026-12/capacity.fwit.json.gz")).unwrap();
     assert!(search.capacity.as_ref().is_some_and(|capacity| capacity.per_s > 0.0));
     for bytes in [
         fixture!("release-2026-12/experiment.fwit.json.gz"),
         fixture!("release-2026-12/ab-load.fwit.json"),
     ] {
-        let (file, view) = experiment::open(bytes).unwrap();
+        let (file, view) = experiment::open_experiment(bytes).unwrap();
         assert_eq!((file.version, view.pairs_used), (3, file.design.pairs));
         assert!(view.comparisons[0].primaries.iter().all(|metric| !metric.id.is_empty()));
     }
-    for link in text(fixture!("release-2026-12/links.txt")).lines() {
+    for link in as_utf8(fixture!("release-2026-12/links.txt")).lines() {
         // As a message may change it.
         let wrapped = |data: &str| format!("{}\r\n{}).", &data[..70], &data[70..]);
         match link.split_once('=').unwrap() {
             ("#/link?run", data) => {
-                assert_eq!(from_link(&wrapped(data)).unwrap().id, from_link(data).unwrap().id);
+                assert_eq!(
+                    decode_run_link(&wrapped(data)).unwrap().id,
+                    decode_run_link(data).unwrap().id
+                );
             }
-            (_, data) => drop(fwit_model::plan::from_link(data).unwrap()),
+            (_, data) => drop(fwit_model::plan::decode_plan_link(data).unwrap()),
         }
     }
 }
 
 #[test]
 fn a_file_has_the_newest_version_only_if_it_needs_it() {
-    let version = |plan: &fwit_model::plan::Plan| wire::to_file(plan).version;
-    assert_eq!(version(&wire::read(text(fixture!("plan-1.json"))).unwrap()), 1);
-    assert_eq!(version(&wire::read(text(fixture!("plan-2.json"))).unwrap()), 2);
-    let (file, view) = experiment::open(fixture!("experiment-4.json")).unwrap();
+    let version = |plan: &fwit_model::plan::Plan| wire::to_plan_file(plan).version;
+    assert_eq!(version(&wire::parse_plan(as_utf8(fixture!("plan-1.json"))).unwrap()), 1);
+    assert_eq!(version(&wire::parse_plan(as_utf8(fixture!("plan-2.json"))).unwrap()), 2);
+    let (file, view) = experiment::open_experiment(fixture!("experiment-4.json")).unwrap();
     assert!(
         file.version == 4 && view.comparisons[0].primaries.iter().any(|m| m.difference.is_some())
     );
@@ -124,8 +132,8 @@ fn a_file_has_the_newest_version_only_if_it_needs_it() {
 
 #[test]
 fn a_start_time_with_a_time_zone_is_converted() {
-    let (mut file, _) = run::open(fixture!("run-2.json.gz")).unwrap();
+    let (mut file, _) = run::open_run(fixture!("run-2.json.gz")).unwrap();
     file.started_at = "2026-01-01T12:00:00+05:30".into();
-    let (_, view) = run::open(&serde_json::to_vec(&file).unwrap()).unwrap();
+    let (_, view) = run::open_run(&serde_json::to_vec(&file).unwrap()).unwrap();
     assert_eq!(view.started_at, "2026-01-01T06:30:00.000Z");
 }

@@ -2,26 +2,26 @@
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use crate::hashed_run;
-use fwit_report::run::link::{LINK_MAX, LinkError, from_link, to_link};
-use fwit_report::run::summary::view;
-use fwit_report::run::view::{Measure, Row};
-use fwit_run::read;
+use fwit_report::run::link::{LinkError, MAX_LINK_CHARS, decode_run_link, encode_run_link};
+use fwit_report::run::summary::build_run_view;
+use fwit_report::run::view::{Measure, StatsRow};
+use fwit_run::read_run_file;
 
 #[test]
-fn tables_and_verdicts_come_through_a_link_as_they_are() {
-    let file = hashed_run::file("fixed");
-    let link = to_link(&file).unwrap();
-    assert!(link.len() <= LINK_MAX && link.ends_with(|c: char| c.is_ascii_alphanumeric()));
-    let back = from_link(&link).unwrap();
+fn link_preserves_tables_and_verdicts() {
+    let file = hashed_run::simulate_run_file("fixed");
+    let link = encode_run_link(&file).unwrap();
+    assert!(link.len() <= MAX_LINK_CHARS && link.ends_with(|c: char| c.is_ascii_alphanumeric()));
+    let back = decode_run_link(&link).unwrap();
     println!("{} characters; left out: {:?}", link.len(), back.left_out);
-    let (before, after) = (view(&file), view(&back));
-    assert!(before.is_whole() && !after.is_whole());
-    let same = |a: &Row, b: &Row| {
-        let counts = |row: &Row| (row.issued, row.outcomes, row.redirected, row.completed);
+    let (before, after) = (build_run_view(&file), build_run_view(&back));
+    assert!(before.has_all_data() && !after.has_all_data());
+    let same = |a: &StatsRow, b: &StatsRow| {
+        let counts = |row: &StatsRow| (row.issued, row.outcomes, row.redirected, row.completed);
         assert_eq!(counts(a), counts(b));
         assert_eq!(a.parts, b.parts);
         for measure in [Measure::Cluster, Measure::Response] {
-            let (first, other) = (a.measure(measure), b.measure(measure));
+            let (first, other) = (a.latency(measure), b.latency(measure));
             assert_eq!(
                 (first.at_us, first.max_us, first.count),
                 (other.at_us, other.max_us, other.count)
@@ -46,7 +46,10 @@ fn tables_and_verdicts_come_through_a_link_as_they_are() {
     assert_eq!(before.headlines, after.headlines);
     assert_eq!(before.verification, after.verification);
     assert_eq!(before.plan, after.plan);
-    assert_eq!(before.latency_groups.found(), after.latency_groups.found());
+    assert_eq!(
+        before.latency_groups.has_multiple_groups(),
+        after.latency_groups.has_multiple_groups()
+    );
     assert_eq!(before.latency_groups.headline, after.latency_groups.headline);
     assert_eq!(before.cluster_curves.len(), after.cluster_curves.len());
     // Throughput by second is unchanged.
@@ -55,22 +58,25 @@ fn tables_and_verdicts_come_through_a_link_as_they_are() {
     };
     assert_eq!(answers(&before), answers(&after));
     // The result is a file like any other, and can be converted to a link again.
-    let again = read(&serde_json::to_vec(&back).unwrap()).unwrap();
+    let again = read_run_file(&serde_json::to_vec(&back).unwrap()).unwrap();
     assert_eq!(again, back);
-    assert!(to_link(&again).is_ok());
+    assert!(encode_run_link(&again).is_ok());
 }
 
 #[test]
-fn a_link_that_is_no_whole_one_says_why() {
-    let link = to_link(&hashed_run::file("fixed")).unwrap();
+fn damaged_link_gives_specific_error() {
+    let link = encode_run_link(&hashed_run::simulate_run_file("fixed")).unwrap();
     for cut in (2..link.len()).step_by(97).chain([link.len() - 1]) {
-        assert!(matches!(from_link(&link[..cut]), Err(LinkError::CutOff(_))), "cut at {cut}");
+        assert!(
+            matches!(decode_run_link(&link[..cut]), Err(LinkError::Truncated(_))),
+            "cut at {cut}"
+        );
     }
     let mut changed = link.clone().into_bytes();
     changed[900] = if changed[900] == b'a' { b'b' } else { b'a' };
-    assert_eq!(from_link(std::str::from_utf8(&changed).unwrap()), Err(LinkError::Changed));
-    assert_eq!(from_link(&link.replacen("1.", "2.", 1)), Err(LinkError::TooNew("2".into())));
+    assert_eq!(decode_run_link(std::str::from_utf8(&changed).unwrap()), Err(LinkError::Corrupted));
+    assert_eq!(decode_run_link(&link.replacen("1.", "2.", 1)), Err(LinkError::TooNew("2".into())));
     for foreign in ["", "x", "eJyrVkrLz1eyUkpKLFKqBQAdegQ0"] {
-        assert_eq!(from_link(foreign), Err(LinkError::NoRun), "{foreign}");
+        assert_eq!(decode_run_link(foreign), Err(LinkError::NoRun), "{foreign}");
     }
 }

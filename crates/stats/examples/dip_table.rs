@@ -4,8 +4,8 @@
 //! `cargo run --release -p fwit-stats --example dip_table >
 //! crates/stats/src/latency_groups/dip_table.rs`
 
-use fwit_stats::latency_groups::dip::dip_sorted;
-use fwit_stats::random::Stream;
+use fwit_stats::latency_groups::dip::dip_statistic_of_sorted;
+use fwit_stats::random::RandomStream;
 
 const SIZES: [usize; 15] = [4, 5, 6, 7, 8, 10, 15, 20, 30, 50, 100, 200, 500, 1000, 5000];
 const LEVELS: [f64; 23] = [
@@ -32,14 +32,14 @@ fn main() {
     );
     println!("/// The quantiles.\npub const TABLE: [[u32; {}]; {}] = [", LEVELS.len(), SIZES.len());
     for n in SIZES {
-        let mut stream = Stream::new(1985, "dip-table", n as u64);
+        let mut stream = RandomStream::new(1985, "dip-table", n as u64);
         let rounds = if n > 1000 { 20_000 } else { 100_000 };
         let mut x = vec![0.0; n];
         let mut dips: Vec<f64> = (0..rounds)
             .map(|_| {
-                x.fill_with(|| stream.unit());
+                x.fill_with(|| stream.uniform_unit());
                 x.sort_unstable_by(f64::total_cmp);
-                dip_sorted(&x).0
+                dip_statistic_of_sorted(&x).0
             })
             .collect();
         dips.sort_unstable_by(f64::total_cmp);

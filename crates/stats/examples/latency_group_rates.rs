@@ -10,15 +10,15 @@
 
 use std::io::Write;
 
-use fwit_stats::buckets::Buckets;
-use fwit_stats::latency_groups::clients::{Mean, client_groups};
-use fwit_stats::latency_groups::clusters::clusters;
+use fwit_stats::buckets::BucketedSample;
+use fwit_stats::latency_groups::clients::{PooledMean, cluster_clients};
+use fwit_stats::latency_groups::clusters::optimal_kmeans_1d;
 use fwit_stats::latency_groups::dip::dip_test;
-use fwit_stats::latency_groups::pipeline::request_groups;
-use fwit_stats::latency_groups::valley::valley;
-use fwit_stats::random::Stream;
+use fwit_stats::latency_groups::pipeline::find_request_modes;
+use fwit_stats::latency_groups::valley::find_clearest_valley;
+use fwit_stats::random::RandomStream;
 
-type Draw = Box<dyn Fn(&mut Stream) -> f64>;
+type LatencySampler = Box<dyn Fn(&mut RandomStream) -> f64>;
 
 fn main() -> std::io::Result<()> {
     let rounds: Vec<u64> = std::env::args().skip(1).filter_map(|a| a.parse().ok()).collect();
@@ -30,10 +30,10 @@ fn main() -> std::io::Result<()> {
         writeln!(out, "\n{n} values, {rounds} rounds each\n")?;
         writeln!(out, "| scenario | hills | dip p<.01 | valley | 2-means GVF>.9 | pipeline |")?;
         writeln!(out, "| --- | --- | --- | --- | --- | --- |")?;
-        for (name, hills, draw) in scenarios() {
+        for (name, hills, draw) in latency_scenarios() {
             let mut hits = [0_u64; 4];
             for round in 0..rounds {
-                let found = detect(n, &draw, round, &name);
+                let found = run_detectors(n, &draw, round, &name);
                 hits.iter_mut().zip(found).for_each(|(h, f)| *h += u64::from(f));
             }
             let cells: Vec<String> =
@@ -44,32 +44,32 @@ fn main() -> std::io::Result<()> {
     Ok(())
 }
 
-fn detect(n: usize, draw: &Draw, round: u64, name: &str) -> [bool; 4] {
-    let mut stream = Stream::new(4, name, round);
+fn run_detectors(n: usize, draw: &LatencySampler, round: u64, name: &str) -> [bool; 4] {
+    let mut stream = RandomStream::new(4, name, round);
     let values: Vec<f64> =
         (0..n).map(|_| (draw(&mut stream) * 10.0).round().max(1.0) / 10.0).collect();
-    let Ok(sample) = Buckets::from_values(&values, 0.1) else { return [false; 4] };
-    let spread = sample.spread(n);
+    let Ok(sample) = BucketedSample::from_values(&values, 0.1) else { return [false; 4] };
+    let spread = sample.evenly_spaced_quantiles(n);
     let ln: Vec<f64> = spread.iter().map(|v| libm::log(*v)).collect();
     let pipeline = if n >= 500 {
-        request_groups(&sample, 0.1).is_some()
+        find_request_modes(&sample, 0.1).is_some()
     } else {
-        let mean = |v: &f64| Some(Mean { count: 1, mean_us: v * 1000.0, sd_us: None });
-        client_groups(&values.iter().map(mean).collect::<Vec<_>>())
+        let mean = |v: &f64| Some(PooledMean { count: 1, mean_us: v * 1000.0, sd_us: None });
+        cluster_clients(&values.iter().map(mean).collect::<Vec<_>>())
             .is_ok_and(|c| c.latency_groups.len() > 1)
     };
     [
         dip_test(&ln).is_ok_and(|d| d.p < 0.01),
-        valley(&sample, 0.1).is_some(),
-        clusters(&ln, &[], 2).is_ok_and(|c| c.gvf > 0.9),
+        find_clearest_valley(&sample, 0.1).is_some(),
+        optimal_kmeans_1d(&ln, &[], 2).is_ok_and(|c| c.gvf > 0.9),
         pipeline,
     ]
 }
 
 /// Name, number of modes, and a function that draws a value (milliseconds).
-fn scenarios() -> Vec<(String, u32, Draw)> {
-    let mut all: Vec<(String, u32, Draw)> = Vec::new();
-    let mut add = |name: String, hills: u32, draw: Draw| all.push((name, hills, draw));
+fn latency_scenarios() -> Vec<(String, u32, LatencySampler)> {
+    let mut all: Vec<(String, u32, LatencySampler)> = Vec::new();
+    let mut add = |name: String, hills: u32, draw: LatencySampler| all.push((name, hills, draw));
     for sd in [0.05, 0.3, 0.8] {
         add(format!("lognormal s={sd}"), 1, Box::new(move |s| s.lognormal(40.0, sd)));
     }
@@ -80,19 +80,19 @@ fn scenarios() -> Vec<(String, u32, Draw)> {
         "lognormal s=.1, 2 % outliers x5-20".to_owned(),
         1,
         Box::new(|s| {
-            let times = if s.chance(0.02) { 5.0 + 15.0 * s.unit() } else { 1.0 };
+            let times = if s.bernoulli(0.02) { 5.0 + 15.0 * s.uniform_unit() } else { 1.0 };
             times * s.lognormal(40.0, 0.1)
         }),
     );
-    add("uniform 40-60".to_owned(), 1, Box::new(|s| 40.0 + 20.0 * s.unit()));
+    add("uniform 40-60".to_owned(), 1, Box::new(|s| 40.0 + 20.0 * s.uniform_unit()));
     for (sd, shares, ratios) in [
         (0.05, &[0.5, 0.38, 0.2, 0.1][..], [1.2, 1.5, 2.0]),
         (0.25, &[0.5, 0.2][..], [1.5, 2.0, 3.0]),
     ] {
         for &share in shares {
             for ratio in ratios {
-                let draw = move |s: &mut Stream| {
-                    let median = if s.chance(share) { 40.0 * ratio } else { 40.0 };
+                let draw = move |s: &mut RandomStream| {
+                    let median = if s.bernoulli(share) { 40.0 * ratio } else { 40.0 };
                     s.lognormal(median, sd)
                 };
                 add(format!("two lognormals w={share} r={ratio} s={sd}"), 2, Box::new(draw));
@@ -100,8 +100,8 @@ fn scenarios() -> Vec<(String, u32, Draw)> {
         }
     }
     for share in [0.5, 0.2] {
-        let draw = move |s: &mut Stream| {
-            let times = if s.chance(share) { 1.5 } else { 1.0 };
+        let draw = move |s: &mut RandomStream| {
+            let times = if s.bernoulli(share) { 1.5 } else { 1.0 };
             times * 40.0 + s.exponential(5.0)
         };
         add(format!("40+Exp(5) and 60+Exp(5) w={share}"), 2, Box::new(draw));

@@ -11,8 +11,8 @@ mod common;
 #[path = "common/share.rs"]
 mod share;
 
-use common::{Hits, coverage};
-use share::share;
+use common::{CoverageCounts, simulate_coverage};
+use share::format_proportion_with_interval;
 
 fn main() -> std::io::Result<()> {
     let runs = std::env::args().nth(1).and_then(|a| a.parse().ok()).unwrap_or(2_000);
@@ -21,9 +21,12 @@ fn main() -> std::io::Result<()> {
     writeln!(out, "| --- | --- | --- | --- | --- | --- |")?;
     for seconds in [60, 120, 300, 600] {
         for phi in [0.0, 0.7, 0.9] {
-            let hits = coverage(seconds, phi, runs);
-            let cells: Vec<String> = hits.iter().map(|h| share(h.held, h.given)).collect();
-            let none: Vec<String> = hits.iter().map(without).collect();
+            let hits = simulate_coverage(seconds, phi, runs);
+            let cells: Vec<String> = hits
+                .iter()
+                .map(|h| format_proportion_with_interval(h.covered, h.with_interval))
+                .collect();
+            let none: Vec<String> = hits.iter().map(format_percent_without_interval).collect();
             writeln!(out, "| {seconds} | {phi} | {} | {} |", cells.join(" | "), none.join(", "))?;
             out.flush()?;
         }
@@ -31,6 +34,6 @@ fn main() -> std::io::Result<()> {
     Ok(())
 }
 
-fn without(hits: &Hits) -> String {
-    format!("{:.1} %", (hits.runs - hits.given) as f64 / hits.runs as f64 * 100.0)
+fn format_percent_without_interval(hits: &CoverageCounts) -> String {
+    format!("{:.1} %", (hits.runs - hits.with_interval) as f64 / hits.runs as f64 * 100.0)
 }

@@ -9,21 +9,22 @@
 #[path = "common/share.rs"]
 mod share;
 
-use fwit_stats::design::{PairOrder, draw_order, pair_orders};
+use fwit_stats::design::{PairOrder, balanced_pair_orders, draw_random_order};
 use fwit_stats::power::pairs_needed;
-use fwit_stats::random::Stream;
-use fwit_stats::randomization::{Comparison, Redraws};
+use fwit_stats::random::RandomStream;
+use fwit_stats::randomization::{PairedComparison, RandomizationTest};
 use fwit_stats::verdict::{
-    ALPHA, Basis, Judged, Metric, Variants, Verdict, judge_family, log_e_claim,
+    ComparedMetric, ComparisonVerdict, InferenceDesign, MetricVerdict, SIGNIFICANCE_LEVEL,
+    VariantNames, evaluate_metric_family, log_e_threshold,
 };
-use share::share;
+use share::format_proportion_with_interval;
 
-const VARIANTS: Variants<'static> = Variants { a: "A", b: "B" };
+const VARIANTS: VariantNames<'static> = VariantNames { a: "A", b: "B" };
 /// Standard deviation of a pair's log ratio: for throughput and medians, and for p99.
-const SPREAD: [f64; 2] = [0.05, 0.15];
+const LOG_RATIO_SD: [f64; 2] = [0.05, 0.15];
 
 #[derive(Clone, Copy)]
-struct Cell {
+struct SimulationScenario {
     pairs: usize,
     /// True difference of all metrics, as a multiple of the margin.
     effect: f64,
@@ -32,76 +33,88 @@ struct Cell {
     random_order: bool,
     /// Factor on the usual standard deviation.
     spread: f64,
-    looked: bool,
+    is_sequential: bool,
 }
 
-fn metrics() -> [Metric; 5] {
+fn primary_metrics() -> [ComparedMetric; 5] {
     [
-        Metric::throughput(),
-        Metric::latency("read", 0.5),
-        Metric::latency("read", 0.99),
-        Metric::latency("write", 0.5),
-        Metric::latency("write", 0.99),
+        ComparedMetric::throughput(),
+        ComparedMetric::latency("read", 0.5),
+        ComparedMetric::latency("read", 0.99),
+        ComparedMetric::latency("write", 0.5),
+        ComparedMetric::latency("write", 0.99),
     ]
 }
 
 /// Draws one experiment: the orders, and each metric's log ratios.
-fn draw(cell: Cell, seed: u64) -> (Vec<PairOrder>, Vec<Vec<f64>>) {
-    let mut s = Stream::new(seed, "verdicts", 0);
-    let orders: Vec<PairOrder> = if cell.random_order {
-        let ab = |pair| draw_order(2, pair, 1, seed) == [0, 1];
-        (0..cell.pairs).map(|i| if ab(i) { PairOrder::Ab } else { PairOrder::Ba }).collect()
+fn simulate_experiment(scenario: SimulationScenario, seed: u64) -> (Vec<PairOrder>, Vec<Vec<f64>>) {
+    let mut s = RandomStream::new(seed, "verdicts", 0);
+    let orders: Vec<PairOrder> = if scenario.random_order {
+        let ab = |pair| draw_random_order(2, pair, 1, seed) == [0, 1];
+        (0..scenario.pairs).map(|i| if ab(i) { PairOrder::Ab } else { PairOrder::Ba }).collect()
     } else {
-        pair_orders(cell.pairs, seed)
+        balanced_pair_orders(scenario.pairs, seed)
     };
     // For two consecutive periods of an AR(1) process with 0.5, the difference has the process's
     // own variance.
     let phi = 0.5_f64;
-    let mut common = s.normal();
-    let mut per_metric: [f64; 5] = std::array::from_fn(|_| s.normal());
-    let list = metrics();
+    let mut common = s.standard_normal();
+    let mut per_metric: [f64; 5] = std::array::from_fn(|_| s.standard_normal());
+    let list = primary_metrics();
     let mut ratios = vec![Vec::new(); list.len()];
-    let mut at = 0.0;
+    let mut period_index = 0.0;
     for order in &orders {
         let mut values = [[0.0; 5]; 2];
         for place in &mut values {
             let innovation = (1.0 - phi * phi).sqrt();
-            common = phi * common + innovation * s.normal();
+            common = phi * common + innovation * s.standard_normal();
             for (k, metric) in list.iter().enumerate() {
-                per_metric[k] = phi * per_metric[k] + innovation * s.normal();
-                let spread = cell.spread * SPREAD[usize::from(metric.margin > 0.1)];
+                per_metric[k] = phi * per_metric[k] + innovation * s.standard_normal();
+                let spread = scenario.spread * LOG_RATIO_SD[usize::from(metric.margin > 0.1)];
                 let noise = 0.6_f64.sqrt() * common + 0.4_f64.sqrt() * per_metric[k];
                 // var(y2 - y1) = 2 (1 - phi) of a unit AR(1).
-                place[k] = cell.drift * at + spread / (2.0 * (1.0 - phi)).sqrt() * noise;
+                place[k] =
+                    scenario.drift * period_index + spread / (2.0 * (1.0 - phi)).sqrt() * noise;
             }
-            at += 1.0;
+            period_index += 1.0;
         }
         for (k, metric) in list.iter().enumerate() {
             let second = values[1][k] - values[0][k];
             let d = if *order == PairOrder::Ab { second } else { -second };
-            ratios[k].push(d + cell.effect * metric.log_margin());
+            ratios[k].push(d + scenario.effect * metric.log_margin());
         }
     }
     (orders, ratios)
 }
 
-fn judged(
-    cell: Cell,
+fn evaluate_experiment(
+    scenario: SimulationScenario,
     orders: &[PairOrder],
     ratios: &[Vec<f64>],
     seed: u64,
-) -> Vec<(Judged, Comparison)> {
-    let redraws = Redraws::new(orders, seed);
-    let list = metrics();
-    let comparisons: Vec<Comparison> =
+) -> Vec<(MetricVerdict, PairedComparison)> {
+    let redraws = RandomizationTest::new(orders, seed);
+    let list = primary_metrics();
+    let comparisons: Vec<PairedComparison> =
         ratios.iter().map(|d| redraws.compare(d.clone()).unwrap()).collect();
     let family: Vec<_> = list.iter().zip(&comparisons).collect();
-    let basis = Basis { random_order: cell.random_order, looked: cell.looked, ..Basis::PLAIN };
-    judge_family(&redraws, &family, basis, VARIANTS).unwrap().into_iter().zip(comparisons).collect()
+    let basis = InferenceDesign {
+        random_order: scenario.random_order,
+        is_sequential: scenario.is_sequential,
+        ..InferenceDesign::FIXED_SAMPLE
+    };
+    evaluate_metric_family(&redraws, &family, basis, VARIANTS)
+        .unwrap()
+        .into_iter()
+        .zip(comparisons)
+        .collect()
 }
 
 /// Runs `each` experiments in two threads, and adds up the counts.
-fn count<const N: usize>(each: u64, experiment: impl Fn(u64) -> [u64; N] + Sync) -> [u64; N] {
+fn sum_counts_in_parallel<const N: usize>(
+    each: u64,
+    experiment: impl Fn(u64) -> [u64; N] + Sync,
+) -> [u64; N] {
     let part = |from: u64| {
         let mut sum = [0; N];
         for seed in (from..each).step_by(2) {
@@ -119,24 +132,24 @@ fn count<const N: usize>(each: u64, experiment: impl Fn(u64) -> [u64; N] + Sync)
 
 /// Counts: a difference in any metric, a difference in throughput, throughput's five verdicts,
 /// intervals, and intervals that contain the true value.
-fn cell_counts(cell: Cell, each: u64) -> [u64; 9] {
-    count(each, |seed| {
-        let (orders, ratios) = draw(cell, seed);
-        let all = judged(cell, &orders, &ratios, seed);
+fn count_scenario_outcomes(scenario: SimulationScenario, each: u64) -> [u64; 9] {
+    sum_counts_in_parallel(each, |seed| {
+        let (orders, ratios) = simulate_experiment(scenario, seed);
+        let all = evaluate_experiment(scenario, &orders, &ratios, seed);
         let mut out = [0; 9];
         out[0] = u64::from(all.iter().any(|(j, _)| j.verdict.is_difference()));
         let verdict = all[0].0.verdict;
         out[1] = u64::from(verdict.is_difference());
         let place = [
-            Verdict::Larger,
-            Verdict::MarginOpen,
-            Verdict::Smaller,
-            Verdict::Equivalent,
-            Verdict::Inconclusive,
+            ComparisonVerdict::LargerThanMargin,
+            ComparisonVerdict::MarginUndecided,
+            ComparisonVerdict::SmallerThanMargin,
+            ComparisonVerdict::Equivalent,
+            ComparisonVerdict::Inconclusive,
         ];
         out[2 + place.iter().position(|v| *v == verdict).unwrap()] = 1;
-        for ((_, c), metric) in all.iter().zip(metrics()) {
-            let truth = cell.effect * metric.log_margin();
+        for ((_, c), metric) in all.iter().zip(primary_metrics()) {
+            let truth = scenario.effect * metric.log_margin();
             if let Some(i) = c.ci95 {
                 out[7] += 1;
                 out[8] += u64::from(i.low <= truth && truth <= i.high);
@@ -148,13 +161,13 @@ fn cell_counts(cell: Cell, each: u64) -> [u64; 9] {
 
 fn main() {
     let each: u64 = std::env::args().nth(1).and_then(|n| n.parse().ok()).unwrap_or(2_000);
-    let plain = Cell {
+    let plain = SimulationScenario {
         pairs: 10,
         effect: 0.0,
         drift: 0.0,
         random_order: false,
         spread: 1.0,
-        looked: false,
+        is_sequential: false,
     };
     println!("{each} experiments a row; 95 % Clopper–Pearson intervals in brackets.\n");
     println!(
@@ -165,7 +178,10 @@ fn main() {
         for random_order in [false, true] {
             for drift in [0.0, 0.01, 0.02] {
                 for effect in [0.0, 0.5, 1.0, 1.5, 2.0] {
-                    let n = cell_counts(Cell { pairs, random_order, drift, effect, ..plain }, each);
+                    let n = count_scenario_outcomes(
+                        SimulationScenario { pairs, random_order, drift, effect, ..plain },
+                        each,
+                    );
                     let verdicts: Vec<String> = n[2..7]
                         .iter()
                         .map(|v| format!("{:.0}", 100.0 * *v as f64 / each as f64))
@@ -174,10 +190,10 @@ fn main() {
                         "| {pairs} | {} | {:.0} % | {effect} | {} | {} | {} | {} |",
                         if random_order { "coins" } else { "balanced" },
                         100.0 * drift,
-                        share(n[0], each),
-                        share(n[1], each),
+                        format_proportion_with_interval(n[0], each),
+                        format_proportion_with_interval(n[1], each),
                         verdicts.join(" / "),
-                        share(n[8], n[7]),
+                        format_proportion_with_interval(n[8], n[7]),
                     );
                 }
             }
@@ -190,18 +206,21 @@ fn main() {
     println!("| spread of the pairs | pairs | orders | claimed |");
     println!("| --- | --- | --- | --- |");
     for spread in [0.6, 1.0, 1.6] {
-        let sd = SPREAD[0] * spread;
-        let effect = 1.5 * Metric::throughput().log_margin();
+        let sd = LOG_RATIO_SD[0] * spread;
+        let effect = 1.5 * ComparedMetric::throughput().log_margin();
         for random_order in [false, true] {
             // The fewest pairs that can show a difference, see `pairs_for_claim` in fwit-report.
             let fewest = if random_order { 10 } else { 6 };
-            let needed = pairs_needed(sd, 1_000, effect, ALPHA / 5.0, fewest).unwrap();
+            let needed = pairs_needed(sd, 1_000, effect, SIGNIFICANCE_LEVEL / 5.0, fewest).unwrap();
             let pairs = needed.pairs as usize;
-            let n = cell_counts(Cell { pairs, random_order, spread, effect: 1.5, ..plain }, each);
+            let n = count_scenario_outcomes(
+                SimulationScenario { pairs, random_order, spread, effect: 1.5, ..plain },
+                each,
+            );
             println!(
                 "| {sd:.2} | {pairs} | {} | {} |",
                 if random_order { "coins" } else { "balanced" },
-                share(n[1], each)
+                format_proportion_with_interval(n[1], each)
             );
         }
     }
@@ -210,30 +229,40 @@ fn main() {
     println!("| drift a period | any of five ever claimed |");
     println!("| --- | --- |");
     for drift in [0.0, 0.01, 0.02] {
-        let cell = Cell { pairs: 20, random_order: true, drift, looked: true, ..plain };
-        let [ever] = count(each, |seed| {
-            let (orders, ratios) = draw(cell, seed);
-            let all = judged(cell, &orders, &ratios, seed);
-            [u64::from(all.iter().any(|(j, _)| j.log_e.unwrap() >= log_e_claim(5, 1)))]
+        let scenario = SimulationScenario {
+            pairs: 20,
+            random_order: true,
+            drift,
+            is_sequential: true,
+            ..plain
+        };
+        let [ever] = sum_counts_in_parallel(each, |seed| {
+            let (orders, ratios) = simulate_experiment(scenario, seed);
+            let all = evaluate_experiment(scenario, &orders, &ratios, seed);
+            [u64::from(all.iter().any(|(j, _)| j.log_e.unwrap() >= log_e_threshold(5, 1)))]
         });
-        println!("| {:.0} % | {} |", 100.0 * drift, share(ever, each));
+        println!("| {:.0} % | {} |", 100.0 * drift, format_proportion_with_interval(ever, each));
     }
 
     println!("\nOutages: B's throughput is 20 % lower in exactly 3 of its 10 periods:\n");
     println!("| orders | “no relevant difference” |");
     println!("| --- | --- |");
     for random_order in [false, true] {
-        let cell = Cell { random_order, spread: 0.3, ..plain };
-        let [none] = count(each, |seed| {
-            let (orders, mut ratios) = draw(cell, seed);
+        let scenario = SimulationScenario { random_order, spread: 0.3, ..plain };
+        let [none] = sum_counts_in_parallel(each, |seed| {
+            let (orders, mut ratios) = simulate_experiment(scenario, seed);
             let mut places: Vec<usize> = (0..10).collect();
-            Stream::new(seed, "outages", 0).shuffle(&mut places);
+            RandomStream::new(seed, "outages", 0).shuffle(&mut places);
             for place in &places[..3] {
                 ratios[0][*place] += 0.8_f64.ln();
             }
-            let all = judged(cell, &orders, &ratios, seed);
-            [u64::from(all[0].0.verdict == Verdict::Equivalent)]
+            let all = evaluate_experiment(scenario, &orders, &ratios, seed);
+            [u64::from(all[0].0.verdict == ComparisonVerdict::Equivalent)]
         });
-        println!("| {} | {} |", if random_order { "coins" } else { "balanced" }, share(none, each));
+        println!(
+            "| {} | {} |",
+            if random_order { "coins" } else { "balanced" },
+            format_proportion_with_interval(none, each)
+        );
     }
 }

@@ -9,7 +9,7 @@
 //! low + width)`, and its samples are assumed to be spread evenly over it. If they were all at one
 //! point, a clock's rounding would look like many latency groups.
 
-use super::error::{StatsError, within};
+use super::error::{StatsError, require_in_range};
 
 /// One bucket of equal values.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -19,19 +19,19 @@ pub struct Bucket {
     /// Width; 0 for an exact value.
     pub width: f64,
     /// The value that is reported for its samples: its highest value.
-    pub shown: f64,
+    pub reported: f64,
     /// Samples in it.
     pub count: u64,
 }
 
 /// Buckets in ascending order, none empty, none overlapping.
 #[derive(Debug, Clone, PartialEq, Default)]
-pub struct Buckets {
+pub struct BucketedSample {
     buckets: Vec<Bucket>,
     total: u64,
 }
 
-impl Buckets {
+impl BucketedSample {
     /// The recorded values of an HdrHistogram (microseconds in a run file).
     pub fn from_histogram(histogram: &hdrhistogram::Histogram<u64>) -> Self {
         let mut out = Self::default();
@@ -42,7 +42,7 @@ impl Buckets {
             out.push(Bucket {
                 low,
                 width: high - low + 1.0,
-                shown: high,
+                reported: high,
                 count: step.count_at_value(),
             });
         }
@@ -56,16 +56,16 @@ impl Buckets {
     /// # Errors
     /// A value that is not finite; a negative or non-finite tick.
     pub fn from_values(values: &[f64], tick: f64) -> Result<Self, StatsError> {
-        super::error::finite("a sample", values, 0)?;
-        within("the clock's tick", tick, 0.0, f64::MAX)?;
+        super::error::require_finite("a sample", values, 0)?;
+        require_in_range("the clock's tick", tick, 0.0, f64::MAX)?;
         let mut out = Self::default();
-        for v in super::error::sorted(values) {
+        for v in super::error::sorted_copy(values) {
             match out.buckets.last_mut() {
-                Some(last) if v - last.shown < tick * 0.5 || v == last.shown => {
+                Some(last) if v - last.reported < tick * 0.5 || v == last.reported => {
                     last.count += 1;
                     out.total += 1;
                 }
-                _ => out.push(Bucket { low: v - tick / 2.0, width: tick, shown: v, count: 1 }),
+                _ => out.push(Bucket { low: v - tick / 2.0, width: tick, reported: v, count: 1 }),
             }
         }
         Ok(out)
@@ -79,25 +79,25 @@ impl Buckets {
         let what = "histogram buckets";
         buckets.retain(|b| b.count > 0);
         for (index, b) in buckets.iter().enumerate() {
-            for (value, good, wanted) in [
+            for (value, is_valid, wanted) in [
                 (b.low, b.low.is_finite(), "finite"),
-                (b.shown, b.shown.is_finite(), "finite"),
+                (b.reported, b.reported.is_finite(), "finite"),
                 (b.width, b.width.is_finite() && b.width >= 0.0, "a width of 0 or more"),
             ] {
-                if !good {
-                    return Err(StatsError::BadValue { what, index, value, wanted });
+                if !is_valid {
+                    return Err(StatsError::InvalidValue { what, index, value, wanted });
                 }
             }
         }
         buckets.sort_by(|a, b| a.low.total_cmp(&b.low));
         let slack = |b: &Bucket| 1e-9 * (b.low.abs() + b.width);
-        if let Some(at) =
+        if let Some(position) =
             buckets.windows(2).position(|w| w[1].low < w[0].low + w[0].width - slack(&w[0]))
         {
-            let value = buckets[at + 1].low;
-            return Err(StatsError::BadValue {
+            let value = buckets[position + 1].low;
+            return Err(StatsError::InvalidValue {
                 what,
-                index: at + 1,
+                index: position + 1,
                 value,
                 wanted: "clear of the one before",
             });
@@ -133,18 +133,22 @@ impl Buckets {
         if !(0.0..=1.0).contains(&p) {
             return None;
         }
-        let wanted = ((p * self.total as f64).ceil() as u64).max(1);
-        let mut seen = 0_u64;
+        let rank = ((p * self.total as f64).ceil() as u64).max(1);
+        let mut cumulative = 0_u64;
         let found = self.buckets.iter().find(|b| {
-            seen = seen.saturating_add(b.count);
-            seen >= wanted
+            cumulative = cumulative.saturating_add(b.count);
+            cumulative >= rank
         })?;
-        Some(if p == 0.0 { found.low } else { found.shown })
+        Some(if p == 0.0 { found.low } else { found.reported })
     }
 
     /// The p-quantile between two samples, for comparisons: see [`between`].
-    pub fn interpolated(&self, p: f64) -> Option<f64> {
-        between(self.buckets.iter().map(|b| (b.low, b.width, b.count)), self.total, p)
+    pub fn interpolated_quantile(&self, p: f64) -> Option<f64> {
+        median_unbiased_quantile(
+            self.buckets.iter().map(|b| (b.low, b.width, b.count)),
+            self.total,
+            p,
+        )
     }
 
     /// Share of the samples below `x`, linear within a bucket; 0 when empty.
@@ -163,17 +167,18 @@ impl Buckets {
     /// At most `n` values with the same distribution as the sample. The j-th is the ((j + 1/2) /
     /// n)-quantile of the linear distribution function. This has the effect of random jitter, but
     /// is deterministic. For tests that need single values.
-    pub fn spread(&self, n: usize) -> Vec<f64> {
+    pub fn evenly_spaced_quantiles(&self, n: usize) -> Vec<f64> {
         let n = n.min(usize::try_from(self.total).unwrap_or(usize::MAX));
         let mut out = Vec::with_capacity(n);
-        let (mut below, mut at) = (0.0, 0);
+        let (mut below, mut index) = (0.0, 0);
         for j in 0..n {
             let rank = (j as f64 + 0.5) / n as f64 * self.total as f64;
-            while at + 1 < self.buckets.len() && below + self.buckets[at].count as f64 <= rank {
-                below += self.buckets[at].count as f64;
-                at += 1;
+            while index + 1 < self.buckets.len() && below + self.buckets[index].count as f64 <= rank
+            {
+                below += self.buckets[index].count as f64;
+                index += 1;
             }
-            let b = &self.buckets[at];
+            let b = &self.buckets[index];
             out.push(b.low + b.width * ((rank - below) / b.count as f64).clamp(0.0, 1.0));
         }
         out
@@ -185,7 +190,7 @@ impl Buckets {
 /// nearest samples. A cell's samples are spread evenly over it. For any n, the result is about as
 /// often too high as too low. With the rank `ceil(p n)`, p99 of 300 samples would tend to be lower
 /// than p99 of 399. `None` when empty or `p` is not in [0, 1].
-pub(crate) fn between(
+pub(crate) fn median_unbiased_quantile(
     cells: impl Iterator<Item = (f64, f64, u64)>,
     total: u64,
     p: f64,
@@ -195,24 +200,24 @@ pub(crate) fn between(
     }
     let rank = ((total as f64 + 1.0 / 3.0) * p + 1.0 / 3.0).clamp(1.0, total as f64);
     let (below, above) = (rank.floor(), rank.ceil());
-    let (mut seen, mut low) = (0.0, None);
+    let (mut cumulative, mut low) = (0.0, None);
     for (start, width, count) in cells {
         let count = count as f64;
-        let at = |k: f64| start + width * (k - seen - 0.5) / count;
-        if low.is_none() && seen + count >= below {
-            low = Some(at(below));
+        let order_statistic = |k: f64| start + width * (k - cumulative - 0.5) / count;
+        if low.is_none() && cumulative + count >= below {
+            low = Some(order_statistic(below));
         }
-        if let Some(low) = low.filter(|_| seen + count >= above) {
-            return Some(low + (rank - below) * (at(above) - low));
+        if let Some(low) = low.filter(|_| cumulative + count >= above) {
+            return Some(low + (rank - below) * (order_statistic(above) - low));
         }
-        seen += count;
+        cumulative += count;
     }
     None
 }
 
 /// How a percentile is shown, depending on the sample's size.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Shown {
+pub enum PercentileVisibility {
     /// At least ten samples are above it: shown normally.
     Full,
     /// Between three and ten: shown in grey, with its sample size.
@@ -224,22 +229,22 @@ pub enum Shown {
 /// How the p-quantile of `n` samples may be shown: full from `n >= 10 / (1 - p)`, hidden below `3 /
 /// (1 - p)`, greyed between. p = 1 (the maximum) is full for any sample; a `p` outside [0, 1] is
 /// hidden.
-pub fn displayable(p: f64, n: u64) -> Shown {
+pub fn percentile_visibility(p: f64, n: u64) -> PercentileVisibility {
     if !(0.0..=1.0).contains(&p) || n == 0 {
-        return Shown::Hidden;
+        return PercentileVisibility::Hidden;
     }
     if p == 1.0 {
-        return Shown::Full;
+        return PercentileVisibility::Full;
     }
     // `1.0 - 0.999` is not exactly 0.001. The factor corrects this, so that 10,000 samples are
     // enough for p99.9.
     let beyond = n as f64 * (1.0 - p) * (1.0 + 1e-9);
     if beyond >= 10.0 {
-        Shown::Full
+        PercentileVisibility::Full
     } else if beyond >= 3.0 {
-        Shown::Greyed
+        PercentileVisibility::Greyed
     } else {
-        Shown::Hidden
+        PercentileVisibility::Hidden
     }
 }
 
@@ -250,44 +255,51 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn the_display_rule_at_its_edges() {
-        assert_eq!(displayable(0.99, 1000), Shown::Full);
-        assert_eq!(displayable(0.99, 999), Shown::Greyed);
-        assert_eq!(displayable(0.99, 300), Shown::Greyed);
-        assert_eq!(displayable(0.99, 299), Shown::Hidden);
+    fn percentile_visibility_changes_at_its_thresholds() {
+        assert_eq!(percentile_visibility(0.99, 1000), PercentileVisibility::Full);
+        assert_eq!(percentile_visibility(0.99, 999), PercentileVisibility::Greyed);
+        assert_eq!(percentile_visibility(0.99, 300), PercentileVisibility::Greyed);
+        assert_eq!(percentile_visibility(0.99, 299), PercentileVisibility::Hidden);
         assert_eq!(
-            (displayable(0.999, 10_000), displayable(0.999, 9_999)),
-            (Shown::Full, Shown::Greyed)
+            (percentile_visibility(0.999, 10_000), percentile_visibility(0.999, 9_999)),
+            (PercentileVisibility::Full, PercentileVisibility::Greyed)
         );
-        assert_eq!((displayable(1.0, 1), displayable(1.0, 0)), (Shown::Full, Shown::Hidden));
-        assert_eq!(displayable(f64::NAN, 1000), Shown::Hidden);
+        assert_eq!(
+            (percentile_visibility(1.0, 1), percentile_visibility(1.0, 0)),
+            (PercentileVisibility::Full, PercentileVisibility::Hidden)
+        );
+        assert_eq!(percentile_visibility(f64::NAN, 1000), PercentileVisibility::Hidden);
     }
 
     #[test]
     fn rounded_values_become_buckets_of_a_tick() {
-        let b = Buckets::from_values(&[3.0, 1.0, 1.0, 2.0], 1.0).unwrap();
-        assert_eq!(b.buckets()[0], Bucket { low: 0.5, width: 1.0, shown: 1.0, count: 2 });
+        let b = BucketedSample::from_values(&[3.0, 1.0, 1.0, 2.0], 1.0).unwrap();
+        assert_eq!(b.buckets()[0], Bucket { low: 0.5, width: 1.0, reported: 1.0, count: 2 });
         assert_eq!((b.total(), b.quantile(0.5), b.quantile(0.51)), (4, Some(1.0), Some(2.0)));
         assert!((b.cdf(1.0) - 0.25).abs() < 1e-12 && b.cdf(99.0) == 1.0 && b.cdf(-1.0) == 0.0);
-        assert_eq!(b.spread(4), [0.75, 1.25, 2.0, 3.0]);
+        assert_eq!(b.evenly_spaced_quantiles(4), [0.75, 1.25, 2.0, 3.0]);
         assert_eq!(b.mean(), Some(1.75));
     }
 
     #[test]
-    fn bad_buckets_are_refused_and_empty_ones_have_no_quantile() {
-        let bucket = |low: f64| Bucket { low, width: 1.0, shown: low, count: 1 };
-        assert!(Buckets::new(vec![bucket(0.0), bucket(0.5)]).is_err());
-        assert!(Buckets::new(vec![bucket(f64::NAN)]).is_err());
-        assert!(Buckets::from_values(&[1.0, f64::INFINITY], 0.0).is_err());
-        let none = Buckets::default();
-        assert!(none.quantile(0.5).is_none() && none.mean().is_none() && none.spread(5).is_empty());
-        assert!(Buckets::from_values(&[1.0], 0.0).unwrap().quantile(1.5).is_none());
+    fn rejects_invalid_buckets_and_empty_sample_has_no_quantile() {
+        let bucket = |low: f64| Bucket { low, width: 1.0, reported: low, count: 1 };
+        assert!(BucketedSample::new(vec![bucket(0.0), bucket(0.5)]).is_err());
+        assert!(BucketedSample::new(vec![bucket(f64::NAN)]).is_err());
+        assert!(BucketedSample::from_values(&[1.0, f64::INFINITY], 0.0).is_err());
+        let none = BucketedSample::default();
+        assert!(
+            none.quantile(0.5).is_none()
+                && none.mean().is_none()
+                && none.evenly_spaced_quantiles(5).is_empty()
+        );
+        assert!(BucketedSample::from_values(&[1.0], 0.0).unwrap().quantile(1.5).is_none());
     }
 
     /// Reference values from numpy: `np.quantile(x, p, method="median_unbiased")`.
     #[test]
     fn comparisons_interpolate_by_hyndman_and_fans_eighth_rule() {
-        let b = Buckets::from_values(&[1.0, 2.0, 4.0, 7.0, 11.0, 16.0, 22.0], 0.0).unwrap();
+        let b = BucketedSample::from_values(&[1.0, 2.0, 4.0, 7.0, 11.0, 16.0, 22.0], 0.0).unwrap();
         for (p, q) in [
             (0.05, 1.0),
             (0.1, 1.0666666666666667),
@@ -297,24 +309,28 @@ mod tests {
             (0.9, 21.6),
             (0.99, 22.0),
         ] {
-            let found = b.interpolated(p).unwrap();
+            let found = b.interpolated_quantile(p).unwrap();
             assert!((found - q).abs() < 1e-9, "{p}: {found} is not {q}");
         }
-        assert_eq!((b.interpolated(1.1), Buckets::default().interpolated(0.5)), (None, None));
+        assert_eq!(
+            (b.interpolated_quantile(1.1), BucketedSample::default().interpolated_quantile(0.5)),
+            (None, None)
+        );
         // The 20 samples of one bucket are spread over it.
-        let single = Buckets::new(vec![Bucket { low: 10.0, width: 2.0, shown: 11.0, count: 20 }]);
-        assert!((single.unwrap().interpolated(0.5).unwrap() - 11.0).abs() < 1e-9);
+        let single =
+            BucketedSample::new(vec![Bucket { low: 10.0, width: 2.0, reported: 11.0, count: 20 }]);
+        assert!((single.unwrap().interpolated_quantile(0.5).unwrap() - 11.0).abs() < 1e-9);
     }
 
     /// For any n, the median p99 of 2,000 exponential samples is the true one.
     #[test]
-    fn unequal_counts_make_no_difference() {
-        let typical = |n: usize, statistic: fn(&Buckets) -> f64| {
+    fn interpolated_quantile_does_not_depend_on_sample_size() {
+        let typical = |n: usize, statistic: fn(&BucketedSample) -> f64| {
             let mut draws: Vec<f64> = (0..2_000)
                 .map(|seed| {
-                    let mut s = crate::random::Stream::new(seed, "counts", n as u64);
+                    let mut s = crate::random::RandomStream::new(seed, "counts", n as u64);
                     let values: Vec<f64> = (0..n).map(|_| s.exponential(1.0)).collect();
-                    statistic(&Buckets::from_values(&values, 0.0).unwrap())
+                    statistic(&BucketedSample::from_values(&values, 0.0).unwrap())
                 })
                 .collect();
             draws.sort_by(f64::total_cmp);
@@ -322,19 +338,19 @@ mod tests {
         };
         let ratio = |statistic| typical(399, statistic) / typical(300, statistic);
         let ranked = ratio(|b| b.quantile(0.99).unwrap());
-        let between = ratio(|b| b.interpolated(0.99).unwrap());
+        let between = ratio(|b| b.interpolated_quantile(0.99).unwrap());
         assert!(ranked > 1.04, "the rank alone makes them differ: {ranked}");
         assert!((between - 1.0).abs() < 0.02, "{between}");
     }
 
     proptest! {
         #[test]
-        fn quantiles_are_the_histograms_own(values in prop::collection::vec(1_u64..50_000_000, 1..300), p in 0.0_f64..=1.0) {
+        fn quantiles_match_hdr_histogram(values in prop::collection::vec(1_u64..50_000_000, 1..300), p in 0.0_f64..=1.0) {
             let mut h = Histogram::<u64>::new_with_bounds(1, 60_000_000, 3).unwrap();
             for v in values {
                 h.record(v).unwrap();
             }
-            let b = Buckets::from_histogram(&h);
+            let b = BucketedSample::from_histogram(&h);
             prop_assert_eq!(b.total(), h.len());
             for p in [p, 0.0, 0.5, 0.99, 1.0] {
                 prop_assert_eq!(b.quantile(p), Some(h.value_at_quantile(p) as f64));

@@ -5,7 +5,7 @@
 //! difference. Source: randomized multiple interleaved trials, Abedi and Brecht, ICPE 2017;
 //! balanced squares, Williams, Aust. J. Sci. Res. A 2, 1949.
 
-use super::random::Stream;
+use super::random::RandomStream;
 
 /// The order of the two periods of a pair.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -18,11 +18,11 @@ pub enum PairOrder {
 
 /// Orders for `pairs` pairs: half of them AB, half BA, shuffled by `seed`. With an odd number, the
 /// remaining one is random.
-pub fn pair_orders(pairs: usize, seed: u64) -> Vec<PairOrder> {
-    let mut stream = Stream::new(seed, "pair-orders", 0);
+pub fn balanced_pair_orders(pairs: usize, seed: u64) -> Vec<PairOrder> {
+    let mut stream = RandomStream::new(seed, "pair-orders", 0);
     let mut orders: Vec<PairOrder> =
         (0..pairs).map(|i| if i < pairs / 2 { PairOrder::Ab } else { PairOrder::Ba }).collect();
-    if pairs % 2 == 1 && stream.below(2) == 1 {
+    if pairs % 2 == 1 && stream.uniform_below(2) == 1 {
         orders[pairs - 1] = PairOrder::Ab;
     }
     stream.shuffle(&mut orders);
@@ -33,7 +33,7 @@ pub fn pair_orders(pairs: usize, seed: u64) -> Vec<PairOrder> {
 /// once. Every variant is equally often at each position, and equally often directly before each
 /// other variant. An even number of variants needs as many rows, an odd number twice as many,
 /// because no single square is balanced then. Empty for 0 variants.
-pub fn williams(variants: usize) -> Vec<Vec<usize>> {
+pub fn williams_square(variants: usize) -> Vec<Vec<usize>> {
     // The first row is 0, 1, k-1, 2, k-2, ... Each further row adds 1 to each variant, mod k.
     let first: Vec<usize> = (0..variants)
         .map(|i| if i % 2 == 1 { i.div_ceil(2) } else { (variants - i / 2) % variants })
@@ -51,12 +51,12 @@ pub fn williams(variants: usize) -> Vec<Vec<usize>> {
 /// Orders for `blocks` blocks of `variants` variants each. They are rows of [`williams`] in random
 /// order, with randomly permuted variants. Every further square has a new permutation. For two
 /// variants, use `pair_orders`, although this function works too.
-pub fn block_orders(variants: usize, blocks: usize, seed: u64) -> Vec<Vec<usize>> {
-    let square = williams(variants);
+pub fn balanced_block_orders(variants: usize, blocks: usize, seed: u64) -> Vec<Vec<usize>> {
+    let square = williams_square(variants);
     let mut out = Vec::with_capacity(blocks);
     let mut round = 0;
     while out.len() < blocks && !square.is_empty() {
-        let mut stream = Stream::new(seed, "block-orders", round);
+        let mut stream = RandomStream::new(seed, "block-orders", round);
         let mut names: Vec<usize> = (0..variants).collect();
         stream.shuffle(&mut names);
         let mut rows: Vec<Vec<usize>> =
@@ -71,8 +71,8 @@ pub fn block_orders(variants: usize, blocks: usize, seed: u64) -> Vec<Vec<usize>
 
 /// A random order for one pair (or block), independent of the others, for experiments that may be
 /// extended. A repeated pair (`attempt` from 2 on) gets a new random order.
-pub fn draw_order(variants: usize, pair: usize, attempt: u32, seed: u64) -> Vec<usize> {
-    let mut stream = Stream::new(seed, "coin-order", (pair as u64) << 8 | u64::from(attempt));
+pub fn draw_random_order(variants: usize, pair: usize, attempt: u32, seed: u64) -> Vec<usize> {
+    let mut stream = RandomStream::new(seed, "coin-order", (pair as u64) << 8 | u64::from(attempt));
     let mut order: Vec<usize> = (0..variants).collect();
     stream.shuffle(&mut order);
     order
@@ -82,7 +82,7 @@ pub fn draw_order(variants: usize, pair: usize, attempt: u32, seed: u64) -> Vec<
 /// is alternately the first and the second of its pair, so a steady trend cancels out. With both
 /// variants, `n` pairs give `n` control pairs in total (for even n), so the control has the same
 /// power as the experiment. The same analysis must find no difference there.
-pub fn control_pairs(periods: usize) -> Vec<(usize, usize)> {
+pub fn aa_control_pairs(periods: usize) -> Vec<(usize, usize)> {
     (0..periods / 2)
         .map(|i| if i % 2 == 0 { (2 * i, 2 * i + 1) } else { (2 * i + 1, 2 * i) })
         .collect()
@@ -94,41 +94,43 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn ten_pairs_are_five_and_five_and_the_seed_decides() {
-        let orders = pair_orders(10, 1);
+    fn pair_orders_are_balanced_and_seeded() {
+        let orders = balanced_pair_orders(10, 1);
         assert_eq!(orders.iter().filter(|o| **o == PairOrder::Ab).count(), 5);
-        assert_eq!(orders, pair_orders(10, 1));
-        let different = (0..20).filter(|&seed| pair_orders(10, seed) != orders).count();
+        assert_eq!(orders, balanced_pair_orders(10, 1));
+        let different = (0..20).filter(|&seed| balanced_pair_orders(10, seed) != orders).count();
         assert!(different >= 18, "{different}");
-        assert!(pair_orders(0, 1).is_empty());
+        assert!(balanced_pair_orders(0, 1).is_empty());
         // No position has a fixed order: over many seeds, each pair is AB about half the time.
         for place in 0..10 {
-            let ab = (0..400).filter(|&s| pair_orders(10, s)[place] == PairOrder::Ab).count();
+            let ab =
+                (0..400).filter(|&s| balanced_pair_orders(10, s)[place] == PairOrder::Ab).count();
             assert!((150..250).contains(&ab), "place {place}: {ab} of 400");
         }
     }
 
     #[test]
-    fn coins_are_fair_and_do_not_know_each_other() {
-        let ab = |pair: usize, seed: u64| draw_order(2, pair, 1, seed) == [0, 1];
+    fn random_orders_are_fair_and_independent() {
+        let ab = |pair: usize, seed: u64| draw_random_order(2, pair, 1, seed) == [0, 1];
         let heads = (0..1_000).filter(|seed| ab(3, *seed)).count();
         let same = (0..1_000).filter(|seed| ab(3, *seed) == ab(4, *seed)).count();
-        let again = (0..1_000).filter(|s| ab(3, *s) == (draw_order(2, 3, 2, *s) == [0, 1])).count();
+        let again =
+            (0..1_000).filter(|s| ab(3, *s) == (draw_random_order(2, 3, 2, *s) == [0, 1])).count();
         assert!([heads, same, again].iter().all(|n| (430..570).contains(n)), "{heads} {same}");
     }
 
     #[test]
     fn control_cancels_a_trend() {
         let trend = |i: usize| 10.0 + i as f64;
-        let sum: f64 = control_pairs(8).iter().map(|&(a, b)| trend(b) - trend(a)).sum();
+        let sum: f64 = aa_control_pairs(8).iter().map(|&(a, b)| trend(b) - trend(a)).sum();
         assert_eq!(sum, 0.0);
-        assert_eq!((control_pairs(5).len(), control_pairs(1).len()), (2, 0));
+        assert_eq!((aa_control_pairs(5).len(), aa_control_pairs(1).len()), (2, 0));
     }
 
     proptest! {
         #[test]
         fn squares_are_balanced(variants in 1_usize..9) {
-            let rows = williams(variants);
+            let rows = williams_square(variants);
             let times = rows.len() / variants;
             let mut at = vec![0; variants * variants];
             let mut follows = vec![0; variants * variants];
@@ -147,14 +149,14 @@ mod tests {
         }
 
         #[test]
-        fn halves_differ_by_at_most_one(pairs in 0_usize..40, seed: u64) {
-            let ab = pair_orders(pairs, seed).iter().filter(|o| **o == PairOrder::Ab).count();
+        fn ab_and_ba_counts_differ_by_at_most_one(pairs in 0_usize..40, seed: u64) {
+            let ab = balanced_pair_orders(pairs, seed).iter().filter(|o| **o == PairOrder::Ab).count();
             prop_assert!(ab == pairs / 2 || ab == pairs.div_ceil(2));
         }
 
         #[test]
-        fn every_block_holds_every_variant_once(variants in 0_usize..7, blocks in 0_usize..20, seed: u64) {
-            let orders = block_orders(variants, blocks, seed);
+        fn every_block_contains_every_variant_once(variants in 0_usize..7, blocks in 0_usize..20, seed: u64) {
+            let orders = balanced_block_orders(variants, blocks, seed);
             prop_assert_eq!(orders.len(), if variants == 0 { 0 } else { blocks });
             for mut row in orders {
                 row.sort_unstable();

@@ -1,11 +1,11 @@
 //! Tests whether a series drifts: the Mann-Kendall test, and Theil and Sen's slope.
 
-use super::error::{StatsError, finite, median_sorted};
+use super::error::{StatsError, median_of_sorted, require_finite};
 use super::special::normal_cdf;
 
 /// A trend test with its slope.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub struct Drift {
+pub struct MannKendallTrend {
     /// Number of rising pairs minus number of falling pairs.
     pub s: i64,
     /// Variance of S without a trend, corrected for ties.
@@ -20,9 +20,9 @@ pub struct Drift {
     pub relative_slope: f64,
 }
 
-impl Drift {
+impl MannKendallTrend {
     /// Whether |z| is above 1.96.
-    pub fn drifts(&self) -> bool {
+    pub fn is_significant(&self) -> bool {
         self.z.abs() > 1.96
     }
 }
@@ -31,8 +31,8 @@ impl Drift {
 /// for the periods of an experiment. Thin out series of more than a few thousand values.
 ///
 /// Sources: Mann, Econometrica 13, 1945; Kendall, *Rank Correlation Methods*; Sen, JASA 63, 1968.
-pub fn mann_kendall(x: &[f64]) -> Result<Drift, StatsError> {
-    finite("Mann-Kendall drift test", x, 4)?;
+pub fn mann_kendall_test(x: &[f64]) -> Result<MannKendallTrend, StatsError> {
+    require_finite("Mann-Kendall drift test", x, 4)?;
     let n = x.len();
     let (mut s, mut slopes) = (0_i64, Vec::with_capacity(n * (n - 1) / 2));
     for i in 0..n {
@@ -43,46 +43,53 @@ pub fn mann_kendall(x: &[f64]) -> Result<Drift, StatsError> {
         }
     }
     slopes.sort_unstable_by(f64::total_cmp);
-    let sorted = super::error::sorted(x);
+    let sorted = super::error::sorted_copy(x);
     let term = |t: f64| t * (t - 1.0) * (2.0 * t + 5.0);
     let ties: f64 = sorted.chunk_by(|a, b| a == b).map(|c| term(c.len() as f64)).sum();
     let variance = (term(n as f64) - ties) / 18.0;
     let z = if variance > 0.0 { (s - s.signum()) as f64 / variance.sqrt() } else { 0.0 };
-    let (slope, median) = (median_sorted(&slopes), median_sorted(&sorted));
+    let (slope, median) = (median_of_sorted(&slopes), median_of_sorted(&sorted));
     let relative_slope = if median == 0.0 { f64::NAN } else { slope / median };
-    Ok(Drift { s, variance, z, p: (2.0 * normal_cdf(-z.abs())).min(1.0), slope, relative_slope })
+    Ok(MannKendallTrend {
+        s,
+        variance,
+        z,
+        p: (2.0 * normal_cdf(-z.abs())).min(1.0),
+        slope,
+        relative_slope,
+    })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::vectors::{all, assert_close, list, num};
+    use crate::vectors::{as_f64, as_f64_list, assert_close, load_reference_values};
     use proptest::prelude::*;
 
     #[test]
-    fn reference_values() {
-        let v = &all()["mann_kendall"];
-        let d = mann_kendall(&list(&v["x"])).unwrap();
-        assert_eq!((d.s, d.variance, d.drifts()), (33, 125.0, true));
+    fn matches_reference_values() {
+        let v = &load_reference_values()["mann_kendall"];
+        let d = mann_kendall_test(&as_f64_list(&v["x"])).unwrap();
+        assert_eq!((d.s, d.variance, d.is_significant()), (33, 125.0, true));
         assert_close(
             &[d.z, d.p, d.slope],
-            &[num(&v["Z"]), num(&v["p"]), num(&v["theil_sen"])],
+            &[as_f64(&v["Z"]), as_f64(&v["p"]), as_f64(&v["theil_sen"])],
             1e-6,
         );
     }
 
     #[test]
     fn equal_values_do_not_drift() {
-        let d = mann_kendall(&[5.0; 6]).unwrap();
+        let d = mann_kendall_test(&[5.0; 6]).unwrap();
         assert_eq!((d.s, d.z, d.p, d.slope), (0, 0.0, 1.0, 0.0));
-        assert!(mann_kendall(&[1.0, 2.0, 3.0]).is_err());
+        assert!(mann_kendall_test(&[1.0, 2.0, 3.0]).is_err());
     }
 
     proptest! {
         #[test]
-        fn time_reversed_is_the_other_sign(x in prop::collection::vec(-100.0_f64..100.0, 4..40)) {
+        fn reversing_the_series_flips_the_sign(x in prop::collection::vec(-100.0_f64..100.0, 4..40)) {
             let back: Vec<f64> = x.iter().rev().copied().collect();
-            let (a, b) = (mann_kendall(&x).unwrap(), mann_kendall(&back).unwrap());
+            let (a, b) = (mann_kendall_test(&x).unwrap(), mann_kendall_test(&back).unwrap());
             prop_assert!(a.s == -b.s && (a.slope + b.slope).abs() < 1e-9 && (a.z + b.z).abs() < 1e-12);
         }
     }

@@ -13,23 +13,23 @@
 //! Sources: Ramdas, Grünwald, Vovk and Shafer, "Game-theoretic statistics and safe anytime-valid
 //! inference", Statistical Science 38, 2023; de la Peña, Ann. Probab. 27, 1999, for the factor.
 
-use super::error::{StatsError, finite, within};
-use super::paired::Interval;
+use super::error::{StatsError, require_finite, require_in_range};
+use super::paired::LogRatioInterval;
 
 /// The values of `lambda` that are averaged.
 pub const LAMBDAS: [f64; 3] = [0.5, 1.0, 2.0];
 
 /// The largest `x`.
-const X_MAX: f64 = 2.0;
+const MAX_SCALED_LOG_RATIO: f64 = 2.0;
 /// An earlier log ratio counts at most as this multiple of their median.
-const OF_MEDIAN: f64 = 3.0;
+const WINSORIZE_MEDIAN_MULTIPLE: f64 = 3.0;
 
 /// The direction of the difference.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Side {
-    Both,
-    Above,
-    Below,
+enum Alternative {
+    TwoSided,
+    Greater,
+    Less,
 }
 
 /// ln of the e-value against "no difference" after each pair. The log ratios are in the order in
@@ -38,149 +38,160 @@ enum Side {
 ///
 /// # Errors
 /// A log ratio that is not finite, or a scale that is not positive.
-pub fn log_e(log_ratios: &[f64], first_scale: f64) -> Result<Vec<f64>, StatsError> {
-    check(log_ratios, first_scale)?;
-    Ok(wealth(log_ratios.iter().copied(), first_scale, Side::Both).collect())
+pub fn log_e_values(log_ratios: &[f64], first_scale: f64) -> Result<Vec<f64>, StatsError> {
+    validate_inputs(log_ratios, first_scale)?;
+    Ok(log_wealth_process(log_ratios.iter().copied(), first_scale, Alternative::TwoSided).collect())
 }
 
 /// ln of the e-value against "the difference is at least as large as the margin", in either
 /// direction, after each pair. It is the smaller of the two one-sided values.
-pub fn log_e_equivalent(log_ratios: &[f64], margin: f64) -> Result<Vec<f64>, StatsError> {
-    check(log_ratios, margin)?;
-    let from = |edge: f64, side| {
-        let moved = log_ratios.iter().map(move |d| d - edge);
-        wealth(moved, margin, side)
+pub fn log_e_values_for_equivalence(
+    log_ratios: &[f64],
+    margin: f64,
+) -> Result<Vec<f64>, StatsError> {
+    validate_inputs(log_ratios, margin)?;
+    let one_sided = |edge: f64, alternative| {
+        let shifted = log_ratios.iter().map(move |d| d - edge);
+        log_wealth_process(shifted, margin, alternative)
     };
-    Ok(from(margin, Side::Below).zip(from(-margin, Side::Above)).map(|(a, b)| a.min(b)).collect())
+    Ok(one_sided(margin, Alternative::Less)
+        .zip(one_sided(-margin, Alternative::Greater))
+        .map(|(a, b)| a.min(b))
+        .collect())
 }
 
 /// The largest of the logarithms, or 0 if it is empty or all are negative.
-pub fn largest(log_e: &[f64]) -> f64 {
+pub fn max_log_e_value(log_e: &[f64]) -> f64 {
     log_e.iter().copied().fold(0.0, f64::max)
 }
 
 /// The interval that contains the true log ratio with probability `1 - alpha`, at all times
 /// together. It has every difference whose e-value never reached `1 / alpha`. `None` while there
 /// are too few pairs for an interval.
-pub fn interval(
+pub fn anytime_valid_interval(
     log_ratios: &[f64],
     first_scale: f64,
     alpha: f64,
-) -> Result<Option<Interval>, StatsError> {
+) -> Result<Option<LogRatioInterval>, StatsError> {
     /// Number of steps in the search for an end, from far outside to the mean.
-    const STEPS: i32 = 400;
-    check(log_ratios, first_scale)?;
-    within("the error rate", alpha, 1e-9, 0.5)?;
-    let bar = -libm::log(alpha);
+    const GRID_STEPS: i32 = 400;
+    validate_inputs(log_ratios, first_scale)?;
+    require_in_range("the error rate", alpha, 1e-9, 0.5)?;
+    let threshold = -libm::log(alpha);
     let rejects = |true_value: f64| {
-        let moved = log_ratios.iter().map(|d| d - true_value);
-        wealth(moved, first_scale, Side::Both).any(|log| log >= bar)
+        let shifted = log_ratios.iter().map(|d| d - true_value);
+        log_wealth_process(shifted, first_scale, Alternative::TwoSided).any(|log| log >= threshold)
     };
     let n = log_ratios.len().max(1) as f64;
     let mean = log_ratios.iter().sum::<f64>() / n;
     let far = log_ratios.iter().map(|d| (d - mean).abs()).fold(first_scale, f64::max) * 20.0;
-    let end = |way: f64| {
-        let at = |step: i32| {
+    let find_bound = |direction: f64| {
+        let grid_point = |step: i32| {
             // The steps are smaller near the mean.
-            let share = f64::from(step) / f64::from(STEPS);
-            mean + way * far * share * share
+            let share = f64::from(step) / f64::from(GRID_STEPS);
+            mean + direction * far * share * share
         };
-        if !rejects(at(STEPS)) {
+        if !rejects(grid_point(GRID_STEPS)) {
             return None;
         }
-        let inside = (0..STEPS).rev().find(|step| !rejects(at(*step)))?;
-        let (mut kept, mut out) = (at(inside), at(inside + 1));
+        let inside = (0..GRID_STEPS).rev().find(|step| !rejects(grid_point(*step)))?;
+        let (mut accepted, mut rejected) = (grid_point(inside), grid_point(inside + 1));
         for _ in 0..40 {
-            let middle = f64::midpoint(kept, out);
-            if rejects(middle) { out = middle } else { kept = middle }
+            let middle = f64::midpoint(accepted, rejected);
+            if rejects(middle) { rejected = middle } else { accepted = middle }
         }
-        Some(out)
+        Some(rejected)
     };
-    let (low, high) = (end(-1.0), end(1.0));
-    Ok(low.zip(high).map(|(low, high)| Interval { low, high, coverage: 1.0 - alpha }))
+    let (low, high) = (find_bound(-1.0), find_bound(1.0));
+    Ok(low.zip(high).map(|(low, high)| LogRatioInterval { low, high, coverage: 1.0 - alpha }))
 }
 
-fn check(log_ratios: &[f64], first_scale: f64) -> Result<(), StatsError> {
-    finite("e-process", log_ratios, 0)?;
-    within("the first pair's scale", first_scale, f64::MIN_POSITIVE, f64::MAX)
+fn validate_inputs(log_ratios: &[f64], first_scale: f64) -> Result<(), StatsError> {
+    require_finite("e-process", log_ratios, 0)?;
+    require_in_range("the first pair's scale", first_scale, f64::MIN_POSITIVE, f64::MAX)
 }
 
 /// The root mean square of sorted sizes, each at most [`OF_MEDIAN`] times their median.
-fn typical(sizes: &[f64]) -> f64 {
-    let most = OF_MEDIAN * sizes.get(sizes.len() / 2).copied().unwrap_or_default();
-    let squares: f64 = sizes.iter().map(|size| size.min(most).powi(2)).sum();
-    (squares / sizes.len() as f64).sqrt()
+fn winsorized_rms(magnitudes: &[f64]) -> f64 {
+    let cap = WINSORIZE_MEDIAN_MULTIPLE
+        * magnitudes.get(magnitudes.len() / 2).copied().unwrap_or_default();
+    let squares: f64 = magnitudes.iter().map(|size| size.min(cap).powi(2)).sum();
+    (squares / magnitudes.len() as f64).sqrt()
 }
 
 /// ln of the mean of the products, after each value.
-fn wealth(
+fn log_wealth_process(
     values: impl Iterator<Item = f64>,
     first_scale: f64,
-    side: Side,
+    alternative: Alternative,
 ) -> impl Iterator<Item = f64> {
-    let signs: &[f64] = match side {
-        Side::Both => &[1.0, -1.0],
-        Side::Above => &[1.0],
-        Side::Below => &[-1.0],
+    let signs: &[f64] = match alternative {
+        Alternative::TwoSided => &[1.0, -1.0],
+        Alternative::Greater => &[1.0],
+        Alternative::Less => &[-1.0],
     };
     let bets: Vec<f64> =
         signs.iter().flat_map(|sign| LAMBDAS.map(|lambda| sign * lambda)).collect();
     let mut logs = vec![0.0_f64; bets.len()];
     // The sizes of the earlier values, sorted.
-    let mut sizes: Vec<f64> = Vec::new();
+    let mut magnitudes: Vec<f64> = Vec::new();
     values.map(move |value| {
-        let scale = if sizes.is_empty() { first_scale } else { typical(&sizes) };
+        let scale = if magnitudes.is_empty() { first_scale } else { winsorized_rms(&magnitudes) };
         // After only zeros, any other value is infinitely large.
-        let x = if value == 0.0 { 0.0 } else { (value / scale).clamp(-X_MAX, X_MAX) };
+        let x = if value == 0.0 {
+            0.0
+        } else {
+            (value / scale).clamp(-MAX_SCALED_LOG_RATIO, MAX_SCALED_LOG_RATIO)
+        };
         for (log, bet) in logs.iter_mut().zip(&bets) {
             // exp(t) / cosh(t) = 2 / (1 + exp(-2 t))
             let t = (bet * x).clamp(-300.0, 300.0);
             *log += std::f64::consts::LN_2 - libm::log1p(libm::exp(-2.0 * t));
         }
-        let place = sizes.partition_point(|size| *size < value.abs());
-        sizes.insert(place, value.abs());
-        let most = logs.iter().copied().fold(f64::NEG_INFINITY, f64::max);
-        let sum: f64 = logs.iter().map(|log| libm::exp(log - most)).sum();
-        most + libm::log(sum / logs.len() as f64)
+        let position = magnitudes.partition_point(|size| *size < value.abs());
+        magnitudes.insert(position, value.abs());
+        let max_log = logs.iter().copied().fold(f64::NEG_INFINITY, f64::max);
+        let sum: f64 = logs.iter().map(|log| libm::exp(log - max_log)).sum();
+        max_log + libm::log(sum / logs.len() as f64)
     })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::random::Stream;
+    use crate::random::RandomStream;
 
-    fn draws(seed: u64, n: usize, mean: f64, sd: f64) -> Vec<f64> {
-        let mut s = Stream::new(seed, "e-process", 0);
-        (0..n).map(|_| mean + sd * s.normal()).collect()
+    fn normal_sample(seed: u64, n: usize, mean: f64, sd: f64) -> Vec<f64> {
+        let mut s = RandomStream::new(seed, "e-process", 0);
+        (0..n).map(|_| mean + sd * s.standard_normal()).collect()
     }
 
     #[test]
-    fn by_hand() {
+    fn matches_closed_form_values() {
         // With one value as large as the margin, the mean of exp(t) / cosh(t) over both signs is 1.
-        assert!(log_e(&[0.05], 0.05).unwrap()[0].abs() < 1e-12);
-        assert_eq!(log_e(&[], 0.05), Ok(Vec::new()));
+        assert!(log_e_values(&[0.05], 0.05).unwrap()[0].abs() < 1e-12);
+        assert_eq!(log_e_values(&[], 0.05), Ok(Vec::new()));
         // With two values, both are 1 after scaling.
         let factor = |t: f64| 2.0 / (1.0 + (-2.0 * t).exp());
         let product = |t: f64| factor(t).powi(2);
         let six: f64 = LAMBDAS.iter().map(|l| product(*l) + product(-l)).sum();
-        assert!((log_e(&[0.05, 0.05], 0.05).unwrap()[1] - (six / 6.0).ln()).abs() < 1e-12);
-        assert!(log_e(&[f64::NAN], 0.05).is_err() && log_e(&[0.1], 0.0).is_err());
-        assert!(log_e(&[0.0, 0.0, 1.0], 0.05).unwrap()[2].is_finite());
+        assert!((log_e_values(&[0.05, 0.05], 0.05).unwrap()[1] - (six / 6.0).ln()).abs() < 1e-12);
+        assert!(log_e_values(&[f64::NAN], 0.05).is_err() && log_e_values(&[0.1], 0.0).is_err());
+        assert!(log_e_values(&[0.0, 0.0, 1.0], 0.05).unwrap()[2].is_finite());
     }
 
     /// 2,000 experiments without a difference but with drift, evaluated 40 times each, with random
     /// orders.
     #[test]
-    fn looking_at_any_time_costs_nothing() {
-        let mut random_order = Stream::new(3, "coins", 0);
+    fn optional_stopping_keeps_the_error_rate() {
+        let mut random_order = RandomStream::new(3, "coins", 0);
         let ever = (0..2_000).filter(|seed| {
-            let steady = draws(*seed, 40, 0.0, 0.03);
+            let steady = normal_sample(*seed, 40, 0.0, 0.03);
             let d: Vec<f64> = steady
                 .iter()
-                .map(|e| if random_order.below(2) == 1 { 0.02 + e } else { -0.02 - e })
+                .map(|e| if random_order.uniform_below(2) == 1 { 0.02 + e } else { -0.02 - e })
                 .collect();
-            largest(&log_e(&d, 0.05).unwrap()) >= 20.0_f64.ln()
+            max_log_e_value(&log_e_values(&d, 0.05).unwrap()) >= 20.0_f64.ln()
         });
         // At most 5 %, but at least 0.5 %, because a test that never finds anything has no power.
         let ever = ever.count();
@@ -189,39 +200,41 @@ mod tests {
 
     #[test]
     fn a_difference_is_found_and_a_small_one_is_equivalent() {
-        let found = |n: usize, bar: f64| {
-            let is_found =
-                |seed| largest(&log_e(&draws(seed, n, 0.06, 0.05), 0.05).unwrap()) >= bar.ln();
+        let found = |n: usize, threshold: f64| {
+            let is_found = |seed| {
+                max_log_e_value(&log_e_values(&normal_sample(seed, n, 0.06, 0.05), 0.05).unwrap())
+                    >= threshold.ln()
+            };
             (0..200).filter(|seed| is_found(*seed)).count()
         };
         // With 1.2 standard deviations, 89 % are found within 20 pairs, according to an independent
         // simulation.
         assert_eq!(found(8, 100.0), 0);
         assert!((150..=195).contains(&found(20, 100.0)), "{}", found(20, 100.0));
-        let last = |d: &[f64]| largest(&log_e_equivalent(d, 0.05).unwrap());
-        let same = |seed| last(&draws(seed, 30, 0.0, 0.02));
+        let last = |d: &[f64]| max_log_e_value(&log_e_values_for_equivalence(d, 0.05).unwrap());
+        let same = |seed| last(&normal_sample(seed, 30, 0.0, 0.02));
         assert!((0..100).filter(|s| same(*s) >= 100.0_f64.ln()).count() > 95);
-        let at_margin = |seed| last(&draws(seed, 30, 0.05, 0.02));
+        let at_margin = |seed| last(&normal_sample(seed, 30, 0.05, 0.02));
         assert!((0..400).filter(|s| at_margin(*s) >= 20.0_f64.ln()).count() <= 32);
     }
 
     #[test]
     fn the_interval_and_the_e_value_agree() {
         for seed in 0..60 {
-            let d = draws(seed, 20, 0.03, 0.05);
-            let ever = largest(&log_e(&d, 0.05).unwrap()) >= 20.0_f64.ln();
-            let i = interval(&d, 0.05, 0.05).unwrap().unwrap();
+            let d = normal_sample(seed, 20, 0.03, 0.05);
+            let ever = max_log_e_value(&log_e_values(&d, 0.05).unwrap()) >= 20.0_f64.ln();
+            let i = anytime_valid_interval(&d, 0.05, 0.05).unwrap().unwrap();
             assert_eq!(i.excludes_zero(), ever, "{seed}: {i:?}");
         }
         // Five pairs are not enough for an interval.
-        assert_eq!(interval(&draws(1, 5, 0.03, 0.05), 0.05, 0.05), Ok(None));
+        assert_eq!(anytime_valid_interval(&normal_sample(1, 5, 0.03, 0.05), 0.05, 0.05), Ok(None));
     }
 
     #[test]
-    fn the_interval_holds_the_truth_at_all_times() {
+    fn interval_has_anytime_valid_coverage() {
         let missed = (0..300).filter(|seed| {
-            let d = draws(1_000 + seed, 25, 0.1, 0.05);
-            let i = interval(&d, 0.05, 0.05).unwrap();
+            let d = normal_sample(1_000 + seed, 25, 0.1, 0.05);
+            let i = anytime_valid_interval(&d, 0.05, 0.05).unwrap();
             i.is_some_and(|i| !(i.low..=i.high).contains(&0.1))
         });
         assert!(missed.count() <= 15);

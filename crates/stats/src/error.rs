@@ -8,7 +8,7 @@ pub enum StatsError {
     #[error(
         "{what}: {found} values, but at least {needed} are needed; measure longer or add pairs"
     )]
-    TooFew {
+    TooFewValues {
         /// The method.
         what: &'static str,
         /// Its smallest sample.
@@ -20,7 +20,7 @@ pub enum StatsError {
     #[error(
         "{what}: value {value} at position {index} is not {wanted}; leave it out or correct it"
     )]
-    BadValue {
+    InvalidValue {
         /// The method or argument.
         what: &'static str,
         /// Position in the input, from 0.
@@ -44,7 +44,7 @@ pub enum StatsError {
     },
     /// Two inputs that must have the same length differ.
     #[error("{what}: {left} values on one side and {right} on the other; they must be paired")]
-    Lengths {
+    LengthMismatch {
         /// The method.
         what: &'static str,
         /// Length of the first input.
@@ -54,27 +54,36 @@ pub enum StatsError {
     },
     /// All values are equal (or their spread is 0) where the method divides by the spread.
     #[error("{what}: the values do not vary, so there is nothing to estimate")]
-    NoSpread {
+    NoVariance {
         /// The method.
         what: &'static str,
     },
 }
 
 /// Checks that there are at least `needed` values and that each is finite.
-pub(crate) fn finite(what: &'static str, values: &[f64], needed: usize) -> Result<(), StatsError> {
+pub(crate) fn require_finite(
+    what: &'static str,
+    values: &[f64],
+    needed: usize,
+) -> Result<(), StatsError> {
     if values.len() < needed {
-        return Err(StatsError::TooFew { what, needed, found: values.len() });
+        return Err(StatsError::TooFewValues { what, needed, found: values.len() });
     }
     match values.iter().position(|v| !v.is_finite()) {
         Some(index) => {
-            Err(StatsError::BadValue { what, index, value: values[index], wanted: "finite" })
+            Err(StatsError::InvalidValue { what, index, value: values[index], wanted: "finite" })
         }
         None => Ok(()),
     }
 }
 
 /// Checks that `value` lies in `low..=high` (NaN does not).
-pub fn within(what: &'static str, value: f64, low: f64, high: f64) -> Result<(), StatsError> {
+pub fn require_in_range(
+    what: &'static str,
+    value: f64,
+    low: f64,
+    high: f64,
+) -> Result<(), StatsError> {
     if (low..=high).contains(&value) {
         Ok(())
     } else {
@@ -83,14 +92,14 @@ pub fn within(what: &'static str, value: f64, low: f64, high: f64) -> Result<(),
 }
 
 /// The values in ascending order.
-pub fn sorted(values: &[f64]) -> Vec<f64> {
+pub fn sorted_copy(values: &[f64]) -> Vec<f64> {
     let mut v = values.to_vec();
     v.sort_unstable_by(f64::total_cmp);
     v
 }
 
 /// Middle value of sorted values (mean of the two middle ones), NaN when empty.
-pub fn median_sorted(v: &[f64]) -> f64 {
+pub fn median_of_sorted(v: &[f64]) -> f64 {
     match v.len() {
         0 => f64::NAN,
         n if n % 2 == 1 => v[n / 2],
@@ -99,7 +108,7 @@ pub fn median_sorted(v: &[f64]) -> f64 {
 }
 
 /// Mean and variance (divided by n - 1) in one pass over the deviations; `(NaN, NaN)` when empty.
-pub fn mean_variance(v: &[f64]) -> (f64, f64) {
+pub fn mean_and_variance(v: &[f64]) -> (f64, f64) {
     let n = v.len() as f64;
     let mean = v.iter().sum::<f64>() / n;
     let squares: f64 = v.iter().map(|x| (x - mean) * (x - mean)).sum();

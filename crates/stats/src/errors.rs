@@ -4,23 +4,23 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use fwit_quantities::sample::Outcome;
+use fwit_quantities::sample::RequestOutcome;
 
 /// Most groups. After that, requests with new texts are counted in one group per outcome, operation
 /// and node.
-pub const GROUPS_MAX: usize = 400;
+pub const MAX_ERROR_GROUPS: usize = 400;
 /// Samples that are kept per group: the first ones.
-pub const SAMPLES_MAX: usize = 5;
+pub const MAX_SAMPLES_PER_GROUP: usize = 5;
 /// The text of these common groups.
-pub const OTHERS: &str = "(more kinds of errors)";
+pub const OVERFLOW_GROUP_MESSAGE: &str = "(more kinds of errors)";
 /// Most characters of a text.
-const TEXT_MAX: usize = 240;
+const MAX_MESSAGE_CHARS: usize = 240;
 
 /// The key of a group.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ErrorKey {
     /// How the requests ended.
-    pub outcome: Outcome,
+    pub outcome: RequestOutcome,
     pub op: u8,
     /// Node asked.
     pub node: u16,
@@ -56,34 +56,34 @@ pub struct ErrorSample {
 
 /// All groups.
 #[derive(Clone, Debug, Default)]
-pub struct ErrorBook {
+pub struct ErrorAggregator {
     groups: BTreeMap<ErrorKey, ErrorTally>,
 }
 
-impl ErrorBook {
+impl ErrorAggregator {
     /// Counts a failed request.
-    pub fn add(&mut self, mut key: ErrorKey, sample: ErrorSample) {
-        key.text = shorten(&key.text);
-        if self.groups.len() >= GROUPS_MAX && !self.groups.contains_key(&key) {
-            key.text = OTHERS.into();
+    pub fn record(&mut self, mut key: ErrorKey, sample: ErrorSample) {
+        key.text = normalize_message(&key.text);
+        if self.groups.len() >= MAX_ERROR_GROUPS && !self.groups.contains_key(&key) {
+            key.text = OVERFLOW_GROUP_MESSAGE.into();
         }
-        let at = sample.at_us;
+        let at_us = sample.at_us;
         let group = self.groups.entry(key).or_insert_with(|| ErrorTally {
             count: 0,
-            first_us: at,
-            last_us: at,
+            first_us: at_us,
+            last_us: at_us,
             samples: Vec::new(),
         });
         group.count += 1;
-        group.first_us = group.first_us.min(at);
-        group.last_us = group.last_us.max(at);
-        if group.samples.len() < SAMPLES_MAX {
+        group.first_us = group.first_us.min(at_us);
+        group.last_us = group.last_us.max(at_us);
+        if group.samples.len() < MAX_SAMPLES_PER_GROUP {
             group.samples.push(sample);
         }
     }
 
     /// The groups, most frequent first.
-    pub fn sorted(&self) -> Vec<(&ErrorKey, &ErrorTally)> {
+    pub fn groups_by_frequency(&self) -> Vec<(&ErrorKey, &ErrorTally)> {
         let mut list: Vec<_> = self.groups.iter().collect();
         list.sort_by(|a, b| b.1.count.cmp(&a.1.count).then(a.0.cmp(b.0)));
         list
@@ -91,11 +91,12 @@ impl ErrorBook {
 }
 
 /// The first line, without control characters, cut at a character's edge.
-fn shorten(text: &str) -> String {
+fn normalize_message(text: &str) -> String {
     let line = text.trim().lines().next().unwrap_or_default();
-    let clean: String = line.chars().filter(|c| !c.is_control()).take(TEXT_MAX + 1).collect();
-    if clean.chars().count() > TEXT_MAX {
-        clean.chars().take(TEXT_MAX - 1).chain(['…']).collect()
+    let clean: String =
+        line.chars().filter(|c| !c.is_control()).take(MAX_MESSAGE_CHARS + 1).collect();
+    if clean.chars().count() > MAX_MESSAGE_CHARS {
+        clean.chars().take(MAX_MESSAGE_CHARS - 1).chain(['…']).collect()
     } else {
         clean
     }
@@ -105,28 +106,30 @@ fn shorten(text: &str) -> String {
 mod tests {
     use super::*;
 
-    fn add(book: &mut ErrorBook, text: &str, at_us: u64) {
-        let key = ErrorKey { outcome: Outcome::Network, op: 0, node: 0, text: text.into() };
-        book.add(key, ErrorSample { at_us, client: 1, status: 0, took_us: 5 });
+    fn record_network_error(errors: &mut ErrorAggregator, text: &str, at_us: u64) {
+        let key = ErrorKey { outcome: RequestOutcome::Network, op: 0, node: 0, text: text.into() };
+        errors.record(key, ErrorSample { at_us, client: 1, status: 0, took_us: 5 });
     }
 
     #[test]
-    fn groups_count_and_keep_a_few() {
-        let mut book = ErrorBook::default();
-        (0..20).for_each(|i| add(&mut book, "refused", 100 - i));
-        add(&mut book, "reset\nsecond line", 7);
-        let sorted = book.sorted();
+    fn groups_count_errors_and_retain_first_samples() {
+        let mut errors = ErrorAggregator::default();
+        (0..20).for_each(|i| record_network_error(&mut errors, "refused", 100 - i));
+        record_network_error(&mut errors, "reset\nsecond line", 7);
+        let sorted = errors.groups_by_frequency();
         assert_eq!((sorted[0].1.count, sorted[0].1.first_us, sorted[0].1.last_us), (20, 81, 100));
-        assert_eq!(sorted[0].1.samples.len(), SAMPLES_MAX);
+        assert_eq!(sorted[0].1.samples.len(), MAX_SAMPLES_PER_GROUP);
         assert_eq!(sorted[1].0.text, "reset");
     }
 
     #[test]
     fn memory_is_bounded() {
-        let mut book = ErrorBook::default();
-        (0..5_000).for_each(|i| add(&mut book, &format!("{i} {}", "é".repeat(1_000)), i));
-        assert!(book.groups.len() <= GROUPS_MAX + 1);
-        assert_eq!(book.groups.values().map(|g| g.count).sum::<u64>(), 5_000);
-        assert!(book.groups.keys().all(|k| k.text.chars().count() <= TEXT_MAX));
+        let mut errors = ErrorAggregator::default();
+        (0..5_000).for_each(|i| {
+            record_network_error(&mut errors, &format!("{i} {}", "é".repeat(1_000)), i)
+        });
+        assert!(errors.groups.len() <= MAX_ERROR_GROUPS + 1);
+        assert_eq!(errors.groups.values().map(|g| g.count).sum::<u64>(), 5_000);
+        assert!(errors.groups.keys().all(|k| k.text.chars().count() <= MAX_MESSAGE_CHARS));
     }
 }

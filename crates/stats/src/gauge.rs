@@ -4,20 +4,26 @@ use fwit_quantities::units::Micros;
 
 /// A counter and its integral over time, per second.
 #[derive(Clone, Debug)]
-pub struct Gauge {
+pub struct TimeWeightedGauge {
     start: Micros,
     value: u32,
-    since: Micros,
+    last_update: Micros,
     /// End of the second that `since` lies in.
     second_ends: Micros,
     /// Value times microseconds, for each second since the start. The last second is incomplete.
     by_second: Vec<f64>,
 }
 
-impl Gauge {
+impl TimeWeightedGauge {
     /// A gauge with value zero, from `start` on.
-    pub fn new(start: Micros) -> Gauge {
-        Gauge { start, value: 0, since: start, second_ends: start, by_second: Vec::new() }
+    pub fn new(start: Micros) -> TimeWeightedGauge {
+        TimeWeightedGauge {
+            start,
+            value: 0,
+            last_update: start,
+            second_ends: start,
+            by_second: Vec::new(),
+        }
     }
 
     /// The value now.
@@ -26,19 +32,19 @@ impl Gauge {
     }
 
     /// One more from `now` on.
-    pub fn up(&mut self, now: Micros) {
-        self.advance(now);
+    pub fn increment(&mut self, now: Micros) {
+        self.advance_to(now);
         self.value += 1;
     }
 
     /// One more from `from` on, which is told at `now` only.
-    pub fn up_since(&mut self, from: Micros, now: Micros) {
-        self.advance(now);
+    pub fn increment_backdated(&mut self, from: Micros, now: Micros) {
+        self.advance_to(now);
         let start = self.start;
         let mut at = from.max(start);
-        while at < self.since {
+        while at < self.last_update {
             let second = (at.since(start).0 / 1_000_000) as usize;
-            let stop = self.since.min(start + Micros((second as u64 + 1) * 1_000_000));
+            let stop = self.last_update.min(start + Micros((second as u64 + 1) * 1_000_000));
             if let Some(area) = self.by_second.get_mut(second) {
                 *area += stop.since(at).0 as f64;
             }
@@ -48,80 +54,80 @@ impl Gauge {
     }
 
     /// One less from `now` on.
-    pub fn down(&mut self, now: Micros) {
-        self.advance(now);
+    pub fn decrement(&mut self, now: Micros) {
+        self.advance_to(now);
         self.value = self.value.saturating_sub(1);
     }
 
     /// Updates the integral to `now`. Does nothing if `now` is earlier than the last update.
-    pub fn advance(&mut self, now: Micros) {
-        while self.since < now {
-            if self.since == self.second_ends {
+    pub fn advance_to(&mut self, now: Micros) {
+        while self.last_update < now {
+            if self.last_update == self.second_ends {
                 self.second_ends += Micros(1_000_000);
                 self.by_second.push(0.0);
             }
             let stop = now.min(self.second_ends);
             if let Some(area) = self.by_second.last_mut() {
-                *area += f64::from(self.value) * stop.since(self.since).0 as f64;
+                *area += f64::from(self.value) * stop.since(self.last_update).0 as f64;
             }
-            self.since = stop;
+            self.last_update = stop;
         }
     }
 
     /// The average over a whole second of the run.
-    pub fn second(&self, second: usize) -> f64 {
+    pub fn mean_in_second(&self, second: usize) -> f64 {
         self.by_second.get(second).map_or(0.0, |area| area / 1e6)
     }
 }
 
 /// A gauge's integral over a window only.
 #[derive(Clone, Copy, Debug)]
-pub struct WindowArea {
+pub struct WindowedGauge {
     value: u32,
-    since: Micros,
+    last_update: Micros,
     from: Micros,
     to: Micros,
     area: f64,
 }
 
-impl WindowArea {
+impl WindowedGauge {
     /// Over `from..to`.
-    pub fn new(from: Micros, to: Micros) -> WindowArea {
-        WindowArea { value: 0, since: from, from, to, area: 0.0 }
+    pub fn new(from: Micros, to: Micros) -> WindowedGauge {
+        WindowedGauge { value: 0, last_update: from, from, to, area: 0.0 }
     }
 
     /// The value becomes `value` at `now`.
     pub fn set(&mut self, value: u32, now: Micros) {
         let now = now.clamp(self.from, self.to);
-        self.area += f64::from(self.value) * now.since(self.since).0 as f64;
-        self.since = self.since.max(now);
+        self.area += f64::from(self.value) * now.since(self.last_update).0 as f64;
+        self.last_update = self.last_update.max(now);
         self.value = value;
     }
 
     /// One more from `now` on.
-    pub fn up(&mut self, now: Micros) {
+    pub fn increment(&mut self, now: Micros) {
         self.set(self.value + 1, now);
     }
 
     /// One more from `from` on, which is told at `now` only.
-    pub fn up_since(&mut self, from: Micros, now: Micros) {
-        self.up(now);
+    pub fn increment_backdated(&mut self, from: Micros, now: Micros) {
+        self.increment(now);
         self.area += now.min(self.to).since(from.max(self.from)).0 as f64;
     }
 
     /// Ends the window at `to`, if that is earlier than its end. Later changes are not counted.
-    pub fn end(&mut self, to: Micros) {
+    pub fn end_window_at(&mut self, to: Micros) {
         self.set(self.value, to.min(self.to));
         self.to = self.to.min(to).max(self.from);
     }
 
     /// One less from `now` on.
-    pub fn down(&mut self, now: Micros) {
+    pub fn decrement(&mut self, now: Micros) {
         self.set(self.value.saturating_sub(1), now);
     }
 
     /// The average from the window's start to `now` (or its end); zero before it starts.
-    pub fn mean(&self, now: Micros) -> f64 {
+    pub fn mean_until(&self, now: Micros) -> f64 {
         let mut upto = *self;
         upto.set(self.value, now);
         let length = now.clamp(self.from, self.to).since(self.from).0;
@@ -134,34 +140,34 @@ mod tests {
     use super::*;
 
     #[test]
-    fn seconds_are_split_at_their_edges() {
-        let mut g = Gauge::new(Micros(500_000));
-        g.up(Micros(1_000_000)); // 0.5 s into second 0
-        g.up(Micros(2_000_000)); // 0.5 s into second 1
-        g.down(Micros(4_500_000)); // start of second 4
-        g.advance(Micros(5_500_000));
-        let seconds: Vec<f64> = (0..6).map(|s| g.second(s)).collect();
+    fn splits_integral_at_second_boundaries() {
+        let mut g = TimeWeightedGauge::new(Micros(500_000));
+        g.increment(Micros(1_000_000)); // 0.5 s into second 0
+        g.increment(Micros(2_000_000)); // 0.5 s into second 1
+        g.decrement(Micros(4_500_000)); // start of second 4
+        g.advance_to(Micros(5_500_000));
+        let seconds: Vec<f64> = (0..6).map(|s| g.mean_in_second(s)).collect();
         assert_eq!(seconds, [0.5, 1.5, 2.0, 2.0, 1.0, 0.0]);
     }
 
     #[test]
-    fn a_window_sees_only_what_lies_in_it() {
-        let mut w = WindowArea::new(Micros(10), Micros(20));
-        w.up(Micros(0));
-        w.up(Micros(15));
-        assert_eq!(w.mean(Micros(5)), 0.0);
-        assert_eq!(w.mean(Micros(20)), 1.5);
-        w.down(Micros(25));
-        assert_eq!(w.mean(Micros(30)), 1.5);
+    fn window_ignores_time_outside_it() {
+        let mut w = WindowedGauge::new(Micros(10), Micros(20));
+        w.increment(Micros(0));
+        w.increment(Micros(15));
+        assert_eq!(w.mean_until(Micros(5)), 0.0);
+        assert_eq!(w.mean_until(Micros(20)), 1.5);
+        w.decrement(Micros(25));
+        assert_eq!(w.mean_until(Micros(30)), 1.5);
     }
 
     #[test]
-    fn a_clock_that_steps_back_takes_no_time_away() {
-        let mut g = Gauge::new(Micros(0));
-        g.up(Micros(1_000_000));
-        g.down(Micros(900_000));
-        g.advance(Micros(2_000_000));
-        assert_eq!(g.second(1), 0.0);
+    fn tolerates_clock_stepping_back() {
+        let mut g = TimeWeightedGauge::new(Micros(0));
+        g.increment(Micros(1_000_000));
+        g.decrement(Micros(900_000));
+        g.advance_to(Micros(2_000_000));
+        assert_eq!(g.mean_in_second(1), 0.0);
         assert_eq!(g.value(), 0);
     }
 }

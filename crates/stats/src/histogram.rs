@@ -4,7 +4,7 @@ use hdrhistogram::Histogram;
 
 /// The largest latency that histograms record, µs: ten minutes, the longest timeout of a plan.
 /// Larger values count as this one.
-pub const LATENCY_MAX: u64 = 600_000_000;
+pub const MAX_LATENCY_US: u64 = 600_000_000;
 
 /// An empty latency histogram with a resolution of 1 µs and three significant digits.
 pub fn new_histogram() -> Histogram<u64> {
@@ -16,6 +16,6 @@ pub fn new_histogram() -> Histogram<u64> {
 }
 
 /// Counts a latency. Recording can't fail, because the histogram grows.
-pub fn count(histogram: &mut Histogram<u64>, value: u64) {
-    histogram.record(value.min(LATENCY_MAX)).ok();
+pub fn record_latency(histogram: &mut Histogram<u64>, value: u64) {
+    histogram.record(value.min(MAX_LATENCY_US)).ok();
 }

@@ -52,7 +52,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn mean_and_deviation() {
+    fn computes_and_merges_mean_and_deviation() {
         let mut whole = Moments::default();
         let (mut a, mut b) = (Moments::default(), Moments::default());
         for (i, v) in [3, 7, 7, 19].into_iter().enumerate() {
@@ -68,7 +68,7 @@ mod tests {
     }
 
     #[test]
-    fn absurd_values_do_not_wrap() {
+    fn huge_values_do_not_overflow() {
         let mut m = Moments::default();
         (0..5).for_each(|_| m.add(u64::MAX));
         assert!(m.mean() > 1e19 && m.sd().is_finite());

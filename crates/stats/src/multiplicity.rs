@@ -9,8 +9,8 @@ use super::error::StatsError;
 ///
 /// Source: Hochberg, "A Sharper Bonferroni Procedure for Multiple Tests of Significance",
 /// Biometrika 75, 1988.
-pub fn hochberg(p: &[f64]) -> Result<Vec<f64>, StatsError> {
-    let order = ascending(p)?;
+pub fn hochberg_adjust(p: &[f64]) -> Result<Vec<f64>, StatsError> {
+    let order = indices_by_ascending_p(p)?;
     let mut out = vec![f64::NAN; p.len()];
     let mut smallest = 1.0_f64;
     for (rank, &i) in order.iter().enumerate().rev() {
@@ -20,12 +20,12 @@ pub fn hochberg(p: &[f64]) -> Result<Vec<f64>, StatsError> {
     Ok(out)
 }
 
-fn ascending(p: &[f64]) -> Result<Vec<usize>, StatsError> {
+fn indices_by_ascending_p(p: &[f64]) -> Result<Vec<usize>, StatsError> {
     if let Some((index, &value)) =
         p.iter().enumerate().find(|(_, v)| !v.is_nan() && !(0.0..=1.0).contains(*v))
     {
         let (what, wanted) = ("p-values", "between 0 and 1");
-        return Err(StatsError::BadValue { what, index, value, wanted });
+        return Err(StatsError::InvalidValue { what, index, value, wanted });
     }
     let mut order: Vec<usize> = (0..p.len()).filter(|&i| !p[i].is_nan()).collect();
     order.sort_by(|a, b| p[*a].total_cmp(&p[*b]));
@@ -39,24 +39,28 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn reference_values() {
-        let v = &vectors::all()["multiplicity"];
-        let p = vectors::list(&v["p"]);
-        vectors::assert_close(&hochberg(&p).unwrap(), &vectors::list(&v["hochberg"]), 1e-12);
+    fn matches_reference_values() {
+        let v = &vectors::load_reference_values()["multiplicity"];
+        let p = vectors::as_f64_list(&v["p"]);
+        vectors::assert_close(
+            &hochberg_adjust(&p).unwrap(),
+            &vectors::as_f64_list(&v["hochberg"]),
+            1e-12,
+        );
     }
 
     #[test]
-    fn order_is_kept_and_nan_is_no_test() {
-        let adjusted = hochberg(&[0.04, f64::NAN, 0.01]).unwrap();
+    fn preserves_order_and_excludes_nan() {
+        let adjusted = hochberg_adjust(&[0.04, f64::NAN, 0.01]).unwrap();
         assert!(adjusted[2] == 0.02 && adjusted[1].is_nan());
-        assert!(hochberg(&[]).unwrap().is_empty());
-        assert!(hochberg(&[1.5]).unwrap_err().to_string().contains("1.5 at position 0"));
+        assert!(hochberg_adjust(&[]).unwrap().is_empty());
+        assert!(hochberg_adjust(&[1.5]).unwrap_err().to_string().contains("1.5 at position 0"));
     }
 
     proptest! {
         #[test]
-        fn never_below_the_raw_value(p in prop::collection::vec(0.0_f64..=1.0, 0..30)) {
-            let adjusted = hochberg(&p).unwrap();
+        fn adjusted_p_is_never_below_raw_p(p in prop::collection::vec(0.0_f64..=1.0, 0..30)) {
+            let adjusted = hochberg_adjust(&p).unwrap();
             prop_assert!(p.iter().zip(&adjusted).all(|(raw, corrected)| raw <= corrected && *corrected <= 1.0));
         }
     }

@@ -5,18 +5,18 @@
 //! `d = ln(B / A)` (no unit). So exp(d) is a ratio, and swapping the variants only changes the
 //! sign.
 
-use super::error::{StatsError, finite, median_sorted, within};
-use super::random::Stream;
-use super::signed_rank::interval_rank;
+use super::error::{StatsError, median_of_sorted, require_finite, require_in_range};
+use super::random::RandomStream;
+use super::signed_rank::walsh_interval_rank;
 
 /// Largest number of pairs for which all sign flips are tried.
-pub const EXACT_FLIPS: usize = 12;
+pub const MAX_PAIRS_FOR_EXACT_FLIPS: usize = 12;
 /// Number of random flips for more pairs.
-pub const RANDOM_FLIPS: u32 = 10_000;
+pub const RANDOM_FLIP_COUNT: u32 = 10_000;
 
 /// An interval of log ratios.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub struct Interval {
+pub struct LogRatioInterval {
     /// Lower end.
     pub low: f64,
     /// Upper end.
@@ -25,14 +25,14 @@ pub struct Interval {
     pub coverage: f64,
 }
 
-impl Interval {
+impl LogRatioInterval {
     /// Whether 0 (no difference) is outside.
     pub fn excludes_zero(&self) -> bool {
         self.low > 0.0 || self.high < 0.0
     }
 
     /// Whether the whole interval is strictly between `-margin` and `margin`.
-    pub fn inside(&self, margin: f64) -> bool {
+    pub fn is_within_margin(&self, margin: f64) -> bool {
         self.low > -margin && self.high < margin
     }
 }
@@ -41,14 +41,14 @@ impl Interval {
 ///
 /// # Errors
 /// Different lengths, or a value that is not positive and finite.
-pub fn log_ratios(a: &[f64], b: &[f64]) -> Result<Vec<f64>, StatsError> {
+pub fn paired_log_ratios(a: &[f64], b: &[f64]) -> Result<Vec<f64>, StatsError> {
     let what = "paired comparison";
     if a.len() != b.len() {
-        return Err(StatsError::Lengths { what, left: a.len(), right: b.len() });
+        return Err(StatsError::LengthMismatch { what, left: a.len(), right: b.len() });
     }
     for side in [a, b] {
         if let Some(index) = side.iter().position(|v| !(v.is_finite() && *v > 0.0)) {
-            return Err(StatsError::BadValue {
+            return Err(StatsError::InvalidValue {
                 what,
                 index,
                 value: side[index],
@@ -62,9 +62,9 @@ pub fn log_ratios(a: &[f64], b: &[f64]) -> Result<Vec<f64>, StatsError> {
 /// Hodges-Lehmann estimate: the median of all Walsh averages.
 ///
 /// Source: Hodges and Lehmann, Ann. Math. Statist. 34, 1963.
-pub fn hodges_lehmann(d: &[f64]) -> Result<f64, StatsError> {
-    finite("Hodges-Lehmann estimate", d, 1)?;
-    Ok(median_sorted(&walsh_averages(d)))
+pub fn hodges_lehmann_estimate(d: &[f64]) -> Result<f64, StatsError> {
+    require_finite("Hodges-Lehmann estimate", d, 1)?;
+    Ok(median_of_sorted(&walsh_averages(d)))
 }
 
 /// The Wilcoxon interval of the Hodges-Lehmann estimate at a level; `None` when the sample is too
@@ -72,9 +72,12 @@ pub fn hodges_lehmann(d: &[f64]) -> Result<f64, StatsError> {
 ///
 /// # Errors
 /// No value, one that is not finite, or a level outside (0, 1).
-pub fn hodges_lehmann_interval(d: &[f64], level: f64) -> Result<Option<Interval>, StatsError> {
-    finite("Hodges-Lehmann interval", d, 1)?;
-    within("a confidence level", level, 1e-9, 1.0 - 1e-9)?;
+pub fn hodges_lehmann_interval(
+    d: &[f64],
+    level: f64,
+) -> Result<Option<LogRatioInterval>, StatsError> {
+    require_finite("Hodges-Lehmann interval", d, 1)?;
+    require_in_range("a confidence level", level, 1e-9, 1.0 - 1e-9)?;
     Ok(walsh_interval(&walsh_averages(d), d.len(), level))
 }
 
@@ -88,9 +91,9 @@ fn walsh_averages(d: &[f64]) -> Vec<f64> {
     out
 }
 
-fn walsh_interval(walsh: &[f64], n: usize, level: f64) -> Option<Interval> {
-    let (k, coverage) = interval_rank(n, level)?;
-    Some(Interval {
+fn walsh_interval(walsh: &[f64], n: usize, level: f64) -> Option<LogRatioInterval> {
+    let (k, coverage) = walsh_interval_rank(n, level)?;
+    Some(LogRatioInterval {
         low: *walsh.get(k - 1)?,
         high: *walsh.get(walsh.len().checked_sub(k)?)?,
         coverage,
@@ -102,36 +105,36 @@ fn walsh_interval(walsh: &[f64], n: usize, level: f64) -> Option<Interval> {
 ///
 /// Source: Fisher, *The Design of Experiments*, 1935, 21; Phipson and Smyth, SAGMB 9, 2010 for the
 /// count.
-pub fn sign_flip(d: &[f64], seed: u64) -> Result<f64, StatsError> {
-    finite("sign-flip test", d, 1)?;
+pub fn sign_flip_p_value(d: &[f64], seed: u64) -> Result<f64, StatsError> {
+    require_finite("sign-flip test", d, 1)?;
     let scale: f64 = d.iter().map(|v| v.abs()).sum();
     // Sums of the same numbers in another order can differ by rounding errors, so this has a
     // tolerance.
-    let bar = d.iter().sum::<f64>().abs() - 1e-12 * scale;
-    let extreme = |flips: u64| {
+    let threshold = d.iter().sum::<f64>().abs() - 1e-12 * scale;
+    let is_as_extreme = |flips: u64| {
         let sum: f64 =
             d.iter().enumerate().map(|(i, v)| if flips >> i & 1 == 1 { -v } else { *v }).sum();
-        sum.abs() >= bar
+        sum.abs() >= threshold
     };
-    if d.len() <= EXACT_FLIPS {
+    if d.len() <= MAX_PAIRS_FOR_EXACT_FLIPS {
         let all = 1_u64 << d.len();
-        return Ok((0..all).filter(|&f| extreme(f)).count() as f64 / all as f64);
+        return Ok((0..all).filter(|&f| is_as_extreme(f)).count() as f64 / all as f64);
     }
-    let mut stream = Stream::new(seed, "sign-flip", 0);
+    let mut stream = RandomStream::new(seed, "sign-flip", 0);
     let mut hits = 1_u32;
-    for _ in 0..RANDOM_FLIPS {
+    for _ in 0..RANDOM_FLIP_COUNT {
         let mut sum = 0.0;
         for chunk in d.chunks(64) {
-            let bits = stream.bits();
+            let bits = stream.next_u64();
             sum += chunk
                 .iter()
                 .enumerate()
                 .map(|(i, v)| if bits >> i & 1 == 1 { -v } else { *v })
                 .sum::<f64>();
         }
-        hits += u32::from(sum.abs() >= bar);
+        hits += u32::from(sum.abs() >= threshold);
     }
-    Ok(f64::from(hits) / f64::from(RANDOM_FLIPS + 1))
+    Ok(f64::from(hits) / f64::from(RANDOM_FLIP_COUNT + 1))
 }
 
 #[cfg(test)]

@@ -5,22 +5,22 @@
 //! The planned difference is larger than the margin. If it were equal to the margin, no number of
 //! pairs could reliably show that the difference is larger than the margin.
 
-use super::error::{StatsError, within};
-use super::special::{chi2_upper, normal_quantile};
+use super::error::{StatsError, require_in_range};
+use super::special::{chi2_upper_tail, normal_quantile};
 
 /// The true difference that the number of pairs is planned for, in margins.
-pub const PLANNED_MARGINS: f64 = 1.5;
+pub const PLANNED_EFFECT_IN_MARGINS: f64 = 1.5;
 /// The probability that an experiment reports this difference.
-pub const POWER: f64 = 0.8;
+pub const TARGET_POWER: f64 = 0.8;
 
 /// The number of pairs needed, based on the spread so far.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Needed {
+pub struct RequiredPairs {
     /// Total number of pairs if the true spread equals the observed one.
     pub pairs: u64,
     /// Total number of pairs if the true spread is at its upper 80 % confidence limit. With few
     /// pairs, this limit is far above the observed spread.
-    pub at_most: u64,
+    pub upper_bound: u64,
 }
 
 /// The total number of pairs needed to report a true log ratio of `effect` with probability 0.8 at
@@ -39,31 +39,31 @@ pub struct Needed {
 /// `freedom` is 0.
 pub fn pairs_needed(
     sd: f64,
-    freedom: usize,
+    df: usize,
     effect: f64,
     level: f64,
-    fewest: u64,
-) -> Result<Needed, StatsError> {
-    within("the standard deviation of the pairs", sd, 0.0, f64::MAX)?;
-    within("the difference to be seen", effect, f64::MIN_POSITIVE, f64::MAX)?;
-    within("the level", level, 1e-12, 1.0 - 1e-12)?;
-    within("the degrees of freedom", freedom as f64, 1.0, f64::MAX)?;
+    min_pairs: u64,
+) -> Result<RequiredPairs, StatsError> {
+    require_in_range("the standard deviation of the pairs", sd, 0.0, f64::MAX)?;
+    require_in_range("the difference to be seen", effect, f64::MIN_POSITIVE, f64::MAX)?;
+    require_in_range("the level", level, 1e-12, 1.0 - 1e-12)?;
+    require_in_range("the degrees of freedom", df as f64, 1.0, f64::MAX)?;
     let z = normal_quantile(1.0 - level / 2.0);
     let pairs_for = |sd: f64| {
-        let root = (z + normal_quantile(POWER)) * sd / effect;
-        ((root * root + z * z / 2.0 - 1e-9).ceil() as u64).max(fewest)
+        let root = (z + normal_quantile(TARGET_POWER)) * sd / effect;
+        ((root * root + z * z / 2.0 - 1e-9).ceil() as u64).max(min_pairs)
     };
-    let freedom = freedom as f64;
-    let upper = sd * (freedom / chi2_quantile(1.0 - POWER, freedom)).sqrt();
-    Ok(Needed { pairs: pairs_for(sd), at_most: pairs_for(upper) })
+    let df = df as f64;
+    let upper = sd * (df / chi2_quantile(1.0 - TARGET_POWER, df)).sqrt();
+    Ok(RequiredPairs { pairs: pairs_for(sd), upper_bound: pairs_for(upper) })
 }
 
 /// The `p`-quantile of the chi-squared distribution.
-fn chi2_quantile(p: f64, freedom: f64) -> f64 {
-    let (mut low, mut high) = (0.0, 10.0 * freedom + 10.0);
+fn chi2_quantile(p: f64, df: f64) -> f64 {
+    let (mut low, mut high) = (0.0, 10.0 * df + 10.0);
     for _ in 0..100 {
         let middle = f64::midpoint(low, high);
-        if 1.0 - chi2_upper(middle, freedom) < p { low = middle } else { high = middle }
+        if 1.0 - chi2_upper_tail(middle, df) < p { low = middle } else { high = middle }
     }
     f64::midpoint(low, high)
 }
@@ -73,23 +73,26 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reference_values() {
+    fn matches_reference_values() {
         // scipy.stats.chi2.ppf(0.2, [1, 8, 18])
-        for (freedom, quantile) in [(1.0, 0.064_184_8), (8.0, 4.593_574), (18.0, 12.856_953)] {
-            assert!((chi2_quantile(0.2, freedom) - quantile).abs() < 1e-5, "{freedom}");
+        for (df, quantile) in [(1.0, 0.064_184_8), (8.0, 4.593_574), (18.0, 12.856_953)] {
+            assert!((chi2_quantile(0.2, df) - quantile).abs() < 1e-5, "{df}");
         }
         // (1.959964 + 0.841621)^2 (0.05 / 0.07)^2 + 1.92 = 5.92; at 0.01: 7.05 + 3.32 = 9.28.
         let needed = |level| pairs_needed(0.05, 8, 0.07, level, 6).unwrap();
         assert_eq!((needed(0.05).pairs, needed(0.01).pairs), (6, 10));
         // The upper limit of `sd` is 1.3197 times `sd`, so 11.68 (0.9427)^2 ... + 3.32.
-        assert_eq!(needed(0.01).at_most, 14);
+        assert_eq!(needed(0.01).upper_bound, 14);
     }
 
     #[test]
-    fn two_pairs_say_little_and_bad_input_says_so() {
+    fn small_pilot_gives_high_upper_bound_and_invalid_input_fails() {
         let pilot = pairs_needed(0.03, 1, 0.07, 0.01, 8).unwrap();
-        assert!(pilot.pairs == 8 && pilot.at_most > 30, "{pilot:?}");
-        assert_eq!(pairs_needed(0.0, 1, 0.05, 0.05, 6), Ok(Needed { pairs: 6, at_most: 6 }));
+        assert!(pilot.pairs == 8 && pilot.upper_bound > 30, "{pilot:?}");
+        assert_eq!(
+            pairs_needed(0.0, 1, 0.05, 0.05, 6),
+            Ok(RequiredPairs { pairs: 6, upper_bound: 6 })
+        );
         assert!(pairs_needed(f64::NAN, 1, 0.05, 0.05, 6).is_err());
         assert!(pairs_needed(0.1, 0, 0.05, 0.05, 6).is_err());
         assert!(pairs_needed(0.1, 1, 0.0, 0.05, 6).is_err());

@@ -14,11 +14,11 @@ use rand_xoshiro::rand_core::{RngCore, SeedableRng};
 
 /// One stream of random numbers.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Stream {
+pub struct RandomStream {
     rng: Xoshiro256PlusPlus,
 }
 
-impl Stream {
+impl RandomStream {
     /// The stream for `seed` (the plan's), `label` (its purpose, such as `"keys"`) and `index` (of
     /// the client, node or pair). The same arguments always give the same stream, on every
     /// platform.
@@ -30,48 +30,48 @@ impl Stream {
         for byte in label.bytes() {
             hash = (hash ^ u64::from(byte)).wrapping_mul(0x0000_0100_0000_01b3);
         }
-        let mut state = mix(seed.wrapping_add(GOLDEN));
-        state = mix(state ^ hash.wrapping_add(GOLDEN));
-        state = mix(state ^ (label.len() as u64).wrapping_mul(GOLDEN));
-        state = mix(state ^ index.wrapping_add(GOLDEN));
+        let mut state = splitmix64_mix(seed.wrapping_add(GOLDEN_GAMMA));
+        state = splitmix64_mix(state ^ hash.wrapping_add(GOLDEN_GAMMA));
+        state = splitmix64_mix(state ^ (label.len() as u64).wrapping_mul(GOLDEN_GAMMA));
+        state = splitmix64_mix(state ^ index.wrapping_add(GOLDEN_GAMMA));
         let mut bytes = [0_u8; 32];
         for chunk in bytes.chunks_exact_mut(8) {
-            state = state.wrapping_add(GOLDEN);
-            chunk.copy_from_slice(&mix(state).to_le_bytes());
+            state = state.wrapping_add(GOLDEN_GAMMA);
+            chunk.copy_from_slice(&splitmix64_mix(state).to_le_bytes());
         }
         Self { rng: Xoshiro256PlusPlus::from_seed(bytes) }
     }
 
     /// The next 64 random bits.
-    pub fn bits(&mut self) -> u64 {
+    pub fn next_u64(&mut self) -> u64 {
         self.rng.next_u64()
     }
 
     /// A uniform integer in `0..n`, without bias; 0 if `n` is 0.
     ///
     /// Source: Lemire, "Fast Random Integer Generation in an Interval", ACM TOMACS 29(1), 2019.
-    pub fn below(&mut self, n: u32) -> u32 {
+    pub fn uniform_below(&mut self, n: u32) -> u32 {
         if n == 0 {
             return 0;
         }
-        let mut product = u64::from(self.upper_word()) * u64::from(n);
+        let mut product = u64::from(self.next_u32()) * u64::from(n);
         if (product as u32) < n {
             let threshold = n.wrapping_neg() % n;
             while (product as u32) < threshold {
-                product = u64::from(self.upper_word()) * u64::from(n);
+                product = u64::from(self.next_u32()) * u64::from(n);
             }
         }
         (product >> 32) as u32
     }
 
     /// A uniform number in [0, 1) with 53 random bits.
-    pub fn unit(&mut self) -> f64 {
-        (self.bits() >> 11) as f64 * (1.0 / 9_007_199_254_740_992.0)
+    pub fn uniform_unit(&mut self) -> f64 {
+        (self.next_u64() >> 11) as f64 * (1.0 / 9_007_199_254_740_992.0)
     }
 
     /// True with probability `p`: never if `p <= 0` or NaN, always if `p >= 1`.
-    pub fn chance(&mut self, p: f64) -> bool {
-        self.unit() < p
+    pub fn bernoulli(&mut self, p: f64) -> bool {
+        self.uniform_unit() < p
     }
 
     /// An exponentially distributed number with this mean, in the unit of the mean. It is at most
@@ -79,7 +79,7 @@ impl Stream {
     ///
     /// Source: inversion of the distribution function.
     pub fn exponential(&mut self, mean: f64) -> f64 {
-        let u = self.unit();
+        let u = self.uniform_unit();
         if mean.is_finite() && mean > 0.0 { -mean * libm::log(1.0 - u) } else { 0.0 }
     }
 
@@ -88,15 +88,15 @@ impl Stream {
     ///
     /// Source: Box and Muller, "A Note on the Generation of Random Normal Deviates", 1958; the
     /// cosine branch.
-    pub fn normal(&mut self) -> f64 {
-        let radius = (-2.0 * libm::log(1.0 - self.unit())).sqrt();
-        radius * libm::cos(core::f64::consts::TAU * self.unit())
+    pub fn standard_normal(&mut self) -> f64 {
+        let radius = (-2.0 * libm::log(1.0 - self.uniform_unit())).sqrt();
+        radius * libm::cos(core::f64::consts::TAU * self.uniform_unit())
     }
 
     /// A log-normal number with this median, in the unit of the median. `sigma` is the standard
     /// deviation of its natural logarithm. The mean is `median * exp(sigma^2 / 2)`.
     pub fn lognormal(&mut self, median: f64, sigma: f64) -> f64 {
-        median * libm::exp(sigma * self.normal())
+        median * libm::exp(sigma * self.standard_normal())
     }
 
     /// Shuffles the items uniformly (Fisher-Yates, Durstenfeld's version). In slices longer than
@@ -104,20 +104,20 @@ impl Stream {
     pub fn shuffle<T>(&mut self, items: &mut [T]) {
         let len = u32::try_from(items.len()).unwrap_or(u32::MAX);
         for last in (1..len).rev() {
-            let other = self.below(last + 1);
+            let other = self.uniform_below(last + 1);
             items.swap(last as usize, other as usize);
         }
     }
 
-    fn upper_word(&mut self) -> u32 {
-        (self.bits() >> 32) as u32
+    fn next_u32(&mut self) -> u32 {
+        (self.next_u64() >> 32) as u32
     }
 }
 
-const GOLDEN: u64 = 0x9e37_79b9_7f4a_7c15;
+const GOLDEN_GAMMA: u64 = 0x9e37_79b9_7f4a_7c15;
 
 /// SplitMix64's output function (Steele, Lea and Flood, OOPSLA 2014).
-fn mix(mut z: u64) -> u64 {
+fn splitmix64_mix(mut z: u64) -> u64 {
     z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
     z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
     z ^ (z >> 31)
@@ -128,25 +128,28 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_fixes_its_stream_for_ever() {
+    fn stream_matches_golden_values() {
         // Changing these values changes the operations of every saved plan.
-        let mut s = Stream::new(1, "keys", 0);
-        let bits: Vec<u64> = (0..3).map(|_| s.bits()).collect();
+        let mut s = RandomStream::new(1, "keys", 0);
+        let bits: Vec<u64> = (0..3).map(|_| s.next_u64()).collect();
         assert_eq!(bits, GOLDEN_BITS);
-        let mut s = Stream::new(1, "keys", 0);
-        let drawn = [s.unit(), s.exponential(10.0), s.normal(), s.lognormal(5.0, 0.3)];
+        let mut s = RandomStream::new(1, "keys", 0);
+        let drawn =
+            [s.uniform_unit(), s.exponential(10.0), s.standard_normal(), s.lognormal(5.0, 0.3)];
         assert_eq!(drawn.map(f64::to_bits), GOLDEN_DRAWS);
     }
 
     #[test]
-    fn a_long_stretch_is_what_wasm_gave() {
+    fn long_sequence_matches_wasm_build() {
         // Hash of 800,000 numbers. A wasm32 build in Node.js 20 and an x86-64 build gave the same
         // one.
-        let mut s = Stream::new(1, "native=wasm", 3);
+        let mut s = RandomStream::new(1, "native=wasm", 3);
         let mut hash = 0_u64;
         for _ in 0..200_000 {
-            for v in [s.exponential(3.0), s.normal(), s.lognormal(5.0, 0.4), s.unit()] {
-                hash = hash.rotate_left(7) ^ v.to_bits().wrapping_mul(GOLDEN);
+            for v in
+                [s.exponential(3.0), s.standard_normal(), s.lognormal(5.0, 0.4), s.uniform_unit()]
+            {
+                hash = hash.rotate_left(7) ^ v.to_bits().wrapping_mul(GOLDEN_GAMMA);
             }
         }
         assert_eq!(hash, 11_899_762_270_002_114_697);
@@ -154,7 +157,7 @@ mod tests {
 
     #[test]
     fn different_names_are_different_streams() {
-        let first = |seed, label, index| Stream::new(seed, label, index).bits();
+        let first = |seed, label, index| RandomStream::new(seed, label, index).next_u64();
         let names = [
             first(1, "a", 0),
             first(2, "a", 0),
@@ -168,41 +171,44 @@ mod tests {
     }
 
     #[test]
-    fn below_is_even_and_in_range() {
-        let mut s = Stream::new(7, "below", 0);
+    fn uniform_below_is_unbiased_and_in_range() {
+        let mut s = RandomStream::new(7, "below", 0);
         let mut counts = [0_u32; 6];
         for _ in 0..60_000 {
-            counts[s.below(6) as usize] += 1;
+            counts[s.uniform_below(6) as usize] += 1;
         }
         let chi2: f64 = counts.iter().map(|&c| (f64::from(c) - 10_000.0).powi(2) / 10_000.0).sum();
         assert!(chi2 < 20.5, "chi2 {chi2} of 5 degrees: {counts:?}"); // 99.9 % point
-        assert_eq!((s.below(0), s.below(1)), (0, 0));
+        assert_eq!((s.uniform_below(0), s.uniform_below(1)), (0, 0));
         // The range for which a plain remainder has the largest bias: it returns the lower half of
         // the range in 2/3 of the draws.
         let n = 0xaaaa_aaab;
-        let low = (0..30_000).filter(|_| s.below(n) < n / 2).count();
+        let low = (0..30_000).filter(|_| s.uniform_below(n) < n / 2).count();
         assert!((14_400..15_600).contains(&low), "{low}");
     }
 
     #[test]
-    fn moments_are_the_distributions_own() {
-        let mut s = Stream::new(3, "moments", 0);
+    fn sample_moments_match_the_distributions() {
+        let mut s = RandomStream::new(3, "moments", 0);
         let n = 200_000;
         let mean = |v: &[f64]| v.iter().sum::<f64>() / v.len() as f64;
         let exp: Vec<f64> = (0..n).map(|_| s.exponential(4.0)).collect();
         assert!((mean(&exp) - 4.0).abs() < 0.05);
-        let normal: Vec<f64> = (0..n).map(|_| s.normal()).collect();
+        let normal: Vec<f64> = (0..n).map(|_| s.standard_normal()).collect();
         let squares: Vec<f64> = normal.iter().map(|z| z * z).collect();
         assert!(mean(&normal).abs() < 0.01 && (mean(&squares) - 1.0).abs() < 0.02);
         let ln: Vec<f64> = (0..n).map(|_| s.lognormal(10.0, 0.5)).collect();
         assert!((mean(&ln) - 10.0 * libm::exp(0.125)).abs() < 0.06);
-        assert!(exp.iter().all(|&v| v >= 0.0) && (0..1000).all(|_| (0.0..1.0).contains(&s.unit())));
+        assert!(
+            exp.iter().all(|&v| v >= 0.0)
+                && (0..1000).all(|_| (0.0..1.0).contains(&s.uniform_unit()))
+        );
         assert!((s.exponential(f64::NAN), s.exponential(-1.0)) == (0.0, 0.0));
     }
 
     #[test]
     fn shuffle_keeps_the_items_and_reaches_every_order() {
-        let mut s = Stream::new(5, "shuffle", 0);
+        let mut s = RandomStream::new(5, "shuffle", 0);
         let mut seen = std::collections::BTreeMap::new();
         for _ in 0..6000 {
             let mut v = [1, 2, 3];

@@ -27,27 +27,27 @@
 //! Testing*, 1993, algorithm 2.8, for several metrics.
 
 use super::design::PairOrder;
-use super::error::{StatsError, finite, mean_variance, median_sorted, sorted};
-use super::paired::Interval;
-use super::random::Stream;
+use super::error::{StatsError, mean_and_variance, median_of_sorted, require_finite, sorted_copy};
+use super::paired::LogRatioInterval;
+use super::random::RandomStream;
 
 /// The minimum number of pairs for testing with orders instead of sign flips.
-pub const ORDERS_FROM: usize = 8;
+pub const MIN_PAIRS_FOR_ORDER_PERMUTATION: usize = 8;
 /// The maximum number of pairs for which all orders are tried.
-pub const EXACT_PAIRS: usize = 13;
+pub const MAX_PAIRS_FOR_EXACT_TEST: usize = 13;
 /// The number of random orders for more pairs than that.
-pub const RANDOM_ORDERS: usize = 9_999;
+pub const RANDOM_ORDER_COUNT: usize = 9_999;
 /// The minimum number of pairs in each order. With fewer, a drift can't be distinguished from a
 /// difference.
-pub const EITHER_MIN: usize = 2;
+pub const MIN_PAIRS_PER_ORDER: usize = 2;
 
 /// The smallest possible two-sided p for this number of pairs, `ab` of which ran A first. Assumes
 /// that all orders are tried, even if the test uses random ones.
-pub fn smallest_p(pairs: usize, ab: usize) -> f64 {
-    if ab.min(pairs.saturating_sub(ab)) < EITHER_MIN {
+pub fn smallest_attainable_p(pairs: usize, ab: usize) -> f64 {
+    if ab.min(pairs.saturating_sub(ab)) < MIN_PAIRS_PER_ORDER {
         return 1.0;
     }
-    if pairs < ORDERS_FROM {
+    if pairs < MIN_PAIRS_FOR_ORDER_PERMUTATION {
         return libm::exp2(1.0 - pairs as f64);
     }
     // 2 divided by the number of ways to choose `ab` of the pairs.
@@ -57,38 +57,38 @@ pub fn smallest_p(pairs: usize, ab: usize) -> f64 {
 /// Values further from the median than this many standard deviations (estimated from the median
 /// absolute deviation) are moved to that distance. For normal values, the estimate is 95 % as
 /// precise as the mean (Huber).
-const LIMIT: f64 = 1.345;
+const HUBER_K: f64 = 1.345;
 /// The standard deviation of normal values, divided by their median absolute deviation.
-const OF_MAD: f64 = 1.4826;
+const MAD_TO_SD: f64 = 1.4826;
 /// Steps of the search for the estimate and the ends of intervals. Each halves the error.
-const STEPS: u32 = 30;
+const BISECTION_STEPS: u32 = 30;
 
 /// Degrees of freedom of [`Comparison::sd`] for this number of pairs. The deviations are from the
 /// mean of each order, or from the common mean if there are fewer than four pairs.
-pub fn freedom(pairs: usize) -> usize {
+pub fn degrees_of_freedom(pairs: usize) -> usize {
     pairs.saturating_sub(if pairs < 4 { 1 } else { 2 })
 }
 
 /// The statistics of one metric's pairs, for the table and the verdict.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Comparison {
+pub struct PairedComparison {
     /// The log ratios ln(B / A), one per pair.
     pub log_ratios: Vec<f64>,
     /// The estimated log ratio.
     pub estimate: f64,
     /// 95 % interval; `None` if there are too few orders for one (fewer than 6 pairs).
-    pub ci95: Option<Interval>,
+    pub ci95: Option<LogRatioInterval>,
     /// 90 % interval. If it is within the margin, this metric alone is equivalent.
-    pub ci90: Option<Interval>,
+    pub ci90: Option<LogRatioInterval>,
     /// Two-sided p of this metric alone: twice the smaller one-sided p.
     pub p: f64,
     /// Standard deviation of the log ratios, without the effect of drift.
     pub sd: f64,
     /// Degrees of freedom of `sd`.
-    pub freedom: usize,
+    pub degrees_of_freedom: usize,
 }
 
-impl Comparison {
+impl PairedComparison {
     /// The estimate as a ratio B / A.
     pub fn ratio(&self) -> f64 {
         libm::exp(self.estimate)
@@ -97,37 +97,41 @@ impl Comparison {
 
 /// The orders that the pairs could have had.
 #[derive(Debug, Clone)]
-pub struct Redraws {
+pub struct RandomizationTest {
     /// +1 if A ran first (AB), -1 if B did.
     orders: Vec<f64>,
-    by_orders: bool,
+    permutes_orders: bool,
     /// Weights of the pairs' values in the estimate, one row per possible order. The first row is
     /// the actual order.
-    rows: Vec<Vec<f64>>,
+    weight_rows: Vec<Vec<f64>>,
 }
 
 /// One metric's values and their scale.
-struct Prepared {
+struct WinsorizedMetric {
     values: Vec<f64>,
     /// Square root of the sum of squares of the values. It is the same for all orders.
     scale: f64,
 }
 
-impl Redraws {
+impl RandomizationTest {
     /// All possible orders of the pairs, or random ones, from `seed`, for more than 13 pairs. If
     /// either order has fewer than two pairs, only the actual order is used, so no difference can
     /// be shown.
-    pub fn new(drawn: &[PairOrder], seed: u64) -> Redraws {
-        let n = drawn.len();
+    pub fn new(actual_orders: &[PairOrder], seed: u64) -> RandomizationTest {
+        let n = actual_orders.len();
         let orders: Vec<f64> =
-            drawn.iter().map(|o| if *o == PairOrder::Ab { 1.0 } else { -1.0 }).collect();
-        let ab = drawn.iter().filter(|o| **o == PairOrder::Ab).count();
-        let by_orders = n >= ORDERS_FROM;
-        let mut out = Redraws { orders: orders.clone(), by_orders, rows: Vec::new() };
+            actual_orders.iter().map(|o| if *o == PairOrder::Ab { 1.0 } else { -1.0 }).collect();
+        let ab = actual_orders.iter().filter(|o| **o == PairOrder::Ab).count();
+        let by_orders = n >= MIN_PAIRS_FOR_ORDER_PERMUTATION;
+        let mut out = RandomizationTest {
+            orders: orders.clone(),
+            permutes_orders: by_orders,
+            weight_rows: Vec::new(),
+        };
         if !by_orders {
-            out.rows.push(vec![1.0 / n.max(1) as f64; n]);
-            if ab.min(n - ab) >= EITHER_MIN {
-                out.rows.extend((1..1_u32 << n).map(|flips| {
+            out.weight_rows.push(vec![1.0 / n.max(1) as f64; n]);
+            if ab.min(n - ab) >= MIN_PAIRS_PER_ORDER {
+                out.weight_rows.extend((1..1_u32 << n).map(|flips| {
                     (0..n)
                         .map(|i| if flips >> i & 1 == 1 { -1.0 } else { 1.0 } / n as f64)
                         .collect()
@@ -139,58 +143,58 @@ impl Redraws {
             let side = |o: f64| if o > 0.0 { ab } else { n - ab };
             orders.iter().map(|o| o / (2.0 * side(*o).max(1) as f64)).collect()
         };
-        out.rows.push(weights(&orders));
-        if ab.min(n - ab) < EITHER_MIN {
+        out.weight_rows.push(weights(&orders));
+        if ab.min(n - ab) < MIN_PAIRS_PER_ORDER {
             return out;
         }
-        if n <= EXACT_PAIRS {
+        if n <= MAX_PAIRS_FOR_EXACT_TEST {
             for chosen in (0_u32..1 << n).filter(|c| c.count_ones() as usize == ab) {
                 let other: Vec<f64> =
                     (0..n).map(|i| if chosen >> i & 1 == 1 { 1.0 } else { -1.0 }).collect();
                 if other != orders {
-                    out.rows.push(weights(&other));
+                    out.weight_rows.push(weights(&other));
                 }
             }
         } else {
-            let mut stream = Stream::new(seed, "redraws", 0);
+            let mut stream = RandomStream::new(seed, "redraws", 0);
             let mut other = orders;
-            for _ in 0..RANDOM_ORDERS {
+            for _ in 0..RANDOM_ORDER_COUNT {
                 stream.shuffle(&mut other);
-                out.rows.push(weights(&other));
+                out.weight_rows.push(weights(&other));
             }
         }
         out
     }
 
     /// The number of pairs that ran A first, and of those that ran B first.
-    pub fn orders(&self) -> [u32; 2] {
+    pub fn order_counts(&self) -> [u32; 2] {
         let ab = self.orders.iter().filter(|o| **o > 0.0).count();
         [ab as u32, (self.orders.len() - ab) as u32]
     }
 
     /// The values that do not depend on the order: the log ratios of the second period to the first
     /// if orders are tested, otherwise the log ratios ln(B / A). Outliers are moved to the limit.
-    fn prepared(&self, log_ratios: &[f64], shift: f64) -> Prepared {
+    fn winsorized_metric(&self, log_ratios: &[f64], shift: f64) -> WinsorizedMetric {
         let shifted = log_ratios.iter().map(|d| d - shift);
-        if !self.by_orders {
+        if !self.permutes_orders {
             let mut values: Vec<f64> = shifted.collect();
-            limit(&mut values, 0.0);
+            winsorize(&mut values, 0.0);
             let scale = values.iter().map(|v| v * v).sum::<f64>().sqrt();
-            return Prepared { values, scale };
+            return WinsorizedMetric { values, scale };
         }
         let mut values: Vec<f64> = shifted.zip(&self.orders).map(|(d, o)| d * o).collect();
-        let center = median_sorted(&sorted(&values));
-        limit(&mut values, center);
+        let center = median_of_sorted(&sorted_copy(&values));
+        winsorize(&mut values, center);
         let mean = values.iter().sum::<f64>() / values.len().max(1) as f64;
         let scale = values.iter().map(|v| (v - mean) * (v - mean)).sum::<f64>().sqrt();
-        Prepared { values, scale }
+        WinsorizedMetric { values, scale }
     }
 
-    fn check(&self, log_ratios: &[f64]) -> Result<(), StatsError> {
+    fn validate_log_ratios(&self, log_ratios: &[f64]) -> Result<(), StatsError> {
         let what = "randomization test";
-        finite(what, log_ratios, 1)?;
+        require_finite(what, log_ratios, 1)?;
         let (left, right) = (log_ratios.len(), self.orders.len());
-        if left == right { Ok(()) } else { Err(StatsError::Lengths { what, left, right }) }
+        if left == right { Ok(()) } else { Err(StatsError::LengthMismatch { what, left, right }) }
     }
 
     /// Compares two variants by their log ratios ln(B / A), one per pair, in the order of the
@@ -198,89 +202,97 @@ impl Redraws {
     ///
     /// # Errors
     /// If the number of log ratios differs from the number of pairs, or one is not finite.
-    pub fn compare(&self, log_ratios: Vec<f64>) -> Result<Comparison, StatsError> {
-        self.check(&log_ratios)?;
-        let estimate = self.center(&log_ratios);
-        let [above, below] = self.tails(&log_ratios, 0.0);
-        let (sd, freedom) = self.spread(&log_ratios, estimate);
-        Ok(Comparison {
+    pub fn compare(&self, log_ratios: Vec<f64>) -> Result<PairedComparison, StatsError> {
+        self.validate_log_ratios(&log_ratios)?;
+        let estimate = self.point_estimate(&log_ratios);
+        let [above, below] = self.one_sided_p_values(&log_ratios, 0.0);
+        let (sd, df) = self.detrended_sd(&log_ratios, estimate);
+        Ok(PairedComparison {
             estimate,
-            ci95: self.interval(&log_ratios, estimate, 0.95),
-            ci90: self.interval(&log_ratios, estimate, 0.90),
+            ci95: self.confidence_interval(&log_ratios, estimate, 0.95),
+            ci90: self.confidence_interval(&log_ratios, estimate, 0.90),
             p: (2.0 * above.min(below)).min(1.0),
             sd,
-            freedom,
+            degrees_of_freedom: df,
             log_ratios,
         })
     }
 
     /// The difference at which the statistic of the actual order is 0.
-    fn center(&self, log_ratios: &[f64]) -> f64 {
-        let Some(row) = self.rows.first() else { return 0.0 };
-        let (low, high) = ends(log_ratios);
-        let above = |shift: f64| estimate(row, &self.prepared(log_ratios, shift)) > 0.0;
-        search(low, high, above)
+    fn point_estimate(&self, log_ratios: &[f64]) -> f64 {
+        let Some(row) = self.weight_rows.first() else { return 0.0 };
+        let (low, high) = min_max(log_ratios);
+        let above =
+            |shift: f64| weighted_sum(row, &self.winsorized_metric(log_ratios, shift)) > 0.0;
+        bisect_boundary(low, high, above)
     }
 
     /// The share of orders whose statistic is at least, or at most, that of the actual order, if
     /// the true difference is `shift`.
-    fn tails(&self, log_ratios: &[f64], shift: f64) -> [f64; 2] {
-        let prepared = self.prepared(log_ratios, shift);
-        let mut all = self.rows.iter().map(|row| estimate(row, &prepared));
-        let drawn = all.next().unwrap_or_default();
+    fn one_sided_p_values(&self, log_ratios: &[f64], shift: f64) -> [f64; 2] {
+        let prepared = self.winsorized_metric(log_ratios, shift);
+        let mut statistics = self.weight_rows.iter().map(|row| weighted_sum(row, &prepared));
+        let observed = statistics.next().unwrap_or_default();
         // Sums of the same numbers in another order differ by rounding.
-        let close = 1e-12 * prepared.scale;
+        let tolerance = 1e-12 * prepared.scale;
         let (mut above, mut below) = (1_u32, 1_u32);
-        for other in all {
-            above += u32::from(other >= drawn - close);
-            below += u32::from(other <= drawn + close);
+        for other in statistics {
+            above += u32::from(other >= observed - tolerance);
+            below += u32::from(other <= observed + tolerance);
         }
-        [above, below].map(|count| f64::from(count) / self.rows.len().max(1) as f64)
+        [above, below].map(|count| f64::from(count) / self.weight_rows.len().max(1) as f64)
     }
 
     /// All true differences that the test does not reject. `None` if there are too few orders to
     /// reject any.
-    fn interval(&self, log_ratios: &[f64], estimate: f64, level: f64) -> Option<Interval> {
-        let least = (1.0 - level) / 2.0 + 1e-9;
-        let (low, high) = ends(log_ratios);
+    fn confidence_interval(
+        &self,
+        log_ratios: &[f64],
+        estimate: f64,
+        level: f64,
+    ) -> Option<LogRatioInterval> {
+        let tail_level = (1.0 - level) / 2.0 + 1e-9;
+        let (low, high) = min_max(log_ratios);
         let far = 2.0 * (high - low) + 1e-9;
-        let rejects = |shift: f64, tail: usize| self.tails(log_ratios, shift)[tail] <= least;
+        let rejects = |shift: f64, tail: usize| {
+            self.one_sided_p_values(log_ratios, shift)[tail] <= tail_level
+        };
         if !rejects(low - far, 0) || !rejects(high + far, 1) {
             return None;
         }
-        let low = search_beside_zero(low - far, estimate, |shift| rejects(shift, 0));
-        let high = search_beside_zero(estimate, high + far, |shift| !rejects(shift, 1));
-        let all = self.rows.len() as f64;
-        let coverage = 1.0 - 2.0 * (least * all).floor() / all;
-        Some(Interval { low, high, coverage })
+        let low = bisect_consistently_with_zero(low - far, estimate, |shift| rejects(shift, 0));
+        let high = bisect_consistently_with_zero(estimate, high + far, |shift| !rejects(shift, 1));
+        let order_count = self.weight_rows.len() as f64;
+        let coverage = 1.0 - 2.0 * (tail_level * order_count).floor() / order_count;
+        Some(LogRatioInterval { low, high, coverage })
     }
 
     /// Standard deviation of the log ratios without the effect of drift, and its degrees of
     /// freedom. With fewer than four pairs, drift can't be separated.
-    fn spread(&self, log_ratios: &[f64], estimate: f64) -> (f64, usize) {
+    fn detrended_sd(&self, log_ratios: &[f64], estimate: f64) -> (f64, usize) {
         let n = log_ratios.len();
         if n < 4 {
-            return (mean_variance(log_ratios).1.sqrt(), n.saturating_sub(1));
+            return (mean_and_variance(log_ratios).1.sqrt(), n.saturating_sub(1));
         }
         let order = |(d, o): (&f64, &f64)| (d - estimate) * o;
         let mut values: Vec<f64> = log_ratios.iter().zip(&self.orders).map(order).collect();
-        let center = median_sorted(&sorted(&values));
-        limit(&mut values, center);
-        let squares = mean_variance(&values).1 * (n - 1) as f64;
-        ((squares / freedom(n) as f64).sqrt(), freedom(n))
+        let center = median_of_sorted(&sorted_copy(&values));
+        winsorize(&mut values, center);
+        let squares = mean_and_variance(&values).1 * (n - 1) as f64;
+        ((squares / degrees_of_freedom(n) as f64).sqrt(), degrees_of_freedom(n))
     }
 
     /// p of each metric, corrected for testing several metrics: the step-down maximum of the
     /// standardised estimates, with the same orders for all metrics. Each list has one log ratio
     /// per pair. If the metrics are correlated, this loses less power than dividing the level by
     /// the number of metrics.
-    pub fn family(&self, family: &[&[f64]]) -> Result<Vec<f64>, StatsError> {
+    pub fn adjusted_p_values(&self, family: &[&[f64]]) -> Result<Vec<f64>, StatsError> {
         let mut prepared = Vec::with_capacity(family.len());
         for log_ratios in family {
-            self.check(log_ratios)?;
-            prepared.push(self.prepared(log_ratios, 0.0));
+            self.validate_log_ratios(log_ratios)?;
+            prepared.push(self.winsorized_metric(log_ratios, 0.0));
         }
-        Ok(self.step_down(&prepared, |estimate, _| estimate.abs()))
+        Ok(self.step_down_max_t(&prepared, |estimate, _| estimate.abs()))
     }
 
     /// p of equivalence of each metric, corrected for testing several metrics. The hypothesis is
@@ -290,56 +302,64 @@ impl Redraws {
     ///
     /// Source: Schuirmann, J. Pharmacokin. Biopharm. 15, 1987, for the two one-sided tests. The
     /// nearer margin has the larger p of the two.
-    pub fn equivalence(&self, family: &[(&[f64], f64)]) -> Result<Vec<f64>, StatsError> {
+    pub fn adjusted_equivalence_p_values(
+        &self,
+        family: &[(&[f64], f64)],
+    ) -> Result<Vec<f64>, StatsError> {
         let mut prepared = Vec::with_capacity(family.len());
         let mut signs = Vec::with_capacity(family.len());
         for (log_ratios, margin) in family {
-            self.check(log_ratios)?;
-            let estimate = estimate(
-                self.rows.first().map_or(&[], Vec::as_slice),
-                &self.prepared(log_ratios, 0.0),
+            self.validate_log_ratios(log_ratios)?;
+            let estimate = weighted_sum(
+                self.weight_rows.first().map_or(&[], Vec::as_slice),
+                &self.winsorized_metric(log_ratios, 0.0),
             );
             let sign = if estimate < 0.0 { -1.0 } else { 1.0 };
-            prepared.push(self.prepared(log_ratios, sign * margin));
+            prepared.push(self.winsorized_metric(log_ratios, sign * margin));
             signs.push(sign);
         }
         // The values are relative to the margin, so an estimate far from it, on the side of 0, is
         // evidence of equivalence.
-        Ok(self.step_down(&prepared, |estimate, metric| -estimate * signs[metric]))
+        Ok(self.step_down_max_t(&prepared, |estimate, metric| -estimate * signs[metric]))
     }
 
     /// Step-down maxT over all orders. `extremity` takes an estimate and its metric; its result is
     /// larger if there is more evidence against the hypothesis.
-    fn step_down(&self, family: &[Prepared], extremity: impl Fn(f64, usize) -> f64) -> Vec<f64> {
+    fn step_down_max_t(
+        &self,
+        family: &[WinsorizedMetric],
+        extremity: impl Fn(f64, usize) -> f64,
+    ) -> Vec<f64> {
         let standardised = |row: &[f64]| -> Vec<f64> {
             family
                 .iter()
                 .enumerate()
                 .map(|(metric, prepared)| {
-                    let evidence = extremity(estimate(row, prepared), metric);
+                    let evidence = extremity(weighted_sum(row, prepared), metric);
                     if prepared.scale > 0.0 { evidence / prepared.scale } else { f64::NEG_INFINITY }
                 })
                 .collect()
         };
-        let Some(first) = self.rows.first() else { return Vec::new() };
-        let drawn = standardised(first);
+        let Some(first) = self.weight_rows.first() else { return Vec::new() };
+        let observed = standardised(first);
         let mut by_size: Vec<usize> = (0..family.len()).collect();
-        by_size.sort_by(|a, b| drawn[*b].total_cmp(&drawn[*a]));
+        by_size.sort_by(|a, b| observed[*b].total_cmp(&observed[*a]));
         let mut hits = vec![0_u32; family.len()];
-        for row in &self.rows {
-            let redrawn = standardised(row);
+        for row in &self.weight_rows {
+            let permuted = standardised(row);
             let mut largest = f64::NEG_INFINITY;
             for &metric in by_size.iter().rev() {
-                largest = largest.max(redrawn[metric]);
-                hits[metric] += u32::from(largest >= drawn[metric] - 1e-12);
+                largest = largest.max(permuted[metric]);
+                hits[metric] += u32::from(largest >= observed[metric] - 1e-12);
             }
         }
         let mut p = vec![1.0; family.len()];
-        let mut least = 0.0_f64;
+        let mut running_max = 0.0_f64;
         for metric in by_size {
             if family[metric].scale > 0.0 {
-                least = least.max(f64::from(hits[metric]) / self.rows.len() as f64);
-                p[metric] = least;
+                running_max =
+                    running_max.max(f64::from(hits[metric]) / self.weight_rows.len() as f64);
+                p[metric] = running_max;
             }
         }
         p
@@ -347,43 +367,43 @@ impl Redraws {
 }
 
 /// Moves values that are far from the centre to the limit.
-fn limit(values: &mut [f64], center: f64) {
+fn winsorize(values: &mut [f64], center: f64) {
     let distances: Vec<f64> = values.iter().map(|v| (v - center).abs()).collect();
-    let most = LIMIT * OF_MAD * median_sorted(&sorted(&distances));
-    if most > 0.0 {
-        values.iter_mut().for_each(|v| *v = v.clamp(center - most, center + most));
+    let max_distance = HUBER_K * MAD_TO_SD * median_of_sorted(&sorted_copy(&distances));
+    if max_distance > 0.0 {
+        values.iter_mut().for_each(|v| *v = v.clamp(center - max_distance, center + max_distance));
     }
 }
 
 /// The smallest and the largest value.
-fn ends(values: &[f64]) -> (f64, f64) {
+fn min_max(values: &[f64]) -> (f64, f64) {
     values
         .iter()
         .fold((f64::INFINITY, f64::NEG_INFINITY), |(low, high), v| (low.min(*v), high.max(*v)))
 }
 
 /// The place between two ends up to which a condition holds.
-fn search(mut low: f64, mut high: f64, holds: impl Fn(f64) -> bool) -> f64 {
-    for _ in 0..STEPS {
+fn bisect_boundary(mut low: f64, mut high: f64, condition: impl Fn(f64) -> bool) -> f64 {
+    for _ in 0..BISECTION_STEPS {
         let middle = f64::midpoint(low, high);
-        if holds(middle) { low = middle } else { high = middle }
+        if condition(middle) { low = middle } else { high = middle }
     }
     f64::midpoint(low, high)
 }
 
 /// Like [`search`], with a result on the side of 0 that the condition at 0 demands. Because of the
 /// limit for outliers, a test may reject 0 and accept a difference just beyond it.
-fn search_beside_zero(low: f64, high: f64, holds: impl Fn(f64) -> bool) -> f64 {
-    let found = search(low, high, &holds);
-    match (low < 0.0 && 0.0 < high).then(|| holds(0.0)) {
-        Some(true) if found < 0.0 => search(0.0, high, holds),
-        Some(false) if found > 0.0 => search(low, 0.0, holds),
+fn bisect_consistently_with_zero(low: f64, high: f64, condition: impl Fn(f64) -> bool) -> f64 {
+    let found = bisect_boundary(low, high, &condition);
+    match (low < 0.0 && 0.0 < high).then(|| condition(0.0)) {
+        Some(true) if found < 0.0 => bisect_boundary(0.0, high, condition),
+        Some(false) if found > 0.0 => bisect_boundary(low, 0.0, condition),
         _ => found,
     }
 }
 
 /// The weighted sum of a metric's values.
-fn estimate(row: &[f64], prepared: &Prepared) -> f64 {
+fn weighted_sum(row: &[f64], prepared: &WinsorizedMetric) -> f64 {
     row.iter().zip(&prepared.values).map(|(w, v)| w * v).sum()
 }
 

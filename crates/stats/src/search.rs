@@ -12,16 +12,16 @@ use std::ops::RangeInclusive;
 use super::special::t_quantile;
 
 /// The maximum share of searches in which a result that counts as proven is wrong.
-const WRONG: f64 = 0.1;
+const FAMILYWISE_ALPHA: f64 = 0.1;
 /// The probability that a version without any change is confirmed, over all looks.
 const CONFIRMATION_ALPHA: f64 = 0.025;
 /// Numbers of pairs after which a version is tested. After the last one, the more likely result is
 /// used.
-pub const LOOKS: [u32; 7] = [6, 9, 14, 21, 32, 48, 72];
+pub const PAIRS_AT_ANALYSES: [u32; 7] = [6, 9, 14, 21, 32, 48, 72];
 
 /// Statistics of the pairs of a version and the first one.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Seen {
+pub struct LogRatioSummary {
     /// Mean of the log ratios.
     pub mean: f64,
     /// Standard deviation of the log ratios.
@@ -30,19 +30,19 @@ pub struct Seen {
     pub pairs: u32,
 }
 
-impl Seen {
+impl LogRatioSummary {
     /// Half the width of the confidence interval of the mean. `alpha` is the error probability of
     /// each side, over all looks.
     fn half_width(self, alpha: f64) -> Option<f64> {
         let n = f64::from(self.pairs);
-        let quantile = || t_quantile(1.0 - alpha / LOOKS.len() as f64, n - 1.0);
+        let quantile = || t_quantile(1.0 - alpha / PAIRS_AT_ANALYSES.len() as f64, n - 1.0);
         (self.pairs >= 2).then(|| quantile() * self.sd / n.sqrt())
     }
 }
 
 /// The result of testing one version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct VersionResult {
+pub struct VersionTestResult {
     pub has_change: bool,
     /// If not, `has_change` is only the more likely result.
     pub is_proven: bool,
@@ -50,15 +50,22 @@ pub struct VersionResult {
 
 /// Whether a version has a change of size `change` (a log ratio); `None` if more pairs are needed.
 /// `steps` is the number of versions tested in the whole search.
-pub fn classify(seen: Seen, change: f64, steps: u32, is_last_look: bool) -> Option<VersionResult> {
-    let beyond = (seen.mean / change - 0.5) * change.abs();
-    let is_proven = beyond.abs() > seen.half_width(WRONG / f64::from(steps.max(1)))?;
-    (is_proven || is_last_look).then_some(VersionResult { has_change: beyond > 0.0, is_proven })
+pub fn classify_version(
+    summary: LogRatioSummary,
+    change: f64,
+    steps: u32,
+    is_final_analysis: bool,
+) -> Option<VersionTestResult> {
+    let beyond = (summary.mean / change - 0.5) * change.abs();
+    let is_proven =
+        beyond.abs() > summary.half_width(FAMILYWISE_ALPHA / f64::from(steps.max(1)))?;
+    (is_proven || is_final_analysis)
+        .then_some(VersionTestResult { has_change: beyond > 0.0, is_proven })
 }
 
 /// A version compared with its predecessor, as log ratios.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct StepEstimate {
+pub struct VersionEffectEstimate {
     pub mean: f64,
     /// The 95 % confidence interval. It is valid at every look.
     pub interval: [f64; 2],
@@ -68,12 +75,16 @@ pub struct StepEstimate {
 
 /// Tests whether a version has any change in the direction of `change`; `None` if more pairs are
 /// needed.
-pub fn confirm(seen: Seen, change: f64, is_last_look: bool) -> Option<StepEstimate> {
-    let half_width = seen.half_width(CONFIRMATION_ALPHA)?;
-    let is_confirmed = seen.mean * change.signum() > half_width;
-    let interval = [seen.mean - half_width, seen.mean + half_width];
-    (is_confirmed || is_last_look).then_some(StepEstimate {
-        mean: seen.mean,
+pub fn confirm_change(
+    summary: LogRatioSummary,
+    change: f64,
+    is_final_analysis: bool,
+) -> Option<VersionEffectEstimate> {
+    let half_width = summary.half_width(CONFIRMATION_ALPHA)?;
+    let is_confirmed = summary.mean * change.signum() > half_width;
+    let interval = [summary.mean - half_width, summary.mean + half_width];
+    (is_confirmed || is_final_analysis).then_some(VersionEffectEstimate {
+        mean: summary.mean,
         interval,
         is_confirmed,
     })
@@ -81,40 +92,46 @@ pub fn confirm(seen: Seen, change: f64, is_last_look: bool) -> Option<StepEstima
 
 /// A binary search.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Search {
+pub struct VersionBisection {
     /// The last version known to be without the change.
-    without: usize,
+    last_unchanged: usize,
     /// The first version known to have the change.
-    with: usize,
+    first_changed: usize,
     /// The same two, among the versions whose result is proven.
     proven: (usize, usize),
     /// Versions that can't be tested.
     skipped: BTreeSet<usize>,
 }
 
-impl Search {
+impl VersionBisection {
     /// Starts a search in versions 0 (without the change) to `last` (with the change).
-    pub fn new(last: usize) -> Search {
-        Search { without: 0, with: last, proven: (0, last), skipped: BTreeSet::new() }
+    pub fn new(last: usize) -> VersionBisection {
+        VersionBisection {
+            last_unchanged: 0,
+            first_changed: last,
+            proven: (0, last),
+            skipped: BTreeSet::new(),
+        }
     }
 
     /// The maximum number of versions to test if none is skipped.
-    pub fn steps(&self) -> u32 {
-        (self.with - self.without).next_power_of_two().trailing_zeros()
+    pub fn max_steps(&self) -> u32 {
+        (self.first_changed - self.last_unchanged).next_power_of_two().trailing_zeros()
     }
 
     /// The version to test next: the one nearest to the middle. `None` if the search is over.
-    pub fn next(&self) -> Option<usize> {
-        let middle = self.without.midpoint(self.with);
-        let open = (self.without + 1..self.with).filter(|version| !self.skipped.contains(version));
-        open.min_by_key(|version| version.abs_diff(middle))
+    pub fn next_version(&self) -> Option<usize> {
+        let middle = self.last_unchanged.midpoint(self.first_changed);
+        let untested = (self.last_unchanged + 1..self.first_changed)
+            .filter(|version| !self.skipped.contains(version));
+        untested.min_by_key(|version| version.abs_diff(middle))
     }
 
     /// Records whether a version has the change.
-    pub fn record(&mut self, version: usize, result: VersionResult) {
+    pub fn record_result(&mut self, version: usize, result: VersionTestResult) {
         let (end, proven_end) = match result.has_change {
-            true => (&mut self.with, &mut self.proven.1),
-            false => (&mut self.without, &mut self.proven.0),
+            true => (&mut self.first_changed, &mut self.proven.1),
+            false => (&mut self.last_unchanged, &mut self.proven.0),
         };
         *end = version;
         if result.is_proven {
@@ -123,13 +140,13 @@ impl Search {
     }
 
     /// Records that a version can't be tested.
-    pub fn skip(&mut self, version: usize) {
+    pub fn skip_version(&mut self, version: usize) {
         self.skipped.insert(version);
     }
 
     /// The versions that may have introduced the change.
-    pub fn found(&self) -> RangeInclusive<usize> {
-        self.without + 1..=self.with
+    pub fn candidate_range(&self) -> RangeInclusive<usize> {
+        self.last_unchanged + 1..=self.first_changed
     }
 
     /// The versions after the last one proven to lack the change, up to the first one proven to
@@ -142,39 +159,43 @@ impl Search {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::random::Stream;
+    use crate::random::RandomStream;
 
     #[test]
     fn versions_that_do_not_build_are_skipped() {
-        for guilty in 1..=20 {
-            let mut search = Search::new(20);
-            while let Some(version) = search.next() {
+        for culprit in 1..=20 {
+            let mut search = VersionBisection::new(20);
+            while let Some(version) = search.next_version() {
                 if version % 3 == 1 {
-                    search.skip(version);
+                    search.skip_version(version);
                 } else {
-                    search.record(
+                    search.record_result(
                         version,
-                        VersionResult { has_change: version >= guilty, is_proven: true },
+                        VersionTestResult { has_change: version >= culprit, is_proven: true },
                     );
                 }
             }
-            let found = search.found();
-            assert!(found.contains(&guilty) && found.count() <= 2, "{guilty}: {search:?}");
+            let found = search.candidate_range();
+            assert!(found.contains(&culprit) && found.count() <= 2, "{culprit}: {search:?}");
         }
-        assert_eq!(Search::new(1).found(), 1..=1);
+        assert_eq!(VersionBisection::new(1).candidate_range(), 1..=1);
         assert_eq!(
-            (Search::new(1).steps(), Search::new(32).steps(), Search::new(33).steps()),
+            (
+                VersionBisection::new(1).max_steps(),
+                VersionBisection::new(32).max_steps(),
+                VersionBisection::new(33).max_steps()
+            ),
             (0, 5, 6)
         );
     }
 
     /// Simulated searches.
     #[derive(Debug, Default)]
-    struct Study {
+    struct SimulationTally {
         searches: u64,
         /// Searches that named a single version, and those that named the right one.
         named: u64,
-        right: u64,
+        correct: u64,
         /// Searches whose version or range includes the right one.
         covered: u64,
         pairs: u64,
@@ -183,43 +204,56 @@ mod tests {
     /// Searches for a random one of `versions`, which has the log ratio `change`. `noise` draws the
     /// log ratio of two periods of one version. The environment variable `FWIT_SEARCHES` sets the
     /// number of searches.
-    fn study(versions: usize, change: f64, noise: fn(&mut Stream) -> f64) -> Study {
-        let wanted = std::env::var("FWIT_SEARCHES").ok().and_then(|n| n.parse().ok());
-        let mut study = Study { searches: wanted.unwrap_or(2_000), ..Study::default() };
+    fn simulate_searches(
+        versions: usize,
+        change: f64,
+        noise: fn(&mut RandomStream) -> f64,
+    ) -> SimulationTally {
+        let requested = std::env::var("FWIT_SEARCHES").ok().and_then(|n| n.parse().ok());
+        let mut study =
+            SimulationTally { searches: requested.unwrap_or(2_000), ..SimulationTally::default() };
         for seed in 0..study.searches {
-            let mut random = Stream::new(seed, "search", 0);
-            let guilty = 1 + random.below(versions as u32) as usize;
+            let mut random = RandomStream::new(seed, "search", 0);
+            let culprit = 1 + random.uniform_below(versions as u32) as usize;
             // Adds pairs until `decide` has a result, and returns the statistics at that look.
-            let mut measure = |effect: f64, decide: &dyn Fn(Seen, bool) -> bool| {
+            let mut measure = |effect: f64, decide: &dyn Fn(LogRatioSummary, bool) -> bool| {
                 let mut ratios = Vec::new();
-                let seen = LOOKS.into_iter().find_map(|pairs| {
+                let summary = PAIRS_AT_ANALYSES.into_iter().find_map(|pairs| {
                     ratios.resize_with(pairs as usize, || effect + noise(&mut random));
                     let n = f64::from(pairs);
                     let mean = ratios.iter().sum::<f64>() / n;
                     let squares: f64 = ratios.iter().map(|r| (r - mean).powi(2)).sum();
-                    let seen = Seen { mean, sd: (squares / (n - 1.0)).sqrt(), pairs };
-                    decide(seen, pairs == LOOKS[LOOKS.len() - 1]).then_some(seen)
+                    let summary = LogRatioSummary { mean, sd: (squares / (n - 1.0)).sqrt(), pairs };
+                    decide(summary, pairs == PAIRS_AT_ANALYSES[PAIRS_AT_ANALYSES.len() - 1])
+                        .then_some(summary)
                 });
                 study.pairs += ratios.len() as u64;
-                seen
+                summary
             };
             // As in `fwit bisect`, the size of the change is estimated, and only if it is proven.
-            let is_proven = |seen, _| confirm(seen, change, false).is_some();
-            let Some(Seen { mean: total, .. }) = measure(change, &is_proven) else { continue };
-            let mut search = Search::new(versions);
-            let steps = search.steps();
-            while let Some(version) = search.next() {
-                let effect = if version >= guilty { change } else { 0.0 };
-                let seen =
-                    measure(effect, &|seen, last| classify(seen, total, steps, last).is_some());
-                search.record(version, classify(seen.unwrap(), total, steps, true).unwrap());
+            let is_proven = |summary, _| confirm_change(summary, change, false).is_some();
+            let Some(LogRatioSummary { mean: total, .. }) = measure(change, &is_proven) else {
+                continue;
+            };
+            let mut search = VersionBisection::new(versions);
+            let steps = search.max_steps();
+            while let Some(version) = search.next_version() {
+                let effect = if version >= culprit { change } else { 0.0 };
+                let summary = measure(effect, &|summary, last| {
+                    classify_version(summary, total, steps, last).is_some()
+                });
+                search.record_result(
+                    version,
+                    classify_version(summary.unwrap(), total, steps, true).unwrap(),
+                );
             }
-            let effect = if search.found().contains(&guilty) { change } else { 0.0 };
+            let effect = if search.candidate_range().contains(&culprit) { change } else { 0.0 };
             let is_confirmed = measure(effect, &is_proven).is_some();
-            let result = if is_confirmed { search.found() } else { search.proven_range() };
-            study.covered += u64::from(result.contains(&guilty));
+            let result =
+                if is_confirmed { search.candidate_range() } else { search.proven_range() };
+            study.covered += u64::from(result.contains(&culprit));
             study.named += u64::from(is_confirmed);
-            study.right += u64::from(is_confirmed && result == (guilty..=guilty));
+            study.correct += u64::from(is_confirmed && result == (culprit..=culprit));
         }
         println!("{study:?}");
         study
@@ -228,17 +262,18 @@ mod tests {
     #[test]
     fn the_slow_one_of_32_versions_is_found() {
         // The change is 5 %, and so is the difference between two periods of the same version.
-        let study = study(32, libm::log(1.05), |random| 0.05 * random.normal());
-        assert!(study.right as f64 >= 0.95 * study.searches as f64, "{study:?}");
+        let study =
+            simulate_searches(32, libm::log(1.05), |random| 0.05 * random.standard_normal());
+        assert!(study.correct as f64 >= 0.95 * study.searches as f64, "{study:?}");
     }
 
     #[test]
     fn with_much_noise_few_named_versions_are_wrong() {
         // The change is 15 %, and each period is up to 60 % faster or slower.
-        let study = study(8, libm::log(1.15), |random| {
-            let mut period = || libm::log(0.4 + 1.2 * random.unit());
+        let study = simulate_searches(8, libm::log(1.15), |random| {
+            let mut period = || libm::log(0.4 + 1.2 * random.uniform_unit());
             period() - period()
         });
-        assert!(study.named > 0 && study.right as f64 >= 0.9 * study.named as f64, "{study:?}");
+        assert!(study.named > 0 && study.correct as f64 >= 0.9 * study.named as f64, "{study:?}");
     }
 }

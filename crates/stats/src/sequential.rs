@@ -14,26 +14,26 @@
 
 use hdrhistogram::Histogram;
 
-use super::series::effective_size;
+use super::series::effective_sample_size;
 use super::special::{beta_quantile, binomial_cdf, normal_quantile, t_quantile};
 
 /// The maximum share of runs that are ended wrongly, over all looks and thresholds.
-pub const WRONG_STOPS: f64 = 0.01;
+pub const MAX_FALSE_STOP_RATE: f64 = 0.01;
 /// The maximum number of batches, an even number. When it is reached, neighbouring batches are
 /// merged in pairs.
-const BATCHES_MAX: usize = 120;
+const MAX_BATCHES: usize = 120;
 /// The minimum error probability of one look.
-const ALPHA_MIN: f64 = 1e-12;
+const MIN_ALPHA: f64 = 1e-12;
 
 /// The one-sided error probability of each of `looks` looks at each of `tests` thresholds, so that
 /// their total is at most [`WRONG_STOPS`] (Bonferroni).
-pub fn alpha_of_a_look(looks: u64, tests: usize) -> f64 {
-    (WRONG_STOPS / looks.max(1) as f64 / tests.max(1) as f64).max(ALPHA_MIN)
+pub fn bonferroni_alpha_per_look(looks: u64, tests: usize) -> f64 {
+    (MAX_FALSE_STOP_RATE / looks.max(1) as f64 / tests.max(1) as f64).max(MIN_ALPHA)
 }
 
 /// A lower and an upper bound in the unit of the figure, each one-sided at the requested level.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Bounds {
+pub struct ConfidenceBounds {
     /// Lower bound.
     pub low: f64,
     /// Upper bound.
@@ -42,36 +42,36 @@ pub struct Bounds {
 
 /// The increases of two sums from one look to the next.
 #[derive(Clone, Debug)]
-pub struct Batches {
+pub struct RatioBatches {
     list: Vec<[f64; 2]>,
     /// Both sums at the last look.
-    known: [f64; 2],
+    last_sums: [f64; 2],
     /// Number of looks per batch, and number of looks in the last batch so far.
     looks: (usize, usize),
 }
 
-impl Default for Batches {
-    fn default() -> Batches {
-        Batches { list: Vec::new(), known: [0.0; 2], looks: (1, 1) }
+impl Default for RatioBatches {
+    fn default() -> RatioBatches {
+        RatioBatches { list: Vec::new(), last_sums: [0.0; 2], looks: (1, 1) }
     }
 }
 
-impl Batches {
+impl RatioBatches {
     /// Sets the initial values of the sums. Only increases from there are counted.
-    pub fn begin(&mut self, above: f64, below: f64) {
-        self.known = [above, below];
+    pub fn set_initial_sums(&mut self, numerator: f64, denominator: f64) {
+        self.last_sums = [numerator, denominator];
     }
 
     /// Adds a look. `above` and `below` are the current sums: the ratio's numerator and
     /// denominator.
-    pub fn look(&mut self, above: f64, below: f64) {
-        let new = [above - self.known[0], below - self.known[1]];
+    pub fn record_sums(&mut self, numerator: f64, denominator: f64) {
+        let new = [numerator - self.last_sums[0], denominator - self.last_sums[1]];
         // A batch needs a denominator above 0. Without one, this increase becomes part of the next
         // look.
         if new[1] <= 0.0 {
             return;
         }
-        self.known = [above, below];
+        self.last_sums = [numerator, denominator];
         match self.list.last_mut() {
             Some(last) if self.looks.1 < self.looks.0 => {
                 last.iter_mut().zip(new).for_each(|(sum, new)| *sum += new);
@@ -79,7 +79,7 @@ impl Batches {
             }
             _ => {
                 // All batches are complete here, so merged pairs have equal numbers of looks too.
-                if self.list.len() == BATCHES_MAX {
+                if self.list.len() == MAX_BATCHES {
                     let sum = |pair: &[[f64; 2]]| [0, 1].map(|i| pair.iter().map(|b| b[i]).sum());
                     self.list = self.list.chunks(2).map(sum).collect();
                     self.looks.0 *= 2;
@@ -96,41 +96,41 @@ impl Batches {
 
     /// The ratio, the variance of its estimate, and the degrees of freedom of that variance; `None`
     /// if there are fewer than two batches.
-    fn ratio(&self) -> Option<(f64, f64, f64)> {
-        let (k, [above, below]) = (self.list.len() as f64, self.sums());
+    fn ratio_estimate(&self) -> Option<(f64, f64, f64)> {
+        let (k, [numerator, denominator]) = (self.list.len() as f64, self.sums());
         if self.list.len() < 2 {
             return None;
         }
-        let ratio = above / below;
-        let rest: Vec<f64> = self.list.iter().map(|b| b[0] - ratio * b[1]).collect();
-        let squares: f64 = rest.iter().map(|d| d * d).sum();
-        let effective = effective_size(&rest).unwrap_or(k).clamp(1.0, k);
-        let variance = k / (k - 1.0) * squares / (below * below) * k / effective;
+        let ratio = numerator / denominator;
+        let residuals: Vec<f64> = self.list.iter().map(|b| b[0] - ratio * b[1]).collect();
+        let squares: f64 = residuals.iter().map(|d| d * d).sum();
+        let effective = effective_sample_size(&residuals).unwrap_or(k).clamp(1.0, k);
+        let variance = k / (k - 1.0) * squares / (denominator * denominator) * k / effective;
         Some((ratio, variance, (effective - 1.0).max(1.0)))
     }
 }
 
 /// The share, and the number of independent requests that would give the same precision as these
 /// batches. That number is at most the actual number of requests.
-fn effective_requests(batches: &Batches, alpha: f64) -> Option<(f64, f64)> {
-    let (share, variance, df) = batches.ratio()?;
+fn proportion_and_effective_size(batches: &RatioBatches, alpha: f64) -> Option<(f64, f64)> {
+    let (share, variance, df) = batches.ratio_estimate()?;
     let [_, n] = batches.sums();
     let independent = share * (1.0 - share) / n;
-    let excess = if independent > 0.0 { (variance / independent).max(1.0) } else { 1.0 };
-    let few = normal_quantile(alpha) / t_quantile(alpha, df);
-    Some((share, n / excess * few * few))
+    let design_effect = if independent > 0.0 { (variance / independent).max(1.0) } else { 1.0 };
+    let small_sample_factor = normal_quantile(alpha) / t_quantile(alpha, df);
+    Some((share, n / design_effect * small_sample_factor * small_sample_factor))
 }
 
 /// Bounds of a share (0 to 1), from batches of hits and trials: Clopper and Pearson's bounds for
 /// the effective number of independent trials. `None` if there are fewer than two batches.
 ///
 /// Source: Korn and Graubard, *Survey Methodology* 24, 1998.
-pub fn share(batches: &Batches, alpha: f64) -> Option<Bounds> {
-    let (share, n) = effective_requests(batches, alpha)?;
+pub fn proportion_bounds(batches: &RatioBatches, alpha: f64) -> Option<ConfidenceBounds> {
+    let (share, n) = proportion_and_effective_size(batches, alpha)?;
     let hits = share * n;
     let low = if hits > 0.0 { beta_quantile(hits, n - hits + 1.0, alpha) } else { 0.0 };
     let high = if hits < n { beta_quantile(hits + 1.0, n - hits, 1.0 - alpha) } else { 1.0 };
-    Some(Bounds { low, high })
+    Some(ConfidenceBounds { low, high })
 }
 
 /// Bounds of the quantile `p` of a histogram's values, in its unit. The bounds are order
@@ -140,23 +140,23 @@ pub fn share(batches: &Batches, alpha: f64) -> Option<Bounds> {
 /// or infinite.
 ///
 /// Source: David and Nagaraja, *Order Statistics*, 3rd ed., 7.1.
-pub fn quantile(
+pub fn quantile_bounds(
     histogram: &Histogram<u64>,
     p: f64,
-    batches: &Batches,
+    batches: &RatioBatches,
     alpha: f64,
-) -> Option<Bounds> {
-    let n = effective_requests(batches, alpha)?.1.floor();
+) -> Option<ConfidenceBounds> {
+    let n = proportion_and_effective_size(batches, alpha)?.1.floor();
     let whole = n as u64;
     let share = |rank: u64| rank as f64 / n * histogram.len() as f64;
     // The value of rank r is above the quantile with probability P(B <= r - 1).
-    let below = first(whole, |k| binomial_cdf(k, whole, p) > alpha);
-    let above = first(whole, |k| binomial_cdf(k, whole, p) >= 1.0 - alpha) + 1;
+    let below = first_satisfying(whole, |k| binomial_cdf(k, whole, p) > alpha);
+    let above = first_satisfying(whole, |k| binomial_cdf(k, whole, p) >= 1.0 - alpha) + 1;
     let low = (whole > 0 && below > 0)
         .then(|| histogram.lowest_equivalent(value_of_rank(histogram, share(below).floor())));
     let high = (above <= whole)
         .then(|| histogram.highest_equivalent(value_of_rank(histogram, share(above).ceil())));
-    Some(Bounds {
+    Some(ConfidenceBounds {
         low: low.map_or(0.0, |v| v as f64),
         high: high.map_or(f64::INFINITY, |v| v as f64),
     })
@@ -164,40 +164,44 @@ pub fn quantile(
 
 /// Bounds of the mean of a histogram's values, in its unit. The batches have the sum and the number
 /// of the values. `None` if there are fewer than two batches.
-pub fn mean(histogram: &Histogram<u64>, batches: &Batches, alpha: f64) -> Option<Bounds> {
-    let (mean, variance, df) = batches.ratio()?;
+pub fn mean_bounds(
+    histogram: &Histogram<u64>,
+    batches: &RatioBatches,
+    alpha: f64,
+) -> Option<ConfidenceBounds> {
+    let (mean, variance, df) = batches.ratio_estimate()?;
     let sd = histogram.stdev();
     let independent = sd * sd / batches.sums()[1];
-    Some(around(mean, variance.max(independent), alpha, df))
+    Some(t_bounds(mean, variance.max(independent), alpha, df))
 }
 
 /// Bounds of a rate, 1/s. The batches count answers and seconds. The variance is at least that of
 /// random arrivals (Poisson). `None` if there are fewer than two batches.
-pub fn rate(batches: &Batches, alpha: f64) -> Option<Bounds> {
-    let (rate, variance, df) = batches.ratio()?;
-    let [answers, seconds] = batches.sums();
-    let random = (answers + 1.0) / (seconds * seconds);
-    Some(around(rate, variance.max(random), alpha, df))
+pub fn rate_bounds(batches: &RatioBatches, alpha: f64) -> Option<ConfidenceBounds> {
+    let (rate, variance, df) = batches.ratio_estimate()?;
+    let [successes, seconds] = batches.sums();
+    let poisson_variance = (successes + 1.0) / (seconds * seconds);
+    Some(t_bounds(rate, variance.max(poisson_variance), alpha, df))
 }
 
-fn around(middle: f64, variance: f64, alpha: f64, df: f64) -> Bounds {
+fn t_bounds(middle: f64, variance: f64, alpha: f64, df: f64) -> ConfidenceBounds {
     let half = -t_quantile(alpha, df) * variance.sqrt();
-    Bounds { low: (middle - half).max(0.0), high: middle + half }
+    ConfidenceBounds { low: (middle - half).max(0.0), high: middle + half }
 }
 
 /// The value of this rank; the lowest rank is 1.
 fn value_of_rank(histogram: &Histogram<u64>, rank: f64) -> u64 {
-    let mut seen = 0;
+    let mut cumulative = 0;
     let found = histogram.iter_recorded().find(|cell| {
-        seen += cell.count_at_value();
-        seen as f64 >= rank.max(1.0)
+        cumulative += cell.count_at_value();
+        cumulative as f64 >= rank.max(1.0)
     });
     found.map_or_else(|| histogram.max(), |cell| cell.value_iterated_to())
 }
 
 /// The smallest number in `0..=n` for which `test` is true; `n` if there is none. `test` must be
 /// monotonic: false up to some number, then true.
-fn first(n: u64, test: impl Fn(u64) -> bool) -> u64 {
+fn first_satisfying(n: u64, test: impl Fn(u64) -> bool) -> u64 {
     let (mut low, mut high) = (0, n);
     while low < high {
         let middle = low + (high - low) / 2;

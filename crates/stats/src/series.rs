@@ -2,12 +2,12 @@
 //!
 //! A series has one value per second, in time order, in any unit.
 
-use super::error::{StatsError, finite, mean_variance};
+use super::error::{StatsError, mean_and_variance, require_finite};
 
 /// Autocovariances at lags 0..=`lags`, each divided by n. This form is biased, but consistent.
 fn autocovariance(x: &[f64], lags: usize) -> Vec<f64> {
     let n = x.len();
-    let (mean, _) = mean_variance(x);
+    let (mean, _) = mean_and_variance(x);
     let e: Vec<f64> = x.iter().map(|v| v - mean).collect();
     (0..=lags.min(n - 1)).map(|k| (k..n).map(|i| e[i] * e[i - k]).sum::<f64>() / n as f64).collect()
 }
@@ -18,10 +18,10 @@ fn autocovariance(x: &[f64], lags: usize) -> Vec<f64> {
 /// If there are fewer than 2 values, one is not finite, or all are equal.
 pub fn autocorrelation(x: &[f64], lags: usize) -> Result<Vec<f64>, StatsError> {
     let what = "autocorrelation";
-    finite(what, x, 2)?;
+    require_finite(what, x, 2)?;
     let acv = autocovariance(x, lags);
     if acv[0] <= 0.0 {
-        return Err(StatsError::NoSpread { what });
+        return Err(StatsError::NoVariance { what });
     }
     Ok(acv[1..].iter().map(|c| c / acv[0]).collect())
 }
@@ -31,7 +31,7 @@ pub fn autocorrelation(x: &[f64], lags: usize) -> Result<Vec<f64>, StatsError> {
 ///
 /// Source: Geyer, "Practical Markov Chain Monte Carlo", Statistical Science 7, 1992 (initial
 /// positive sequence).
-pub fn effective_size(x: &[f64]) -> Result<f64, StatsError> {
+pub fn effective_sample_size(x: &[f64]) -> Result<f64, StatsError> {
     let rho = autocorrelation(x, x.len().saturating_sub(1))?;
     let pairs = rho.chunks(2).map(|pair| pair.iter().sum::<f64>());
     let sum: f64 = pairs.take_while(|pair| *pair > 0.0).sum();
@@ -42,11 +42,11 @@ pub fn effective_size(x: &[f64]) -> Result<f64, StatsError> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::vectors::{all, assert_close, list, num};
+    use crate::vectors::{as_f64, as_f64_list, assert_close, load_reference_values};
     use proptest::prelude::*;
 
     /// The series of the reference file: AR(1) with coefficient 0.7, from Marsaglia's xorshift32.
-    fn reference() -> Vec<f64> {
+    fn reference_ar1_series() -> Vec<f64> {
         let (mut state, mut z) = (2_463_534_242_u32, 0.0);
         let mut x = Vec::new();
         for i in 0..1000 {
@@ -64,25 +64,27 @@ mod tests {
     }
 
     #[test]
-    fn reference_values() {
-        let v = &all()["autocorrelation calc"];
-        let x = reference();
-        let (mean, variance) = mean_variance(&x);
-        assert_close(&[mean, variance], &[num(&v["mean"]), num(&v["var"])], 1e-8);
-        assert_close(&autocorrelation(&x, 5).unwrap(), &list(&v["acf_biased_1_5"]), 1e-8);
-        assert_close(&[effective_size(&x).unwrap()], &[num(&v["geyer_ess"])], 1e-6);
-        assert_close(&[(variance / 1000.0).sqrt()], &[num(&v["naive_se"])], 1e-8);
+    fn matches_reference_values() {
+        let v = &load_reference_values()["autocorrelation calc"];
+        let x = reference_ar1_series();
+        let (mean, variance) = mean_and_variance(&x);
+        assert_close(&[mean, variance], &[as_f64(&v["mean"]), as_f64(&v["var"])], 1e-8);
+        assert_close(&autocorrelation(&x, 5).unwrap(), &as_f64_list(&v["acf_biased_1_5"]), 1e-8);
+        assert_close(&[effective_sample_size(&x).unwrap()], &[as_f64(&v["geyer_ess"])], 1e-6);
+        assert_close(&[(variance / 1000.0).sqrt()], &[as_f64(&v["naive_se"])], 1e-8);
     }
 
     #[test]
-    fn series_without_an_answer() {
-        assert!(effective_size(&[]).is_err() && effective_size(&[f64::NAN, 1.0]).is_err());
+    fn rejects_empty_and_non_finite_series() {
+        assert!(
+            effective_sample_size(&[]).is_err() && effective_sample_size(&[f64::NAN, 1.0]).is_err()
+        );
     }
 
     proptest! {
         #[test]
-        fn sizes_stay_in_range(x in prop::collection::vec(-1e3_f64..1e3, 9..200)) {
-            if let Ok(ess) = effective_size(&x) {
+        fn effective_sample_size_stays_in_range(x in prop::collection::vec(-1e3_f64..1e3, 9..200)) {
+            if let Ok(ess) = effective_sample_size(&x) {
                 prop_assert!(ess > 0.0 && ess <= x.len() as f64);
             }
         }

@@ -6,13 +6,15 @@
 //! function of Rousselet and Wilcox (rogme), with paired rank methods instead of trimmed means. The
 //! shift function is exploratory; the primary metrics have their own correction in `verdict`.
 
-use super::buckets::{Buckets, Shown, displayable};
+use super::buckets::{BucketedSample, PercentileVisibility, percentile_visibility};
 use super::error::StatsError;
-use super::multiplicity::hochberg;
-use super::paired::{Interval, hodges_lehmann, hodges_lehmann_interval, sign_flip};
+use super::multiplicity::hochberg_adjust;
+use super::paired::{
+    LogRatioInterval, hodges_lehmann_estimate, hodges_lehmann_interval, sign_flip_p_value,
+};
 
 /// The percentiles of the shift function.
-pub const PERCENTILES: [f64; 11] = [0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.8, 0.9, 0.95, 0.99];
+pub const SHIFT_PERCENTILES: [f64; 11] = [0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.8, 0.9, 0.95, 0.99];
 
 /// The difference between B and A at one percentile, as log ratios ln(B / A).
 #[derive(Debug, Clone, PartialEq)]
@@ -24,10 +26,10 @@ pub struct ShiftPoint {
     /// Hodges-Lehmann estimate; `None` if there are no such pairs.
     pub estimate: Option<f64>,
     /// 95 % interval for this percentile alone; `None` if there are fewer than 6 pairs.
-    pub ci95: Option<Interval>,
+    pub ci95: Option<LogRatioInterval>,
     /// Interval with 95 % coverage for all percentiles together (Bonferroni); `None` if there are
     /// too few pairs for it.
-    pub simultaneous: Option<Interval>,
+    pub simultaneous: Option<LogRatioInterval>,
     /// p of the sign-flip test with Hochberg's correction over the percentiles; NaN if there are no
     /// such pairs.
     pub p_adjusted: f64,
@@ -38,20 +40,23 @@ pub struct ShiftPoint {
 /// # Errors
 /// If a quantile is 0 or negative, because it has no log ratio.
 pub fn shift_function(
-    pairs: &[(Buckets, Buckets)],
+    pairs: &[(BucketedSample, BucketedSample)],
     seed: u64,
 ) -> Result<Vec<ShiftPoint>, StatsError> {
-    let mut points = Vec::with_capacity(PERCENTILES.len());
-    let mut raw = Vec::with_capacity(PERCENTILES.len());
-    for p in PERCENTILES {
+    let mut points = Vec::with_capacity(SHIFT_PERCENTILES.len());
+    let mut raw = Vec::with_capacity(SHIFT_PERCENTILES.len());
+    for p in SHIFT_PERCENTILES {
         let mut d = Vec::with_capacity(pairs.len());
         for (index, (a, b)) in pairs.iter().enumerate() {
-            if displayable(p, a.total().min(b.total())) == Shown::Hidden {
+            if percentile_visibility(p, a.total().min(b.total())) == PercentileVisibility::Hidden {
                 continue;
             }
-            let (Some(qa), Some(qb)) = (a.interpolated(p), b.interpolated(p)) else { continue };
+            let (Some(qa), Some(qb)) = (a.interpolated_quantile(p), b.interpolated_quantile(p))
+            else {
+                continue;
+            };
             if let Some(value) = [qa, qb].into_iter().find(|v| *v <= 0.0) {
-                return Err(StatsError::BadValue {
+                return Err(StatsError::InvalidValue {
                     what: "shift function",
                     index,
                     value,
@@ -69,16 +74,16 @@ pub fn shift_function(
             p_adjusted: f64::NAN,
         };
         if !d.is_empty() {
-            let level = 1.0 - 0.05 / PERCENTILES.len() as f64;
+            let level = 1.0 - 0.05 / SHIFT_PERCENTILES.len() as f64;
             point.simultaneous = hodges_lehmann_interval(&d, level)?;
-            point.estimate = Some(hodges_lehmann(&d)?);
+            point.estimate = Some(hodges_lehmann_estimate(&d)?);
             point.ci95 = hodges_lehmann_interval(&d, 0.95)?;
-            point.p_adjusted = sign_flip(&d, seed)?;
+            point.p_adjusted = sign_flip_p_value(&d, seed)?;
         }
         raw.push(point.p_adjusted);
         points.push(point);
     }
-    for (point, p) in points.iter_mut().zip(hochberg(&raw)?) {
+    for (point, p) in points.iter_mut().zip(hochberg_adjust(&raw)?) {
         point.p_adjusted = p;
     }
     Ok(points)
@@ -87,23 +92,25 @@ pub fn shift_function(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::random::Stream;
+    use crate::random::RandomStream;
 
-    fn period(s: &mut Stream, n: usize, scale: f64, tail: f64) -> Buckets {
+    fn lognormal_period(s: &mut RandomStream, n: usize, scale: f64, tail: f64) -> BucketedSample {
         let values: Vec<f64> = (0..n)
             .map(|_| {
                 let v = s.lognormal(1000.0, 0.3) * scale;
                 if v > 1300.0 * scale { v * tail } else { v }
             })
             .collect();
-        Buckets::from_values(&values, 0.0).unwrap()
+        BucketedSample::from_values(&values, 0.0).unwrap()
     }
 
     #[test]
     fn a_change_of_the_tail_alone_shows_in_the_tail_alone() {
-        let mut s = Stream::new(2, "shift", 0);
+        let mut s = RandomStream::new(2, "shift", 0);
         let pairs: Vec<_> = (0..10)
-            .map(|_| (period(&mut s, 2000, 1.0, 1.0), period(&mut s, 2000, 1.0, 1.5)))
+            .map(|_| {
+                (lognormal_period(&mut s, 2000, 1.0, 1.0), lognormal_period(&mut s, 2000, 1.0, 1.5))
+            })
             .collect();
         let points = shift_function(&pairs, 1).unwrap();
         for point in &points {
@@ -121,10 +128,12 @@ mod tests {
     }
 
     #[test]
-    fn percentiles_without_samples_are_left_open() {
-        let mut s = Stream::new(2, "shift", 1);
+    fn percentiles_without_enough_samples_have_no_estimate() {
+        let mut s = RandomStream::new(2, "shift", 1);
         let pairs: Vec<_> = (0..6)
-            .map(|_| (period(&mut s, 100, 1.0, 1.0), period(&mut s, 100, 2.0, 1.0)))
+            .map(|_| {
+                (lognormal_period(&mut s, 100, 1.0, 1.0), lognormal_period(&mut s, 100, 2.0, 1.0))
+            })
             .collect();
         let points = shift_function(&pairs, 1).unwrap();
         let last = points.last().unwrap();
@@ -136,8 +145,8 @@ mod tests {
         );
         assert!((points[4].estimate.unwrap() - libm::log(2.0)).abs() < 0.15);
         assert!(points[4].simultaneous.is_none()); // 6 pairs cannot cover 99.5 %
-        assert_eq!(shift_function(&[], 1).unwrap().len(), PERCENTILES.len());
-        let zero = Buckets::from_values(&[0.0; 100], 0.0).unwrap();
+        assert_eq!(shift_function(&[], 1).unwrap().len(), SHIFT_PERCENTILES.len());
+        let zero = BucketedSample::from_values(&[0.0; 100], 0.0).unwrap();
         assert!(shift_function(&[(zero.clone(), zero)], 1).is_err());
     }
 }

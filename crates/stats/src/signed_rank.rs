@@ -8,11 +8,11 @@
 use super::special::{normal_cdf, normal_quantile};
 
 /// The maximum number of pairs for the exact distribution.
-pub const EXACT_PAIRS: usize = 50;
+pub const MAX_PAIRS_FOR_EXACT_DISTRIBUTION: usize = 50;
 
 /// The result of a two-sided test.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub struct SignedRank {
+pub struct SignedRankResult {
     /// The smaller of the two rank sums.
     pub w: f64,
     /// Two-sided p-value.
@@ -25,7 +25,7 @@ pub struct SignedRank {
 /// (Wilcoxon's rule). Differences of equal size get their mean rank, and the exact distribution
 /// uses these mean ranks. If no difference remains, p is 1. The values must be finite; the callers
 /// check this.
-pub fn signed_rank(differences: &[f64]) -> SignedRank {
+pub fn signed_rank_test(differences: &[f64]) -> SignedRankResult {
     let mut d: Vec<f64> = differences.iter().copied().filter(|v| *v != 0.0).collect();
     d.sort_by(|a, b| a.abs().total_cmp(&b.abs()));
     let n = d.len();
@@ -49,8 +49,8 @@ pub fn signed_rank(differences: &[f64]) -> SignedRank {
     let smaller = plus.min(total - plus);
     let p = if n == 0 {
         1.0
-    } else if n <= EXACT_PAIRS {
-        let ways = subset_sums(&ranks);
+    } else if n <= MAX_PAIRS_FOR_EXACT_DISTRIBUTION {
+        let ways = rank_sum_counts(&ranks);
         let below: f64 = ways[..=smaller].iter().sum();
         (2.0 * below / libm::exp2(n as f64)).min(1.0)
     } else {
@@ -59,11 +59,11 @@ pub fn signed_rank(differences: &[f64]) -> SignedRank {
         let z = (smaller as f64 / 2.0 - nf * (nf + 1.0) / 4.0 + 0.5) / variance.sqrt();
         (2.0 * normal_cdf(z)).min(1.0)
     };
-    SignedRank { w: smaller as f64 / 2.0, p, pairs: n }
+    SignedRankResult { w: smaller as f64 / 2.0, p, pairs: n }
 }
 
 /// For each sum of ranks, how many of the 2^n sign choices give it.
-fn subset_sums(ranks: &[usize]) -> Vec<f64> {
+fn rank_sum_counts(ranks: &[usize]) -> Vec<f64> {
     let mut ways = vec![0.0; ranks.iter().sum::<usize>() + 1];
     ways[0] = 1.0;
     let mut reach = 0;
@@ -79,12 +79,12 @@ fn subset_sums(ranks: &[usize]) -> Vec<f64> {
 /// The Walsh averages that bound the interval of this level are the `k`-th smallest and the `k`-th
 /// largest, counted from 1. Returns `k` and the exact coverage. `None` if there are too few pairs
 /// for the level (fewer than 6 at 95 %, or than 5 at 90 %).
-pub fn interval_rank(n: usize, level: f64) -> Option<(usize, f64)> {
+pub fn walsh_interval_rank(n: usize, level: f64) -> Option<(usize, f64)> {
     let half = (1.0 - level) / 2.0;
     if n == 0 || !(half > 0.0 && half < 0.5) {
         return None;
     }
-    if n > EXACT_PAIRS {
+    if n > MAX_PAIRS_FOR_EXACT_DISTRIBUTION {
         let nf = n as f64;
         let (mean, sd) =
             (nf * (nf + 1.0) / 4.0, (nf * (nf + 1.0) * (2.0 * nf + 1.0) / 24.0).sqrt());
@@ -95,7 +95,7 @@ pub fn interval_rank(n: usize, level: f64) -> Option<(usize, f64)> {
     let ranks: Vec<usize> = (1..=n).collect();
     let all = libm::exp2(n as f64);
     let (mut below, mut found) = (0.0, None);
-    for (w, ways) in subset_sums(&ranks).into_iter().enumerate() {
+    for (w, ways) in rank_sum_counts(&ranks).into_iter().enumerate() {
         below += ways / all;
         if below > half {
             break;
@@ -108,47 +108,50 @@ pub fn interval_rank(n: usize, level: f64) -> Option<(usize, f64)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::random::Stream;
-    use crate::vectors::{all, list, num};
+    use crate::random::RandomStream;
+    use crate::vectors::{as_f64, as_f64_list, load_reference_values};
 
     #[test]
-    fn reference_values() {
-        let v = &all()["paired calc"];
-        let t = signed_rank(&list(&v["log_ratios"]));
-        assert_eq!((t.w, t.p, t.pairs), (17.0, num(&v["wilcoxon_exact"]["p"]), 10));
-        let (k, coverage) = interval_rank(10, 0.95).unwrap();
+    fn matches_reference_values() {
+        let v = &load_reference_values()["paired calc"];
+        let t = signed_rank_test(&as_f64_list(&v["log_ratios"]));
+        assert_eq!((t.w, t.p, t.pairs), (17.0, as_f64(&v["wilcoxon_exact"]["p"]), 10));
+        let (k, coverage) = walsh_interval_rank(10, 0.95).unwrap();
         assert_eq!((k, coverage), (9, 1.0 - 50.0 / 1024.0)); // the 9th and 47th of 55, 95.1 %
     }
 
     #[test]
-    fn the_smallest_samples() {
+    fn handles_smallest_sample_sizes() {
         assert!(
-            interval_rank(5, 0.95).is_none()
-                && interval_rank(6, 0.95) == Some((1, 1.0 - 2.0 / 64.0))
+            walsh_interval_rank(5, 0.95).is_none()
+                && walsh_interval_rank(6, 0.95) == Some((1, 1.0 - 2.0 / 64.0))
         );
-        assert!(interval_rank(4, 0.90).is_none() && interval_rank(5, 0.90).is_some());
-        assert!(interval_rank(0, 0.95).is_none() && interval_rank(9, f64::NAN).is_none());
-        assert_eq!(signed_rank(&[1.0, 2.0, 3.0, 4.0, 5.0, 6.0]).p, 2.0 / 64.0);
-        assert_eq!(signed_rank(&[]).p, 1.0);
-        assert_eq!(signed_rank(&[0.0, 0.0]), SignedRank { w: 0.0, p: 1.0, pairs: 0 });
+        assert!(walsh_interval_rank(4, 0.90).is_none() && walsh_interval_rank(5, 0.90).is_some());
+        assert!(
+            walsh_interval_rank(0, 0.95).is_none() && walsh_interval_rank(9, f64::NAN).is_none()
+        );
+        assert_eq!(signed_rank_test(&[1.0, 2.0, 3.0, 4.0, 5.0, 6.0]).p, 2.0 / 64.0);
+        assert_eq!(signed_rank_test(&[]).p, 1.0);
+        assert_eq!(signed_rank_test(&[0.0, 0.0]), SignedRankResult { w: 0.0, p: 1.0, pairs: 0 });
     }
 
     #[test]
     fn ties_are_exact() {
         // The ranks are 1.5 1.5 3, so the rank sums of the 8 sign choices are 0 1.5 1.5 3 3 4.5 4.5
         // 6, and W = 1.5.
-        let t = signed_rank(&[-1.0, 1.0, 2.0]);
+        let t = signed_rank_test(&[-1.0, 1.0, 2.0]);
         assert_eq!((t.w, t.p), (1.5, 0.75));
     }
 
     #[test]
-    fn exact_and_normal_meet() {
-        let mut s = Stream::new(1, "signed-rank", 0);
-        let d: Vec<f64> = (0..51).map(|_| s.normal() + 0.25).collect();
-        let (beyond, exact) = (signed_rank(&d).p, signed_rank(&d[..50]).p);
-        let near = signed_rank(&[&d[..50], &[0.0]].concat()).p;
+    fn normal_approximation_agrees_with_exact_distribution() {
+        let mut s = RandomStream::new(1, "signed-rank", 0);
+        let d: Vec<f64> = (0..51).map(|_| s.standard_normal() + 0.25).collect();
+        let (beyond, exact) = (signed_rank_test(&d).p, signed_rank_test(&d[..50]).p);
+        let near = signed_rank_test(&[&d[..50], &[0.0]].concat()).p;
         assert!(near == exact && (beyond - exact).abs() < 0.05, "{beyond} {exact}");
-        let (k50, k51) = (interval_rank(50, 0.95).unwrap(), interval_rank(51, 0.95).unwrap());
+        let (k50, k51) =
+            (walsh_interval_rank(50, 0.95).unwrap(), walsh_interval_rank(51, 0.95).unwrap());
         assert_eq!(k50.0, 435); // tables: T(0.025, 50) = 434
         assert!(k51.0 > k50.0 && k51.0 < k50.0 + 30 && (k51.1 - 0.95).abs() < 0.003, "{k51:?}");
     }

@@ -1,35 +1,35 @@
 //! The slowest requests of each operation.
 
-use fwit_quantities::sample::{Parts, Sample};
+use fwit_quantities::sample::{LatencyBreakdown, RequestSample};
 use fwit_quantities::units::Micros;
 
 /// The number of requests kept for each operation.
-pub const KEPT: usize = 20;
+pub const SLOWEST_PER_OPERATION: usize = 20;
 /// The maximum length of a key or an id, in bytes. Longer ones are cut.
-const TEXT_MAX: usize = 100;
+const MAX_TEXT_BYTES: usize = 100;
 
 /// One of the slowest requests of an operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Slow {
-    pub sample: Sample,
+pub struct SlowRequestRecord {
+    pub sample: RequestSample,
     /// The parts of its response time; `None` if it had no answer, or its times have not arrived
     /// yet.
-    pub parts: Option<Parts>,
+    pub parts: Option<LatencyBreakdown>,
     pub key: String,
     /// The request's id at the node, if the node reports one.
     pub id: Option<String>,
 }
 
-impl Slow {
+impl SlowRequestRecord {
     /// The latency at the cluster. For a request without an answer, the time until it was given up.
-    pub fn took(&self) -> Micros {
-        self.parts.map_or_else(|| took(&self.sample), |parts| parts.cluster())
+    pub fn latency(&self) -> Micros {
+        self.parts.map_or_else(|| sample_latency(&self.sample), |parts| parts.cluster_latency())
     }
 }
 
 /// An answer's latency by the page's clock. The search for the leader may begin before `issued`.
-fn took(sample: &Sample) -> Micros {
-    if sample.outcome.is_answer() {
+fn sample_latency(sample: &RequestSample) -> Micros {
+    if sample.outcome.is_success() {
         sample.redirect + sample.done.since(sample.sent)
     } else {
         sample.done.since(sample.issued)
@@ -38,61 +38,66 @@ fn took(sample: &Sample) -> Micros {
 
 /// The slowest requests so far.
 #[derive(Clone, Debug, Default)]
-pub struct Slowest {
+pub struct SlowestRequestTracker {
     /// For each operation, the shortest latency in the list once the list is full, and the list.
-    ops: Vec<(Micros, Vec<Slow>)>,
+    ops: Vec<(Micros, Vec<SlowRequestRecord>)>,
     /// The last request with known parts: its client, its time of issue, and the parts.
-    last: Option<(u32, Micros, Parts)>,
+    last_timed: Option<(u32, Micros, LatencyBreakdown)>,
 }
 
-impl Slowest {
+impl SlowestRequestTracker {
     /// Whether a request is slow enough to be kept. This runs for every request, and most are not.
-    pub fn wants(&self, sample: &Sample) -> bool {
-        self.ops.get(usize::from(sample.op)).is_none_or(|(least, _)| took(sample) > *least)
+    pub fn should_retain(&self, sample: &RequestSample) -> bool {
+        self.ops
+            .get(usize::from(sample.op))
+            .is_none_or(|(cutoff, _)| sample_latency(sample) > *cutoff)
     }
 
     /// Keeps a request.
-    pub fn add(&mut self, sample: Sample, key: &str, id: Option<&str>) {
+    pub fn add(&mut self, sample: RequestSample, key: &str, id: Option<&str>) {
         let op = usize::from(sample.op);
         if self.ops.len() <= op {
             self.ops.resize_with(op + 1, Default::default);
         }
-        let timed = self.last.filter(|(client, issued, _)| {
-            (*client, *issued) == (sample.client, sample.issued) && sample.outcome.is_answer()
+        let timed = self.last_timed.filter(|(client, issued, _)| {
+            (*client, *issued) == (sample.client, sample.issued) && sample.outcome.is_success()
         });
-        let short = |text: &str| text[..text.floor_char_boundary(TEXT_MAX)].to_string();
+        let truncate = |text: &str| text[..text.floor_char_boundary(MAX_TEXT_BYTES)].to_string();
         let parts = timed.map(|(_, _, parts)| parts);
-        let (least, list) = &mut self.ops[op];
-        if list.len() >= KEPT
-            && let Some(at) = (0..list.len()).min_by_key(|at| took(&list[*at].sample))
+        let (cutoff, list) = &mut self.ops[op];
+        if list.len() >= SLOWEST_PER_OPERATION
+            && let Some(index) =
+                (0..list.len()).min_by_key(|index| sample_latency(&list[*index].sample))
         {
-            list.swap_remove(at);
+            list.swap_remove(index);
         }
-        list.push(Slow { sample, parts, key: short(key), id: id.map(short) });
-        if list.len() >= KEPT {
-            *least = list.iter().map(|slow| took(&slow.sample)).min().unwrap_or_default();
+        list.push(SlowRequestRecord { sample, parts, key: truncate(key), id: id.map(truncate) });
+        if list.len() >= SLOWEST_PER_OPERATION {
+            *cutoff =
+                list.iter().map(|slow| sample_latency(&slow.sample)).min().unwrap_or_default();
         }
     }
 
     /// Records the parts of a request. They can arrive before or after [`Slowest::add`].
-    pub fn timed(&mut self, sample: &Sample, parts: Parts) {
-        self.last = Some((sample.client, sample.issued, parts));
-        let Some((least, list)) = self.ops.get_mut(usize::from(sample.op)) else { return };
-        if took(sample) < *least {
+    pub fn record_parts(&mut self, sample: &RequestSample, parts: LatencyBreakdown) {
+        self.last_timed = Some((sample.client, sample.issued, parts));
+        let Some((cutoff, list)) = self.ops.get_mut(usize::from(sample.op)) else { return };
+        if sample_latency(sample) < *cutoff {
             return;
         }
-        let same =
-            |s: &&mut Slow| (s.sample.client, s.sample.issued) == (sample.client, sample.issued);
+        let same = |s: &&mut SlowRequestRecord| {
+            (s.sample.client, s.sample.issued) == (sample.client, sample.issued)
+        };
         if let Some(slow) = list.iter_mut().find(same) {
             slow.parts = Some(parts);
         }
     }
 
     /// All kept requests by operation, the slowest first.
-    pub fn sorted(&self) -> Vec<&Slow> {
-        let mut all: Vec<&Slow> = self.ops.iter().flat_map(|(_, list)| list).collect();
+    pub fn slowest_first(&self) -> Vec<&SlowRequestRecord> {
+        let mut all: Vec<&SlowRequestRecord> = self.ops.iter().flat_map(|(_, list)| list).collect();
         all.sort_by_key(|slow| {
-            (slow.sample.op, std::cmp::Reverse(slow.took()), slow.sample.issued)
+            (slow.sample.op, std::cmp::Reverse(slow.latency()), slow.sample.issued)
         });
         all
     }
@@ -101,60 +106,68 @@ impl Slowest {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_quantities::sample::{Bytes, Outcome};
+    use fwit_quantities::sample::{BodyBytes, RequestOutcome};
 
-    fn sample(issued: u64, took: u64) -> Sample {
-        Sample {
+    fn successful_sample(issued: u64, latency_us: u64) -> RequestSample {
+        RequestSample {
             client: 1,
             op: 1,
-            asked: 0,
-            answered: Some(0),
+            first_node: 0,
+            responding_node: Some(0),
             redirected: false,
             due: Micros(issued),
             issued: Micros(issued),
             sent: Micros(issued),
             redirect: Micros::ZERO,
-            done: Micros(issued + took),
-            outcome: Outcome::Ok,
-            bytes: Bytes::default(),
+            done: Micros(issued + latency_us),
+            outcome: RequestOutcome::Ok,
+            bytes: BodyBytes::default(),
         }
     }
 
     #[test]
-    fn the_slowest_stay() {
-        let mut slowest = Slowest::default();
+    fn retains_only_the_slowest_requests() {
+        let mut slowest = SlowestRequestTracker::default();
         // The times are neither ascending nor descending.
         for n in 0..500 {
-            let sample = sample(1_000 * n, n * 7 % 500);
-            if slowest.wants(&sample) {
+            let sample = successful_sample(1_000 * n, n * 7 % 500);
+            if slowest.should_retain(&sample) {
                 slowest.add(sample, "ключ".repeat(30).as_str(), None);
             }
         }
-        let all = slowest.sorted();
-        let took: Vec<u64> = all.iter().map(|slow| slow.took().0).collect();
-        assert_eq!(took, (480..500).rev().collect::<Vec<_>>());
-        assert!(all[0].key.len() <= TEXT_MAX);
+        let all = slowest.slowest_first();
+        let latency_us: Vec<u64> = all.iter().map(|slow| slow.latency().0).collect();
+        assert_eq!(latency_us, (480..500).rev().collect::<Vec<_>>());
+        assert!(all[0].key.len() <= MAX_TEXT_BYTES);
     }
 
     #[test]
     fn a_request_that_searched_for_the_leader_is_slow() {
-        let mut slowest = Slowest::default();
-        (0..KEPT as u64).for_each(|n| slowest.add(sample(n, 100), "", None));
-        let searched = Sample { due: Micros(700), redirect: Micros(300), ..sample(1_000, 10) };
-        assert!(slowest.wants(&searched));
+        let mut slowest = SlowestRequestTracker::default();
+        (0..SLOWEST_PER_OPERATION as u64)
+            .for_each(|n| slowest.add(successful_sample(n, 100), "", None));
+        let searched = RequestSample {
+            due: Micros(700),
+            redirect: Micros(300),
+            ..successful_sample(1_000, 10)
+        };
+        assert!(slowest.should_retain(&searched));
         slowest.add(searched, "", None);
-        assert_eq!(slowest.sorted()[0].took(), searched.parts(None).cluster());
+        assert_eq!(
+            slowest.slowest_first()[0].latency(),
+            searched.latency_breakdown(None).cluster_latency()
+        );
     }
 
     #[test]
-    fn parts_may_come_before_or_after() {
-        let mut slowest = Slowest::default();
-        let [first, later] = [sample(0, 90), sample(500, 80)];
-        slowest.timed(&first, first.parts(None));
+    fn parts_may_arrive_before_or_after_the_request() {
+        let mut slowest = SlowestRequestTracker::default();
+        let [first, later] = [successful_sample(0, 90), successful_sample(500, 80)];
+        slowest.record_parts(&first, first.latency_breakdown(None));
         slowest.add(first, "a", Some("id"));
         slowest.add(later, "b", None);
-        assert_eq!(slowest.sorted()[1].parts, None);
-        slowest.timed(&later, later.parts(None));
-        assert!(slowest.sorted().iter().all(|slow| slow.parts.is_some()));
+        assert_eq!(slowest.slowest_first()[1].parts, None);
+        slowest.record_parts(&later, later.latency_breakdown(None));
+        assert!(slowest.slowest_first().iter().all(|slow| slow.parts.is_some()));
     }
 }

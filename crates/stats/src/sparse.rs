@@ -9,25 +9,25 @@ use serde::{Deserialize, Serialize};
 
 /// Counts by bucket, in ascending order, without empty buckets.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Sparse {
+pub struct SparseHistogram {
     cells: Vec<(u16, u32)>,
 }
 
 /// The largest bucket index. It also counts all larger values. Its values are near 2^63.
-pub const BUCKET_MAX: u16 = 128 * 56 + 255;
+pub const MAX_BUCKET_INDEX: u16 = 128 * 56 + 255;
 
 /// The index of a value's bucket.
-pub fn bucket(value: u64) -> u16 {
+pub fn bucket_index(value: u64) -> u16 {
     if value < 256 {
         return value as u16;
     }
     let shift = 56 - value.leading_zeros();
-    ((128 * u64::from(shift) + (value >> shift)) as u16).min(BUCKET_MAX)
+    ((128 * u64::from(shift) + (value >> shift)) as u16).min(MAX_BUCKET_INDEX)
 }
 
 /// The smallest value of a bucket, and the number of different values in it.
 pub fn bucket_range(index: u16) -> (u64, u64) {
-    let index = u64::from(index.min(BUCKET_MAX));
+    let index = u64::from(index.min(MAX_BUCKET_INDEX));
     if index < 256 {
         return (index, 1);
     }
@@ -35,14 +35,14 @@ pub fn bucket_range(index: u16) -> (u64, u64) {
     ((index - 128 * shift) << shift, 1 << shift)
 }
 
-impl Sparse {
+impl SparseHistogram {
     /// Counts a value.
     pub fn record(&mut self, value: u64) {
-        self.add(bucket(value), 1);
+        self.add_to_bucket(bucket_index(value), 1);
     }
 
     /// Adds `count` values to a bucket.
-    pub fn add(&mut self, bucket: u16, count: u32) {
+    pub fn add_to_bucket(&mut self, bucket: u16, count: u32) {
         match self.cells.binary_search_by_key(&bucket, |c| c.0) {
             Ok(at) => self.cells[at].1 = self.cells[at].1.saturating_add(count),
             Err(at) => self.cells.insert(at, (bucket, count)),
@@ -50,7 +50,7 @@ impl Sparse {
     }
 
     /// Adds the counts of another histogram.
-    pub fn merge(&mut self, other: &Sparse) {
+    pub fn merge(&mut self, other: &SparseHistogram) {
         if self.cells.is_empty() {
             self.cells.clone_from(&other.cells);
             return;
@@ -69,7 +69,7 @@ impl Sparse {
     }
 
     /// Buckets and their counts, in ascending order.
-    pub fn cells(&self) -> &[(u16, u32)] {
+    pub fn bucket_counts(&self) -> &[(u16, u32)] {
         &self.cells
     }
 
@@ -85,29 +85,29 @@ impl Sparse {
 
     /// The value at percentile `p` (0 to 1): the highest value of the bucket that contains the
     /// sample of rank `ceil(p n)`, as in HdrHistogram. `None` if the histogram is empty.
-    pub fn at(&self, p: f64) -> Option<u64> {
+    pub fn value_at_quantile(&self, p: f64) -> Option<u64> {
         let rank = ((p * self.count() as f64).ceil() as u64).max(1);
-        let mut seen = 0;
+        let mut cumulative = 0;
         self.cells.iter().find_map(|&(bucket, count)| {
-            seen += u64::from(count);
+            cumulative += u64::from(count);
             let (low, width) = bucket_range(bucket);
-            (seen >= rank).then_some(low + (width - 1))
+            (cumulative >= rank).then_some(low + (width - 1))
         })
     }
 
     /// The p-quantile for comparisons, interpolated between two samples
     /// ([`super::buckets::Buckets::interpolated`]).
-    pub fn interpolated(&self, p: f64) -> Option<f64> {
+    pub fn interpolated_quantile(&self, p: f64) -> Option<f64> {
         let cell = |&(bucket, count): &(u16, u32)| {
             let (low, width) = bucket_range(bucket);
             (low as f64, width as f64, u64::from(count))
         };
-        super::buckets::between(self.cells.iter().map(cell), self.count(), p)
+        super::buckets::median_unbiased_quantile(self.cells.iter().map(cell), self.count(), p)
     }
 
     /// The numbers for a file. Each bucket has two: the difference from the previous bucket's
     /// index, and the count.
-    pub fn to_gaps(&self) -> Vec<u32> {
+    pub fn to_delta_encoded(&self) -> Vec<u32> {
         let mut last = 0;
         let mut out = Vec::with_capacity(2 * self.cells.len());
         for &(bucket, count) in &self.cells {
@@ -118,21 +118,21 @@ impl Sparse {
     }
 
     /// The inverse of [`Sparse::to_gaps`]. `None` if the numbers are not a valid histogram.
-    pub fn from_gaps(gaps: &[u32]) -> Option<Sparse> {
+    pub fn from_delta_encoded(gaps: &[u32]) -> Option<SparseHistogram> {
         if !gaps.len().is_multiple_of(2) {
             return None;
         }
         let mut cells = Vec::with_capacity(gaps.len() / 2);
         let mut last: u32 = 0;
         for (i, pair) in gaps.chunks_exact(2).enumerate() {
-            let bucket = last.checked_add(pair[0]).filter(|b| *b <= u32::from(BUCKET_MAX))?;
+            let bucket = last.checked_add(pair[0]).filter(|b| *b <= u32::from(MAX_BUCKET_INDEX))?;
             if pair[1] == 0 || (i > 0 && pair[0] == 0) {
                 return None;
             }
             cells.push((bucket as u16, pair[1]));
             last = bucket;
         }
-        Some(Sparse { cells })
+        Some(SparseHistogram { cells })
     }
 }
 
@@ -146,14 +146,14 @@ mod tests {
     #[test]
     fn buckets_meet_without_gap() {
         let mut next = 0;
-        for index in 0..=BUCKET_MAX {
+        for index in 0..=MAX_BUCKET_INDEX {
             let (low, width) = bucket_range(index);
             assert_eq!(low, next, "bucket {index}");
-            assert_eq!(bucket(low), index);
-            assert_eq!(bucket(low + (width - 1)), index);
+            assert_eq!(bucket_index(low), index);
+            assert_eq!(bucket_index(low + (width - 1)), index);
             next = low.saturating_add(width);
         }
-        assert_eq!(bucket(u64::MAX), BUCKET_MAX);
+        assert_eq!(bucket_index(u64::MAX), MAX_BUCKET_INDEX);
     }
 
     proptest! {
@@ -161,25 +161,25 @@ mod tests {
         #[test]
         fn agrees_with_hdrhistogram(values in proptest::collection::vec(1..60_000_000_u64, 1..300), p in 0.0..1.0_f64) {
             let mut hdr = Histogram::<u64>::new_with_bounds(1, 1 << 62, 2).unwrap();
-            let mut sparse = Sparse::default();
+            let mut sparse = SparseHistogram::default();
             for v in values {
                 hdr.record(v).unwrap();
                 sparse.record(v);
             }
-            prop_assert_eq!(sparse.at(p), Some(hdr.value_at_quantile(p)));
+            prop_assert_eq!(sparse.value_at_quantile(p), Some(hdr.value_at_quantile(p)));
         }
 
         /// Writing and reading keeps the counts, and merging equals counting all values in one
         /// histogram.
         #[test]
-        fn gaps_and_merging(a in proptest::collection::vec(any::<u64>(), 0..50), b in proptest::collection::vec(any::<u64>(), 0..50)) {
+        fn encoding_round_trips_and_merging_adds_counts(a in proptest::collection::vec(any::<u64>(), 0..50), b in proptest::collection::vec(any::<u64>(), 0..50)) {
             let histogram = |values: &[u64]| {
-                let mut s = Sparse::default();
+                let mut s = SparseHistogram::default();
                 values.iter().for_each(|v| s.record(*v));
                 s
             };
             let (sa, sb) = (histogram(&a), histogram(&b));
-            prop_assert_eq!(Sparse::from_gaps(&sa.to_gaps()), Some(sa.clone()));
+            prop_assert_eq!(SparseHistogram::from_delta_encoded(&sa.to_delta_encoded()), Some(sa.clone()));
             let (mut ab, mut ba) = (sa.clone(), sb.clone());
             ab.merge(&sb);
             ba.merge(&sa);
@@ -189,9 +189,9 @@ mod tests {
 
         /// Invalid numbers in a file never cause a panic.
         #[test]
-        fn any_numbers_are_a_histogram_or_none(gaps in proptest::collection::vec(any::<u32>(), 0..20)) {
-            if let Some(s) = Sparse::from_gaps(&gaps) {
-                let _ = (s.count(), s.at(0.99));
+        fn decoding_arbitrary_numbers_never_panics(gaps in proptest::collection::vec(any::<u32>(), 0..20)) {
+            if let Some(s) = SparseHistogram::from_delta_encoded(&gaps) {
+                let _ = (s.count(), s.value_at_quantile(0.99));
             }
         }
     }

@@ -15,7 +15,7 @@ use libm::{erfc, exp, lgamma, log, log1p};
 ///
 /// `x` is clamped to [0, 1]. The result is NaN if `a` or `b` is not positive and finite, or if `x`
 /// is NaN.
-pub fn beta_inc(a: f64, b: f64, x: f64) -> f64 {
+pub fn regularized_incomplete_beta(a: f64, b: f64, x: f64) -> f64 {
     if !(a > 0.0 && b > 0.0 && a.is_finite() && b.is_finite()) || x.is_nan() {
         return f64::NAN;
     }
@@ -27,29 +27,29 @@ pub fn beta_inc(a: f64, b: f64, x: f64) -> f64 {
     }
     let front = exp(lgamma(a + b) - lgamma(a) - lgamma(b) + a * log(x) + b * log1p(-x));
     if x < (a + 1.0) / (a + b + 2.0) {
-        (front * beta_fraction(a, b, x) / a).clamp(0.0, 1.0)
+        (front * beta_continued_fraction(a, b, x) / a).clamp(0.0, 1.0)
     } else {
-        (1.0 - front * beta_fraction(b, a, 1.0 - x) / b).clamp(0.0, 1.0)
+        (1.0 - front * beta_continued_fraction(b, a, 1.0 - x) / b).clamp(0.0, 1.0)
     }
 }
 
-fn beta_fraction(a: f64, b: f64, x: f64) -> f64 {
+fn beta_continued_fraction(a: f64, b: f64, x: f64) -> f64 {
     const TINY: f64 = 1e-300;
-    let keep = |v: f64| if v.abs() < TINY { TINY } else { v };
+    let nonzero = |v: f64| if v.abs() < TINY { TINY } else { v };
     let mut c = 1.0;
-    let mut d = 1.0 / keep(1.0 - (a + b) * x / (a + 1.0));
+    let mut d = 1.0 / nonzero(1.0 - (a + b) * x / (a + 1.0));
     let mut h = d;
     // The fraction converges in O(sqrt(max(a, b))) steps. The limit matters only for extremely
     // large parameters.
     for m in 1..20_000_u32 {
         let m = f64::from(m);
         let even = m * (b - m) * x / ((a + 2.0 * m - 1.0) * (a + 2.0 * m));
-        d = 1.0 / keep(1.0 + even * d);
-        c = keep(1.0 + even / c);
+        d = 1.0 / nonzero(1.0 + even * d);
+        c = nonzero(1.0 + even / c);
         h *= d * c;
         let odd = -(a + m) * (a + b + m) * x / ((a + 2.0 * m) * (a + 2.0 * m + 1.0));
-        d = 1.0 / keep(1.0 + odd * d);
-        c = keep(1.0 + odd / c);
+        d = 1.0 / nonzero(1.0 + odd * d);
+        c = nonzero(1.0 + odd / c);
         let step = d * c;
         h *= step;
         if (step - 1.0).abs() < 1e-15 {
@@ -76,13 +76,13 @@ pub fn normal_quantile(p: f64) -> f64 {
     let q = p - 0.5;
     if q.abs() <= 0.425 {
         let r = 0.180_625 - q * q;
-        return q * ratio(r, &CENTRE_UP, &CENTRE_DOWN);
+        return q * evaluate_rational_function(r, &CENTRE_NUMERATOR, &CENTRE_DENOMINATOR);
     }
     let r = (-log(if q < 0.0 { p } else { 1.0 - p })).sqrt();
     let z = if r <= 5.0 {
-        ratio(r - 1.6, &TAIL_UP, &TAIL_DOWN)
+        evaluate_rational_function(r - 1.6, &TAIL_NUMERATOR, &TAIL_DENOMINATOR)
     } else {
-        ratio(r - 5.0, &FAR_UP, &FAR_DOWN)
+        evaluate_rational_function(r - 5.0, &FAR_TAIL_NUMERATOR, &FAR_TAIL_DENOMINATOR)
     };
     if q < 0.0 { -z } else { z }
 }
@@ -94,9 +94,9 @@ pub fn t_cdf(t: f64, df: f64) -> f64 {
     }
     // Near 0, the ratio df / (df + t^2) rounds to 1, so its complement is used there.
     let tail = if t * t < df {
-        0.5 - 0.5 * beta_inc(0.5, df / 2.0, t * t / (df + t * t))
+        0.5 - 0.5 * regularized_incomplete_beta(0.5, df / 2.0, t * t / (df + t * t))
     } else {
-        0.5 * beta_inc(df / 2.0, 0.5, df / (df + t * t))
+        0.5 * regularized_incomplete_beta(df / 2.0, 0.5, df / (df + t * t))
     };
     if t > 0.0 { 1.0 - tail } else { tail }
 }
@@ -128,7 +128,7 @@ pub fn binomial_cdf(k: u64, n: u64, p: f64) -> f64 {
     if k >= n {
         return 1.0;
     }
-    beta_inc((n - k) as f64, k as f64 + 1.0, 1.0 - p)
+    regularized_incomplete_beta((n - k) as f64, k as f64 + 1.0, 1.0 - p)
 }
 
 /// The `p`-quantile of the distribution Beta(a, b).
@@ -136,7 +136,7 @@ pub fn beta_quantile(a: f64, b: f64, p: f64) -> f64 {
     let (mut low, mut high) = (0.0, 1.0);
     for _ in 0..60 {
         let middle = f64::midpoint(low, high);
-        if beta_inc(a, b, middle) < p { low = middle } else { high = middle }
+        if regularized_incomplete_beta(a, b, middle) < p { low = middle } else { high = middle }
     }
     f64::midpoint(low, high)
 }
@@ -144,7 +144,7 @@ pub fn beta_quantile(a: f64, b: f64, p: f64) -> f64 {
 /// Clopper and Pearson's interval of the share `hits` / `trials`. Its coverage is at least `level`.
 ///
 /// Source: Clopper and Pearson, Biometrika 26, 1934.
-pub fn clopper_pearson(hits: u64, trials: u64, level: f64) -> [f64; 2] {
+pub fn clopper_pearson_interval(hits: u64, trials: u64, level: f64) -> [f64; 2] {
     let (k, rest) = (hits as f64, trials.saturating_sub(hits) as f64);
     let half = (1.0 - level) / 2.0;
     let low = if k > 0.0 { beta_quantile(k, rest + 1.0, half) } else { 0.0 };
@@ -153,7 +153,7 @@ pub fn clopper_pearson(hits: u64, trials: u64, level: f64) -> [f64; 2] {
 }
 
 /// P(X > x) of the chi-squared distribution with `df` degrees of freedom.
-pub fn chi2_upper(x: f64, df: f64) -> f64 {
+pub fn chi2_upper_tail(x: f64, df: f64) -> f64 {
     if !(x >= 0.0 && df > 0.0) {
         return f64::NAN;
     }
@@ -196,13 +196,13 @@ pub fn chi2_upper(x: f64, df: f64) -> f64 {
     (front * h).clamp(0.0, 1.0)
 }
 
-fn ratio(r: f64, up: &[f64; 8], down: &[f64; 8]) -> f64 {
+fn evaluate_rational_function(r: f64, numerator: &[f64; 8], denominator: &[f64; 8]) -> f64 {
     let horner = |c: &[f64; 8]| c.iter().rev().fold(0.0, |acc, k| acc * r + k);
-    horner(up) / horner(down)
+    horner(numerator) / horner(denominator)
 }
 
 // Coefficients of AS 241 (PPND16), lowest power first.
-const CENTRE_UP: [f64; 8] = [
+const CENTRE_NUMERATOR: [f64; 8] = [
     3.387_132_872_796_366_5,
     133.141_667_891_784_38,
     1_971.590_950_306_551_3,
@@ -212,7 +212,7 @@ const CENTRE_UP: [f64; 8] = [
     33_430.575_583_588_13,
     2_509.080_928_730_122_7,
 ];
-const CENTRE_DOWN: [f64; 8] = [
+const CENTRE_DENOMINATOR: [f64; 8] = [
     1.0,
     42.313_330_701_600_91,
     687.187_007_492_057_9,
@@ -222,7 +222,7 @@ const CENTRE_DOWN: [f64; 8] = [
     28_729.085_735_721_943,
     5_226.495_278_852_545,
 ];
-const TAIL_UP: [f64; 8] = [
+const TAIL_NUMERATOR: [f64; 8] = [
     1.423_437_110_749_683_5,
     4.630_337_846_156_546,
     5.769_497_221_460_691,
@@ -232,7 +232,7 @@ const TAIL_UP: [f64; 8] = [
     0.022_723_844_989_269_184,
     7.745_450_142_783_414e-4,
 ];
-const TAIL_DOWN: [f64; 8] = [
+const TAIL_DENOMINATOR: [f64; 8] = [
     1.0,
     2.053_191_626_637_759,
     1.676_384_830_183_803_8,
@@ -242,7 +242,7 @@ const TAIL_DOWN: [f64; 8] = [
     5.475_938_084_995_345e-4,
     1.050_750_071_644_416_9e-9,
 ];
-const FAR_UP: [f64; 8] = [
+const FAR_TAIL_NUMERATOR: [f64; 8] = [
     6.657_904_643_501_103,
     5.463_784_911_164_114,
     1.784_826_539_917_291_3,
@@ -252,7 +252,7 @@ const FAR_UP: [f64; 8] = [
     2.711_555_568_743_487_6e-5,
     2.010_334_399_292_288_1e-7,
 ];
-const FAR_DOWN: [f64; 8] = [
+const FAR_TAIL_DENOMINATOR: [f64; 8] = [
     1.0,
     0.599_832_206_555_888,
     0.136_929_880_922_735_8,
@@ -268,48 +268,55 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    fn close(a: f64, b: f64, tolerance: f64) {
+    fn assert_near(a: f64, b: f64, tolerance: f64) {
         assert!((a - b).abs() <= tolerance, "{a} is not {b}");
     }
 
     #[test]
     fn values_known_in_closed_form() {
-        close(beta_inc(2.0, 2.0, 1.0 / 3.0), 7.0 / 27.0, 1e-14);
-        close(beta_inc(1.0, 5.0, 0.3), 1.0 - 0.7_f64.powi(5), 1e-14);
-        close(beta_inc(0.5, 0.5, 0.5), 0.5, 1e-14);
-        close(t_cdf(1.0, 1.0), 0.75, 1e-14); // Cauchy
-        close(t_cdf(2.0, 2.0), 0.5 + 2.0 / (2.0 * 6.0_f64.sqrt()), 1e-14);
-        close(chi2_upper(3.0, 2.0), exp(-1.5), 1e-14);
-        close(chi2_upper(30.0, 2.0), exp(-15.0), 1e-20);
-        close(chi2_upper(7.814_727_903_251_178, 3.0), 0.05, 1e-12);
-        close(normal_cdf(1.959_963_984_540_054), 0.975, 1e-15);
-        close(normal_quantile(0.975), 1.959_963_984_540_054, 1e-14);
-        close(normal_quantile(1e-20), -9.262_340_089_798_408, 1e-12);
-        close(t_quantile(0.975, 9.0), 2.262_157_162_798_205, 1e-12);
-        close(beta_inc(1000.5, 20_000.2, 0.05), 0.944_083_109_655_432_5, 1e-10);
-        close(t_cdf(-5.0, 9.0), 0.000_369_483_954_901_621_3, 1e-14);
-        close(binomial_cdf(2, 5, 0.5), 0.5, 1e-14);
-        close(binomial_cdf(39, 100, 0.5), 0.017_600_100_108_852_4, 1e-12);
+        assert_near(regularized_incomplete_beta(2.0, 2.0, 1.0 / 3.0), 7.0 / 27.0, 1e-14);
+        assert_near(regularized_incomplete_beta(1.0, 5.0, 0.3), 1.0 - 0.7_f64.powi(5), 1e-14);
+        assert_near(regularized_incomplete_beta(0.5, 0.5, 0.5), 0.5, 1e-14);
+        assert_near(t_cdf(1.0, 1.0), 0.75, 1e-14); // Cauchy
+        assert_near(t_cdf(2.0, 2.0), 0.5 + 2.0 / (2.0 * 6.0_f64.sqrt()), 1e-14);
+        assert_near(chi2_upper_tail(3.0, 2.0), exp(-1.5), 1e-14);
+        assert_near(chi2_upper_tail(30.0, 2.0), exp(-15.0), 1e-20);
+        assert_near(chi2_upper_tail(7.814_727_903_251_178, 3.0), 0.05, 1e-12);
+        assert_near(normal_cdf(1.959_963_984_540_054), 0.975, 1e-15);
+        assert_near(normal_quantile(0.975), 1.959_963_984_540_054, 1e-14);
+        assert_near(normal_quantile(1e-20), -9.262_340_089_798_408, 1e-12);
+        assert_near(t_quantile(0.975, 9.0), 2.262_157_162_798_205, 1e-12);
+        assert_near(
+            regularized_incomplete_beta(1000.5, 20_000.2, 0.05),
+            0.944_083_109_655_432_5,
+            1e-10,
+        );
+        assert_near(t_cdf(-5.0, 9.0), 0.000_369_483_954_901_621_3, 1e-14);
+        assert_near(binomial_cdf(2, 5, 0.5), 0.5, 1e-14);
+        assert_near(binomial_cdf(39, 100, 0.5), 0.017_600_100_108_852_4, 1e-12);
     }
 
     #[test]
-    fn absurd_arguments_give_nan_and_return() {
-        assert!(beta_inc(0.0, 1.0, 0.5).is_nan() && beta_inc(1.0, f64::INFINITY, 0.5).is_nan());
+    fn invalid_arguments_give_nan_and_huge_ones_terminate() {
+        assert!(
+            regularized_incomplete_beta(0.0, 1.0, 0.5).is_nan()
+                && regularized_incomplete_beta(1.0, f64::INFINITY, 0.5).is_nan()
+        );
         assert!(normal_quantile(1.5).is_nan() && t_quantile(0.0, 3.0).is_nan());
-        assert!(chi2_upper(-1.0, 3.0).is_nan() && chi2_upper(1.0, f64::NAN).is_nan());
-        assert!((0.0..=1.0).contains(&beta_inc(1e9, 1e9, 0.5)));
+        assert!(chi2_upper_tail(-1.0, 3.0).is_nan() && chi2_upper_tail(1.0, f64::NAN).is_nan());
+        assert!((0.0..=1.0).contains(&regularized_incomplete_beta(1e9, 1e9, 0.5)));
     }
 
     proptest! {
         #[test]
         fn beta_is_a_distribution(a in 0.05_f64..500.0, b in 0.05_f64..500.0, x in 0.0_f64..1.0, y in 0.0_f64..1.0) {
             let (low, high) = if x < y { (x, y) } else { (y, x) };
-            prop_assert!(beta_inc(a, b, low) <= beta_inc(a, b, high) + 1e-12);
-            prop_assert!((beta_inc(a, b, x) + beta_inc(b, a, 1.0 - x) - 1.0).abs() < 1e-10);
+            prop_assert!(regularized_incomplete_beta(a, b, low) <= regularized_incomplete_beta(a, b, high) + 1e-12);
+            prop_assert!((regularized_incomplete_beta(a, b, x) + regularized_incomplete_beta(b, a, 1.0 - x) - 1.0).abs() < 1e-10);
         }
 
         #[test]
-        fn quantiles_invert(p in 0.0001_f64..0.9999, df in 1.0_f64..100.0) {
+        fn quantiles_invert_their_cdfs(p in 0.0001_f64..0.9999, df in 1.0_f64..100.0) {
             prop_assert!((normal_cdf(normal_quantile(p)) - p).abs() < 1e-13);
             prop_assert!((t_cdf(t_quantile(p, df), df) - p).abs() < 1e-11);
         }

@@ -19,14 +19,16 @@
 
 use super::e_process;
 use super::error::StatsError;
-use super::paired::Interval;
-use super::power::{Needed, PLANNED_MARGINS, pairs_needed};
-use super::randomization::{Comparison, Redraws};
-use fwit_quantities::ratio::{Kind, ratio_range, ratio_signs, ratio_words};
+use super::paired::LogRatioInterval;
+use super::power::{PLANNED_EFFECT_IN_MARGINS, RequiredPairs, pairs_needed};
+use super::randomization::{PairedComparison, RandomizationTest};
+use fwit_quantities::ratio::{
+    ChangeWording, describe_ratio, format_ratio_range, format_ratio_short,
+};
 
 /// Whether lower or higher values are better.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Better {
+pub enum BetterDirection {
     /// For latencies.
     Lower,
     /// For throughput.
@@ -35,19 +37,19 @@ pub enum Better {
 
 /// A metric to compare, and the smallest difference that matters.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Metric {
+pub struct ComparedMetric {
     /// The name in text, such as "read p50".
     pub name: String,
     /// Whether lower or higher values are better.
-    pub better: Better,
+    pub better: BetterDirection,
     /// The smallest ratio that matters, minus 1: 0.05 is 5 %.
     pub margin: f64,
 }
 
-impl Metric {
+impl ComparedMetric {
     /// Throughput, with a margin of 5 %.
     pub fn throughput() -> Self {
-        Self { name: "throughput".to_owned(), better: Better::Higher, margin: 0.05 }
+        Self { name: "throughput".to_owned(), better: BetterDirection::Higher, margin: 0.05 }
     }
 
     /// A latency percentile such as ("read", 0.5). The margin is 5 % up to the median, 10 % up to
@@ -61,7 +63,7 @@ impl Metric {
             0.20
         };
         let percent = (p * 1e6).round() / 1e4;
-        Self { name: format!("{op} p{percent}"), better: Better::Lower, margin }
+        Self { name: format!("{op} p{percent}"), better: BetterDirection::Lower, margin }
     }
 
     /// The margin as a log ratio, ln(1 + margin).
@@ -72,7 +74,7 @@ impl Metric {
 
 /// The names of the two variants. Ratios are `b` / `a`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Variants<'a> {
+pub struct VariantNames<'a> {
     /// The reference.
     pub a: &'a str,
     /// The variant compared with the reference.
@@ -81,39 +83,44 @@ pub struct Variants<'a> {
 
 /// One of the five verdicts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Verdict {
+pub enum ComparisonVerdict {
     /// B differs from A by more than the margin.
-    Larger,
+    LargerThanMargin,
     /// B differs from A, but it is open whether by more than the margin.
-    MarginOpen,
+    MarginUndecided,
     /// B differs from A by less than the margin.
-    Smaller,
+    SmallerThanMargin,
     /// No relevant difference: equivalent within the margin.
     Equivalent,
     /// There are too few pairs for a verdict.
     Inconclusive,
 }
 
-impl Verdict {
+impl ComparisonVerdict {
     /// Whether the verdict is a difference of any size.
     pub fn is_difference(self) -> bool {
-        matches!(self, Verdict::Larger | Verdict::MarginOpen | Verdict::Smaller)
+        matches!(
+            self,
+            ComparisonVerdict::LargerThanMargin
+                | ComparisonVerdict::MarginUndecided
+                | ComparisonVerdict::SmallerThanMargin
+        )
     }
 }
 
 /// The number of additional pairs needed to show a true difference of a given size.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub struct Plan {
+pub struct SampleSizeAdvice {
     /// The difference as a ratio, minus 1. Always above 0.
     pub effect: f64,
     /// Pairs needed in addition to the existing ones.
-    pub more: Needed,
+    pub additional: RequiredPairs,
 }
 
 /// A verdict with its statistics and text.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Judged {
-    pub verdict: Verdict,
+pub struct MetricVerdict {
+    pub verdict: ComparisonVerdict,
     /// p of the difference, corrected for the other metrics and comparisons.
     pub p: f64,
     /// p of equivalence, with the same correction.
@@ -122,42 +129,42 @@ pub struct Judged {
     pub log_e: Option<f64>,
     /// The 95 % interval that matches the verdict. If there was a look at the results before the
     /// end, it is the interval that is valid at any time.
-    pub interval: Option<Interval>,
+    pub interval: Option<LogRatioInterval>,
     /// The number of additional pairs that would show a difference which this experiment is too
     /// small for, based on the spread of its pairs. `None` if there are too few pairs to calculate
     /// it.
-    pub plan: Option<Plan>,
+    pub sample_size_advice: Option<SampleSizeAdvice>,
     /// One sentence for the user, without a full stop.
     pub text: String,
 }
 
 /// The significance level of all tests.
-pub const ALPHA: f64 = 0.05;
+pub const SIGNIFICANCE_LEVEL: f64 = 0.05;
 
 /// The design of an experiment, as far as its verdicts depend on it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Basis {
+pub struct InferenceDesign {
     /// The number of comparisons with the first variant.
     pub comparisons: usize,
     /// Whether the order of each pair was random, as by a fair coin. Only then are there e-values.
     pub random_order: bool,
     /// Whether pairs were added after a look at the results, or the experiment stopped as soon as
     /// it was decided. If so, only e-values are used.
-    pub looked: bool,
+    pub is_sequential: bool,
     /// The minimum number of pairs that can show a difference.
-    pub fewest: u64,
+    pub min_pairs: u64,
 }
 
-impl Basis {
+impl InferenceDesign {
     /// One comparison with a fixed number of pairs, and no look before the end.
-    pub const PLAIN: Basis =
-        Basis { comparisons: 1, random_order: false, looked: false, fewest: 6 };
+    pub const FIXED_SAMPLE: InferenceDesign =
+        InferenceDesign { comparisons: 1, random_order: false, is_sequential: false, min_pairs: 6 };
 }
 
 /// ln of the smallest e-value that shows a difference at any time, for this number of metrics and
 /// comparisons.
-pub fn log_e_claim(metrics: usize, comparisons: usize) -> f64 {
-    libm::log((metrics * comparisons).max(1) as f64 / ALPHA)
+pub fn log_e_threshold(metrics: usize, comparisons: usize) -> f64 {
+    libm::log((metrics * comparisons).max(1) as f64 / SIGNIFICANCE_LEVEL)
 }
 
 /// Calculates the verdicts for all metrics of one comparison. A difference is reported only if its
@@ -165,113 +172,150 @@ pub fn log_e_claim(metrics: usize, comparisons: usize) -> f64 {
 /// random orders, and multiplied by the number of comparisons. If only e-values are used (see
 /// [`Basis::looked`]), the e-value has to be large enough instead. Without a correction, about
 /// every fifth experiment with five metrics would report a difference where there is none.
-pub fn judge_family(
-    redraws: &Redraws,
-    family: &[(&Metric, &Comparison)],
-    basis: Basis,
-    variants: Variants<'_>,
-) -> Result<Vec<Judged>, StatsError> {
+pub fn evaluate_metric_family(
+    test: &RandomizationTest,
+    family: &[(&ComparedMetric, &PairedComparison)],
+    design: InferenceDesign,
+    variants: VariantNames<'_>,
+) -> Result<Vec<MetricVerdict>, StatsError> {
     let ratios: Vec<&[f64]> = family.iter().map(|(_, c)| c.log_ratios.as_slice()).collect();
     let margins: Vec<f64> = family.iter().map(|(m, _)| m.log_margin()).collect();
     let with_margins: Vec<(&[f64], f64)> =
         ratios.iter().copied().zip(margins.iter().copied()).collect();
-    let times = basis.comparisons.max(1) as f64;
-    let p = redraws.family(&ratios)?;
-    let p_equivalence = redraws.equivalence(&with_margins)?;
-    let bar = log_e_claim(family.len(), basis.comparisons);
+    let times = design.comparisons.max(1) as f64;
+    let p = test.adjusted_p_values(&ratios)?;
+    let p_equivalence = test.adjusted_equivalence_p_values(&with_margins)?;
+    let threshold = log_e_threshold(family.len(), design.comparisons);
     let mut list = Vec::with_capacity(family.len());
     for (i, (metric, comparison)) in family.iter().enumerate() {
         // The corrected p is never smaller than the metric's own, so that the verdict can't
         // contradict the interval.
         let p = (p[i] * times).min(1.0).max(comparison.p);
         let p_equivalence = (p_equivalence[i] * times).min(1.0);
-        let log_e = basis
+        let log_e = design
             .random_order
-            .then(|| e_process::log_e(&comparison.log_ratios, margins[i]))
+            .then(|| e_process::log_e_values(&comparison.log_ratios, margins[i]))
             .transpose()?
-            .map(|path| e_process::largest(&path));
-        let (shown, same, interval) = if basis.looked {
-            let same = e_process::log_e_equivalent(&comparison.log_ratios, margins[i])?;
-            let interval = e_process::interval(&comparison.log_ratios, margins[i], ALPHA)?;
-            let enough = |log: f64| basis.random_order && log >= bar;
-            let interval = interval.filter(|_| basis.random_order);
-            (log_e.is_some_and(enough), enough(e_process::largest(&same)), interval)
+            .map(|path| e_process::max_log_e_value(&path));
+        let (is_different, is_equivalent, interval) = if design.is_sequential {
+            let is_equivalent =
+                e_process::log_e_values_for_equivalence(&comparison.log_ratios, margins[i])?;
+            let interval = e_process::anytime_valid_interval(
+                &comparison.log_ratios,
+                margins[i],
+                SIGNIFICANCE_LEVEL,
+            )?;
+            let enough = |log: f64| design.random_order && log >= threshold;
+            let interval = interval.filter(|_| design.random_order);
+            (
+                log_e.is_some_and(enough),
+                enough(e_process::max_log_e_value(&is_equivalent)),
+                interval,
+            )
         } else {
-            (p <= ALPHA, p_equivalence <= ALPHA, comparison.ci95)
+            (p <= SIGNIFICANCE_LEVEL, p_equivalence <= SIGNIFICANCE_LEVEL, comparison.ci95)
         };
-        let verdict = decide(shown, same, interval, margins[i]);
-        let plan = plan(metric, comparison, family.len() * basis.comparisons.max(1), basis.fewest);
-        let text = sentence(metric, comparison, interval, variants, verdict, plan);
-        list.push(Judged { verdict, p, p_equivalence, log_e, interval, plan, text });
+        let verdict = select_verdict(is_different, is_equivalent, interval, margins[i]);
+        let advice = advise_sample_size(
+            metric,
+            comparison,
+            family.len() * design.comparisons.max(1),
+            design.min_pairs,
+        );
+        let text = describe_verdict(metric, comparison, interval, variants, verdict, advice);
+        list.push(MetricVerdict {
+            verdict,
+            p,
+            p_equivalence,
+            log_e,
+            interval,
+            sample_size_advice: advice,
+            text,
+        });
     }
     Ok(list)
 }
 
-fn decide(shown: bool, same: bool, interval: Option<Interval>, margin: f64) -> Verdict {
+fn select_verdict(
+    is_different: bool,
+    is_equivalent: bool,
+    interval: Option<LogRatioInterval>,
+    margin: f64,
+) -> ComparisonVerdict {
     let beyond = interval.is_some_and(|i| i.low > margin || i.high < -margin);
-    match (shown, same) {
-        (true, true) => Verdict::Smaller,
-        (true, false) if beyond => Verdict::Larger,
-        (true, false) => Verdict::MarginOpen,
-        (false, true) => Verdict::Equivalent,
-        (false, false) => Verdict::Inconclusive,
+    match (is_different, is_equivalent) {
+        (true, true) => ComparisonVerdict::SmallerThanMargin,
+        (true, false) if beyond => ComparisonVerdict::LargerThanMargin,
+        (true, false) => ComparisonVerdict::MarginUndecided,
+        (false, true) => ComparisonVerdict::Equivalent,
+        (false, false) => ComparisonVerdict::Inconclusive,
     }
 }
 
 /// Plans with more additional pairs than this are not shown.
-const WORTH_WAITING: u64 = 50;
+const MAX_ADVISED_PAIRS: u64 = 50;
 
 /// The additional pairs needed to show a difference of 1.5 margins, or the observed difference if
 /// that is larger. If there are enough pairs for this already, the plan is for 1 margin, then for
 /// half a margin. `None` if more than [`WORTH_WAITING`] pairs are needed.
-fn plan(metric: &Metric, comparison: &Comparison, tests: usize, fewest: u64) -> Option<Plan> {
-    let have = comparison.log_ratios.len() as u64;
+fn advise_sample_size(
+    metric: &ComparedMetric,
+    comparison: &PairedComparison,
+    tests: usize,
+    min_pairs: u64,
+) -> Option<SampleSizeAdvice> {
+    let existing_pairs = comparison.log_ratios.len() as u64;
     let plan_for = |margins: f64| {
         let effect = (margins * metric.log_margin()).max(comparison.estimate.abs());
-        let needed =
-            pairs_needed(comparison.sd, comparison.freedom, effect, ALPHA / tests as f64, fewest)
-                .ok()?;
-        let pairs = needed.pairs.checked_sub(have).filter(|more| *more > 0)?;
-        let more = Needed { pairs, at_most: needed.at_most - have };
-        Some(Plan { effect: libm::expm1(effect), more })
+        let needed = pairs_needed(
+            comparison.sd,
+            comparison.degrees_of_freedom,
+            effect,
+            SIGNIFICANCE_LEVEL / tests as f64,
+            min_pairs,
+        )
+        .ok()?;
+        let pairs = needed.pairs.checked_sub(existing_pairs).filter(|more| *more > 0)?;
+        let more = RequiredPairs { pairs, upper_bound: needed.upper_bound - existing_pairs };
+        Some(SampleSizeAdvice { effect: libm::expm1(effect), additional: more })
     };
-    let plan = [PLANNED_MARGINS, 1.0, 0.5].into_iter().find_map(plan_for);
-    plan.filter(|plan| plan.more.pairs <= WORTH_WAITING)
+    let advice = [PLANNED_EFFECT_IN_MARGINS, 1.0, 0.5].into_iter().find_map(plan_for);
+    advice.filter(|advice| advice.additional.pairs <= MAX_ADVISED_PAIRS)
 }
 
-fn sentence(
-    metric: &Metric,
-    comparison: &Comparison,
-    interval: Option<Interval>,
-    variants: Variants<'_>,
-    verdict: Verdict,
-    plan: Option<Plan>,
+fn describe_verdict(
+    metric: &ComparedMetric,
+    comparison: &PairedComparison,
+    interval: Option<LogRatioInterval>,
+    variants: VariantNames<'_>,
+    verdict: ComparisonVerdict,
+    advice: Option<SampleSizeAdvice>,
 ) -> String {
-    let (name, margin) = (&metric.name, percent(metric.margin));
+    let (name, margin) = (&metric.name, format_percent(metric.margin));
     let range = interval.map_or_else(
         || "no 95 % interval yet".to_owned(),
-        |i| format!("95 % interval {}", ratio_range(libm::exp(i.low), libm::exp(i.high))),
+        |i| format!("95 % interval {}", format_ratio_range(libm::exp(i.low), libm::exp(i.high))),
     );
-    let seen = described(metric.better, comparison.estimate, variants);
+    let change = describe_change(metric.better, comparison.estimate, variants);
     match verdict {
-        Verdict::Larger => format!("{name}: {seen} ({range})"),
-        Verdict::MarginOpen => {
+        ComparisonVerdict::LargerThanMargin => format!("{name}: {change} ({range})"),
+        ComparisonVerdict::MarginUndecided => {
             format!(
-                "{name}: {seen} ({range}); whether by more than your margin of {margin} is open"
+                "{name}: {change} ({range}); whether by more than your margin of {margin} is open"
             )
         }
-        Verdict::Smaller => {
-            format!("{name}: {seen} ({range}); that is less than your margin of {margin}")
+        ComparisonVerdict::SmallerThanMargin => {
+            format!("{name}: {change} ({range}); that is less than your margin of {margin}")
         }
-        Verdict::Equivalent => {
+        ComparisonVerdict::Equivalent => {
             format!("{name}: no relevant difference (within \u{b1}{margin}; {range})")
         }
-        Verdict::Inconclusive => {
-            let so_far = ratio_signs(comparison.ratio());
+        ComparisonVerdict::Inconclusive => {
+            let so_far = format_ratio_short(comparison.ratio());
             let largest = interval.map(|i| libm::expm1(i.low.abs().max(i.high.abs())));
-            let needed = match (plan, largest) {
-                (Some(plan), _) => takes(plan),
-                (None, Some(largest)) => format!("no more than {} apart", percent(largest)),
+            let needed = match (advice, largest) {
+                (Some(advice), _) => describe_sample_size_advice(advice),
+                (None, Some(largest)) => format!("no more than {} apart", format_percent(largest)),
                 (None, None) => "more pairs are needed".to_owned(),
             };
             format!(
@@ -283,54 +327,59 @@ fn sentence(
 }
 
 /// For example, "about 12 more pairs would show a difference of 7.6 %".
-fn takes(plan: Plan) -> String {
-    format!("about {} would show a difference of {}", more(plan.more.pairs), percent(plan.effect))
+fn describe_sample_size_advice(advice: SampleSizeAdvice) -> String {
+    format!(
+        "about {} would show a difference of {}",
+        more_pairs_label(advice.additional.pairs),
+        format_percent(advice.effect)
+    )
 }
 
 /// For example, "1 more pair" or "33 more pairs".
-pub fn more(pairs: u64) -> String {
+pub fn more_pairs_label(pairs: u64) -> String {
     format!("{pairs} more {}", if pairs == 1 { "pair" } else { "pairs" })
 }
 
 /// For example, "sticky is 12.3 % faster than random" or "sticky takes 2.00 times as long as
 /// random".
-fn described(better: Better, log_ratio: f64, variants: Variants<'_>) -> String {
+fn describe_change(better: BetterDirection, log_ratio: f64, variants: VariantNames<'_>) -> String {
     let kind = match better {
-        Better::Lower => Kind::LATENCY,
-        Better::Higher => Kind::HEIGHT,
+        BetterDirection::Lower => ChangeWording::LATENCY,
+        BetterDirection::Higher => ChangeWording::MAGNITUDE,
     };
-    let words = ratio_words(libm::exp(log_ratio), kind);
-    let is = if better == Better::Lower && words.ends_with("long") { "takes" } else { "is" };
-    let than = if words.contains('%') { "than" } else { "as" };
-    format!("{} {is} {words} {than} {}", variants.b, variants.a)
+    let change = describe_ratio(libm::exp(log_ratio), kind);
+    let is =
+        if better == BetterDirection::Lower && change.ends_with("long") { "takes" } else { "is" };
+    let than = if change.contains('%') { "than" } else { "as" };
+    format!("{} {is} {change} {than} {}", variants.b, variants.a)
 }
 
-fn percent(share: f64) -> String {
+fn format_percent(share: f64) -> String {
     let p = share * 100.0;
     if (p - p.round()).abs() < 1e-9 { format!("{p:.0} %") } else { format!("{p:.1} %") }
 }
 
 /// The change between two variants, compared with the change between two runs of the same variant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum AgainstControl {
+pub enum ChangeVersusControl {
     /// The change is not larger.
-    NoMore,
+    NotLarger,
     /// The change is at most three times as large.
     SameSize,
     /// The change is more than three times as large. This suggests a difference, but does not prove
     /// it.
-    Beyond,
+    MuchLarger,
 }
 
 /// Compares ln(B / A) with ln(A' / A), where A' is a control run with A's settings.
-pub fn against_control(log_ratio: f64, control: f64) -> AgainstControl {
+pub fn compare_with_control(log_ratio: f64, control: f64) -> ChangeVersusControl {
     let (change, noise) = (log_ratio.abs(), control.abs());
     if change <= noise {
-        AgainstControl::NoMore
+        ChangeVersusControl::NotLarger
     } else if change <= 3.0 * noise {
-        AgainstControl::SameSize
+        ChangeVersusControl::SameSize
     } else {
-        AgainstControl::Beyond
+        ChangeVersusControl::MuchLarger
     }
 }
 

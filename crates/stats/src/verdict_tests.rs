@@ -4,129 +4,184 @@ use super::*;
 use crate::design::PairOrder;
 use proptest::prelude::*;
 
-const VARIANTS: Variants<'static> = Variants { a: "random", b: "sticky" };
+const VARIANTS: VariantNames<'static> = VariantNames { a: "random", b: "sticky" };
 
-fn redraws(n: usize) -> Redraws {
+fn test_with_alternating_orders(n: usize) -> RandomizationTest {
     let order = |i: usize| if i.is_multiple_of(2) { PairOrder::Ab } else { PairOrder::Ba };
-    Redraws::new(&(0..n).map(order).collect::<Vec<_>>(), 1)
+    RandomizationTest::new(&(0..n).map(order).collect::<Vec<_>>(), 1)
 }
 
 /// Log ratios spread evenly around `centre`.
-fn comparison(centre: f64, spread: f64, n: usize) -> Comparison {
+fn evenly_spread_comparison(centre: f64, spread: f64, n: usize) -> PairedComparison {
     let at = |i: usize| centre + spread * (i as f64 / (n - 1) as f64 - 0.5);
-    redraws(n).compare((0..n).map(at).collect()).unwrap()
+    test_with_alternating_orders(n).compare((0..n).map(at).collect()).unwrap()
 }
 
-fn judge(metric: &Metric, c: &Comparison, basis: Basis) -> Judged {
-    judge_family(&redraws(c.log_ratios.len()), &[(metric, c)], basis, VARIANTS).unwrap().remove(0)
+fn evaluate_single_metric(
+    metric: &ComparedMetric,
+    c: &PairedComparison,
+    basis: InferenceDesign,
+) -> MetricVerdict {
+    evaluate_metric_family(
+        &test_with_alternating_orders(c.log_ratios.len()),
+        &[(metric, c)],
+        basis,
+        VARIANTS,
+    )
+    .unwrap()
+    .remove(0)
 }
 
 #[test]
-fn each_of_the_five_and_its_words() {
-    let m = Metric::latency("read", 0.5);
-    let judged = |centre, spread| judge(&m, &comparison(centre, spread, 10), Basis::PLAIN);
-    let j = judged(0.10, 0.02);
-    assert_eq!(j.verdict, Verdict::Larger);
+fn produces_each_verdict_and_its_text() {
+    let m = ComparedMetric::latency("read", 0.5);
+    let evaluate = |centre, spread| {
+        evaluate_single_metric(
+            &m,
+            &evenly_spread_comparison(centre, spread, 10),
+            InferenceDesign::FIXED_SAMPLE,
+        )
+    };
+    let j = evaluate(0.10, 0.02);
+    assert_eq!(j.verdict, ComparisonVerdict::LargerThanMargin);
     assert!(
         j.text.starts_with("read p50: sticky is 10.5 % slower than random (95 % interval +"),
         "{}",
         j.text
     );
-    let j = judged(-0.10, 0.02);
+    let j = evaluate(-0.10, 0.02);
     assert!(j.text.starts_with("read p50: sticky is 9.5"), "{}", j.text);
     assert!(j.text.contains("faster than random (95 % interval −"), "{}", j.text);
-    let j = judged(0.05, 0.03);
-    assert_eq!(j.verdict, Verdict::MarginOpen);
+    let j = evaluate(0.05, 0.03);
+    assert_eq!(j.verdict, ComparisonVerdict::MarginUndecided);
     assert!(j.text.ends_with("; whether by more than your margin of 5 % is open"), "{}", j.text);
-    let j = judged(0.02, 0.01);
-    assert_eq!(j.verdict, Verdict::Smaller);
+    let j = evaluate(0.02, 0.01);
+    assert_eq!(j.verdict, ComparisonVerdict::SmallerThanMargin);
     assert!(j.text.ends_with("; that is less than your margin of 5 %"), "{}", j.text);
-    let j = judged(0.0, 0.02);
-    assert_eq!(j.verdict, Verdict::Equivalent);
+    let j = evaluate(0.0, 0.02);
+    assert_eq!(j.verdict, ComparisonVerdict::Equivalent);
     assert!(
         j.text.starts_with("read p50: no relevant difference (within \u{b1}5 %; 95 % interval"),
         "{}",
         j.text
     );
-    let j = judged(0.02, 0.40);
-    assert_eq!(j.verdict, Verdict::Inconclusive);
+    let j = evaluate(0.02, 0.40);
+    assert_eq!(j.verdict, ComparisonVerdict::Inconclusive);
     assert!(j.text.contains("; about ") && j.text.contains("would show a difference of 7.6 %"));
     // Differences of more than 50 % are described as factors, in both directions.
-    let twice = judged(std::f64::consts::LN_2, 0.02);
+    let twice = evaluate(std::f64::consts::LN_2, 0.02);
     assert!(twice.text.contains("sticky takes 2.00 times as long as random"), "{}", twice.text);
-    let half = judged(-std::f64::consts::LN_2, 0.02);
+    let half = evaluate(-std::f64::consts::LN_2, 0.02);
     assert!(half.text.contains("sticky is 2.00 times as fast as random"), "{}", half.text);
-    let rate = judge(&Metric::throughput(), &comparison(-3.0, 0.02, 10), Basis::PLAIN);
+    let rate = evaluate_single_metric(
+        &ComparedMetric::throughput(),
+        &evenly_spread_comparison(-3.0, 0.02, 10),
+        InferenceDesign::FIXED_SAMPLE,
+    );
     assert!(rate.text.contains("sticky is 0.05 times as high") || rate.text.contains("1/20"));
 }
 
 #[test]
-fn margins_of_the_plan() {
-    let margin = |p| Metric::latency("write", p).margin;
+fn metrics_have_default_margins_and_names() {
+    let margin = |p| ComparedMetric::latency("write", p).margin;
     assert_eq!(
-        (margin(0.5), margin(0.9), margin(0.99), Metric::throughput().margin),
+        (margin(0.5), margin(0.9), margin(0.99), ComparedMetric::throughput().margin),
         (0.05, 0.10, 0.20, 0.05)
     );
-    assert_eq!(Metric::latency("write", 0.999).name, "write p99.9");
-    assert_eq!(Metric::latency("write", 0.99).name, "write p99");
+    assert_eq!(ComparedMetric::latency("write", 0.999).name, "write p99.9");
+    assert_eq!(ComparedMetric::latency("write", 0.99).name, "write p99");
 }
 
 /// Six pairs are enough to show a difference in five metrics. With three variants, it takes nine.
 #[test]
-fn a_family_and_comparisons_have_their_price() {
-    let m = Metric::throughput();
+fn multiple_comparisons_need_more_pairs() {
+    let m = ComparedMetric::throughput();
     let clear = |n: usize, comparisons| {
-        let compared: Vec<Comparison> = (0..5).map(|_| comparison(0.2, 0.02, n)).collect();
+        let compared: Vec<PairedComparison> =
+            (0..5).map(|_| evenly_spread_comparison(0.2, 0.02, n)).collect();
         let family: Vec<_> = compared.iter().map(|c| (&m, c)).collect();
-        let basis = Basis { comparisons, ..Basis::PLAIN };
-        judge_family(&redraws(n), &family, basis, VARIANTS).unwrap()
+        let basis = InferenceDesign { comparisons, ..InferenceDesign::FIXED_SAMPLE };
+        evaluate_metric_family(&test_with_alternating_orders(n), &family, basis, VARIANTS).unwrap()
     };
     for j in clear(6, 1) {
-        assert_eq!((j.verdict, j.p), (Verdict::Larger, 2.0 / 64.0));
+        assert_eq!((j.verdict, j.p), (ComparisonVerdict::LargerThanMargin, 2.0 / 64.0));
     }
-    assert!(clear(8, 2).iter().all(|j| j.p == 4.0 / 70.0 && j.verdict == Verdict::Inconclusive));
-    assert!(clear(9, 2).iter().all(|j| j.verdict == Verdict::Larger));
-    assert!(judge_family(&redraws(6), &[], Basis::PLAIN, VARIANTS).unwrap().is_empty());
+    assert!(
+        clear(8, 2)
+            .iter()
+            .all(|j| j.p == 4.0 / 70.0 && j.verdict == ComparisonVerdict::Inconclusive)
+    );
+    assert!(clear(9, 2).iter().all(|j| j.verdict == ComparisonVerdict::LargerThanMargin));
+    assert!(
+        evaluate_metric_family(
+            &test_with_alternating_orders(6),
+            &[],
+            InferenceDesign::FIXED_SAMPLE,
+            VARIANTS
+        )
+        .unwrap()
+        .is_empty()
+    );
 }
 
 #[test]
-fn too_few_pairs_are_never_a_verdict() {
-    let m = Metric::throughput();
-    let one_pair = judge(&m, &redraws(1).compare(vec![0.7]).unwrap(), Basis::PLAIN);
-    assert_eq!((one_pair.verdict, one_pair.plan), (Verdict::Inconclusive, None));
+fn too_few_pairs_are_inconclusive() {
+    let m = ComparedMetric::throughput();
+    let one_pair = evaluate_single_metric(
+        &m,
+        &test_with_alternating_orders(1).compare(vec![0.7]).unwrap(),
+        InferenceDesign::FIXED_SAMPLE,
+    );
+    assert_eq!(
+        (one_pair.verdict, one_pair.sample_size_advice),
+        (ComparisonVerdict::Inconclusive, None)
+    );
     assert!(
         one_pair.text.contains("no 95 % interval yet")
             && one_pair.text.ends_with("more pairs are needed")
     );
-    let five_pairs = judge(&m, &comparison(0.3, 0.01, 5), Basis::PLAIN);
-    assert_eq!(five_pairs.verdict, Verdict::Inconclusive);
+    let five_pairs = evaluate_single_metric(
+        &m,
+        &evenly_spread_comparison(0.3, 0.01, 5),
+        InferenceDesign::FIXED_SAMPLE,
+    );
+    assert_eq!(five_pairs.verdict, ComparisonVerdict::Inconclusive);
     assert!(five_pairs.text.contains("about 1 more pair would show"), "{}", five_pairs.text);
 }
 
 /// After a look at the results, only e-values are used. Without random orders, there is neither an
 /// interval nor a difference.
 #[test]
-fn after_a_look_only_e_values_count() {
-    let m = Metric::throughput();
-    let looked = Basis { looked: true, random_order: true, ..Basis::PLAIN };
-    let far = comparison(0.3, 0.02, 12);
-    let j = judge(&m, &far, looked);
-    assert_eq!(j.verdict, Verdict::Larger);
-    assert!(j.log_e.unwrap() > log_e_claim(1, 1));
-    let without = judge(&m, &far, Basis { random_order: false, ..looked });
-    assert_eq!((without.verdict, without.log_e), (Verdict::Inconclusive, None));
+fn sequential_design_uses_only_e_values() {
+    let m = ComparedMetric::throughput();
+    let sequential = InferenceDesign {
+        is_sequential: true,
+        random_order: true,
+        ..InferenceDesign::FIXED_SAMPLE
+    };
+    let far = evenly_spread_comparison(0.3, 0.02, 12);
+    let j = evaluate_single_metric(&m, &far, sequential);
+    assert_eq!(j.verdict, ComparisonVerdict::LargerThanMargin);
+    assert!(j.log_e.unwrap() > log_e_threshold(1, 1));
+    let without =
+        evaluate_single_metric(&m, &far, InferenceDesign { random_order: false, ..sequential });
+    assert_eq!((without.verdict, without.log_e), (ComparisonVerdict::Inconclusive, None));
     assert!(without.text.contains("no 95 % interval yet"));
-    let few = judge(&m, &comparison(0.3, 0.02, 6), looked);
-    assert_eq!(few.verdict, Verdict::Inconclusive);
+    let few = evaluate_single_metric(&m, &evenly_spread_comparison(0.3, 0.02, 6), sequential);
+    assert_eq!(few.verdict, ComparisonVerdict::Inconclusive);
     let same: Vec<f64> = (0..20).map(|i| 0.002 * f64::from(i * 7 % 5 - 2)).collect();
-    let same = judge(&m, &redraws(20).compare(same).unwrap(), looked);
-    assert_eq!(same.verdict, Verdict::Equivalent);
+    let same = evaluate_single_metric(
+        &m,
+        &test_with_alternating_orders(20).compare(same).unwrap(),
+        sequential,
+    );
+    assert_eq!(same.verdict, ComparisonVerdict::Equivalent);
     // With five metrics and two variants, e-values have to be at least 100.
-    assert!((libm::exp(log_e_claim(5, 1)) - 100.0).abs() < 1e-9);
+    assert!((libm::exp(log_e_threshold(5, 1)) - 100.0).abs() < 1e-9);
 }
 
 #[test]
-fn a_claim_at_the_edge_of_its_level_has_an_interval_without_zero() {
+fn borderline_significant_interval_excludes_zero() {
     let d = [
         0.173_731_897_8,
         -0.087_128_724_3,
@@ -143,41 +198,43 @@ fn a_claim_at_the_edge_of_its_level_has_an_interval_without_zero() {
         0.221_767_659_3,
     ];
     for sign in [1.0, -1.0] {
-        let c = redraws(d.len()).compare(d.map(|v| sign * (v - 0.076_441_763)).into()).unwrap();
-        assert!(c.p <= ALPHA && c.ci95.unwrap().excludes_zero(), "{c:?}");
+        let c = test_with_alternating_orders(d.len())
+            .compare(d.map(|v| sign * (v - 0.076_441_763)).into())
+            .unwrap();
+        assert!(c.p <= SIGNIFICANCE_LEVEL && c.ci95.unwrap().excludes_zero(), "{c:?}");
     }
 }
 
 proptest! {
     #[test]
-    fn a_claim_never_contradicts_its_interval(
+    fn verdict_never_contradicts_its_interval(
         d in prop::collection::vec(-0.3_f64..0.3, 6..16), shift in -0.2_f64..0.2,
     ) {
         let n = d.len();
-        let c = redraws(n).compare(d.into_iter().map(|v| v + shift).collect()).unwrap();
-        let j = judge(&Metric::throughput(), &c, Basis::PLAIN);
+        let c = test_with_alternating_orders(n).compare(d.into_iter().map(|v| v + shift).collect()).unwrap();
+        let j = evaluate_single_metric(&ComparedMetric::throughput(), &c, InferenceDesign::FIXED_SAMPLE);
         let (margin, i) = (libm::log(1.05), c.ci95.unwrap());
         if j.verdict.is_difference() {
-            prop_assert!(i.excludes_zero() && j.p <= ALPHA);
+            prop_assert!(i.excludes_zero() && j.p <= SIGNIFICANCE_LEVEL);
         }
         match j.verdict {
-            Verdict::Larger => prop_assert!(i.low > margin || i.high < -margin),
-            Verdict::Smaller | Verdict::Equivalent => prop_assert!(j.p_equivalence <= ALPHA),
-            Verdict::MarginOpen | Verdict::Inconclusive => prop_assert!(j.p_equivalence > ALPHA),
+            ComparisonVerdict::LargerThanMargin => prop_assert!(i.low > margin || i.high < -margin),
+            ComparisonVerdict::SmallerThanMargin | ComparisonVerdict::Equivalent => prop_assert!(j.p_equivalence <= SIGNIFICANCE_LEVEL),
+            ComparisonVerdict::MarginUndecided | ComparisonVerdict::Inconclusive => prop_assert!(j.p_equivalence > SIGNIFICANCE_LEVEL),
         }
         prop_assert!(!j.text.contains("no difference"));
     }
 
     #[test]
-    fn swapping_the_variants_turns_the_verdict_round(d in prop::collection::vec(-0.2_f64..0.3, 6..14)) {
+    fn swapping_the_variants_preserves_verdict_and_p(d in prop::collection::vec(-0.2_f64..0.3, 6..14)) {
         let n = d.len();
         let orders: Vec<PairOrder> =
             (0..n).map(|i| if i.is_multiple_of(2) { PairOrder::Ba } else { PairOrder::Ab }).collect();
-        let turned = Redraws::new(&orders, 1);
-        let m = Metric::throughput();
-        let straight = judge(&m, &redraws(n).compare(d.clone()).unwrap(), Basis::PLAIN);
+        let turned = RandomizationTest::new(&orders, 1);
+        let m = ComparedMetric::throughput();
+        let straight = evaluate_single_metric(&m, &test_with_alternating_orders(n).compare(d.clone()).unwrap(), InferenceDesign::FIXED_SAMPLE);
         let c = turned.compare(d.iter().map(|v| -v).collect()).unwrap();
-        let back = judge_family(&turned, &[(&m, &c)], Basis::PLAIN, VARIANTS).unwrap().remove(0);
+        let back = evaluate_metric_family(&turned, &[(&m, &c)], InferenceDesign::FIXED_SAMPLE, VARIANTS).unwrap().remove(0);
         prop_assert_eq!(straight.verdict, back.verdict);
         prop_assert!((straight.p - back.p).abs() < 1e-9);
     }

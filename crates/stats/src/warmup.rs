@@ -4,21 +4,21 @@
 //! Robinson and Davies, J. Operational Research Society 61, 2010, found it to be the best automatic
 //! rule.
 
-use super::error::{StatsError, finite};
+use super::error::{StatsError, require_finite};
 
 /// Values per batch.
-pub const BATCH: usize = 5;
+pub const MSER_BATCH_SIZE: usize = 5;
 
 /// The result of the rule.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub struct Warmup {
+pub struct WarmupTruncation {
     /// Number of complete batches in the series. Values after the last complete batch are not used.
     pub batches: usize,
     /// Number of batches to exclude at the start.
     pub drop_batches: usize,
     /// Number of values to exclude at the start. In a series with one value per second, these are
     /// seconds.
-    pub drop: usize,
+    pub drop_values: usize,
     /// The statistic at that point: the squared standard error of the mean of the remaining values.
     pub statistic: f64,
     /// The statistic if no values are excluded.
@@ -27,77 +27,85 @@ pub struct Warmup {
     pub mean_after: f64,
     /// False if the best point is the last one allowed (half of the series). The series is not
     /// steady then, and a longer measurement is needed.
-    pub steady: bool,
+    pub is_steady: bool,
 }
 
 /// Applies MSER-5 to a series in time order (means or rates per second).
 ///
 /// # Errors
 /// If there are fewer than 20 values (4 batches), or one is not finite.
-pub fn mser5(x: &[f64]) -> Result<Warmup, StatsError> {
-    finite("MSER-5 warm-up check", x, 4 * BATCH)?;
-    let b: Vec<f64> = x.chunks_exact(BATCH).map(|c| c.iter().sum::<f64>() / BATCH as f64).collect();
+pub fn mser5_truncation(x: &[f64]) -> Result<WarmupTruncation, StatsError> {
+    require_finite("MSER-5 warm-up check", x, 4 * MSER_BATCH_SIZE)?;
+    let b: Vec<f64> = x
+        .chunks_exact(MSER_BATCH_SIZE)
+        .map(|c| c.iter().sum::<f64>() / MSER_BATCH_SIZE as f64)
+        .collect();
     let k = b.len();
     let last = k / 2;
     // Goes backwards and updates mean and squared deviations (Welford), so that the total time is
     // linear.
     let (mut mean, mut squares, mut n) = (0.0, 0.0, 0.0);
-    let mut at = vec![(0.0, 0.0); k];
+    let mut candidates = vec![(0.0, 0.0); k];
     for d in (0..k).rev() {
         n += 1.0;
         let delta = b[d] - mean;
         mean += delta / n;
         squares += delta * (b[d] - mean);
-        at[d] = (squares / (n * n), mean);
+        candidates[d] = (squares / (n * n), mean);
     }
     let mut best = 0;
     for d in 1..=last {
-        if at[d].0 < at[best].0 {
+        if candidates[d].0 < candidates[best].0 {
             best = d;
         }
     }
-    Ok(Warmup {
+    Ok(WarmupTruncation {
         batches: k,
         drop_batches: best,
-        drop: best * BATCH,
-        statistic: at[best].0,
-        statistic_at_0: at[0].0,
-        mean_after: at[best].1,
-        steady: best < last,
+        drop_values: best * MSER_BATCH_SIZE,
+        statistic: candidates[best].0,
+        statistic_at_0: candidates[0].0,
+        mean_after: candidates[best].1,
+        is_steady: best < last,
     })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::vectors::{all, assert_close, list, num};
+    use crate::vectors::{as_f64, as_f64_list, assert_close, load_reference_values};
 
     #[test]
-    fn reference_values() {
-        let v = &all()["mser5 calc"];
+    fn matches_reference_values() {
+        let v = &load_reference_values()["mser5 calc"];
         let x: Vec<f64> = (0..300_i32)
             .map(|i| {
                 10.0 + 20.0 * libm::exp(-f64::from(i) / 15.0)
                     + f64::from(i * 7919 % 101 - 50) / 25.0
             })
             .collect();
-        assert_close(&x[..5], &list(&v["first5"]), 1e-12);
-        let w = mser5(&x).unwrap();
-        assert_eq!((w.batches, w.drop_batches, w.drop, w.steady), (60, 13, 65, true));
+        assert_close(&x[..5], &as_f64_list(&v["first5"]), 1e-12);
+        let w = mser5_truncation(&x).unwrap();
+        assert_eq!((w.batches, w.drop_batches, w.drop_values, w.is_steady), (60, 13, 65, true));
         assert_close(
             &[w.statistic, w.mean_after, w.statistic_at_0],
-            &[num(&v["g_at_d"]), num(&v["mean_after"]), num(&v["g_at_0"])],
+            &[as_f64(&v["g_at_d"]), as_f64(&v["mean_after"]), as_f64(&v["g_at_0"])],
             1e-12,
         );
     }
 
     #[test]
-    fn a_trend_is_never_steady_and_a_level_always() {
+    fn trend_is_not_steady_and_constant_series_is() {
         let trend: Vec<f64> = (0..100).map(f64::from).collect();
-        let w = mser5(&trend).unwrap();
-        assert!(!w.steady && w.drop == 50);
-        let level = mser5(&[3.0; 43]).unwrap();
-        assert_eq!((level.drop, level.steady, level.mean_after, level.batches), (0, true, 3.0, 8));
-        assert!(mser5(&[1.0; 19]).is_err() && mser5(&[f64::NAN; 30]).is_err());
+        let w = mser5_truncation(&trend).unwrap();
+        assert!(!w.is_steady && w.drop_values == 50);
+        let level = mser5_truncation(&[3.0; 43]).unwrap();
+        assert_eq!(
+            (level.drop_values, level.is_steady, level.mean_after, level.batches),
+            (0, true, 3.0, 8)
+        );
+        assert!(
+            mser5_truncation(&[1.0; 19]).is_err() && mser5_truncation(&[f64::NAN; 30]).is_err()
+        );
     }
 }

@@ -12,7 +12,7 @@ mod entry_matching;
 #[cfg(target_arch = "wasm32")]
 mod tasks;
 
-pub fn start() {
+pub fn start_worker() {
     #[cfg(target_arch = "wasm32")]
-    tasks::start();
+    tasks::start_message_loop();
 }

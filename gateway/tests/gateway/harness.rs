@@ -6,14 +6,14 @@ use std::time::Duration;
 
 use reqwest::{Client, Method, RequestBuilder, Response};
 
-pub const BIN: &str = env!("CARGO_BIN_EXE_fwit-gateway");
+pub const GATEWAY_BINARY: &str = env!("CARGO_BIN_EXE_fwit-gateway");
 /// The variable that holds the key, and the key.
-pub const VARIABLE: &str = "GATEWAY_TEST_KEY";
-pub const KEY: &str = "s3cretk3y";
+pub const KEY_ENV_VAR: &str = "GATEWAY_TEST_KEY";
+pub const API_KEY: &str = "s3cretk3y";
 /// The page that may use the gateway.
-pub const PAGE: &str = "https://fwit.example";
+pub const PAGE_ORIGIN: &str = "https://fwit.example";
 
-pub struct Gateway {
+pub struct GatewayProcess {
     pub child: Child,
     pub stdin: Option<ChildStdin>,
     stdout: BufReader<ChildStdout>,
@@ -22,17 +22,23 @@ pub struct Gateway {
     pub client: Client,
 }
 
-impl Gateway {
+impl GatewayProcess {
     /// Starts the gateway for nodes n1, n2 ... at these addresses, and waits for `ready`.
     pub fn start(nodes: &[&str], flags: &[&str]) -> Self {
         let names = nodes.iter().enumerate();
         let nodes: Vec<String> =
             names.map(|(index, url)| format!("--node=n{}={url}", index + 1)).collect();
-        let mut child = Command::new(BIN)
+        let mut child = Command::new(GATEWAY_BINARY)
             .args(nodes)
-            .args(["--port=0", "--page-port=0", "--exit-on-stdin-eof", "--allow-origin", PAGE])
+            .args([
+                "--port=0",
+                "--page-port=0",
+                "--exit-on-stdin-eof",
+                "--allow-origin",
+                PAGE_ORIGIN,
+            ])
             .args(flags)
-            .env(VARIABLE, KEY)
+            .env(KEY_ENV_VAR, API_KEY)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())
@@ -63,35 +69,35 @@ impl Gateway {
     }
 
     /// The rest of the printed line that begins with `start`.
-    pub fn printed(&self, start: &str) -> &str {
+    pub fn printed_line_after(&self, start: &str) -> &str {
         let found = self.lines.iter().find_map(|line| line.strip_prefix(start));
         found.unwrap_or_else(|| panic!("no {start:?} in {:?}", self.lines))
     }
 
     /// The address of a node at the gateway, by the node's index.
-    pub fn node(&self, index: usize) -> &str {
-        self.printed(&format!("gateway: n{} ", index + 1)).split(' ').next().unwrap()
+    pub fn node_url(&self, index: usize) -> &str {
+        self.printed_line_after(&format!("gateway: n{} ", index + 1)).split(' ').next().unwrap()
     }
 
-    pub fn port(&self, index: usize) -> u16 {
-        let authority = self.node(index).strip_prefix("http://127.0.0.1:").unwrap();
+    pub fn node_port(&self, index: usize) -> u16 {
+        let authority = self.node_url(index).strip_prefix("http://127.0.0.1:").unwrap();
         authority.split('/').next().unwrap().parse().unwrap()
     }
 
     /// A request to the first node, without an origin.
-    pub fn bare(&self, method: &str, path: &str) -> RequestBuilder {
+    pub fn request_without_origin(&self, method: &str, path: &str) -> RequestBuilder {
         let method: Method = method.parse().unwrap();
-        self.client.request(method, format!("{}{path}", self.node(0)))
+        self.client.request(method, format!("{}{path}", self.node_url(0)))
     }
 
     /// A request of the page to the first node.
-    pub fn request(&self, method: &str, path: &str) -> RequestBuilder {
-        self.bare(method, path).header("origin", PAGE)
+    pub fn page_request(&self, method: &str, path: &str) -> RequestBuilder {
+        self.request_without_origin(method, path).header("origin", PAGE_ORIGIN)
     }
 
     /// Sends a GET of the page to the first node.
-    pub async fn get(&self, path: &str) -> Response {
-        self.request("GET", path).send().await.unwrap()
+    pub async fn get_as_page(&self, path: &str) -> Response {
+        self.page_request("GET", path).send().await.unwrap()
     }
 
     /// Stops the gateway, and returns all that it printed.
@@ -105,7 +111,7 @@ impl Gateway {
     }
 }
 
-impl Drop for Gateway {
+impl Drop for GatewayProcess {
     fn drop(&mut self) {
         drop(self.stdin.take());
         for _ in 0..400 {
@@ -120,31 +126,31 @@ impl Drop for Gateway {
 }
 
 /// The output of a program that refuses to start.
-pub fn refused(args: &[&str]) -> String {
-    let mut command = Command::new(BIN);
-    let done = command.args(args).env(VARIABLE, KEY).stdin(Stdio::null()).output().unwrap();
+pub fn startup_failure_output(args: &[&str]) -> String {
+    let mut command = Command::new(GATEWAY_BINARY);
+    let done = command.args(args).env(KEY_ENV_VAR, API_KEY).stdin(Stdio::null()).output().unwrap();
     assert!(!done.status.success(), "{args:?} was taken");
     String::from_utf8(done.stdout).unwrap() + &String::from_utf8(done.stderr).unwrap()
 }
 
 /// Awaits something that should happen immediately. The limit is long enough for a busy machine.
-pub async fn soon<T>(future: impl Future<Output = T>) -> T {
+pub async fn with_timeout<T>(future: impl Future<Output = T>) -> T {
     tokio::time::timeout(Duration::from_secs(40), future).await.expect("it never came")
 }
 
-pub fn header<'a>(answer: &'a Response, name: &str) -> &'a str {
-    answer.headers().get(name).map_or("", |value| value.to_str().unwrap())
+pub fn header_value<'a>(response: &'a Response, name: &str) -> &'a str {
+    response.headers().get(name).map_or("", |value| value.to_str().unwrap())
 }
 
 /// All values of a header, as browsers join them.
-pub fn all(answer: &Response, name: &str) -> String {
-    let values = answer.headers().get_all(name).iter();
+pub fn joined_header_values(response: &Response, name: &str) -> String {
+    let values = response.headers().get_all(name).iter();
     values.map(|value| value.to_str().unwrap()).collect::<Vec<_>>().join(", ")
 }
 
 /// The time that the gateway says the node took, in milliseconds.
-pub fn upstream_ms(answer: &Response) -> f64 {
-    let all = all(answer, "server-timing");
+pub fn upstream_ms(response: &Response) -> f64 {
+    let all = joined_header_values(response, "server-timing");
     let text = all.split(", ").find_map(|entry| entry.strip_prefix("upstream;dur="));
     let text = text.unwrap_or_else(|| panic!("no time of the node: {all:?}"));
     assert_eq!(text.split_once('.').unwrap().1.len(), 3, "{text}");
@@ -152,15 +158,22 @@ pub fn upstream_ms(answer: &Response) -> f64 {
 }
 
 /// Whether a page can read the answer and its times.
-pub fn readable(answer: &Response, what: &str) {
-    assert_eq!(all(answer, "access-control-allow-origin"), PAGE, "{what}");
-    assert_eq!(all(answer, "timing-allow-origin"), PAGE, "{what}");
-    assert!(all(answer, "vary").split(", ").any(|name| name == "Origin"), "{what}");
-    let exposed = all(answer, "access-control-expose-headers");
+pub fn assert_readable_by_page(response: &Response, context: &str) {
+    assert_eq!(
+        joined_header_values(response, "access-control-allow-origin"),
+        PAGE_ORIGIN,
+        "{context}"
+    );
+    assert_eq!(joined_header_values(response, "timing-allow-origin"), PAGE_ORIGIN, "{context}");
+    assert!(
+        joined_header_values(response, "vary").split(", ").any(|name| name == "Origin"),
+        "{context}"
+    );
+    let exposed = joined_header_values(response, "access-control-expose-headers");
     for name in ["Fwit-Leader", "Server-Timing", "*"] {
-        assert!(exposed.split(", ").any(|e| e == name), "{what}: {exposed}");
+        assert!(exposed.split(", ").any(|e| e == name), "{context}: {exposed}");
     }
-    assert!(upstream_ms(answer) >= 0.0, "{what}");
-    assert!(!header(answer, "cache-control").is_empty(), "{what}");
-    assert!(!format!("{:?}", answer.headers()).contains(KEY), "{what}: {answer:?}");
+    assert!(upstream_ms(response) >= 0.0, "{context}");
+    assert!(!header_value(response, "cache-control").is_empty(), "{context}");
+    assert!(!format!("{:?}", response.headers()).contains(API_KEY), "{context}: {response:?}");
 }

@@ -1,87 +1,99 @@
 //! The key reaches the node, and nobody else.
 
-use crate::harness::{Gateway, KEY, VARIABLE, readable, refused};
-use crate::node::Node;
+use crate::harness::{
+    API_KEY, GatewayProcess, KEY_ENV_VAR, assert_readable_by_page, startup_failure_output,
+};
+use crate::node::MockNode;
 
 #[tokio::test]
 async fn the_node_gets_the_key_and_the_page_does_not() {
-    let node = Node::start().await;
-    let gateway = Gateway::start(&[&node.url], &["--key-env", VARIABLE]);
-    gateway.get("/a").await;
-    assert_eq!(node.only().headers["authorization"], format!("Bearer {KEY}"));
-    let request = gateway.request("GET", "/a").header("authorization", "Bearer mine");
+    let node = MockNode::start().await;
+    let gateway = GatewayProcess::start(&[&node.url], &["--key-env", KEY_ENV_VAR]);
+    gateway.get_as_page("/a").await;
+    assert_eq!(node.take_only_request().headers["authorization"], format!("Bearer {API_KEY}"));
+    let request = gateway.page_request("GET", "/a").header("authorization", "Bearer mine");
     request.send().await.unwrap();
-    let seen = node.only();
+    let seen = node.take_only_request();
     assert_eq!(seen.headers.get_all("authorization").iter().count(), 1);
-    assert_eq!(seen.headers["authorization"], format!("Bearer {KEY}"), "in place of the page's");
+    assert_eq!(
+        seen.headers["authorization"],
+        format!("Bearer {API_KEY}"),
+        "in place of the page's"
+    );
     // The node gets the key even if the client lists its header in `Connection`.
-    let dropped = gateway.request("GET", "/a").header("connection", "authorization");
+    let dropped = gateway.page_request("GET", "/a").header("connection", "authorization");
     dropped.send().await.unwrap();
-    assert_eq!(node.only().headers["authorization"], format!("Bearer {KEY}"));
+    assert_eq!(node.take_only_request().headers["authorization"], format!("Bearer {API_KEY}"));
 
-    let given = gateway.get("/key").await;
-    readable(&given, "a node that gives the key away");
-    assert!(!given.headers().contains_key("x-given-authorization"));
-    assert!(!gateway.stop().contains(KEY));
+    let leaking = gateway.get_as_page("/key").await;
+    assert_readable_by_page(&leaking, "a node that gives the key away");
+    assert!(!leaking.headers().contains_key("x-given-authorization"));
+    assert!(!gateway.stop().contains(API_KEY));
 }
 
 #[tokio::test]
-async fn the_header_and_what_stands_before_the_key_can_be_chosen() {
-    let node = Node::start().await;
+async fn key_header_and_prefix_are_configurable() {
+    let node = MockNode::start().await;
     for (flags, name, value) in [
-        (&["--key-header=X-Api-Key"][..], "x-api-key", KEY.to_owned()),
-        (&["--key-header=X-Api-Key", "--key-prefix=Key "], "x-api-key", format!("Key {KEY}")),
-        (&["--key-prefix="], "authorization", KEY.to_owned()),
+        (&["--key-header=X-Api-Key"][..], "x-api-key", API_KEY.to_owned()),
+        (&["--key-header=X-Api-Key", "--key-prefix=Key "], "x-api-key", format!("Key {API_KEY}")),
+        (&["--key-prefix="], "authorization", API_KEY.to_owned()),
     ] {
-        let gateway = Gateway::start(&[&node.url], &[&["--key-env", VARIABLE], flags].concat());
-        gateway.get("/a").await;
-        assert_eq!(node.only().headers[name], value);
-        assert!(!gateway.get("/key").await.headers().contains_key(format!("x-given-{name}")));
-        node.only();
+        let gateway =
+            GatewayProcess::start(&[&node.url], &[&["--key-env", KEY_ENV_VAR], flags].concat());
+        gateway.get_as_page("/a").await;
+        assert_eq!(node.take_only_request().headers[name], value);
+        assert!(
+            !gateway.get_as_page("/key").await.headers().contains_key(format!("x-given-{name}"))
+        );
+        node.take_only_request();
     }
 }
 
 #[tokio::test]
 async fn without_a_key_the_page_sends_its_own() {
-    let node = Node::start().await;
-    let gateway = Gateway::start(&[&node.url], &[]);
-    gateway.request("GET", "/a").header("authorization", "Bearer mine").send().await.unwrap();
-    assert_eq!(node.only().headers["authorization"], "Bearer mine");
+    let node = MockNode::start().await;
+    let gateway = GatewayProcess::start(&[&node.url], &[]);
+    gateway.page_request("GET", "/a").header("authorization", "Bearer mine").send().await.unwrap();
+    assert_eq!(node.take_only_request().headers["authorization"], "Bearer mine");
 }
 
 #[tokio::test]
-async fn no_text_of_the_gateway_holds_the_key() {
-    let node = Node::start().await;
-    let flags = ["--key-env", VARIABLE];
-    let gateway = Gateway::start(&[&node.url, "http://127.0.0.1:1"], &flags);
-    let host = gateway.request("GET", "/a").header("host", format!("{KEY}.test"));
-    let origin = gateway.bare("GET", "/a").header("origin", format!("http://{KEY}.test"));
-    let to = format!("https://{KEY}.test/");
-    let leader = gateway.request("GET", "/redirect/307").header("to", to);
-    let down = gateway.client.get(format!("{}/{KEY}", gateway.node(1)));
-    let down = down.header("origin", crate::harness::PAGE);
+async fn gateway_messages_never_contain_key() {
+    let node = MockNode::start().await;
+    let flags = ["--key-env", KEY_ENV_VAR];
+    let gateway = GatewayProcess::start(&[&node.url, "http://127.0.0.1:1"], &flags);
+    let host = gateway.page_request("GET", "/a").header("host", format!("{API_KEY}.test"));
+    let origin = gateway
+        .request_without_origin("GET", "/a")
+        .header("origin", format!("http://{API_KEY}.test"));
+    let to = format!("https://{API_KEY}.test/");
+    let leader = gateway.page_request("GET", "/redirect/307").header("to", to);
+    let down = gateway.client.get(format!("{}/{API_KEY}", gateway.node_url(1)));
+    let down = down.header("origin", crate::harness::PAGE_ORIGIN);
     for (request, code) in [(host, 421), (origin, 403), (leader, 503), (down, 502)] {
-        let answer = request.send().await.unwrap();
-        assert_eq!(answer.status().as_u16(), code);
-        assert!(!format!("{:?}", answer.headers()).contains(KEY), "{answer:?}");
-        let text = answer.text().await.unwrap();
-        assert!(!text.contains(KEY), "{text}");
+        let response = request.send().await.unwrap();
+        assert_eq!(response.status().as_u16(), code);
+        assert!(!format!("{:?}", response.headers()).contains(API_KEY), "{response:?}");
+        let text = response.text().await.unwrap();
+        assert!(!text.contains(API_KEY), "{text}");
         assert_eq!(text.lines().count(), 1, "{text}");
     }
-    assert!(!gateway.stop().contains(KEY));
+    assert!(!gateway.stop().contains(API_KEY));
     for flags in [
-        &["--key-env", VARIABLE, "--token", "--page", KEY][..],
-        &["--key-env", VARIABLE, "--token", "--node", &format!("{KEY}=x")],
-        &["--key-env", VARIABLE, "--token", "--allow-origin", KEY],
-        &["--key-env", VARIABLE, "--token", "--ca", KEY],
+        &["--key-env", KEY_ENV_VAR, "--token", "--page", API_KEY][..],
+        &["--key-env", KEY_ENV_VAR, "--token", "--node", &format!("{API_KEY}=x")],
+        &["--key-env", KEY_ENV_VAR, "--token", "--allow-origin", API_KEY],
+        &["--key-env", KEY_ENV_VAR, "--token", "--ca", API_KEY],
     ] {
-        let text = refused(&[&["--node=a=https://127.0.0.1:1"], flags].concat());
-        assert!(!text.contains(KEY) && text.contains("***"), "{text}");
+        let text = startup_failure_output(&[&["--node=a=https://127.0.0.1:1"], flags].concat());
+        assert!(!text.contains(API_KEY) && text.contains("***"), "{text}");
     }
 }
 
 #[test]
-fn a_key_that_is_not_there_is_told() {
-    let text = refused(&["--node=a=http://h", "--token", "--key-env=NO_SUCH_VARIABLE"]);
+fn reports_missing_key_variable() {
+    let text =
+        startup_failure_output(&["--node=a=http://h", "--token", "--key-env=NO_SUCH_VARIABLE"]);
     assert!(text.contains("NO_SUCH_VARIABLE: there is no such variable"), "{text}");
 }

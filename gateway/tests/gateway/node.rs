@@ -24,53 +24,58 @@ use tokio_rustls::TlsAcceptor;
 
 /// A request that reached the node.
 #[derive(Clone, Debug)]
-pub struct Seen {
+pub struct RecordedRequest {
     pub line: String,
     pub version: Version,
     pub headers: HeaderMap,
 }
 
 #[derive(Clone)]
-struct Book {
-    seen: Arc<Mutex<Vec<Seen>>>,
-    pieces: Arc<Mutex<Option<mpsc::Receiver<&'static str>>>>,
-    given_up: mpsc::Sender<()>,
+struct MockNodeState {
+    requests: Arc<Mutex<Vec<RecordedRequest>>>,
+    chunks: Arc<Mutex<Option<mpsc::Receiver<&'static str>>>>,
+    cancelled: mpsc::Sender<()>,
 }
 
-pub struct Node {
+pub struct MockNode {
     /// Its address.
     pub url: String,
     /// Pieces of the answer to `/pieces`.
-    pub pieces: mpsc::Sender<&'static str>,
+    pub chunks: mpsc::Sender<&'static str>,
     /// Gets a message for each request to `/never` whose client disconnected.
-    pub given_up: mpsc::Receiver<()>,
+    pub cancelled: mpsc::Receiver<()>,
     /// How many connections were opened.
     pub connections: Arc<AtomicUsize>,
-    book: Book,
+    state: MockNodeState,
     task: tokio::task::JoinHandle<()>,
 }
 
-impl Node {
+impl MockNode {
     /// Starts a node with plain HTTP.
     pub async fn start() -> Self {
-        Self::with(None).await
+        Self::start_with_tls(None).await
     }
 
     /// Starts a node, with TLS if there is an acceptor.
-    pub async fn with(tls: Option<TlsAcceptor>) -> Self {
+    pub async fn start_with_tls(tls: Option<TlsAcceptor>) -> Self {
         let listener = TcpListener::bind(("127.0.0.1", 0)).await.unwrap();
         let scheme = if tls.is_some() { "https" } else { "http" };
         let url = format!("{scheme}://{}", listener.local_addr().unwrap());
-        let (pieces, receiver) = mpsc::channel(8);
-        let (sender, given_up) = mpsc::channel(8);
-        let book = Book {
-            seen: Arc::default(),
-            pieces: Arc::new(Mutex::new(Some(receiver))),
-            given_up: sender,
+        let (chunks, receiver) = mpsc::channel(8);
+        let (sender, cancelled) = mpsc::channel(8);
+        let state = MockNodeState {
+            requests: Arc::default(),
+            chunks: Arc::new(Mutex::new(Some(receiver))),
+            cancelled: sender,
         };
         let connections = Arc::new(AtomicUsize::new(0));
-        let task = tokio::spawn(listen(listener, routes(&book), tls, connections.clone()));
-        Self { url, pieces, given_up, connections, book, task }
+        let task = tokio::spawn(accept_connections(
+            listener,
+            build_router(&state),
+            tls,
+            connections.clone(),
+        ));
+        Self { url, chunks, cancelled, connections, state, task }
     }
 
     pub fn address(&self) -> SocketAddr {
@@ -78,25 +83,25 @@ impl Node {
     }
 
     /// All requests that reached it.
-    pub fn seen(&self) -> Vec<Seen> {
-        self.book.seen.lock().unwrap().clone()
+    pub fn received_requests(&self) -> Vec<RecordedRequest> {
+        self.state.requests.lock().unwrap().clone()
     }
 
     /// The only request that reached it since the last call.
-    pub fn only(&self) -> Seen {
-        let mut seen = std::mem::take(&mut *self.book.seen.lock().unwrap());
+    pub fn take_only_request(&self) -> RecordedRequest {
+        let mut seen = std::mem::take(&mut *self.state.requests.lock().unwrap());
         assert_eq!(seen.len(), 1, "{seen:?}");
         seen.remove(0)
     }
 }
 
-impl Drop for Node {
+impl Drop for MockNode {
     fn drop(&mut self) {
         self.task.abort();
     }
 }
 
-async fn listen(
+async fn accept_connections(
     listener: TcpListener,
     routes: Router,
     tls: Option<TlsAcceptor>,
@@ -126,28 +131,34 @@ async fn listen(
     }
 }
 
-fn routes(book: &Book) -> Router {
+fn build_router(state: &MockNodeState) -> Router {
     Router::new()
-        .route("/own", any(browser_headers))
-        .route("/slow", any(slow))
-        .route("/never", any(never))
-        .route("/pieces", any(pieces))
+        .route("/own", any(respond_with_browser_headers))
+        .route("/slow", any(respond_slowly))
+        .route("/never", any(never_respond))
+        .route("/pieces", any(stream_chunks))
         .route("/back", any(async |body: Body| body))
         .route("/size", any(async |body: Bytes| body.len().to_string()))
         .route(
             "/socket",
-            any(async |upgrade: WebSocketUpgrade| upgrade.protocols(["chat"]).on_upgrade(echo)),
+            any(async |upgrade: WebSocketUpgrade| {
+                upgrade.protocols(["chat"]).on_upgrade(echo_websocket)
+            }),
         )
-        .route("/redirect/{code}", any(redirect))
-        .route("/key", any(key))
+        .route("/redirect/{code}", any(respond_with_redirect))
+        .route("/key", any(echo_key_in_headers))
         .fallback(echo_request)
         .layer(axum::extract::DefaultBodyLimit::disable())
-        .layer(middleware::from_fn_with_state(book.clone(), write_down))
-        .with_state(book.clone())
+        .layer(middleware::from_fn_with_state(state.clone(), record_request))
+        .with_state(state.clone())
 }
 
-async fn write_down(State(book): State<Book>, request: Request, next: Next) -> Response {
-    let seen = Seen {
+async fn record_request(
+    State(state): State<MockNodeState>,
+    request: Request,
+    next: Next,
+) -> Response {
+    let seen = RecordedRequest {
         line: format!(
             "{} {}",
             request.method(),
@@ -156,7 +167,7 @@ async fn write_down(State(book): State<Book>, request: Request, next: Next) -> R
         version: request.version(),
         headers: request.headers().clone(),
     };
-    book.seen.lock().unwrap().push(seen);
+    state.requests.lock().unwrap().push(seen);
     next.run(request).await
 }
 
@@ -168,7 +179,7 @@ async fn echo_request(request: Request) -> Response {
 }
 
 /// Sends the headers for browsers that the gateway has to replace.
-async fn browser_headers() -> Response {
+async fn respond_with_browser_headers() -> Response {
     let headers = [
         ("access-control-allow-origin", "*"),
         ("access-control-allow-credentials", "true"),
@@ -186,34 +197,34 @@ async fn browser_headers() -> Response {
     (HeaderMap::from_iter(headers), "own").into_response()
 }
 
-async fn slow() -> &'static str {
+async fn respond_slowly() -> &'static str {
     tokio::time::sleep(Duration::from_millis(30)).await;
     "slow"
 }
 
-struct GivenUp(mpsc::Sender<()>);
+struct NotifyOnDrop(mpsc::Sender<()>);
 
-impl Drop for GivenUp {
+impl Drop for NotifyOnDrop {
     fn drop(&mut self) {
         let _ = self.0.try_send(());
     }
 }
 
-async fn never(State(book): State<Book>) -> Response {
-    let _guard = GivenUp(book.given_up);
+async fn never_respond(State(state): State<MockNodeState>) -> Response {
+    let _guard = NotifyOnDrop(state.cancelled);
     std::future::pending().await
 }
 
-async fn pieces(State(book): State<Book>) -> Response {
-    let receiver = book.pieces.lock().unwrap().take().unwrap();
+async fn stream_chunks(State(state): State<MockNodeState>) -> Response {
+    let receiver = state.chunks.lock().unwrap().take().unwrap();
     let body = stream::unfold(receiver, async |mut receiver| {
-        receiver.recv().await.map(|piece| (Ok::<_, std::io::Error>(Bytes::from(piece)), receiver))
+        receiver.recv().await.map(|chunk| (Ok::<_, std::io::Error>(Bytes::from(chunk)), receiver))
     });
     ([(header::CONTENT_TYPE, "text/event-stream")], Body::from_stream(body)).into_response()
 }
 
 /// Echoes messages. The message `close` closes the socket with a code and a reason.
-async fn echo(mut socket: WebSocket) {
+async fn echo_websocket(mut socket: WebSocket) {
     while let Some(Ok(message)) = socket.next().await {
         if matches!(&message, Message::Text(text) if text.as_str() == "close") {
             let frame = CloseFrame { code: 4321, reason: "enough".into() };
@@ -225,28 +236,28 @@ async fn echo(mut socket: WebSocket) {
 }
 
 /// Redirects to the address in the header `to`.
-async fn redirect(
+async fn respond_with_redirect(
     axum::extract::Path(code): axum::extract::Path<u16>,
     headers: HeaderMap,
 ) -> Response {
-    let mut answer =
+    let mut response =
         (StatusCode::from_u16(code).unwrap(), "go there".repeat(5_000)).into_response();
     if let Some(to) = headers.get("to") {
-        answer.headers_mut().insert(header::LOCATION, to.clone());
+        response.headers_mut().insert(header::LOCATION, to.clone());
     }
-    answer
+    response
 }
 
 /// Returns the key in the headers of the response.
-async fn key(headers: HeaderMap) -> Response {
-    let given: HashMap<&str, &HeaderValue> =
+async fn echo_key_in_headers(headers: HeaderMap) -> Response {
+    let received: HashMap<&str, &HeaderValue> =
         headers.iter().map(|(name, value)| (name.as_str(), value)).collect();
-    let mut answer = "given".into_response();
+    let mut response = "given".into_response();
     for name in ["authorization", "x-api-key"] {
-        if let Some(value) = given.get(name) {
+        if let Some(value) = received.get(name) {
             let name = HeaderName::try_from(format!("x-given-{name}")).unwrap();
-            answer.headers_mut().insert(name, (*value).clone());
+            response.headers_mut().insert(name, (*value).clone());
         }
     }
-    answer
+    response
 }

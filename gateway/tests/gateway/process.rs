@@ -2,22 +2,25 @@
 
 use std::net::{TcpListener, TcpStream};
 
-use crate::harness::{Gateway, VARIABLE, refused};
+use crate::harness::{GatewayProcess, KEY_ENV_VAR, startup_failure_output};
 
 #[test]
-fn it_says_what_it_does() {
+fn prints_configuration_at_startup() {
     let nodes = ["http://127.0.0.1:1/base/", "https://node.example:8443"];
-    let gateway = Gateway::start(&nodes, &["--key-env", VARIABLE, "--insecure"]);
-    assert!(gateway.printed("gateway: n1 ").ends_with(" -> http://127.0.0.1:1/base"));
-    assert!(gateway.printed("gateway: n2 ").ends_with(" -> https://node.example:8443/"));
-    assert_eq!(gateway.printed("key: "), format!("from {VARIABLE}, in the header authorization"));
-    assert_eq!(gateway.printed("allowed: "), "pages of https://fwit.example");
-    let plain = Gateway::start(&["http://10.0.0.9:1"], &["--key-env", VARIABLE]);
+    let gateway = GatewayProcess::start(&nodes, &["--key-env", KEY_ENV_VAR, "--insecure"]);
+    assert!(gateway.printed_line_after("gateway: n1 ").ends_with(" -> http://127.0.0.1:1/base"));
+    assert!(gateway.printed_line_after("gateway: n2 ").ends_with(" -> https://node.example:8443/"));
+    assert_eq!(
+        gateway.printed_line_after("key: "),
+        format!("from {KEY_ENV_VAR}, in the header authorization")
+    );
+    assert_eq!(gateway.printed_line_after("allowed: "), "pages of https://fwit.example");
+    let plain = GatewayProcess::start(&["http://10.0.0.9:1"], &["--key-env", KEY_ENV_VAR]);
     assert!(plain.stop().contains("WARNING: n1: the key goes to 10.0.0.9 unencrypted"));
 }
 
 #[test]
-fn a_taken_port_is_named() {
+fn error_names_port_in_use() {
     let (first, taken) = loop {
         let taken = TcpListener::bind("127.0.0.1:0").unwrap();
         let port = taken.local_addr().unwrap().port();
@@ -28,19 +31,20 @@ fn a_taken_port_is_named() {
     };
     let port = taken.local_addr().unwrap().port();
     let nodes = ["--node=a=http://127.0.0.1:1", "--node=b=http://127.0.0.1:2", "--token"];
-    let text = refused(&[&nodes[..], &[&format!("--port={first}")]].concat());
-    let wanted = format!("port {port} of 127.0.0.1 is taken by another program; choose another");
-    assert!(text.contains(&wanted) && text.contains("--port"), "{text}");
+    let text = startup_failure_output(&[&nodes[..], &[&format!("--port={first}")]].concat());
+    let expected = format!("port {port} of 127.0.0.1 is taken by another program; choose another");
+    assert!(text.contains(&expected) && text.contains("--port"), "{text}");
     let folder = tempfile::tempdir().unwrap();
     std::fs::write(folder.path().join("index.html"), "").unwrap();
     let (page, port) = (folder.path().to_str().unwrap(), format!("--page-port={port}"));
-    let text = refused(&["--node=a=http://127.0.0.1:1", "--port=0", "--page", page, &port]);
-    assert!(text.contains(&wanted) && text.contains("--page-port"), "{text}");
+    let text =
+        startup_failure_output(&["--node=a=http://127.0.0.1:1", "--port=0", "--page", page, &port]);
+    assert!(text.contains(&expected) && text.contains("--page-port"), "{text}");
 }
 
 #[test]
 fn bad_flags_are_explained_and_nothing_is_started() {
-    for (args, wanted) in [
+    for (args, expected) in [
         (&[][..], "--node"),
         (&["--node=http://h", "--token"], "write it as n1="),
         (&["--node=a=http://h"], "nobody may use"),
@@ -50,15 +54,15 @@ fn bad_flags_are_explained_and_nothing_is_started() {
         (&["--node=a=https://h", "--token", "--insecure", "--ca=x"], "--ca"),
         (&["--node=a=http://h", "--token", "--key-header=a b"], "--key-header"),
     ] {
-        let text = refused(args);
-        assert!(text.contains(wanted) && !text.contains("ready"), "{args:?}: {text}");
+        let text = startup_failure_output(args);
+        assert!(text.contains(expected) && !text.contains("ready"), "{args:?}: {text}");
     }
 }
 
 #[test]
-fn it_ends_with_its_standard_input_and_gives_its_ports_back() {
-    let gateway = Gateway::start(&["http://127.0.0.1:1"], &[]);
-    let port = gateway.port(0);
+fn exits_on_stdin_eof_and_releases_ports() {
+    let gateway = GatewayProcess::start(&["http://127.0.0.1:1"], &[]);
+    let port = gateway.node_port(0);
     assert!(TcpStream::connect(("127.0.0.1", port)).is_ok());
     gateway.stop();
     assert!(TcpStream::connect(("127.0.0.1", port)).is_err());
@@ -66,10 +70,10 @@ fn it_ends_with_its_standard_input_and_gives_its_ports_back() {
 
 #[cfg(unix)]
 #[test]
-fn signals_end_it_in_order() {
+fn exits_cleanly_on_sigterm_and_sigint() {
     use rustix::process::{Pid, Signal, kill_process};
     for signal in [Signal::TERM, Signal::INT] {
-        let mut gateway = Gateway::start(&["http://127.0.0.1:1"], &[]);
+        let mut gateway = GatewayProcess::start(&["http://127.0.0.1:1"], &[]);
         let pid = Pid::from_raw(i32::try_from(gateway.child.id()).unwrap()).unwrap();
         kill_process(pid, signal).unwrap();
         assert!(gateway.child.wait().unwrap().success());

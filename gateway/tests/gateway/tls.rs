@@ -17,22 +17,25 @@ use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs
 use tokio_tungstenite::tungstenite::Message;
 use tokio_tungstenite::tungstenite::client::IntoClientRequest;
 
-use crate::harness::{Gateway, KEY, PAGE, VARIABLE, readable, refused, soon};
-use crate::node::Node;
+use crate::harness::{
+    API_KEY, GatewayProcess, KEY_ENV_VAR, PAGE_ORIGIN, assert_readable_by_page,
+    startup_failure_output, with_timeout,
+};
+use crate::node::MockNode;
 
 /// A node's certificate, and a file with the certificate that verifies it.
-struct Certificate {
+struct TestCertificate {
     der: CertificateDer<'static>,
     key: KeyPair,
     file: PathBuf,
     _folder: tempfile::TempDir,
 }
 
-impl Certificate {
-    fn new(der: CertificateDer<'static>, key: KeyPair, voucher: &[u8]) -> Self {
+impl TestCertificate {
+    fn new(der: CertificateDer<'static>, key: KeyPair, ca_der: &[u8]) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("ca.pem");
-        let text = STANDARD.encode(voucher);
+        let text = STANDARD.encode(ca_der);
         let pem = format!("-----BEGIN CERTIFICATE-----\n{text}\n-----END CERTIFICATE-----\n");
         std::fs::write(&file, pem).unwrap();
         Self { der, key, file, _folder: folder }
@@ -52,7 +55,7 @@ impl Certificate {
     }
 
     /// A certificate that an authority has signed.
-    fn signed(name: &str) -> Self {
+    fn ca_signed(name: &str) -> Self {
         let mut params = CertificateParams::new([]).unwrap();
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         let key = KeyPair::generate().unwrap();
@@ -64,7 +67,7 @@ impl Certificate {
         Self::new(certificate.der().clone(), key, authority.der())
     }
 
-    fn acceptor(&self, protocols: &[&str]) -> TlsAcceptor {
+    fn tls_acceptor(&self, protocols: &[&str]) -> TlsAcceptor {
         let key = PrivateKeyDer::Pkcs8(PrivatePkcs8KeyDer::from(self.key.serialize_der()));
         let mut config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
             .with_safe_default_protocol_versions()
@@ -76,102 +79,108 @@ impl Certificate {
         TlsAcceptor::from(Arc::new(config))
     }
 
-    fn ca(&self) -> String {
+    fn ca_flag(&self) -> String {
         format!("--ca={}", self.file.display())
     }
 }
 
 #[tokio::test]
-async fn a_certificate_is_taken_when_it_is_named() {
+async fn accepts_certificate_trusted_through_ca_flag() {
     for certificate in [
-        Certificate::self_signed("127.0.0.1", false),
-        Certificate::self_signed("127.0.0.1", true),
-        Certificate::signed("127.0.0.1"),
+        TestCertificate::self_signed("127.0.0.1", false),
+        TestCertificate::self_signed("127.0.0.1", true),
+        TestCertificate::ca_signed("127.0.0.1"),
     ] {
-        let node = Node::with(Some(certificate.acceptor(&[]))).await;
-        let gateway = Gateway::start(&[&node.url], &[&certificate.ca(), "--key-env", VARIABLE]);
-        let answer = gateway.get("/a").await;
-        readable(&answer, "TLS");
-        assert_eq!(answer.text().await.unwrap(), "GET /a\n");
-        assert_eq!(node.only().headers["authorization"], format!("Bearer {KEY}"));
+        let node = MockNode::start_with_tls(Some(certificate.tls_acceptor(&[]))).await;
+        let gateway = GatewayProcess::start(
+            &[&node.url],
+            &[&certificate.ca_flag(), "--key-env", KEY_ENV_VAR],
+        );
+        let response = gateway.get_as_page("/a").await;
+        assert_readable_by_page(&response, "TLS");
+        assert_eq!(response.text().await.unwrap(), "GET /a\n");
+        assert_eq!(node.take_only_request().headers["authorization"], format!("Bearer {API_KEY}"));
         assert!(!gateway.stop().contains("WARNING"));
     }
 }
 
 #[tokio::test]
-async fn a_certificate_that_nobody_named_is_refused_with_a_reason() {
-    let self_signed = Certificate::self_signed("127.0.0.1", false);
-    let authority = Certificate::self_signed("127.0.0.1", true);
-    let other = Certificate::self_signed("another", true);
-    let name = Certificate::self_signed("other.example", true);
-    let leaf = Certificate::signed("other.example");
-    for (certificate, flag, wanted) in [
+async fn rejects_untrusted_certificate_with_reason() {
+    let self_signed = TestCertificate::self_signed("127.0.0.1", false);
+    let authority = TestCertificate::self_signed("127.0.0.1", true);
+    let other = TestCertificate::self_signed("another", true);
+    let name = TestCertificate::self_signed("other.example", true);
+    let leaf = TestCertificate::ca_signed("other.example");
+    for (certificate, flag, expected) in [
         (&self_signed, None, "UnknownIssuer"),
-        (&self_signed, Some(other.ca()), "UnknownIssuer"),
-        (&authority, Some(other.ca()), "CaUsedAsEndEntity"),
-        (&name, Some(name.ca()), "not valid for name"),
-        (&leaf, Some(leaf.ca()), "not valid for name"),
+        (&self_signed, Some(other.ca_flag()), "UnknownIssuer"),
+        (&authority, Some(other.ca_flag()), "CaUsedAsEndEntity"),
+        (&name, Some(name.ca_flag()), "not valid for name"),
+        (&leaf, Some(leaf.ca_flag()), "not valid for name"),
     ] {
-        let node = Node::with(Some(certificate.acceptor(&[]))).await;
+        let node = MockNode::start_with_tls(Some(certificate.tls_acceptor(&[]))).await;
         let flags: Vec<&str> = flag.iter().map(String::as_str).collect();
-        let gateway = Gateway::start(&[&node.url], &flags);
-        let answer = gateway.get("/a").await;
-        assert_eq!(answer.status(), 502, "{wanted}");
-        readable(&answer, wanted);
-        let text = answer.text().await.unwrap();
-        assert!(text.contains(wanted), "{wanted}: {text}");
-        assert_eq!(text.contains("--ca FILE"), !wanted.contains("name"), "{text}");
-        assert!(node.seen().is_empty());
+        let gateway = GatewayProcess::start(&[&node.url], &flags);
+        let response = gateway.get_as_page("/a").await;
+        assert_eq!(response.status(), 502, "{expected}");
+        assert_readable_by_page(&response, expected);
+        let text = response.text().await.unwrap();
+        assert!(text.contains(expected), "{expected}: {text}");
+        assert_eq!(text.contains("--ca FILE"), !expected.contains("name"), "{text}");
+        assert!(node.received_requests().is_empty());
     }
 }
 
 #[tokio::test]
-async fn any_certificate_is_taken_when_told_so_and_it_is_said() {
-    let certificate = Certificate::self_signed("other.example", true);
-    let node = Node::with(Some(certificate.acceptor(&["h2"]))).await;
-    let gateway = Gateway::start(&[&node.url], &["--insecure"]);
-    assert_eq!(gateway.get("/a").await.status(), 200);
+async fn insecure_flag_accepts_any_certificate_and_warns() {
+    let certificate = TestCertificate::self_signed("other.example", true);
+    let node = MockNode::start_with_tls(Some(certificate.tls_acceptor(&["h2"]))).await;
+    let gateway = GatewayProcess::start(&[&node.url], &["--insecure"]);
+    assert_eq!(gateway.get_as_page("/a").await.status(), 200);
     assert!(gateway.stop().contains("WARNING: --insecure: no certificate is checked"));
 }
 
 #[tokio::test]
-async fn http_2_is_spoken_where_the_node_offers_it() {
-    let certificate = Certificate::self_signed("127.0.0.1", false);
-    let node = Node::with(Some(certificate.acceptor(&["h2", "http/1.1"]))).await;
-    let gateway = Gateway::start(&[&node.url], &[&certificate.ca(), "--key-env", VARIABLE]);
-    assert_eq!(gateway.get("/a").await.status(), 200);
-    let many = (0..50).map(|i| gateway.request("POST", "/back").body(format!("{i}")).send());
-    for (i, answer) in join_all(many).await.into_iter().enumerate() {
-        assert_eq!(answer.unwrap().text().await.unwrap(), i.to_string());
+async fn uses_http2_when_node_offers_it() {
+    let certificate = TestCertificate::self_signed("127.0.0.1", false);
+    let node = MockNode::start_with_tls(Some(certificate.tls_acceptor(&["h2", "http/1.1"]))).await;
+    let gateway =
+        GatewayProcess::start(&[&node.url], &[&certificate.ca_flag(), "--key-env", KEY_ENV_VAR]);
+    assert_eq!(gateway.get_as_page("/a").await.status(), 200);
+    let many = (0..50).map(|i| gateway.page_request("POST", "/back").body(format!("{i}")).send());
+    for (i, response) in join_all(many).await.into_iter().enumerate() {
+        assert_eq!(response.unwrap().text().await.unwrap(), i.to_string());
     }
-    let seen = node.seen();
+    let seen = node.received_requests();
     assert!(seen.len() == 51 && seen.iter().all(|seen| seen.version == Version::HTTP_2));
     assert!(seen.iter().all(|seen| !seen.headers.contains_key("host")));
     assert_eq!(node.connections.load(Ordering::Relaxed), 1);
-    let moved = gateway.request("POST", "/redirect/307").header("to", "/x").send().await.unwrap();
-    assert_eq!(moved.headers()["fwit-leader"], gateway.node(0));
+    let moved =
+        gateway.page_request("POST", "/redirect/307").header("to", "/x").send().await.unwrap();
+    assert_eq!(moved.headers()["fwit-leader"], gateway.node_url(0));
 
-    let url = gateway.node(0).replace("http://", "ws://") + "/socket";
+    let url = gateway.node_url(0).replace("http://", "ws://") + "/socket";
     let mut request = url.into_client_request().unwrap();
-    request.headers_mut().insert("origin", PAGE.parse().unwrap());
-    let (mut socket, _) = soon(tokio_tungstenite::connect_async(request)).await.unwrap();
+    request.headers_mut().insert("origin", PAGE_ORIGIN.parse().unwrap());
+    let (mut socket, _) = with_timeout(tokio_tungstenite::connect_async(request)).await.unwrap();
     socket.send(Message::text("hello")).await.unwrap();
-    assert_eq!(soon(socket.next()).await.unwrap().unwrap(), Message::text("hello"));
-    let seen = node.seen().pop().unwrap();
+    assert_eq!(with_timeout(socket.next()).await.unwrap().unwrap(), Message::text("hello"));
+    let seen = node.received_requests().pop().unwrap();
     assert_eq!(seen.version, Version::HTTP_11, "HTTP/2 has no upgrade");
-    assert_eq!(seen.headers["authorization"], format!("Bearer {KEY}"));
+    assert_eq!(seen.headers["authorization"], format!("Bearer {API_KEY}"));
 }
 
 #[test]
-fn a_file_without_a_certificate_is_told() {
+fn reports_unusable_ca_file() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("ca.pem");
     std::fs::write(&file, "nothing").unwrap();
-    for (path, wanted) in
+    for (path, expected) in
         [(file, "holds no certificate"), (folder.path().join("x"), "can't be read")]
     {
         let ca = format!("--ca={}", path.display());
-        let text = refused(&["--node=a=https://127.0.0.1:1", "--token", "--port=0", &ca]);
-        assert!(text.contains(wanted), "{text}");
+        let text =
+            startup_failure_output(&["--node=a=https://127.0.0.1:1", "--token", "--port=0", &ca]);
+        assert!(text.contains(expected), "{text}");
     }
 }

@@ -5,26 +5,26 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
-use super::{Actions, IDS_TRIED};
-use crate::browser::files::{FOLDER_MAX, Picked};
+use super::{MAX_ID_ATTEMPTS, PageActions};
+use crate::browser::files::{InputFile, MAX_FOLDER_FILES};
 use crate::browser::links::fetch_blob;
-use crate::browser::store::StoreError;
-use crate::page::state::{Ambiguous, Item, go};
-use fwit_messages::{Opened as OpenedRun, OpenedItem};
+use crate::browser::store::RunStoreError;
+use crate::page::state::{AmbiguousFile, LibraryItem, navigate_to};
+use fwit_messages::{OpenedItem, OpenedRun};
 use fwit_model::plan::wire;
-use fwit_present::library::Card;
-use fwit_present::library_edit::Edit;
-use fwit_present::route::{Prefill, Route};
-use fwit_run::rename::{free_id, rename, same_run, with_id};
+use fwit_present::library::LibraryCard;
+use fwit_present::library_edit::LibraryEdit;
+use fwit_present::route::{PlanPrefill, Route};
+use fwit_run::rename::{is_same_run, replace_id_in_json, replace_name_in_json, unused_run_id};
 
 /// Maximum number of files whose errors are shown one by one.
-const ERRORS_SHOWN: usize = 5;
+const MAX_ERRORS_SHOWN: usize = 5;
 /// Maximum number of opened runs that are shown side by side. The library has the others.
-const SIDE_BY_SIDE: usize = 12;
+const MAX_RUNS_TO_COMPARE: usize = 12;
 
 /// The result of opening some files.
 #[derive(Default)]
-pub struct Opened {
+pub struct ImportOutcome {
     /// Where the opened items are shown.
     pub routes: Vec<Route>,
     /// The files that could not be opened, and why.
@@ -33,50 +33,52 @@ pub struct Opened {
     pub cancelled: bool,
 }
 
-fn can_be_read_in_another_way(run: &OpenedRun) -> bool {
+fn has_alternative_interpretations(run: &OpenedRun) -> bool {
     run.view.source.as_ref().is_some_and(|source| !source.readings.is_empty())
 }
 
-impl Actions {
+impl PageActions {
     /// Opens files that the user picked, dropped or pasted. Runs are added to the library, and a
     /// plan fills the form. If a file can't be read, an error is shown, and the other files are
     /// still read.
-    pub fn import(self, files: Vec<Picked>) {
-        if files.len() >= FOLDER_MAX {
-            self.notices.wrong(format!("Of these files only the first {FOLDER_MAX} are opened."));
+    pub fn import_and_show(self, files: Vec<InputFile>) {
+        if files.len() >= MAX_FOLDER_FILES {
+            self.notices.show_error(format!(
+                "Of these files only the first {MAX_FOLDER_FILES} are opened."
+            ));
         }
         leptos::task::spawn_local(async move {
-            let opened = self.open_all(Picked::together(&files), &[], &[]).await;
-            self.show(opened, false);
+            let opened = self.import_files(InputFile::bundle_by_run(&files), &[], &[]).await;
+            self.show_import_outcome(opened, false);
         });
     }
 
     /// Reads the file of a run again with another setting, and replaces the run by the result.
-    pub fn read_again(self, id: &str, reading: &str) {
-        let Some(was) = self.imports.file_of(id) else {
-            return self.notices.wrong("Open the file again: this page no longer has it.");
+    pub fn reimport_with_option(self, id: &str, import_option: &str) {
+        let Some(previous) = self.imports.ambiguous_source_file(id) else {
+            return self.notices.show_error("Open the file again: this page no longer has it.");
         };
-        let readings = [was.readings, vec![reading.to_string()]].concat();
+        let import_options = [previous.import_options, vec![import_option.to_string()]].concat();
         leptos::task::spawn_local(async move {
-            let opened = self.open_all(vec![was.file], &[], &readings).await;
-            let now: Vec<String> = opened.routes.iter().map(ToString::to_string).collect();
-            let replaced = |card: &Card| {
+            let opened = self.import_files(vec![previous.file], &[], &import_options).await;
+            let new_routes: Vec<String> = opened.routes.iter().map(ToString::to_string).collect();
+            let is_replaced = |card: &LibraryCard| {
                 let route = Route::Result(card.id.clone()).to_string();
-                was.ids.contains(&card.id) && !now.contains(&route)
+                previous.ids.contains(&card.id) && !new_routes.contains(&route)
             };
-            if !now.is_empty() {
+            if !new_routes.is_empty() {
                 let cards = self.library.cards.get_untracked().unwrap_or_default();
-                let old: Vec<Card> = cards.into_iter().filter(replaced).collect();
-                self.notices.check(self.library.delete(&old).await);
+                let old: Vec<LibraryCard> = cards.into_iter().filter(is_replaced).collect();
+                self.notices.ok_or_show_error(self.library.delete_items(&old).await);
             }
-            self.show(opened, false);
+            self.show_import_outcome(opened, false);
         });
     }
 
     /// Opens files from links, and shows them. `titles` may have a name for each.
-    pub async fn import_links(self, links: &[String], titles: &[String]) {
+    pub async fn import_urls(self, links: &[String], titles: &[String]) {
         let (mut files, mut names) = (Vec::new(), Vec::new());
-        let mut opened = Opened::default();
+        let mut opened = ImportOutcome::default();
         for (i, link) in links.iter().enumerate() {
             match fetch_blob(link).await {
                 Ok(blob) => {
@@ -84,51 +86,51 @@ impl Actions {
                     let last = path.rsplit('/').find(|part| !part.is_empty()).unwrap_or(link);
                     // The last part of a `data:` address is a piece of the file, not a name.
                     let name = if link.starts_with("data:") { "link" } else { last };
-                    files.push(Picked::blob(name, blob));
+                    files.push(InputFile::from_blob(name, blob));
                     names.push(titles.get(i).cloned().unwrap_or_default());
                 }
                 Err(error) => opened.errors.push((link.clone(), error)),
             }
         }
-        let read = self.open_all(files, &names, &[]).await;
-        opened.errors.extend(read.errors);
-        opened.routes = read.routes;
-        opened.cancelled = read.cancelled;
-        self.show(opened, true);
+        let imported = self.import_files(files, &names, &[]).await;
+        opened.errors.extend(imported.errors);
+        opened.routes = imported.routes;
+        opened.cancelled = imported.cancelled;
+        self.show_import_outcome(opened, true);
     }
 
     /// Opens files and saves their items. `titles` that are not empty name the first run of each
     /// file. `readings` say how to read what a file leaves open.
-    pub async fn open_all(
+    pub async fn import_files(
         self,
-        files: Vec<Picked>,
+        files: Vec<InputFile>,
         titles: &[String],
-        readings: &[String],
-    ) -> Opened {
-        let mut opened = Opened::default();
+        import_options: &[String],
+    ) -> ImportOutcome {
+        let mut opened = ImportOutcome::default();
         let picked = files.clone();
         let mut ambiguous: BTreeMap<usize, Vec<String>> = BTreeMap::new();
         let mut titles = titles.to_vec();
         let cancelled = self
             .imports
-            .read(files, readings, async |(place, name, item)| {
+            .read_files(files, import_options, async |(file_index, name, item)| {
                 let item = match item {
                     Ok(OpenedItem::Run(run)) => {
                         let mut run = *run;
-                        let title = titles.get_mut(place).map(std::mem::take).unwrap_or_default();
+                        let title = titles.get_mut(file_index).map(std::mem::take).unwrap_or_default();
                         if !title.trim().is_empty()
-                            && let Some(json) = rename(&run.json, &title)
+                            && let Some(json) = replace_name_in_json(&run.json, &title)
                         {
                             run.view.name = title;
                             run.json = json;
                         }
-                        Ok(Item::Run(Arc::new(run)))
+                        Ok(LibraryItem::Run(Arc::new(run)))
                     }
                     Ok(OpenedItem::Experiment(experiment)) => {
-                        Ok(Item::Experiment(Arc::new(*experiment)))
+                        Ok(LibraryItem::Experiment(Arc::new(*experiment)))
                     }
                     Ok(OpenedItem::Plan(text)) => {
-                        match self.plan_into_form(&name, &text) {
+                        match self.load_plan_into_form(&name, &text) {
                             Ok(route) => opened.routes.push(route),
                             Err(error) => opened.errors.push((name, error)),
                         }
@@ -136,15 +138,15 @@ impl Actions {
                     }
                     Err(error) => Err(error),
                 };
-                let open = matches!(&item, Ok(Item::Run(run)) if can_be_read_in_another_way(run));
-                let kept = match item {
-                    Ok(item) => self.add_opened(&name, item).await,
+                let is_ambiguous = matches!(&item, Ok(LibraryItem::Run(run)) if has_alternative_interpretations(run));
+                let saved = match item {
+                    Ok(item) => self.save_imported_item(&name, item).await,
                     Err(error) => Err(error),
                 };
-                match kept {
+                match saved {
                     Ok(route) => {
-                        if let (true, Route::Result(id)) = (open, &route) {
-                            ambiguous.entry(place).or_default().push(id.clone());
+                        if let (true, Route::Result(id)) = (is_ambiguous, &route) {
+                            ambiguous.entry(file_index).or_default().push(id.clone());
                         }
                         opened.routes.push(route);
                     }
@@ -152,9 +154,13 @@ impl Actions {
                 }
             })
             .await;
-        for (place, ids) in ambiguous {
-            if let Some(file) = picked.get(place).cloned() {
-                self.imports.remember(Ambiguous { file, readings: readings.to_vec(), ids });
+        for (file_index, ids) in ambiguous {
+            if let Some(file) = picked.get(file_index).cloned() {
+                self.imports.remember_ambiguous_file(AmbiguousFile {
+                    file,
+                    import_options: import_options.to_vec(),
+                    ids,
+                });
             }
         }
         opened.cancelled = cancelled;
@@ -162,17 +168,18 @@ impl Actions {
     }
 
     /// Shows the opened items and the errors.
-    fn show(self, opened: Opened, linked: bool) {
-        let Opened { routes, errors, cancelled } = opened;
+    fn show_import_outcome(self, opened: ImportOutcome, is_from_link: bool) {
+        let ImportOutcome { routes, errors, cancelled } = opened;
         if cancelled {
-            self.notices.done("The opening was cancelled. What was opened until then is in Runs.");
+            self.notices
+                .show_success("The opening was cancelled. What was opened until then is in Runs.");
         }
-        for (name, error) in errors.iter().take(ERRORS_SHOWN) {
-            self.notices.wrong(format!("“{name}” was not opened. {error}"));
+        for (name, error) in errors.iter().take(MAX_ERRORS_SHOWN) {
+            self.notices.show_error(format!("“{name}” was not opened. {error}"));
         }
-        if errors.len() > ERRORS_SHOWN {
-            let more = errors.len() - ERRORS_SHOWN;
-            self.notices.wrong(format!("{more} more files were not opened."));
+        if errors.len() > MAX_ERRORS_SHOWN {
+            let more = errors.len() - MAX_ERRORS_SHOWN;
+            self.notices.show_error(format!("{more} more files were not opened."));
         }
         let distinct: BTreeSet<String> = routes.iter().map(ToString::to_string).collect();
         let runs: Vec<String> = routes
@@ -183,107 +190,111 @@ impl Actions {
             })
             .collect();
         match routes.as_slice() {
-            [] if linked => go(&Route::LIBRARY),
+            [] if is_from_link => navigate_to(&Route::LIBRARY),
             [] => {}
-            [route, ..] if distinct.len() == 1 => go(route),
+            [route, ..] if distinct.len() == 1 => navigate_to(route),
             many => {
                 let text = format!("{} runs opened.", distinct.len());
-                if runs.len() != many.len() || runs.len() > SIDE_BY_SIDE {
-                    self.notices.done(text);
-                    go(&Route::LIBRARY);
-                } else if linked {
-                    self.notices.done(text);
-                    go(&Route::Compare(runs.into()));
+                if runs.len() != many.len() || runs.len() > MAX_RUNS_TO_COMPARE {
+                    self.notices.show_success(text);
+                    navigate_to(&Route::LIBRARY);
+                } else if is_from_link {
+                    self.notices.show_success(text);
+                    navigate_to(&Route::Compare(runs.into()));
                 } else {
-                    let compare = Callback::new(move |()| go(&Route::Compare(runs.clone().into())));
-                    self.notices.done_with(text, ("Compare them".into(), compare));
-                    go(&Route::LIBRARY);
+                    let compare =
+                        Callback::new(move |()| navigate_to(&Route::Compare(runs.clone().into())));
+                    self.notices.show_success_with_action(text, ("Compare them".into(), compare));
+                    navigate_to(&Route::LIBRARY);
                 }
             }
         }
     }
 
-    fn plan_into_form(self, name: &str, text: &str) -> Result<Route, String> {
-        let plan = wire::read(text).map_err(|problems| {
+    fn load_plan_into_form(self, name: &str, text: &str) -> Result<Route, String> {
+        let plan = wire::parse_plan(text).map_err(|problems| {
             problems.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")
         })?;
-        self.plan_form.fill(&plan);
-        self.notices.done(format!("The plan of “{name}” is in the form."));
-        Ok(Route::Plan(Prefill::default()))
+        self.plan_form.fill_from_plan(&plan);
+        self.notices.show_success(format!("The plan of “{name}” is in the form."));
+        Ok(Route::Plan(PlanPrefill::default()))
     }
 
     /// Opens a run's or an experiment's file and saves it. Returns where it is shown. An experiment
     /// that was not run yet fills the form.
-    pub async fn open(self, name: &str, bytes: Vec<u8>) -> Result<Route, String> {
-        self.add_opened(name, self.library.read(bytes).await?).await
+    pub async fn open_fwit_file(self, name: &str, bytes: Vec<u8>) -> Result<Route, String> {
+        self.save_imported_item(name, self.library.parse_file(bytes).await?).await
     }
 
     /// Handles a run that is opened again: if the saved run has no tags and no note, it gets those
     /// of the file.
-    async fn take_labels(self, stored: &Item, opened: &Item) {
+    async fn adopt_labels(self, stored: &LibraryItem, opened: &LibraryItem) {
         if stored.labels().is_empty() && !opened.labels().is_empty() {
             let labels = Some(opened.labels().clone());
             let was = Some(stored.labels().clone());
-            let edit = Edit { name: None, labels, was };
+            let edit = LibraryEdit { name: None, labels, expected_labels: was };
             // Labels that another tab has changed in the meantime are kept.
-            let _ = self.library.edit(stored.id(), edit).await;
+            let _ = self.library.edit_item(stored.id(), edit).await;
         }
     }
 
-    async fn add_opened(self, name: &str, mut item: Item) -> Result<Route, String> {
-        if let Item::Experiment(experiment) = &item
+    async fn save_imported_item(self, name: &str, mut item: LibraryItem) -> Result<Route, String> {
+        if let LibraryItem::Experiment(experiment) = &item
             && experiment.view.ended.is_none()
         {
-            self.experiment_form.fill(self.plan_form, &experiment.json)?;
+            self.experiment_form.fill_from_json(self.plan_form, &experiment.json)?;
             return Ok(Route::Experiment(None));
         }
         let id = item.id().to_string();
-        if !fwit_present::route::is_id(&id) {
+        if !fwit_present::route::is_valid_run_id(&id) {
             return Err(format!(
                 "Its id “{id}” has other characters than letters, digits, “-”, “_” and “.”."
             ));
         }
-        if let Item::Run(run) = &item {
+        if let LibraryItem::Run(run) = &item {
             for warning in &run.view.warnings {
-                self.notices.wrong(format!("“{name}”: {warning}"));
+                self.notices.show_error(format!("“{name}”: {warning}"));
             }
         }
-        self.library.ready().await;
-        for _ in 0..IDS_TRIED {
+        self.library.ensure_cards_loaded().await;
+        for _ in 0..MAX_ID_ATTEMPTS {
             let id = item.id().to_string();
-            if self.library.has(&id) {
-                if let Ok(stored) = self.library.item(&id).await
-                    && same_run(stored.json(), item.json())
+            if self.library.contains_id(&id) {
+                if let Ok(stored) = self.library.open_item(&id).await
+                    && is_same_run(stored.json(), item.json())
                 {
-                    self.take_labels(&stored, &item).await;
+                    self.adopt_labels(&stored, &item).await;
                     return Ok(stored.route());
                 }
                 // Another run has the same id. Keep both, unless the library already has both.
                 for copy in (2..100).map(|n| format!("{id}-{n}")) {
-                    if !self.library.has(&copy) {
+                    if !self.library.contains_id(&copy) {
                         break;
                     }
-                    if let (Ok(stored), Some(renamed)) =
-                        (self.library.item(&copy).await, with_id(item.json(), &copy))
-                        && same_run(stored.json(), &renamed)
+                    if let (Ok(stored), Some(renamed)) = (
+                        self.library.open_item(&copy).await,
+                        replace_id_in_json(item.json(), &copy),
+                    ) && is_same_run(stored.json(), &renamed)
                     {
-                        self.take_labels(&stored, &item).await;
+                        self.adopt_labels(&stored, &item).await;
                         return Ok(stored.route());
                     }
                 }
-                let free = free_id(&id, |id| self.library.has(id));
-                let json = with_id(item.json(), &free).ok_or("The file has no id to change.")?;
+                let free = unused_run_id(&id, |id| self.library.contains_id(id));
+                let json = replace_id_in_json(item.json(), &free)
+                    .ok_or("The file has no id to change.")?;
                 item = item.with_id(&free, json);
-                self.notices.done(format!(
+                self.notices.show_success(format!(
                     "There is another run with the id “{id}” here. Both are kept: this one is now \
                      “{free}”."
                 ));
             }
-            match self.library.add_new(item.clone()).await {
+            match self.library.save_new_item(item.clone()).await {
                 // Another tab has just used this id. After this, the list contains it.
-                Err(StoreError::Taken) => self.library.refresh().await,
+                Err(RunStoreError::DuplicateId) => self.library.refresh_cards().await,
                 Err(error) => {
-                    self.notices.wrong(format!("The run is not kept in this browser. {error}"));
+                    self.notices
+                        .show_error(format!("The run is not kept in this browser. {error}"));
                     return Ok(item.route());
                 }
                 Ok(()) => return Ok(item.route()),

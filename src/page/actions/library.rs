@@ -2,48 +2,65 @@
 
 use leptos::prelude::*;
 
-use super::Actions;
+use super::PageActions;
 use crate::browser::document;
 use crate::browser::environment::now_rfc3339;
-use crate::browser::save::PieceByPiece;
-use crate::page::state::UNDO;
-use fwit_import::FILES_MAX;
-use fwit_import::pack::{PackError, Packer};
-use fwit_present::library::{Card, file_name};
-use fwit_present::library_edit::Edit;
+use crate::browser::save::ChunkedDownload;
+use crate::page::state::UNDO_LABEL;
+use fwit_import::MAX_ARCHIVE_FILES;
+use fwit_import::pack::{ZipExportError, ZipPacker};
+use fwit_present::library::{LibraryCard, run_file_name};
+use fwit_present::library_edit::LibraryEdit;
 use fwit_present::library_words;
-use fwit_run::labels::Labels;
+use fwit_run::labels::UserLabels;
 
-impl Actions {
+impl PageActions {
     /// Deletes runs and experiments, all or none, and offers to restore them.
-    pub fn delete_all(self, cards: Vec<Card>) {
-        let Actions { library, notices, .. } = self;
+    pub fn delete_with_undo(self, cards: Vec<LibraryCard>) {
+        let PageActions { library, notices, .. } = self;
         if cards.is_empty() {
             return;
         }
         leptos::task::spawn_local(async move {
-            let Some(number) = notices.check(library.delete(&cards).await) else { return };
+            let Some(deletion_id) = notices.ok_or_show_error(library.delete_items(&cards).await)
+            else {
+                return;
+            };
             let undo = Callback::new(move |()| {
                 leptos::task::spawn_local(async move {
-                    let Some(ids) = notices.check(library.restore(number).await) else { return };
+                    let Some(ids) =
+                        notices.ok_or_show_error(library.restore_deleted(deletion_id).await)
+                    else {
+                        return;
+                    };
                     if let Some(id) = ids.first() {
                         // If the list is shown. Otherwise the focus does not move.
-                        document::focus_soon(&format!("delete-{id}"));
+                        document::focus_when_rendered(&format!("delete-{id}"));
                     }
                 });
             });
-            notices.done_with(library_words::deleted(&cards), (UNDO.into(), undo));
+            notices.show_success_with_action(
+                library_words::deleted_message(&cards),
+                (UNDO_LABEL.into(), undo),
+            );
         });
     }
 
     /// Adds typed tags to runs and experiments. Ends at the first one that can't take them.
-    pub async fn tag_all(self, cards: Vec<Card>, tags: &str) -> Result<(), String> {
-        for Card { id, name, labels, .. } in cards {
-            let named = |error: String| format!("“{name}” was not tagged. {error}");
-            let tagged = Labels::typed(&format!("{},{tags}", labels.tag_text()), &labels.note)
-                .map_err(named)?;
-            let edit = Edit { name: None, labels: Some(tagged), was: Some(labels) };
-            self.library.edit(&id, edit).await.map_err(|error| named(error.to_string()))?;
+    pub async fn add_tags(self, cards: Vec<LibraryCard>, tags: &str) -> Result<(), String> {
+        for LibraryCard { id, name, labels, .. } in cards {
+            let error_message = |error: String| format!("“{name}” was not tagged. {error}");
+            let tagged = UserLabels::from_user_input(
+                &format!("{},{tags}", labels.comma_separated_tags()),
+                &labels.note,
+            )
+            .map_err(error_message)?;
+            let edit =
+                LibraryEdit { name: None, labels: Some(tagged), expected_labels: Some(labels) };
+            self.library
+                .edit_item(&id, edit)
+                .await
+                .map_err(|error| error_message(error.to_string()))?;
         }
         Ok(())
     }
@@ -51,70 +68,75 @@ impl Actions {
     /// Saves runs and experiments as one zip file. `progress` shows how many are packed; setting it
     /// to `None` cancels the export. Only one run at a time is in the page's memory, and the
     /// browser holds the packed data.
-    pub fn export(self, cards: Vec<Card>, progress: RwSignal<Option<[usize; 2]>>) {
+    pub fn export_as_zip(self, cards: Vec<LibraryCard>, progress: RwSignal<Option<[usize; 2]>>) {
         let notices = self.notices;
         if cards.is_empty() || progress.get_untracked().is_some() {
             return;
         }
-        if cards.len() > FILES_MAX {
-            return notices.wrong(PackError::TooMany.to_string());
+        if cards.len() > MAX_ARCHIVE_FILES {
+            return notices.show_error(ZipExportError::TooManyFiles.to_string());
         }
         progress.set(Some([0, cards.len()]));
         // A cancelled export ends, even if another one began before it noticed.
-        let number = self.exports.try_update_value(|exports| {
+        let export_id = self.export_count.try_update_value(|exports| {
             *exports += 1;
             *exports
         });
-        let goes_on =
-            move || number == self.exports.try_get_value() && progress.get_untracked().is_some();
+        let is_active = move || {
+            export_id == self.export_count.try_get_value() && progress.get_untracked().is_some()
+        };
         leptos::task::spawn_local(async move {
-            let packed = self.packed(&cards, progress, &goes_on).await;
-            let cancelled = !goes_on();
+            let packed = self.build_zip(&cards, progress, &is_active).await;
+            let cancelled = !is_active();
             if !cancelled {
                 progress.set(None);
             }
-            let Some((pieces, missing)) = notices.check(packed) else { return };
+            let Some((archive, missing)) = notices.ok_or_show_error(packed) else { return };
             if cancelled {
-                return notices.done("The export was cancelled: nothing was saved.");
+                return notices.show_success("The export was cancelled: nothing was saved.");
             }
             let name = format!("fwit-runs-{}.zip", now_rfc3339().get(..10).unwrap_or_default());
-            if let Err(error) = pieces.save(&name, "application/zip") {
-                let why = crate::browser::describe(&error);
-                return notices.wrong(format!("The browser could not save “{name}”: {why}."));
+            if let Err(error) = archive.download(&name, "application/zip") {
+                let reason = crate::browser::describe_js_error(&error);
+                return notices
+                    .show_error(format!("The browser could not save “{name}”: {reason}."));
             }
-            let kept = library_words::runs(cards.len() - missing.len());
-            notices.done(format!("{kept} in “{name}”. Open it here or in another browser."));
+            let exported = library_words::run_count_label(cards.len() - missing.len());
+            notices.show_success(format!(
+                "{exported} in “{name}”. Open it here or in another browser."
+            ));
             if !missing.is_empty() {
-                notices.wrong(format!("Not exported: {}", missing.join(" ")));
+                notices.show_error(format!("Not exported: {}", missing.join(" ")));
             }
         });
     }
 
     /// The archive, and the names of the runs that could not be read.
-    async fn packed(
+    async fn build_zip(
         self,
-        cards: &[Card],
+        cards: &[LibraryCard],
         progress: RwSignal<Option<[usize; 2]>>,
-        goes_on: &impl Fn() -> bool,
-    ) -> Result<(PieceByPiece, Vec<String>), String> {
-        let (pieces, mut missing) = (PieceByPiece::default(), Vec::new());
-        let mut packer = Packer::new();
+        is_active: &impl Fn() -> bool,
+    ) -> Result<(ChunkedDownload, Vec<String>), String> {
+        let (archive, mut missing) = (ChunkedDownload::default(), Vec::new());
+        let mut packer = ZipPacker::new();
         for (i, card) in cards.iter().enumerate() {
-            if !goes_on() {
+            if !is_active() {
                 break;
             }
-            match self.library.file(&card.id).await {
+            match self.library.latest_file_text(&card.id).await {
                 Ok(json) => {
-                    let packed = packer.add(&file_name(&card.name, &card.id), json.as_bytes());
-                    pieces.push(&packed.map_err(|error| error.to_string())?);
+                    let packed =
+                        packer.add_file(&run_file_name(&card.name, &card.id), json.as_bytes());
+                    archive.push(&packed.map_err(|error| error.to_string())?);
                 }
                 Err(error) => missing.push(format!("“{}”: {error}", card.name)),
             }
-            if goes_on() {
+            if is_active() {
                 progress.set(Some([i + 1, cards.len()]));
             }
         }
-        pieces.push(&packer.finish().map_err(|error| error.to_string())?);
-        Ok((pieces, missing))
+        archive.push(&packer.finish().map_err(|error| error.to_string())?);
+        Ok((archive, missing))
     }
 }

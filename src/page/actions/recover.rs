@@ -3,43 +3,43 @@
 use gloo_timers::future::TimeoutFuture;
 use leptos::prelude::*;
 
-use super::Actions;
-use crate::browser::store::StoreError;
+use super::PageActions;
+use crate::browser::store::RunStoreError;
 use crate::browser::{files, locks};
-use crate::page::state::{Item, Keep, go, run_lock};
-use fwit_present::library::file_name;
+use crate::page::state::{LibraryItem, ProgressCheckpoint, navigate_to, run_lock_name};
+use fwit_present::library::run_file_name;
 use fwit_present::sentence;
 
 /// After this time, an interrupted run can be distinguished from one in progress, ms.
-const LOOK_AGAIN_MS: u32 = 25_000;
+const RECOVERY_RETRY_DELAY_MS: u32 = 25_000;
 
-impl Actions {
+impl PageActions {
     /// Adds the interrupted runs of this browser to the library, and shows a notice. If another tab
     /// has a run in progress, waits for its end, because that tab may be closed.
-    pub fn recover_all(self) {
+    pub fn recover_interrupted_runs(self) {
         leptos::task::spawn_local(async move {
-            self.recover_known().await;
+            self.recover_checkpointed_runs().await;
             // Without locks, a run that was interrupted a moment ago looks like a run of another
             // tab.
-            if locks::held().await.is_none() {
-                TimeoutFuture::new(LOOK_AGAIN_MS).await;
-                self.recover_known().await;
+            if locks::held_lock_names().await.is_none() {
+                TimeoutFuture::new(RECOVERY_RETRY_DELAY_MS).await;
+                self.recover_checkpointed_runs().await;
             }
         });
     }
 
-    async fn recover_known(self) {
-        for id in self.library.ids_under_way().await {
+    async fn recover_checkpointed_runs(self) {
+        for id in self.library.checkpoint_ids().await {
             leptos::task::spawn_local(async move {
-                let _held = locks::wait_for(&run_lock(&id)).await;
-                self.recover(&id).await;
+                let _lock = locks::acquire_lock(&run_lock_name(&id)).await;
+                self.recover_run(&id).await;
             });
         }
     }
 
     /// Adds an interrupted run to the library, unless it has ended normally in the meantime.
-    async fn recover(self, id: &str) {
-        let item = match self.library.made_whole(id).await {
+    async fn recover_run(self, id: &str) {
+        let item = match self.library.restore_from_checkpoint(id).await {
             Ok(Some(item)) => item,
             Ok(None) => return,
             Err(error) => {
@@ -47,10 +47,10 @@ impl Actions {
                 let forget = Callback::new(move |()| {
                     let id = id.clone();
                     leptos::task::spawn_local(async move {
-                        self.library.forget_under_way(&id).await;
+                        self.library.delete_checkpoint(&id).await;
                     });
                 });
-                self.notices.warn_with(
+                self.notices.show_error_with_action(
                     format!("A run that was cut off can't be read. {error}"),
                     ("Forget it".into(), forget),
                 );
@@ -59,45 +59,50 @@ impl Actions {
         };
         match self.library.add_recovered(item.clone()).await {
             Ok(()) => {
-                self.library.forget_under_way(id).await;
+                self.library.delete_checkpoint(id).await;
                 let route = item.route();
-                let show = Callback::new(move |()| go(&route));
-                self.notices.tell(sentence::recovered(&item.card()), ("Show".into(), show));
+                let show = Callback::new(move |()| navigate_to(&route));
+                self.notices.show_info(
+                    sentence::recovered_run_message(&item.card()),
+                    ("Show".into(), show),
+                );
             }
             // A run that is in the library was recovered before, or ended normally.
-            Err(StoreError::Taken) => self.library.forget_under_way(id).await,
-            Err(error) => self.notices.wrong(error.to_string()),
+            Err(RunStoreError::DuplicateId) => self.library.delete_checkpoint(id).await,
+            Err(error) => self.notices.show_error(error.to_string()),
         }
     }
 
     /// Saves the state of the run or experiment in progress.
-    pub(super) fn keep_so_far(self, kept: &Keep) {
-        match kept {
-            Keep::Experiment(item) => {
+    pub(super) fn save_checkpoint(self, checkpoint: &ProgressCheckpoint) {
+        match checkpoint {
+            ProgressCheckpoint::Experiment(item) => {
                 let item = item.clone();
                 leptos::task::spawn_local(async move {
                     // If this fails, the end of the experiment saves the whole and reports errors.
-                    let _ = self.library.add(item).await;
+                    let _ = self.library.save_item(item).await;
                 });
             }
-            Keep::Run(kept) => {
-                let (id, kept) = (self.engine.run_id(), kept.clone());
-                if kept.whole && self.to_save.get_value() {
-                    self.to_save.set_value(false);
-                    let kept = kept.clone();
+            ProgressCheckpoint::Run(checkpoint) => {
+                let (id, checkpoint) = (self.engine.run_id(), checkpoint.clone());
+                if checkpoint.starts_at_first_second && self.download_requested.get_value() {
+                    self.download_requested.set_value(false);
+                    let checkpoint = checkpoint.clone();
                     leptos::task::spawn_local(async move {
-                        if let Some(item) = self.notices.check(self.library.whole_of(kept).await) {
-                            self.save(&item);
+                        if let Some(item) = self.notices.ok_or_show_error(
+                            self.library.build_run_from_full_checkpoint(checkpoint).await,
+                        ) {
+                            self.download_as_json(&item);
                         }
                     });
                 }
                 leptos::task::spawn_local(async move {
-                    if let Err(error) = self.library.keep_under_way(&id, &kept).await {
+                    if let Err(error) = self.library.save_checkpoint(&id, &checkpoint).await {
                         let save = Callback::new(move |()| {
-                            self.to_save.set_value(true);
-                            self.engine.keep_whole();
+                            self.download_requested.set_value(true);
+                            self.engine.request_full_checkpoint();
                         });
-                        self.notices.warn_with(
+                        self.notices.show_error_with_action(
                             format!(
                                 "The run under way can't be kept: it is lost if this page closes \
                                  before its end. {error}"
@@ -110,29 +115,38 @@ impl Actions {
         }
     }
 
-    fn save(self, item: &Item) {
-        let name = file_name(&item.card().name, item.id());
-        self.notices.check(files::save(&name, "application/json", item.json()));
+    fn download_as_json(self, item: &LibraryItem) {
+        let name = run_file_name(&item.card().name, item.id());
+        self.notices.ok_or_show_error(files::download_text_file(
+            &name,
+            "application/json",
+            item.json(),
+        ));
     }
 
     /// Restores a run whose worker has stopped from its saved state, and adds it to the library.
-    pub(super) async fn rescued(self, why: &str) -> Option<Item> {
+    pub(super) async fn recover_after_worker_crash(self, reason: &str) -> Option<LibraryItem> {
         let id = self.engine.run_id();
-        let item = match self.library.made_whole(&id).await {
+        let item = match self.library.restore_from_checkpoint(&id).await {
             Ok(Some(item)) => {
-                if self.notices.check(self.library.add_recovered(item.clone()).await).is_some() {
-                    self.library.forget_under_way(&id).await;
+                if self
+                    .notices
+                    .ok_or_show_error(self.library.add_recovered(item.clone()).await)
+                    .is_some()
+                {
+                    self.library.delete_checkpoint(&id).await;
                 }
                 item
             }
-            Ok(None) if self.library.has(&id) => self.library.item(&id).await.ok()?,
+            Ok(None) if self.library.contains_id(&id) => self.library.open_item(&id).await.ok()?,
             Ok(None) => return None,
             Err(error) => {
-                self.notices.wrong(error);
+                self.notices.show_error(error);
                 return None;
             }
         };
-        self.notices.wrong(format!("{why} {}", sentence::recovered(&item.card())));
+        self.notices
+            .show_error(format!("{reason} {}", sentence::recovered_run_message(&item.card())));
         Some(item)
     }
 }

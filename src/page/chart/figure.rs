@@ -10,30 +10,30 @@ use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{Element, KeyboardEvent, PointerEvent};
 
 use super::hidden::HiddenSeries;
-use super::legend::Legend;
-use super::plot::{Plot, PlotCell, Shown};
-use super::table::DataTable;
-use crate::browser::describe;
-use fwit_chart::figure::{Chart, Readout};
-use fwit_chart::scene::Point;
-use fwit_chart::viewport::{Cursor, Input, Key, Viewport, reduce};
-use fwit_present::selection::seconds_of;
+use super::legend::ChartLegend;
+use super::plot::{CanvasPlot, FigureSignals, PlotCell};
+use super::table::ChartDataTable;
+use crate::browser::describe_js_error;
+use fwit_chart::figure::{Chart, CursorReadout};
+use fwit_chart::scene::PixelPoint;
+use fwit_chart::viewport::{ChartCursor, ChartInput, ChartKey, Viewport, apply_input};
+use fwit_present::selection::round_out_to_seconds;
 
 /// How long the cursor must stay in place before its values are read out, in milliseconds.
-const SPEAK_AFTER_MS: u32 = 600;
+const ANNOUNCE_DELAY_MS: u32 = 600;
 
 /// The most values in a tooltip.
-const TOOLTIP_LINES: usize = 12;
+const MAX_TOOLTIP_LINES: usize = 12;
 
 static NEXT_ID: AtomicU32 = AtomicU32::new(0);
 
 /// Returns the position of a pointer event, in CSS pixels from the plot's corner.
-fn at(ev: &PointerEvent) -> Point {
-    Point::new(f64::from(ev.offset_x()), f64::from(ev.offset_y()))
+fn pointer_position(ev: &PointerEvent) -> PixelPoint {
+    PixelPoint::new(f64::from(ev.offset_x()), f64::from(ev.offset_y()))
 }
 
 /// Whether the pointer did not move between down and up.
-fn is_click(down: Point, up: Point) -> bool {
+fn is_click(down: PixelPoint, up: PixelPoint) -> bool {
     (down.x - up.x).hypot(down.y - up.y) < 4.0
 }
 
@@ -62,25 +62,25 @@ pub fn ChartFigure(
     let view = Memo::new(move |_| {
         let mut v = viewport.get();
         if let Some(shared) = hidden {
-            v.hidden = shared.indices(&title.read(), &entries.read());
+            v.hidden_series = shared.hidden_indices(&title.read(), &entries.read());
         }
         if let (None, Some(shared)) = (v.cursor, cursor) {
-            v.cursor = shared.get().map(|x| Cursor { x, y: None });
+            v.cursor = shared.get().map(|x| ChartCursor { x, y: None });
         }
         if let Some(shared) = stretch {
-            v.x = shared.get();
+            v.x_range = shared.get();
         }
         v
     });
-    let shown = Shown {
+    let signals = FigureSignals {
         chart,
         view: view.into(),
         size: RwSignal::new(None),
-        theme: RwSignal::new(0),
+        theme_version: RwSignal::new(0),
         frame: RwSignal::new(None),
     };
     let failure = RwSignal::new(None::<String>);
-    let spoken = RwSignal::new(String::new());
+    let announcement = RwSignal::new(String::new());
     let timer = StoredValue::new_local(None::<Timeout>);
     let cell: PlotCell = StoredValue::new_local(None);
     let (host, data, overlay) = (
@@ -89,21 +89,22 @@ pub fn ChartFigure(
         NodeRef::<html::Canvas>::new(),
     );
 
-    let readout = Memo::new(move |_| match shown.frame.get() {
+    let readout = Memo::new(move |_| match signals.frame.get() {
         Some(frame) => chart.with(|c| view.with(|v| c.readout(v, &frame))),
-        None => Readout::default(),
+        None => CursorReadout::default(),
     });
-    let sentence = Memo::new(move |_| chart.with(|c| c.sentence()));
+    let description = Memo::new(move |_| chart.with(|c| c.summary_text()));
 
     Effect::new(move |_| {
         let (Some(host), Some(data), Some(overlay)) = (host.get(), data.get(), overlay.get())
         else {
             return;
         };
-        match untrack(|| Plot::mount(&host, &data, &overlay, shown, cell)) {
+        match untrack(|| CanvasPlot::mount(&host, &data, &overlay, signals, cell)) {
             Ok(plot) => cell.set_value(Some(plot)),
             Err(error) => {
-                failure.set(Some(format!("The chart cannot be drawn: {}", describe(&error))));
+                failure
+                    .set(Some(format!("The chart cannot be drawn: {}", describe_js_error(&error))));
             }
         }
     });
@@ -111,19 +112,19 @@ pub fn ChartFigure(
     Effect::new(move |_| {
         chart.track();
         view.track();
-        shown.size.track();
-        shown.theme.track();
-        cell.with_value(|p| p.as_ref().inspect(|p| p.request()).is_some());
+        signals.size.track();
+        signals.theme_version.track();
+        cell.with_value(|p| p.as_ref().inspect(|p| p.request_redraw()).is_some());
     });
 
-    let apply = move |input: Input| {
+    let apply = move |input: ChartInput| {
         let (Some(frame), Some(before)) =
-            (shown.frame.try_get_untracked().flatten(), view.try_get_untracked())
+            (signals.frame.try_get_untracked().flatten(), view.try_get_untracked())
         else {
             return;
         };
         let next =
-            chart.with_untracked(|c| reduce(&before, input, &frame, c.as_ref() as &dyn Chart));
+            chart.with_untracked(|c| apply_input(&before, input, &frame, c.as_ref() as &dyn Chart));
         if next != before || viewport.with_untracked(|o| *o != next) {
             if let Some(shared) = cursor {
                 let x = next.cursor.map(|c| c.x);
@@ -132,43 +133,53 @@ pub fn ChartFigure(
                 }
             }
             if let Some(shared) = stretch
-                && shared.get_untracked() != next.x
+                && shared.get_untracked() != next.x_range
             {
                 // The numbers of a selected part are those of whole seconds.
-                let is_selected = matches!(input, Input::Up(_) | Input::Key(Key::Enter, _));
-                let whole = |x| {
-                    let (from, to) = seconds_of(x);
+                let is_selected =
+                    matches!(input, ChartInput::PointerUp(_) | ChartInput::Key(ChartKey::Enter, _));
+                let to_whole_seconds = |x| {
+                    let (from, to) = round_out_to_seconds(x);
                     [f64::from(from), f64::from(to)]
                 };
-                shared.set(if is_selected { next.x.map(whole) } else { next.x });
+                shared.set(if is_selected {
+                    next.x_range.map(to_whole_seconds)
+                } else {
+                    next.x_range
+                });
             }
             if let Some(shared) = hidden
-                && next.hidden != before.hidden
+                && next.hidden_series != before.hidden_series
             {
-                shared.set(&title.read_untracked(), &entries.read_untracked(), &next.hidden);
+                shared.set_hidden(
+                    &title.read_untracked(),
+                    &entries.read_untracked(),
+                    &next.hidden_series,
+                );
             }
             viewport.set(next);
         }
     };
     let pick = move || {
-        let (Some(on_pick), Some(frame)) = (on_pick, shown.frame.get_untracked()) else { return };
-        let thing = chart.with_untracked(|c| view.with_untracked(|v| c.picked(v, &frame)));
-        if let Some(thing) = thing {
-            on_pick.run(thing);
+        let (Some(on_pick), Some(frame)) = (on_pick, signals.frame.get_untracked()) else { return };
+        let picked =
+            chart.with_untracked(|c| view.with_untracked(|v| c.item_index_at_cursor(v, &frame)));
+        if let Some(picked) = picked {
+            on_pick.run(picked);
         }
     };
-    let pressed = StoredValue::new(None::<Point>);
+    let pressed = StoredValue::new(None::<PixelPoint>);
     let on_up = move |ev: PointerEvent| {
-        let (up, down) = (at(&ev), pressed.get_value());
-        apply(Input::Up(up));
+        let (up, down) = (pointer_position(&ev), pressed.get_value());
+        apply(ChartInput::PointerUp(up));
         if down.is_some_and(|down| is_click(down, up)) {
             pick();
         }
     };
-    let speak = move || {
-        let later = Timeout::new(SPEAK_AFTER_MS, move || {
-            if let Some(text) = readout.try_get_untracked().map(|r| r.spoken()) {
-                spoken.try_set(text);
+    let announce = move || {
+        let later = Timeout::new(ANNOUNCE_DELAY_MS, move || {
+            if let Some(text) = readout.try_get_untracked().map(|r| r.screen_reader_text()) {
+                announcement.try_set(text);
             }
         });
         timer.set_value(Some(later));
@@ -177,13 +188,13 @@ pub fn ChartFigure(
         if ev.ctrl_key() || ev.meta_key() || ev.alt_key() {
             return;
         }
-        if let Some(key) = Key::parse(&ev.key()) {
+        if let Some(key) = ChartKey::parse(&ev.key()) {
             ev.prevent_default();
-            if key == Key::Enter && view.with_untracked(|v| v.selection.is_none()) {
+            if key == ChartKey::Enter && view.with_untracked(|v| v.selection.is_none()) {
                 pick();
             }
-            apply(Input::Key(key, ev.shift_key()));
-            speak();
+            apply(ChartInput::Key(key, ev.shift_key()));
+            announce();
         }
     };
     let on_down = move |ev: PointerEvent| {
@@ -193,27 +204,30 @@ pub fn ChartFigure(
                 // error.
                 let _ = target.set_pointer_capture(ev.pointer_id());
             }
-            pressed.set_value(Some(at(&ev)));
-            apply(Input::Down(at(&ev)));
+            pressed.set_value(Some(pointer_position(&ev)));
+            apply(ChartInput::PointerDown(pointer_position(&ev)));
         }
     };
-    let export = move |save: fn(&Plot, Shown) -> Result<(), JsValue>| {
-        let result = cell.with_value(|p| p.as_ref().map(|p| save(p, shown)));
+    let export = move |save: fn(&CanvasPlot, FigureSignals) -> Result<(), JsValue>| {
+        let result = cell.with_value(|p| p.as_ref().map(|p| save(p, signals)));
         if let Some(Err(error)) = result {
-            failure.set(Some(format!("The picture could not be saved: {}", describe(&error))));
+            failure.set(Some(format!(
+                "The picture could not be saved: {}",
+                describe_js_error(&error)
+            )));
         }
     };
-    let zoomed = Memo::new(move |_| view.with(|v| v.x.is_some()));
+    let zoomed = Memo::new(move |_| view.with(|v| v.x_range.is_some()));
     // A box beside the cursor, on the side with more room. Charts that only follow another chart's
     // cursor have none.
     let tooltip = move || {
-        let (frame, cursor) = (shown.frame.get()?, viewport.read().cursor?);
-        let (width, _) = shown.size.get()?;
-        let Readout { at, values } = readout.get();
+        let (frame, cursor) = (signals.frame.get()?, viewport.read().cursor?);
+        let (width, _) = signals.size.get()?;
+        let CursorReadout { position_label: at, values } = readout.get();
         let lines =
-            values.iter().take(TOOLTIP_LINES).map(|v| format!("\n{}: {}", v.label, v.value));
+            values.iter().take(MAX_TOOLTIP_LINES).map(|v| format!("\n{}: {}", v.label, v.value));
         let text = at + &lines.collect::<String>();
-        let (x, y) = (frame.x.px(cursor.x), cursor.y.map_or(frame.plot.y, |y| frame.y.px(y)));
+        let (x, y) = (frame.x.to_px(cursor.x), cursor.y.map_or(frame.plot.y, |y| frame.y.to_px(y)));
         let side = if x > width / 2.0 { "calc(-100% - 12px)" } else { "12px" };
         (!text.is_empty()).then(|| {
             view! {
@@ -245,7 +259,7 @@ pub fn ChartFigure(
                         <button
                             type="button"
                             on:click=move |_| {
-                                apply(Input::Zoom(None));
+                                apply(ChartInput::Zoom(None));
                                 // This button disappears, so the focus moves to the chart.
                                 if let Some(host) = host.get_untracked() {
                                     let _ = host.focus();
@@ -261,14 +275,14 @@ pub fn ChartFigure(
                                 <button
                                     type="button"
                                     title="Save as SVG"
-                                    on:click=move |_| export(Plot::save_svg)
+                                    on:click=move |_| export(CanvasPlot::save_svg)
                                 >
                                     "SVG"
                                 </button>
                                 <button
                                     type="button"
                                     title="Save as PNG"
-                                    on:click=move |_| export(Plot::save_png)
+                                    on:click=move |_| export(CanvasPlot::save_png)
                                 >
                                     "PNG"
                                 </button>
@@ -276,7 +290,7 @@ pub fn ChartFigure(
                         })}
                 </div>
             </div>
-            <p class="chart-sentence" id=format!("chart-{id}-text")>{sentence}</p>
+            <p class="chart-sentence" id=format!("chart-{id}-text")>{description}</p>
             <div
                 class="chart-plot"
                 style:height=format!("{height}px")
@@ -288,12 +302,12 @@ pub fn ChartFigure(
                 aria-description="Arrows move the cursor, Shift and arrows select, plus and minus \
                                   zoom, Escape shows all."
                 on:keydown=on_key
-                on:pointermove=move |ev| apply(Input::Move(at(&ev)))
+                on:pointermove=move |ev| apply(ChartInput::PointerMove(pointer_position(&ev)))
                 on:pointerdown=on_down
                 on:pointerup=on_up
-                on:pointerleave=move |_| apply(Input::Leave)
-                on:pointercancel=move |_| apply(Input::Leave)
-                on:dblclick=move |_| apply(Input::DoubleClick)
+                on:pointerleave=move |_| apply(ChartInput::PointerLeave)
+                on:pointercancel=move |_| apply(ChartInput::PointerLeave)
+                on:dblclick=move |_| apply(ChartInput::DoubleClick)
             >
                 <canvas class="chart-data-canvas" node_ref=data aria-hidden="true"></canvas>
                 <canvas class="chart-overlay" node_ref=overlay aria-hidden="true"></canvas>
@@ -302,13 +316,13 @@ pub fn ChartFigure(
             {(!small)
                 .then(|| {
                     let on_input = Callback::new(apply);
-                    view! { <Legend entries view on_input /> }
+                    view! { <ChartLegend entries view on_input /> }
                 })}
-            <p class="chart-spoken" role="status" aria-live="polite">{spoken}</p>
+            <p class="chart-spoken" role="status" aria-live="polite">{announcement}</p>
             <Show when=move || failure.get().is_some()>
                 <p class="chart-failure" role="alert">{move || failure.get()}</p>
             </Show>
-            {(!small).then(|| view! { <DataTable chart=chart /> })}
+            {(!small).then(|| view! { <ChartDataTable chart=chart /> })}
         </figure>
     }
 }

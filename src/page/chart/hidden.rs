@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use leptos::prelude::*;
 
-use fwit_chart::figure::Entry;
+use fwit_chart::figure::LegendEntry;
 
 /// The names of hidden series, by the title of their chart. A view that provides this context keeps
 /// the hidden series of its charts there.
@@ -13,7 +13,7 @@ pub struct HiddenSeries(pub RwSignal<BTreeMap<String, Vec<String>>>);
 
 impl HiddenSeries {
     /// Returns the indices of the chart's hidden series, in ascending order.
-    pub fn indices(self, title: &str, entries: &[Entry]) -> Vec<usize> {
+    pub fn hidden_indices(self, title: &str, entries: &[LegendEntry]) -> Vec<usize> {
         self.0.with(|all| {
             let Some(names) = all.get(title) else { return Vec::new() };
             let off = entries.iter().filter(|e| names.contains(&e.label));
@@ -22,7 +22,7 @@ impl HiddenSeries {
     }
 
     /// Saves the hidden series of a chart.
-    pub fn set(self, title: &str, entries: &[Entry], hidden: &[usize]) {
+    pub fn set_hidden(self, title: &str, entries: &[LegendEntry], hidden: &[usize]) {
         let off = entries.iter().filter(|e| e.series.is_some_and(|n| hidden.contains(&n)));
         let names: Vec<String> = off.map(|e| e.label.clone()).collect();
         self.0.update(|all| {

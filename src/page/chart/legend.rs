@@ -2,42 +2,42 @@
 
 use leptos::prelude::*;
 
-use fwit_chart::figure::Entry;
+use fwit_chart::figure::LegendEntry;
 use fwit_chart::sign;
-use fwit_chart::viewport::{Input, Viewport};
+use fwit_chart::viewport::{ChartInput, Viewport};
 
 /// A click on a series shows or hides it, and a double click shows only this series. Entries
 /// without a series are explanations.
 #[component]
-pub fn Legend(
-    entries: Memo<Vec<Entry>>,
+pub fn ChartLegend(
+    entries: Memo<Vec<LegendEntry>>,
     #[prop(into)] view: Signal<Viewport>,
-    on_input: Callback<Input>,
+    on_input: Callback<ChartInput>,
 ) -> impl IntoView {
     let count = move || entries.with(|e| e.iter().filter(|e| e.series.is_some()).count());
-    let item = move |entry: Entry| {
-        let sign = sign::svg(entry.sign, entry.colour);
+    let item = move |entry: LegendEntry| {
+        let symbol = sign::render_symbol_svg(entry.symbol, entry.colour);
         let Some(n) = entry.series else {
             return view! {
                 <li class="chart-key chart-key-plain">
-                    <span inner_html=sign></span>{entry.label}
+                    <span inner_html=symbol></span>{entry.label}
                 </li>
             }
             .into_any();
         };
-        let shown = Memo::new(move |_| view.with(|v| v.shows(n)));
+        let is_visible = Memo::new(move |_| view.with(|v| v.is_series_visible(n)));
         view! {
             <li>
                 <button
                     type="button"
                     class="chart-key"
-                    aria-pressed=move || if shown.get() { "true" } else { "false" }
+                    aria-pressed=move || if is_visible.get() { "true" } else { "false" }
                     title="Click: show or hide. Double click: show alone."
                     // The two clicks of a double click cancel each other out.
-                    on:click=move |_| on_input.run(Input::Toggle(n))
-                    on:dblclick=move |_| on_input.run(Input::Solo(n, count()))
+                    on:click=move |_| on_input.run(ChartInput::ToggleSeries(n))
+                    on:dblclick=move |_| on_input.run(ChartInput::SoloSeries(n, count()))
                 >
-                    <span inner_html=sign></span>
+                    <span inner_html=symbol></span>
                     <span class="chart-key-name">{entry.label}</span>
                     </button>
             </li>

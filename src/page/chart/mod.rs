@@ -16,5 +16,5 @@ mod table;
 
 pub use figure::ChartFigure;
 pub use hidden::HiddenSeries;
-pub use slot::Slot;
-pub use table::DataTable;
+pub use slot::ChartOrPlaceholder;
+pub use table::ChartDataTable;

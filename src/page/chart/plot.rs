@@ -6,57 +6,57 @@ use std::sync::Arc;
 use wasm_bindgen::JsValue;
 use web_sys::{Element, HtmlCanvasElement};
 
-use crate::browser::canvas::{Painter, Surface, device_ratio};
-use crate::browser::frame::FramePump;
-use crate::browser::observe::Resize;
+use crate::browser::canvas::{CanvasPainter, CanvasSurface, device_pixel_ratio};
+use crate::browser::frame::FrameScheduler;
+use crate::browser::observe::ResizeWatcher;
 use crate::browser::{save, theme};
-use fwit_chart::figure::{Chart, Figure};
-use fwit_chart::scale::Frame;
-use fwit_chart::scene::{Scene, Size};
+use fwit_chart::figure::{Chart, DrawnChart};
+use fwit_chart::scale::PlotFrame;
+use fwit_chart::scene::{ChartSize, Scene};
 use fwit_chart::svg;
 use fwit_chart::viewport::Viewport;
 
 /// The state of a figure, as signals.
 #[derive(Clone, Copy)]
-pub struct Shown {
+pub struct FigureSignals {
     pub chart: Signal<Arc<dyn Chart>>,
     /// Zoom, cursor and hidden series. Without its own cursor, the chart has the shared one.
     pub view: Signal<Viewport>,
     /// Size of the plot in CSS pixels; `None` until it is known.
     pub size: RwSignal<Option<(f64, f64)>>,
     /// Incremented when the colours change.
-    pub theme: RwSignal<u32>,
+    pub theme_version: RwSignal<u32>,
     /// The position of the values in the current picture.
-    pub frame: RwSignal<Option<Frame>>,
+    pub frame: RwSignal<Option<PlotFrame>>,
 }
 
 /// The canvases, the painter, and everything that is registered with the browser for them. Dropping
 /// it releases all of this.
-pub struct Plot {
+pub struct CanvasPlot {
     host: Element,
-    painter: Painter,
-    data: Surface,
-    overlay: Surface,
-    pump: FramePump,
-    _resize: Resize,
-    _theme: theme::Watch,
-    drawn: RefCell<Option<Drawn>>,
+    painter: CanvasPainter,
+    data: CanvasSurface,
+    overlay: CanvasSurface,
+    scheduler: FrameScheduler,
+    _resize: ResizeWatcher,
+    _theme: theme::ThemeWatcher,
+    last_drawing: RefCell<Option<CachedDrawing>>,
 }
 
 /// The picture on the data canvas, and the state that it was drawn from.
-struct Drawn {
+struct CachedDrawing {
     chart: Arc<dyn Chart>,
     view: Viewport,
-    size: Size,
+    size: ChartSize,
     theme: u32,
     ratio: f64,
-    figure: Figure,
+    figure: DrawnChart,
 }
 
 /// Holds the plot of a figure once it is mounted.
-pub type PlotCell = StoredValue<Option<Plot>, LocalStorage>;
+pub type PlotCell = StoredValue<Option<CanvasPlot>, LocalStorage>;
 
-impl Plot {
+impl CanvasPlot {
     /// Sets up the canvases in `host`, and draws them. [`Plot::request`] draws them again.
     ///
     /// # Errors
@@ -65,70 +65,70 @@ impl Plot {
         host: &Element,
         data: &HtmlCanvasElement,
         overlay: &HtmlCanvasElement,
-        shown: Shown,
+        signals: FigureSignals,
         cell: PlotCell,
     ) -> Result<Self, JsValue> {
-        let pump = FramePump::new(move || {
-            cell.try_with_value(|plot| plot.iter().for_each(|plot| plot.draw(shown)));
+        let scheduler = FrameScheduler::new(move || {
+            cell.try_with_value(|plot| plot.iter().for_each(|plot| plot.draw(signals)));
         });
-        let resize = Resize::new(host, move |w, h| {
-            shown.size.try_set(Some((w, h)));
+        let resize = ResizeWatcher::new(host, move |w, h| {
+            signals.size.try_set(Some((w, h)));
         })?;
-        let watch = theme::Watch::new(move || {
-            shown.theme.try_update(|n| *n = n.wrapping_add(1));
+        let watch = theme::ThemeWatcher::new(move || {
+            signals.theme_version.try_update(|n| *n = n.wrapping_add(1));
         })?;
         let plot = Self {
             host: host.clone(),
-            painter: Painter::new(host)?,
-            data: Surface::new(data)?,
-            overlay: Surface::new(overlay)?,
-            pump,
+            painter: CanvasPainter::new(host)?,
+            data: CanvasSurface::new(data)?,
+            overlay: CanvasSurface::new(overlay)?,
+            scheduler,
             _resize: resize,
             _theme: watch,
-            drawn: RefCell::default(),
+            last_drawing: RefCell::default(),
         };
         // Without waiting for a frame: there is none between `beforeprint` and the printed page.
         let size = host.get_bounding_client_rect();
-        shown.size.set((size.width() > 0.0).then(|| (size.width(), size.height())));
-        plot.draw(shown);
+        signals.size.set((size.width() > 0.0).then(|| (size.width(), size.height())));
+        plot.draw(signals);
         Ok(plot)
     }
 
     /// Requests a redraw in the next frame.
-    pub fn request(&self) {
-        self.pump.request();
+    pub fn request_redraw(&self) {
+        self.scheduler.request_frame();
     }
 
-    fn draw(&self, shown: Shown) {
-        let drawn = &mut *self.drawn.borrow_mut();
+    fn draw(&self, signals: FigureSignals) {
+        let drawn = &mut *self.last_drawing.borrow_mut();
         let (Some(chart), Some(view), Some(Some((w, h))), Some(theme)) = (
-            shown.chart.try_get_untracked(),
-            shown.view.try_get_untracked(),
-            shown.size.try_get_untracked(),
-            shown.theme.try_get_untracked(),
+            signals.chart.try_get_untracked(),
+            signals.view.try_get_untracked(),
+            signals.size.try_get_untracked(),
+            signals.theme_version.try_get_untracked(),
         ) else {
             return;
         };
-        let (size, ratio) = (Size::new(w, h), device_ratio());
-        let measure = |text: &str, size| self.painter.measure(text, size);
+        let (size, ratio) = (ChartSize::new(w, h), device_pixel_ratio());
+        let measure = |text: &str, size| self.painter.measure_text_width(text, size);
         if drawn.as_ref().is_none_or(|d| d.theme != theme) && drawn.is_some() {
             // If this fails, the old colours are kept.
-            let _ = self.painter.refresh(&self.host);
+            let _ = self.painter.reload_theme(&self.host);
         }
-        let fresh = drawn.as_ref().is_some_and(|d| {
+        let is_up_to_date = drawn.as_ref().is_some_and(|d| {
             Arc::ptr_eq(&d.chart, &chart)
                 && d.size == size
                 && d.theme == theme
                 && d.ratio == ratio
-                && !d.view.redraws(&view)
+                && !d.view.needs_redraw(&view)
         });
-        if !fresh {
+        if !is_up_to_date {
             let figure = chart.draw(&view, size, &measure);
             self.painter.paint(&self.data, &figure.scene, ratio);
-            if shown.frame.try_get_untracked().flatten() != Some(figure.frame) {
-                shown.frame.try_set(Some(figure.frame));
+            if signals.frame.try_get_untracked().flatten() != Some(figure.frame) {
+                signals.frame.try_set(Some(figure.frame));
             }
-            *drawn = Some(Drawn {
+            *drawn = Some(CachedDrawing {
                 chart: Arc::clone(&chart),
                 view: view.clone(),
                 size,
@@ -138,48 +138,58 @@ impl Plot {
             });
         }
         if let Some(d) = drawn {
-            let overlay = chart.overlay(&view, &d.figure.frame, size, &measure);
+            let overlay = chart.draw_overlay(&view, &d.figure.frame, size, &measure);
             self.painter.paint(&self.overlay, &overlay, ratio);
         }
     }
 
-    fn scene(&self, shown: Shown) -> Option<Scene> {
-        let (w, h) = shown.size.get_untracked()?;
-        let (chart, view) = (shown.chart.get_untracked(), shown.view.get_untracked());
+    fn build_scene(&self, signals: FigureSignals) -> Option<Scene> {
+        let (w, h) = signals.size.get_untracked()?;
+        let (chart, view) = (signals.chart.get_untracked(), signals.view.get_untracked());
         Some(
             chart
-                .draw(&view, Size::new(w, h), &|text, size| self.painter.measure(text, size))
+                .draw(&view, ChartSize::new(w, h), &|text, size| {
+                    self.painter.measure_text_width(text, size)
+                })
                 .scene,
         )
     }
 
     /// Saves the picture without its cursor as SVG.
-    pub fn save_svg(&self, shown: Shown) -> Result<(), JsValue> {
-        let scene = self.scene(shown).ok_or("the chart has no size yet")?;
-        let chart = shown.chart.get_untracked();
-        let text = svg::document(&scene, &self.painter.palette(), chart.title(), &chart.sentence());
-        save::save_text(&file_name(chart.title(), "svg"), &text, "image/svg+xml")
+    pub fn save_svg(&self, signals: FigureSignals) -> Result<(), JsValue> {
+        let scene = self.build_scene(signals).ok_or("the chart has no size yet")?;
+        let chart = signals.chart.get_untracked();
+        let text = svg::render_document(
+            &scene,
+            &self.painter.palette(),
+            chart.title(),
+            &chart.summary_text(),
+        );
+        save::save_text(&file_name_from_title(chart.title(), "svg"), &text, "image/svg+xml")
     }
 
     /// Saves the picture without its cursor as PNG, with two pixels per CSS pixel.
-    pub fn save_png(&self, shown: Shown) -> Result<(), JsValue> {
-        let scene = self.scene(shown).ok_or("the chart has no size yet")?;
+    pub fn save_png(&self, signals: FigureSignals) -> Result<(), JsValue> {
+        let scene = self.build_scene(signals).ok_or("the chart has no size yet")?;
         let document = self.host.owner_document().ok_or("no document")?;
         let canvas: HtmlCanvasElement =
             wasm_bindgen::JsCast::unchecked_into(document.create_element("canvas")?);
-        let surface = Surface::new(&canvas)?;
+        let surface = CanvasSurface::new(&canvas)?;
         self.painter.paint_opaque(&surface, &scene, 2.0);
-        save::save_png(&file_name(shown.chart.get_untracked().title(), "png"), surface.canvas())
+        save::save_png(
+            &file_name_from_title(signals.chart.get_untracked().title(), "png"),
+            surface.canvas(),
+        )
     }
 }
 
 /// Returns a file name for a title: lower case, with words joined by hyphens.
-fn file_name(title: &str, ending: &str) -> String {
+fn file_name_from_title(title: &str, extension: &str) -> String {
     let words: Vec<String> = title
         .split(|c: char| !c.is_alphanumeric())
         .filter(|w| !w.is_empty())
         .map(str::to_ascii_lowercase)
         .collect();
     let name = if words.is_empty() { "chart".to_owned() } else { words.join("-") };
-    format!("{}.{ending}", name.chars().take(80).collect::<String>())
+    format!("{}.{extension}", name.chars().take(80).collect::<String>())
 }

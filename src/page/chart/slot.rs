@@ -6,12 +6,12 @@ use leptos::prelude::*;
 
 use super::figure::ChartFigure;
 use fwit_chart::figure::Chart;
-use fwit_present::charts::Drawn;
+use fwit_present::charts::OptionalChart;
 
 #[component]
-pub fn Slot(
+pub fn ChartOrPlaceholder(
     /// Creates the chart. Called again when a signal in it changes.
-    make: impl Fn() -> Result<Drawn, String> + Send + Sync + 'static,
+    make: impl Fn() -> Result<OptionalChart, String> + Send + Sync + 'static,
     /// Shown if there is nothing to draw.
     #[prop(default = "Nothing was recorded.")]
     empty: &'static str,

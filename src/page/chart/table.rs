@@ -5,31 +5,37 @@ use std::sync::Arc;
 
 use fwit_chart::figure::Chart;
 
-const ROWS: usize = 50;
+const ROWS_PER_PAGE: usize = 50;
 
 /// "Show data": a disclosure with a paged table.
 #[component]
-pub fn DataTable(#[prop(into)] chart: Signal<Arc<dyn Chart>>) -> impl IntoView {
+pub fn ChartDataTable(#[prop(into)] chart: Signal<Arc<dyn Chart>>) -> impl IntoView {
     let open = RwSignal::new(false);
     view! {
         <details class="chart-data" on:toggle=move |_| open.update(|o| *o = !*o)>
             <summary>"Show data"</summary>
             <Show when=move || open.get()>
-                <Pages chart=chart />
+                <PaginatedTable chart=chart />
             </Show>
         </details>
     }
 }
 
 #[component]
-fn Pages(chart: Signal<Arc<dyn Chart>>) -> impl IntoView {
-    let wanted = RwSignal::new(0usize);
-    let len = Memo::new(move |_| chart.with(|c| c.table().len));
+fn PaginatedTable(chart: Signal<Arc<dyn Chart>>) -> impl IntoView {
+    let requested_start = RwSignal::new(0usize);
+    let len = Memo::new(move |_| chart.with(|c| c.data_table().len));
     // If the chart has become shorter, its last page is shown.
-    let start = Memo::new(move |_| wanted.get().min(len.get().saturating_sub(1) / ROWS * ROWS));
+    let start = Memo::new(move |_| {
+        requested_start.get().min(len.get().saturating_sub(1) / ROWS_PER_PAGE * ROWS_PER_PAGE)
+    });
     let head = move || {
         chart.with(|c| {
-            c.table().headers.into_iter().map(|h| view! { <th scope="col">{h}</th> }).collect_view()
+            c.data_table()
+                .headers
+                .into_iter()
+                .map(|h| view! { <th scope="col">{h}</th> })
+                .collect_view()
         })
     };
     let row = |cells: Vec<String>| {
@@ -42,13 +48,15 @@ fn Pages(chart: Signal<Arc<dyn Chart>>) -> impl IntoView {
         };
         view! { <tr>{cells.into_iter().enumerate().map(cell).collect_view()}</tr> }
     };
-    let body = move || chart.with(|c| c.table().rows(start.get(), ROWS).map(row).collect_view());
+    let body = move || {
+        chart.with(|c| c.data_table().rows(start.get(), ROWS_PER_PAGE).map(row).collect_view())
+    };
     let range = move || match len.get() {
         0 => "No rows".to_owned(),
-        n => format!("Rows {} to {} of {n}", start.get() + 1, (start.get() + ROWS).min(n)),
+        n => format!("Rows {} to {} of {n}", start.get() + 1, (start.get() + ROWS_PER_PAGE).min(n)),
     };
     let at_start = move || start.get() == 0;
-    let at_end = move || start.get() + ROWS >= len.get();
+    let at_end = move || start.get() + ROWS_PER_PAGE >= len.get();
     let label = move || chart.with(|c| format!("Data of {}", c.title()));
     view! {
         <div class="chart-table" tabindex="0" role="region" aria-label=label>
@@ -63,7 +71,7 @@ fn Pages(chart: Signal<Arc<dyn Chart>>) -> impl IntoView {
             <button
                 type="button"
                 disabled=at_start
-                on:click=move |_| wanted.set(start.get_untracked().saturating_sub(ROWS))
+                on:click=move |_| requested_start.set(start.get_untracked().saturating_sub(ROWS_PER_PAGE))
             >
                 "Earlier rows"
             </button>
@@ -71,7 +79,7 @@ fn Pages(chart: Signal<Arc<dyn Chart>>) -> impl IntoView {
             <button
                 type="button"
                 disabled=at_end
-                on:click=move |_| wanted.set(start.get_untracked() + ROWS)
+                on:click=move |_| requested_start.set(start.get_untracked() + ROWS_PER_PAGE)
             >
                 "Later rows"
             </button>

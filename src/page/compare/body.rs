@@ -2,33 +2,33 @@
 
 use leptos::prelude::*;
 
-use super::stretch::SameStretch;
-use crate::page::blocks::{Interaction, computed};
-use crate::page::intervals::State;
-use crate::page::intervals::{Intervals, Runs};
+use super::stretch::ComparedTimeRange;
+use crate::page::blocks::{DocumentInteraction, memo_without_eq};
+use crate::page::intervals::ComputationState;
+use crate::page::intervals::{IntervalComputation, OpenedRuns};
 use crate::page::parts::MeasureSwitch;
-use crate::page::sections::{DocumentView, SaveButtons};
+use crate::page::sections::{DocumentView, SaveDocumentButtons};
 use crate::page::state::CurrentRoute;
-use fwit_present::compared_runs::Look;
-use fwit_present::document::Control;
-use fwit_present::document::comparison::{Compared, document};
-use fwit_present::route::{Route, TrendOf};
-use fwit_present::selection::of_part;
-use fwit_present::table::Column;
-use fwit_present::view_state::Tab;
-use fwit_report::run::compare::compare;
-use fwit_report::run::intervals::apply;
-use fwit_report::run::view::{Measure, RunView, measures};
+use fwit_present::compared_runs::RunStyle;
+use fwit_present::document::PageControl;
+use fwit_present::document::comparison::{ComparisonInput, comparison_document};
+use fwit_present::route::{Route, TrendQuery};
+use fwit_present::selection::describe_compared_time_range;
+use fwit_present::table::StatColumn;
+use fwit_present::view_state::ResultTab;
+use fwit_report::run::compare::build_run_comparison;
+use fwit_report::run::intervals::add_intervals_to_comparison;
+use fwit_report::run::view::{Measure, RunView, available_measures};
 
 /// The comparison of these runs. The first one is the baseline.
 #[component]
-pub(super) fn Body(
-    runs: Runs,
-    looks: Memo<Vec<Look>>,
+pub(super) fn ComparisonBody(
+    runs: OpenedRuns,
+    looks: Memo<Vec<RunStyle>>,
     measure: RwSignal<Measure>,
 ) -> impl IntoView {
     // Runs with times from different clocks have only one kind of latency in common.
-    let common = compare(&views(&runs), &[], Measure::Cluster).measure;
+    let common = build_run_comparison(&run_views(&runs), &[], Measure::Cluster).measure;
     if common != Measure::Cluster {
         measure.set(common);
     }
@@ -37,91 +37,99 @@ pub(super) fn Body(
     let labels = Memo::new(move |_| {
         looks.with(|looks| looks.iter().map(|look| look.name.clone()).collect::<Vec<_>>())
     });
-    let compared = SameStretch::new(runs.clone());
-    let plain = Memo::new(move |_| {
+    let compared = ComparedTimeRange::new(runs.clone());
+    let base_comparison = Memo::new(move |_| {
         let (runs, seconds) = (compared.runs.get(), compared.seconds.get_untracked());
-        let mut comparison = labels.with(|labels| compare(&views(&runs), labels, measure.get()));
+        let mut comparison =
+            labels.with(|labels| build_run_comparison(&run_views(&runs), labels, measure.get()));
         if seconds.is_some() {
             // Files don't have this metric per second.
-            comparison.metrics.retain(|metric| metric.name != Column::Redirected.name());
+            comparison
+                .metrics
+                .retain(|metric| metric.name != StatColumn::Redirected.comparison_name());
         }
         comparison
     });
-    let own_control = plain.with_untracked(|c| c.control.is_some());
-    let is_part = Signal::derive(move || compared.seconds.get().is_some());
-    let intervals = Intervals::new(compared.runs, is_part, own_control, measure);
+    let own_control = base_comparison.with_untracked(|c| c.control.is_some());
+    let is_partial = Signal::derive(move || compared.seconds.get().is_some());
+    let intervals = IntervalComputation::new(compared.runs, is_partial, own_control, measure);
     let comparison = Memo::new(move |_| {
-        let mut comparison = plain.get();
-        let control = intervals.control(comparison.control.clone());
-        match intervals.known.get() {
-            Some(intervals) => apply(&mut comparison, &intervals, control),
+        let mut comparison = base_comparison.get();
+        let control = intervals.resolve_control(comparison.control.clone());
+        match intervals.latest.get() {
+            Some(intervals) => add_intervals_to_comparison(&mut comparison, &intervals, control),
             None => comparison.control = control,
         }
         comparison
     });
-    let measures = measures(&runs.iter().map(|run| &run.view.total).collect::<Vec<_>>());
+    let measures = available_measures(&runs.iter().map(|run| &run.view.total).collect::<Vec<_>>());
     let ids = runs.iter().map(|run| run.view.id.clone()).collect();
-    let trend = Route::Trend(TrendOf { ids, ..TrendOf::default() }).to_string();
-    let (own_names, route) = (runs.clone(), expect_context::<CurrentRoute>());
-    let document = computed(move || {
-        let mut document = document(Compared {
+    let trend = Route::Trend(TrendQuery { ids, ..TrendQuery::default() }).to_string();
+    let (original_runs, route) = (runs.clone(), expect_context::<CurrentRoute>());
+    let document = memo_without_eq(move || {
+        let mut document = comparison_document(ComparisonInput {
             comparison: &comparison.read(),
-            runs: &views(&compared.runs.read()),
-            whole_runs: &views(&runs),
-            looks: &looks.read(),
-            intervals: intervals.known.read().as_deref(),
+            runs: &run_views(&compared.runs.read()),
+            whole_runs: &run_views(&runs),
+            styles: &looks.read(),
+            intervals: intervals.latest.read().as_deref(),
         });
-        document.facts.extend(compared.seconds.get().map(of_part));
+        document.facts.extend(compared.seconds.get().map(describe_compared_time_range));
         let pairs = untrack(|| route.compared_runs()).pairs.into_iter();
         document.facts.extend(pairs.map(|(other, first)| format!("“{other}” counts as “{first}”")));
         document
     });
     let control = move |control| match control {
-        Control::Measure if common == Measure::Cluster && all_by_fwit => {
+        PageControl::Measure if common == Measure::Cluster && all_by_fwit => {
             view! { <MeasureSwitch measure measures=measures.clone() /> }.into_any()
         }
-        Control::Selection => view! { <Progress compared intervals /> }.into_any(),
-        Control::PairOperations => super::pairs::menus(&own_names),
+        PageControl::Selection => view! { <SelectionStatus compared intervals /> }.into_any(),
+        PageControl::PairOperations => super::pairs::operation_pairing_menus(&original_runs),
         _ => ().into_any(),
     };
     let (control, cursor) = (Some(Callback::new(control)), Some(RwSignal::new(None)));
-    let with = Interaction { control, cursor, stretch: Some(compared.stretch), on_client: None };
+    let with = DocumentInteraction {
+        control,
+        cursor,
+        time_range: Some(compared.time_range),
+        on_client: None,
+    };
     view! {
         <div class="row acts compare-out">
-            <SaveButtons document name="comparison" />
+            <SaveDocumentButtons document name="comparison" />
             <a class="button" href=trend>"Trend"</a>
         </div>
-        <DocumentView document tab=RwSignal::new(Tab::default()) with />
+        <DocumentView document tab=RwSignal::new(ResultTab::default()) with />
     }
 }
 
 /// The compared part of the runs, and the state of the intervals.
 #[component]
-fn Progress(compared: SameStretch, intervals: Intervals) -> impl IntoView {
-    let wrong = |text: String| view! { <p class="wrong" role="alert">{text}</p> }.into_any();
-    let busy = |done: f64| {
+fn SelectionStatus(compared: ComparedTimeRange, intervals: IntervalComputation) -> impl IntoView {
+    let error_view = |text: String| view! { <p class="wrong" role="alert">{text}</p> }.into_any();
+    let progress_view = |done: f64| {
         let text = format!("Computing intervals: {:.0} %", 100.0 * done);
         view! { <p class="hint busy-line">{text}</p> }.into_any()
     };
     view! {
-        <Show when=move || compared.stretch.get().is_some()>
+        <Show when=move || compared.time_range.get().is_some()>
             <p class="row">
-                <span>{move || compared.seconds.get().map(of_part)}</span>
-                <button type="button" class="button" on:click=move |_| compared.stretch.set(None)>
+                <span>{move || compared.seconds.get().map(describe_compared_time_range)}</span>
+                <button type="button" class="button" on:click=move |_| compared.time_range.set(None)>
                     "Compare the whole runs"
                 </button>
             </p>
         </Show>
-        {move || compared.wrong.get().map(wrong)}
+        {move || compared.error.get().map(error_view)}
         {move || match intervals.state.get() {
-            State::Waiting => busy(0.0),
-            State::Working(done) => busy(done),
-            State::Failed(error) => wrong(format!("There are no intervals. {error}")),
-            State::Done => ().into_any(),
+            ComputationState::NotStarted => progress_view(0.0),
+            ComputationState::InProgress(done) => progress_view(done),
+            ComputationState::Failed(error) => error_view(format!("There are no intervals. {error}")),
+            ComputationState::Done => ().into_any(),
         }}
     }
 }
 
-fn views(runs: &Runs) -> Vec<&RunView> {
+fn run_views(runs: &OpenedRuns) -> Vec<&RunView> {
     runs.iter().map(|run| &run.view).collect()
 }

@@ -11,56 +11,57 @@ use std::sync::Arc;
 use futures_util::future::join_all;
 use leptos::prelude::*;
 
-use self::body::Body;
-use self::runs::RunList;
-use super::intervals::Runs;
-use super::load::load;
-use super::state::{CurrentRoute, Library};
-use fwit_present::compared_runs::{COMPARED_MAX, ComparedRuns, Look};
-use fwit_present::route::{Route, TrendOf};
+use self::body::ComparisonBody;
+use self::runs::ComparedRunList;
+use super::intervals::OpenedRuns;
+use super::load::detached_resource;
+use super::state::{CurrentRoute, RunLibrary};
+use fwit_present::compared_runs::{ComparedRuns, MAX_COMPARED_RUNS, RunStyle};
+use fwit_present::route::{Route, TrendQuery};
 use fwit_report::run::view::Measure;
 
 /// Opens the runs in the address, then compares them.
 #[component]
 pub fn CompareView() -> impl IntoView {
-    let (route, library) = (expect_context::<CurrentRoute>(), expect_context::<Library>());
+    let (route, library) = (expect_context::<CurrentRoute>(), expect_context::<RunLibrary>());
     let compared_runs = Memo::new(move |_| route.compared_runs());
     let ids = Memo::new(move |_| compared_runs.with(ComparedRuns::ids));
     let measure = RwSignal::new(Measure::Cluster);
-    let opened = RwSignal::new(0);
-    let found = load(move || {
-        let wanted = ids.get();
+    let opened_count = RwSignal::new(0);
+    let loaded = detached_resource(move || {
+        let requested_ids = ids.get();
         async move {
-            if wanted.len() > COMPARED_MAX {
-                return Ok(Runs::default());
+            if requested_ids.len() > MAX_COMPARED_RUNS {
+                return Ok(OpenedRuns::default());
             }
-            opened.try_set(0);
+            opened_count.try_set(0);
             // All at once, so that the store reads the next run while the worker is busy with one.
-            let runs = join_all(wanted.iter().map(async |id| {
-                let run = library.open(id).await;
-                opened.try_update(|count| *count += 1);
+            let runs = join_all(requested_ids.iter().map(async |id| {
+                let run = library.open_run(id).await;
+                opened_count.try_update(|count| *count += 1);
                 run
             }));
             runs.await.into_iter().collect::<Result<Vec<_>, _>>().map(Arc::new)
         }
     });
-    let runs = Signal::derive(move || found.get().and_then(Result::ok).unwrap_or_default());
+    let runs = Signal::derive(move || loaded.get().and_then(Result::ok).unwrap_or_default());
     // The list of runs stays in the page while the runs change.
-    let shown = Memo::new(move |_| match found.get() {
-        _ if ids.with(|ids| ids.len() > COMPARED_MAX) => Shown::TooMany,
-        None => Shown::Opening,
-        Some(Err(message)) => Shown::Failed(message),
-        Some(Ok(_)) => Shown::Runs,
+    let state = Memo::new(move |_| match loaded.get() {
+        _ if ids.with(|ids| ids.len() > MAX_COMPARED_RUNS) => CompareViewState::TooMany,
+        None => CompareViewState::Opening,
+        Some(Err(message)) => CompareViewState::Failed(message),
+        Some(Ok(_)) => CompareViewState::Ready,
     });
-    move || match shown.get() {
-        Shown::TooMany => view! { <TooMany ids=ids.get() /> }.into_any(),
-        Shown::Opening => view! {
+    move || {
+        match state.get() {
+        CompareViewState::TooMany => view! { <TooManyRunsMessage ids=ids.get() /> }.into_any(),
+        CompareViewState::Opening => view! {
             <p class="busy">
-                {move || format!("Opening the runs: {} of {}", opened.get(), ids.with(Vec::len))}
+                {move || format!("Opening the runs: {} of {}", opened_count.get(), ids.with(Vec::len))}
             </p>
         }
         .into_any(),
-        Shown::Failed(message) => view! {
+        CompareViewState::Failed(message) => view! {
             <section class="empty">
                 <h1>"The runs can't be compared"</h1>
                 <p role="alert">{message}</p>
@@ -70,29 +71,30 @@ pub fn CompareView() -> impl IntoView {
             </section>
         }
         .into_any(),
-        Shown::Runs => view! { <SideBySide compared_runs runs measure /> }.into_any(),
+        CompareViewState::Ready => view! { <ComparisonLayout compared_runs runs measure /> }.into_any(),
+    }
     }
 }
 
 /// Shown instead of the comparison.
 #[derive(Clone, PartialEq)]
-enum Shown {
+enum CompareViewState {
     TooMany,
     Opening,
     Failed(String),
-    Runs,
+    Ready,
 }
 
 /// Shown if there are more runs than colours and signs.
 #[component]
-fn TooMany(ids: Vec<String>) -> impl IntoView {
-    let first: Vec<String> = ids.iter().take(COMPARED_MAX).cloned().collect();
+fn TooManyRunsMessage(ids: Vec<String>) -> impl IntoView {
+    let first: Vec<String> = ids.iter().take(MAX_COMPARED_RUNS).cloned().collect();
     let text = format!(
-        "These are {} runs. One chart shows up to {COMPARED_MAX}; the trend shows how more of them \
+        "These are {} runs. One chart shows up to {MAX_COMPARED_RUNS}; the trend shows how more of them \
          changed from one to the next.",
         ids.len()
     );
-    let trend = Route::Trend(TrendOf { ids, ..TrendOf::default() });
+    let trend = Route::Trend(TrendQuery { ids, ..TrendQuery::default() });
     view! {
         <section class="empty">
             <h1>"Too many runs to compare"</h1>
@@ -101,7 +103,7 @@ fn TooMany(ids: Vec<String>) -> impl IntoView {
                 <a class="button button-main" href=trend.to_string()>"Show their trend"</a>
                 " "
                 <a class="button" href=Route::Compare(first.into()).to_string()>
-                    {format!("Compare the first {COMPARED_MAX}")}
+                    {format!("Compare the first {MAX_COMPARED_RUNS}")}
                 </a>
             </p>
         </section>
@@ -109,30 +111,29 @@ fn TooMany(ids: Vec<String>) -> impl IntoView {
 }
 
 /// Name, colour and line of each run.
-fn looks_of(compared_runs: &ComparedRuns, runs: &Runs) -> Vec<Look> {
+fn run_styles(compared_runs: &ComparedRuns, runs: &OpenedRuns) -> Vec<RunStyle> {
     let name = |id: &String| runs.iter().find(|run| run.view.id == *id).map(|r| &*r.view.name);
     let ids = compared_runs.ids();
-    compared_runs.looks_of(&ids.iter().filter_map(name).collect::<Vec<_>>())
+    compared_runs.styles_with_run_names(&ids.iter().filter_map(name).collect::<Vec<_>>())
 }
 
 /// The list of runs, which stays in the page while they change, and their comparison.
 #[component]
-fn SideBySide(
+fn ComparisonLayout(
     compared_runs: Memo<ComparedRuns>,
-    #[prop(into)] runs: Signal<Runs>,
+    #[prop(into)] runs: Signal<OpenedRuns>,
     measure: RwSignal<Measure>,
 ) -> impl IntoView {
     // Name, colour and line of the runs in the comparison. Their order changes only when all runs
     // are opened.
-    let looks = Memo::new(move |before: Option<&Vec<Look>>| {
-        let shown = runs.with(|runs| runs.iter().map(|r| r.view.id.clone()).collect::<Vec<_>>());
+    let looks = Memo::new(move |before: Option<&Vec<RunStyle>>| {
+        let open_ids = runs.with(|runs| runs.iter().map(|r| r.view.id.clone()).collect::<Vec<_>>());
         match before {
-            Some(before) if compared_runs.with(|compared_runs| compared_runs.ids() != shown) => {
+            Some(before) if compared_runs.with(|compared_runs| compared_runs.ids() != open_ids) => {
                 before.clone()
             }
-            _ => {
-                runs.with(|runs| compared_runs.with(|compared_runs| looks_of(compared_runs, runs)))
-            }
+            _ => runs
+                .with(|runs| compared_runs.with(|compared_runs| run_styles(compared_runs, runs))),
         }
     });
     view! {
@@ -141,10 +142,10 @@ fn SideBySide(
                 <h1>"Comparison"</h1>
                 <details>
                     <summary class="hint">"Baseline, names and colours"</summary>
-                    <RunList compared_runs runs />
+                    <ComparedRunList compared_runs runs />
                 </details>
             </div>
-            {move || view! { <Body runs=runs.get() looks measure /> }}
+            {move || view! { <ComparisonBody runs=runs.get() looks measure /> }}
         </article>
     }
 }

@@ -2,33 +2,33 @@
 
 use leptos::prelude::*;
 
-use crate::page::intervals::Runs;
+use crate::page::intervals::OpenedRuns;
 use crate::page::state::CurrentRoute;
 use fwit_present::route::Route;
-use fwit_report::run::pairs::{Pairs, similar, unpaired};
+use fwit_report::run::pairs::{OperationAliases, suggest_aliases, unmatched_operations};
 
 /// One menu per operation that the baseline lacks. `runs` have their own names.
-pub(super) fn menus(runs: &Runs) -> AnyView {
+pub(super) fn operation_pairing_menus(runs: &OpenedRuns) -> AnyView {
     let route = expect_context::<CurrentRoute>();
     let ops: Vec<_> = runs.iter().map(|run| run.view.op_names()).collect();
-    let unpaired = unpaired(&ops);
+    let unpaired = unmatched_operations(&ops);
     if unpaired.is_empty() {
         return ().into_any();
     }
-    let change = move |change: &dyn Fn(&mut Pairs)| {
+    let change = move |change: &dyn Fn(&mut OperationAliases)| {
         let mut compared = untrack(|| route.compared_runs());
         change(&mut compared.pairs);
         route.replace(Route::Compare(compared));
     };
-    let suggested = similar(&unpaired);
+    let suggested = suggest_aliases(&unpaired);
     let suggestion = (!suggested.is_empty()).then(|| {
         let pair_all = move |_| change(&|pairs| pairs.extend(suggested.clone()));
         view! { <button type="button" class="button" on:click=pair_all>"Pair similar names"</button> }
     });
-    let menu = |(place, (op, partners)): (usize, (&str, Vec<&str>))| {
+    let menu = |(index, (op, partners)): (usize, (&str, Vec<&str>))| {
         let run = runs.iter().find(|run| run.view.op_names().contains(&op));
         let label = format!("“{op}” of {}", run.map_or("", |run| &run.view.name));
-        let (id, op) = (format!("pair-{place}"), StoredValue::new(op.to_string()));
+        let (id, op) = (format!("pair-{index}"), StoredValue::new(op.to_string()));
         let chosen =
             move || route.compared_runs().pairs.remove(&op.get_value()).unwrap_or_default();
         let option = |partner: &str| {

@@ -3,80 +3,85 @@
 
 use leptos::prelude::*;
 
-use super::looks_of;
+use super::run_styles;
 use crate::browser::document;
-use crate::browser::environment::local_time;
-use crate::page::intervals::Runs;
-use crate::page::parts::{Icon, Simulated};
-use crate::page::state::{CurrentRoute, go};
+use crate::browser::environment::format_local_time;
+use crate::page::intervals::OpenedRuns;
+use crate::page::parts::{Icon, SimulatedBadge};
+use crate::page::state::{CurrentRoute, navigate_to};
 use fwit_chart::colour::ColourName;
-use fwit_chart::figure::Sign;
+use fwit_chart::figure::LegendSymbol;
 use fwit_chart::sign;
-use fwit_present::compared_runs::{COLORS, COMPARED_MAX, ComparedRuns, Look, NAME_MAX, line_words};
+use fwit_present::compared_runs::{
+    COLOR_NAMES, ComparedRuns, MAX_COMPARED_RUNS, MAX_NAME_CHARS, RunStyle, line_style_label,
+};
 use fwit_present::route::Route;
-use fwit_present::source::has_time;
+use fwit_present::source::has_start_time;
 
 /// The sign of a run, as in the charts' legends.
-pub(super) fn run_sign(look: &Look) -> impl IntoView + use<> {
-    let svg = sign::svg(look.legend(), look.colour());
+pub(super) fn run_legend_symbol(look: &RunStyle) -> impl IntoView + use<> {
+    let svg = sign::render_symbol_svg(look.legend_symbol(), look.colour());
     view! { <span class="run-sign" aria-hidden="true" inner_html=svg></span> }
 }
 
 /// The rows belong to positions, not to runs, so that the focus stays in place when the user moves
 /// a run.
 #[component]
-pub(super) fn RunList(
+pub(super) fn ComparedRunList(
     compared_runs: Memo<ComparedRuns>,
-    #[prop(into)] runs: Signal<Runs>,
+    #[prop(into)] runs: Signal<OpenedRuns>,
 ) -> impl IntoView {
-    let count = Memo::new(move |_| compared_runs.with(|compared_runs| compared_runs.list().len()));
+    let count = Memo::new(move |_| compared_runs.with(|compared_runs| compared_runs.runs().len()));
     let editing = RwSignal::new(None::<usize>);
     view! {
         <ol class="sides" aria-label="Runs compared, the baseline first">
             <For each=move || 0..count.get() key=|place| *place let:place>
-                <Row place compared_runs runs count editing />
+                <ComparedRunRow place compared_runs runs count editing />
             </For>
         </ol>
     }
 }
 
 #[component]
-fn Row(
+fn ComparedRunRow(
     place: usize,
     compared_runs: Memo<ComparedRuns>,
-    runs: Signal<Runs>,
+    runs: Signal<OpenedRuns>,
     count: Memo<usize>,
     editing: RwSignal<Option<usize>>,
 ) -> impl IntoView {
     let route = expect_context::<CurrentRoute>();
     let side = Memo::new(move |_| {
-        compared_runs.with(|compared_runs| compared_runs.list().get(place).cloned())
+        compared_runs.with(|compared_runs| compared_runs.runs().get(place).cloned())
     });
     let look = Memo::new(move |_| {
         let looks =
-            runs.with(|runs| compared_runs.with(|compared_runs| looks_of(compared_runs, runs)));
-        looks.get(place).cloned().unwrap_or_else(|| Look::of_place(place))
+            runs.with(|runs| compared_runs.with(|compared_runs| run_styles(compared_runs, runs)));
+        looks.get(place).cloned().unwrap_or_else(|| RunStyle::default_for_index(place))
     });
     let name = move || look.with(|look| look.name.clone());
-    let set = move |change: &dyn Fn(&mut Look)| {
+    let update_style = move |change: &dyn Fn(&mut RunStyle)| {
         let new =
-            compared_runs.with_untracked(|compared_runs| compared_runs.with_look(place, change));
+            compared_runs.with_untracked(|compared_runs| compared_runs.with_style(place, change));
         route.replace(Route::Compare(new));
     };
-    let to = move |place_to: usize, focus: &str| {
-        let new =
-            compared_runs.with_untracked(|compared_runs| compared_runs.moved(place, place_to));
+    let move_to = move |new_index: usize, focus: &str| {
+        let new = compared_runs
+            .with_untracked(|compared_runs| compared_runs.with_run_moved(place, new_index));
         editing.set(None);
         route.replace(Route::Compare(new));
-        document::focus_soon(&format!("{focus}-{place_to}"));
+        document::focus_when_rendered(&format!("{focus}-{new_index}"));
     };
-    let take_out = move |_| {
+    let remove = move |_| {
         editing.set(None);
         // With an entry in the browser's history, so that Back restores the run.
-        go(&Route::Compare(
-            compared_runs.with_untracked(|compared_runs| compared_runs.without(place)),
+        navigate_to(&Route::Compare(
+            compared_runs.with_untracked(|compared_runs| compared_runs.without_run(place)),
         ));
-        document::focus_soon(&format!("side-look-{}", place.min(count.get_untracked() - 2)));
+        document::focus_when_rendered(&format!(
+            "side-look-{}",
+            place.min(count.get_untracked() - 2)
+        ));
     };
     let run = move || {
         let id = side.get()?.id;
@@ -87,12 +92,12 @@ fn Row(
                 {view.name.clone()}
             </a>
             <span class="row hint">
-                {view.is_simulated().then(|| view! { <Simulated /> })}
-                {has_time(&view.started_at).then(|| local_time(&view.started_at))}
+                {view.is_simulated().then(|| view! { <SimulatedBadge /> })}
+                {has_start_time(&view.started_at).then(|| format_local_time(&view.started_at))}
             </span>
         })
     };
-    let first = place == 0;
+    let is_baseline = place == 0;
     let is_open = move || editing.get() == Some(place);
     view! {
         <li class="side">
@@ -105,26 +110,26 @@ fn Row(
                 title="Colour and line"
                 on:click=move |_| editing.update(|e| *e = (*e != Some(place)).then_some(place))
             >
-                {move || look.with(run_sign)}
+                {move || look.with(run_legend_symbol)}
             </button>
             <input
                 type="text"
                 class="label-input"
                 id=format!("side-name-{place}")
-                maxlength=NAME_MAX.to_string()
+                maxlength=MAX_NAME_CHARS.to_string()
                 aria-label=format!("Label of run {}", place + 1)
-                prop:value=move || match side.get().map(|side| side.look.name) {
+                prop:value=move || match side.get().map(|side| side.style.name) {
                     Some(typed) if typed.is_empty() => typed,
                     _ => name(),
                 }
                 on:input:target=move |event| {
                     let name = event.target().value();
-                    set(&|look| look.name.clone_from(&name));
+                    update_style(&|look| look.name.clone_from(&name));
                 }
             />
             <span class="side-run">{run}</span>
             <span class="side-acts">
-                {if first {
+                {if is_baseline {
                     view! { <span class="badge" title="The others are compared with it">"baseline"</span> }
                         .into_any()
                 } else {
@@ -134,7 +139,7 @@ fn Row(
                             class="button-quiet"
                             title="Compare the others with it"
                             aria-label=move || format!("Make baseline: {}", name())
-                            on:click=move |_| to(0, "side-look")
+                            on:click=move |_| move_to(0, "side-look")
                         >
                             "Make baseline"
                         </button>
@@ -145,10 +150,10 @@ fn Row(
                     type="button"
                     class="button-icon"
                     id=format!("side-up-{place}")
-                    disabled=first
+                    disabled=is_baseline
                     aria-label=move || format!("Move {} up", name())
                     title="Up"
-                    on:click=move |_| to(place - 1, if place == 1 { "side-down" } else { "side-up" })
+                    on:click=move |_| move_to(place - 1, if place == 1 { "side-down" } else { "side-up" })
                 >
                     "↑"
                 </button>
@@ -161,7 +166,7 @@ fn Row(
                     title="Down"
                     on:click=move |_| {
                         let last = place + 2 >= count.get_untracked();
-                        to(place + 1, if last { "side-up" } else { "side-down" });
+                        move_to(place + 1, if last { "side-up" } else { "side-down" });
                     }
                 >
                     "↓"
@@ -172,33 +177,33 @@ fn Row(
                     disabled=move || count.get() <= 2
                     aria-label=move || format!("Take {} out of the comparison", name())
                     title="Take out"
-                    on:click=take_out
+                    on:click=remove
                 >
                     <Icon name="close" />
                 </button>
             </span>
             <Show when=is_open>
                 <div class="side-looks">
-                    <Choice
+                    <SymbolPicker
                         legend="Colour"
                         name=format!("color-{place}")
-                        options=(0..COMPARED_MAX)
-                            .map(|n| (sign::svg(Sign::Patch, ColourName::series(n)), COLORS[n].to_string()))
+                        options=(0..MAX_COMPARED_RUNS)
+                            .map(|n| (sign::render_symbol_svg(LegendSymbol::Patch, ColourName::for_series(n)), COLOR_NAMES[n].to_string()))
                             .collect()
                         chosen=Signal::derive(move || look.with(|look| look.color))
-                        on_choice=Callback::new(move |n| set(&|look| look.color = n))
+                        on_choice=Callback::new(move |n| update_style(&|look| look.color = n))
                     />
-                    <Choice
+                    <SymbolPicker
                         legend="Line"
                         name=format!("line-{place}")
-                        options=(0..COMPARED_MAX)
+                        options=(0..MAX_COMPARED_RUNS)
                             .map(|n| {
-                                let look = Look { sign: n, ..Look::of_place(n) };
-                                (sign::svg(look.legend(), ColourName::Text), line_words(n))
+                                let look = RunStyle { line_style: n, ..RunStyle::default_for_index(n) };
+                                (sign::render_symbol_svg(look.legend_symbol(), ColourName::Text), line_style_label(n))
                             })
                             .collect()
-                        chosen=Signal::derive(move || look.with(|look| look.sign))
-                        on_choice=Callback::new(move |n| set(&|look| look.sign = n))
+                        chosen=Signal::derive(move || look.with(|look| look.line_style))
+                        on_choice=Callback::new(move |n| update_style(&|look| look.line_style = n))
                     />
                 </div>
             </Show>
@@ -208,7 +213,7 @@ fn Row(
 
 /// One of several signs, each with its name.
 #[component]
-fn Choice(
+fn SymbolPicker(
     legend: &'static str,
     name: String,
     /// SVG and name of each sign.
@@ -216,14 +221,14 @@ fn Choice(
     chosen: Signal<usize>,
     on_choice: Callback<usize>,
 ) -> impl IntoView {
-    let option = |(n, (svg, words)): (usize, (String, String))| {
-        let title = words.clone();
+    let option = |(n, (svg, description)): (usize, (String, String))| {
+        let title = description.clone();
         view! {
             <label title=title>
                 <input
                     type="radio"
                     name=name.clone()
-                    aria-label=words
+                    aria-label=description
                     prop:checked=move || chosen.get() == n
                     on:change=move |_| on_choice.run(n)
                 />

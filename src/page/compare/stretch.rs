@@ -5,43 +5,44 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
-use crate::page::intervals::Runs;
-use crate::page::state::{CurrentRoute, Library};
-use fwit_present::selection::seconds_of;
-use fwit_report::run::pairs::{Pairs, applying};
-use fwit_report::run::select::Selection;
+use crate::page::intervals::OpenedRuns;
+use crate::page::state::{CurrentRoute, RunLibrary};
+use fwit_present::selection::round_out_to_seconds;
+use fwit_report::run::pairs::{OperationAliases, applicable_aliases};
+use fwit_report::run::select::RunSelection;
 
 /// The compared time range.
 #[derive(Clone, Copy)]
-pub(super) struct SameStretch {
+pub(super) struct ComparedTimeRange {
     /// The time range of the charts, s since the start of each run's measured time; `None` for all.
-    pub stretch: RwSignal<Option<[f64; 2]>>,
+    pub time_range: RwSignal<Option<[f64; 2]>>,
     /// The whole runs, or this time range of each.
-    pub runs: RwSignal<Runs>,
+    pub runs: RwSignal<OpenedRuns>,
     /// The seconds of each run in `runs`, if they are parts.
     pub seconds: RwSignal<Option<(u32, u32)>>,
     /// Why the time range can't be compared.
-    pub wrong: RwSignal<Option<String>>,
+    pub error: RwSignal<Option<String>>,
 }
 
-impl SameStretch {
+impl ComparedTimeRange {
     /// Compares the whole runs until the user selects a time range.
-    pub fn new(whole: Runs) -> SameStretch {
-        let compared = SameStretch {
-            stretch: RwSignal::new(None),
+    pub fn new(whole: OpenedRuns) -> ComparedTimeRange {
+        let compared = ComparedTimeRange {
+            time_range: RwSignal::new(None),
             runs: RwSignal::new(whole.clone()),
             seconds: RwSignal::new(None),
-            wrong: RwSignal::new(None),
+            error: RwSignal::new(None),
         };
-        let library = expect_context::<Library>();
+        let library = expect_context::<RunLibrary>();
         let route = expect_context::<CurrentRoute>();
-        let wanted = Memo::new(move |_| {
-            (compared.stretch.get().map(seconds_of), route.compared_runs().pairs)
+        let requested = Memo::new(move |_| {
+            (compared.time_range.get().map(round_out_to_seconds), route.compared_runs().pairs)
         });
         // What `runs` was computed for, and whether a computation is in progress.
-        let (shown, busy) = (StoredValue::new((None, Pairs::new())), StoredValue::new(false));
+        let (computed_for, busy) =
+            (StoredValue::new((None, OperationAliases::new())), StoredValue::new(false));
         Effect::new(move |_| {
-            wanted.track();
+            requested.track();
             // Only one range at a time is computed. The next one is the range that is selected
             // then.
             if busy.get_value() {
@@ -50,19 +51,20 @@ impl SameStretch {
             busy.set_value(true);
             let whole = whole.clone();
             leptos::task::spawn_local(async move {
-                while let Some((seconds, pairs)) = wanted.try_get_untracked()
-                    && shown.try_with_value(|shown| (shown.0, &shown.1) != (seconds, &pairs))
-                        == Some(true)
+                while let Some((seconds, pairs)) = requested.try_get_untracked()
+                    && computed_for.try_with_value(|computed_for| {
+                        (computed_for.0, &computed_for.1) != (seconds, &pairs)
+                    }) == Some(true)
                 {
-                    let (runs, compared_seconds, wrong) =
-                        match parts(library, &whole, seconds, &pairs).await {
+                    let (runs, compared_seconds, error_message) =
+                        match slice_and_pair_runs(library, &whole, seconds, &pairs).await {
                             Ok(runs) => (runs, seconds, None),
                             Err(error) => (whole.clone(), None, Some(error)),
                         };
-                    compared.wrong.try_set(wrong);
+                    compared.error.try_set(error_message);
                     compared.seconds.try_set(compared_seconds);
                     compared.runs.try_set(runs);
-                    shown.try_set_value((seconds, pairs));
+                    computed_for.try_set_value((seconds, pairs));
                 }
                 busy.try_set_value(false);
             });
@@ -72,22 +74,24 @@ impl SameStretch {
 }
 
 /// These seconds of each run, counted from the start of its measured time.
-async fn parts(
-    library: Library,
-    whole: &Runs,
+async fn slice_and_pair_runs(
+    library: RunLibrary,
+    whole: &OpenedRuns,
     seconds: Option<(u32, u32)>,
-    pairs: &Pairs,
-) -> Result<Runs, String> {
-    let (analysis, mut parts) = (library.analysis(), whole.to_vec());
-    for (place, run) in parts.iter_mut().enumerate() {
+    pairs: &OperationAliases,
+) -> Result<OpenedRuns, String> {
+    let (analysis, mut parts) = (library.analysis_client(), whole.to_vec());
+    for (index, run) in parts.iter_mut().enumerate() {
         if let Some((from, to)) = seconds {
             let first = run.view.window.warmup_s.ceil() as u32;
-            let selection =
-                Selection { seconds: Some((first + from, first + to)), ..Selection::default() };
-            *run = analysis.part(run, selection).await?;
+            let selection = RunSelection {
+                seconds: Some((first + from, first + to)),
+                ..RunSelection::default()
+            };
+            *run = analysis.slice_run(run, selection).await?;
         }
-        if place > 0 && !applying(pairs, &run.view.op_names()).is_empty() {
-            *run = analysis.paired(run, pairs.clone()).await?;
+        if index > 0 && !applicable_aliases(pairs, &run.view.op_names()).is_empty() {
+            *run = analysis.rename_paired_operations(run, pairs.clone()).await?;
         }
     }
     Ok(Arc::new(parts))

@@ -3,26 +3,26 @@
 
 use leptos::prelude::*;
 
-use crate::page::load::load;
+use crate::page::load::detached_resource;
 use crate::page::parts::MethodLink;
-use crate::page::plan_form::Switch;
-use crate::page::state::{ExperimentForm, Library};
+use crate::page::plan_form::ToggleField;
+use crate::page::state::{ExperimentFormState, RunLibrary};
 use fwit_present::experiment as words;
-use fwit_present::library::CardKind;
+use fwit_present::library::LibraryCardKind;
 use fwit_present::method::{E_VALUES, POWER};
-use fwit_report::experiment::{Earlier, Experiment, PRIMARY_NAMES};
+use fwit_report::experiment::{Experiment, PRIMARY_METRIC_NAMES, PriorExperiment};
 
 /// Number of recent experiments that are searched for one on this cluster.
-const LOOKED_AT: usize = 5;
+const MAX_EXPERIMENTS_SEARCHED: usize = 5;
 
 /// Whether the experiment can be extended, and whether it stops when a metric is decided.
 #[component]
-pub fn Extension(form: ExperimentForm) -> impl IntoView {
+pub fn ExtensionSettings(form: ExperimentFormState) -> impl IntoView {
     let extendable =
         Memo::new(move |_| form.draft.with(|d| d.as_ref().is_some_and(|d| d.extendable)));
-    let stop = Memo::new(move |_| form.text(|d| d.stop_when_decided.clone()));
+    let stop = Memo::new(move |_| form.draft_text(|d| d.stop_when_decided.clone()));
     let set = move |on: bool| {
-        form.edit(|d| {
+        form.edit_draft(|d| {
             d.extendable = on;
             if !on {
                 d.stop_when_decided.clear();
@@ -30,7 +30,7 @@ pub fn Extension(form: ExperimentForm) -> impl IntoView {
         });
     };
     let metrics = move || {
-        PRIMARY_NAMES.map(|name| {
+        PRIMARY_METRIC_NAMES.map(|name| {
             view! {
                 <option value=name selected=move || stop.get() == name>
                     {name}
@@ -39,11 +39,11 @@ pub fn Extension(form: ExperimentForm) -> impl IntoView {
         })
     };
     view! {
-        <Switch id="x-extendable" label="Pairs may be added later" on=extendable set=set>
+        <ToggleField id="x-extendable" label="Pairs may be added later" on=extendable set=set>
             "The order is then random, and you may look, stop and add pairs at any time "
             <MethodLink method=E_VALUES />
             ". Balanced orders find a little more with few pairs, and can't be extended."
-        </Switch>
+        </ToggleField>
         <Show when=move || extendable.get()>
             <div class="field">
                 <label for="x-stop">"Stop when decided"</label>
@@ -51,7 +51,7 @@ pub fn Extension(form: ExperimentForm) -> impl IntoView {
                     id="x-stop"
                     on:change:target=move |event| {
                         let metric = event.target().value();
-                        form.edit(|d| d.stop_when_decided = metric);
+                        form.edit_draft(|d| d.stop_when_decided = metric);
                     }
                 >
                     <option value="" selected=move || stop.get().is_empty()>
@@ -68,21 +68,21 @@ pub fn Extension(form: ExperimentForm) -> impl IntoView {
 /// The number of pairs that the experiment needs, based on the latest one on this cluster with
 /// periods of the same length.
 #[component]
-pub fn PlannedPairs(form: ExperimentForm) -> impl IntoView {
-    let library = expect_context::<Library>();
-    let earlier = load(move || async move {
-        library.ready().await;
+pub fn RequiredPairsHint(form: ExperimentFormState) -> impl IntoView {
+    let library = expect_context::<RunLibrary>();
+    let earlier = detached_resource(move || async move {
+        library.ensure_cards_loaded().await;
         let cards = library.cards.get_untracked().unwrap_or_default();
         let mut ids: Vec<_> = cards
             .into_iter()
-            .filter(|card| card.kind == CardKind::Experiment)
+            .filter(|card| card.kind == LibraryCardKind::Experiment)
             .map(|card| (card.started_at, card.id))
             .collect();
         ids.sort_by(|a, b| b.cmp(a));
         let mut newest = Vec::new();
-        for (_, id) in ids.into_iter().take(LOOKED_AT) {
+        for (_, id) in ids.into_iter().take(MAX_EXPERIMENTS_SEARCHED) {
             if let Ok(opened) = library.open_experiment(&id).await {
-                newest.extend(Earlier::of(&opened.view));
+                newest.extend(PriorExperiment::from_view(&opened.view));
             }
         }
         newest
@@ -90,8 +90,11 @@ pub fn PlannedPairs(form: ExperimentForm) -> impl IntoView {
     let forecast = move |experiment: &Experiment| {
         earlier.with(|newest| {
             newest.iter().flatten().find_map(|earlier| {
-                let lines: Vec<String> =
-                    earlier.planned(experiment).iter().map(words::planned).collect();
+                let lines: Vec<String> = earlier
+                    .estimate_required_pairs(experiment)
+                    .iter()
+                    .map(words::describe_planned_pairs)
+                    .collect();
                 (!lines.is_empty()).then(|| (earlier.name.clone(), lines))
             })
         })

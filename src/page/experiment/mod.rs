@@ -14,23 +14,23 @@ mod variants;
 
 use leptos::prelude::*;
 
-use self::progress::UnderWayView;
-pub use self::result::ExperimentResult;
-use self::setup::SetUp;
-use super::state::{Engine, Status};
+use self::progress::RunningExperimentView;
+pub use self::result::ExperimentResultView;
+use self::setup::ExperimentSetupForm;
+use super::state::{EngineClient, EngineStatus};
 
 /// The form, or the progress of the current experiment.
 #[component]
-pub fn ExperimentView() -> impl IntoView {
-    let engine = expect_context::<Engine>();
-    let under_way = Memo::new(move |_| {
-        engine.status.with(Status::is_busy) && engine.experiment.with(Option::is_some)
+pub fn ExperimentPage() -> impl IntoView {
+    let engine = expect_context::<EngineClient>();
+    let is_running = Memo::new(move |_| {
+        engine.status.with(EngineStatus::is_busy) && engine.experiment.with(Option::is_some)
     });
     move || {
-        if under_way.get() {
-            view! { <UnderWayView /> }.into_any()
+        if is_running.get() {
+            view! { <RunningExperimentView /> }.into_any()
         } else {
-            view! { <SetUp /> }.into_any()
+            view! { <ExperimentSetupForm /> }.into_any()
         }
     }
 }

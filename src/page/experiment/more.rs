@@ -4,64 +4,67 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
-use crate::page::actions::Actions;
+use crate::page::actions::PageActions;
 use crate::page::parts::{Icon, MethodLink};
-use crate::page::state::{Engine, Notices, PlanForm, Status};
+use crate::page::state::{EngineClient, EngineStatus, NoticeQueue, PlanFormState};
 use fwit_messages::OpenedExperiment;
 use fwit_present::method::POWER;
-use fwit_quantities::units::decimal;
-use fwit_report::experiment::view::VerdictName;
+use fwit_quantities::units::parse_decimal;
+use fwit_report::experiment::view::ReportedVerdict;
 
 /// Maximum number of pairs that are proposed at once.
-const PROPOSED_MAX: u64 = 40;
+const MAX_SUGGESTED_PAIRS: u64 = 40;
 
 /// The buttons "Go on" (for an interrupted
 /// experiment) and "Add pairs".
 #[component]
-pub fn MorePairs(opened: Arc<OpenedExperiment>) -> impl IntoView {
+pub fn AddPairsPanel(opened: Arc<OpenedExperiment>) -> impl IntoView {
     let view = &opened.view;
-    let engine = expect_context::<Engine>();
-    let (actions, notices) = (expect_context::<Actions>(), expect_context::<Notices>());
-    let plan_form = expect_context::<PlanForm>();
-    let open = || view.comparisons.iter().flat_map(|c| &c.primaries);
-    let is_open = open().any(|m| m.verdict == VerdictName::Inconclusive);
-    let needed = open().filter_map(|m| m.more_pairs).filter(|n| *n <= PROPOSED_MAX).max();
-    let lacks = view.pairs.saturating_sub(view.pairs_used);
-    let was_cut_off = view.ended.is_some() && lacks > 0 && !view.periods.is_empty();
+    let engine = expect_context::<EngineClient>();
+    let (actions, notices) = (expect_context::<PageActions>(), expect_context::<NoticeQueue>());
+    let plan_form = expect_context::<PlanFormState>();
+    let primary_metrics = || view.comparisons.iter().flat_map(|c| &c.primaries);
+    let is_inconclusive = primary_metrics().any(|m| m.verdict == ReportedVerdict::Inconclusive);
+    let needed =
+        primary_metrics().filter_map(|m| m.more_pairs).filter(|n| *n <= MAX_SUGGESTED_PAIRS).max();
+    let missing_pairs = view.pairs.saturating_sub(view.pairs_used);
+    let was_interrupted = view.ended.is_some() && missing_pairs > 0 && !view.periods.is_empty();
     let pairs = RwSignal::new(needed.unwrap_or(10).to_string());
-    let busy = Memo::new(move |_| engine.status.with(Status::is_busy));
+    let busy = Memo::new(move |_| engine.status.with(EngineStatus::is_busy));
     let id = StoredValue::new(view.id.clone());
-    let go_on = move |more: u32| {
+    let extend = move |extra_pairs: u32| {
         let id = id.get_value();
         leptos::task::spawn_local(async move {
-            let started = actions.extend_experiment(&id, more, plan_form.key(), None, false).await;
-            notices.check(started);
+            let started = actions
+                .extend_experiment(&id, extra_pairs, plan_form.entered_api_key(), None, false)
+                .await;
+            notices.ok_or_show_error(started);
         });
     };
-    let add = move |_| match decimal(&pairs.get_untracked()) {
-        Some(n) if n >= 1.0 && n.fract() == 0.0 && n < 1e6 => go_on(n as u32),
-        _ => notices.wrong("Pairs to add: give a whole number, 1 or more.".to_string()),
+    let add = move |_| match parse_decimal(&pairs.get_untracked()) {
+        Some(n) if n >= 1.0 && n.fract() == 0.0 && n < 1e6 => extend(n as u32),
+        _ => notices.show_error("Pairs to add: give a whole number, 1 or more.".to_string()),
     };
-    if !is_open && !was_cut_off && !view.extendable {
+    if !is_inconclusive && !was_interrupted && !view.extendable {
         return None;
     }
     Some(view! {
-        <details id="more-pairs" open=was_cut_off>
+        <details id="more-pairs" open=was_interrupted>
             <summary>"More pairs"</summary>
             <div class="row">
-                {was_cut_off
+                {was_interrupted
                     .then(|| {
                         view! {
                             <button
                                 type="button"
                                 class=if view.pairs_used == 0 { "button" } else { "button button-main" }
                                 disabled=move || busy.get()
-                                on:click=move |_| go_on(0)
+                                on:click=move |_| extend(0)
                             >
                                 <Icon name="play" />
-                                {match lacks {
+                                {match missing_pairs {
                                     1 => "Go on: 1 pair is missing".to_string(),
-                                    _ => format!("Go on: {lacks} pairs are missing"),
+                                    _ => format!("Go on: {missing_pairs} pairs are missing"),
                                 }}
                             </button>
                         }

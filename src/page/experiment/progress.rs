@@ -4,23 +4,23 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
-use crate::page::blocks::plain;
-use crate::page::live::Silent;
-use crate::page::parts::{Icon, MethodLink, Simulated};
-use crate::page::state::{Engine, Status};
-use fwit_present::charts::{self, Marks};
-use fwit_present::document::experiment::periods;
-use fwit_present::document::lead::tiles;
-use fwit_present::document::{Link, hint, pictures};
+use crate::page::blocks::render_plain_blocks;
+use crate::page::live::UnresponsiveWorkerWarning;
+use crate::page::parts::{Icon, MethodLink, SimulatedBadge};
+use crate::page::state::{EngineClient, EngineStatus};
+use fwit_present::charts::{self, TimelineMarks};
+use fwit_present::document::experiment::period_charts_block;
+use fwit_present::document::lead::key_metric_tiles;
+use fwit_present::document::{ChartSync, charts_block, hint_block};
 use fwit_present::method::E_VALUES;
-use fwit_present::simulated::{self, Done};
+use fwit_present::simulated::{self, SimulationProgress};
 use fwit_present::{experiment as words, figure};
 use fwit_report::experiment::view::ExperimentView;
-use fwit_report::run::view::Phase;
+use fwit_report::run::view::LiveRunPhase;
 
 #[component]
-pub fn UnderWayView() -> impl IntoView {
-    let engine = expect_context::<Engine>();
+pub fn RunningExperimentView() -> impl IntoView {
+    let engine = expect_context::<EngineClient>();
     let name =
         move || engine.experiment.with(|e| e.as_ref().map(|e| e.name.clone()).unwrap_or_default());
     view! {
@@ -31,18 +31,18 @@ pub fn UnderWayView() -> impl IntoView {
             </p>
             {move || {
                 engine.plan.track();
-                engine.is_simulated().then(|| view! { <p class="badges"><Simulated /></p> })
+                engine.is_simulated().then(|| view! { <p class="badges"><SimulatedBadge /></p> })
             }}
         </div>
-        <Silent engine />
-        <Progress engine />
-        <Safe engine />
-        <SoFar engine />
+        <UnresponsiveWorkerWarning engine />
+        <ExperimentProgressBar engine />
+        <ConfirmedFindings engine />
+        <FinishedPairs engine />
         <h2>"This period"</h2>
-        {plain(move || engine.live.with(|live| {
+        {render_plain_blocks(move || engine.live.with(|live| {
             let total_s = live.total_us as f64 / 1e6;
-            let chart = charts::live(&engine.history.read(), Marks::of(live), total_s);
-            vec![tiles(live), pictures(220.0, Link::None, vec![chart])]
+            let chart = charts::live_latency_chart(&engine.history.read(), TimelineMarks::from_run(live), total_s);
+            vec![key_metric_tiles(live), charts_block(220.0, ChartSync::None, vec![chart])]
         }))}
         <p class="more-link"><a class="button" href="#/run">"See this period live"</a></p>
     }
@@ -50,11 +50,11 @@ pub fn UnderWayView() -> impl IntoView {
 
 /// Findings that are already valid, even if the user has looked at the results many times.
 #[component]
-fn Safe(engine: Engine) -> impl IntoView {
+fn ConfirmedFindings(engine: EngineClient) -> impl IntoView {
     let claims = Memo::new(move |_| {
         engine.experiment.with(|e| {
             let progress = e.as_ref().and_then(|e| e.progress.as_ref())?;
-            (!progress.claims.is_empty()).then(|| words::safe(progress))
+            (!progress.claims.is_empty()).then(|| words::anytime_valid_claims(progress))
         })
     });
     move || {
@@ -77,79 +77,91 @@ fn Safe(engine: Engine) -> impl IntoView {
 
 /// The finished pairs.
 #[component]
-fn SoFar(engine: Engine) -> impl IntoView {
+fn FinishedPairs(engine: EngineClient) -> impl IntoView {
     let view = Memo::new_with_compare(
-        move |_| engine.experiment.with(|e| e.as_ref()?.so_far.clone()),
+        move |_| engine.experiment.with(|e| e.as_ref()?.interim_result.clone()),
         |old, new| {
             // Each period changes the experiment, but its pairs change only when one is over.
-            let place = |view: Option<&Option<Arc<ExperimentView>>>| {
+            let pointer = |view: Option<&Option<Arc<ExperimentView>>>| {
                 view.and_then(Option::as_ref).map(Arc::as_ptr)
             };
-            place(old) != place(new)
+            pointer(old) != pointer(new)
         },
     );
-    plain(move || match view.get() {
-        None => vec![hint("The first pair is running. Each finished pair appears here.")],
+    render_plain_blocks(move || match view.get() {
+        None => vec![hint_block("The first pair is running. Each finished pair appears here.")],
         Some(view) => {
-            vec![periods(&view), hint("This may still be chance: the result says what is proven.")]
+            vec![
+                period_charts_block(&view),
+                hint_block("This may still be chance: the result says what is proven."),
+            ]
         }
     })
 }
 
 #[component]
-fn Progress(engine: Engine) -> impl IntoView {
-    let stopping = Memo::new(move |_| engine.status.get() == Status::Stopping);
+fn ExperimentProgressBar(engine: EngineClient) -> impl IntoView {
+    let stopping = Memo::new(move |_| engine.status.get() == EngineStatus::Stopping);
     let text = Memo::new(move |_| {
         engine.experiment.with(|e| match e.as_ref() {
-            Some(e) => e
-                .progress
-                .as_ref()
-                .map_or_else(|| "Starting".into(), |p| words::progress(p, &e.variants)),
+            Some(e) => e.progress.as_ref().map_or_else(
+                || "Starting".into(),
+                |p| words::experiment_progress_message(p, &e.variants),
+            ),
             None => String::new(),
         })
     });
     // The snapshot knows the current period better than the experiment's own progress.
-    let within = move || {
+    let period_elapsed_us = move || {
         engine.live.with(|l| match l.phase {
-            Phase::Starting => 0,
-            Phase::Draining => l.total_us,
+            LiveRunPhase::Starting => 0,
+            LiveRunPhase::Draining => l.total_us,
             _ => l.elapsed_us.min(l.total_us),
         })
     };
-    let value_of = move |get: fn(&fwit_report::experiment::view::Progress, u64) -> u64| {
-        let within = within();
-        engine
-            .experiment
-            .with(|e| e.as_ref().and_then(|e| e.progress.as_ref()).map_or(0, |p| get(p, within)))
-    };
-    let share = Memo::new(move |_| {
-        value_of(|p, within| {
-            let done = p.elapsed_us.saturating_add(within);
+    let value_of =
+        move |get: fn(&fwit_report::experiment::view::ExperimentProgress, u64) -> u64| {
+            let period_elapsed_us = period_elapsed_us();
+            engine.experiment.with(|e| {
+                e.as_ref()
+                    .and_then(|e| e.progress.as_ref())
+                    .map_or(0, |p| get(p, period_elapsed_us))
+            })
+        };
+    let progress_permille = Memo::new(move |_| {
+        value_of(|p, period_elapsed_us| {
+            let done = p.elapsed_us.saturating_add(period_elapsed_us);
             let all = p.elapsed_us.saturating_add(p.left_us);
             done.saturating_mul(1_000).checked_div(all).unwrap_or(0).min(1_000)
         })
     });
-    let left = Memo::new(move |_| {
-        let rest = value_of(|p, within| p.left_us.saturating_sub(within));
+    let time_left = Memo::new(move |_| {
+        let remaining_us =
+            value_of(|p, period_elapsed_us| p.left_us.saturating_sub(period_elapsed_us));
         if engine.is_simulated() {
-            let elapsed_us = value_of(|p, within| p.elapsed_us.saturating_add(within));
-            let total_us = elapsed_us.saturating_add(rest);
-            let done = Done { elapsed_us, total_us, passed_s: engine.passed_s() };
-            return simulated::left(done).unwrap_or_default();
+            let elapsed_us =
+                value_of(|p, period_elapsed_us| p.elapsed_us.saturating_add(period_elapsed_us));
+            let total_us = elapsed_us.saturating_add(remaining_us);
+            let done = SimulationProgress { elapsed_us, total_us, wall_time_s: engine.elapsed_s() };
+            return simulated::describe_time_remaining(done).unwrap_or_default();
         }
-        if rest == 0 { String::new() } else { format!("about {} left", figure::clock(rest)) }
+        if remaining_us == 0 {
+            String::new()
+        } else {
+            format!("about {} left", figure::format_clock_time(remaining_us))
+        }
     });
     view! {
         <div class="progress">
             <progress
                 max="1000"
-                prop:value=move || share.get() as u32
+                prop:value=move || progress_permille.get() as u32
                 aria-label="Progress of the experiment"
             ></progress>
             <span class="progress-phase">
                 {move || if stopping.get() { "stopping".to_string() } else { text.get() }}
             </span>
-            <span class="progress-left">{left}</span>
+            <span class="progress-left">{time_left}</span>
             <button
                 type="button"
                 class="button button-stop"

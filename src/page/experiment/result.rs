@@ -4,27 +4,27 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
-use super::more::MorePairs;
+use super::more::AddPairsPanel;
 use crate::browser::files;
-use crate::page::actions::Actions;
-use crate::page::blocks::{Interaction, computed};
-use crate::page::labels::LabelsLine;
-use crate::page::load::load;
+use crate::page::actions::PageActions;
+use crate::page::blocks::{DocumentInteraction, memo_without_eq};
+use crate::page::labels::TagsAndNoteLine;
+use crate::page::load::detached_resource;
 use crate::page::parts::Icon;
-use crate::page::sections::{DocumentView, SaveButtons, byline};
-use crate::page::state::{Library, Notices, go};
+use crate::page::sections::{DocumentView, SaveDocumentButtons, render_byline};
+use crate::page::state::{NoticeQueue, RunLibrary, navigate_to};
 use fwit_messages::OpenedExperiment;
 use fwit_present::document::Document;
-use fwit_present::document::experiment::document;
-use fwit_present::library::{Card, file_name};
+use fwit_present::document::experiment::experiment_document;
+use fwit_present::library::{LibraryCard, run_file_name};
 use fwit_present::route::Route;
-use fwit_present::view_state::Tab;
+use fwit_present::view_state::ResultTab;
 
 /// Opens an experiment of the library by its id, and shows it.
 #[component]
-pub fn ExperimentResult(id: String) -> impl IntoView {
-    let library = expect_context::<Library>();
-    let opened = load(move || {
+pub fn ExperimentResultView(id: String) -> impl IntoView {
+    let library = expect_context::<RunLibrary>();
+    let opened = detached_resource(move || {
         let id = id.clone();
         async move { library.open_experiment(&id).await }
     });
@@ -40,65 +40,65 @@ pub fn ExperimentResult(id: String) -> impl IntoView {
             </section>
         }
         .into_any(),
-        Some(Ok(opened)) => view! { <Whole opened /> }.into_any(),
+        Some(Ok(opened)) => view! { <ExperimentResultBody opened /> }.into_any(),
     }
 }
 
 #[component]
-fn Whole(opened: Arc<OpenedExperiment>) -> impl IntoView {
+fn ExperimentResultBody(opened: Arc<OpenedExperiment>) -> impl IntoView {
     let (shown, extended, id) = (opened.clone(), opened.clone(), opened.view.id.clone());
-    let document = computed(move || document(&shown.view));
+    let document = memo_without_eq(move || experiment_document(&shown.view));
     let control =
-        Callback::new(move |_| view! { <MorePairs opened=extended.clone() /> }.into_any());
-    let with = Interaction { control: Some(control), ..Interaction::default() };
+        Callback::new(move |_| view! { <AddPairsPanel opened=extended.clone() /> }.into_any());
+    let with = DocumentInteraction { control: Some(control), ..DocumentInteraction::default() };
     view! {
         <article class="result experiment">
             <header class="view-head">
                 <div class="view-head-row">
                     <h1>{move || document.read().title.clone()}</h1>
-                    <Acts opened document />
+                    <ExperimentActions opened document />
                 </div>
-                <div class="row byline">{byline(document)} <LabelsLine id /></div>
+                <div class="row byline">{render_byline(document)} <TagsAndNoteLine id /></div>
             </header>
-            <DocumentView document tab=RwSignal::new(Tab::Charts) with />
+            <DocumentView document tab=RwSignal::new(ResultTab::Charts) with />
         </article>
     }
 }
 
 #[component]
-fn Acts(opened: Arc<OpenedExperiment>, document: Memo<Document>) -> impl IntoView {
-    let (actions, notices) = (expect_context::<Actions>(), expect_context::<Notices>());
-    let library = expect_context::<Library>();
-    let lighter = opened.view.lighter.clone();
+fn ExperimentActions(opened: Arc<OpenedExperiment>, document: Memo<Document>) -> impl IntoView {
+    let (actions, notices) = (expect_context::<PageActions>(), expect_context::<NoticeQueue>());
+    let library = expect_context::<RunLibrary>();
+    let lighter = opened.view.half_load_setup.clone();
     // Without a counted pair, the lighter load is the main action.
-    let nothing = opened.view.pairs_used == 0;
-    let (saved, is_benchmark) = (opened.clone(), opened.view.is_benchmark);
-    let (again, removed) = (opened.clone(), opened);
+    let has_no_pairs = opened.view.pairs_used == 0;
+    let (for_download, is_benchmark) = (opened.clone(), opened.view.is_benchmark);
+    let (for_setup, for_delete) = (opened.clone(), opened);
     view! {
         <div class="row acts">
             <button
                 type="button"
                 class="button"
                 on:click=move |_| {
-                    let name = file_name(&saved.view.name, &saved.view.id);
-                    let saved = saved.clone();
+                    let name = run_file_name(&for_download.view.name, &for_download.view.id);
+                    let for_download = for_download.clone();
                     leptos::task::spawn_local(async move {
-                        let kept = library.file(&saved.view.id).await;
-                        let json = kept.unwrap_or_else(|_| saved.json.clone());
-                        notices.check(files::save(&name, "application/json", &json));
+                        let stored = library.latest_file_text(&for_download.view.id).await;
+                        let json = stored.unwrap_or_else(|_| for_download.json.clone());
+                        notices.ok_or_show_error(files::download_text_file(&name, "application/json", &json));
                     });
                 }
             >
                 <Icon name="down" />
                 "Save JSON"
             </button>
-            <SaveButtons document name="experiment" />
+            <SaveDocumentButtons document name="experiment" />
             <button
                 type="button"
                 class="button"
                 hidden=is_benchmark
                 on:click=move |_| {
-                    notices.check(actions.set_up(&again.json));
+                    notices.ok_or_show_error(actions.open_in_experiment_form(&for_setup.json));
                 }
             >
                 <Icon name="play" />
@@ -106,13 +106,13 @@ fn Acts(opened: Arc<OpenedExperiment>, document: Memo<Document>) -> impl IntoVie
             </button>
             {lighter
                 .map(|(json, load)| {
-                    let class = if nothing { "button button-main" } else { "button" };
+                    let class = if has_no_pairs { "button button-main" } else { "button" };
                     view! {
                         <button
                             type="button"
                             class=class
                             on:click=move |_| {
-                                notices.check(actions.set_up(&json));
+                                notices.ok_or_show_error(actions.open_in_experiment_form(&json));
                             }
                         >
                             <Icon name="play" />
@@ -125,9 +125,9 @@ fn Acts(opened: Arc<OpenedExperiment>, document: Memo<Document>) -> impl IntoVie
                 type="button"
                 class="button-quiet"
                 on:click=move |_| {
-                    let card = Card::of_experiment(&removed.view, removed.json.len() as u64);
-                    actions.delete_all(vec![card]);
-                    go(&Route::LIBRARY);
+                    let card = LibraryCard::from_experiment(&for_delete.view, for_delete.json.len() as u64);
+                    actions.delete_with_undo(vec![card]);
+                    navigate_to(&Route::LIBRARY);
                 }
             >
                 <Icon name="trash" />

@@ -3,25 +3,32 @@
 
 use leptos::prelude::*;
 
-use super::design::{Extension, PlannedPairs};
-use super::variants::Variants;
+use super::design::{ExtensionSettings, RequiredPairsHint};
+use super::variants::VariantsEditor;
 use crate::browser::document;
 use crate::browser::files;
-use crate::page::actions::Actions;
-use crate::page::parts::{FilePicker, Icon, failures};
-use crate::page::plan_form::{AddressButtons, AddressNotes, Field, Summary, find_before_start};
-use crate::page::state::{Engine, ExperimentForm, Notices, PlanForm, Status};
-use fwit_form::address_words::connections;
+use crate::page::actions::PageActions;
+use crate::page::parts::{FilePicker, Icon, render_error_list};
+use crate::page::plan_form::{
+    ExtraAddressButtons, ExtraAddressNotes, FormErrorSummary, TextField,
+    find_addresses_before_start,
+};
+use crate::page::state::{
+    EngineClient, EngineStatus, ExperimentFormState, NoticeQueue, PlanFormState,
+};
+use fwit_form::address_words::summarize_connections;
 use fwit_form::experiment_form;
 use fwit_model::plan::PlanDraft;
 use fwit_present::{experiment as words, sentence};
-use fwit_report::experiment::{Experiment, ExperimentDraft, Template, pairs_for_claim};
+use fwit_report::experiment::{
+    Experiment, ExperimentDraft, ExperimentTemplate, min_pairs_for_order,
+};
 
 /// Functions that read and write a text of the draft.
-type Text = (fn(&ExperimentDraft) -> String, fn(&mut ExperimentDraft, String));
+type TextAccessors = (fn(&ExperimentDraft) -> String, fn(&mut ExperimentDraft, String));
 
 /// Path, label, unit, hint and text of the plain fields.
-const FIELDS: [(&str, &str, &str, &str, Text); 4] = [
+const DESIGN_FIELDS: [(&str, &str, &str, &str, TextAccessors); 4] = [
     (
         "name",
         "Name",
@@ -53,54 +60,67 @@ const FIELDS: [(&str, &str, &str, &str, Text); 4] = [
 ];
 
 /// Path, label and index of each margin.
-const MARGINS: [(&str, &str, usize); 3] =
+const MARGIN_FIELDS: [(&str, &str, usize); 3] =
     [("margins.throughput", "Throughput", 0), ("margins.p50", "p50", 1), ("margins.p99", "p99", 3)];
 
 #[component]
-pub fn SetUp() -> impl IntoView {
-    let (plan_form, form) = (expect_context::<PlanForm>(), expect_context::<ExperimentForm>());
-    let engine = expect_context::<Engine>();
-    let (actions, notices) = (expect_context::<Actions>(), expect_context::<Notices>());
+pub fn ExperimentSetupForm() -> impl IntoView {
+    let (plan_form, form) =
+        (expect_context::<PlanFormState>(), expect_context::<ExperimentFormState>());
+    let engine = expect_context::<EngineClient>();
+    let (actions, notices) = (expect_context::<PageActions>(), expect_context::<NoticeQueue>());
     let start = move || {
-        if valid(form).is_none() {
+        if experiment_or_show_problems(form).is_none() {
             return;
         }
-        find_before_start(plan_form, engine, notices, move || {
-            let Some(experiment) = valid(form) else { return };
-            if let Ok(plan) = plan_form.draft.with_untracked(PlanDraft::plan) {
-                plan_form.remember(&plan);
+        find_addresses_before_start(plan_form, engine, notices, move || {
+            let Some(experiment) = experiment_or_show_problems(form) else { return };
+            if let Ok(plan) = plan_form.draft.with_untracked(PlanDraft::to_plan) {
+                plan_form.save_as_last_plan(&plan);
             }
-            notices.check(actions.start_experiment(&experiment, plan_form.key(), None, false));
+            notices.ok_or_show_error(actions.start_experiment(
+                &experiment,
+                plan_form.entered_api_key(),
+                None,
+                false,
+            ));
         });
     };
-    let tight = Memo::new(move |_| {
-        let plan = plan_form.draft.with(PlanDraft::plan).ok()?;
-        plan_form.address_book.with(|book| Some(connections(&plan, book)?.tight))
+    let lacks_connections = Memo::new(move |_| {
+        let plan = plan_form.draft.with(PlanDraft::to_plan).ok()?;
+        plan_form
+            .address_cache
+            .with(|cache| Some(summarize_connections(&plan, cache)?.is_insufficient))
     });
-    let few = fwit_engine::environment::Room::BROWSER.address;
+    let connections_per_origin = fwit_engine::environment::ConcurrencyLimits::BROWSER.per_address;
     if form.draft.with_untracked(Option::is_none) {
-        form.ask(plan_form, Template::Sticky);
+        form.apply_template(plan_form, ExperimentTemplate::Sticky);
     }
     let has_draft = Memo::new(move |_| form.draft.with(Option::is_some));
-    let fitting = Memo::new(move |_| {
-        plan_form
-            .draft
-            .with(|d| Template::ALL.into_iter().filter(|t| t.fits(d)).collect::<Vec<_>>())
+    let applicable_templates = Memo::new(move |_| {
+        plan_form.draft.with(|d| {
+            ExperimentTemplate::ALL
+                .into_iter()
+                .filter(|t| t.is_applicable_to(d))
+                .collect::<Vec<_>>()
+        })
     });
-    let asked = move |template: Template| {
-        let plan = plan_form.draft.with(|d| d.plan().ok());
-        let asks = |d: &Option<ExperimentDraft>| {
-            d.as_ref().zip(plan.as_ref()).is_some_and(|(draft, plan)| template.asks(draft, plan))
+    let is_selected = move |template: ExperimentTemplate| {
+        let plan = plan_form.draft.with(|d| d.to_plan().ok());
+        let matches_template = |d: &Option<ExperimentDraft>| {
+            d.as_ref()
+                .zip(plan.as_ref())
+                .is_some_and(|(draft, plan)| template.matches_draft(draft, plan))
         };
-        form.draft.with(asks).to_string()
+        form.draft.with(matches_template).to_string()
     };
-    let question = move |template: Template| {
+    let template_button = move |template: ExperimentTemplate| {
         view! {
             <button
                 type="button"
                 class="choice"
-                aria-pressed=move || asked(template)
-                on:click=move |_| form.ask(plan_form, template)
+                aria-pressed=move || is_selected(template)
+                on:click=move |_| form.apply_template(plan_form, template)
             >
                 <strong>{template.label()}</strong>
             </button>
@@ -108,15 +128,15 @@ pub fn SetUp() -> impl IntoView {
     };
     let plan = Memo::new(move |_| {
         plan_form.draft.with(|d| {
-            d.plan().map_or_else(
+            d.to_plan().map_or_else(
                 |_| "The plan in the form can't start yet: see what it lacks there.".to_string(),
-                |plan| sentence::plan(&plan),
+                |plan| sentence::describe_plan(&plan),
             )
         })
     });
     let failed = move || match engine.status.get() {
-        Status::Failed(messages) if engine.experiment.with_untracked(Option::is_some) => {
-            Some(failures(messages))
+        EngineStatus::Failed(messages) if engine.experiment.with_untracked(Option::is_some) => {
+            Some(render_error_list(messages))
         }
         _ => None,
     };
@@ -139,79 +159,81 @@ pub fn SetUp() -> impl IntoView {
                 </p>
             </div>
             {failed}
-            <Summary
+            <FormErrorSummary
                 form
                 title="The experiment can't start yet"
-                label=experiment_form::label
+                label=experiment_form::experiment_field_label
                 show=move |field: String| {
-                    let id = form.checks.id(&field);
-                    request_animation_frame(move || document::focus(&id));
+                    let id = form.validation.field_id(&field);
+                    request_animation_frame(move || document::reveal_and_focus(&id));
                 }
             />
-            <section class="panel" id=form.checks.id("base") tabindex="-1">
+            <section class="panel" id=form.validation.field_id("base") tabindex="-1">
                 <h2>"Plan"</h2>
                 <p>{plan}</p>
                 <p class="hint">
                     "The plan in the form, but for its duration and warm-up. "
                     <a href="#/">"Change it"</a>
                 </p>
-                <Show when=move || tight.get() == Some(true)>
-                    <AddressNotes form=plan_form />
+                <Show when=move || lacks_connections.get() == Some(true)>
+                    <ExtraAddressNotes form=plan_form />
                     <p class="row">
-                        <AddressButtons form=plan_form />
+                        <ExtraAddressButtons form=plan_form />
                         <button
                             type="button"
                             class="button"
                             on:click=move |_| {
-                                plan_form.draft.update(|draft| draft.set("load.entities", few.to_string()));
+                                plan_form.draft.update(|draft| draft.set_field_text("load.entities", connections_per_origin.to_string()));
                             }
                         >
-                            {format!("{few} clients")}
+                            {format!("{connections_per_origin} clients")}
                         </button>
                     </p>
                 </Show>
             </section>
             <fieldset class="presets questions">
                 <legend>"Question"</legend>
-                {move || fitting.get().into_iter().map(question).collect_view()}
+                {move || applicable_templates.get().into_iter().map(template_button).collect_view()}
             </fieldset>
             <Show when=move || has_draft.get()>
-                <Variants form />
-                <Design form />
-                <ActionBar />
+                <VariantsEditor form />
+                <DesignSettings form />
+                <ExperimentActionBar />
             </Show>
         </form>
     }
 }
 
 /// A field of one line.
-fn field(
-    form: ExperimentForm,
+fn render_text_field(
+    form: ExperimentFormState,
     (path, label, unit, hint): (&'static str, &'static str, &'static str, &'static str),
     value: Signal<String>,
     set: Callback<String>,
 ) -> impl IntoView {
     let keyboard = if path == "name" { "text" } else { "decimal" };
-    view! { <Field form field=path label unit hint keyboard value set /> }
+    view! { <TextField form field=path label unit hint keyboard value set /> }
 }
 
 #[component]
-fn Design(form: ExperimentForm) -> impl IntoView {
-    let plain = FIELDS.map(|(path, label, unit, hint, (get, set))| {
-        field(
+fn DesignSettings(form: ExperimentFormState) -> impl IntoView {
+    let plain = DESIGN_FIELDS.map(|(path, label, unit, hint, (get, set))| {
+        render_text_field(
             form,
             (path, label, unit, hint),
-            Signal::derive(move || form.text(get)),
-            Callback::new(move |text| form.edit(|d| set(d, text))),
+            Signal::derive(move || form.draft_text(get)),
+            Callback::new(move |text| form.edit_draft(|d| set(d, text))),
         )
     });
-    let margins = MARGINS.map(|(path, label, i)| {
-        field(
+    let margins = MARGIN_FIELDS.map(|(path, label, i)| {
+        render_text_field(
             form,
             (path, label, "%", ""),
-            Signal::derive(move || form.text(|d| d.margins.get(i).cloned().unwrap_or_default())),
+            Signal::derive(move || {
+                form.draft_text(|d| d.margins.get(i).cloned().unwrap_or_default())
+            }),
             Callback::new(move |text: String| {
-                form.edit(|d| {
+                form.edit_draft(|d| {
                     if let Some(margin) = d.margins.get_mut(i) {
                         *margin = text;
                     }
@@ -226,8 +248,8 @@ fn Design(form: ExperimentForm) -> impl IntoView {
                 <fieldset>
                     <legend>"Design"</legend>
                     <div class="fields">{plain}</div>
-                    <PlannedPairs form />
-                    <Extension form />
+                    <RequiredPairsHint form />
+                    <ExtensionSettings form />
                 </fieldset>
                 <fieldset>
                     <legend>"Margins"</legend>
@@ -243,27 +265,34 @@ fn Design(form: ExperimentForm) -> impl IntoView {
 }
 
 #[component]
-fn ActionBar() -> impl IntoView {
-    let form = expect_context::<ExperimentForm>();
-    let (engine, notices) = (expect_context::<Engine>(), expect_context::<Notices>());
-    let actions = expect_context::<Actions>();
+fn ExperimentActionBar() -> impl IntoView {
+    let form = expect_context::<ExperimentFormState>();
+    let (engine, notices) = (expect_context::<EngineClient>(), expect_context::<NoticeQueue>());
+    let actions = expect_context::<PageActions>();
     let save = move |_| {
-        let Some(experiment) = valid(form) else { return };
-        let name = fwit_present::library::file_name(&experiment.file.name, "experiment");
-        let json = fwit_model::json::pretty(&experiment.file);
-        notices.check(files::save(&name, "application/json", &json));
+        let Some(experiment) = experiment_or_show_problems(form) else { return };
+        let name = fwit_present::library::run_file_name(&experiment.file.name, "experiment");
+        let json = fwit_model::json::to_pretty_string(&experiment.file);
+        notices.ok_or_show_error(files::download_text_file(&name, "application/json", &json));
     };
-    let busy = Memo::new(move |_| engine.status.with(Status::is_busy));
-    let about = Memo::new(move |_| {
+    let busy = Memo::new(move |_| engine.status.with(EngineStatus::is_busy));
+    let summary = Memo::new(move |_| {
         form.experiment.with(|experiment| match experiment {
             Some(Ok(experiment)) => {
                 let (pairs, needed) = (
-                    experiment.pairs() as u32,
-                    pairs_for_claim(experiment.variants.len(), experiment.file.design.extendable),
+                    experiment.pair_count() as u32,
+                    min_pairs_for_order(
+                        experiment.variants.len(),
+                        experiment.file.design.extendable,
+                    ),
                 );
-                let few = (pairs < needed)
+                let too_few_pairs = (pairs < needed)
                     .then(|| format!(" From {needed} pairs on a difference can be claimed."));
-                format!("{}{}", words::about(experiment), few.unwrap_or_default())
+                format!(
+                    "{}{}",
+                    words::describe_experiment_design(experiment),
+                    too_few_pairs.unwrap_or_default()
+                )
             }
             Some(Err(problems)) => match problems.len() {
                 1 => "One field needs a correction before it can start.".to_string(),
@@ -274,7 +303,7 @@ fn ActionBar() -> impl IntoView {
     });
     view! {
         <div class="actions">
-            <p class="actions-sentence">{about}</p>
+            <p class="actions-sentence">{summary}</p>
             <div class="row">
                 <button type="submit" class="button button-main" disabled=move || busy.get()>
                     <Icon name="play" />
@@ -288,7 +317,7 @@ fn ActionBar() -> impl IntoView {
                 <FilePicker
                     label="Load experiment"
                     accept=".json,.gz,application/json,application/gzip"
-                    on_files=move |files| actions.import(files)
+                    on_files=move |files| actions.import_and_show(files)
                 />
             </div>
             <Show when=move || busy.get()>
@@ -302,13 +331,13 @@ fn ActionBar() -> impl IntoView {
 }
 
 /// Returns the experiment. If the form is not valid, shows the problems and moves the focus there.
-fn valid(form: ExperimentForm) -> Option<Experiment> {
+fn experiment_or_show_problems(form: ExperimentFormState) -> Option<Experiment> {
     let experiment = form.experiment.get_untracked()?;
     experiment
         .map_err(|_| {
-            form.checks.attempted.set(true);
-            let id = form.checks.id("");
-            request_animation_frame(move || document::focus(&id));
+            form.validation.submit_attempted.set(true);
+            let id = form.validation.field_id("");
+            request_animation_frame(move || document::reveal_and_focus(&id));
         })
         .ok()
 }

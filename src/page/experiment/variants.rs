@@ -4,21 +4,23 @@ use leptos::prelude::*;
 
 use crate::browser::document;
 use crate::page::parts::Icon;
-use crate::page::plan_form::{Area, Field, Select};
-use crate::page::state::{ExperimentForm, PlanForm};
-use fwit_form::experiment_form::{field_label, options, variant_label};
+use crate::page::plan_form::{SelectField, TextAreaField, TextField};
+use crate::page::state::{ExperimentFormState, PlanFormState};
+use fwit_form::experiment_form::{cell_options, plan_field_label, variant_label};
 use fwit_model::plan::PlanField;
-use fwit_present::form::keyboard;
-use fwit_report::experiment::VARIANTS_MAX;
+use fwit_present::form::input_mode;
+use fwit_report::experiment::MAX_VARIANTS;
 
 #[component]
-pub fn Variants(form: ExperimentForm) -> impl IntoView {
-    let base = expect_context::<PlanForm>().draft;
+pub fn VariantsEditor(form: ExperimentFormState) -> impl IntoView {
+    let base = expect_context::<PlanFormState>().draft;
     let count = Memo::new(move |_| form.draft.with(|d| d.as_ref().map_or(0, |d| d.variants.len())));
     let names = Memo::new(move |_| {
-        form.draft.with(|d| d.as_ref().map(|d| base.with(|b| d.names(b))).unwrap_or_default())
+        form.draft.with(|d| {
+            d.as_ref().map(|d| base.with(|b| d.default_variant_names(b))).unwrap_or_default()
+        })
     });
-    let alike = Memo::new(move |_| {
+    let are_identical = Memo::new(move |_| {
         form.experiment.with(|experiment| match experiment {
             Some(Ok(experiment)) => {
                 experiment.variants.windows(2).all(|two| two[0].plan == two[1].plan)
@@ -28,26 +30,26 @@ pub fn Variants(form: ExperimentForm) -> impl IntoView {
     });
     let add = move |_| {
         let new = count.get_untracked();
-        form.edit(|d| d.add_variant());
-        show(form, &format!("arms.{new}.name"));
+        form.edit_draft(|d| d.add_variant());
+        focus_field(form, &format!("arms.{new}.name"));
     };
     view! {
-        <fieldset class="panel" id=form.checks.id("arms") tabindex="-1">
+        <fieldset class="panel" id=form.validation.field_id("arms") tabindex="-1">
             <legend>"Variants"</legend>
             {move || {
                 if form.as_text.get() {
-                    view! { <AsText form count names /> }.into_any()
+                    view! { <VariantsTextEditor form count names /> }.into_any()
                 } else {
-                    view! { <AsTable form count names /> }.into_any()
+                    view! { <VariantsTable form count names /> }.into_any()
                 }
             }}
-            <Show when=move || alike.get()>
+            <Show when=move || are_identical.get()>
                 <p class="note">
                     "The variants do not differ: this shows how much the results of one setting vary."
                 </p>
             </Show>
             <div class="row arms-buttons">
-                <Show when=move || count.get() < VARIANTS_MAX>
+                <Show when=move || count.get() < MAX_VARIANTS>
                     <button type="button" class="button" on:click=add>
                         <Icon name="add" />
                         "Add a variant"
@@ -68,15 +70,19 @@ pub fn Variants(form: ExperimentForm) -> impl IntoView {
 }
 
 /// Sets the focus on a field that appears in the next frame.
-fn show(form: ExperimentForm, field: &str) {
-    let id = form.checks.id(field);
-    request_animation_frame(move || document::focus(&id));
+fn focus_field(form: ExperimentFormState, field: &str) {
+    let id = form.validation.field_id(field);
+    request_animation_frame(move || document::reveal_and_focus(&id));
 }
 
 /// The name of a variant. Until the user types one, it is derived from the differences.
-fn name(form: ExperimentForm, i: usize, names: Memo<Vec<String>>) -> impl IntoView {
+fn variant_name_field(
+    form: ExperimentFormState,
+    i: usize,
+    names: Memo<Vec<String>>,
+) -> impl IntoView {
     view! {
-        <Field
+        <TextField
             form
             field=format!("arms.{i}.name")
             of="Name"
@@ -85,10 +91,10 @@ fn name(form: ExperimentForm, i: usize, names: Memo<Vec<String>>) -> impl IntoVi
                 names.with(|n| n.get(i).cloned().unwrap_or_default())
             })
             value=Signal::derive(move || {
-                form.text(|d| d.variants.get(i).map(|variant| variant.name.clone()).unwrap_or_default())
+                form.draft_text(|d| d.variants.get(i).map(|variant| variant.name.clone()).unwrap_or_default())
             })
             set=move |text: String| {
-                form.edit(|d| {
+                form.edit_draft(|d| {
                     if let Some(variant) = d.variants.get_mut(i) {
                         variant.name = text;
                     }
@@ -99,7 +105,11 @@ fn name(form: ExperimentForm, i: usize, names: Memo<Vec<String>>) -> impl IntoVi
 }
 
 /// The button that removes a variant, if there are more than two.
-fn remove(form: ExperimentForm, i: usize, count: usize) -> Option<impl IntoView> {
+fn remove_variant_button(
+    form: ExperimentFormState,
+    i: usize,
+    count: usize,
+) -> Option<impl IntoView> {
     (count > 2).then(|| {
         view! {
             <button
@@ -108,9 +118,9 @@ fn remove(form: ExperimentForm, i: usize, count: usize) -> Option<impl IntoView>
                 aria-label=format!("Remove variant {}", i + 1)
                 title="Remove this variant"
                 on:click=move |_| {
-                    form.edit(|d| d.remove_variant(i));
-                    form.checks.untouch();
-                    show(form, "arms.0.name");
+                    form.edit_draft(|d| d.remove_variant(i));
+                    form.validation.clear_touched();
+                    focus_field(form, "arms.0.name");
                 }
             >
                 <Icon name="trash" />
@@ -120,22 +130,27 @@ fn remove(form: ExperimentForm, i: usize, count: usize) -> Option<impl IntoView>
 }
 
 #[component]
-fn AsTable(form: ExperimentForm, count: Memo<usize>, names: Memo<Vec<String>>) -> impl IntoView {
-    let base = expect_context::<PlanForm>().draft;
+fn VariantsTable(
+    form: ExperimentFormState,
+    count: Memo<usize>,
+    names: Memo<Vec<String>>,
+) -> impl IntoView {
+    let base = expect_context::<PlanFormState>().draft;
     let head = move |count: usize| {
         (0..count)
             .map(|i| {
                 view! {
                     <th scope="col">
-                        <div class="arm-head">{name(form, i, names)} {remove(form, i, count)}</div>
+                        <div class="arm-head">{variant_name_field(form, i, names)} {remove_variant_button(form, i, count)}</div>
                     </th>
                 }
             })
             .collect_view()
     };
     let row = move |field: PlanField, count: usize| {
-        let (label, path) = (field_label(&field.path), field.path.clone());
-        let hint = (!field.hint().is_empty()).then(|| view! { <p class="hint">{field.hint()}</p> });
+        let (label, path) = (plan_field_label(&field.path), field.path.clone());
+        let hint = (!field.form_hint().is_empty())
+            .then(|| view! { <p class="hint">{field.form_hint()}</p> });
         view! {
             <tr>
                 <th scope="row">
@@ -147,8 +162,8 @@ fn AsTable(form: ExperimentForm, count: Memo<usize>, names: Memo<Vec<String>>) -
                             aria-label=format!("{label}: as in the plan in all variants")
                             title="Remove: as in the plan in all variants"
                             on:click=move |_| {
-                                form.edit(|d| d.unpick(&path));
-                                document::focus("x-add");
+                                form.edit_draft(|d| d.deselect_field(&path));
+                                document::reveal_and_focus("x-add");
                             }
                         >
                             <Icon name="trash" />
@@ -156,7 +171,7 @@ fn AsTable(form: ExperimentForm, count: Memo<usize>, names: Memo<Vec<String>>) -
                     </div>
                 </th>
                 {(0..count)
-                    .map(|i| view! { <td>{cell(form, &field, i)}</td> })
+                    .map(|i| view! { <td>{variant_field_cell(form, &field, i)}</td> })
                     .collect_view()}
             </tr>
         }
@@ -179,35 +194,37 @@ fn AsTable(form: ExperimentForm, count: Memo<usize>, names: Memo<Vec<String>>) -
                         let count = count.get();
                         form.rows.get().into_iter().map(|f| row(f, count)).collect_view()
                     }}
-                    {move || view! { <Rest form count=count.get() base /> }}
+                    {move || view! { <OtherChangesRow form count=count.get() base /> }}
                 </tbody>
             </table>
         </div>
-        <AddField form />
+        <AddFieldMenu form />
     }
 }
 
 /// The value of one field in one variant. It has the same control as in the plan form.
-fn cell(form: ExperimentForm, field: &PlanField, i: usize) -> AnyView {
-    let base = expect_context::<PlanForm>().draft;
-    let at = format!("arms.{i}.{}", field.path);
+fn variant_field_cell(form: ExperimentFormState, field: &PlanField, i: usize) -> AnyView {
+    let base = expect_context::<PlanFormState>().draft;
+    let field_path = format!("arms.{i}.{}", field.path);
     let path = StoredValue::new(field.path.to_string());
-    let value = Signal::derive(move || path.with_value(|path| form.text(|d| d.cell(i, path))));
+    let value =
+        Signal::derive(move || path.with_value(|path| form.draft_text(|d| d.cell_text(i, path))));
     let plan = Signal::derive(move || {
-        path.with_value(|path| base.with(|b| b.text(path)).unwrap_or_default())
+        path.with_value(|path| base.with(|b| b.field_text(path)).unwrap_or_default())
     });
-    let set = move |text: String| path.with_value(|path| form.edit(|d| d.set_cell(i, path, &text)));
-    let (field_name, label) = (field_label(&field.path), variant_label(i));
-    if options(field, "", "").is_empty() {
+    let set =
+        move |text: String| path.with_value(|path| form.edit_draft(|d| d.set_cell(i, path, &text)));
+    let (field_name, label) = (plan_field_label(&field.path), variant_label(i));
+    if cell_options(field, "", "").is_empty() {
         let placeholder = Signal::derive(move || format!("plan: {}", plan.get()));
         view! {
-            <Field
+            <TextField
                 form
-                field=at
+                field=field_path
                 of=field_name
                 label
                 unit=field.unit
-                keyboard=keyboard(field.kind)
+                keyboard=input_mode(field.kind)
                 placeholder
                 value
                 set
@@ -216,22 +233,28 @@ fn cell(form: ExperimentForm, field: &PlanField, i: usize) -> AnyView {
         .into_any()
     } else {
         let field = field.clone();
-        let options = Signal::derive(move || options(&field, &plan.get(), &value.get()));
-        view! { <Select form field=at of=field_name label options value set /> }.into_any()
+        let options = Signal::derive(move || cell_options(&field, &plan.get(), &value.get()));
+        view! { <SelectField form field=field_path of=field_name label options value set /> }
+            .into_any()
     }
 }
 
 /// The changes of variants that have no row in the table, and the problems of a variant as a whole.
 #[component]
-fn Rest(
-    form: ExperimentForm,
+fn OtherChangesRow(
+    form: ExperimentFormState,
     count: usize,
     base: RwSignal<fwit_model::plan::PlanDraft>,
 ) -> impl IntoView {
     let variants = Memo::new(move |_| {
         let variant = |i: usize| {
-            let rest = form.draft.with(|d| d.as_ref().map(|d| base.with(|b| d.rest(i, b))));
-            (rest.unwrap_or_default(), form.checks.messages(&format!("arms.{i}.changes")))
+            let rest = form
+                .draft
+                .with(|d| d.as_ref().map(|d| base.with(|b| d.changes_outside_table(i, b))));
+            (
+                rest.unwrap_or_default(),
+                form.validation.visible_messages(&format!("arms.{i}.changes")),
+            )
         };
         (0..count).map(variant).collect::<Vec<_>>()
     });
@@ -242,14 +265,14 @@ fn Rest(
         let first = variants
             .with_untracked(|variants| variants.iter().position(|(lines, _)| !lines.is_empty()));
         form.as_text.set(true);
-        show(form, &format!("arms.{}.changes", first.unwrap_or_default()));
+        focus_field(form, &format!("arms.{}.changes", first.unwrap_or_default()));
     };
     let cells = move || {
         let cell = |(i, (lines, problems)): (usize, (Vec<String>, Vec<String>))| {
-            let says = !(lines.is_empty() && problems.is_empty());
+            let has_content = !(lines.is_empty() && problems.is_empty());
             view! {
-                <td id=form.checks.id(&format!("arms.{i}.changes")) tabindex="-1">
-                    {says.then(|| view! { <span class="arm-of-cell">{variant_label(i)}</span> })}
+                <td id=form.validation.field_id(&format!("arms.{i}.changes")) tabindex="-1">
+                    {has_content.then(|| view! { <span class="arm-of-cell">{variant_label(i)}</span> })}
                     {lines.into_iter().map(|l| view! { <code>{l}</code> }).collect_view()}
                     <div class="problems">
                         {problems.into_iter().map(|m| view! { <p>{m}</p> }).collect_view()}
@@ -282,30 +305,31 @@ fn Rest(
 
 /// The list of fields that have no row yet.
 #[component]
-fn AddField(form: ExperimentForm) -> impl IntoView {
-    let base = expect_context::<PlanForm>().draft;
-    let free = Memo::new(move |_| {
-        form.draft.with(|d| d.as_ref().map(|d| base.with(|b| d.free_fields(b))).unwrap_or_default())
+fn AddFieldMenu(form: ExperimentFormState) -> impl IntoView {
+    let base = expect_context::<PlanFormState>().draft;
+    let unused_fields = Memo::new(move |_| {
+        form.draft
+            .with(|d| d.as_ref().map(|d| base.with(|b| d.unselected_fields(b))).unwrap_or_default())
     });
     let select = NodeRef::<leptos::html::Select>::new();
     let add = move |_| {
         let Some(select) = select.get_untracked() else { return };
         let path = select.value();
         if path.is_empty() {
-            document::focus("x-add");
+            document::reveal_and_focus("x-add");
             return;
         }
-        form.edit(|d| d.pick(&path));
+        form.edit_draft(|d| d.select_field(&path));
         select.set_value("");
-        show(form, &format!("arms.0.{path}"));
+        focus_field(form, &format!("arms.0.{path}"));
     };
     let groups = move || {
-        let fields = free.get();
+        let fields = unused_fields.get();
         fields
             .chunk_by(|a, b| a.group == b.group)
             .map(|group| {
                 let options = group.iter().map(|field| {
-                    view! { <option value=field.path.to_string()>{field_label(&field.path)}</option> }
+                    view! { <option value=field.path.to_string()>{plan_field_label(&field.path)}</option> }
                 });
                 let label = group.first().map_or("", |field| field.group);
                 view! { <optgroup label=label>{options.collect_view()}</optgroup> }
@@ -328,21 +352,25 @@ fn AddField(form: ExperimentForm) -> impl IntoView {
 }
 
 #[component]
-fn AsText(form: ExperimentForm, count: Memo<usize>, names: Memo<Vec<String>>) -> impl IntoView {
+fn VariantsTextEditor(
+    form: ExperimentFormState,
+    count: Memo<usize>,
+    names: Memo<Vec<String>>,
+) -> impl IntoView {
     let variant = move |i: usize, count: usize| {
         view! {
             <div class="arm-text">
-                <div class="arm-head">{name(form, i, names)} {remove(form, i, count)}</div>
-                <Area
+                <div class="arm-head">{variant_name_field(form, i, names)} {remove_variant_button(form, i, count)}</div>
+                <TextAreaField
                     form
                     field=format!("arms.{i}.changes")
                     of=variant_label(i)
                     label="Changes"
                     value=Signal::derive(move || {
-                        form.text(|d| d.variants.get(i).map(|a| a.changes.clone()).unwrap_or_default())
+                        form.draft_text(|d| d.variants.get(i).map(|a| a.changes.clone()).unwrap_or_default())
                     })
                     set=move |text: String| {
-                        form.edit(|d| {
+                        form.edit_draft(|d| {
                             if let Some(variant) = d.variants.get_mut(i) {
                                 variant.changes = text;
                             }

@@ -2,20 +2,20 @@
 
 use leptos::prelude::*;
 
-use super::tools::SEARCH;
+use super::tools::SEARCH_FIELD_ID;
 use crate::browser::document;
-use crate::page::actions::Actions;
+use crate::page::actions::PageActions;
 use crate::page::parts::Icon;
-use crate::page::state::{Library, LibraryList, Notices, go};
-use fwit_present::library::{Card, CardKind};
+use crate::page::state::{LibraryListState, NoticeQueue, RunLibrary, navigate_to};
+use fwit_present::library::{LibraryCard, LibraryCardKind};
 use fwit_present::library_words;
-use fwit_present::route::{Route, TrendOf};
+use fwit_present::route::{Route, TrendQuery};
 
 /// The selected cards, newest first.
-fn chosen(library: Library, list: LibraryList) -> Vec<Card> {
+fn selected_cards(library: RunLibrary, list: LibraryListState) -> Vec<LibraryCard> {
     library.cards.with(|cards| {
-        list.choice.with(|choice| {
-            cards.iter().flatten().filter(|card| choice.has(&card.id)).cloned().collect()
+        list.selection.with(|choice| {
+            cards.iter().flatten().filter(|card| choice.contains(&card.id)).cloned().collect()
         })
     })
 }
@@ -24,22 +24,23 @@ fn chosen(library: Library, list: LibraryList) -> Vec<Card> {
 /// selected.
 #[component]
 pub(super) fn CompareButton() -> impl IntoView {
-    let (library, list) = (expect_context::<Library>(), expect_context::<LibraryList>());
-    let (actions, notices) = (expect_context::<Actions>(), expect_context::<Notices>());
+    let (library, list) = (expect_context::<RunLibrary>(), expect_context::<LibraryListState>());
+    let (actions, notices) = (expect_context::<PageActions>(), expect_context::<NoticeQueue>());
     let counts = Memo::new(move |_| {
-        let chosen = chosen(library, list);
-        let experiments = chosen.iter().filter(|card| card.kind == CardKind::Experiment).count();
-        (chosen.len(), experiments)
+        let selected = selected_cards(library, list);
+        let experiments =
+            selected.iter().filter(|card| card.kind == LibraryCardKind::Experiment).count();
+        (selected.len(), experiments)
     });
-    let act = move |_| {
+    let on_click = move |_| {
         // Older runs first, because the later ones are compared with the first.
-        let ids = untrack(|| chosen(library, list)).into_iter().rev().map(|card| card.id);
+        let ids = untrack(|| selected_cards(library, list)).into_iter().rev().map(|card| card.id);
         let ids: Vec<String> = ids.collect();
         if counts.get_untracked().1 == 0 {
-            go(&Route::Compare(ids.into()));
+            navigate_to(&Route::Compare(ids.into()));
         } else {
             leptos::task::spawn_local(async move {
-                notices.check(actions.combine_experiments(&ids).await);
+                notices.ok_or_show_error(actions.combine_experiments(&ids).await);
             });
         }
     };
@@ -52,7 +53,7 @@ pub(super) fn CompareButton() -> impl IntoView {
                 all < 2 || (experiments > 0 && experiments < all)
             }
             title="Choose two or more runs to compare, or experiments of one plan to combine"
-            on:click=act
+            on:click=on_click
         >
             {move || match counts.get() {
                 (n, 0) if n >= 2 => format!("Compare {n} runs"),
@@ -69,15 +70,15 @@ pub(super) fn CompareButton() -> impl IntoView {
 /// search finds.
 #[component]
 pub(super) fn TrendButton(search: Memo<String>) -> impl IntoView {
-    let (library, list) = (expect_context::<Library>(), expect_context::<LibraryList>());
+    let (library, list) = (expect_context::<RunLibrary>(), expect_context::<LibraryListState>());
     let show = move |_| {
-        let runs = untrack(|| chosen(library, list)).into_iter();
+        let runs = untrack(|| selected_cards(library, list)).into_iter();
         let ids: Vec<String> =
-            runs.filter(|card| card.kind == CardKind::Run).map(|card| card.id).collect();
-        go(&Route::Trend(if ids.len() < 2 {
-            TrendOf { search: search.get_untracked(), ..TrendOf::default() }
+            runs.filter(|card| card.kind == LibraryCardKind::Run).map(|card| card.id).collect();
+        navigate_to(&Route::Trend(if ids.len() < 2 {
+            TrendQuery { search: search.get_untracked(), ..TrendQuery::default() }
         } else {
-            TrendOf { ids, ..TrendOf::default() }
+            TrendQuery { ids, ..TrendQuery::default() }
         }));
     };
     view! {
@@ -94,53 +95,54 @@ pub(super) fn TrendButton(search: Memo<String>) -> impl IntoView {
 
 /// The number of selected items, with buttons to tag, export and delete them.
 #[component]
-pub(super) fn Chosen(shown: Memo<Vec<String>>) -> impl IntoView {
-    let (library, list) = (expect_context::<Library>(), expect_context::<LibraryList>());
-    let actions = expect_context::<Actions>();
-    let count = Memo::new(move |_| list.choice.with(|choice| choice.len()));
-    let words = move || {
-        let hidden = shown.with(|shown| list.choice.with(|choice| choice.hidden(shown)));
-        library_words::chosen(count.get(), hidden)
+pub(super) fn BulkActionBar(shown: Memo<Vec<String>>) -> impl IntoView {
+    let (library, list) = (expect_context::<RunLibrary>(), expect_context::<LibraryListState>());
+    let actions = expect_context::<PageActions>();
+    let count = Memo::new(move |_| list.selection.with(|choice| choice.len()));
+    let selection_text = move || {
+        let hidden = shown.with(|shown| list.selection.with(|choice| choice.hidden_count(shown)));
+        library_words::selected_count_label(count.get(), hidden)
     };
-    let none = move |_| {
-        list.choice.update(|choice| choice.clear());
-        document::focus_here(SEARCH);
+    let clear_selection = move |_| {
+        list.selection.update(|choice| choice.clear());
+        document::try_focus(SEARCH_FIELD_ID);
     };
     let delete = move |_| {
         // Moves the focus before the rows are removed.
-        let next = shown.with_untracked(|shown| list.choice.with_untracked(|c| c.next(shown)));
+        let next = shown
+            .with_untracked(|shown| list.selection.with_untracked(|c| c.focus_after_delete(shown)));
         let next = next.map_or_else(|| "main".to_string(), |id| format!("delete-{id}"));
-        document::focus_here(&next);
-        actions.delete_all(untrack(|| chosen(library, list)));
+        document::try_focus(&next);
+        actions.delete_with_undo(untrack(|| selected_cards(library, list)));
     };
     let export = move |_| {
         let cards = match count.get_untracked() {
             0 => library.cards.get_untracked().unwrap_or_default(),
-            _ => untrack(|| chosen(library, list)),
+            _ => untrack(|| selected_cards(library, list)),
         };
-        actions.export(cards, list.export);
+        actions.export_as_zip(cards, list.export_progress);
     };
-    let (typed, notices) = (RwSignal::new(String::new()), expect_context::<Notices>());
+    let (typed, notices) = (RwSignal::new(String::new()), expect_context::<NoticeQueue>());
     let tag = move |event: leptos::ev::SubmitEvent| {
         event.prevent_default();
-        let (cards, tags) = (untrack(|| chosen(library, list)), typed.get_untracked());
+        let (cards, tags) = (untrack(|| selected_cards(library, list)), typed.get_untracked());
         leptos::task::spawn_local(async move {
-            if notices.check(actions.tag_all(cards, &tags).await).is_some() {
+            if notices.ok_or_show_error(actions.add_tags(cards, &tags).await).is_some() {
                 typed.try_set(String::new());
             }
         });
     };
     let exporting = move || {
-        list.export.get().map(|[done, all]| {
+        list.export_progress.get().map(|[done, all]| {
             view! {
                 <span class="row" role="group" aria-label="Export">
                     <progress max=all.to_string() value=done.to_string() aria-label="Exported so far">
                     </progress>
-                    <span>{format!("{done} of {}", library_words::runs(all))}</span>
+                    <span>{format!("{done} of {}", library_words::run_count_label(all))}</span>
                     <button
                         type="button"
                         class="button"
-                        on:click=move |_| list.export.set(None)
+                        on:click=move |_| list.export_progress.set(None)
                     >
                         "Cancel"
                     </button>
@@ -151,10 +153,10 @@ pub(super) fn Chosen(shown: Memo<Vec<String>>) -> impl IntoView {
     view! {
         <div class="row chosen-acts" class:chosen-some=move || { count.get() > 0 }>
             <span role="status">
-                {move || if count.get() > 0 { words() } else { String::new() }}
+                {move || if count.get() > 0 { selection_text() } else { String::new() }}
             </span>
             <Show when=move || { count.get() > 0 }>
-                <button type="button" class="button-quiet" on:click=none>
+                <button type="button" class="button-quiet" on:click=clear_selection>
                     "Clear selection"
                 </button>
             </Show>
@@ -166,7 +168,7 @@ pub(super) fn Chosen(shown: Memo<Vec<String>>) -> impl IntoView {
                 </form>
             </Show>
             {exporting}
-            <Show when=move || list.export.with(Option::is_none)>
+            <Show when=move || list.export_progress.with(Option::is_none)>
                 <button
                     type="button"
                     class="button"

@@ -3,72 +3,73 @@
 use leptos::prelude::*;
 
 use crate::browser::document;
-use crate::browser::environment::{local_day, local_time};
-use crate::page::actions::Actions;
-use crate::page::labels::Tags;
-use crate::page::parts::{Badge, Icon, RenameForm, Simulated, Tone};
-use crate::page::state::{Library, LibraryList, Notices};
+use crate::browser::environment::{format_local_date, format_local_time};
+use crate::page::actions::PageActions;
+use crate::page::labels::TagButtons;
+use crate::page::parts::{Badge, BadgeTone, Icon, RenameForm, SimulatedBadge};
+use crate::page::state::{LibraryListState, NoticeQueue, RunLibrary};
 use fwit_present::figure;
-use fwit_present::library::{Card, CardKind};
-use fwit_present::library_edit::Edit;
+use fwit_present::library::{LibraryCard, LibraryCardKind};
+use fwit_present::library_edit::LibraryEdit;
 use fwit_present::library_words;
 use fwit_present::sentence;
-use fwit_present::source::has_time;
-use fwit_quantities::units::three_digits;
-use fwit_report::run::view::Ended;
+use fwit_present::source::has_start_time;
+use fwit_quantities::units::format_three_digits;
+use fwit_report::run::view::RunEndReason;
 
 /// The id of an element of a row.
-fn place(what: &str, id: &str) -> String {
-    format!("{what}-{id}")
+fn row_element_id(prefix: &str, id: &str) -> String {
+    format!("{prefix}-{id}")
 }
 
 /// When a run began; a dash if its file does not have the time.
-fn when(started_at: &str) -> String {
-    if has_time(started_at) { local_time(started_at) } else { "–".into() }
+fn format_start_time(started_at: &str) -> String {
+    if has_start_time(started_at) { format_local_time(started_at) } else { "–".into() }
 }
 
 #[component]
-pub(super) fn RunRow(
+pub(super) fn LibraryRow(
     id: String,
     shown: Memo<Vec<String>>,
     labelling: RwSignal<Option<String>>,
 ) -> impl IntoView {
-    let (library, list) = (expect_context::<Library>(), expect_context::<LibraryList>());
-    let (actions, notices) = (expect_context::<Actions>(), expect_context::<Notices>());
+    let (library, list) = (expect_context::<RunLibrary>(), expect_context::<LibraryListState>());
+    let (actions, notices) = (expect_context::<PageActions>(), expect_context::<NoticeQueue>());
     let key = StoredValue::new(id.clone());
     let card = Memo::new(move |_| {
         let id = key.get_value();
         library.cards.with(|cards| cards.iter().flatten().find(|c| c.id == id).cloned())
     });
-    let text = move |get: fn(&Card) -> String| {
+    let text = move |get: fn(&LibraryCard) -> String| {
         Memo::new(move |_| card.with(|c| c.as_ref().map(get).unwrap_or_default()))
     };
     let name = text(|c| c.name.clone());
-    let is_chosen = Memo::new(move |_| key.with_value(|id| list.choice.with(|c| c.has(id))));
+    let is_selected =
+        Memo::new(move |_| key.with_value(|id| list.selection.with(|c| c.contains(id))));
     let renaming = RwSignal::new(false);
     let delete = move || {
         let Some(card) = card.get_untracked() else { return };
         // Moves the focus before the row is removed.
         let next = shown.with_untracked(|shown| {
-            let at = shown.iter().position(|id| *id == card.id)?;
-            shown.get(at + 1).or_else(|| shown.get(at.checked_sub(1)?)).cloned()
+            let index = shown.iter().position(|id| *id == card.id)?;
+            shown.get(index + 1).or_else(|| shown.get(index.checked_sub(1)?)).cloned()
         });
-        if !next.is_some_and(|next| document::focus_here(&place("delete", &next))) {
-            document::focus_here("main");
+        if !next.is_some_and(|next| document::try_focus(&row_element_id("delete", &next))) {
+            document::try_focus("main");
         }
-        actions.delete_all(vec![card]);
+        actions.delete_with_undo(vec![card]);
     };
     let renamed = Callback::new(move |new: Option<String>| {
         renaming.set(false);
         let id = key.get_value();
-        document::focus_soon(&place("rename", &id));
+        document::focus_when_rendered(&row_element_id("rename", &id));
         let Some(name) = new else { return };
         leptos::task::spawn_local(async move {
-            let edit = Edit { name: Some(name), ..Edit::default() };
-            notices.check(library.edit(&id, edit).await);
+            let edit = LibraryEdit { name: Some(name), ..LibraryEdit::default() };
+            notices.ok_or_show_error(library.edit_item(&id, edit).await);
         });
     });
-    let keys = move |event: leptos::ev::KeyboardEvent| {
+    let on_keydown = move |event: leptos::ev::KeyboardEvent| {
         if renaming.get_untracked() {
             return;
         }
@@ -83,18 +84,18 @@ pub(super) fn RunRow(
         }
     };
     view! {
-        <tr role="row" class:chosen=move || is_chosen.get() on:keydown=keys>
+        <tr role="row" class:chosen=move || is_selected.get() on:keydown=on_keydown>
             <td class="choose" role="cell">
                 <input
                     type="checkbox"
                     aria-label=move || format!("Choose {}", name.get())
-                    prop:checked=move || is_chosen.get()
+                    prop:checked=move || is_selected.get()
                     on:click=move |event| {
                         let range = event.shift_key();
                         key.with_value(|id| {
                             shown
                                 .with_untracked(|shown| {
-                                    list.choice.update(|c| c.toggle(id, range, shown));
+                                    list.selection.update(|c| c.toggle(id, range, shown));
                                 });
                         });
                     }
@@ -107,28 +108,28 @@ pub(super) fn RunRow(
                         let label = format!("New name of {name}");
                         view! { <RenameForm name label done=renamed /> }.into_any()
                     } else {
-                        view! { <Named card /> }.into_any()
+                        view! { <RunNameCell card /> }.into_any()
                     }
                 }}
             </th>
-            <Figures card />
+            <RunMetricCells card />
             <td class="row-acts" role="cell">
-                <RowButton
-                    id=place("labels", &id)
+                <RowActionButton
+                    id=row_element_id("labels", &id)
                     icon="tag"
                     label=Signal::derive(move || format!("Tags and note of {}", name.get()))
                     title="Tags and note"
                     act=Callback::new(move |()| labelling.set(Some(key.get_value())))
                 />
-                <RowButton
-                    id=place("rename", &id)
+                <RowActionButton
+                    id=row_element_id("rename", &id)
                     icon="pen"
                     label=Signal::derive(move || format!("Rename {}", name.get()))
                     title="Rename (F2)"
                     act=Callback::new(move |()| renaming.set(true))
                 />
-                <RowButton
-                    id=place("delete", &id)
+                <RowActionButton
+                    id=row_element_id("delete", &id)
                     icon="trash"
                     label=Signal::derive(move || format!("Delete {}", name.get()))
                     title="Delete; can be undone"
@@ -141,8 +142,8 @@ pub(super) fn RunRow(
 
 /// The name with the run's badges, tags, answer and note.
 #[component]
-fn Named(card: Memo<Option<Card>>) -> impl IntoView {
-    let text = move |get: fn(&Card) -> String| {
+fn RunNameCell(card: Memo<Option<LibraryCard>>) -> impl IntoView {
+    let text = move |get: fn(&LibraryCard) -> String| {
         Memo::new(move |_| card.with(|c| c.as_ref().map(get).unwrap_or_default()))
     };
     let name = text(|c| c.name.clone());
@@ -153,25 +154,25 @@ fn Named(card: Memo<Option<Card>>) -> impl IntoView {
         card.with(|c| c.as_ref().map(|c| c.labels.tags.clone()).unwrap_or_default())
     });
     let href = text(|c| {
-        let place = if c.kind == CardKind::Run { "run" } else { "experiment" };
-        format!("#/{place}/{}", c.id)
+        let route_prefix = if c.kind == LibraryCardKind::Run { "run" } else { "experiment" };
+        format!("#/{route_prefix}/{}", c.id)
     });
     let badges = move || {
         card.with(|c| {
             c.as_ref().map(|c| {
                 let kind =
-                    (c.kind == CardKind::Experiment).then(|| view! { <Badge text="experiment" /> });
-                let simulated = c.simulated.then(|| view! { <Simulated /> });
+                    (c.kind == LibraryCardKind::Experiment).then(|| view! { <Badge text="experiment" /> });
+                let simulated = c.simulated.then(|| view! { <SimulatedBadge /> });
                 let tool = (!c.tool.is_empty()).then(|| view! { <Badge text=c.tool.clone() /> });
-                let ended = (c.ended != Ended::Completed)
-                    .then(|| view! { <Badge text=sentence::ended(c.ended) tone=Tone::Warn /> });
-                let doubts =
-                    (c.doubts > 0).then(|| view! { <Badge text="warnings" tone=Tone::Warn /> });
-                let goes = (!c.until.is_empty()).then(|| {
-                    let text = format!("will be deleted on {}", local_day(&c.until));
-                    view! { <Badge text tone=Tone::Warn /> }
+                let ended = (c.ended != RunEndReason::Completed)
+                    .then(|| view! { <Badge text=sentence::end_reason_label(c.ended) tone=BadgeTone::Warn /> });
+                let warnings =
+                    (c.warning_count > 0).then(|| view! { <Badge text="warnings" tone=BadgeTone::Warn /> });
+                let expiry = (!c.expires_at.is_empty()).then(|| {
+                    let text = format!("will be deleted on {}", format_local_date(&c.expires_at));
+                    view! { <Badge text tone=BadgeTone::Warn /> }
                 });
-                (kind, tool, simulated, ended, goes, doubts)
+                (kind, tool, simulated, ended, expiry, warnings)
             })
         })
     };
@@ -180,7 +181,7 @@ fn Named(card: Memo<Option<Card>>) -> impl IntoView {
             {name}
         </a>
         {badges}
-        <Tags tags=tags />
+        <TagButtons tags=tags />
         {line("row-answer", text(|c| c.answer.clone()))}
         {line("row-note", text(|c| c.labels.note.clone()))}
     }
@@ -188,32 +189,32 @@ fn Named(card: Memo<Option<Card>>) -> impl IntoView {
 
 /// The plan, the time, and the figures.
 #[component]
-fn Figures(card: Memo<Option<Card>>) -> impl IntoView {
-    let text = move |get: fn(&Card) -> String| {
+fn RunMetricCells(card: Memo<Option<LibraryCard>>) -> impl IntoView {
+    let text = move |get: fn(&LibraryCard) -> String| {
         Memo::new(move |_| card.with(|c| c.as_ref().map(get).unwrap_or_default()))
     };
-    fn percentile(us: Option<u64>) -> String {
-        us.map_or_else(|| "–".to_string(), |us| figure::ms(us as f64))
+    fn format_percentile_ms(us: Option<u64>) -> String {
+        us.map_or_else(|| "–".to_string(), |us| figure::format_ms(us as f64))
     }
-    let plan = text(library_words::plan);
+    let plan = text(library_words::card_plan_summary);
     let has_errors = Memo::new(move |_| card.with(|c| c.as_ref().is_some_and(|c| c.errors > 0)));
     view! {
-        <td class="when" role="cell">{text(|c| when(&c.started_at))}</td>
+        <td class="when" role="cell">{text(|c| format_start_time(&c.started_at))}</td>
         <td class="name run-plan" role="cell" title=move || plan.get()>{plan}</td>
         <td class="number" role="cell" data-label="per second">
-            {text(|c| if c.measured_s > 0.0 { three_digits(c.rate_per_s) } else { "–".into() })}
+            {text(|c| if c.measured_s > 0.0 { format_three_digits(c.rate_per_s) } else { "–".into() })}
         </td>
-        <td class="number" role="cell" data-label="p50 ms">{text(|c| percentile(c.p50_us))}</td>
-        <td class="number" role="cell" data-label="p99 ms">{text(|c| percentile(c.p99_us))}</td>
+        <td class="number" role="cell" data-label="p50 ms">{text(|c| format_percentile_ms(c.p50_us))}</td>
+        <td class="number" role="cell" data-label="p99 ms">{text(|c| format_percentile_ms(c.p99_us))}</td>
         <td class="number" role="cell" data-label="errors" class:wrong=move || has_errors.get()>
-            {text(library_words::errors)}
+            {text(library_words::card_errors_label)}
         </td>
-        <td class="number size" role="cell">{text(|c| figure::bytes(c.bytes))}</td>
+        <td class="number size" role="cell">{text(|c| figure::format_bytes(c.bytes))}</td>
     }
 }
 
 #[component]
-fn RowButton(
+fn RowActionButton(
     id: String,
     icon: &'static str,
     label: Signal<String>,

@@ -3,51 +3,51 @@
 use leptos::prelude::*;
 
 use crate::browser::{document, storage};
-use crate::page::state::{Library, Notices};
-use fwit_present::library_words::{self, Storage};
+use crate::page::state::{NoticeQueue, RunLibrary};
+use fwit_present::library_words::{self, BrowserStorageInfo};
 
 /// The used space, and a button that asks the browser to keep the data.
 #[component]
 pub(super) fn StoragePanel() -> impl IntoView {
-    let (library, notices) = (expect_context::<Library>(), expect_context::<Notices>());
-    let state = RwSignal::new(Storage::default());
+    let (library, notices) = (expect_context::<RunLibrary>(), expect_context::<NoticeQueue>());
+    let state = RwSignal::new(BrowserStorageInfo::default());
     // A change of the saved runs changes the used space.
     Effect::new(move |_| {
         library.cards.track();
         leptos::task::spawn_local(async move {
-            let (usage, quota) = storage::estimate().await;
+            let (usage, quota) = storage::estimate_usage_and_quota().await;
             let persistent = storage::is_persistent().await;
             // The view may no longer exist.
-            state.try_set(Storage { usage, quota, persistent });
+            state.try_set(BrowserStorageInfo { usage, quota, persistent });
         });
     });
-    let keep = move |_| {
+    let request_persistence = move |_| {
         leptos::task::spawn_local(async move {
-            let kept = storage::keep().await;
-            let answer = library_words::answer(kept);
-            if kept == Some(true) {
-                notices.done(answer);
+            let granted = storage::request_persistence().await;
+            let message = library_words::persistence_request_message(granted);
+            if granted == Some(true) {
+                notices.show_success(message);
             } else {
-                notices.wrong(answer);
+                notices.show_error(message);
             }
-            if kept.is_some() {
-                state.try_update(|state| state.persistent = kept);
+            if granted.is_some() {
+                state.try_update(|state| state.persistent = granted);
             }
         });
     };
-    let room = move || {
+    let usage_text = move || {
         let storage = state.get();
-        library
-            .cards
-            .with(|cards| library_words::storage(cards.as_deref().unwrap_or_default(), storage))
+        library.cards.with(|cards| {
+            library_words::describe_storage_usage(cards.as_deref().unwrap_or_default(), storage)
+        })
     };
     view! {
         <section class="storage hint" aria-label="Storage">
             <p>
-                {room} " " {move || library_words::lasts(state.get(), document::is_secure_context())}
+                {usage_text} " " {move || library_words::describe_storage_persistence(state.get(), document::is_secure_context())}
             </p>
             <Show when=move || state.get().persistent == Some(false)>
-                <button type="button" class="button" on:click=keep>
+                <button type="button" class="button" on:click=request_persistence>
                     "Keep this storage"
                 </button>
             </Show>

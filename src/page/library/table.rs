@@ -5,12 +5,12 @@
 
 use leptos::prelude::*;
 
-use super::row::RunRow;
-use crate::page::state::LibraryList;
-use fwit_present::library_order::Column;
+use super::row::LibraryRow;
+use crate::page::state::LibraryListState;
+use fwit_present::library_order::LibrarySortColumn;
 
 #[component]
-pub(super) fn RunTable(
+pub(super) fn LibraryTable(
     shown: Memo<Vec<String>>,
     labelling: RwSignal<Option<String>>,
 ) -> impl IntoView {
@@ -20,18 +20,18 @@ pub(super) fn RunTable(
                 <thead role="rowgroup">
                     <tr role="row">
                         <th scope="col" role="columnheader" class="choose">
-                            <ChooseAll shown />
+                            <SelectAllCheckbox shown />
                         </th>
-                        <Head column=Column::Name name="name" />
-                        <Head column=Column::When name="when" />
+                        <SortableColumnHeader column=LibrarySortColumn::Name name="name" />
+                        <SortableColumnHeader column=LibrarySortColumn::StartTime name="when" />
                         <th scope="col" role="columnheader" class="run-plan">
                             "plan"
                         </th>
-                        <Head column=Column::Rate name="per second" number=true />
-                        <Head column=Column::P50 name="p50" unit="ms" number=true />
-                        <Head column=Column::P99 name="p99" unit="ms" number=true />
-                        <Head column=Column::Errors name="errors" number=true />
-                        <Head column=Column::Size name="size" number=true />
+                        <SortableColumnHeader column=LibrarySortColumn::Rate name="per second" number=true />
+                        <SortableColumnHeader column=LibrarySortColumn::P50 name="p50" unit="ms" number=true />
+                        <SortableColumnHeader column=LibrarySortColumn::P99 name="p99" unit="ms" number=true />
+                        <SortableColumnHeader column=LibrarySortColumn::Errors name="errors" number=true />
+                        <SortableColumnHeader column=LibrarySortColumn::Size name="size" number=true />
                         <th scope="col" role="columnheader" class="acts-head">
                             <span class="visually-hidden">"label, rename, delete"</span>
                         </th>
@@ -39,7 +39,7 @@ pub(super) fn RunTable(
                 </thead>
                 <tbody role="rowgroup">
                     <For each=move || shown.get() key=Clone::clone let:id>
-                        <RunRow id shown labelling />
+                        <LibraryRow id shown labelling />
                     </For>
                 </tbody>
             </table>
@@ -49,20 +49,20 @@ pub(super) fn RunTable(
 
 /// The head of a column. It sorts the table by this column.
 #[component]
-fn Head(
-    column: Column,
+fn SortableColumnHeader(
+    column: LibrarySortColumn,
     name: &'static str,
     #[prop(optional)] unit: &'static str,
     #[prop(optional)] number: bool,
 ) -> impl IntoView {
-    let list = expect_context::<LibraryList>();
-    let sorted = move || list.order.get().aria(column);
+    let list = expect_context::<LibraryListState>();
+    let sorted = move || list.order.get().aria_sort(column);
     view! {
         <th scope="col" role="columnheader" class:number=number aria-sort=sorted>
             <button
                 type="button"
                 class="sort"
-                on:click=move |_| list.order.update(|order| *order = order.clicked(column))
+                on:click=move |_| list.order.update(|order| *order = order.after_header_click(column))
             >
                 {name}
                 {(!unit.is_empty()).then(|| view! { <small>{unit}</small> })}
@@ -73,13 +73,16 @@ fn Head(
 
 /// Selects all visible runs, or none.
 #[component]
-fn ChooseAll(shown: Memo<Vec<String>>) -> impl IntoView {
-    let list = expect_context::<LibraryList>();
-    let all =
-        Memo::new(move |_| shown.with(|shown| list.choice.with(|choice| choice.has_all(shown))));
-    let choose = move |_| {
-        let chosen = all.get_untracked() != Some(true);
-        shown.with_untracked(|shown| list.choice.update(|choice| choice.set_all(shown, chosen)));
+fn SelectAllCheckbox(shown: Memo<Vec<String>>) -> impl IntoView {
+    let list = expect_context::<LibraryListState>();
+    let all = Memo::new(move |_| {
+        shown.with(|shown| list.selection.with(|choice| choice.select_all_state(shown)))
+    });
+    let toggle_all = move |_| {
+        let select = all.get_untracked() != Some(true);
+        shown.with_untracked(|shown| {
+            list.selection.update(|choice| choice.set_all_selected(shown, select))
+        });
     };
     view! {
         <input
@@ -89,7 +92,7 @@ fn ChooseAll(shown: Memo<Vec<String>>) -> impl IntoView {
                    one on"
             prop:checked=move || all.get() == Some(true)
             prop:indeterminate=move || all.get().is_none()
-            on:change=choose
+            on:change=toggle_all
         />
     }
 }

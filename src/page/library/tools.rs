@@ -4,38 +4,38 @@
 use leptos::prelude::*;
 
 use crate::browser::document;
-use crate::page::state::{CurrentRoute, go};
+use crate::page::state::{CurrentRoute, navigate_to};
 use fwit_present::library_words;
 use fwit_present::route::Route;
 
 /// The id of the search field.
-pub(in crate::page) const SEARCH: &str = "runs-search";
+pub(in crate::page) const SEARCH_FIELD_ID: &str = "runs-search";
 
 /// The search field, and the number of visible runs.
 #[component]
-pub(super) fn SearchTools(
+pub(super) fn LibrarySearchBar(
     search: Memo<String>,
     shown: Memo<Vec<String>>,
     count: Memo<Option<usize>>,
 ) -> impl IntoView {
     let route = expect_context::<CurrentRoute>();
     // Typing creates no entries in the browser's history.
-    let type_in = move |text: String| route.replace(Route::Library(text));
+    let set_query = move |text: String| route.replace(Route::Library(text));
     let escape = move |event: leptos::ev::KeyboardEvent| {
         if event.key() == "Escape" && !search.with_untracked(String::is_empty) {
             event.prevent_default();
-            type_in(String::new());
+            set_query(String::new());
         }
     };
-    let words = move || {
+    let count_text = move || {
         let shown = shown.with(Vec::len);
-        library_words::shown(shown, count.get().unwrap_or_default())
+        library_words::visible_count_label(shown, count.get().unwrap_or_default())
     };
     view! {
         <form class="search" role="search" on:submit=|event| event.prevent_default()>
             <input
                 type="search"
-                id=SEARCH
+                id=SEARCH_FIELD_ID
                 aria-label="Search runs"
                 aria-describedby="runs-search-hint"
                 placeholder="Search  ( / )"
@@ -43,11 +43,11 @@ pub(super) fn SearchTools(
                 spellcheck="false"
                 maxlength="500"
                 prop:value=move || search.get()
-                on:input:target=move |event| type_in(event.target().value())
+                on:input:target=move |event| set_query(event.target().value())
                 on:keydown=escape
             />
             <p class="search-count" role="status">
-                {words}
+                {count_text}
             </p>
             <p class="hint" id="runs-search-hint">
                 "Name, tag, note, tool, node. Filters: "<code>"tag:x"</code>", "
@@ -60,13 +60,13 @@ pub(super) fn SearchTools(
 
 /// Shown if the search finds nothing.
 #[component]
-pub(super) fn NothingFound() -> impl IntoView {
+pub(super) fn NoSearchResults() -> impl IntoView {
     let route = expect_context::<CurrentRoute>();
     view! {
         <section class="empty empty-found">
             <h2>"No run matches"</h2>
             <p class="wrap">
-                "None has all of “"{move || route.search()}
+                "None has all of “"{move || route.library_query()}
                 "”. Words are looked for in names, tags, notes, tools, nodes and plans."
             </p>
             <p>
@@ -74,8 +74,8 @@ pub(super) fn NothingFound() -> impl IntoView {
                     type="button"
                     class="button"
                     on:click=move |_| {
-                        go(&Route::LIBRARY);
-                        document::focus_here(SEARCH);
+                        navigate_to(&Route::LIBRARY);
+                        document::try_focus(SEARCH_FIELD_ID);
                     }
                 >
                     "Clear the search"

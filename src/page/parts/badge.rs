@@ -4,7 +4,7 @@ use leptos::prelude::*;
 
 /// The colour of a badge. Its words have the same meaning.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Tone {
+pub enum BadgeTone {
     #[default]
     Plain,
     Good,
@@ -12,13 +12,13 @@ pub enum Tone {
     Bad,
 }
 
-impl Tone {
-    fn class(self) -> &'static str {
+impl BadgeTone {
+    fn css_class(self) -> &'static str {
         match self {
-            Tone::Plain => "badge",
-            Tone::Good => "badge badge-good",
-            Tone::Warn => "badge badge-warn",
-            Tone::Bad => "badge badge-bad",
+            BadgeTone::Plain => "badge",
+            BadgeTone::Good => "badge badge-good",
+            BadgeTone::Warn => "badge badge-warn",
+            BadgeTone::Bad => "badge badge-bad",
         }
     }
 }
@@ -30,13 +30,13 @@ pub fn Badge(
     text: String,
     /// Its colour.
     #[prop(optional)]
-    tone: Tone,
+    tone: BadgeTone,
     /// An explanation that is shown on hover.
     #[prop(optional, into)]
     title: String,
 ) -> impl IntoView {
     view! {
-        <span class=tone.class() title=title>
+        <span class=tone.css_class() title=title>
             {text}
         </span>
     }
@@ -44,6 +44,6 @@ pub fn Badge(
 
 /// Shows that no requests were sent.
 #[component]
-pub fn Simulated() -> impl IntoView {
+pub fn SimulatedBadge() -> impl IntoView {
     view! { <Badge text="simulated" title="Nothing was sent: a model answered" /> }
 }

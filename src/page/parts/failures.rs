@@ -3,7 +3,7 @@
 use leptos::prelude::*;
 
 /// The list is inside of the alert, so that it keeps its role.
-pub fn failures(messages: Vec<String>) -> impl IntoView {
+pub fn render_error_list(messages: Vec<String>) -> impl IntoView {
     let items = messages.into_iter().map(|message| view! { <li>{message}</li> }).collect_view();
     view! { <div role="alert"><ul class="wrong-list">{items}</ul></div> }
 }

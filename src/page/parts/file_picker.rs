@@ -3,7 +3,7 @@
 use leptos::prelude::*;
 
 use super::Icon;
-use crate::browser::files::Picked;
+use crate::browser::files::InputFile;
 
 /// `accept` is a list of file extensions and types that the dialog shows by default.
 #[component]
@@ -13,12 +13,12 @@ pub fn FilePicker(
     #[prop(optional)] multiple: bool,
     #[prop(optional)] folder: bool,
     #[prop(default = "button-quiet")] class: &'static str,
-    on_files: impl Fn(Vec<Picked>) + 'static,
+    on_files: impl Fn(Vec<InputFile>) + 'static,
 ) -> impl IntoView {
     let input = NodeRef::<leptos::html::Input>::new();
-    let picked = move |_| {
+    let on_change = move |_| {
         let Some(input) = input.get_untracked() else { return };
-        let files = Picked::all(input.files());
+        let files = InputFile::from_file_list(input.files());
         // Allows the user to pick the same file again.
         input.set_value("");
         on_files(files);
@@ -45,7 +45,7 @@ pub fn FilePicker(
             tabindex="-1"
             aria-label=label
             node_ref=input
-            on:change=picked
+            on:change=on_change
         />
     }
 }

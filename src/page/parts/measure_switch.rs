@@ -17,7 +17,7 @@ pub fn MeasureSwitch(
                 .into_iter()
                 .map(|m| {
                     view! {
-                        <label title=m.about()>
+                        <label title=m.description()>
                             <input
                                 type="radio"
                                 name="measure"
@@ -30,6 +30,6 @@ pub fn MeasureSwitch(
                 })
                 .collect_view()}
         </fieldset>
-        <p class="hint">{move || measure.get().about()}</p></div>
+        <p class="hint">{move || measure.get().description()}</p></div>
     }
 }

@@ -7,7 +7,7 @@ use super::Icon;
 /// The commands are [`MenuItem`]s. A command or Escape closes the list, and returns the focus to
 /// the button.
 #[component]
-pub fn Menu(
+pub fn DropdownMenu(
     label: &'static str,
     #[prop(optional)] icon: Option<&'static str>,
     children: Children,

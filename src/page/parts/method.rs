@@ -2,20 +2,20 @@
 
 use leptos::prelude::*;
 
-use fwit_present::method::Method;
+use fwit_present::method::StatisticalMethod;
 
 /// A question mark that shows the name of a method on hover, and links to its explanation.
 #[component]
-pub fn MethodLink(method: Method) -> impl IntoView {
+pub fn MethodLink(method: StatisticalMethod) -> impl IntoView {
     view! {
         <a
             class="method"
-            href=method.link()
+            href=method.docs_url()
             target="_blank"
             rel="noopener"
-            title=method.title()
+            title=method.tooltip_text()
             aria-label=format!("Method: {}", method.name)
-            aria-description=method.words
+            aria-description=method.description
         >
             "?"
         </a>

@@ -9,11 +9,11 @@ mod menu;
 mod method;
 mod rename;
 
-pub use badge::{Badge, Simulated, Tone};
-pub use failures::failures;
+pub use badge::{Badge, BadgeTone, SimulatedBadge};
+pub use failures::render_error_list;
 pub use file_picker::FilePicker;
 pub use icon::Icon;
 pub use measure_switch::MeasureSwitch;
-pub use menu::{Menu, MenuItem};
+pub use menu::{DropdownMenu, MenuItem};
 pub use method::{ManualLink, MethodLink};
 pub use rename::RenameForm;

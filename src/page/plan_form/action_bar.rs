@@ -5,138 +5,155 @@ use leptos::prelude::*;
 use super::capacity::CapacityPanel;
 use crate::browser::files;
 use crate::browser::{document, environment};
-use crate::page::actions::Actions;
-use crate::page::parts::{FilePicker, Icon, Menu, MenuItem};
-use crate::page::state::{Check, Engine, ExperimentForm, Notices, PlanForm, Status, Trial};
-use fwit_engine::preflights::forecast;
+use crate::page::actions::PageActions;
+use crate::page::parts::{DropdownMenu, FilePicker, Icon, MenuItem};
+use crate::page::state::{
+    ConnectionCheckState, EngineClient, EngineStatus, ExperimentFormState, NoticeQueue,
+    PlanFormState, TrialState,
+};
+use fwit_engine::preflights::forecast_preflights;
 use fwit_form::preflights;
 use fwit_messages::K6Script;
 use fwit_model::plan::{Plan, PlanDraft, wire};
 use fwit_present::{browser_share, sentence, simulated};
 use fwit_quantities::units::Micros;
-use fwit_report::experiment::Template;
+use fwit_report::experiment::ExperimentTemplate;
 
 /// If the timeout is shorter than this, it is shown before the start.
-const LONG: Micros = Micros(5_000_000);
+const SHORT_TIMEOUT_THRESHOLD: Micros = Micros(5_000_000);
 
 /// Returns the plan. If the draft is not valid, shows the problems and moves the focus there.
-pub fn valid(form: PlanForm) -> Option<Plan> {
-    let plan = form.draft.with_untracked(PlanDraft::plan).ok();
+pub fn plan_or_show_problems(form: PlanFormState) -> Option<Plan> {
+    let plan = form.draft.with_untracked(PlanDraft::to_plan).ok();
     if plan.is_none() {
-        form.checks.attempted.set(true);
-        request_animation_frame(|| document::focus("f"));
+        form.validation.submit_attempted.set(true);
+        request_animation_frame(|| document::reveal_and_focus("f"));
     }
     plan
 }
 
 /// Checks the connections to all nodes, and moves the focus to the report.
-pub fn check(form: PlanForm, engine: Engine) {
-    if let Some(plan) = valid(form) {
-        engine.check(&plan, form.key());
-        request_animation_frame(|| document::focus("check"));
+pub fn check_connections(form: PlanFormState, engine: EngineClient) {
+    if let Some(plan) = plan_or_show_problems(form) {
+        engine.check_connections(&plan, form.entered_api_key());
+        request_animation_frame(|| document::reveal_and_focus("check"));
     }
 }
 
 /// The bar with the buttons, at the end of the form.
 #[component]
-pub fn ActionBar(
+pub fn PlanActionBar(
     /// What is shown above the buttons.
     children: Children,
 ) -> impl IntoView {
     let (form, experiment_form) =
-        (expect_context::<PlanForm>(), expect_context::<ExperimentForm>());
-    let (engine, notices) = (expect_context::<Engine>(), expect_context::<Notices>());
-    let actions = expect_context::<Actions>();
-    let busy = Memo::new(move |_| engine.status.with(Status::is_busy));
+        (expect_context::<PlanFormState>(), expect_context::<ExperimentFormState>());
+    let (engine, notices) = (expect_context::<EngineClient>(), expect_context::<NoticeQueue>());
+    let actions = expect_context::<PageActions>();
+    let busy = Memo::new(move |_| engine.status.with(EngineStatus::is_busy));
     let is_simulated = Memo::new(move |_| form.draft.with(PlanDraft::is_simulated));
-    let checking = Memo::new(move |_| engine.check.get() == Check::Running);
-    let sentence = Memo::new(move |_| {
+    let checking = Memo::new(move |_| engine.check.get() == ConnectionCheckState::Running);
+    let description = Memo::new(move |_| {
         form.draft.with(|d| {
-            d.plan().map_or_else(
+            d.to_plan().map_or_else(
                 |_| String::new(),
                 |plan| {
-                    let takes = simulated::run_takes(&plan);
-                    let takes = takes.map(|t| format!(" Takes {t}.")).unwrap_or_default();
-                    let needs = sentence::needs(&plan).map(|n| format!(" {n}"));
+                    let duration_text = simulated::describe_simulation_duration(&plan);
+                    let duration_text =
+                        duration_text.map(|t| format!(" Takes {t}.")).unwrap_or_default();
+                    let requirements =
+                        sentence::describe_resource_estimate(&plan).map(|n| format!(" {n}"));
                     // The timeout may have been set for another cluster.
                     let timeout = plan.load.timeout;
-                    let fails = if timeout < LONG {
-                        format!(" Requests fail after {}.", sentence::span(timeout))
+                    let timeout_text = if timeout < SHORT_TIMEOUT_THRESHOLD {
+                        format!(
+                            " Requests fail after {}.",
+                            sentence::format_planned_duration(timeout)
+                        )
                     } else {
                         String::new()
                     };
-                    let needs = needs.unwrap_or_default();
-                    format!("{}{takes}{fails}{needs}", sentence::plan(&plan))
+                    let requirements = requirements.unwrap_or_default();
+                    format!(
+                        "{}{duration_text}{timeout_text}{requirements}",
+                        sentence::describe_plan(&plan)
+                    )
                 },
             )
         })
     });
     let has_key = Memo::new(move |_| form.api_key.with(|key| !key.trim().is_empty()));
-    let asked = Memo::new(move |_| {
+    let preflight_warning = Memo::new(move |_| {
         let has_key = has_key.get();
-        let plan = form.draft.with(|d| d.plan().ok())?;
+        let plan = form.draft.with(|d| d.to_plan().ok())?;
         let nodes = engine.check.with(|check| match check {
-            Check::Done(nodes) => nodes.clone(),
+            ConnectionCheckState::Done(nodes) => nodes.clone(),
             _ => Vec::new(),
         });
-        let assumed = preflights::assumed(&nodes, &environment::browser());
-        let list = forecast(&plan, has_key, assumed);
-        preflights::forecast(&list, has_key, assumed, !nodes.is_empty())
+        let assumed =
+            preflights::preflight_assumptions_from_checks(&nodes, &environment::user_agent());
+        let list = forecast_preflights(&plan, has_key, assumed);
+        preflights::describe_preflight_forecast(&list, has_key, assumed, !nodes.is_empty())
     });
     let measuring = Memo::new(move |_| engine.calibration.with(|c| c.running));
     let speed = Memo::new(move |_| {
-        engine.calibration.with(|c| match (c.running, &c.failure, &c.known) {
+        engine.calibration.with(|c| match (c.running, &c.failure, &c.latest) {
             (true, ..) => Some("Measuring how fast this browser is…".to_string()),
             (_, Some(failure), _) => Some(failure.clone()),
-            (_, _, Some(known)) => Some(sentence::calibration(known)),
+            (_, _, Some(known)) => Some(sentence::describe_calibration(known)),
             _ => None,
         })
     });
     // The host of a page never changes.
-    let refused = browser_share::may_measure(&document::host()).err();
-    let may_measure = refused.is_none();
+    let calibration_error = browser_share::check_calibration_allowed(&document::page_host()).err();
+    let may_measure = calibration_error.is_none();
     let calibrate = move |_| {
-        if let Some(plan) = valid(form) {
+        if let Some(plan) = plan_or_show_problems(form) {
             engine.calibrate(&plan, Box::new(|_| {}));
             // The result is shown above the bar, and may be out of view.
-            request_animation_frame(|| document::focus("speed"));
+            request_animation_frame(|| document::reveal_and_focus("speed"));
         }
     };
-    let trying = Memo::new(move |_| engine.trial.get() == Trial::Running);
-    let try_each = move |_| {
-        if let Some(plan) = valid(form) {
-            engine.try_each(&plan, form.key());
-            request_animation_frame(|| document::focus("trial"));
+    let is_trial_running = Memo::new(move |_| engine.trial.get() == TrialState::Running);
+    let run_trial = move |_| {
+        if let Some(plan) = plan_or_show_problems(form) {
+            engine.run_trial(&plan, form.entered_api_key());
+            request_animation_frame(|| document::reveal_and_focus("trial"));
         }
     };
     let copy = move |_| {
-        let Some(plan) = valid(form) else { return };
+        let Some(plan) = plan_or_show_problems(form) else { return };
         actions.copy_plan_link(&plan);
     };
     let save = move |_| {
-        let Some(plan) = valid(form) else { return };
-        let name = fwit_present::library::file_name(&plan.name, "plan");
-        notices.check(files::save(&name, "application/json", &wire::to_json(&plan)));
+        let Some(plan) = plan_or_show_problems(form) else { return };
+        let name = fwit_present::library::run_file_name(&plan.name, "plan");
+        notices.ok_or_show_error(files::download_text_file(
+            &name,
+            "application/json",
+            &wire::plan_to_json(&plan),
+        ));
     };
     let capacity = RwSignal::new(false);
     let exported = RwSignal::new(None);
     let export_k6 = move |_| {
-        if let Some(plan) = valid(form) {
-            engine.ask(K6Script { plan_json: wire::to_json(&plan) }, move |reply| {
-                let saved = reply.and_then(|(file, left_out)| {
-                    files::save(&file.name, &file.mime, &file.text).map(|()| (file.name, left_out))
+        if let Some(plan) = plan_or_show_problems(form) {
+            engine.send_request(K6Script { plan_json: wire::plan_to_json(&plan) }, move |reply| {
+                let saved = reply.and_then(|(file, omissions)| {
+                    files::download_text_file(&file.name, &file.mime, &file.text)
+                        .map(|()| (file.name, omissions))
                 });
-                exported.try_set(notices.check(saved));
+                exported.try_set(notices.ok_or_show_error(saved));
             });
         }
     };
     view! {
-        {move || asked.get().map(|text| view! { <p class="note note-warn">{text}</p> })}
+        {move || preflight_warning.get().map(|text| view! { <p class="note note-warn">{text}</p> })}
         <p class="hint" id="speed" tabindex="-1" aria-live="polite">{speed}</p>
         <CapacityPanel open=capacity />
         <div class="actions">
             {children()}
-            <p class="actions-sentence">{sentence}</p>
+            <p class="actions-sentence">{description}</p>
             <div class="row">
                 <button
                     type="submit"
@@ -153,8 +170,8 @@ pub fn ActionBar(
                     disabled=move || busy.get()
                     title="An experiment: this plan with leader stickiness and without, in turn"
                     on:click=move |_| {
-                        if valid(form).is_some() {
-                            experiment_form.open(form, Template::Sticky);
+                        if plan_or_show_problems(form).is_some() {
+                            experiment_form.open_with_template(form, ExperimentTemplate::Sticky);
                         }
                     }
                 >
@@ -176,24 +193,24 @@ pub fn ActionBar(
                     class="button"
                     hidden=move || is_simulated.get()
                     disabled=move || busy.get() || checking.get()
-                    on:click=move |_| check(form, engine)
+                    on:click=move |_| check_connections(form, engine)
                 >
                     <Icon name="check" />
                     <span>"Check"<span class="wide-only">" connections"</span></span>
                 </button>
                 <span class="spacer"></span>
-                <Menu label="More">
+                <DropdownMenu label="More">
                     <MenuItem
                         label="Send one of each"
                         about="One request of each operation, to see that protocol and nodes fit"
                         disabled=Signal::derive(move || {
-                            is_simulated.get() || busy.get() || trying.get()
+                            is_simulated.get() || busy.get() || is_trial_running.get()
                         })
-                        on_click=try_each
+                        on_click=run_trial
                     />
                     <MenuItem
                         label="Measure browser overhead"
-                        about=refused.clone().unwrap_or_else(|| {
+                        about=calibration_error.clone().unwrap_or_else(|| {
                             "Loads the page's own server for four seconds".to_string()
                         })
                         disabled=Signal::derive(move || {
@@ -208,7 +225,7 @@ pub fn ActionBar(
                             label="Load plan"
                             accept=".json,application/json"
                             class="menu-item menu-file"
-                            on_files=move |files| actions.import(files)
+                            on_files=move |files| actions.import_and_show(files)
                         />
                     </li>
                     <MenuItem
@@ -216,9 +233,9 @@ pub fn ActionBar(
                         about="The same load for k6, which sends more than a browser"
                         on_click=export_k6
                     />
-                </Menu>
+                </DropdownMenu>
             </div>
-            <K6Note exported=exported />
+            <K6ExportNote exported=exported />
             <Show when=move || busy.get()>
                 <p class="hint">
                     "A run is under way: " <a href="#/run">"see it live"</a>
@@ -231,15 +248,15 @@ pub fn ActionBar(
 
 /// How to run the last saved script, and what it leaves out.
 #[component]
-fn K6Note(exported: RwSignal<Option<(String, Vec<String>)>>) -> impl IntoView {
-    let note = move |(name, left_out): (String, Vec<String>)| {
+fn K6ExportNote(exported: RwSignal<Option<(String, Vec<String>)>>) -> impl IntoView {
+    let note = move |(name, omissions): (String, Vec<String>)| {
         let command = format!("k6 run --out json=results.json.gz {name}");
-        let left_out = left_out.into_iter().map(|text| view! { <li>{text}</li> });
+        let omissions = omissions.into_iter().map(|text| view! { <li>{text}</li> });
         view! {
             <div class="note">
                 <p>"Run it, then open results.json.gz here: " <code>{command}</code></p>
                 <p>"k6 does not do all that fwit does:"</p>
-                <ul>{left_out.collect_view()}</ul>
+                <ul>{omissions.collect_view()}</ul>
                 <button type="button" class="button" on:click=move |_| exported.set(None)>
                     "Close"
                 </button>

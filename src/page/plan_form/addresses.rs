@@ -7,61 +7,71 @@ use leptos::prelude::*;
 
 use crate::browser::document;
 use crate::page::parts::Icon;
-use crate::page::state::{Engine, Notices, PlanForm, Status};
-use fwit_form::address_words::{connections, looked};
-use fwit_form::addresses::Look;
+use crate::page::state::{EngineClient, EngineStatus, NoticeQueue, PlanFormState};
+use fwit_form::address_words::{describe_address_search, summarize_connections};
+use fwit_form::addresses::AddressSearchTrigger;
 use fwit_model::plan::PlanDraft;
-use fwit_present::form::is_local;
+use fwit_present::form::is_loopback_host;
 
 /// How long a node's address must be unchanged in the form before the node is asked.
-pub(super) const SETTLED: Duration = Duration::from_millis(400);
+pub(super) const PROBE_DEBOUNCE: Duration = Duration::from_millis(400);
 
 /// Searches for extra addresses, then calls `then`; at once if no search is necessary. The API key
 /// is sent only if the user started the search.
-fn find(form: PlanForm, engine: Engine, look: Look, then: impl FnOnce() + 'static) {
-    form.fit_addresses();
-    let Some(asked) = untrack(|| form.addresses_wanted(look)) else { return then() };
-    let key = form.key().filter(|_| look == Look::User);
-    let tell = move |answers: &[_]| {
-        form.take_found_addresses(look, answers);
-        then();
+fn find_extra_addresses(
+    form: PlanFormState,
+    engine: EngineClient,
+    trigger: AddressSearchTrigger,
+    on_done: impl FnOnce() + 'static,
+) {
+    form.resize_extra_addresses();
+    let Some(probe_plan) = untrack(|| form.address_search_plan(trigger)) else { return on_done() };
+    let key = form.entered_api_key().filter(|_| trigger == AddressSearchTrigger::UserRequest);
+    let on_probed = move |checks: &[_]| {
+        form.add_found_addresses(trigger, checks);
+        on_done();
     };
-    engine.look_for_addresses(&asked, key, Box::new(tell));
+    engine.search_extra_addresses(&probe_plan, key, Box::new(on_probed));
 }
 
 /// Searches for extra addresses at the user's request, then calls `then`.
-pub fn find_and(form: PlanForm, engine: Engine, then: impl FnOnce() + 'static) {
-    find(form, engine, Look::User, then);
+pub fn find_addresses_on_request(
+    form: PlanFormState,
+    engine: EngineClient,
+    on_done: impl FnOnce() + 'static,
+) {
+    find_extra_addresses(form, engine, AddressSearchTrigger::UserRequest, on_done);
 }
 
 /// The extra addresses of each node in the form.
-fn all_addresses(form: PlanForm) -> Vec<String> {
+fn extra_addresses_per_node(form: PlanFormState) -> Vec<String> {
     form.draft.with_untracked(|d| d.nodes.iter().map(|n| n.extra_addresses.clone()).collect())
 }
 
 /// Searches for extra addresses before a run. A notice has the result, because the form is left at
 /// once.
-pub fn find_before_start(
-    form: PlanForm,
-    engine: Engine,
-    notices: Notices,
-    then: impl FnOnce() + 'static,
+pub fn find_addresses_before_start(
+    form: PlanFormState,
+    engine: EngineClient,
+    notices: NoticeQueue,
+    on_done: impl FnOnce() + 'static,
 ) {
-    let before = all_addresses(form);
-    find(form, engine, Look::Start, move || {
-        let plan = form.draft.with_untracked(PlanDraft::plan);
-        if let (Ok(plan), true) = (plan, all_addresses(form) != before) {
-            let messages = form.address_book.with_untracked(|book| looked(&plan, book));
-            notices.done(messages.join(" "));
+    let before = extra_addresses_per_node(form);
+    find_extra_addresses(form, engine, AddressSearchTrigger::BeforeRun, move || {
+        let plan = form.draft.with_untracked(PlanDraft::to_plan);
+        if let (Ok(plan), true) = (plan, extra_addresses_per_node(form) != before) {
+            let messages =
+                form.address_cache.with_untracked(|cache| describe_address_search(&plan, cache));
+            notices.show_success(messages.join(" "));
         }
-        then();
+        on_done();
     });
 }
 
 /// Searches for extra addresses when the user has entered a node without any, and adapts their
 /// number to the number of clients. A page from another host searches only at the start, because
 /// requests to this machine cause a permission prompt.
-pub fn follow(form: PlanForm, engine: Engine) {
+pub fn auto_find_extra_addresses(form: PlanFormState, engine: EngineClient) {
     let timer = StoredValue::new(None::<TimeoutHandle>);
     let clear = move || {
         if let Some(Some(timer)) = timer.try_update_value(Option::take) {
@@ -69,39 +79,45 @@ pub fn follow(form: PlanForm, engine: Engine) {
         }
     };
     // Everything that the extra addresses depend on. A change restarts the wait.
-    let cause = Memo::new(move |_| {
-        let asked = form.addresses_wanted(Look::Settled).map(|p| p.cluster);
-        let needed = form.draft.with(|d| d.plan().ok()).map(|p| fwit_engine::addresses::needed(&p));
-        (asked, needed, form.may_ask.get(), engine.status.with(Status::is_busy))
+    let inputs = Memo::new(move |_| {
+        let probe_plan =
+            form.address_search_plan(AddressSearchTrigger::AddressEntered).map(|p| p.cluster);
+        let needed = form
+            .draft
+            .with(|d| d.to_plan().ok())
+            .map(|p| fwit_engine::addresses::addresses_needed_per_node(&p));
+        (probe_plan, needed, form.may_probe.get(), engine.status.with(EngineStatus::is_busy))
     });
     Effect::new(move |_| {
         clear();
-        let (_, needed, may_ask, busy) = cause.get();
+        let (_, needed, may_probe, busy) = inputs.get();
         if busy || needed.is_none() {
             return;
         }
-        let settled = move || {
-            if may_ask && is_local(&document::host()) {
-                find(form, engine, Look::Settled, || ());
+        let on_debounced = move || {
+            if may_probe && is_loopback_host(&document::page_host()) {
+                find_extra_addresses(form, engine, AddressSearchTrigger::AddressEntered, || ());
             } else {
-                form.fit_addresses();
+                form.resize_extra_addresses();
             }
         };
-        timer.set_value(set_timeout_with_handle(settled, SETTLED).ok());
+        timer.set_value(set_timeout_with_handle(on_debounced, PROBE_DEBOUNCE).ok());
     });
     on_cleanup(clear);
 }
 
 /// The buttons for the extra addresses of all nodes.
 #[component]
-pub fn AddressButtons(form: PlanForm) -> impl IntoView {
-    let engine = expect_context::<Engine>();
-    let can_add = Memo::new(move |_| form.addresses_wanted(Look::User).is_some());
+pub fn ExtraAddressButtons(form: PlanFormState) -> impl IntoView {
+    let engine = expect_context::<EngineClient>();
+    let can_add =
+        Memo::new(move |_| form.address_search_plan(AddressSearchTrigger::UserRequest).is_some());
     let can_remove = Memo::new(move |_| {
         form.draft
             .with(|d| d.nodes.iter().any(|n| n.extra_addresses.split_whitespace().count() > 1))
     });
-    let busy = move || engine.looking.get() || engine.status.with(Status::is_busy);
+    let busy =
+        move || engine.is_searching_addresses.get() || engine.status.with(EngineStatus::is_busy);
     view! {
         <button
             type="button"
@@ -109,7 +125,7 @@ pub fn AddressButtons(form: PlanForm) -> impl IntoView {
             title="Asks the nodes of this machine under names such as l1.localhost, and writes as \
                    many addresses as the clients need"
             disabled=move || busy() || !can_add.get()
-            on:click=move |_| find_and(form, engine, || ())
+            on:click=move |_| find_addresses_on_request(form, engine, || ())
         >
             <Icon name="add" />
             "Find extra addresses"
@@ -119,7 +135,7 @@ pub fn AddressButtons(form: PlanForm) -> impl IntoView {
             class="button"
             title="One address per node"
             disabled=move || !can_remove.get()
-            on:click=move |_| form.remove_addresses()
+            on:click=move |_| form.remove_extra_addresses()
         >
             "Remove extra addresses"
         </button>
@@ -128,20 +144,22 @@ pub fn AddressButtons(form: PlanForm) -> impl IntoView {
 
 /// The result of the search, and the number of connections that the plan opens.
 #[component]
-pub fn AddressNotes(form: PlanForm) -> impl IntoView {
-    let engine = expect_context::<Engine>();
+pub fn ExtraAddressNotes(form: PlanFormState) -> impl IntoView {
+    let engine = expect_context::<EngineClient>();
     let notes = Memo::new(move |_| {
-        let plan = form.draft.with(PlanDraft::plan).ok()?;
-        form.address_book.with(|book| Some((looked(&plan, book), connections(&plan, book)?)))
+        let plan = form.draft.with(PlanDraft::to_plan).ok()?;
+        form.address_cache.with(|cache| {
+            Some((describe_address_search(&plan, cache), summarize_connections(&plan, cache)?))
+        })
     });
     view! {
         <div class="lane-notes" aria-live="polite">
-            {move || engine.looking.get().then(|| view! { <p class="busy">"Looking for extra addresses…"</p> })}
+            {move || engine.is_searching_addresses.get().then(|| view! { <p class="busy">"Looking for extra addresses…"</p> })}
             {move || {
-                let (looked, connections) = notes.get()?;
-                let class = if connections.tight { "note note-warn" } else { "hint" };
+                let (search_messages, connections) = notes.get()?;
+                let class = if connections.is_insufficient { "note note-warn" } else { "hint" };
                 Some(view! {
-                    {looked.into_iter().map(|text| view! { <p class="hint">{text}</p> }).collect_view()}
+                    {search_messages.into_iter().map(|text| view! { <p class="hint">{text}</p> }).collect_view()}
                     <p class=class>{connections.text}</p>
                     {connections.advice.map(|text| view! { <p class="hint">{text}</p> })}
                 })

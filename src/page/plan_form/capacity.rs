@@ -2,56 +2,64 @@
 
 use leptos::prelude::*;
 
-use super::action_bar::valid;
+use super::action_bar::plan_or_show_problems;
 use crate::browser::document;
-use crate::page::actions::Actions;
+use crate::page::actions::PageActions;
 use crate::page::parts::{Icon, ManualLink};
-use crate::page::state::{Engine, Notices, PlanForm, Status, Way};
-use fwit_engine::capacity::{LENGTH, LIMIT, Question};
+use crate::page::state::{EngineClient, EngineStatus, NoticeQueue, PlanFormState, RunMode};
+use fwit_engine::capacity::{CapacityOptions, DEFAULT_CAPACITY_LIMIT, DEFAULT_SEARCH_DURATION};
 use fwit_model::plan::{Plan, PlanDraft};
-use fwit_present::capacity::warning;
+use fwit_present::capacity::search_load_warning;
 
 /// The question, and the plan whose load is varied. If the user enters no highest rate, the plan
 /// determines it.
-fn set_up(limit: String, at_most: &str, plan: Plan) -> Result<(Question, Plan), String> {
-    let at_most = match at_most.trim() {
+fn prepare_capacity_search(
+    limit: String,
+    max_rate: &str,
+    plan: Plan,
+) -> Result<(CapacityOptions, Plan), String> {
+    let max_rate = match max_rate.trim() {
         "" => None,
         text => {
             let rate = text.replace([',', ' '], "").parse().ok();
             Some(rate.ok_or("The highest rate is a number, such as 2000.")?)
         }
     };
-    let question = Question { limit, at_most, length: LENGTH };
-    let (plan, search) = question.set_up(plan)?;
-    Ok((Question { at_most: Some(search.at_most()), ..question }, plan))
+    let settings = CapacityOptions { limit, at_most: max_rate, length: DEFAULT_SEARCH_DURATION };
+    let (plan, search) = settings.prepare_search(plan)?;
+    Ok((CapacityOptions { at_most: Some(search.max_rate()), ..settings }, plan))
 }
 
 /// Shown after its button was pressed. No requests are sent before *Start the search*.
 #[component]
 pub fn CapacityPanel(open: RwSignal<bool>) -> impl IntoView {
-    let (form, engine) = (expect_context::<PlanForm>(), expect_context::<Engine>());
-    let (actions, notices) = (expect_context::<Actions>(), expect_context::<Notices>());
-    let (limit, at_most) = (RwSignal::new(LIMIT.to_string()), RwSignal::new(String::new()));
-    let busy = Memo::new(move |_| engine.status.with(Status::is_busy));
-    let about = Memo::new(move |_| {
-        let plan = form.draft.with(PlanDraft::plan).ok()?;
-        let (question, plan) = match set_up(limit.get(), &at_most.get(), plan) {
-            Ok(set_up) => set_up,
-            Err(wrong) => return Some((wrong, true)),
+    let (form, engine) = (expect_context::<PlanFormState>(), expect_context::<EngineClient>());
+    let (actions, notices) = (expect_context::<PageActions>(), expect_context::<NoticeQueue>());
+    let (limit, max_rate) =
+        (RwSignal::new(DEFAULT_CAPACITY_LIMIT.to_string()), RwSignal::new(String::new()));
+    let busy = Memo::new(move |_| engine.status.with(EngineStatus::is_busy));
+    let message = Memo::new(move |_| {
+        let plan = form.draft.with(PlanDraft::to_plan).ok()?;
+        let (settings, plan) = match prepare_capacity_search(limit.get(), &max_rate.get(), plan) {
+            Ok(prepared) => prepared,
+            Err(error) => return Some((error, true)),
         };
         let names: Vec<&str> = plan.cluster.nodes.iter().map(|node| node.name.as_str()).collect();
-        Some((warning(question.at_most.unwrap_or_default(), &names, question.length), false))
+        Some((
+            search_load_warning(settings.at_most.unwrap_or_default(), &names, settings.length),
+            false,
+        ))
     });
     let search = move || {
-        let Some(plan) = valid(form) else { return };
-        form.remember(&plan);
-        let started = set_up(limit.get_untracked(), &at_most.get_untracked(), plan).and_then(
-            |(question, plan)| {
-                let way = Way { capacity: Some(question), ..Way::default() };
-                actions.start_in(way, plan, form.key(), None, false)
-            },
-        );
-        notices.check(started);
+        let Some(plan) = plan_or_show_problems(form) else { return };
+        form.save_as_last_plan(&plan);
+        let started =
+            prepare_capacity_search(limit.get_untracked(), &max_rate.get_untracked(), plan)
+                .and_then(|(settings, plan)| {
+                    let mode = RunMode { capacity: Some(settings), ..RunMode::default() };
+                    actions.start_run_in_mode(mode, plan, form.entered_api_key(), None, false)
+                });
+        notices.ok_or_show_error(started);
     };
     // This panel is inside the plan's form, where Enter would start a run.
     let enter = move |event: leptos::ev::KeyboardEvent| {
@@ -63,7 +71,7 @@ pub fn CapacityPanel(open: RwSignal<bool>) -> impl IntoView {
     };
     Effect::new(move |_| {
         if open.get() {
-            request_animation_frame(|| document::focus("capacity"));
+            request_animation_frame(|| document::reveal_and_focus("capacity"));
         }
     });
     view! {
@@ -95,18 +103,18 @@ pub fn CapacityPanel(open: RwSignal<bool>) -> impl IntoView {
                                 id="capacity-most"
                                 inputmode="decimal"
                                 placeholder="default"
-                                prop:value=at_most
-                                on:input:target=move |event| at_most.set(event.target().value())
+                                prop:value=max_rate
+                                on:input:target=move |event| max_rate.set(event.target().value())
                             />
                             <span class="field-unit">"/s"</span>
                         </span>
                     </div>
                 </div>
                 <p
-                    class:wrong=move || about.with(|a| a.as_ref().is_some_and(|(_, wrong)| *wrong))
+                    class:wrong=move || message.with(|a| a.as_ref().is_some_and(|(_, error)| *error))
                     aria-live="polite"
                 >
-                    {move || about.with(|about| about.as_ref().map(|(text, _)| text.clone()))}
+                    {move || message.with(|message| message.as_ref().map(|(text, _)| text.clone()))}
                 </p>
                 <div class="row">
                     <button

@@ -2,27 +2,29 @@
 
 use leptos::prelude::*;
 
-use crate::page::parts::{Badge, ManualLink, Tone};
-use crate::page::state::{Check, Engine, PlanForm};
-use fwit_engine::check::{AddressFacts, Grade, NodeCheck};
+use crate::page::parts::{Badge, BadgeTone, ManualLink};
+use crate::page::state::{ConnectionCheckState, EngineClient, PlanFormState};
+use fwit_engine::check::{AddressProbeResult, FindingSeverity, NodeConnectionCheck};
 use fwit_model::plan::PlanDraft;
 use fwit_quantities::units::Micros;
 
 /// The report. Empty until the user starts a check.
 #[component]
-pub fn CheckReport() -> impl IntoView {
-    let (engine, form) = (expect_context::<Engine>(), expect_context::<PlanForm>());
-    let finds_leader =
-        move || form.draft.with_untracked(|d| d.protocol().is_none_or(|d| d.finds_leader()));
-    let asked = Memo::new(move |_| {
+pub fn ConnectionCheckReport() -> impl IntoView {
+    let (engine, form) = (expect_context::<EngineClient>(), expect_context::<PlanFormState>());
+    let finds_leader = move || {
+        form.draft
+            .with_untracked(|d| d.resolve_protocol().is_none_or(|d| d.supports_leader_discovery()))
+    };
+    let check_inputs = Memo::new(move |_| {
         let urls = |d: &PlanDraft| d.nodes.iter().map(|n| n.url.clone()).collect::<Vec<_>>();
         form.draft.with(|d| (d.protocol.clone(), urls(d)))
     });
     Effect::new(move |before: Option<(String, Vec<String>)>| {
-        let now = asked.get();
+        let now = check_inputs.get();
         // The result belongs to other nodes.
         if before.is_some_and(|before| before != now) {
-            engine.check.set(Check::None);
+            engine.check.set(ConnectionCheckState::NotStarted);
         }
         now
     });
@@ -35,42 +37,47 @@ pub fn CheckReport() -> impl IntoView {
             aria-label="Connection check"
         >
             {move || match engine.check.get() {
-                Check::None => ().into_any(),
-                Check::Running => {
+                ConnectionCheckState::NotStarted => ().into_any(),
+                ConnectionCheckState::Running => {
                     view! { <p class="busy">"Asking every address of every node…"</p> }.into_any()
                 }
-                Check::Failed(message) => view! { <p class="wrong">{message}</p> }.into_any(),
-                Check::Done(nodes) => report(nodes, finds_leader()).into_any(),
+                ConnectionCheckState::Failed(message) => view! { <p class="wrong">{message}</p> }.into_any(),
+                ConnectionCheckState::Done(nodes) => render_check_report(nodes, finds_leader()).into_any(),
             }}
         </section>
     }
 }
 
-fn tone(grade: Grade) -> Tone {
+fn badge_tone_for_grade(grade: FindingSeverity) -> BadgeTone {
     match grade {
-        Grade::Good => Tone::Good,
-        Grade::Limited => Tone::Warn,
-        Grade::Bad => Tone::Bad,
+        FindingSeverity::Good => BadgeTone::Good,
+        FindingSeverity::Limited => BadgeTone::Warn,
+        FindingSeverity::Bad => BadgeTone::Bad,
     }
 }
 
-fn report(nodes: Vec<NodeCheck>, finds_leader: bool) -> impl IntoView {
+fn render_check_report(nodes: Vec<NodeConnectionCheck>, finds_leader: bool) -> impl IntoView {
     let addresses = || nodes.iter().flat_map(|n| &n.addresses);
-    let worst = addresses().map(AddressFacts::grade).max().unwrap_or(Grade::Bad);
+    let worst =
+        addresses().map(AddressProbeResult::worst_severity).max().unwrap_or(FindingSeverity::Bad);
     let count = addresses().count();
     let leaders = addresses().filter(|a| a.role.as_deref() == Some("leader")).count();
-    let verdict = match worst {
-        Grade::Good if count == 1 => "The address is ready.".into(),
-        Grade::Limited if count == 1 => "The address can be loaded, with a limit.".into(),
-        Grade::Good => format!("All {count} addresses are ready."),
-        Grade::Limited => format!("All {count} addresses can be loaded, some with a limit."),
-        Grade::Bad => {
-            let is_bad = |node: &&NodeCheck| node.addresses.iter().any(|a| a.grade() == Grade::Bad);
+    let summary = match worst {
+        FindingSeverity::Good if count == 1 => "The address is ready.".into(),
+        FindingSeverity::Limited if count == 1 => "The address can be loaded, with a limit.".into(),
+        FindingSeverity::Good => format!("All {count} addresses are ready."),
+        FindingSeverity::Limited => {
+            format!("All {count} addresses can be loaded, some with a limit.")
+        }
+        FindingSeverity::Bad => {
+            let is_bad = |node: &&NodeConnectionCheck| {
+                node.addresses.iter().any(|a| a.worst_severity() == FindingSeverity::Bad)
+            };
             let names: Vec<&str> = nodes.iter().filter(is_bad).map(|n| n.name.as_str()).collect();
             format!("This page can't send requests to {}.", names.join(", "))
         }
     };
-    let no_leader = (finds_leader && worst != Grade::Bad && leaders == 0).then(|| {
+    let no_leader = (finds_leader && worst != FindingSeverity::Bad && leaders == 0).then(|| {
         view! {
             <p class="hint">
                 "No node says that it leads: writes will fail until there is a leader."
@@ -79,12 +86,12 @@ fn report(nodes: Vec<NodeCheck>, finds_leader: bool) -> impl IntoView {
     });
     view! {
         <h2>"Connection check"</h2>
-        <p>{verdict}</p>
+        <p>{summary}</p>
         {no_leader}
         <ul class="check-list">
-            {nodes.into_iter().map(|n| view! { <li>{node(n)}</li> }).collect_view()}
+            {nodes.into_iter().map(|n| view! { <li>{render_node_check(n)}</li> }).collect_view()}
         </ul>
-        {(worst == Grade::Bad)
+        {(worst == FindingSeverity::Bad)
             .then(|| {
                 view! {
                     <p>
@@ -97,36 +104,38 @@ fn report(nodes: Vec<NodeCheck>, finds_leader: bool) -> impl IntoView {
     }
 }
 
-fn node(check: NodeCheck) -> impl IntoView {
+fn render_node_check(check: NodeConnectionCheck) -> impl IntoView {
     let many = check.addresses.len() > 1;
     let name = check.name;
     // Extra addresses without problems are not listed.
-    let is_ready = |(i, a): &(usize, AddressFacts)| *i > 0 && a.grade() == Grade::Good;
-    let (ready, shown): (Vec<_>, Vec<_>) =
+    let is_ready = |(i, a): &(usize, AddressProbeResult)| {
+        *i > 0 && a.worst_severity() == FindingSeverity::Good
+    };
+    let (ready, listed): (Vec<_>, Vec<_>) =
         check.addresses.into_iter().enumerate().partition(is_ready);
     let ready = match ready.len() {
         0 => None,
         1 => Some(format!("{name}: 1 extra address is ready.")),
         n => Some(format!("{name}: {n} extra addresses are ready.")),
     };
-    let shown = shown
+    let listed = listed
         .into_iter()
         .map(|(i, a)| {
             let label = if many && i > 0 { format!("{name}, extra address") } else { name.clone() };
-            address(label, a)
+            render_address_check(label, a)
         })
         .collect_view();
     view! {
-        {shown}
+        {listed}
         {ready.map(|text| view! { <p class="hint">{text}</p> })}
     }
 }
 
-fn address(label: String, facts: AddressFacts) -> impl IntoView {
-    let mut also = Vec::new();
-    also.extend(facts.role.clone());
-    also.extend((!facts.http_version.is_empty()).then(|| facts.http_version.clone()));
-    also.extend(facts.round_trip_us.map(|us| format!("round trip {}", Micros(us))));
+fn render_address_check(label: String, facts: AddressProbeResult) -> impl IntoView {
+    let mut details = Vec::new();
+    details.extend(facts.role.clone());
+    details.extend((!facts.http_version.is_empty()).then(|| facts.http_version.clone()));
+    details.extend(facts.round_trip_us.map(|us| format!("round trip {}", Micros(us))));
     let findings = facts.findings();
     let advice: Vec<_> =
         findings.iter().map(|f| f.advice.clone()).filter(|a| !a.is_empty()).collect();
@@ -134,11 +143,11 @@ fn address(label: String, facts: AddressFacts) -> impl IntoView {
         <div class="check-address">
             <strong>{label}</strong>
             <code>{facts.url}</code>
-            <span class="check-facts">{also.join(" · ")}</span>
+            <span class="check-facts">{details.join(" · ")}</span>
             <span class="badges">
                 {findings
                     .into_iter()
-                    .map(|f| view! { <Badge text=f.what tone=tone(f.grade) /> })
+                    .map(|f| view! { <Badge text=f.what tone=badge_tone_for_grade(f.grade) /> })
                     .collect_view()}
             </span>
             {advice.into_iter().map(|a| view! { <p class="advice">{a}</p> }).collect_view()}

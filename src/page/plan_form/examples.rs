@@ -2,52 +2,56 @@
 
 use leptos::prelude::*;
 
-use crate::page::actions::Actions;
-use crate::page::state::{Notices, Way};
-use fwit_engine::capacity::{LENGTH, Question};
-use fwit_model::plan::{Plan, preset};
+use crate::page::actions::PageActions;
+use crate::page::state::{NoticeQueue, RunMode};
+use fwit_engine::capacity::{CapacityOptions, DEFAULT_SEARCH_DURATION};
+use fwit_model::plan::{Plan, preset_plan};
 use fwit_quantities::units::Micros;
-use fwit_report::experiment::{Experiment, sticky_or_not};
+use fwit_report::experiment::{Experiment, stickiness_experiment};
 
-type Start = fn(Actions, Plan) -> Result<(), String>;
+type StartExampleFn = fn(PageActions, Plan) -> Result<(), String>;
 
 /// The question, its simulated cluster, and how it is answered.
-const EXAMPLES: [(&str, &str, Start); 4] = [
-    ("What does a far leader cost?", "three regions", run),
-    ("Should clients stick to the leader?", "three regions", experiment),
-    ("How much load does a cluster sustain?", "busy leader", capacity),
-    ("Does this database lose values?", "loses values", run),
+const EXAMPLES: [(&str, &str, StartExampleFn); 4] = [
+    ("What does a far leader cost?", "three regions", start_example_run),
+    ("Should clients stick to the leader?", "three regions", start_example_experiment),
+    ("How much load does a cluster sustain?", "busy leader", start_example_capacity_search),
+    ("Does this database lose values?", "loses values", start_example_run),
 ];
 
-fn run(actions: Actions, mut plan: Plan) -> Result<(), String> {
+fn start_example_run(actions: PageActions, mut plan: Plan) -> Result<(), String> {
     plan.load.duration = Micros::from_secs(60.0);
-    actions.start(plan, None, None, false)
+    actions.start_run(plan, None, None, false)
 }
 
-fn experiment(actions: Actions, plan: Plan) -> Result<(), String> {
-    let experiment = Experiment::from_file(&sticky_or_not(&plan));
+fn start_example_experiment(actions: PageActions, plan: Plan) -> Result<(), String> {
+    let experiment = Experiment::from_file(&stickiness_experiment(&plan));
     let experiment =
         experiment.map_err(|all| all.iter().map(ToString::to_string).collect::<String>())?;
     actions.start_experiment(&experiment, None, None, false)
 }
 
-fn capacity(actions: Actions, plan: Plan) -> Result<(), String> {
-    let question = Question { limit: "cluster.p99 < 100ms".into(), at_most: None, length: LENGTH };
-    let (plan, search) = question.set_up(plan)?;
-    let capacity = Some(Question { at_most: Some(search.at_most()), ..question });
-    actions.start_in(Way { capacity, ..Way::default() }, plan, None, None, false)
+fn start_example_capacity_search(actions: PageActions, plan: Plan) -> Result<(), String> {
+    let question = CapacityOptions {
+        limit: "cluster.p99 < 100ms".into(),
+        at_most: None,
+        length: DEFAULT_SEARCH_DURATION,
+    };
+    let (plan, search) = question.prepare_search(plan)?;
+    let capacity = Some(CapacityOptions { at_most: Some(search.max_rate()), ..question });
+    actions.start_run_in_mode(RunMode { capacity, ..RunMode::default() }, plan, None, None, false)
 }
 
 #[component]
-pub fn Examples() -> impl IntoView {
-    let (actions, notices) = (expect_context::<Actions>(), expect_context::<Notices>());
-    let button = move |(question, cluster, start): (&'static str, &'static str, Start)| {
-        let answer = move |_| {
-            if let Some(plan) = preset(cluster) {
-                notices.check(start(actions, Plan { name: question.into(), ..plan }));
+pub fn ExamplesPanel() -> impl IntoView {
+    let (actions, notices) = (expect_context::<PageActions>(), expect_context::<NoticeQueue>());
+    let button = move |(question, cluster, start): (&'static str, &'static str, StartExampleFn)| {
+        let on_click = move |_| {
+            if let Some(plan) = preset_plan(cluster) {
+                notices.ok_or_show_error(start(actions, Plan { name: question.into(), ..plan }));
             }
         };
-        view! { <button type="button" class="button" on:click=answer>{question}</button> }
+        view! { <button type="button" class="button" on:click=on_click>{question}</button> }
     };
     view! {
         <aside class="panel examples" aria-labelledby="examples-title">

@@ -2,28 +2,28 @@
 
 use leptos::prelude::*;
 
-use crate::page::state::Checks;
+use crate::page::state::FormValidation;
 
 /// The ids and problems of a field.
 #[derive(Clone, Copy)]
-struct Parts {
+struct FieldState {
     id: Memo<String>,
     messages: Memo<Vec<String>>,
 }
 
-impl Parts {
-    fn new(form: Checks, field: Signal<String>) -> Parts {
-        Parts {
-            id: Memo::new(move |_| form.id(&field.get())),
-            messages: Memo::new(move |_| form.messages(&field.get())),
+impl FieldState {
+    fn new(form: FormValidation, field: Signal<String>) -> FieldState {
+        FieldState {
+            id: Memo::new(move |_| form.field_id(&field.get())),
+            messages: Memo::new(move |_| form.visible_messages(&field.get())),
         }
     }
 
-    fn invalid(self) -> Option<&'static str> {
+    fn aria_invalid(self) -> Option<&'static str> {
         self.messages.with(|m| (!m.is_empty()).then_some("true"))
     }
 
-    fn described_by(self, has_hint: bool) -> Option<String> {
+    fn aria_described_by(self, has_hint: bool) -> Option<String> {
         let id = self.id.get();
         let mut list = Vec::new();
         if has_hint {
@@ -38,7 +38,7 @@ impl Parts {
 
 /// The problems of a field, below it.
 #[component]
-fn Problems(parts: Parts) -> impl IntoView {
+fn FieldErrors(parts: FieldState) -> impl IntoView {
     view! {
         <div id=move || format!("{}-problem", parts.id.get()) class="problems">
             {move || parts.messages.get().into_iter().map(|m| view! { <p>{m}</p> }).collect_view()}
@@ -48,16 +48,16 @@ fn Problems(parts: Parts) -> impl IntoView {
 
 /// Shows the problems of a field that the user has left. Browsers also send this event when the
 /// page removes a field that has the focus. There is nothing to show then.
-fn touch(form: Checks, field: Signal<String>) {
+fn mark_field_touched(form: FormValidation, field: Signal<String>) {
     if let Some(field) = field.try_get_untracked() {
-        form.touch(&field);
+        form.mark_touched(&field);
     }
 }
 
 /// A field of one line.
 #[component]
-pub fn Field(
-    #[prop(into)] form: Checks,
+pub fn TextField(
+    #[prop(into)] form: FormValidation,
     /// The field's path in the form's file.
     #[prop(into)]
     field: Signal<String>,
@@ -87,11 +87,11 @@ pub fn Field(
     #[prop(default = "field")]
     class: &'static str,
 ) -> impl IntoView {
-    let parts = Parts::new(form, field);
+    let parts = FieldState::new(form, field);
     let has_hint = !hint.is_empty();
     view! {
-        <div class=class class:field-wrong=move || parts.invalid().is_some()>
-            <label for=move || parts.id.get()>{hidden_prefix(of)} {label}</label>
+        <div class=class class:field-wrong=move || parts.aria_invalid().is_some()>
+            <label for=move || parts.id.get()>{screen_reader_prefix(of)} {label}</label>
             <span class="field-box">
                 <input
                     type="text"
@@ -100,22 +100,22 @@ pub fn Field(
                     placeholder=move || placeholder.get()
                     spellcheck="false"
                     autocapitalize="off"
-                    aria-invalid=move || parts.invalid()
-                    aria-describedby=move || parts.described_by(has_hint)
+                    aria-invalid=move || parts.aria_invalid()
+                    aria-describedby=move || parts.aria_described_by(has_hint)
                     prop:value=move || value.get()
                     on:input:target=move |event| set.run(event.target().value())
-                    on:change=move |_| touch(form, field)
+                    on:change=move |_| mark_field_touched(form, field)
                 />
                 {(!unit.is_empty()).then(|| view! { <span class="field-unit">{unit}</span> })}
             </span>
-            {has_hint.then(|| hint_of(parts, hint))}
-            <Problems parts />
+            {has_hint.then(|| render_field_hint(parts, hint))}
+            <FieldErrors parts />
         </div>
     }
 }
 
 /// The explanation of a field, which screen readers read with it.
-fn hint_of(parts: Parts, hint: impl IntoView) -> impl IntoView {
+fn render_field_hint(parts: FieldState, hint: impl IntoView) -> impl IntoView {
     view! {
         <p class="hint" id=move || format!("{}-hint", parts.id.get())>
             {hint}
@@ -123,15 +123,15 @@ fn hint_of(parts: Parts, hint: impl IntoView) -> impl IntoView {
     }
 }
 
-fn hidden_prefix(group: String) -> Option<impl IntoView> {
+fn screen_reader_prefix(group: String) -> Option<impl IntoView> {
     (!group.is_empty())
         .then(|| view! { <span class="visually-hidden">{format!("{group}, ")}</span> })
 }
 
 /// A field with a few values to select from.
 #[component]
-pub fn Select(
-    #[prop(into)] form: Checks,
+pub fn SelectField(
+    #[prop(into)] form: FormValidation,
     #[prop(into)] field: Signal<String>,
     #[prop(into)] label: String,
     #[prop(optional, into)] of: String,
@@ -141,43 +141,43 @@ pub fn Select(
     #[prop(into)] value: Signal<String>,
     #[prop(into)] set: Callback<String>,
 ) -> impl IntoView {
-    let parts = Parts::new(form, field);
+    let parts = FieldState::new(form, field);
     let options = move || {
         let options = options.get().into_iter();
         options
-            .map(|(option, words)| {
+            .map(|(option, option_label)| {
                 let chosen = option.clone();
                 view! {
                     <option value=option prop:selected=move || value.with(|v| *v == chosen)>
-                        {words}
+                        {option_label}
                     </option>
                 }
             })
             .collect_view()
     };
     view! {
-        <div class="field" class:field-wrong=move || parts.invalid().is_some()>
-            <label for=move || parts.id.get()>{hidden_prefix(of)} {label}</label>
+        <div class="field" class:field-wrong=move || parts.aria_invalid().is_some()>
+            <label for=move || parts.id.get()>{screen_reader_prefix(of)} {label}</label>
             <select
                 id=move || parts.id.get()
-                aria-invalid=move || parts.invalid()
-                aria-describedby=move || parts.described_by(false)
+                aria-invalid=move || parts.aria_invalid()
+                aria-describedby=move || parts.aria_described_by(false)
                 on:change:target=move |event| {
                     set.run(event.target().value());
-                    touch(form, field);
+                    mark_field_touched(form, field);
                 }
             >
                 {options}
             </select>
-            <Problems parts />
+            <FieldErrors parts />
         </div>
     }
 }
 
 /// A field of several lines.
 #[component]
-pub fn Area(
-    #[prop(into)] form: Checks,
+pub fn TextAreaField(
+    #[prop(into)] form: FormValidation,
     #[prop(into)] field: Signal<String>,
     #[prop(into)] label: String,
     #[prop(optional, into)] of: String,
@@ -185,31 +185,31 @@ pub fn Area(
     #[prop(into)] set: Callback<String>,
     #[prop(optional)] hint: &'static str,
 ) -> impl IntoView {
-    let parts = Parts::new(form, field);
+    let parts = FieldState::new(form, field);
     let has_hint = !hint.is_empty();
     view! {
-        <div class="field field-wide" class:field-wrong=move || parts.invalid().is_some()>
-            <label for=move || parts.id.get()>{hidden_prefix(of)} {label}</label>
+        <div class="field field-wide" class:field-wrong=move || parts.aria_invalid().is_some()>
+            <label for=move || parts.id.get()>{screen_reader_prefix(of)} {label}</label>
             <textarea
                 id=move || parts.id.get()
                 rows="3"
                 spellcheck="false"
                 autocapitalize="off"
-                aria-invalid=move || parts.invalid()
-                aria-describedby=move || parts.described_by(has_hint)
+                aria-invalid=move || parts.aria_invalid()
+                aria-describedby=move || parts.aria_described_by(has_hint)
                 prop:value=move || value.get()
                 on:input:target=move |event| set.run(event.target().value())
-                on:change=move |_| touch(form, field)
+                on:change=move |_| mark_field_touched(form, field)
             />
-            {has_hint.then(|| hint_of(parts, hint))}
-            <Problems parts />
+            {has_hint.then(|| render_field_hint(parts, hint))}
+            <FieldErrors parts />
         </div>
     }
 }
 
 /// A switch with an explanation.
 #[component]
-pub fn Switch(
+pub fn ToggleField(
     #[prop(into)] id: String,
     label: &'static str,
     #[prop(into)] on: Signal<bool>,

@@ -3,46 +3,51 @@
 
 use leptos::prelude::*;
 
-use super::field::{Area, Field, Select, Switch};
-use crate::page::state::PlanForm;
-use fwit_model::plan::{CLOSED, FieldKind, KEYS, LOAD, MODEL, OPEN, PRESETS, PlanField, section};
-use fwit_present::form::{STICKINESS, control_id, is_preset, keyboard};
+use super::field::{SelectField, TextAreaField, TextField, ToggleField};
+use crate::page::state::PlanFormState;
+use fwit_model::plan::{
+    CLOSED_MODEL, OPEN_MODEL, PLAN_PRESETS, PlanField, PlanFieldKind, SECTION_KEYS, SECTION_LOAD,
+    SECTION_LOAD_MODEL, fields_in_section,
+};
+use fwit_present::form::{DISABLE_STICKINESS_FIELD, control_id, input_mode, is_preset};
 
 /// The fields of a section, in the order of [`section`], and then its switches.
-fn fields(form: PlanForm, group: &'static str) -> impl IntoView {
-    let model = Memo::new(move |_| form.draft.with(|d| d.model().to_string()));
+fn render_section_fields(form: PlanFormState, group: &'static str) -> impl IntoView {
+    let model = Memo::new(move |_| form.draft.with(|d| d.load_model().to_string()));
     move || {
-        let (switches, others): (Vec<_>, Vec<_>) = section(group, &model.get())
-            .filter(|field| field.path != STICKINESS)
-            .partition(|field| field.kind == FieldKind::Switch);
+        let (switches, others): (Vec<_>, Vec<_>) = fields_in_section(group, &model.get())
+            .filter(|field| field.path != DISABLE_STICKINESS_FIELD)
+            .partition(|field| field.kind == PlanFieldKind::Switch);
         view! {
             <div class="fields">
-                {others.into_iter().map(|field| control(form, field)).collect_view()}
+                {others.into_iter().map(|field| render_field_control(form, field)).collect_view()}
             </div>
-            {switches.into_iter().map(|field| switch(form, field)).collect_view()}
+            {switches.into_iter().map(|field| render_toggle_field(form, field)).collect_view()}
         }
     }
 }
 
 /// The control of a field.
-fn control(form: PlanForm, field: &'static PlanField) -> AnyView {
+fn render_field_control(form: PlanFormState, field: &'static PlanField) -> AnyView {
     let path = &*field.path;
-    let value = Signal::derive(move || form.draft.with(|d| d.text(path).unwrap_or_default()));
-    let set = move |new: String| form.edit(|d| d.set(path, new));
-    if let FieldKind::Choice(all) = field.kind {
-        let options: Vec<(String, String)> =
-            all.iter().map(|(value, words)| ((*value).into(), (*words).into())).collect();
-        return view! { <Select form field=path label=&*field.label options value set /> }
+    let value = Signal::derive(move || form.draft.with(|d| d.field_text(path).unwrap_or_default()));
+    let set = move |new: String| form.edit_draft(|d| d.set_field_text(path, new));
+    if let PlanFieldKind::Choice(all) = field.kind {
+        let options: Vec<(String, String)> = all
+            .iter()
+            .map(|(value, option_label)| ((*value).into(), (*option_label).into()))
+            .collect();
+        return view! { <SelectField form field=path label=&*field.label options value set /> }
             .into_any();
     }
     view! {
-        <Field
+        <TextField
             form
             field=path
             label=&*field.label
             unit=field.unit
-            hint=field.about
-            keyboard=keyboard(field.kind)
+            hint=field.description
+            keyboard=input_mode(field.kind)
             value
             set
         />
@@ -50,40 +55,42 @@ fn control(form: PlanForm, field: &'static PlanField) -> AnyView {
     .into_any()
 }
 
-fn switch(form: PlanForm, field: &'static PlanField) -> impl IntoView {
+fn render_toggle_field(form: PlanFormState, field: &'static PlanField) -> impl IntoView {
     let path = &*field.path;
     view! {
-        <Switch
+        <ToggleField
             id=control_id("f", path)
             label=&*field.label
-            on=Signal::derive(move || form.draft.with(|d| d.is_on(path)))
-            set=move |on: bool| form.edit(|d| d.set(path, on.to_string()))
+            on=Signal::derive(move || form.draft.with(|d| d.is_switch_on(path)))
+            set=move |on: bool| form.edit_draft(|d| d.set_field_text(path, on.to_string()))
         >
-            {field.about}
-        </Switch>
+            {field.description}
+        </ToggleField>
     }
 }
 
 /// Clients, duration, name, stickiness.
 #[component]
-pub fn EssentialLoad(form: PlanForm) -> impl IntoView {
-    let sticky = Signal::derive(move || form.draft.with(|d| !d.is_on(STICKINESS)));
-    let no_leader =
-        Memo::new(move |_| form.draft.with(|d| d.protocol().is_some_and(|d| !d.finds_leader())));
+pub fn EssentialLoadFields(form: PlanFormState) -> impl IntoView {
+    let sticky =
+        Signal::derive(move || form.draft.with(|d| !d.is_switch_on(DISABLE_STICKINESS_FIELD)));
+    let no_leader = Memo::new(move |_| {
+        form.draft.with(|d| d.resolve_protocol().is_some_and(|d| !d.supports_leader_discovery()))
+    });
     view! {
         <fieldset class="panel">
-            <legend>{LOAD}</legend>
-            {fields(form, LOAD)}
-            <Switch
-                id=control_id("f", STICKINESS)
+            <legend>{SECTION_LOAD}</legend>
+            {render_section_fields(form, SECTION_LOAD)}
+            <ToggleField
+                id=control_id("f", DISABLE_STICKINESS_FIELD)
                 label="Leader-sticky"
                 on=sticky
-                set=move |on: bool| form.edit(|d| d.set(STICKINESS, (!on).to_string()))
+                set=move |on: bool| form.edit_draft(|d| d.set_field_text(DISABLE_STICKINESS_FIELD, (!on).to_string()))
             >
                 "On: after its first redirect a client sends everything to the leader, until \
                  that fails. Off: it keeps asking the node it chose, and every write to a \
                  follower is redirected again."
-            </Switch>
+            </ToggleField>
             <Show when=move || no_leader.get()>
                 <p class="hint">
                     "This protocol does not report a leader, so each client stays with its first \
@@ -96,27 +103,27 @@ pub fn EssentialLoad(form: PlanForm) -> impl IntoView {
 
 /// All other fields.
 #[component]
-pub fn MoreSettings(form: PlanForm) -> impl IntoView {
+pub fn MoreSettings(form: PlanFormState) -> impl IntoView {
     view! {
         <details class="panel more">
             <summary>"More settings"</summary>
             <div class="more-body">
-                <Presets form />
-                <ModelFields form />
-                <ThresholdFields form />
-                <MixFields form />
-                <OtherFields form />
+                <PresetButtons form />
+                <LoadModelFields form />
+                <ThresholdAndFaultFields form />
+                <OperationMixFields form />
+                <KeySpaceFields form />
             </div>
         </details>
     }
 }
 
 #[component]
-fn Presets(form: PlanForm) -> impl IntoView {
+fn PresetButtons(form: PlanFormState) -> impl IntoView {
     view! {
         <fieldset class="presets">
             <legend>"Preset"</legend>
-            {PRESETS
+            {PLAN_PRESETS
                 .map(|preset| {
                     let on = Memo::new(move |_| form.draft.with(|d| is_preset(d, preset.name)));
                     view! {
@@ -127,7 +134,7 @@ fn Presets(form: PlanForm) -> impl IntoView {
                             on:click=move |_| form.apply_preset(preset.name)
                         >
                             <strong>{preset.name}</strong>
-                            <span>{preset.about}</span>
+                            <span>{preset.description}</span>
                         </button>
                     }
                 })}
@@ -136,15 +143,15 @@ fn Presets(form: PlanForm) -> impl IntoView {
 }
 
 #[component]
-fn ModelFields(form: PlanForm) -> impl IntoView {
+fn LoadModelFields(form: PlanFormState) -> impl IntoView {
     let model = move |value: &'static str, label: &'static str, about: &'static str| {
         view! {
             <label class="radio">
                 <input
                     type="radio"
                     name="model"
-                    prop:checked=move || form.draft.with(|d| d.model() == value)
-                    on:change=move |_| form.edit(|d| d.set("load.model", value))
+                    prop:checked=move || form.draft.with(|d| d.load_model() == value)
+                    on:change=move |_| form.edit_draft(|d| d.set_field_text("load.model", value))
                 />
                 <span>
                     {label}
@@ -155,20 +162,20 @@ fn ModelFields(form: PlanForm) -> impl IntoView {
     };
     view! {
         <fieldset>
-            <legend>{MODEL}</legend>
+            <legend>{SECTION_LOAD_MODEL}</legend>
             <div class="radios">
-                {model(CLOSED, "Closed", "Each client waits for its answer, thinks, and asks \
+                {model(CLOSED_MODEL, "Closed", "Each client waits for its answer, thinks, and asks \
                                          again.")}
-                {model(OPEN, "Open", "Requests are due by a schedule, whether or not earlier ones \
+                {model(OPEN_MODEL, "Open", "Requests are due by a schedule, whether or not earlier ones \
                                       were answered.")}
             </div>
-            {fields(form, MODEL)}
-            <Area
+            {render_section_fields(form, SECTION_LOAD_MODEL)}
+            <TextAreaField
                 form
                 field="load.stages"
                 label="Stages"
                 value=Signal::derive(move || form.draft.with(|d| d.stages.clone()))
-                set=move |text: String| form.edit(|d| d.stages = text)
+                set=move |text: String| form.edit_draft(|d| d.stages = text)
                 hint="Empty for a load that does not change. “0→50 in 30s, 50 for 2m, 20 for 1m”: \
                       a ramp, then levels; clients, or requests a second in the open model. They \
                       take the place of clients (or rate) and duration above; the warm-up is \
@@ -179,26 +186,26 @@ fn ModelFields(form: PlanForm) -> impl IntoView {
 }
 
 #[component]
-fn ThresholdFields(form: PlanForm) -> impl IntoView {
+fn ThresholdAndFaultFields(form: PlanFormState) -> impl IntoView {
     view! {
         <fieldset>
             <legend>"Thresholds and faults"</legend>
-            <Area
+            <TextAreaField
                 form
                 field="thresholds"
                 label="Thresholds, one a line"
                 value=Signal::derive(move || form.draft.with(|d| d.thresholds.clone()))
-                set=move |text: String| form.edit(|d| d.thresholds = text)
+                set=move |text: String| form.edit_draft(|d| d.thresholds = text)
                 hint="Such as “get.cluster.p95 < 50ms”, “errors < 0.1%”, “rate > 200/s”, “health \
                       = healthy”. With “abort:” in front the run ends as soon as it is \
                       certain to fail."
             />
-            <Area
+            <TextAreaField
                 form
                 field="chaos"
                 label="Faults and notes during the run, one per line"
                 value=Signal::derive(move || form.draft.with(|d| d.chaos.clone()))
-                set=move |text: String| form.edit(|d| d.chaos = text)
+                set=move |text: String| form.edit_draft(|d| d.chaos = text)
                 hint="Such as “at 5s: pause leader for 5s” or “at 9s: say Unplug n2”. The \
                       protocol decides which faults are available."
             />
@@ -207,24 +214,24 @@ fn ThresholdFields(form: PlanForm) -> impl IntoView {
 }
 
 #[component]
-fn MixFields(form: PlanForm) -> impl IntoView {
+fn OperationMixFields(form: PlanFormState) -> impl IntoView {
     let ops = Memo::new(move |_| {
         form.draft.with(|d| d.mix.iter().map(|(op, _)| op.clone()).collect::<Vec<_>>())
     });
-    let all = move |weight: &'static str| {
-        form.edit(|d| d.mix.iter_mut().for_each(|(_, w)| *w = weight.to_string()));
+    let set_all_weights = move |weight: &'static str| {
+        form.edit_draft(|d| d.mix.iter_mut().for_each(|(_, w)| *w = weight.to_string()));
     };
-    let whole = Memo::new(move |_| form.checks.messages("mix"));
+    let mix_errors = Memo::new(move |_| form.validation.visible_messages("mix"));
     view! {
         <fieldset id="f-mix" tabindex="-1">
             <legend>"Mix"</legend>
             <p class="hint">
                 "Weight of each operation: 2 comes twice as often as 1, 0 never. "
-                <button type="button" class="button-link" on:click=move |_| all("1")>
+                <button type="button" class="button-link" on:click=move |_| set_all_weights("1")>
                     "All equal"
                 </button>
                 ", "
-                <button type="button" class="button-link" on:click=move |_| all("0")>
+                <button type="button" class="button-link" on:click=move |_| set_all_weights("0")>
                     "all 0"
                 </button>
             </p>
@@ -240,14 +247,14 @@ fn MixFields(form: PlanForm) -> impl IntoView {
                                 })
                             });
                             view! {
-                                <Field
+                                <TextField
                                     form
                                     field=format!("mix.{op}")
                                     label=op
                                     keyboard="numeric"
                                     value
                                     set=move |text: String| {
-                                        form.edit(|d| {
+                                        form.edit_draft(|d| {
                                             if let Some((_, w)) = d.mix.get_mut(i) {
                                                 *w = text;
                                             }
@@ -260,18 +267,18 @@ fn MixFields(form: PlanForm) -> impl IntoView {
                 }}
             </div>
             <div class="problems">
-                {move || whole.get().into_iter().map(|m| view! { <p>{m}</p> }).collect_view()}
+                {move || mix_errors.get().into_iter().map(|m| view! { <p>{m}</p> }).collect_view()}
             </div>
         </fieldset>
     }
 }
 
 #[component]
-fn OtherFields(form: PlanForm) -> impl IntoView {
+fn KeySpaceFields(form: PlanFormState) -> impl IntoView {
     view! {
         <fieldset>
-            <legend>{KEYS}</legend>
-            {fields(form, KEYS)}
+            <legend>{SECTION_KEYS}</legend>
+            {render_section_fields(form, SECTION_KEYS)}
         </fieldset>
     }
 }

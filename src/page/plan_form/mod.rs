@@ -20,105 +20,116 @@ mod status;
 mod summary;
 mod trial;
 
-pub use addresses::{AddressButtons, AddressNotes, find_and, find_before_start};
-pub use field::{Area, Field, Select, Switch};
-pub use summary::Summary;
+pub use addresses::{
+    ExtraAddressButtons, ExtraAddressNotes, find_addresses_before_start, find_addresses_on_request,
+};
+pub use field::{SelectField, TextAreaField, TextField, ToggleField};
+pub use summary::FormErrorSummary;
 
 use leptos::prelude::*;
 
-use self::action_bar::{ActionBar, check, valid};
-use self::check::CheckReport;
-use self::load::{EssentialLoad, MoreSettings};
-use self::nodes::Nodes;
-use self::question::{Choice, Question, QuestionNote, Silent};
+use self::action_bar::{PlanActionBar, check_connections, plan_or_show_problems};
+use self::check::ConnectionCheckReport;
+use self::load::{EssentialLoadFields, MoreSettings};
+use self::nodes::ClusterSection;
+use self::question::{StartPrompt, StartPromptChoice, StartPromptState, UnavailableNodes};
 use self::trial::TrialReport;
-use super::actions::Actions;
-use super::published::SeeOneFirst;
-use super::state::{Engine, Notices, PlanForm};
+use super::actions::PageActions;
+use super::published::SampleResultLinks;
+use super::state::{EngineClient, NoticeQueue, PlanFormState};
 use crate::browser::document;
-use fwit_form::node_list::{NodeState, text};
-use fwit_present::form::label;
-use fwit_present::route::Prefill;
+use fwit_form::node_list::{NodeProbeState, format_node_list};
+use fwit_present::form::field_label;
+use fwit_present::route::PlanPrefill;
 
 #[component]
-pub fn PlanView(prefill: Prefill) -> impl IntoView {
-    let (form, notices) = (expect_context::<PlanForm>(), expect_context::<Notices>());
-    let actions = expect_context::<Actions>();
-    form.prefill(&prefill, notices);
-    let engine = expect_context::<Engine>();
-    addresses::follow(form, engine);
-    status::follow(form, engine);
+pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
+    let (form, notices) = (expect_context::<PlanFormState>(), expect_context::<NoticeQueue>());
+    let actions = expect_context::<PageActions>();
+    form.apply_prefill(&prefill, notices);
+    let engine = expect_context::<EngineClient>();
+    addresses::auto_find_extra_addresses(form, engine);
+    status::auto_probe_nodes(form, engine);
     let start = move || {
-        let Some(plan) = valid(form) else { return };
-        form.remember(&plan);
-        notices.check(actions.start(plan, form.key(), None, false));
+        let Some(plan) = plan_or_show_problems(form) else { return };
+        form.save_as_last_plan(&plan);
+        notices.ok_or_show_error(actions.start_run(plan, form.entered_api_key(), None, false));
     };
-    let question = Question::new();
+    let question = StartPromptState::new();
     // Asks first if a node does not answer, because its errors would affect all numbers.
-    let begin = move || {
+    let confirm_and_start = move || {
         let draft = form.draft.get_untracked();
-        let names = |state| form.answers.read_untracked().names(&draft, state);
-        match (names(NodeState::NeedsKey), names(NodeState::Unusable)) {
-            (locked, _) if !locked.is_empty() => question.ask(Silent::Locked(locked)),
-            (_, silent) if silent.is_empty() => start(),
-            (_, silent) if silent.len() == draft.nodes.len() => question.ask(Silent::All),
-            (_, silent) => question.ask(Silent::Some(silent)),
+        let names = |state| form.node_statuses.read_untracked().node_names_in_state(&draft, state);
+        match (names(NodeProbeState::NeedsKey), names(NodeProbeState::Unusable)) {
+            (needing_key, _) if !needing_key.is_empty() => {
+                question.show_prompt(UnavailableNodes::NeedKey(needing_key))
+            }
+            (_, unresponsive) if unresponsive.is_empty() => start(),
+            (_, unresponsive) if unresponsive.len() == draft.nodes.len() => {
+                question.show_prompt(UnavailableNodes::All)
+            }
+            (_, unresponsive) => question.show_prompt(UnavailableNodes::Some(unresponsive)),
         }
     };
     // The question ends with its reason.
-    let reason = Memo::new(move |_| {
-        (text(&form.draft.read().nodes), form.draft.read().protocol.clone(), form.api_key.get())
+    let prompt_inputs = Memo::new(move |_| {
+        (
+            format_node_list(&form.draft.read().nodes),
+            form.draft.read().protocol.clone(),
+            form.api_key.get(),
+        )
     });
     Effect::new(move |_| {
         // A memo follows its sources only once it was read.
-        reason.with(|_| ());
-        question.withdraw();
+        prompt_inputs.with(|_| ());
+        question.dismiss();
     });
     let choose = Callback::new(move |choice| match choice {
-        Choice::Without(nodes) => {
+        StartPromptChoice::StartWithout(nodes) => {
             if !nodes.is_empty() {
-                form.without(&nodes);
+                form.remove_nodes_by_name(&nodes);
             }
             start();
         }
-        Choice::Check => check(form, engine),
-        Choice::EnterKey => document::focus("f-api-key"),
+        StartPromptChoice::CheckConnections => check_connections(form, engine),
+        StartPromptChoice::EnterKey => document::reveal_and_focus("f-api-key"),
     });
-    let waits = StoredValue::new(false);
+    let is_submitting = StoredValue::new(false);
     let submit = move || {
-        if valid(form).is_none() || waits.get_value() {
+        if plan_or_show_problems(form).is_none() || is_submitting.get_value() {
             return;
         }
-        waits.set_value(true);
+        is_submitting.set_value(true);
         // `try_set_value` returns `None` if the value was set. It returns the value if the user has
         // left the view in the meantime.
-        reach::ask_first(form, notices, move |may| {
-            if !may {
-                waits.try_set_value(false);
+        reach::ensure_network_access(form, notices, move |is_allowed| {
+            if !is_allowed {
+                is_submitting.try_set_value(false);
                 return;
             }
-            addresses::find_before_start(form, engine, notices, move || {
-                let answered =
-                    status::ask(form, engine, form.key(), |state| state != Some(NodeState::Ready));
+            addresses::find_addresses_before_start(form, engine, notices, move || {
+                let probes = status::probe_nodes(form, engine, form.entered_api_key(), |state| {
+                    state != Some(NodeProbeState::Ready)
+                });
                 leptos::task::spawn_local(async move {
-                    answered.await;
-                    form.may_ask.set(true);
-                    if waits.try_set_value(false).is_none() {
-                        begin();
+                    probes.await;
+                    form.may_probe.set(true);
+                    if is_submitting.try_set_value(false).is_none() {
+                        confirm_and_start();
                     }
                 });
             });
         });
     };
     // This also works if no field has the focus.
-    let keys = window_event_listener(leptos::ev::keydown, move |event| {
+    let key_listener = window_event_listener(leptos::ev::keydown, move |event| {
         let is_enter = event.key() == "Enter" && (event.ctrl_key() || event.meta_key());
-        if is_enter && !document::has_dialog() {
+        if is_enter && !document::has_open_dialog() {
             event.prevent_default();
             submit();
         }
     });
-    on_cleanup(move || keys.remove());
+    on_cleanup(move || key_listener.remove());
     view! {
         <form
             class="plan"
@@ -135,25 +146,25 @@ pub fn PlanView(prefill: Prefill) -> impl IntoView {
                     "Clients in this page send a random mix of operations to a cluster, and \
                      the page measures how long each takes."
                 </p>
-                <SeeOneFirst />
+                <SampleResultLinks />
             </div>
-            <Summary
+            <FormErrorSummary
                 form
                 title="The run can't start yet"
-                label
-                show=move |field: String| form.show(&field)
+                label=field_label
+                show=move |field: String| form.focus_field(&field)
             />
             <div class="cluster-choice">
-                <Nodes form />
-                <examples::Examples />
+                <ClusterSection form />
+                <examples::ExamplesPanel />
             </div>
-            <CheckReport />
+            <ConnectionCheckReport />
             <TrialReport />
-            <EssentialLoad form />
+            <EssentialLoadFields form />
             <MoreSettings form />
-            <ActionBar>
-                <QuestionNote question choose />
-            </ActionBar>
+            <PlanActionBar>
+                <StartPrompt question choose />
+            </PlanActionBar>
         </form>
     }
 }

@@ -3,28 +3,29 @@
 
 use leptos::prelude::*;
 
-use super::addresses::{AddressButtons, AddressNotes};
-use super::field::{Area, Field};
+use super::addresses::{ExtraAddressButtons, ExtraAddressNotes};
+use super::field::{TextAreaField, TextField};
 use super::protocol::ProtocolPicker;
-use super::reach::ReachNotes;
-use super::{find_and, status};
-use crate::page::blocks::plain;
+use super::reach::NetworkAccessNotes;
+use super::{find_addresses_on_request, status};
+use crate::page::blocks::render_plain_blocks;
 use crate::page::parts::{Icon, ManualLink};
-use crate::page::state::Notices;
-use crate::page::state::{Engine, PlanForm};
+use crate::page::state::NoticeQueue;
+use crate::page::state::{EngineClient, PlanFormState};
 use fwit_form::addresses::{
-    AddressKind, add_loopback_addresses, can_add_addresses, set_address, to_add,
+    LoopbackAliasKind, add_loopback_addresses, address_count_to_add, can_add_loopback_addresses,
+    set_node_address,
 };
-use fwit_form::node_list::text;
+use fwit_form::node_list::format_node_list;
 use fwit_model::plan::{NodeDraft, PlanDraft, SIM_PRESETS};
-use fwit_model::secret::key_problem;
+use fwit_model::secret::api_key_problem;
 use fwit_present::document::Block;
 use fwit_present::form::simulated_preset;
 
 /// The cluster: the user's own, or a simulated one.
 #[component]
-pub fn Nodes(form: PlanForm) -> impl IntoView {
-    let notices = expect_context::<Notices>();
+pub fn ClusterSection(form: PlanFormState) -> impl IntoView {
+    let notices = expect_context::<NoticeQueue>();
     let simulated = Memo::new(move |_| form.draft.with(PlanDraft::is_simulated));
     let choice = move |value: bool, label: &'static str, about: &'static str| {
         view! {
@@ -35,7 +36,7 @@ pub fn Nodes(form: PlanForm) -> impl IntoView {
                     prop:checked=move || simulated.get() == value
                     on:change=move |_| {
                         if value {
-                            form.simulate(SIM_PRESETS[0].name, notices);
+                            form.apply_simulation_preset(SIM_PRESETS[0].name, notices);
                         } else {
                             form.use_own_cluster();
                         }
@@ -57,9 +58,9 @@ pub fn Nodes(form: PlanForm) -> impl IntoView {
             </div>
             {move || {
                 if simulated.get() {
-                    view! { <Simulated form /> }.into_any()
+                    view! { <SimulatedClusterFields form /> }.into_any()
                 } else {
-                    view! { <OwnCluster form /> }.into_any()
+                    view! { <OwnClusterFields form /> }.into_any()
                 }
             }}
         </fieldset>
@@ -68,12 +69,12 @@ pub fn Nodes(form: PlanForm) -> impl IntoView {
 
 /// Selects a simulated cluster, and shows its parameters.
 #[component]
-fn Simulated(form: PlanForm) -> impl IntoView {
-    let notices = expect_context::<Notices>();
+fn SimulatedClusterFields(form: PlanFormState) -> impl IntoView {
+    let notices = expect_context::<NoticeQueue>();
     let preset = Memo::new(move |_| form.draft.with(simulated_preset));
     let about = move || {
         let known = SIM_PRESETS.iter().find(|p| Some(p.name) == preset.get());
-        known.map_or("Parameters of its own.", |p| p.about)
+        known.map_or("Parameters of its own.", |p| p.description)
     };
     let value = Signal::derive(move || form.draft.with(|d| d.sim.clone()));
     view! {
@@ -82,7 +83,7 @@ fn Simulated(form: PlanForm) -> impl IntoView {
             <select
                 id="f-sim-preset"
                 prop:value=move || preset.get().unwrap_or_default()
-                on:change:target=move |event| form.simulate(&event.target().value(), notices)
+                on:change:target=move |event| form.apply_simulation_preset(&event.target().value(), notices)
             >
                 {SIM_PRESETS.map(|p| view! { <option value=p.name>{p.name}</option> })}
                 <option value="" disabled>"parameters of its own"</option>
@@ -91,12 +92,12 @@ fn Simulated(form: PlanForm) -> impl IntoView {
         </div>
         <details class="node-lanes">
             <summary>"Parameters: nodes, distances, service times, outages, drift"</summary>
-            <Area
+            <TextAreaField
                 form
                 field="cluster.sim"
                 label="Parameters, JSON"
                 value
-                set=move |text: String| form.edit(|d| d.sim = text)
+                set=move |text: String| form.edit_draft(|d| d.sim = text)
                 hint="Times are in ms."
             />
             <p class="hint">
@@ -108,25 +109,27 @@ fn Simulated(form: PlanForm) -> impl IntoView {
 
 /// The user's own cluster: its addresses, the state of each node, and the details.
 #[component]
-fn OwnCluster(form: PlanForm) -> impl IntoView {
-    let wrong = Memo::new(move |_| {
-        let shown = |field: &str| field.starts_with("cluster.nodes") && form.checks.is_open(field);
-        form.checks.problems.with(|list| list.iter().any(|problem| shown(&problem.field)))
+fn OwnClusterFields(form: PlanFormState) -> impl IntoView {
+    let has_node_errors = Memo::new(move |_| {
+        let is_shown = |field: &str| {
+            field.starts_with("cluster.nodes") && form.validation.should_show_problems(field)
+        };
+        form.validation.problems.with(|list| list.iter().any(|problem| is_shown(&problem.field)))
     });
     // Opens if a field in it has a problem. Only the user closes it.
     let open = RwSignal::new(false);
     Effect::new(move |_| {
-        if wrong.get() {
+        if has_node_errors.get() {
             open.set(true);
         }
     });
     let typing = RwSignal::new(false);
     view! {
-        <Addresses form typing />
-        <States form typing />
-        <ApiKey form />
+        <NodeAddressesField form typing />
+        <NodeStatusList form typing />
+        <ApiKeyField form />
         <ProtocolPicker form />
-        <ReachNotes form />
+        <NetworkAccessNotes form />
         <details
             class="node-details"
             prop:open=move || open.get()
@@ -134,7 +137,7 @@ fn OwnCluster(form: PlanForm) -> impl IntoView {
         >
             <summary>"Names and connections"</summary>
             <div id="f-cluster-nodes" tabindex="-1" class="nodes">
-                <For each=move || form.rows.get() key=|row| *row let:row>
+                <For each=move || form.row_keys.get() key=|row| *row let:row>
                     <NodeRow form row />
                 </For>
             </div>
@@ -143,29 +146,29 @@ fn OwnCluster(form: PlanForm) -> impl IntoView {
                     <Icon name="add" />
                     "Add node"
                 </button>
-                <AddressButtons form />
+                <ExtraAddressButtons form />
             </div>
-            <AddressNotes form />
-            <TrustedOrigins form />
+            <ExtraAddressNotes form />
+            <TrustedOriginsField form />
         </details>
     }
 }
 
 /// All nodes in one field. It accepts lists of addresses in any format.
 #[component]
-fn Addresses(form: PlanForm, typing: RwSignal<bool>) -> impl IntoView {
-    let engine = expect_context::<Engine>();
-    let value = Memo::new(move |_| form.draft.with(|draft| text(&draft.nodes)));
-    let take = move |text: String| {
-        form.take_addresses(&text);
-        drop(status::ask(form, engine, None, |state| state.is_none()));
+fn NodeAddressesField(form: PlanFormState, typing: RwSignal<bool>) -> impl IntoView {
+    let engine = expect_context::<EngineClient>();
+    let value = Memo::new(move |_| form.draft.with(|draft| format_node_list(&draft.nodes)));
+    let apply_addresses = move |text: String| {
+        form.set_nodes_from_text(&text);
+        drop(status::probe_nodes(form, engine, None, |state| state.is_none()));
     };
     let field = NodeRef::<leptos::html::Textarea>::new();
     // Pasted text is in the field only after the next frame.
     let pasted = move |_| {
         request_animation_frame(move || {
             if let Some(Some(field)) = field.try_get_untracked() {
-                take(field.value());
+                apply_addresses(field.value());
                 typing.set(false);
             }
         });
@@ -184,12 +187,12 @@ fn Addresses(form: PlanForm, typing: RwSignal<bool>) -> impl IntoView {
                 prop:value=move || value.get()
                 on:input=move |_| typing.set(true)
                 on:blur=move |_| typing.set(false)
-                on:change:target=move |event| take(event.target().value())
+                on:change:target=move |event| apply_addresses(event.target().value())
                 on:paste=pasted
                 on:keydown:target=move |event| {
                     if event.key() == "Enter" {
                         // Ctrl+Enter starts the run, which must use these nodes.
-                        take(event.target().value());
+                        apply_addresses(event.target().value());
                         typing.set(false);
                         event.prevent_default();
                     }
@@ -201,21 +204,22 @@ fn Addresses(form: PlanForm, typing: RwSignal<bool>) -> impl IntoView {
 
 /// The state of each node. It is hidden while the user changes the addresses.
 #[component]
-fn States(form: PlanForm, typing: RwSignal<bool>) -> impl IntoView {
-    let lines = move || vec![Block::Nodes(form.answers.read().lines(&form.draft.read()))];
-    view! { <div class="node-states" class:outdated=typing aria-live="polite">{plain(lines)}</div> }
+fn NodeStatusList(form: PlanFormState, typing: RwSignal<bool>) -> impl IntoView {
+    let lines =
+        move || vec![Block::Nodes(form.node_statuses.read().status_lines(&form.draft.read()))];
+    view! { <div class="node-states" class:outdated=typing aria-live="polite">{render_plain_blocks(lines)}</div> }
 }
 
 #[component]
-fn ApiKey(form: PlanForm) -> impl IntoView {
-    let engine = expect_context::<Engine>();
+fn ApiKeyField(form: PlanFormState) -> impl IntoView {
+    let engine = expect_context::<EngineClient>();
     let try_key = move |_| {
-        drop(status::ask(form, engine, form.key(), |_| true));
-        find_and(form, engine, || ());
+        drop(status::probe_nodes(form, engine, form.entered_api_key(), |_| true));
+        find_addresses_on_request(form, engine, || ());
     };
-    let wrong = Memo::new(move |_| form.api_key.with(|key| key_problem(key.trim())));
+    let key_error = Memo::new(move |_| form.api_key.with(|key| api_key_problem(key.trim())));
     view! {
-        <div class="field field-key" class:field-wrong=move || wrong.with(Option::is_some)>
+        <div class="field field-key" class:field-wrong=move || key_error.with(Option::is_some)>
             <label for="f-api-key">"API key"</label>
             <span class="field-box">
                 <input
@@ -224,7 +228,7 @@ fn ApiKey(form: PlanForm) -> impl IntoView {
                     autocomplete="off"
                     placeholder="none"
                     aria-describedby="f-api-key-hint"
-                    aria-invalid=move || wrong.with(Option::is_some).to_string()
+                    aria-invalid=move || key_error.with(Option::is_some).to_string()
                     prop:value=move || form.api_key.get()
                     on:input:target=move |event| form.api_key.set(event.target().value())
                 />
@@ -243,29 +247,29 @@ fn ApiKey(form: PlanForm) -> impl IntoView {
                  storage."
             </p>
             <div class="problems" role="alert">
-                {move || wrong.get().map(|why| view! { <p>{format!("It {why}.")}</p> })}
+                {move || key_error.get().map(|problem| view! { <p>{format!("It {problem}.")}</p> })}
             </div>
         </div>
     }
 }
 
 #[component]
-fn NodeRow(form: PlanForm, row: u32) -> impl IntoView {
+fn NodeRow(form: PlanFormState, row: u32) -> impl IntoView {
     let path = move |part: &'static str| {
         Signal::derive(move || {
-            format!("cluster.nodes.{}.{part}", form.index(row).unwrap_or_default())
+            format!("cluster.nodes.{}.{part}", form.node_index(row).unwrap_or_default())
         })
     };
     let read = move |get: fn(&NodeDraft) -> &String| {
         Signal::derive(move || {
-            let i = form.index(row);
+            let i = form.node_index(row);
             form.draft
                 .with(|d| i.and_then(|i| d.nodes.get(i)).map(get).cloned().unwrap_or_default())
         })
     };
     let write = move |change: &dyn Fn(&mut NodeDraft)| {
-        let i = form.index(row);
-        form.edit(|d| {
+        let i = form.node_index(row);
+        form.edit_draft(|d| {
             if let Some(node) = i.and_then(|i| d.nodes.get_mut(i)) {
                 change(node);
             }
@@ -275,32 +279,32 @@ fn NodeRow(form: PlanForm, row: u32) -> impl IntoView {
     let extra_addresses = read(|n| &n.extra_addresses);
     let address_count = Memo::new(move |_| extra_addresses.with(|l| l.split_whitespace().count()));
     let can_add = Memo::new(move |_| {
-        let i = form.index(row);
-        form.draft.with(|d| i.and_then(|i| d.nodes.get(i)).is_some_and(can_add_addresses))
+        let i = form.node_index(row);
+        form.draft.with(|d| i.and_then(|i| d.nodes.get(i)).is_some_and(can_add_loopback_addresses))
     });
     let summary = move || match address_count.get() {
         0 | 1 => "Addresses: one".to_string(),
         n => format!("Addresses: {n}"),
     };
-    let addresses_wrong = Memo::new(move |_| {
+    let has_address_errors = Memo::new(move |_| {
         let field = path("lanes").get();
-        !form.checks.messages(&field).is_empty()
+        !form.validation.visible_messages(&field).is_empty()
     });
     let add = move |kind| {
-        let count = form.draft.with_untracked(to_add);
+        let count = form.draft.with_untracked(address_count_to_add);
         write(&|n| add_loopback_addresses(n, kind, count));
     };
     // Opens if a field in it has a problem. Only the user closes it, because a field must not
     // disappear while the user types.
     let addresses_open = RwSignal::new(false);
     Effect::new(move |_| {
-        if addresses_wrong.get() {
+        if has_address_errors.get() {
             addresses_open.set(true);
         }
     });
     view! {
         <div class="node">
-            <Field
+            <TextField
                 form
                 class="field field-small"
                 field=path("name")
@@ -308,7 +312,7 @@ fn NodeRow(form: PlanForm, row: u32) -> impl IntoView {
                 value=name
                 set=move |text: String| write(&|n| n.name.clone_from(&text))
             />
-            <Field
+            <TextField
                 form
                 class="field field-wide"
                 field=path("url")
@@ -317,8 +321,8 @@ fn NodeRow(form: PlanForm, row: u32) -> impl IntoView {
                 placeholder="http://127.0.0.1:7101"
                 value=url
                 set=move |text: String| {
-                    form.may_ask.set(true);
-                    write(&|n| set_address(n, &text));
+                    form.may_probe.set(true);
+                    write(&|n| set_node_address(n, &text));
                 }
             />
             <button
@@ -336,13 +340,13 @@ fn NodeRow(form: PlanForm, row: u32) -> impl IntoView {
                 on:toggle:target=move |event| addresses_open.set(event.target().open())
             >
                 <summary>{summary}</summary>
-                <Area
+                <TextAreaField
                     form
                     field=path("lanes")
                     label="All addresses of this node, one per line"
                     value=extra_addresses
                     set=move |text: String| {
-                        form.addresses_by_user(&url.get_untracked());
+                        form.mark_addresses_user_edited(&url.get_untracked());
                         write(&|n| n.extra_addresses.clone_from(&text));
                     }
                     hint="Addresses of the same node, used instead of the one above: list that \
@@ -351,7 +355,7 @@ fn NodeRow(form: PlanForm, row: u32) -> impl IntoView {
                 />
                 <Show when=move || can_add.get()>
                     <p>
-                        <button type="button" class="button" on:click=move |_| add(AddressKind::Names)>
+                        <button type="button" class="button" on:click=move |_| add(LoopbackAliasKind::Names)>
                             <Icon name="add" />
                             "Add *.localhost addresses"
                         </button>
@@ -359,7 +363,7 @@ fn NodeRow(form: PlanForm, row: u32) -> impl IntoView {
                         <button
                             type="button"
                             class="button"
-                            on:click=move |_| add(AddressKind::Addresses)
+                            on:click=move |_| add(LoopbackAliasKind::Addresses)
                         >
                             <Icon name="add" />
                             "Add 127.0.0.2… addresses"
@@ -380,7 +384,7 @@ fn NodeRow(form: PlanForm, row: u32) -> impl IntoView {
 /// The origins that the API key may be sent to, besides the nodes' own. The field is shown if there
 /// is an API key, or if the plan has trusted origins.
 #[component]
-fn TrustedOrigins(form: PlanForm) -> impl IntoView {
+fn TrustedOriginsField(form: PlanFormState) -> impl IntoView {
     let value = Signal::derive(move || form.draft.with(|d| d.trusted_origins.clone()));
     // The field stays until the form is opened again, because it must not disappear while the user
     // types.
@@ -393,12 +397,12 @@ fn TrustedOrigins(form: PlanForm) -> impl IntoView {
     });
     view! {
         <Show when=move || open.get()>
-            <Area
+            <TextAreaField
                 form
                 field="cluster.trusted_origins"
                 label="Trusted origins, one a line"
                 value
-                set=move |text: String| form.edit(|d| d.trusted_origins = text)
+                set=move |text: String| form.edit_draft(|d| d.trusted_origins = text)
                 hint="Where else a leader may be, such as http://10.0.0.9:7101: the API key goes \
                       there, and to the nodes above, and nowhere else."
             />

@@ -2,33 +2,35 @@
 
 use leptos::prelude::*;
 
-use super::field::Area;
-use crate::browser::files::Picked;
+use super::field::TextAreaField;
+use crate::browser::files::InputFile;
 use crate::page::parts::{FilePicker, ManualLink};
-use crate::page::state::Engine;
-use crate::page::state::PlanForm;
-use fwit_form::protocol::{about, starting_point, titles};
+use crate::page::state::EngineClient;
+use crate::page::state::PlanFormState;
+use fwit_form::protocol::{
+    custom_protocol_json_from_built_in, describe_protocol, protocol_options,
+};
 use fwit_messages::ImportProtocol;
 use fwit_model::json;
-use fwit_model::protocol::{BUILT_IN, CUSTOM, built_in};
+use fwit_model::protocol::{BUILT_IN_PROTOCOLS, CUSTOM_PROTOCOL, built_in_protocol};
 
 /// Selects the protocol, and shows which systems it was tested with.
 #[component]
-pub fn ProtocolPicker(form: PlanForm) -> impl IntoView {
-    let chosen = Memo::new(move |_| form.draft.with(|d| d.protocol.clone()));
-    let is_custom = Memo::new(move |_| chosen.get() == CUSTOM);
+pub fn ProtocolPicker(form: PlanFormState) -> impl IntoView {
+    let selected_protocol = Memo::new(move |_| form.draft.with(|d| d.protocol.clone()));
+    let is_custom = Memo::new(move |_| selected_protocol.get() == CUSTOM_PROTOCOL);
     view! {
         <div class="field field-wide">
             <label for="f-cluster-dialect">"Protocol"</label>
             <select
                 id="f-cluster-dialect"
-                prop:value=move || chosen.get()
-                on:change:target=move |event| form.speak(&event.target().value())
+                prop:value=move || selected_protocol.get()
+                on:change:target=move |event| form.select_protocol(&event.target().value())
             >
-                {titles()
+                {protocol_options()
                     .into_iter()
                     .map(|(name, title)| {
-                        let selected = move || chosen.get() == name;
+                        let selected = move || selected_protocol.get() == name;
                         view! {
                             <option value=name selected=selected>
                                 {title}
@@ -37,17 +39,17 @@ pub fn ProtocolPicker(form: PlanForm) -> impl IntoView {
                     })
                     .collect_view()}
             </select>
-            <p class="hint">{move || about(&chosen.get())}</p>
+            <p class="hint">{move || describe_protocol(&selected_protocol.get())}</p>
         </div>
         <Show when=move || is_custom.get()>
-            <Custom form />
+            <CustomProtocolEditor form />
         </Show>
     }
 }
 
 /// The user's own protocol, as text.
 #[component]
-fn Custom(form: PlanForm) -> impl IntoView {
+fn CustomProtocolEditor(form: PlanFormState) -> impl IntoView {
     let value = Signal::derive(move || form.draft.with(|d| d.custom.clone()));
     view! {
         <div class="custom-protocol">
@@ -56,39 +58,39 @@ fn Custom(form: PlanForm) -> impl IntoView {
                 <select
                     id="f-custom-from"
                     on:change:target=move |event| {
-                        if let Some(text) = starting_point(&event.target().value()) {
-                            form.edit(|d| {
+                        if let Some(text) = custom_protocol_json_from_built_in(&event.target().value()) {
+                            form.edit_draft(|d| {
                                 d.custom = text;
-                                d.take_protocol();
+                                d.apply_protocol_change();
                             });
                         }
                         event.target().set_value("");
                     }
                 >
                     <option value="">"choose to replace the text below"</option>
-                    {BUILT_IN
+                    {BUILT_IN_PROTOCOLS
                         .iter()
-                        .filter_map(|name| built_in(name))
+                        .filter_map(|name| built_in_protocol(name))
                         .map(|protocol| {
                             view! {
                                 <option value=protocol.name().to_string()>
-                                    {protocol.file().title.clone()}
+                                    {protocol.source_file().title.clone()}
                                 </option>
                             }
                         })
                         .collect_view()}
                 </select>
             </div>
-            <Import form />
-            <Area
+            <ProtocolImportForm form />
+            <TextAreaField
                 form
                 field="cluster.custom"
                 label="Protocol, JSON"
                 value
                 set=move |text: String| {
-                    form.edit(|d| {
+                    form.edit_draft(|d| {
                         d.custom = text;
-                        d.follow_protocol();
+                        d.sync_mix_with_protocol();
                     });
                 }
                 hint="Operations as requests, and rules for their answers."
@@ -102,29 +104,33 @@ fn Custom(form: PlanForm) -> impl IntoView {
 
 /// Creates a protocol from curl commands, a HAR file or an OpenAPI document.
 #[component]
-fn Import(form: PlanForm) -> impl IntoView {
+fn ProtocolImportForm(form: PlanFormState) -> impl IntoView {
     let text = RwSignal::new(String::new());
     let import_result = RwSignal::new(None::<Result<String, String>>);
-    let engine = expect_context::<Engine>();
-    let make = move |from: &str| {
-        let question = ImportProtocol {
-            draft_json: form.draft.with_untracked(json::write),
+    let engine = expect_context::<EngineClient>();
+    let import_protocol = move |from: &str| {
+        let request = ImportProtocol {
+            draft_json: form.draft.with_untracked(json::to_compact_string),
             text: from.into(),
         };
-        engine.ask(question, move |reply| {
+        engine.send_request(request, move |reply| {
             import_result.try_set(Some(reply.and_then(|(draft, message)| {
-                form.fill_draft(json::read(draft.as_bytes()).map_err(|error| error.to_string())?);
+                form.set_draft(
+                    json::parse_json(draft.as_bytes()).map_err(|error| error.to_string())?,
+                );
                 text.try_set(String::new());
                 Ok(message)
             })));
         });
     };
-    let picked = move |files: Vec<Picked>| {
+    let on_picked = move |files: Vec<InputFile>| {
         let Some(file) = files.into_iter().next() else { return };
         leptos::task::spawn_local(async move {
-            match file.read().await {
-                Ok(bytes) => make(&String::from_utf8_lossy(&bytes)),
-                Err(why) => import_result.set(Some(Err(format!("{}: {why}", file.name)))),
+            match file.read_bytes().await {
+                Ok(bytes) => import_protocol(&String::from_utf8_lossy(&bytes)),
+                Err(read_error) => {
+                    import_result.set(Some(Err(format!("{}: {read_error}", file.name))))
+                }
             }
         });
     };
@@ -151,14 +157,14 @@ fn Import(form: PlanForm) -> impl IntoView {
                     type="button"
                     class="button"
                     disabled=move || text.with(|t| t.trim().is_empty())
-                    on:click=move |_| make(&text.get_untracked())
+                    on:click=move |_| import_protocol(&text.get_untracked())
                 >
                     "Create operations"
                 </button>
                 <FilePicker
                     label="Open a file"
                     accept=".har,.json,.yaml,.yml,.sh,.ps1,.bat,.md,.txt,application/json"
-                    on_files=picked
+                    on_files=on_picked
                 />
             </div>
             <div aria-live="polite">

@@ -6,73 +6,76 @@ use crate::browser::document;
 
 /// Nodes that do not answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Silent {
+pub enum UnavailableNodes {
     /// Their names. Others answer.
     Some(Vec<String>),
     All,
     /// The names of nodes that refuse requests without the right API key.
-    Locked(Vec<String>),
+    NeedKey(Vec<String>),
 }
 
 /// What the user chose.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Choice {
+pub enum StartPromptChoice {
     /// Start with all nodes except these.
-    Without(Vec<String>),
-    Check,
+    StartWithout(Vec<String>),
+    CheckConnections,
     EnterKey,
 }
 
 /// The question, while it is shown.
 #[derive(Clone, Copy)]
-pub struct Question {
-    silent: RwSignal<Option<Silent>>,
+pub struct StartPromptState {
+    unavailable: RwSignal<Option<UnavailableNodes>>,
 }
 
-impl Question {
-    pub fn new() -> Question {
-        Question { silent: RwSignal::new(None) }
+impl StartPromptState {
+    pub fn new() -> StartPromptState {
+        StartPromptState { unavailable: RwSignal::new(None) }
     }
 
-    pub fn withdraw(self) {
-        self.silent.set(None);
+    pub fn dismiss(self) {
+        self.unavailable.set(None);
     }
 
     /// Shows the question above the buttons, and moves the focus to its first answer.
-    pub fn ask(self, silent: Silent) {
-        self.silent.set(Some(silent));
-        request_animation_frame(|| document::focus("silent-nodes"));
+    pub fn show_prompt(self, unavailable: UnavailableNodes) {
+        self.unavailable.set(Some(unavailable));
+        request_animation_frame(|| document::reveal_and_focus("silent-nodes"));
     }
 }
 
 /// The question; nothing until it is asked.
 #[component]
-pub fn QuestionNote(question: Question, choose: Callback<Choice>) -> impl IntoView {
-    let close = move |choice: Option<Choice>| {
-        question.silent.set(None);
+pub fn StartPrompt(
+    question: StartPromptState,
+    choose: Callback<StartPromptChoice>,
+) -> impl IntoView {
+    let close = move |choice: Option<StartPromptChoice>| {
+        question.unavailable.set(None);
         choice.into_iter().for_each(|choice| choose.run(choice));
     };
     view! {
         {move || {
             question
-                .silent
+                .unavailable
                 .get()
-                .map(|silent| {
-                    let (text, label, first) = match silent {
-                        Silent::Some(nodes) => (
+                .map(|unavailable| {
+                    let (text, label, primary_choice) = match unavailable {
+                        UnavailableNodes::Some(nodes) => (
                             format!("{} does not answer.", nodes.join(", ")),
                             "Start without it",
-                            Choice::Without(nodes),
+                            StartPromptChoice::StartWithout(nodes),
                         ),
-                        Silent::Locked(nodes) => (
+                        UnavailableNodes::NeedKey(nodes) => (
                         format!("A valid API key is needed for {}.", nodes.join(", ")),
                         "Enter the key",
-                        Choice::EnterKey,
+                        StartPromptChoice::EnterKey,
                     ),
-                    Silent::All => (
+                    UnavailableNodes::All => (
                             "No node answers as this protocol expects.".to_string(),
                             "Check connections",
-                            Choice::Check,
+                            StartPromptChoice::CheckConnections,
                         ),
                     };
                     view! {
@@ -83,14 +86,14 @@ pub fn QuestionNote(question: Question, choose: Callback<Choice>) -> impl IntoVi
                                     type="button"
                                     class="button button-main"
                                     id="silent-nodes"
-                                    on:click=move |_| close(Some(first.clone()))
+                                    on:click=move |_| close(Some(primary_choice.clone()))
                                 >
                                     {label}
                                 </button>
                                 <button
                                     type="button"
                                     class="button"
-                                    on:click=move |_| close(Some(Choice::Without(Vec::new())))
+                                    on:click=move |_| close(Some(StartPromptChoice::StartWithout(Vec::new())))
                                 >
                                     "Start anyway"
                                 </button>

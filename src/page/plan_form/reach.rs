@@ -8,56 +8,64 @@ use gloo_timers::future::TimeoutFuture;
 use leptos::prelude::*;
 
 use crate::browser::{document, permissions};
-use crate::page::state::{Notices, PlanForm};
-use fwit_form::reach::{Permission, Reach, Space, reach};
+use crate::page::state::{NoticeQueue, PlanFormState};
+use fwit_form::reach::{IpAddressSpace, PermissionState, ReachabilityReport, check_reachability};
 use fwit_model::plan::{BaseUrl, PlanDraft};
 
 /// How long a node that does not answer may delay the start, in ms.
-const PATIENCE_MS: u32 = 30_000;
+const PERMISSION_PROBE_TIMEOUT_MS: u32 = 30_000;
 
 /// The browser's permissions for access to this machine and to the local network.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-struct Permissions {
-    loopback: Option<Permission>,
-    local: Option<Permission>,
+struct NetworkPermissions {
+    loopback: Option<PermissionState>,
+    local: Option<PermissionState>,
 }
 
-async fn ask_browser() -> Permissions {
-    let state_of = async |space: Space| {
-        permissions::state(space.permissions()).await.map(|state| Permission::of_state(&state))
+async fn query_network_permissions() -> NetworkPermissions {
+    let state_of = async |space: IpAddressSpace| {
+        permissions::permission_state(space.permission_names())
+            .await
+            .map(|state| PermissionState::from_browser_state(&state))
     };
-    Permissions { loopback: state_of(Space::Loopback).await, local: state_of(Space::Local).await }
+    NetworkPermissions {
+        loopback: state_of(IpAddressSpace::Loopback).await,
+        local: state_of(IpAddressSpace::Local).await,
+    }
 }
 
-fn look(draft: &PlanDraft, permissions: Permissions) -> Reach {
-    let Ok(page) = BaseUrl::parse(&document::origin()) else { return Reach::default() };
+fn evaluate_reachability(draft: &PlanDraft, permissions: NetworkPermissions) -> ReachabilityReport {
+    let Ok(page) = BaseUrl::parse(&document::page_origin()) else {
+        return ReachabilityReport::default();
+    };
     if draft.is_simulated() {
-        return Reach::default();
+        return ReachabilityReport::default();
     }
     let addresses = draft.nodes.iter().flat_map(|node| {
         std::iter::once(node.url.as_str()).chain(node.extra_addresses.split_whitespace())
     });
     let addresses: Vec<BaseUrl> = addresses.filter_map(|a| BaseUrl::parse(a).ok()).collect();
-    reach(&page, document::is_secure_context(), &addresses, |space| match space {
-        Space::Loopback => permissions.loopback,
-        Space::Local => permissions.local,
-        Space::Public => None,
+    check_reachability(&page, document::is_secure_context(), &addresses, |space| match space {
+        IpAddressSpace::Loopback => permissions.loopback,
+        IpAddressSpace::Local => permissions.local,
+        IpAddressSpace::Public => None,
     })
 }
 
 /// Shows which requests the browser will allow.
 #[component]
-pub fn ReachNotes(form: PlanForm) -> impl IntoView {
-    let permissions = RwSignal::new(Permissions::default());
+pub fn NetworkAccessNotes(form: PlanFormState) -> impl IntoView {
+    let permissions = RwSignal::new(NetworkPermissions::default());
     leptos::task::spawn_local(async move {
-        let answer = ask_browser().await;
-        permissions.try_set(answer);
+        let granted = query_network_permissions().await;
+        permissions.try_set(granted);
     });
-    let found = Memo::new(move |_| form.draft.with(|d| look(d, permissions.get())));
+    let access =
+        Memo::new(move |_| form.draft.with(|d| evaluate_reachability(d, permissions.get())));
     view! {
         <div aria-live="polite">
             {move || {
-                let Reach { blocked, notes, .. } = found.get();
+                let ReachabilityReport { blocked, notes, .. } = access.get();
                 view! {
                     {blocked
                         .into_iter()
@@ -73,34 +81,45 @@ pub fn ReachNotes(form: PlanForm) -> impl IntoView {
 /// Makes the browser ask for permission if that is necessary, waits for the user's answer, and
 /// calls `go_on` with `true`. If the browser blocks the nodes, shows a notice and calls `go_on`
 /// with `false`.
-pub fn ask_first(form: PlanForm, notices: Notices, go_on: impl FnOnce(bool) + 'static) {
-    if form.draft.with_untracked(|d| look(d, EVERY_PROMPT)) == Reach::default() {
-        return go_on(true);
+pub fn ensure_network_access(
+    form: PlanFormState,
+    notices: NoticeQueue,
+    on_decided: impl FnOnce(bool) + 'static,
+) {
+    if form.draft.with_untracked(|d| evaluate_reachability(d, ALL_PERMISSIONS_PROMPT))
+        == ReachabilityReport::default()
+    {
+        return on_decided(true);
     }
     leptos::task::spawn_local(async move {
-        let now = async || {
-            let permissions = ask_browser().await;
-            form.draft.try_with_untracked(|d| look(d, permissions))
+        let current_access = async || {
+            let permissions = query_network_permissions().await;
+            form.draft.try_with_untracked(|d| evaluate_reachability(d, permissions))
         };
-        let Some(mut found) = now().await else { return };
-        if !found.ask_first.is_empty() {
-            notices.done("Asking the nodes once. The browser may need your permission for that.");
-            let nodes: Vec<String> = found.ask_first.iter().map(ToString::to_string).collect();
-            let all = join_all(nodes.iter().map(|node| document::answers(node)));
-            select(pin!(all), TimeoutFuture::new(PATIENCE_MS)).await;
-            let Some(after) = now().await else { return };
-            found = after;
+        let Some(mut access) = current_access().await else { return };
+        if !access.probe_before_start.is_empty() {
+            notices.show_success(
+                "Asking the nodes once. The browser may need your permission for that.",
+            );
+            let nodes: Vec<String> =
+                access.probe_before_start.iter().map(ToString::to_string).collect();
+            let all = join_all(nodes.iter().map(|node| document::is_reachable(node)));
+            select(pin!(all), TimeoutFuture::new(PERMISSION_PROBE_TIMEOUT_MS)).await;
+            let Some(after) = current_access().await else { return };
+            access = after;
         }
-        match found.blocked.into_iter().next() {
-            Some(why) => {
-                notices.wrong(why);
-                go_on(false);
+        match access.blocked.into_iter().next() {
+            Some(reason) => {
+                notices.show_error(reason);
+                on_decided(false);
             }
-            None => go_on(true),
+            None => on_decided(true),
         }
     });
 }
 
 /// Assumes that the browser would ask for each permission.
-const EVERY_PROMPT: Permissions =
-    Permissions { loopback: Some(Permission::Prompt), local: Some(Permission::Prompt) };
+const ALL_PERMISSIONS_PROMPT: NetworkPermissions = NetworkPermissions {
+    loopback: Some(PermissionState::Prompt),
+    local: Some(PermissionState::Prompt),
+};

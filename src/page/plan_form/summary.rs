@@ -2,12 +2,12 @@
 
 use leptos::prelude::*;
 
-use crate::page::state::Checks;
+use crate::page::state::FormValidation;
 
 /// Each problem has a link to its field. They are shown after the user has tried to start.
 #[component]
-pub fn Summary(
-    #[prop(into)] form: Checks,
+pub fn FormErrorSummary(
+    #[prop(into)] form: FormValidation,
     title: &'static str,
     /// Returns the label of a field.
     label: fn(&str) -> String,
@@ -15,10 +15,10 @@ pub fn Summary(
     #[prop(into)]
     show: Callback<String>,
 ) -> impl IntoView {
-    let shown = move || form.attempted.get() && form.problems.with(|p| !p.is_empty());
+    let is_visible = move || form.submit_attempted.get() && form.problems.with(|p| !p.is_empty());
     view! {
-        <div id=form.id("") tabindex="-1" class="problems-box" role="alert">
-            <Show when=shown>
+        <div id=form.field_id("") tabindex="-1" class="problems-box" role="alert">
+            <Show when=is_visible>
                 <h2>{title}</h2>
                 <ul>
                     {move || {

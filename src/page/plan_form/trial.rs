@@ -3,8 +3,8 @@
 
 use leptos::prelude::*;
 
-use crate::page::parts::{Badge, Tone};
-use crate::page::state::{Engine, PlanForm, Trial};
+use crate::page::parts::{Badge, BadgeTone};
+use crate::page::state::{EngineClient, PlanFormState, TrialState};
 use fwit_engine::trial::TrialStep;
 use fwit_model::plan::PlanDraft;
 use fwit_quantities::units::Micros;
@@ -12,17 +12,17 @@ use fwit_quantities::units::Micros;
 /// The report. Empty until the user starts the test.
 #[component]
 pub fn TrialReport() -> impl IntoView {
-    let (engine, form) = (expect_context::<Engine>(), expect_context::<PlanForm>());
+    let (engine, form) = (expect_context::<EngineClient>(), expect_context::<PlanFormState>());
     // Without the extra addresses, because a search may find them while the test is running.
-    let asked = Memo::new(move |_| {
+    let trial_inputs = Memo::new(move |_| {
         let urls = |d: &PlanDraft| d.nodes.iter().map(|n| n.url.clone()).collect::<Vec<_>>();
         form.draft.with(|d| (d.protocol.clone(), d.custom.clone(), urls(d)))
     });
     Effect::new(move |before: Option<(String, String, Vec<String>)>| {
-        let now = asked.get();
+        let now = trial_inputs.get();
         // The result belongs to another protocol, or to other nodes.
         if before.is_some_and(|before| before != now) {
-            engine.trial.set(Trial::None);
+            engine.trial.set(TrialState::NotStarted);
         }
         now
     });
@@ -35,54 +35,54 @@ pub fn TrialReport() -> impl IntoView {
             aria-label="One request of each operation"
         >
             {move || match engine.trial.get() {
-                Trial::None => ().into_any(),
-                Trial::Running => {
+                TrialState::NotStarted => ().into_any(),
+                TrialState::Running => {
                     view! { <p class="busy">"Sending one request of each operation…"</p> }.into_any()
                 }
-                Trial::Failed(why) => view! { <p class="wrong">{why}</p> }.into_any(),
-                Trial::Done(steps) => report(steps).into_any(),
+                TrialState::Failed(error) => view! { <p class="wrong">{error}</p> }.into_any(),
+                TrialState::Done(steps) => render_trial_report(steps).into_any(),
             }}
         </section>
     }
 }
 
-fn report(steps: Vec<TrialStep>) -> impl IntoView {
-    let wrong = steps.iter().filter(|s| s.is_error).count();
-    let missing = steps.iter().filter(|s| s.status == 404).count();
+fn render_trial_report(steps: Vec<TrialStep>) -> impl IntoView {
+    let failed = steps.iter().filter(|s| s.is_error).count();
+    let not_found = steps.iter().filter(|s| s.status == 404).count();
     let count = steps.len();
-    let verdict = match wrong {
-        0 if missing > 0 => format!(
-            "All {count} operations were answered, {missing} of them with “not found”. If the key \
+    let summary = match failed {
+        0 if not_found > 0 => format!(
+            "All {count} operations were answered, {not_found} of them with “not found”. If the key \
              should exist, the path may be wrong."
         ),
         0 => format!("All {count} operations were answered as the protocol expects."),
-        _ => format!("{wrong} of {count} operations failed: open them to see why."),
+        _ => format!("{failed} of {count} operations failed: open them to see why."),
     };
     view! {
         <h2>"One request of each operation"</h2>
-        <p>{verdict}</p>
+        <p>{summary}</p>
         <ul class="check-list">
-            {steps.into_iter().map(|s| view! { <li>{step(s)}</li> }).collect_view()}
+            {steps.into_iter().map(|s| view! { <li>{render_trial_step(s)}</li> }).collect_view()}
         </ul>
     }
 }
 
-fn step(step: TrialStep) -> impl IntoView {
-    let tone = if step.is_error { Tone::Bad } else { Tone::Good };
+fn render_trial_step(step: TrialStep) -> impl IntoView {
+    let tone = if step.is_error { BadgeTone::Bad } else { BadgeTone::Good };
     let status = if step.status == 0 { String::new() } else { format!("HTTP {} · ", step.status) };
     let lines: Vec<(&str, String)> = [
         ("sent", step.body),
         ("answer", step.answer),
         ("value", step.value.unwrap_or_default()),
         ("version", step.version.unwrap_or_default()),
-        ("permission", step.asks_leave_for.join(", ")),
+        ("permission", step.preflight_reasons.join(", ")),
     ]
     .into_iter()
     .filter(|(_, text)| !text.is_empty())
     .collect();
-    let refused = step.failure.map(|why| {
-        let leave = lines.iter().any(|(name, _)| *name == "permission");
-        let what = if leave {
+    let failure_advice = step.failure.map(|error| {
+        let needs_preflight = lines.iter().any(|(name, _)| *name == "permission");
+        let advice = if needs_preflight {
             "Before it sends this, a browser asks the node for permission (CORS): the node must allow \
              what is listed under “permission”, or a gateway must. “Check connections” shows more."
         } else {
@@ -90,8 +90,8 @@ fn step(step: TrialStep) -> impl IntoView {
              Access-Control-Allow-Origin. “Check connections” shows which."
         };
         view! {
-            <p class="hint">"The browser says: "{why}</p>
-            <p class="advice">{what}</p>
+            <p class="hint">"The browser says: "{error}</p>
+            <p class="advice">{advice}</p>
         }
     });
     view! {
@@ -110,7 +110,7 @@ fn step(step: TrialStep) -> impl IntoView {
                     .map(|(name, text)| view! { <dt>{name}</dt><dd><code>{text}</code></dd> })
                     .collect_view()}
             </dl>
-            {refused}
+            {failure_advice}
         </details>
     }
 }

@@ -4,31 +4,40 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
-use crate::page::blocks::plain;
+use crate::page::blocks::render_plain_blocks;
 use crate::page::state::ResultFilters;
-use fwit_messages::Opened;
+use fwit_messages::OpenedRun;
 use fwit_present::clients::{
-    ClientsLine, LIMITS, Together, about, are_chosen, failed, lines, together, turned,
+    ClientComparisonRow, ClientGroup, PER_CLIENT_DATA_NOTE, are_all_selected,
+    client_comparison_rows, describe_client_failures, describe_client_selection,
+    selectable_client_groups, toggle_clients,
 };
-use fwit_present::document::{Table, hint};
+use fwit_present::document::{DocumentTable, hint_block};
 
 #[component]
-pub fn ChosenClients(run: Arc<Opened>, looked: ResultFilters) -> impl IntoView {
-    let (chosen, groups, summary) = (looked.clients, together(&run.view), run.clone());
+pub fn SelectedClientsPanel(run: Arc<OpenedRun>, looked: ResultFilters) -> impl IntoView {
+    let (chosen, groups, summary) =
+        (looked.clients, selectable_client_groups(&run.view), run.clone());
     let numbers = move || {
         let chosen = chosen.get();
         if chosen.is_empty() {
             return Vec::new();
         }
-        let rows = lines(&run.view, &chosen, &looked.ops.read()).into_iter();
+        let rows = client_comparison_rows(&run.view, &chosen, &looked.ops.read()).into_iter();
         let rows = rows.map(|line| (line.name, line.cells.into())).collect();
-        let table = Table::of_figures(
+        let table = DocumentTable::from_named_rows(
             "Chosen clients in numbers",
             "operation",
-            &ClientsLine::HEADINGS,
+            &ClientComparisonRow::HEADINGS,
             rows,
         );
-        vec![table.block(), hint(format!("{} {LIMITS}", failed(&run.view, &chosen)))]
+        vec![
+            table.into_block(),
+            hint_block(format!(
+                "{} {PER_CLIENT_DATA_NOTE}",
+                describe_client_failures(&run.view, &chosen)
+            )),
+        ]
     };
     view! {
         <section class="selection" aria-labelledby="entities-chosen">
@@ -43,26 +52,26 @@ pub fn ChosenClients(run: Arc<Opened>, looked: ResultFilters) -> impl IntoView {
                     "Clear selection"
                 </button>
             </div>
-            <p class="hint" role="status">{move || chosen.with(|c| about(&summary.view, c))}</p>
-            {(!groups.is_empty()).then(|| view! { <Groups groups chosen /> })}
-            {plain(numbers)}
+            <p class="hint" role="status">{move || chosen.with(|c| describe_client_selection(&summary.view, c))}</p>
+            {(!groups.is_empty()).then(|| view! { <ClientGroupChips groups chosen /> })}
+            {render_plain_blocks(numbers)}
         </section>
     }
 }
 
 /// Buttons that select all clients of a latency group or a node.
 #[component]
-fn Groups(groups: Vec<Together>, chosen: RwSignal<Vec<u32>>) -> impl IntoView {
-    let chip = |Together { name, clients }: Together| {
+fn ClientGroupChips(groups: Vec<ClientGroup>, chosen: RwSignal<Vec<u32>>) -> impl IntoView {
+    let chip = |ClientGroup { name, clients }: ClientGroup| {
         let members = clients.clone();
-        let on = Memo::new(move |_| chosen.with(|chosen| are_chosen(chosen, &members)));
+        let on = Memo::new(move |_| chosen.with(|chosen| are_all_selected(chosen, &members)));
         let label = format!("{name}, {}", clients.len());
         view! {
             <button
                 type="button"
                 class="chip"
                 aria-pressed=move || on.get().to_string()
-                on:click=move |_| chosen.update(|list| *list = turned(list, &clients))
+                on:click=move |_| chosen.update(|list| *list = toggle_clients(list, &clients))
             >
                 {label}
             </button>

@@ -4,87 +4,92 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
-use super::clients::ChosenClients;
-use super::head::sticky_or_not;
-use super::multiples::MultiplesPanel;
+use super::clients::SelectedClientsPanel;
+use super::head::sticky_experiment_click_handler;
+use super::multiples::SmallMultiplesPanel;
 use crate::browser::{files, prefs};
-use crate::page::actions::Actions;
+use crate::page::actions::PageActions;
 use crate::page::parts::{Icon, ManualLink, MeasureSwitch};
-use crate::page::plan_form::find_and;
+use crate::page::plan_form::find_addresses_on_request;
 use crate::page::selection::SelectionPanel;
-use crate::page::state::{Engine, Notices, PlanForm, ResultFilters, Status, go};
-use fwit_messages::Opened;
-use fwit_model::plan::validate;
-use fwit_present::document::Control;
-use fwit_present::route::{Prefill, Route};
-use fwit_present::source::reading;
-use fwit_report::run::view::{RunView, measures};
+use crate::page::state::{
+    EngineClient, EngineStatus, NoticeQueue, PlanFormState, ResultFilters, navigate_to,
+};
+use fwit_messages::OpenedRun;
+use fwit_model::plan::validate_plan;
+use fwit_present::document::PageControl;
+use fwit_present::route::{PlanPrefill, Route};
+use fwit_present::source::reimport_button_label;
+use fwit_report::run::view::{RunView, available_measures};
 
 /// Number of connections that a browser opens to a node without extra addresses.
-const SLOTS_OF_A_NODE: u32 = fwit_engine::environment::Room::BROWSER.address;
+const CONNECTIONS_PER_ORIGIN: u32 =
+    fwit_engine::environment::ConcurrencyLimits::BROWSER.per_address;
 
 /// With this share of failed requests or more, there is no advice about the browser.
-const FAILING: f64 = 0.2;
+const MAX_ERROR_SHARE_FOR_ADVICE: f64 = 0.2;
 
 /// The name of this browser's setting for the address of the trace viewer. No file or link contains
 /// the setting.
-const VIEWER: &str = "trace-viewer";
+const TRACE_VIEWER_PREF: &str = "trace-viewer";
 
 /// The address of the trace viewer in this browser's settings.
-pub fn trace_viewer() -> RwSignal<String> {
-    RwSignal::new(prefs::get(VIEWER).unwrap_or_default())
+pub fn trace_viewer_url_signal() -> RwSignal<String> {
+    RwSignal::new(prefs::get_preference(TRACE_VIEWER_PREF).unwrap_or_default())
 }
 
-pub fn view(
-    control: Control,
-    run: Arc<Opened>,
+pub fn render_control(
+    control: PageControl,
+    run: Arc<OpenedRun>,
     looked: ResultFilters,
     viewer: RwSignal<String>,
 ) -> AnyView {
     let view = &run.view;
     match control {
-        Control::NearReads => {
-            validate(&view.plan).ok().map(|plan| view! { <NearReads plan /> }).into_any()
-        }
-        Control::Remedies => remedies(view),
-        Control::Readings => {
+        PageControl::NearReads => validate_plan(&view.plan)
+            .ok()
+            .map(|plan| view! { <NearReadsExperimentButton plan /> })
+            .into_any(),
+        PageControl::Remedies => render_remedies(view),
+        PageControl::ImporterChoice => {
             let readings = view.source.as_ref().map(|source| source.readings.clone());
-            view! { <Readings id=view.id.clone() readings=readings.unwrap_or_default() /> }
+            view! { <ReimportButtons id=view.id.clone() readings=readings.unwrap_or_default() /> }
                 .into_any()
         }
-        Control::Measure => {
-            let measures = measures(&[&view.total]);
+        PageControl::Measure => {
+            let measures = available_measures(&[&view.total]);
             view! { <MeasureSwitch measure=looked.measure measures /> }.into_any()
         }
-        Control::Selection => view! { <SelectionPanel run looked /> }.into_any(),
-        Control::Clients => view! { <ChosenClients run looked /> }.into_any(),
-        Control::Multiples => view! { <MultiplesPanel run looked /> }.into_any(),
-        Control::TraceViewer => view! { <Viewer viewer /> }.into_any(),
-        Control::Contradiction(i) => save_contradiction(view, i).into_any(),
-        Control::MorePairs | Control::PairOperations | Control::Load => ().into_any(),
+        PageControl::Selection => view! { <SelectionPanel run looked /> }.into_any(),
+        PageControl::Clients => view! { <SelectedClientsPanel run looked /> }.into_any(),
+        PageControl::SmallMultiples => view! { <SmallMultiplesPanel run looked /> }.into_any(),
+        PageControl::TraceViewer => view! { <TraceViewerField viewer /> }.into_any(),
+        PageControl::Contradiction(i) => save_contradiction_button(view, i).into_any(),
+        PageControl::MorePairs | PageControl::PairOperations | PageControl::Load => ().into_any(),
     }
 }
 
-fn remedies(run: &RunView) -> AnyView {
+fn render_remedies(run: &RunView) -> AnyView {
     // Fewer clients don't help if the nodes fail.
-    let is_limited = !run.health.limits.is_empty() && run.total.error_share() <= FAILING;
-    let plan = validate(&run.plan)
+    let is_limited =
+        !run.health.limits.is_empty() && run.total.error_share() <= MAX_ERROR_SHARE_FOR_ADVICE;
+    let plan = validate_plan(&run.plan)
         .ok()
         .filter(|_| is_limited && run.has_browser() && run.browsers.is_empty());
     view! {
         <ManualLink page="warnings.html" text="What each warning means, and what to do" />
-        {plan.map(|plan| view! { <Advice plan /> })}
+        {plan.map(|plan| view! { <RerunButtons plan /> })}
     }
     .into_any()
 }
 
-fn save_contradiction(run: &RunView, i: usize) -> Option<AnyView> {
-    let notices = expect_context::<Notices>();
+fn save_contradiction_button(run: &RunView, i: usize) -> Option<AnyView> {
+    let notices = expect_context::<NoticeQueue>();
     let found = run.verification.as_ref()?.linearizable.as_ref()?.contradictions.get(i)?;
     let (name, json) =
-        (format!("contradiction-{}.json", found.key), fwit_model::json::pretty(found));
+        (format!("contradiction-{}.json", found.key), fwit_model::json::to_pretty_string(found));
     let save = move |_| {
-        notices.check(files::save(&name, "application/json", &json));
+        notices.ok_or_show_error(files::download_text_file(&name, "application/json", &json));
     };
     let button = view! {
         <button type="button" class="button" on:click=save>
@@ -97,49 +102,57 @@ fn save_contradiction(run: &RunView, i: usize) -> Option<AnyView> {
 
 /// Opens the experiment that tests whether reads are faster from nearer nodes.
 #[component]
-fn NearReads(plan: fwit_model::plan::Plan) -> impl IntoView {
+fn NearReadsExperimentButton(plan: fwit_model::plan::Plan) -> impl IntoView {
     view! {
-        <button type="button" class="button-link" on:click=sticky_or_not(plan)>
-            {fwit_present::answer::NEAR_READS}
+        <button type="button" class="button-link" on:click=sticky_experiment_click_handler(plan)>
+            {fwit_present::answer::NEAR_READS_BUTTON_LABEL}
         </button>
     }
 }
 
 /// Remedies if the browser can't keep up. Each button changes the plan and runs it.
 #[component]
-fn Advice(plan: fwit_model::plan::Plan) -> impl IntoView {
-    let (actions, form) = (expect_context::<Actions>(), expect_context::<PlanForm>());
-    let (engine, notices) = (expect_context::<Engine>(), expect_context::<Notices>());
+fn RerunButtons(plan: fwit_model::plan::Plan) -> impl IntoView {
+    let (actions, form) = (expect_context::<PageActions>(), expect_context::<PlanFormState>());
+    let (engine, notices) = (expect_context::<EngineClient>(), expect_context::<NoticeQueue>());
     let plan = StoredValue::new(plan);
     let start = move || {
-        let plan = form.draft.with_untracked(fwit_model::plan::PlanDraft::plan);
+        let plan = form.draft.with_untracked(fwit_model::plan::PlanDraft::to_plan);
         match plan {
             Ok(plan) => {
-                form.remember(&plan);
-                notices.check(actions.start(plan, form.key(), None, false));
+                form.save_as_last_plan(&plan);
+                notices.ok_or_show_error(actions.start_run(
+                    plan,
+                    form.entered_api_key(),
+                    None,
+                    false,
+                ));
             }
-            Err(_) => go(&Route::Plan(Prefill::default())),
+            Err(_) => navigate_to(&Route::Plan(PlanPrefill::default())),
         }
     };
     let with_addresses = move |_| {
-        plan.with_value(|plan| form.fill(plan));
-        find_and(form, engine, start);
+        plan.with_value(|plan| form.fill_from_plan(plan));
+        find_addresses_on_request(form, engine, start);
     };
-    let fewer = move |_| {
-        plan.with_value(|plan| form.fill(plan));
-        form.draft.update(|draft| draft.set("load.entities", SLOTS_OF_A_NODE.to_string()));
+    let with_fewer_clients = move |_| {
+        plan.with_value(|plan| form.fill_from_plan(plan));
+        form.draft.update(|draft| {
+            draft.set_field_text("load.entities", CONNECTIONS_PER_ORIGIN.to_string())
+        });
         start();
     };
-    let busy = move || engine.looking.get() || engine.status.with(Status::is_busy);
+    let busy =
+        move || engine.is_searching_addresses.get() || engine.status.with(EngineStatus::is_busy);
     view! {
         <p class="row">
             <button type="button" class="button" disabled=busy on:click=with_addresses>
                 <Icon name="add" />
                 "Add connections and run again"
             </button>
-            <button type="button" class="button" disabled=busy on:click=fewer>
+            <button type="button" class="button" disabled=busy on:click=with_fewer_clients>
                 <Icon name="play" />
-                {format!("Run again with {SLOTS_OF_A_NODE} clients")}
+                {format!("Run again with {CONNECTIONS_PER_ORIGIN} clients")}
             </button>
         </p>
     }
@@ -147,22 +160,22 @@ fn Advice(plan: fwit_model::plan::Plan) -> impl IntoView {
 
 /// Other ways to read data that the file leaves open, if this page still has the file.
 #[component]
-fn Readings(id: String, readings: Vec<String>) -> impl IntoView {
-    let actions = use_context::<Actions>();
-    let known = actions.filter(|_| !readings.is_empty())?;
-    if known.imports.file_of(&id).is_none() {
+fn ReimportButtons(id: String, readings: Vec<String>) -> impl IntoView {
+    let actions = use_context::<PageActions>();
+    let page_actions = actions.filter(|_| !readings.is_empty())?;
+    if page_actions.imports.ambiguous_source_file(&id).is_none() {
         let text = "To read it in another way, open the file again.";
         return Some(view! { <p class="hint">{text}</p> }.into_any());
     }
     let button = |name: String| {
-        let (id, words) = (id.clone(), reading(&name)?);
+        let (id, option_label) = (id.clone(), reimport_button_label(&name)?);
         Some(view! {
             <button
                 type="button"
                 class="button"
-                on:click=move |_| known.read_again(&id, &name)
+                on:click=move |_| page_actions.reimport_with_option(&id, &name)
             >
-                {words}
+                {option_label}
             </button>
         })
     };
@@ -172,9 +185,9 @@ fn Readings(id: String, readings: Vec<String>) -> impl IntoView {
 
 /// Sets the address of the trace viewer.
 #[component]
-fn Viewer(viewer: RwSignal<String>) -> impl IntoView {
+fn TraceViewerField(viewer: RwSignal<String>) -> impl IntoView {
     let set = move |text: String| {
-        prefs::set(VIEWER, Some(text.trim()).filter(|text| !text.is_empty()));
+        prefs::set_preference(TRACE_VIEWER_PREF, Some(text.trim()).filter(|text| !text.is_empty()));
         viewer.set(text);
     };
     view! {

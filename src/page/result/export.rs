@@ -5,33 +5,37 @@ use std::sync::Arc;
 use leptos::prelude::*;
 
 use crate::browser::files;
-use crate::page::parts::{Menu, MenuItem};
-use crate::page::state::{Library, Notices};
-use fwit_export::Form;
-use fwit_messages::Opened;
+use crate::page::parts::{DropdownMenu, MenuItem};
+use crate::page::state::{NoticeQueue, RunLibrary};
+use fwit_export::ExportFormat;
+use fwit_messages::OpenedRun;
 
 /// A button that opens a list of formats. Each one saves the run as a file.
 #[component]
-pub fn ExportMenu(run: Arc<Opened>) -> impl IntoView {
-    let (library, notices) = (expect_context::<Library>(), expect_context::<Notices>());
-    let item = |form: Form| {
-        let why_not = form.why_not(&run.view);
-        let (cannot, about) = (why_not.is_some(), why_not.unwrap_or_else(|| form.about().into()));
+pub fn ExportMenu(run: Arc<OpenedRun>) -> impl IntoView {
+    let (library, notices) = (expect_context::<RunLibrary>(), expect_context::<NoticeQueue>());
+    let item = |format: ExportFormat| {
+        let unavailable_reason = format.unavailable_reason(&run.view);
+        let (is_unavailable, about) = (
+            unavailable_reason.is_some(),
+            unavailable_reason.unwrap_or_else(|| format.description().into()),
+        );
         let run = run.clone();
         let save = move |_| {
             let run = run.clone();
             leptos::task::spawn_local(async move {
-                let file = library.analysis().export(&run, form.name()).await;
-                let saved = file.and_then(|file| files::save(&file.name, &file.mime, &file.text));
-                notices.check(saved);
+                let file = library.analysis_client().export_run(&run, format.name()).await;
+                let saved = file
+                    .and_then(|file| files::download_text_file(&file.name, &file.mime, &file.text));
+                notices.ok_or_show_error(saved);
             });
         };
-        view! { <MenuItem label=form.label() about disabled=cannot on_click=save /> }
+        view! { <MenuItem label=format.label() about disabled=is_unavailable on_click=save /> }
     };
-    let items = Form::ALL.map(item).collect_view();
+    let items = ExportFormat::ALL.map(item).collect_view();
     view! {
-        <Menu label="Export as…" icon="down">
+        <DropdownMenu label="Export as…" icon="down">
             {items}
-        </Menu>
+        </DropdownMenu>
     }
 }

@@ -5,79 +5,84 @@ use std::sync::Arc;
 use leptos::prelude::*;
 
 use super::export::ExportMenu;
-use super::linked::{ShareLink, Visiting};
-use crate::browser::environment::{local_day, local_time};
+use super::linked::{ShareLinkButton, UnsavedRunMarker};
+use crate::browser::environment::{format_local_date, format_local_time};
 use crate::browser::files;
-use crate::page::actions::Actions;
-use crate::page::labels::LabelsLine;
-use crate::page::parts::{Icon, Menu, MenuItem, RenameForm};
-use crate::page::sections::byline;
-use crate::page::state::{Engine, ExperimentForm, Library, Notices, PlanForm, Status, Way, go};
-use fwit_engine::capacity::Question;
-use fwit_messages::Opened;
-use fwit_model::plan::validate;
+use crate::page::actions::PageActions;
+use crate::page::labels::TagsAndNoteLine;
+use crate::page::parts::{DropdownMenu, Icon, MenuItem, RenameForm};
+use crate::page::sections::render_byline;
+use crate::page::state::{
+    EngineClient, EngineStatus, ExperimentFormState, NoticeQueue, PlanFormState, RunLibrary,
+    RunMode, navigate_to,
+};
+use fwit_engine::capacity::CapacityOptions;
+use fwit_messages::OpenedRun;
+use fwit_model::plan::validate_plan;
 use fwit_present::document::Document;
-use fwit_present::library::{Card, CardKind, file_name};
+use fwit_present::library::{LibraryCard, LibraryCardKind, run_file_name};
 use fwit_present::route::Route;
-use fwit_present::source::has_time;
-use fwit_report::experiment::Template;
+use fwit_present::source::has_start_time;
+use fwit_report::experiment::ExperimentTemplate;
 
 #[component]
-pub fn ResultHead(
-    run: Arc<Opened>,
-    renamed: Callback<Arc<Opened>>,
+pub fn ResultHeader(
+    run: Arc<OpenedRun>,
+    renamed: Callback<Arc<OpenedRun>>,
     document: Memo<Document>,
 ) -> impl IntoView {
-    let plan = validate(&run.view.plan).ok().filter(|_| run.view.source.is_none());
-    let id = use_context::<Visiting>().is_none().then(|| run.view.id.clone());
+    let plan = validate_plan(&run.view.plan).ok().filter(|_| run.view.source.is_none());
+    let id = use_context::<UnsavedRunMarker>().is_none().then(|| run.view.id.clone());
     view! {
         <header class="view-head">
             <div class="view-head-row">
-                <NameLine run=run.clone() renamed />
-                <Acts run=run.clone() plan />
+                <EditableRunName run=run.clone() renamed />
+                <RunActionButtons run=run.clone() plan />
             </div>
             <div class="row byline">
-                {byline(document)}
-                <RunBefore run=run.clone() />
-                {id.map(|id| view! { <LabelsLine id /> })}
+                {render_byline(document)}
+                <CompareWithPreviousLink run=run.clone() />
+                {id.map(|id| view! { <TagsAndNoteLine id /> })}
             </div>
-            <Recovered run />
+            <RecoveredRunNotice run />
         </header>
     }
 }
 
 /// Opens the form of “Sticky or not?” with this plan.
-pub(super) fn sticky_or_not(plan: fwit_model::plan::Plan) -> impl Fn(leptos::ev::MouseEvent) {
+pub(super) fn sticky_experiment_click_handler(
+    plan: fwit_model::plan::Plan,
+) -> impl Fn(leptos::ev::MouseEvent) {
     let (form, experiment_form) =
-        (expect_context::<PlanForm>(), expect_context::<ExperimentForm>());
+        (expect_context::<PlanFormState>(), expect_context::<ExperimentFormState>());
     move |_| {
-        form.fill(&plan);
-        experiment_form.open(form, Template::Sticky);
+        form.fill_from_plan(&plan);
+        experiment_form.open_with_template(form, ExperimentTemplate::Sticky);
     }
 }
 
 /// Shows when a recovered run will be deleted, and a button to keep it.
 #[component]
-fn Recovered(run: Arc<Opened>) -> impl IntoView {
-    let (library, notices) = (expect_context::<Library>(), expect_context::<Notices>());
+fn RecoveredRunNotice(run: Arc<OpenedRun>) -> impl IntoView {
+    let (library, notices) = (expect_context::<RunLibrary>(), expect_context::<NoticeQueue>());
     let id = run.view.id.clone();
-    let kept_id = StoredValue::new(id.clone());
-    let goes = Memo::new(move |_| library.goes_at(&id));
+    let stored_id = StoredValue::new(id.clone());
+    let expiry = Memo::new(move |_| library.expiry_time(&id));
     let keep = move |_| {
-        let id = kept_id.get_value();
+        let id = stored_id.get_value();
         leptos::task::spawn_local(async move {
-            notices.check(library.keep_for_good(&id).await);
+            notices.ok_or_show_error(library.keep_permanently(&id).await);
         });
     };
     move || {
-        goes.get().map(|at| {
+        expiry.get().map(|expires_at| {
             view! {
                 <div class="note note-warn">
                     <p>
                         {format!(
                             "This run was recovered. It will be deleted on {}, or sooner if there is \
                              no room.",
-                            local_day(&at),
+                            format_local_date(&expires_at),
                         )}
                     </p>
                     <button type="button" class="button" on:click=keep>
@@ -91,9 +96,13 @@ fn Recovered(run: Arc<Opened>) -> impl IntoView {
 
 /// The name, which can be changed.
 #[component]
-pub(super) fn NameLine(run: Arc<Opened>, renamed: Callback<Arc<Opened>>) -> impl IntoView {
-    let (library, notices) = (expect_context::<Library>(), expect_context::<Notices>());
-    let (editing, kept) = (RwSignal::new(false), use_context::<Visiting>().is_none());
+pub(super) fn EditableRunName(
+    run: Arc<OpenedRun>,
+    renamed: Callback<Arc<OpenedRun>>,
+) -> impl IntoView {
+    let (library, notices) = (expect_context::<RunLibrary>(), expect_context::<NoticeQueue>());
+    let (editing, is_in_library) =
+        (RwSignal::new(false), use_context::<UnsavedRunMarker>().is_none());
     let name = if run.view.name.is_empty() {
         "Run without a name".to_string()
     } else {
@@ -105,7 +114,7 @@ pub(super) fn NameLine(run: Arc<Opened>, renamed: Callback<Arc<Opened>>) -> impl
         let Some(name) = new else { return };
         let id = id.clone();
         leptos::task::spawn_local(async move {
-            if let Some(run) = notices.check(library.rename(&id, &name).await) {
+            if let Some(run) = notices.ok_or_show_error(library.rename_run(&id, &name).await) {
                 // The view may no longer exist when the run is saved.
                 renamed.try_run(run);
             }
@@ -119,7 +128,7 @@ pub(super) fn NameLine(run: Arc<Opened>, renamed: Callback<Arc<Opened>>) -> impl
             view! {
                 <div class="name-line">
                     <h1 title=name.clone()>{name.clone()}</h1>
-                    {kept
+                    {is_in_library
                         .then(|| {
                             view! {
                                 <button
@@ -142,25 +151,26 @@ pub(super) fn NameLine(run: Arc<Opened>, renamed: Callback<Arc<Opened>>) -> impl
 
 /// A link that compares the run with the last one of the same name, to see whether a change helped.
 #[component]
-fn RunBefore(run: Arc<Opened>) -> impl IntoView {
-    let library = expect_context::<Library>();
-    let before = Memo::new(move |_| {
+fn CompareWithPreviousLink(run: Arc<OpenedRun>) -> impl IntoView {
+    let library = expect_context::<RunLibrary>();
+    let previous = Memo::new(move |_| {
         let view = &run.view;
         let last = library.cards.with(|cards| {
-            let same = |card: &&Card| card.kind == CardKind::Run && card.name == view.name;
-            let before = cards.iter().flatten().filter(same);
-            let before = before.filter(|card| card.started_at < view.started_at);
-            before.max_by(|a, b| a.started_at.cmp(&b.started_at)).cloned()
+            let same =
+                |card: &&LibraryCard| card.kind == LibraryCardKind::Run && card.name == view.name;
+            let previous = cards.iter().flatten().filter(same);
+            let previous = previous.filter(|card| card.started_at < view.started_at);
+            previous.max_by(|a, b| a.started_at.cmp(&b.started_at)).cloned()
         });
-        let last = last.filter(|card| has_time(&card.started_at))?;
+        let last = last.filter(|card| has_start_time(&card.started_at))?;
         let route = Route::Compare(vec![last.id.clone(), view.id.clone()].into());
-        Some((route.to_string(), local_time(&last.started_at)))
+        Some((route.to_string(), format_local_time(&last.started_at)))
     });
     move || {
-        before.get().map(|(route, at)| {
+        previous.get().map(|(route, started_at)| {
             view! {
                 <p class="run-before">
-                    <a href=route>{format!("Compare with the run before, of {at}")}</a>
+                    <a href=route>{format!("Compare with the run before, of {started_at}")}</a>
                 </p>
             }
         })
@@ -169,64 +179,78 @@ fn RunBefore(run: Arc<Opened>) -> impl IntoView {
 
 /// Buttons for actions on the run.
 #[component]
-pub(super) fn Acts(run: Arc<Opened>, plan: Option<fwit_model::plan::Plan>) -> impl IntoView {
-    let (library, notices) = (expect_context::<Library>(), expect_context::<Notices>());
-    let (actions, form) = (expect_context::<Actions>(), expect_context::<PlanForm>());
+pub(super) fn RunActionButtons(
+    run: Arc<OpenedRun>,
+    plan: Option<fwit_model::plan::Plan>,
+) -> impl IntoView {
+    let (library, notices) = (expect_context::<RunLibrary>(), expect_context::<NoticeQueue>());
+    let (actions, form) = (expect_context::<PageActions>(), expect_context::<PlanFormState>());
     let shown_id = run.view.id.clone();
-    let saved = run.clone();
+    let for_download = run.clone();
     let save = move |_| {
-        let name = file_name(&saved.view.name, &saved.view.id);
-        let run = saved.clone();
+        let name = run_file_name(&for_download.view.name, &for_download.view.id);
+        let run = for_download.clone();
         leptos::task::spawn_local(async move {
             // The saved file has the current tags and note. If the run was deleted, the opened file
             // is saved instead.
-            let json = library.file(&run.view.id).await.unwrap_or_else(|_| run.json.clone());
-            notices.check(files::save(&name, "application/json", &json));
+            let json =
+                library.latest_file_text(&run.view.id).await.unwrap_or_else(|_| run.json.clone());
+            notices.ok_or_show_error(files::download_text_file(&name, "application/json", &json));
         });
     };
-    let removed = run.clone();
+    let for_delete = run.clone();
     let delete = move |_| {
-        let card = fwit_present::library::Card::of(&removed.view, removed.json.len() as u64);
-        actions.delete_all(vec![card]);
-        go(&Route::LIBRARY);
+        let card = fwit_present::library::LibraryCard::from_run(
+            &for_delete.view,
+            for_delete.json.len() as u64,
+        );
+        actions.delete_with_undo(vec![card]);
+        navigate_to(&Route::LIBRARY);
     };
     let others = Memo::new(move |_| {
         library.cards.with(|cards| {
             cards
                 .iter()
                 .flatten()
-                .filter(|c| c.id != shown_id && c.kind == CardKind::Run)
+                .filter(|c| c.id != shown_id && c.kind == LibraryCardKind::Run)
                 .map(|c| (c.id.clone(), c.name.clone(), c.started_at.clone()))
                 .collect::<Vec<_>>()
         })
     });
-    let (id, out) = (run.view.id.clone(), run.clone());
-    let began = run.view.started_at.clone();
+    let (id, for_export) = (run.view.id.clone(), run.clone());
+    let own_start = run.view.started_at.clone();
     // The older run is the baseline.
     let compare = move |other: String| {
         let found = others.with_untracked(|all| all.iter().find(|(id, ..)| *id == other).cloned());
-        let Some((other, _, at)) = found else { return };
-        let pair = if at <= began { [other, id.clone()] } else { [id.clone(), other] };
-        go(&Route::Compare(pair.to_vec().into()));
+        let Some((other, _, other_start)) = found else { return };
+        let pair = if other_start <= own_start { [other, id.clone()] } else { [id.clone(), other] };
+        navigate_to(&Route::Compare(pair.to_vec().into()));
     };
-    let (kept, shared) = (use_context::<Visiting>().is_none(), run.clone());
-    let (engine, run_id) = (expect_context::<Engine>(), run.view.id.clone());
-    let question = run.view.capacity.clone();
-    let again = plan.clone().map(|plan| {
-        let capacity = question.map(|found| Question::again(&found, &plan));
+    let (is_in_library, for_link) = (use_context::<UnsavedRunMarker>().is_none(), run.clone());
+    let (engine, run_id) = (expect_context::<EngineClient>(), run.view.id.clone());
+    let capacity_result = run.view.capacity.clone();
+    let run_again = plan.clone().map(|plan| {
+        let capacity =
+            capacity_result.map(|found| CapacityOptions::from_previous_search(&found, &plan));
         // A run from a file or a link may have nodes that this user does not want to load.
-        let busy = move || engine.status.with(Status::is_busy);
-        let again = move |_| {
-            if engine.ran_here(&run_id) {
-                form.fill(&plan);
-                let way = Way { capacity: capacity.clone(), ..Way::default() };
-                notices.check(actions.start_in(way, plan.clone(), form.key(), None, false));
+        let busy = move || engine.status.with(EngineStatus::is_busy);
+        let run_again = move |_| {
+            if engine.was_run_in_this_tab(&run_id) {
+                form.fill_from_plan(&plan);
+                let mode = RunMode { capacity: capacity.clone(), ..RunMode::default() };
+                notices.ok_or_show_error(actions.start_run_in_mode(
+                    mode,
+                    plan.clone(),
+                    form.entered_api_key(),
+                    None,
+                    false,
+                ));
             } else {
-                form.open(&plan);
+                form.open_with_plan(&plan);
             }
         };
         view! {
-            <button type="button" class="button button-main" disabled=busy on:click=again>
+            <button type="button" class="button button-main" disabled=busy on:click=run_again>
                 <Icon name="play" />
                 "Run again"
             </button>
@@ -234,14 +258,14 @@ pub(super) fn Acts(run: Arc<Opened>, plan: Option<fwit_model::plan::Plan>) -> im
     });
     view! {
         <div class="row acts">
-            {again}
+            {run_again}
             <button type="button" class="button" on:click=save>
                 <Icon name="down" />
                 "Save JSON"
             </button>
-            <ExportMenu run=out />
-            <ShareLink run=shared />
-            <Show when=move || kept && others.with(|o| !o.is_empty())>
+            <ExportMenu run=for_export />
+            <ShareLinkButton run=for_link />
+            <Show when=move || is_in_library && others.with(|o| !o.is_empty())>
                 <select
                     class="button"
                     aria-label="Compare with another run"
@@ -255,22 +279,22 @@ pub(super) fn Acts(run: Arc<Opened>, plan: Option<fwit_model::plan::Plan>) -> im
                         others
                             .get()
                             .into_iter()
-                            .map(|(id, name, at)| {
-                                let at = has_time(&at).then(|| format!(" ({})", local_time(&at)));
-                                let label = name + &at.unwrap_or_default();
+                            .map(|(id, name, other_start)| {
+                                let other_start = has_start_time(&other_start).then(|| format!(" ({})", format_local_time(&other_start)));
+                                let label = name + &other_start.unwrap_or_default();
                                 view! { <option value=id>{label}</option> }
                             })
                             .collect_view()
                     }}
                 </select>
             </Show>
-            <Menu label="More">
+            <DropdownMenu label="More">
                 {plan
                     .map(|plan| {
                         let used = plan.clone();
-                        let use_plan = move |_| form.open(&used);
+                        let use_plan = move |_| form.open_with_plan(&used);
                         view! {
-                            <MenuItem label="Sticky or not?" on_click=sticky_or_not(plan.clone()) />
+                            <MenuItem label="Sticky or not?" on_click=sticky_experiment_click_handler(plan.clone()) />
                             <MenuItem label="Use this plan" on_click=use_plan />
                             <MenuItem
                                 label="Copy plan link"
@@ -278,8 +302,8 @@ pub(super) fn Acts(run: Arc<Opened>, plan: Option<fwit_model::plan::Plan>) -> im
                             />
                         }
                     })}
-                {kept.then(|| view! { <MenuItem label="Delete" on_click=delete /> })}
-            </Menu>
+                {is_in_library.then(|| view! { <MenuItem label="Delete" on_click=delete /> })}
+            </DropdownMenu>
         </div>
     }
 }

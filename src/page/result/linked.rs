@@ -5,44 +5,48 @@ use std::sync::Arc;
 use leptos::prelude::*;
 
 use crate::browser::{clipboard, document};
-use crate::page::actions::Actions;
+use crate::page::actions::PageActions;
 use crate::page::parts::Icon;
-use crate::page::state::{CurrentRoute, Library, Notices, ResultFilters};
-use fwit_messages::{LINK, Opened};
+use crate::page::state::{CurrentRoute, NoticeQueue, ResultFilters, RunLibrary};
+use fwit_messages::{LINK_FORMAT, OpenedRun};
 use fwit_model::plan::BaseUrl;
-use fwit_present::linked::{holds, left_out, length};
+use fwit_present::linked::{describe_link_contents, describe_link_length, omitted_data_message};
 use fwit_present::route::Route;
-use fwit_report::run::link::from_link;
+use fwit_report::run::link::decode_run_link;
 
 /// Context for a run that is not in the library. It can't be renamed, tagged, compared or deleted.
 #[derive(Clone, Copy)]
-pub(super) struct Visiting;
+pub(super) struct UnsavedRunMarker;
 
 /// Shows that the run came from a link, what it lacks, and a button to save it.
 #[component]
-pub(super) fn FromLink(run: Arc<Opened>) -> impl IntoView {
+pub(super) fn LinkedRunNotice(run: Arc<OpenedRun>) -> impl IntoView {
     if run.view.left_out.is_empty() {
         return ().into_any();
     }
-    let (library, route) = (expect_context::<Library>(), expect_context::<CurrentRoute>());
-    let (actions, notices) = (expect_context::<Actions>(), expect_context::<Notices>());
-    let visiting = use_context::<Visiting>().is_some();
-    let lacks = left_out(&run.view.left_out);
+    let (library, route) = (expect_context::<RunLibrary>(), expect_context::<CurrentRoute>());
+    let (actions, notices) = (expect_context::<PageActions>(), expect_context::<NoticeQueue>());
+    let is_unsaved = use_context::<UnsavedRunMarker>().is_some();
+    let omissions = omitted_data_message(&run.view.left_out);
     let id = run.view.id.clone();
-    let here = Memo::new(move |_| {
+    let is_in_library = Memo::new(move |_| {
         library.cards.with(|cards| cards.iter().flatten().any(|card| card.id == id))
     });
-    let (library_address, kept) = (Route::Result(run.view.id.clone()), run.clone());
-    let looked = expect_context::<ResultFilters>();
-    let keep = move |_| {
-        let json = kept.json.clone().into_bytes();
+    let (library_address, saved) = (Route::Result(run.view.id.clone()), run.clone());
+    let filters = expect_context::<ResultFilters>();
+    let save = move |_| {
+        let json = saved.json.clone().into_bytes();
         leptos::task::spawn_local(async move {
-            let Some(kept) = notices.check(actions.open("link", json).await) else { return };
-            notices.done("The run is in your library now.");
+            let Some(saved) = notices.ok_or_show_error(actions.open_fwit_file("link", json).await)
+            else {
+                return;
+            };
+            notices.show_success("The run is in your library now.");
             // The saved run is shown with the same filters.
-            if route.is_untracked(|route| matches!(route, Route::Linked(_))) {
-                let address = untrack(|| looked.state()).write(&kept.to_string());
-                document::go(&address);
+            if route.matches_untracked(|route| matches!(route, Route::Linked(_))) {
+                let address =
+                    untrack(|| filters.view_state()).apply_to_fragment(&saved.to_string());
+                document::navigate_to_hash(&address);
             }
         });
     };
@@ -51,16 +55,16 @@ pub(super) fn FromLink(run: Arc<Opened>) -> impl IntoView {
         <div class="note from-link">
             <p>
                 <strong>"From a link. "</strong>
-                {lacks}
+                {omissions}
             </p>
-            {visiting
+            {is_unsaved
                 .then(|| {
                     view! {
                         <p class="row">
-                            <button type="button" class="button button-main" on:click=keep>
+                            <button type="button" class="button button-main" on:click=save>
                                 "Keep it in your library"
                             </button>
-                            <Show when=move || here.get()>
+                            <Show when=move || is_in_library.get()>
                                 <a class="button" href=library_address.get_value()>
                                     "Your library has this run: open that"
                                 </a>
@@ -75,9 +79,9 @@ pub(super) fn FromLink(run: Arc<Opened>) -> impl IntoView {
 
 /// A button that opens a dialog with a link to the result and its current filters.
 #[component]
-pub(super) fn ShareLink(run: Arc<Opened>) -> impl IntoView {
-    let (library, notices) = (expect_context::<Library>(), expect_context::<Notices>());
-    let looked = expect_context::<ResultFilters>();
+pub(super) fn ShareLinkButton(run: Arc<OpenedRun>) -> impl IntoView {
+    let (library, notices) = (expect_context::<RunLibrary>(), expect_context::<NoticeQueue>());
+    let filters = expect_context::<ResultFilters>();
     let dialog = NodeRef::<leptos::html::Dialog>::new();
     // The link, and a list of the data that it lacks.
     let created = RwSignal::new(None::<Result<(String, Vec<String>), String>>);
@@ -89,28 +93,36 @@ pub(super) fn ShareLink(run: Arc<Opened>) -> impl IntoView {
         }
         let run = linked.clone();
         leptos::task::spawn_local(async move {
-            let link = library.analysis().export(&run, LINK).await.and_then(|file| {
-                let link = file.text;
-                let lacks = from_link(&link).map_err(|error| error.to_string())?.left_out;
-                let state = looked.measure.try_get_untracked().map(|_| untrack(|| looked.state()));
-                let hash = state.unwrap_or_default().write(&Route::Linked(link).to_string());
-                Ok((format!("{}{hash}", document::address()), lacks))
-            });
+            let link =
+                library.analysis_client().export_run(&run, LINK_FORMAT).await.and_then(|file| {
+                    let link = file.text;
+                    let omissions =
+                        decode_run_link(&link).map_err(|error| error.to_string())?.left_out;
+                    let state = filters
+                        .measure
+                        .try_get_untracked()
+                        .map(|_| untrack(|| filters.view_state()));
+                    let hash = state
+                        .unwrap_or_default()
+                        .apply_to_fragment(&Route::Linked(link).to_string());
+                    Ok((format!("{}{hash}", document::url_without_hash()), omissions))
+                });
             created.try_set(Some(link));
         });
     };
     let copy = move |link: String| {
         leptos::task::spawn_local(async move {
-            if notices.check(clipboard::write(&link).await).is_some() {
-                notices.done("The link is on the clipboard.");
+            if notices.ok_or_show_error(clipboard::copy_text(&link).await).is_some() {
+                notices.show_success("The link is on the clipboard.");
                 if let Some(dialog) = dialog.try_get_untracked().flatten() {
                     dialog.close();
                 }
             }
         });
     };
-    let lines = holds(&run.view);
-    let alone = BaseUrl::parse(&document::origin()).is_ok_and(|origin| origin.is_loopback());
+    let lines = describe_link_contents(&run.view);
+    let is_loopback =
+        BaseUrl::parse(&document::page_origin()).is_ok_and(|origin| origin.is_loopback());
     view! {
         <button type="button" class="button" on:click=open>
             <Icon name="link" />
@@ -119,7 +131,7 @@ pub(super) fn ShareLink(run: Arc<Opened>) -> impl IntoView {
         <dialog class="dialog share" aria-labelledby="share-title" node_ref=dialog>
             <h2 id="share-title">"A link to this result"</h2>
             {lines.into_iter().map(|line| view! { <p>{line}</p> }).collect_view()}
-            {alone
+            {is_loopback
                 .then(|| {
                     view! {
                         <p class="note note-warn">
@@ -131,10 +143,10 @@ pub(super) fn ShareLink(run: Arc<Opened>) -> impl IntoView {
             {move || match created.get() {
                 None => view! { <p class="busy">"Packing the result…"</p> }.into_any(),
                 Some(Err(error)) => view! { <p class="wrong" role="alert">{error}</p> }.into_any(),
-                Some(Ok((link, lacks))) => {
+                Some(Ok((link, omissions))) => {
                     let copied = link.clone();
                     view! {
-                        <p class="hint">{left_out(&lacks)}</p>
+                        <p class="hint">{omitted_data_message(&omissions)}</p>
                         <div class="field">
                             <textarea
                                 class="share-link"
@@ -144,7 +156,7 @@ pub(super) fn ShareLink(run: Arc<Opened>) -> impl IntoView {
                                 prop:value=link.clone()
                                 on:focus:target=|event| event.target().select()
                             ></textarea>
-                            <p class="hint">{length(link.len())}</p>
+                            <p class="hint">{describe_link_length(link.len())}</p>
                         </div>
                         <button
                             type="button"

@@ -16,58 +16,61 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
-use self::head::ResultHead;
-use self::linked::{FromLink, Visiting};
-use super::blocks::{Interaction, computed};
+use self::head::ResultHeader;
+use self::linked::{LinkedRunNotice, UnsavedRunMarker};
+use super::blocks::{DocumentInteraction, memo_without_eq};
 use super::chart::HiddenSeries;
-use super::load::load;
+use super::load::detached_resource;
 use super::sections::DocumentView;
-use super::state::{Library, ResultFilters};
-use fwit_messages::Opened;
-use fwit_present::clients::turned;
-use fwit_present::document::run::{Filters, document};
-use fwit_report::run::link::from_link;
+use super::state::{ResultFilters, RunLibrary};
+use fwit_messages::OpenedRun;
+use fwit_present::clients::toggle_clients;
+use fwit_present::document::run::{RunFilters, run_document};
+use fwit_report::run::link::decode_run_link;
 use fwit_report::run::summary;
 
 /// Opens a run of the library by its id, and shows it.
 #[component]
-pub fn ResultView(id: String) -> impl IntoView {
-    let library = expect_context::<Library>();
-    let opened = load(move || {
+pub fn RunResultView(id: String) -> impl IntoView {
+    let library = expect_context::<RunLibrary>();
+    let opened = detached_resource(move || {
         let id = id.clone();
-        async move { library.open(&id).await }
+        async move { library.open_run(&id).await }
     });
     // A renamed run keeps its id, and replaces the old one in the view.
-    let renamed = Callback::new(move |run: Arc<Opened>| {
+    let renamed = Callback::new(move |run: Arc<OpenedRun>| {
         opened.try_set(Some(Ok(run)));
     });
     move || match opened.get() {
         None => view! { <p class="busy">"Opening the run…"</p> }.into_any(),
-        Some(Err(message)) => view! { <Missing message /> }.into_any(),
-        Some(Ok(run)) => view! { <Whole run renamed /> }.into_any(),
+        Some(Err(message)) => view! { <RunUnavailableMessage message /> }.into_any(),
+        Some(Ok(run)) => view! { <RunResultBody run renamed /> }.into_any(),
     }
 }
 
 /// Shows the run in a link, which is not in the library.
 #[component]
-pub fn LinkedView(run: String) -> impl IntoView {
-    match from_link(&run) {
-        Err(error) => view! { <Missing message=error.to_string() /> }.into_any(),
+pub fn LinkedRunView(run: String) -> impl IntoView {
+    match decode_run_link(&run) {
+        Err(error) => view! { <RunUnavailableMessage message=error.to_string() /> }.into_any(),
         Ok(file) => {
-            let run = Arc::new(Opened::new(fwit_model::json::write(&file), summary::view(&file)));
+            let run = Arc::new(OpenedRun::new(
+                fwit_model::json::to_compact_string(&file),
+                summary::build_run_view(&file),
+            ));
             // Inside a closure, because this context must end with the view. The component's own
             // owner is also that of the next view.
-            let whole = move || {
-                provide_context(Visiting);
-                view! { <Whole run=run.clone() renamed=Callback::new(|_| ()) /> }
+            let body = move || {
+                provide_context(UnsavedRunMarker);
+                view! { <RunResultBody run=run.clone() renamed=Callback::new(|_| ()) /> }
             };
-            whole.into_any()
+            body.into_any()
         }
     }
 }
 
 #[component]
-fn Missing(message: String) -> impl IntoView {
+fn RunUnavailableMessage(message: String) -> impl IntoView {
     view! {
         <section class="empty">
             <h1>"The run can't be shown"</h1>
@@ -80,31 +83,37 @@ fn Missing(message: String) -> impl IntoView {
 }
 
 #[component]
-fn Whole(run: Arc<Opened>, renamed: Callback<Arc<Opened>>) -> impl IntoView {
-    let looked = ResultFilters::in_address();
+fn RunResultBody(run: Arc<OpenedRun>, renamed: Callback<Arc<OpenedRun>>) -> impl IntoView {
+    let looked = ResultFilters::synced_with_url();
     provide_context(looked);
     provide_context(HiddenSeries(looked.hidden));
-    let (run, viewer) = (StoredValue::new(run), controls::trace_viewer());
-    let document = computed(move || {
-        let (part, clients, viewer) = (looked.part.get(), looked.clients.get(), viewer.get());
+    let (run, viewer) = (StoredValue::new(run), controls::trace_viewer_url_signal());
+    let document = memo_without_eq(move || {
+        let (part, clients, viewer) =
+            (looked.selection_metrics.get(), looked.clients.get(), viewer.get());
         let measure = Some(looked.measure.get());
-        let filters =
-            Filters { measure, part: part.as_deref(), clients: &clients, trace_viewer: &viewer };
-        run.with_value(|run| document(&run.view, filters))
+        let filters = RunFilters {
+            measure,
+            selection: part.as_deref(),
+            clients: &clients,
+            trace_viewer: &viewer,
+        };
+        run.with_value(|run| run_document(&run.view, filters))
     });
-    let control = move |control| controls::view(control, run.get_value(), looked, viewer);
-    let select =
-        move |client: usize| looked.clients.update(|list| *list = turned(list, &[client as u32]));
-    let with = Interaction {
+    let control = move |control| controls::render_control(control, run.get_value(), looked, viewer);
+    let select = move |client: usize| {
+        looked.clients.update(|list| *list = toggle_clients(list, &[client as u32]))
+    };
+    let with = DocumentInteraction {
         control: Some(Callback::new(control)),
         cursor: Some(looked.cursor),
-        stretch: Some(looked.stretch),
+        time_range: Some(looked.time_range),
         on_client: Some(Callback::new(select)),
     };
     view! {
-        <article class="result" class:is-part=move || looked.part.with(Option::is_some)>
-            <FromLink run=run.get_value() />
-            <ResultHead run=run.get_value() renamed document />
+        <article class="result" class:is-part=move || looked.selection_metrics.with(Option::is_some)>
+            <LinkedRunNotice run=run.get_value() />
+            <ResultHeader run=run.get_value() renamed document />
             <DocumentView document tab=looked.tab with />
         </article>
     }

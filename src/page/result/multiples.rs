@@ -4,24 +4,28 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
-use crate::page::chart::{ChartFigure, DataTable};
+use crate::page::chart::{ChartDataTable, ChartFigure};
 use crate::page::state::ResultFilters;
 use fwit_chart::figure::Chart;
 use fwit_chart::sign;
-use fwit_messages::Opened;
-use fwit_present::charts::By;
-use fwit_present::multiples::{Multiples, Over, SHOWN, has, multiples};
+use fwit_messages::OpenedRun;
+use fwit_present::charts::CurveGrouping;
+use fwit_present::multiples::{
+    MAX_EXPANDED_CHARTS, SmallMultiples, SmallMultiplesMetric, build_small_multiples,
+    has_small_multiples,
+};
 
 /// Nothing if there is only one operation and one node.
 #[component]
-pub fn MultiplesPanel(run: Arc<Opened>, looked: ResultFilters) -> impl IntoView {
-    let ways = [(By::Operation, "by operation"), (By::Node, "by node")];
-    let ways: Vec<_> = ways.into_iter().filter(|(by, _)| has(&run.view, *by)).collect();
+pub fn SmallMultiplesPanel(run: Arc<OpenedRun>, looked: ResultFilters) -> impl IntoView {
+    let ways = [(CurveGrouping::Operation, "by operation"), (CurveGrouping::Node, "by node")];
+    let ways: Vec<_> =
+        ways.into_iter().filter(|(by, _)| has_small_multiples(&run.view, *by)).collect();
     let Some(first) = ways.first().map(|(by, _)| *by) else { return ().into_any() };
-    let (by, over) = (RwSignal::new(first), RwSignal::new(Over::Latency));
+    let (by, over) = (RwSignal::new(first), RwSignal::new(SmallMultiplesMetric::Latency));
     let drawn = Memo::new_with_compare(
         move |_| {
-            multiples(&run.view, by.get(), over.get(), looked.measure.get())
+            build_small_multiples(&run.view, by.get(), over.get(), looked.measure.get())
                 .map_err(|e| e.to_string())
         },
         |_, _| true,
@@ -29,17 +33,17 @@ pub fn MultiplesPanel(run: Arc<Opened>, looked: ResultFilters) -> impl IntoView 
     view! {
         <div>
             <div class="chart-options">
-                {(ways.len() > 1).then(|| view! { <Switch name="multiples-by" legend="Charts" ways chosen=by /> })}
-                <Switch
+                {(ways.len() > 1).then(|| view! { <RadioSwitch name="multiples-by" legend="Charts" ways chosen=by /> })}
+                <RadioSwitch
                     name="multiples-over"
                     legend="What they show"
-                    ways=vec![(Over::Latency, "latency"), (Over::Rate, "rate")]
+                    ways=vec![(SmallMultiplesMetric::Latency, "latency"), (SmallMultiplesMetric::Rate, "rate")]
                     chosen=over
                 />
                 <span class="hint">"One scale, the slowest first."</span>
             </div>
             {move || match drawn.get() {
-                Ok(drawn) => view! { <Charts drawn looked /> }.into_any(),
+                Ok(drawn) => view! { <SmallMultiplesCharts drawn looked /> }.into_any(),
                 Err(error) => view! { <p class="wrong">{error}</p> }.into_any(),
             }}
         </div>
@@ -48,7 +52,7 @@ pub fn MultiplesPanel(run: Arc<Opened>, looked: ResultFilters) -> impl IntoView 
 }
 
 #[component]
-fn Switch<T: Copy + PartialEq + Send + Sync + 'static>(
+fn RadioSwitch<T: Copy + PartialEq + Send + Sync + 'static>(
     /// The name of the group of buttons in the page.
     name: &'static str,
     legend: &'static str,
@@ -77,48 +81,48 @@ fn Switch<T: Copy + PartialEq + Send + Sync + 'static>(
 }
 
 #[component]
-fn Charts(drawn: Multiples, looked: ResultFilters) -> impl IntoView {
-    let Some(all) = drawn.all else {
+fn SmallMultiplesCharts(drawn: SmallMultiples, looked: ResultFilters) -> impl IntoView {
+    let Some(all) = drawn.combined else {
         return view! { <p class="hint">"Nothing was recorded."</p> }.into_any();
     };
-    let keys = drawn.charts.first().map(|chart| chart.legend()).unwrap_or_default();
-    let key = |entry: fwit_chart::figure::Entry| {
+    let legend_entries = drawn.charts.first().map(|chart| chart.legend()).unwrap_or_default();
+    let key = |entry: fwit_chart::figure::LegendEntry| {
         view! {
             <li class="chart-key chart-key-plain">
-                <span inner_html=sign::svg(entry.sign, entry.colour)></span>
+                <span inner_html=sign::render_symbol_svg(entry.symbol, entry.colour)></span>
                 {entry.label}
             </li>
         }
     };
     let mut shown = drawn.charts;
-    let rest = StoredValue::new(shown.split_off(shown.len().min(SHOWN)));
+    let rest = StoredValue::new(shown.split_off(shown.len().min(MAX_EXPANDED_CHARTS)));
     let more = rest.with_value(Vec::len);
     let open = RwSignal::new(false);
     view! {
-        <ul class="chart-legend">{keys.into_iter().map(key).collect_view()}</ul>
-        <Grid charts=shown looked />
+        <ul class="chart-legend">{legend_entries.into_iter().map(key).collect_view()}</ul>
+        <ChartGrid charts=shown looked />
         {(more > 0)
             .then(|| {
                 view! {
                     <details class="multiples-rest" on:toggle:target=move |e| open.set(e.target().open())>
                         <summary>{format!("{more} faster ones")}</summary>
                         <Show when=move || open.get()>
-                            <Grid charts=rest.get_value() looked />
+                            <ChartGrid charts=rest.get_value() looked />
                         </Show>
                     </details>
                 }
             })}
         <div class="chart">
-            <DataTable chart=Signal::stored(all) />
+            <ChartDataTable chart=Signal::stored(all) />
         </div>
     }
     .into_any()
 }
 
 #[component]
-fn Grid(charts: Vec<Arc<dyn Chart>>, looked: ResultFilters) -> impl IntoView {
+fn ChartGrid(charts: Vec<Arc<dyn Chart>>, looked: ResultFilters) -> impl IntoView {
     let figure = |chart: Arc<dyn Chart>| {
-        let (cursor, stretch) = (Some(looked.cursor), Some(looked.stretch));
+        let (cursor, stretch) = (Some(looked.cursor), Some(looked.time_range));
         view! { <ChartFigure chart=Signal::stored(chart) height=130.0 cursor stretch small=true /> }
     };
     view! { <div class="multiples">{charts.into_iter().map(figure).collect_view()}</div> }

@@ -4,62 +4,66 @@ use std::collections::BTreeSet;
 
 use leptos::prelude::*;
 
-use fwit_model::plan::Problem;
-use fwit_present::form::{control, control_id, messages_at};
+use fwit_model::plan::ValidationProblem;
+use fwit_present::form::{control_for_field, control_id, problem_messages_for_field};
 
 /// The problems of a form. Those of a field are shown when the user has left it, or has tried to
 /// start.
 #[derive(Clone, Copy)]
-pub struct Checks {
+pub struct FormValidation {
     /// The prefix of the ids of its controls.
-    prefix: &'static str,
+    id_prefix: &'static str,
     /// All problems of the form.
-    pub problems: Memo<Vec<Problem>>,
+    pub problems: Memo<Vec<ValidationProblem>>,
     /// Whether the user has tried to start. All problems are shown then.
-    pub attempted: RwSignal<bool>,
+    pub submit_attempted: RwSignal<bool>,
     touched: RwSignal<BTreeSet<String>>,
 }
 
-impl Checks {
-    pub fn new(prefix: &'static str, problems: Memo<Vec<Problem>>) -> Checks {
-        Checks {
-            prefix,
+impl FormValidation {
+    pub fn new(prefix: &'static str, problems: Memo<Vec<ValidationProblem>>) -> FormValidation {
+        FormValidation {
+            id_prefix: prefix,
             problems,
-            attempted: RwSignal::new(false),
+            submit_attempted: RwSignal::new(false),
             touched: RwSignal::new(BTreeSet::new()),
         }
     }
 
     /// Returns the id of a field's control in the page.
-    pub fn id(self, field: &str) -> String {
-        control_id(self.prefix, field)
+    pub fn field_id(self, field: &str) -> String {
+        control_id(self.id_prefix, field)
     }
 
     /// Notes that the user has left a field, so that its problems are shown.
-    pub fn touch(self, field: &str) {
+    pub fn mark_touched(self, field: &str) {
         self.touched.update(|t| {
-            t.insert(control(field));
+            t.insert(control_for_field(field));
         });
     }
 
     /// Forgets which fields the user has left, because the form has other fields now.
-    pub fn untouch(self) {
+    pub fn clear_touched(self) {
         self.touched.update(BTreeSet::clear);
     }
 
     /// Also forgets that the user has tried to start.
-    pub fn begin_anew(self) {
-        self.untouch();
-        self.attempted.set(false);
+    pub fn reset(self) {
+        self.clear_touched();
+        self.submit_attempted.set(false);
     }
 
     /// Returns whether the problems of a field are shown.
-    pub fn is_open(self, field: &str) -> bool {
-        self.attempted.get() || self.touched.with(|t| t.contains(&control(field)))
+    pub fn should_show_problems(self, field: &str) -> bool {
+        self.submit_attempted.get() || self.touched.with(|t| t.contains(&control_for_field(field)))
     }
 
     /// Returns the problems to show at a field.
-    pub fn messages(self, field: &str) -> Vec<String> {
-        if self.is_open(field) { self.problems.with(|p| messages_at(p, field)) } else { Vec::new() }
+    pub fn visible_messages(self, field: &str) -> Vec<String> {
+        if self.should_show_problems(field) {
+            self.problems.with(|p| problem_messages_for_field(p, field))
+        } else {
+            Vec::new()
+        }
     }
 }

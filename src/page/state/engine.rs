@@ -13,32 +13,32 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
-use self::asks::Look;
-pub use self::asks::{Calibrated, Check, Trial};
-use self::keep::lock_run;
-pub use self::keep::{Keep, name_of_load, run_lock};
-use self::watchdog::Watchdog;
-use super::item::Item;
-use crate::browser::frame::FramePump;
-use crate::browser::listener::Listener;
-use crate::browser::locks::Held;
-use crate::browser::page_lifecycle::PageLifecycle;
-use crate::browser::worker_link::{LinkError, WorkerLink};
+use self::asks::AddressSearch;
+pub use self::asks::{CalibrationState, ConnectionCheckState, TrialState};
+use self::keep::acquire_run_locks;
+pub use self::keep::{ProgressCheckpoint, run_lock_name, run_name_from_lock};
+use self::watchdog::WorkerWatchdog;
+use super::item::LibraryItem;
+use crate::browser::frame::FrameScheduler;
+use crate::browser::listener::EventListener;
+use crate::browser::locks::WebLockGuard;
+use crate::browser::page_lifecycle::PageLifecycleWatcher;
+use crate::browser::worker_link::{WorkerLink, WorkerLinkError};
 use crate::browser::{document, environment};
-use fwit_engine::capacity::Question;
-use fwit_engine::check::NodeCheck;
-use fwit_engine::controls::Control;
-use fwit_messages::{Ask, Failure, FromWorker, Start, ToWorker};
+use fwit_engine::capacity::CapacityOptions;
+use fwit_engine::check::NodeConnectionCheck;
+use fwit_engine::controls::RunControl;
+use fwit_messages::{FromWorker, RunFailure, StartRequest, ToWorker, WorkerQuery};
 use fwit_model::plan::{Plan, wire};
-use fwit_present::inbox::{Inbox, extend_history};
+use fwit_present::inbox::{SnapshotBuffer, extend_history};
 use fwit_report::experiment::Experiment;
-use fwit_report::experiment::view::{ExperimentView, Progress};
+use fwit_report::experiment::view::{ExperimentProgress, ExperimentView};
 use fwit_report::experiment::wire::PeriodFile;
-use fwit_report::run::view::{Calibration, Live, Second};
+use fwit_report::run::view::{BrowserCalibration, LiveSnapshot, SecondView};
 
 /// The state of the engine.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Status {
+pub enum EngineStatus {
     /// Nothing was started yet.
     Idle,
     Starting,
@@ -51,46 +51,46 @@ pub enum Status {
     Failed(Vec<String>),
 }
 
-impl Status {
+impl EngineStatus {
     /// Returns whether a run is in progress.
     pub fn is_busy(&self) -> bool {
-        matches!(self, Status::Starting | Status::Running | Status::Stopping)
+        matches!(self, EngineStatus::Starting | EngineStatus::Running | EngineStatus::Stopping)
     }
 
     /// Returns the value of the root element's `data-fwit`.
-    pub fn name(&self) -> &'static str {
+    pub fn data_attribute_value(&self) -> &'static str {
         match self {
-            Status::Idle => "idle",
-            Status::Starting | Status::Running | Status::Stopping => "running",
-            Status::Done(_) => "done",
-            Status::Failed(_) => "error",
+            EngineStatus::Idle => "idle",
+            EngineStatus::Starting | EngineStatus::Running | EngineStatus::Stopping => "running",
+            EngineStatus::Done(_) => "done",
+            EngineStatus::Failed(_) => "error",
         }
     }
 }
 
 /// How a plan is run.
 #[derive(Clone, Debug, Default)]
-pub struct Way {
+pub struct RunMode {
     /// The earliest start of the load, ms since 1970.
     pub begin_at_ms: Option<f64>,
     /// Search for the capacity, instead of running the plan as it is.
-    pub capacity: Option<Question>,
+    pub capacity: Option<CapacityOptions>,
 }
 
 /// The result of a run: the run or the experiment, or why there is none.
-pub type RunEnd = Result<Item, Failure>;
+pub type RunOutcome = Result<LibraryItem, RunFailure>;
 
 /// Called with the result of a run.
-type OnEnd = Box<dyn FnOnce(RunEnd)>;
+type RunFinishedCallback = Box<dyn FnOnce(RunOutcome)>;
 
 /// Called with the state of the run in progress, to save it.
-type OnKept = Box<dyn Fn(&Keep)>;
+type CheckpointCallback = Box<dyn Fn(&ProgressCheckpoint)>;
 
 /// Called with the result of a calibration.
-type OnCalibrated = Box<dyn FnOnce(Result<Calibration, String>)>;
+type CalibrationCallback = Box<dyn FnOnce(Result<BrowserCalibration, String>)>;
 
 /// Called with the answers of addresses in a search for extra addresses.
-type OnAddressesLooked = Box<dyn FnOnce(&[NodeCheck])>;
+type AddressSearchCallback = Box<dyn FnOnce(&[NodeConnectionCheck])>;
 
 /// An experiment in progress.
 #[derive(Clone, Debug, PartialEq)]
@@ -99,73 +99,73 @@ pub struct RunningExperiment {
     /// Names of its variants.
     pub variants: Vec<String>,
     /// `None` until the first period begins.
-    pub progress: Option<Progress>,
+    pub progress: Option<ExperimentProgress>,
     /// The result of the pairs so far; `None` before the first one is over.
-    pub so_far: Option<Arc<ExperimentView>>,
+    pub interim_result: Option<Arc<ExperimentView>>,
 }
 
 #[derive(Clone, Copy)]
-pub struct Engine {
-    pub status: RwSignal<Status>,
+pub struct EngineClient {
+    pub status: RwSignal<EngineStatus>,
     /// The plan of the current or last run.
     pub plan: RwSignal<Option<Plan>>,
     /// The current or last experiment; `None` if it was a single run.
     pub experiment: RwSignal<Option<RunningExperiment>>,
     /// The latest snapshot.
-    pub live: RwSignal<Live>,
+    pub live: RwSignal<LiveSnapshot>,
     /// All seconds so far.
-    pub history: RwSignal<Vec<Second>>,
+    pub history: RwSignal<Vec<SecondView>>,
     /// The state of the connection check.
-    pub check: RwSignal<Check>,
+    pub check: RwSignal<ConnectionCheckState>,
     /// The state of the test that sends one request of each operation.
-    pub trial: RwSignal<Trial>,
+    pub trial: RwSignal<TrialState>,
     /// Whether a search for extra addresses is in progress.
-    pub looking: RwSignal<bool>,
+    pub is_searching_addresses: RwSignal<bool>,
     /// For how many seconds the worker has sent nothing during a run; `None` below five seconds.
-    pub silent_s: RwSignal<Option<u32>>,
+    pub unresponsive_s: RwSignal<Option<u32>>,
     /// How fast this browser is.
-    pub calibration: RwSignal<Calibrated>,
+    pub calibration: RwSignal<CalibrationState>,
     /// When the run was started, on the page's clock, s.
-    began_s: StoredValue<f64>,
-    inner: StoredValue<Inner, LocalStorage>,
+    started_s: StoredValue<f64>,
+    inner: StoredValue<EngineClientInner, LocalStorage>,
 }
 
-struct Inner {
+struct EngineClientInner {
     link: Option<WorkerLink>,
-    inbox: Rc<RefCell<Inbox>>,
-    pump: FramePump,
-    on_end: Option<OnEnd>,
-    on_kept: Option<OnKept>,
+    inbox: Rc<RefCell<SnapshotBuffer>>,
+    scheduler: FrameScheduler,
+    on_end: Option<RunFinishedCallback>,
+    on_checkpoint: Option<CheckpointCallback>,
     /// The status before a run was announced, and whether the user has stopped it since.
-    announced: Option<(Status, bool)>,
+    pending_start: Option<(EngineStatus, bool)>,
     /// The id of the current or last run.
     run_id: String,
     /// The runs of this page since it was opened.
     finished_runs: Vec<String>,
     /// Locks that show other tabs that this one is running a load. They are held until the run is
     /// saved.
-    locks: Vec<Held>,
-    watchdog: Watchdog,
+    locks: Vec<WebLockGuard>,
+    watchdog: WorkerWatchdog,
     /// Callbacks that wait for the calibration.
-    on_calibrated: Vec<OnCalibrated>,
+    on_calibrated: Vec<CalibrationCallback>,
     /// Searches for extra addresses. The first one is in progress, the others wait.
-    looks: VecDeque<Look>,
+    address_searches: VecDeque<AddressSearch>,
     /// Reports to the worker when the page is hidden or frozen during a run.
-    lifecycle: Option<PageLifecycle>,
+    lifecycle: Option<PageLifecycleWatcher>,
     /// Makes the browser ask before the user leaves the page during a run.
-    guard: Option<Listener>,
+    unload_guard: Option<EventListener>,
     /// Requests an update when a hidden tab is shown again.
-    _visible: Option<Listener>,
+    _visible: Option<EventListener>,
 }
 
-impl Engine {
+impl EngineClient {
     /// Does not start the worker. The first run or check does that.
-    pub fn new() -> Engine {
-        let (live, history) = (RwSignal::new(Live::default()), RwSignal::new(Vec::new()));
-        let inbox = Rc::new(RefCell::new(Inbox::default()));
+    pub fn new() -> EngineClient {
+        let (live, history) = (RwSignal::new(LiveSnapshot::default()), RwSignal::new(Vec::new()));
+        let inbox = Rc::new(RefCell::new(SnapshotBuffer::default()));
         let read = inbox.clone();
-        let pump = FramePump::new(move || {
-            let update = read.borrow_mut().take();
+        let scheduler = FrameScheduler::new(move || {
+            let update = read.borrow_mut().take_update();
             if let Some(update) = update {
                 // Most snapshots have no new second. Then the charts over time need no update.
                 if !update.seconds.is_empty() {
@@ -174,37 +174,38 @@ impl Engine {
                 live.set(update.live);
             }
         });
-        let again = pump.clone();
-        let visible = Listener::on_document("visibilitychange", move |_| again.request());
-        let inner = Inner {
+        let again = scheduler.clone();
+        let visible =
+            EventListener::on_document("visibilitychange", move |_| again.request_frame());
+        let inner = EngineClientInner {
             link: None,
             inbox,
-            pump,
+            scheduler,
             on_end: None,
-            on_kept: None,
-            announced: None,
+            on_checkpoint: None,
+            pending_start: None,
             run_id: String::new(),
             finished_runs: Vec::new(),
             locks: Vec::new(),
-            watchdog: Watchdog::default(),
+            watchdog: WorkerWatchdog::default(),
             on_calibrated: Vec::new(),
-            looks: VecDeque::new(),
+            address_searches: VecDeque::new(),
             lifecycle: None,
-            guard: None,
+            unload_guard: None,
             _visible: visible,
         };
-        Engine {
-            status: RwSignal::new(Status::Idle),
+        EngineClient {
+            status: RwSignal::new(EngineStatus::Idle),
             plan: RwSignal::new(None),
             experiment: RwSignal::new(None),
             live,
             history,
-            check: RwSignal::new(Check::None),
-            trial: RwSignal::new(Trial::None),
-            looking: RwSignal::new(false),
-            silent_s: RwSignal::new(None),
-            calibration: RwSignal::new(Calibrated::default()),
-            began_s: StoredValue::new(0.0),
+            check: RwSignal::new(ConnectionCheckState::NotStarted),
+            trial: RwSignal::new(TrialState::NotStarted),
+            is_searching_addresses: RwSignal::new(false),
+            unresponsive_s: RwSignal::new(None),
+            calibration: RwSignal::new(CalibrationState::default()),
+            started_s: StoredValue::new(0.0),
             inner: StoredValue::new_local(inner),
         }
     }
@@ -215,28 +216,28 @@ impl Engine {
     }
 
     /// Returns the real time since the run was started, s.
-    pub fn passed_s(self) -> f64 {
-        environment::now_s() - self.began_s.get_value()
+    pub fn elapsed_s(self) -> f64 {
+        environment::monotonic_now_s() - self.started_s.get_value()
     }
 
     /// Starts a run. `on_end` is called once, at its end.
     ///
     /// # Errors
     /// When a run is in progress, or the worker can't be started.
-    pub fn start(
+    pub fn start_run(
         self,
         plan: Plan,
         api_key: Option<String>,
-        way: Way,
-        on_kept: OnKept,
-        on_end: OnEnd,
+        mode: RunMode,
+        on_checkpoint: CheckpointCallback,
+        on_end: RunFinishedCallback,
     ) -> Result<(), String> {
-        let Way { begin_at_ms, capacity } = way;
-        let message = |start: Box<Start>| {
-            ToWorker::Start(Box::new(Start { begin_at_ms, capacity, ..*start }))
+        let RunMode { begin_at_ms, capacity } = mode;
+        let message = |start: Box<StartRequest>| {
+            ToWorker::Start(Box::new(StartRequest { begin_at_ms, capacity, ..*start }))
         };
-        self.begin(message, wire::to_json(&plan), plan, api_key, None, on_end)?;
-        self.inner.update_value(|inner| inner.on_kept = Some(on_kept));
+        self.start_in_worker(message, wire::plan_to_json(&plan), plan, api_key, None, on_end)?;
+        self.inner.update_value(|inner| inner.on_checkpoint = Some(on_checkpoint));
         Ok(())
     }
 
@@ -247,35 +248,42 @@ impl Engine {
         experiment: &Experiment,
         periods: Vec<PeriodFile>,
         api_key: Option<String>,
-        on_kept: OnKept,
-        on_end: OnEnd,
+        on_checkpoint: CheckpointCallback,
+        on_end: RunFinishedCallback,
     ) -> Result<(), String> {
         let mut file = experiment.file.clone();
-        let begun = (!periods.is_empty()).then(|| (file.id.clone(), file.started_at.clone()));
+        let resumed = (!periods.is_empty()).then(|| (file.id.clone(), file.started_at.clone()));
         file.periods = periods;
-        let json = fwit_model::json::write(&file);
+        let json = fwit_model::json::to_compact_string(&file);
         let plan = experiment
             .variants
             .first()
             .map(|variant| variant.plan.clone())
             .ok_or("It has no variants.")?;
-        let under_way = RunningExperiment {
+        let running = RunningExperiment {
             name: experiment.file.name.clone(),
             variants: experiment.variants.iter().map(|variant| variant.name.clone()).collect(),
             progress: None,
-            so_far: None,
+            interim_result: None,
         };
-        self.begin(ToWorker::Experiment, json, plan, api_key, Some((under_way, begun)), on_end)?;
-        self.inner.update_value(|inner| inner.on_kept = Some(on_kept));
+        self.start_in_worker(
+            ToWorker::Experiment,
+            json,
+            plan,
+            api_key,
+            Some((running, resumed)),
+            on_end,
+        )?;
+        self.inner.update_value(|inner| inner.on_checkpoint = Some(on_checkpoint));
         Ok(())
     }
 
     /// Checks whether a run may start.
-    pub fn is_free(self) -> Result<(), String> {
+    pub fn ensure_idle(self) -> Result<(), String> {
         if self.status.get_untracked().is_busy() {
             return Err("A run is under way: stop it first.".into());
         }
-        if self.check.get_untracked() == Check::Running {
+        if self.check.get_untracked() == ConnectionCheckState::Running {
             return Err("The connection check is under way: wait for its end.".into());
         }
         if self.calibration.with_untracked(|c| c.running) {
@@ -284,69 +292,71 @@ impl Engine {
         Ok(())
     }
 
-    fn begin(
+    fn start_in_worker(
         self,
-        message: impl FnOnce(Box<Start>) -> ToWorker,
+        message: impl FnOnce(Box<StartRequest>) -> ToWorker,
         plan_json: String,
         plan: Plan,
         api_key: Option<String>,
         experiment: Option<(RunningExperiment, Option<(String, String)>)>,
-        on_end: OnEnd,
+        on_end: RunFinishedCallback,
     ) -> Result<(), String> {
-        self.is_free()?;
-        let (experiment, begun) = experiment.unzip();
-        let (run_id, started_at) = begun
+        self.ensure_idle()?;
+        let (experiment, resumed) = experiment.unzip();
+        let (run_id, started_at) = resumed
             .flatten()
             .unwrap_or_else(|| (environment::new_run_id(), environment::now_rfc3339()));
         let simulated = plan.cluster.sim.is_some();
-        let locks = if simulated { Vec::new() } else { lock_run(&run_id, &plan.name) };
-        let message = message(Box::new(Start {
+        let locks = if simulated { Vec::new() } else { acquire_run_locks(&run_id, &plan.name) };
+        let message = message(Box::new(StartRequest {
             plan_json,
             api_key,
             run_id: run_id.clone(),
             started_at,
-            environment: environment::facts(),
-            calibration: self.calibration.with_untracked(|c| c.known.clone()),
+            environment: environment::describe_environment(),
+            calibration: self.calibration.with_untracked(|c| c.latest.clone()),
             begin_at_ms: None,
             capacity: None,
         }));
-        self.send(message).map_err(|error| error.to_string())?;
-        let lifecycle = PageLifecycle::watch(move |trouble, begins| {
+        self.send_message(message).map_err(|error| error.to_string())?;
+        let lifecycle = PageLifecycleWatcher::watch(move |disturbance, begins| {
             // If the worker has ended, nothing needs the note.
-            let _ = self.send(ToWorker::Note { trouble, begins });
+            let _ =
+                self.send_message(ToWorker::Disturbance { kind: disturbance, is_active: begins });
         });
         self.inner.update_value(|inner| {
-            *inner.inbox.borrow_mut() = Inbox::default();
+            *inner.inbox.borrow_mut() = SnapshotBuffer::default();
             inner.on_end = Some(on_end);
-            inner.on_kept = None;
+            inner.on_checkpoint = None;
             (inner.run_id, inner.locks) = (run_id, locks);
             inner.lifecycle = Some(lifecycle);
-            inner.guard = Listener::on_window("beforeunload", |event| event.prevent_default());
+            inner.unload_guard =
+                EventListener::on_window("beforeunload", |event| event.prevent_default());
         });
-        self.began_s.set_value(environment::now_s());
-        self.live.set(Live::default());
+        self.started_s.set_value(environment::monotonic_now_s());
+        self.live.set(LiveSnapshot::default());
         self.history.set(Vec::new());
         self.plan.set(Some(plan));
         self.experiment.set(experiment);
-        self.status.set(Status::Starting);
-        self.watch();
+        self.status.set(EngineStatus::Starting);
+        self.start_watchdog();
         Ok(())
     }
 
     /// Shows the status `Starting` before the check for loads of other tabs has ended, so that
     /// scripts see the run at once.
-    pub fn announce(self) {
+    pub fn begin_pending_start(self) {
         let before = self.status.get_untracked();
-        self.inner.update_value(|inner| inner.announced = Some((before, false)));
-        self.status.set(Status::Starting);
-        document::set_root_data("fwit", Some(Status::Starting.name()));
+        self.inner.update_value(|inner| inner.pending_start = Some((before, false)));
+        self.status.set(EngineStatus::Starting);
+        document::set_root_data("fwit", Some(EngineStatus::Starting.data_attribute_value()));
     }
 
     /// Ends the announcement, because the check has ended. Returns whether the user has stopped the
     /// run in the meantime.
-    pub fn decided(self) -> bool {
-        let announced = self.inner.try_update_value(|inner| inner.announced.take()).flatten();
-        let Some((before, stopped)) = announced else { return false };
+    pub fn finish_pending_start(self) -> bool {
+        let pending = self.inner.try_update_value(|inner| inner.pending_start.take()).flatten();
+        let Some((before, stopped)) = pending else { return false };
         self.status.set(before);
         stopped
     }
@@ -358,98 +368,102 @@ impl Engine {
 
     /// Ends the run now, and keeps what was measured. Does nothing without a run.
     pub fn stop(self) {
-        let announced = self
-            .inner
-            .try_update_value(|inner| inner.announced.as_mut().map(|(_, stopped)| *stopped = true));
-        if announced.flatten().is_some() {
+        let pending = self.inner.try_update_value(|inner| {
+            inner.pending_start.as_mut().map(|(_, stopped)| *stopped = true)
+        });
+        if pending.flatten().is_some() {
             return;
         }
-        if matches!(self.status.get_untracked(), Status::Starting | Status::Running) {
-            self.status.set(Status::Stopping);
-            self.watch_stop();
-            if let Err(error) = self.send(ToWorker::Stop) {
-                self.end(Err(error.to_string().into()));
+        if matches!(self.status.get_untracked(), EngineStatus::Starting | EngineStatus::Running) {
+            self.status.set(EngineStatus::Stopping);
+            self.schedule_forced_stop();
+            if let Err(error) = self.send_message(ToWorker::Stop) {
+                self.finish_run(Err(error.to_string().into()));
             }
         }
     }
 
     /// Performs a user's action on the current run. Does nothing without a run.
-    pub fn control(self, control: Control) {
-        if self.status.get_untracked() == Status::Running {
+    pub fn send_control(self, control: RunControl) {
+        if self.status.get_untracked() == EngineStatus::Running {
             // If the worker has ended, the watchdog reports that.
-            let _ = self.send(ToWorker::Control(control));
+            let _ = self.send_message(ToWorker::Control(control));
         }
     }
 
     /// Notes the id of the run that has ended, and whether it was saved in the browser's store.
-    pub fn done(self, id: &str, kept: bool) {
-        if kept {
-            self.inner.update_value(|inner| inner.guard = None);
+    pub fn mark_finished(self, id: &str, is_saved: bool) {
+        if is_saved {
+            self.inner.update_value(|inner| inner.unload_guard = None);
         }
         self.inner.update_value(|inner| inner.finished_runs.push(id.to_string()));
-        self.status.set(Status::Done(id.to_string()));
-        self.release_worker();
+        self.status.set(EngineStatus::Done(id.to_string()));
+        self.release_idle_worker();
     }
 
     /// Whether this page has run this run since it was opened.
-    pub fn ran_here(self, id: &str) -> bool {
+    pub fn was_run_in_this_tab(self, id: &str) -> bool {
         self.inner.with_value(|inner| inner.finished_runs.iter().any(|run| run == id))
     }
 
     /// Notes that the run could not start or continue.
-    pub fn failed(self, messages: Vec<String>) {
-        self.inner.update_value(|inner| inner.guard = None);
-        self.status.set(Status::Failed(messages));
-        self.release_worker();
+    pub fn mark_failed(self, messages: Vec<String>) {
+        self.inner.update_value(|inner| inner.unload_guard = None);
+        self.status.set(EngineStatus::Failed(messages));
+        self.release_idle_worker();
     }
 
     /// Starts the worker, unless it runs.
-    fn start_worker(self) -> Result<(), LinkError> {
+    fn ensure_worker_started(self) -> Result<(), WorkerLinkError> {
         let has_link = self.inner.with_value(|inner| inner.link.is_some());
         if !has_link {
-            let link = WorkerLink::spawn("fwit engine", move |message| self.receive(message))?;
+            let link = WorkerLink::spawn("fwit engine", move |message| {
+                self.handle_worker_message(message)
+            })?;
             self.inner.update_value(|inner| inner.link = Some(link));
         }
         Ok(())
     }
 
-    fn send(self, message: ToWorker) -> Result<(), LinkError> {
-        self.start_worker()?;
+    fn send_message(self, message: ToWorker) -> Result<(), WorkerLinkError> {
+        self.ensure_worker_started()?;
         self.inner.with_value(|inner| inner.link.as_ref().map_or(Ok(()), |link| link.send(message)))
     }
 
     /// Asks the worker. `then` is called once, with its answer or an error.
-    pub fn ask<Q: Ask + 'static>(
+    pub fn send_request<Q: WorkerQuery + 'static>(
         self,
-        question: Q,
-        then: impl FnOnce(Result<Q::Reply, String>) + 'static,
+        request: Q,
+        on_response: impl FnOnce(Result<Q::Reply, String>) + 'static,
     ) {
-        let started = self.start_worker().map_err(|error| error.to_string());
-        let answer =
-            self.inner.with_value(|inner| inner.link.as_ref().map(|link| link.ask(question)));
+        let started = self.ensure_worker_started().map_err(|error| error.to_string());
+        let response = self
+            .inner
+            .with_value(|inner| inner.link.as_ref().map(|link| link.send_request(request)));
         leptos::task::spawn_local(async move {
-            then(match answer {
-                Some(answer) => answer.await,
+            on_response(match response {
+                Some(response) => response.await,
                 None => Err(started.err().unwrap_or_default()),
             });
         });
     }
 
-    fn receive(self, message: Result<FromWorker, LinkError>) {
-        self.sign();
+    fn handle_worker_message(self, message: Result<FromWorker, WorkerLinkError>) {
+        self.record_worker_activity();
         match message {
             Ok(FromWorker::Snapshot(snapshot)) => self.inner.with_value(|inner| {
-                inner.inbox.borrow_mut().merge(*snapshot);
-                inner.pump.request();
+                inner.inbox.borrow_mut().push_snapshot(*snapshot);
+                inner.scheduler.request_frame();
             }),
             Ok(FromWorker::Started { .. }) => {
-                if self.status.get_untracked() == Status::Starting {
-                    self.status.set(Status::Running);
+                if self.status.get_untracked() == EngineStatus::Starting {
+                    self.status.set(EngineStatus::Running);
                 }
             }
-            Ok(FromWorker::Period(progress)) => {
+            Ok(FromWorker::PeriodStarted(progress)) => {
                 // Each period has its own seconds.
-                self.inner.with_value(|inner| *inner.inbox.borrow_mut() = Inbox::default());
+                self.inner
+                    .with_value(|inner| *inner.inbox.borrow_mut() = SnapshotBuffer::default());
                 self.history.set(Vec::new());
                 self.experiment.update(|e| {
                     if let Some(e) = e {
@@ -457,74 +471,81 @@ impl Engine {
                     }
                 });
             }
-            Ok(FromWorker::RunKept(kept)) => self.tell_kept(&Keep::Run(*kept)),
-            Ok(FromWorker::Finished(opened)) => self.end(Ok(Item::Run(Arc::from(opened)))),
-            Ok(FromWorker::ExperimentKept(opened)) => {
+            Ok(FromWorker::RunCheckpoint(checkpoint)) => {
+                self.notify_checkpoint(&ProgressCheckpoint::Run(*checkpoint))
+            }
+            Ok(FromWorker::Finished(opened)) => {
+                self.finish_run(Ok(LibraryItem::Run(Arc::from(opened))))
+            }
+            Ok(FromWorker::ExperimentCheckpoint(opened)) => {
                 self.experiment.update(|e| {
                     if let Some(e) = e {
-                        e.so_far = Some(Arc::new(opened.view.clone()));
+                        e.interim_result = Some(Arc::new(opened.view.clone()));
                     }
                 });
-                self.tell_kept(&Keep::Experiment(Item::Experiment(Arc::from(opened))));
+                self.notify_checkpoint(&ProgressCheckpoint::Experiment(LibraryItem::Experiment(
+                    Arc::from(opened),
+                )));
             }
             Ok(FromWorker::ExperimentFinished(opened)) => {
-                self.end(Ok(Item::Experiment(Arc::from(opened))));
+                self.finish_run(Ok(LibraryItem::Experiment(Arc::from(opened))));
             }
-            Ok(FromWorker::Failed(failure)) => self.fail(failure),
+            Ok(FromWorker::Failed(failure)) => self.fail_current_run(failure),
             Ok(_) => {}
             Err(error) => {
                 // The link can't be dropped here, because this runs inside one of its own
                 // listeners.
-                leptos::task::spawn_local(async move { self.end_worker() });
-                self.fail(error.to_string().into());
+                leptos::task::spawn_local(async move { self.terminate_worker() });
+                self.fail_current_run(error.to_string().into());
             }
         }
     }
 
     /// Ends the run in progress with these errors.
-    fn fail(self, failure: Failure) {
+    fn fail_current_run(self, failure: RunFailure) {
         if self.status.get_untracked().is_busy() {
-            self.end(Err(failure));
+            self.finish_run(Err(failure));
         }
     }
 
-    fn tell_kept(self, kept: &Keep) {
+    fn notify_checkpoint(self, checkpoint: &ProgressCheckpoint) {
         self.inner.with_value(|inner| {
-            if let Some(on_kept) = &inner.on_kept {
-                on_kept(kept);
+            if let Some(on_checkpoint) = &inner.on_checkpoint {
+                on_checkpoint(checkpoint);
             }
         });
     }
 
     /// Requests the whole run so far with the next [`Keep`].
-    pub fn keep_whole(self) {
+    pub fn request_full_checkpoint(self) {
         // If the worker has ended, the run ends with an error.
-        let _ = self.send(ToWorker::KeepWhole);
+        let _ = self.send_message(ToWorker::RequestFullCheckpoint);
     }
 
-    fn end_worker(self) {
+    fn terminate_worker(self) {
         self.inner.update_value(|inner| inner.link = None);
     }
 
     /// Ends the worker when it has nothing to do, because the browser frees its memory only then.
     /// The next worker is started when it is needed.
-    fn release_worker(self) {
+    fn release_idle_worker(self) {
         self.inner.update_value(|inner| inner.locks.clear());
-        let is_asked =
-            self.inner.with_value(|inner| inner.link.as_ref().is_some_and(WorkerLink::is_asked));
-        if !is_asked {
-            self.end_worker();
+        let has_pending_requests = self
+            .inner
+            .with_value(|inner| inner.link.as_ref().is_some_and(WorkerLink::has_pending_requests));
+        if !has_pending_requests {
+            self.terminate_worker();
         }
     }
 
-    fn end(self, end: RunEnd) {
-        self.unwatch();
+    fn finish_run(self, outcome: RunOutcome) {
+        self.stop_watchdog();
         let on_end = self.inner.try_update_value(|inner| {
             inner.lifecycle = None;
             inner.on_end.take()
         });
         if let Some(on_end) = on_end.flatten() {
-            on_end(end);
+            on_end(outcome);
         }
     }
 }

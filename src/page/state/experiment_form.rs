@@ -2,52 +2,56 @@
 
 use leptos::prelude::*;
 
-use super::checks::Checks;
-use super::navigation::go;
-use super::plan_form::PlanForm;
+use super::checks::FormValidation;
+use super::navigation::navigate_to;
+use super::plan_form::PlanFormState;
 use crate::browser::prefs;
-use fwit_form::experiment_form::place;
+use fwit_form::experiment_form::assign_problems_to_controls;
 use fwit_model::json;
-use fwit_model::plan::{PlanDraft, PlanField, Problem, wire};
+use fwit_model::plan::{PlanDraft, PlanField, ValidationProblem, wire};
 use fwit_present::route::Route;
-use fwit_report::experiment::{self, Experiment, ExperimentDraft, Template};
+use fwit_report::experiment::{self, Experiment, ExperimentDraft, ExperimentTemplate};
 
 /// The tab's storage has the draft under this name, so that it survives a reload.
-const DRAFT: &str = "experiment-draft";
+const DRAFT_STORAGE_KEY: &str = "experiment-draft";
 
 #[derive(Clone, Copy)]
-pub struct ExperimentForm {
+pub struct ExperimentFormState {
     /// The fields as typed; `None` before the user has chosen a question.
     pub draft: RwSignal<Option<ExperimentDraft>>,
     /// Whether the variants' changes are shown as text instead of a table.
     pub as_text: RwSignal<bool>,
     /// The experiment of both forms, or all its problems; `None` before the user has chosen a
     /// question.
-    pub experiment: Memo<Option<Result<Experiment, Vec<Problem>>>>,
+    pub experiment: Memo<Option<Result<Experiment, Vec<ValidationProblem>>>>,
     /// The rows of the variants' table: the fields that differ.
     pub rows: Memo<Vec<PlanField>>,
     /// All problems, at the controls that show them.
-    pub checks: Checks,
+    pub validation: FormValidation,
 }
 
-impl ExperimentForm {
+impl ExperimentFormState {
     /// Restores the draft from before a reload, if there is one.
-    pub fn new(form: PlanForm) -> ExperimentForm {
-        let before = prefs::of_tab(DRAFT);
-        let before = before.and_then(|text| json::read::<Option<_>>(text.as_bytes()).ok());
+    pub fn new(form: PlanFormState) -> ExperimentFormState {
+        let before = prefs::get_tab_value(DRAFT_STORAGE_KEY);
+        let before = before.and_then(|text| json::parse_json::<Option<_>>(text.as_bytes()).ok());
         let draft: RwSignal<Option<ExperimentDraft>> = RwSignal::new(before.flatten());
-        Effect::new(move |_| prefs::set_of_tab(DRAFT, &draft.with(json::write)));
+        Effect::new(move |_| {
+            prefs::set_tab_value(DRAFT_STORAGE_KEY, &draft.with(json::to_compact_string))
+        });
         let as_text = RwSignal::new(false);
         let experiment = Memo::new(move |_| {
-            let plan = form.draft.with(PlanDraft::plan).map_err(|problems| {
-                let at = |p: Problem| Problem::new(format!("base.{}", p.field), p.message);
-                problems.into_iter().map(at).collect::<Vec<_>>()
+            let plan = form.draft.with(PlanDraft::to_plan).map_err(|problems| {
+                let with_base_prefix = |p: ValidationProblem| {
+                    ValidationProblem::new(format!("base.{}", p.field), p.message)
+                };
+                problems.into_iter().map(with_base_prefix).collect::<Vec<_>>()
             });
-            draft.with(|d| d.as_ref().map(|d| plan.and_then(|plan| d.experiment(&plan))))
+            draft.with(|d| d.as_ref().map(|d| plan.and_then(|plan| d.to_experiment(&plan))))
         });
         let rows = Memo::new(move |_| {
             draft
-                .with(|d| d.as_ref().map(|d| form.draft.with(|base| d.rows(base))))
+                .with(|d| d.as_ref().map(|d| form.draft.with(|base| d.table_fields(base))))
                 .unwrap_or_default()
         });
         let problems = Memo::new(move |_| {
@@ -56,42 +60,49 @@ impl ExperimentForm {
                 _ => Vec::new(),
             });
             if as_text.get() {
-                place(problems, &[])
+                assign_problems_to_controls(problems, &[])
             } else {
-                rows.with(|rows| place(problems, rows))
+                rows.with(|rows| assign_problems_to_controls(problems, rows))
             }
         });
-        ExperimentForm { draft, as_text, experiment, rows, checks: Checks::new("x", problems) }
+        ExperimentFormState {
+            draft,
+            as_text,
+            experiment,
+            rows,
+            validation: FormValidation::new("x", problems),
+        }
     }
 
     /// Fills the form with a ready-made question about the plan in the plan form, if that plan is
     /// valid.
-    pub fn ask(self, form: PlanForm, template: Template) {
-        if let Ok(plan) = form.draft.with_untracked(PlanDraft::plan) {
-            self.draft.set(Some(ExperimentDraft::of(template, &plan)));
-            self.checks.begin_anew();
+    pub fn apply_template(self, form: PlanFormState, template: ExperimentTemplate) {
+        if let Ok(plan) = form.draft.with_untracked(PlanDraft::to_plan) {
+            self.draft.set(Some(ExperimentDraft::from_template(template, &plan)));
+            self.validation.reset();
         }
     }
 
     /// Like [`ExperimentForm::ask`], and opens the form.
-    pub fn open(self, form: PlanForm, template: Template) {
-        self.ask(form, template);
-        go(&Route::Experiment(None));
+    pub fn open_with_template(self, form: PlanFormState, template: ExperimentTemplate) {
+        self.apply_template(form, template);
+        navigate_to(&Route::Experiment(None));
     }
 
     /// Fills both forms with an experiment's file.
-    pub fn fill(self, form: PlanForm, json: &str) -> Result<(), String> {
-        let (file, _) = experiment::read(json.as_bytes()).map_err(|error| error.to_string())?;
-        let base = fwit_model::json::write(&file.base);
-        let plan = wire::read(&base).map_err(|_| "Its plan can't be read.".to_string())?;
-        form.fill(&plan);
+    pub fn fill_from_json(self, form: PlanFormState, json: &str) -> Result<(), String> {
+        let (file, _) =
+            experiment::read_experiment(json.as_bytes()).map_err(|error| error.to_string())?;
+        let base = fwit_model::json::to_compact_string(&file.base);
+        let plan = wire::parse_plan(&base).map_err(|_| "Its plan can't be read.".to_string())?;
+        form.fill_from_plan(&plan);
         self.draft.set(Some(ExperimentDraft::from_file(&file)));
-        self.checks.begin_anew();
+        self.validation.reset();
         Ok(())
     }
 
     /// Changes the draft.
-    pub fn edit(self, change: impl FnOnce(&mut ExperimentDraft)) {
+    pub fn edit_draft(self, change: impl FnOnce(&mut ExperimentDraft)) {
         self.draft.update(|draft| {
             if let Some(draft) = draft {
                 change(draft);
@@ -100,13 +111,13 @@ impl ExperimentForm {
     }
 
     /// Returns a text of the draft, and tracks it.
-    pub fn text(self, get: impl Fn(&ExperimentDraft) -> String) -> String {
+    pub fn draft_text(self, get: impl Fn(&ExperimentDraft) -> String) -> String {
         self.draft.with(|draft| draft.as_ref().map(get).unwrap_or_default())
     }
 }
 
-impl From<ExperimentForm> for Checks {
-    fn from(form: ExperimentForm) -> Checks {
-        form.checks
+impl From<ExperimentFormState> for FormValidation {
+    fn from(form: ExperimentFormState) -> FormValidation {
+        form.validation
     }
 }

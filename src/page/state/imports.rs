@@ -10,164 +10,175 @@ use futures_util::StreamExt;
 use futures_util::lock::Mutex;
 use leptos::prelude::*;
 
-use super::analysis::{FIRST_BYTES_MAX, open_first};
-use crate::browser::files::Picked;
-use crate::browser::worker_link::{LinkError, WorkerLink};
+use super::analysis::{MAX_MAIN_THREAD_FILE_BYTES, try_open_on_main_thread};
+use crate::browser::files::InputFile;
+use crate::browser::worker_link::{WorkerLink, WorkerLinkError};
 use crate::browser::worker_program;
 use fwit_messages::{FromWorker, OpenedItem, ToWorker};
 
 /// The progress of the import.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Progress {
+pub struct FileImportProgress {
     /// Name of the file that is being read.
     pub name: String,
     /// Bytes of the file that were read.
-    pub read: u64,
+    pub bytes_read: u64,
     /// Size of the file, bytes.
     pub size: u64,
     /// The file's position in the list, from 1, and the number of files.
-    pub place: [usize; 2],
+    pub position: [usize; 2],
 }
 
 /// An item that was found: the position of its file in the list (from 0), the name of the file or
 /// of the file in the archive, and the item or why it can't be opened.
-pub type Found = (usize, String, Result<OpenedItem, String>);
+pub type ImportedEntry = (usize, String, Result<OpenedItem, String>);
 
 /// Capacity of the channel of messages. It is larger than the number of items in a file
 /// (`fwit_import::ITEMS_MAX`), so that none is dropped.
-const WAITING: usize = fwit_import::ITEMS_MAX + 100;
+const CHANNEL_CAPACITY: usize = fwit_import::MAX_IMPORTED_ITEMS + 100;
 
 #[derive(Clone, Copy)]
-pub struct Imports {
+pub struct ImportQueue {
     /// The progress; `None` if no files are being opened.
-    pub under_way: RwSignal<Option<Progress>>,
-    inner: StoredValue<Inner, LocalStorage>,
+    pub progress: RwSignal<Option<FileImportProgress>>,
+    inner: StoredValue<ImportQueueInner, LocalStorage>,
 }
 
 #[derive(Default)]
-struct Inner {
+struct ImportQueueInner {
     /// How often the user has cancelled an import.
-    cancelled: u32,
+    cancel_count: u32,
     link: Option<WorkerLink>,
     /// Locked while files are being opened. Later imports wait for it.
-    turn: Rc<Mutex<()>>,
+    import_lock: Rc<Mutex<()>>,
     /// Files that can be read with other settings, the latest last.
-    open: VecDeque<Ambiguous>,
+    ambiguous_files: VecDeque<AmbiguousFile>,
 }
 
 /// Maximum number of these files.
-const AMBIGUOUS_MAX: usize = 50;
+const MAX_AMBIGUOUS_FILES: usize = 50;
 
 /// A file that can be read with other settings, and its runs.
 #[derive(Clone, Debug)]
-pub struct Ambiguous {
-    pub file: Picked,
+pub struct AmbiguousFile {
+    pub file: InputFile,
     /// The settings that the user has chosen.
-    pub readings: Vec<String>,
+    pub import_options: Vec<String>,
     /// Ids of its runs.
     pub ids: Vec<String>,
 }
 
-impl Imports {
-    pub fn new() -> Imports {
-        Imports { under_way: RwSignal::new(None), inner: StoredValue::new_local(Inner::default()) }
+impl ImportQueue {
+    pub fn new() -> ImportQueue {
+        ImportQueue {
+            progress: RwSignal::new(None),
+            inner: StoredValue::new_local(ImportQueueInner::default()),
+        }
     }
 
     /// Cancels all imports, including those that wait.
     pub fn cancel(self) {
-        self.under_way.set(None);
+        self.progress.set(None);
         self.inner.update_value(|inner| {
-            inner.cancelled += 1;
+            inner.cancel_count += 1;
             // This also closes the channel of messages.
             inner.link = None;
         });
     }
 
     /// Remembers a file that can be read with other settings.
-    pub fn remember(self, file: Ambiguous) {
+    pub fn remember_ambiguous_file(self, file: AmbiguousFile) {
         self.inner.update_value(|inner| {
-            inner.open.push_back(file);
-            if inner.open.len() > AMBIGUOUS_MAX {
-                inner.open.pop_front();
+            inner.ambiguous_files.push_back(file);
+            if inner.ambiguous_files.len() > MAX_AMBIGUOUS_FILES {
+                inner.ambiguous_files.pop_front();
             }
         });
     }
 
     /// The file of a run, if it was opened since the page was loaded.
-    pub fn file_of(self, id: &str) -> Option<Ambiguous> {
+    pub fn ambiguous_source_file(self, id: &str) -> Option<AmbiguousFile> {
         self.inner.with_value(|inner| {
-            inner.open.iter().rev().find(|file| file.ids.iter().any(|run| run == id)).cloned()
+            inner
+                .ambiguous_files
+                .iter()
+                .rev()
+                .find(|file| file.ids.iter().any(|run| run == id))
+                .cloned()
         })
     }
 
     /// How often the user has cancelled an import.
-    fn cancelled(self) -> u32 {
-        self.inner.with_value(|inner| inner.cancelled)
+    fn cancel_count(self) -> u32 {
+        self.inner.with_value(|inner| inner.cancel_count)
     }
 
     /// Reads files, and calls `found` with each item. Waits until earlier imports have ended.
     /// `readings` say how to read what a file leaves open. Returns whether the import was
     /// cancelled.
-    pub async fn read(
+    pub async fn read_files(
         self,
-        files: Vec<Picked>,
-        readings: &[String],
-        mut found: impl AsyncFnMut(Found),
+        files: Vec<InputFile>,
+        import_options: &[String],
+        mut on_item: impl AsyncFnMut(ImportedEntry),
     ) -> bool {
-        let before = self.cancelled();
-        let turn = self.inner.with_value(|inner| inner.turn.clone());
-        let _turn = turn.lock().await;
+        let initial_cancel_count = self.cancel_count();
+        let import_lock = self.inner.with_value(|inner| inner.import_lock.clone());
+        let _guard = import_lock.lock().await;
         let count = files.len();
         for (i, file) in files.into_iter().enumerate() {
-            if self.cancelled() != before {
+            if self.cancel_count() != initial_cancel_count {
                 return true;
             }
             if file.size == 0 {
-                found((i, file.name, Err("It is empty.".into()))).await;
+                on_item((i, file.name, Err("It is empty.".into()))).await;
                 continue;
             }
-            self.under_way.set(Some(Progress {
+            self.progress.set(Some(FileImportProgress {
                 name: file.name.clone(),
-                read: 0,
+                bytes_read: 0,
                 size: file.size,
-                place: [i + 1, count],
+                position: [i + 1, count],
             }));
-            if let Err(error) = self.open_file((i, &file), readings, before, &mut found).await {
-                found((i, file.name, Err(error))).await;
+            if let Err(error) =
+                self.read_file((i, &file), import_options, initial_cancel_count, &mut on_item).await
+            {
+                on_item((i, file.name, Err(error))).await;
             }
         }
-        self.under_way.set(None);
-        self.cancelled() != before
+        self.progress.set(None);
+        self.cancel_count() != initial_cancel_count
     }
 
-    async fn open_file(
+    async fn read_file(
         self,
-        (place, file): (usize, &Picked),
-        readings: &[String],
-        before: u32,
-        found: &mut impl AsyncFnMut(Found),
+        (file_index, file): (usize, &InputFile),
+        import_options: &[String],
+        initial_cancel_count: u32,
+        on_item: &mut impl AsyncFnMut(ImportedEntry),
     ) -> Result<(), String> {
         if !worker_program::is_loaded()
-            && file.size <= FIRST_BYTES_MAX as u64
-            && let Ok(bytes) = file.read().await
-            && let Some(run) = open_first(&bytes)
+            && file.size <= MAX_MAIN_THREAD_FILE_BYTES as u64
+            && let Ok(bytes) = file.read_bytes().await
+            && let Some(run) = try_open_on_main_thread(&bytes)
         {
-            found((place, file.name.clone(), Ok(run))).await;
+            on_item((file_index, file.name.clone(), Ok(run))).await;
             return Ok(());
         }
-        let mut messages = self.start(file, readings).map_err(|error| error.to_string())?;
+        let mut messages =
+            self.spawn_import_worker(file, import_options).map_err(|error| error.to_string())?;
         loop {
             let message = messages.next().await;
             // After a cancellation, the remaining items are dropped.
-            if self.cancelled() != before {
+            if self.cancel_count() != initial_cancel_count {
                 return Ok(());
             }
             let Some(message) = message else {
                 return Err("Its worker stopped before the end. Open it once more.".into());
             };
             match message {
-                Ok(FromWorker::Imported { name, item }) => found((place, name, item)).await,
-                Ok(FromWorker::ImportOver) => break,
+                Ok(FromWorker::Imported { name, item }) => on_item((file_index, name, item)).await,
+                Ok(FromWorker::ImportFinished) => break,
                 Ok(FromWorker::Failed(failure)) => return Err(failure.messages.join(" ")),
                 Ok(_) => {}
                 Err(error) => {
@@ -185,28 +196,29 @@ impl Imports {
 
     /// Starts a worker with the file. Returns the channel of its messages, which closes when the
     /// worker ends.
-    fn start(
+    fn spawn_import_worker(
         self,
-        file: &Picked,
-        readings: &[String],
-    ) -> Result<Receiver<Result<FromWorker, LinkError>>, LinkError> {
-        let (send, receive) = channel(WAITING);
-        let send = Rc::new(RefCell::new(send));
+        file: &InputFile,
+        import_options: &[String],
+    ) -> Result<Receiver<Result<FromWorker, WorkerLinkError>>, WorkerLinkError> {
+        let (sender, receiver) = channel(CHANNEL_CAPACITY);
+        let sender = Rc::new(RefCell::new(sender));
         let link = WorkerLink::spawn("fwit import", move |message| {
-            if let Ok(FromWorker::Importing { read }) = message {
-                self.under_way.update(|progress| {
+            if let Ok(FromWorker::ImportProgress { bytes_read: read }) = message {
+                self.progress.update(|progress| {
                     if let Some(progress) = progress {
-                        progress.read = read.min(progress.size);
+                        progress.bytes_read = read.min(progress.size);
                     }
                 });
                 return;
             }
             // Fails if nothing receives the messages any more.
-            let _ = send.borrow_mut().try_send(message);
+            let _ = sender.borrow_mut().try_send(message);
         })?;
-        let message = ToWorker::Import { name: file.name.clone(), readings: readings.to_vec() };
-        link.send_with(message, Some(file.file()))?;
+        let message =
+            ToWorker::Import { name: file.name.clone(), readings: import_options.to_vec() };
+        link.send_with_file(message, Some(file.to_blob()))?;
         self.inner.update_value(|inner| inner.link = Some(link));
-        Ok(receive)
+        Ok(receiver)
     }
 }

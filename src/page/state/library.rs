@@ -13,31 +13,34 @@ use futures_util::FutureExt as _;
 use futures_util::future::{LocalBoxFuture, Shared};
 use leptos::prelude::*;
 
-use self::deleted::Deletion;
-use super::analysis::{Analysis, ComparisonUpdate, PendingComparison};
-use super::item::Item;
-use crate::browser::channel::Channel;
+use self::deleted::UndoableDeletion;
+use super::analysis::{AnalysisClient, ComparisonUpdate, PendingComparison};
+use super::item::LibraryItem;
+use crate::browser::channel::TabChannel;
 use crate::browser::environment::now_rfc3339;
-use crate::browser::store::{Store, StoreError, Stored};
-use fwit_messages::{Opened, OpenedExperiment, RunKey};
-use fwit_present::library::{Card, expired, first_to_go, nearest, sort, until_of};
-use fwit_report::run::intervals::{RunIntervals, same_setting, setting_key};
+use crate::browser::store::{RunStore, RunStoreError, StoredRun};
+use fwit_messages::{OpenedExperiment, OpenedRun, RunKey};
+use fwit_present::library::{
+    LibraryCard, expired_run_ids, nearest_run_with_setting, next_card_to_evict, parse_card_expiry,
+    sort_newest_first,
+};
+use fwit_report::run::intervals::{RunIntervals, have_same_settings, settings_hash};
 use fwit_report::run::view::Measure;
 
 /// Maximum number of opened runs in memory. It is enough for a comparison of twelve runs, its
 /// control, and the run before it, so that a comparison does not read its runs again.
-const KEEP: usize = 14;
+const MAX_CACHED_ITEMS: usize = 14;
 
 /// Maximum size of their files together, bytes.
-const KEEP_BYTES: usize = 200_000_000;
+const MAX_CACHE_BYTES: usize = 200_000_000;
 
 /// Shown while another tab blocks the store.
-const BLOCKED: &str = "Another tab has this page open in an older version, and your runs can't be \
+const STORE_BLOCKED_MESSAGE: &str = "Another tab has this page open in an older version, and your runs can't be \
                        read as long as it does: close that tab, or reload it. This page then goes \
                        on by itself.";
 
 /// Whether the store is open, or is being opened.
-fn is_good(opening: &Opening) -> bool {
+fn is_open_or_opening(opening: &SharedStoreFuture) -> bool {
     match opening.peek() {
         None => true,
         Some(Ok(store)) => !store.is_closed(),
@@ -46,66 +49,66 @@ fn is_good(opening: &Opening) -> bool {
 }
 
 #[derive(Clone, Copy)]
-pub struct Library {
+pub struct RunLibrary {
     /// The cards, newest first; `None` until they are loaded.
-    pub cards: RwSignal<Option<Vec<Card>>>,
+    pub cards: RwSignal<Option<Vec<LibraryCard>>>,
     /// Why the browser can't save anything; `None` if it can.
-    pub trouble: RwSignal<Option<String>>,
+    pub store_error: RwSignal<Option<String>>,
     /// Names of recovered runs that were deleted to free space.
-    pub made_room: RwSignal<Vec<String>>,
-    inner: StoredValue<Inner, LocalStorage>,
+    pub evicted_names: RwSignal<Vec<String>>,
+    inner: StoredValue<RunLibraryInner, LocalStorage>,
 }
 
 /// The store, once it is open. All functions that need it share one attempt to open it.
-type Opening = Shared<LocalBoxFuture<'static, Result<Rc<Store>, StoreError>>>;
+type SharedStoreFuture = Shared<LocalBoxFuture<'static, Result<Rc<RunStore>, RunStoreError>>>;
 
 #[derive(Default)]
-struct Inner {
-    store: Option<Opening>,
-    analysis: Analysis,
+struct RunLibraryInner {
+    store: Option<SharedStoreFuture>,
+    analysis: AnalysisClient,
     /// The opened items, the most recently used last.
-    opened: VecDeque<Item>,
+    cache: VecDeque<LibraryItem>,
     /// Items that could not be saved. They stay in memory until the page closes.
-    unkept: Vec<Item>,
+    unsaved: Vec<LibraryItem>,
     /// The last comparisons of separate runs, with the keys of their runs.
     comparisons: VecDeque<(Vec<RunKey>, Arc<RunIntervals>)>,
     /// Sends the ids of changed items to the other tabs.
-    channel: Option<Channel>,
+    channel: Option<TabChannel>,
     /// Deleted items that can still be restored.
-    deleted: VecDeque<Deletion>,
+    deleted: VecDeque<UndoableDeletion>,
     /// Number of deletions.
-    deletions: u32,
+    deletion_count: u32,
     /// Number of started reads of the cards, and the number of the latest finished one.
-    refreshes: u32,
-    refreshed: u32,
+    refreshes_started: u32,
+    last_finished_refresh: u32,
     /// Number of saved parts of the current run.
-    parts: u32,
+    checkpoint_parts: u32,
     /// Whether the user was warned that the current run can't be saved.
     warned: bool,
 }
 
-impl Library {
+impl RunLibrary {
     /// Does not read anything yet.
-    pub fn new() -> Library {
-        Library {
+    pub fn new() -> RunLibrary {
+        RunLibrary {
             cards: RwSignal::new(None),
-            trouble: RwSignal::new(None),
-            made_room: RwSignal::new(Vec::new()),
-            inner: StoredValue::new_local(Inner::default()),
+            store_error: RwSignal::new(None),
+            evicted_names: RwSignal::new(Vec::new()),
+            inner: StoredValue::new_local(RunLibraryInner::default()),
         }
     }
 
     /// Starts to follow the changes of other tabs.
-    pub fn follow_other_tabs(self) {
-        let channel = Channel::open("fwit-library", move |id| {
-            self.inner.update_value(|inner| inner.opened.retain(|item| item.id() != id));
-            leptos::task::spawn_local(self.refresh());
+    pub fn listen_to_other_tabs(self) {
+        let channel = TabChannel::open("fwit-library", move |id| {
+            self.inner.update_value(|inner| inner.cache.retain(|item| item.id() != id));
+            leptos::task::spawn_local(self.refresh_cards());
         });
         self.inner.update_value(|inner| inner.channel = channel);
     }
 
     /// Notifies the other tabs that an item has changed.
-    fn changed(self, id: &str) {
+    fn broadcast_change(self, id: &str) {
         self.inner.with_value(|inner| {
             if let Some(channel) = &inner.channel {
                 channel.post(id);
@@ -113,9 +116,9 @@ impl Library {
         });
     }
 
-    async fn store(self) -> Result<Rc<Store>, StoreError> {
+    async fn get_or_open_store(self) -> Result<Rc<RunStore>, RunStoreError> {
         let opening = self.inner.try_update_value(|inner| match &inner.store {
-            Some(opening) if is_good(opening) => opening.clone(),
+            Some(opening) if is_open_or_opening(opening) => opening.clone(),
             _ => {
                 let opening = self.open_store().boxed_local().shared();
                 inner.store = Some(opening.clone());
@@ -124,39 +127,42 @@ impl Library {
         });
         match opening {
             Some(opening) => opening.await,
-            None => Err(StoreError::Failed("the page closes".into())),
+            None => Err(RunStoreError::Failed("the page closes".into())),
         }
     }
 
-    async fn open_store(self) -> Result<Rc<Store>, StoreError> {
-        Store::open(move || self.trouble.set(Some(BLOCKED.into()))).await.map(Rc::new)
+    async fn open_store(self) -> Result<Rc<RunStore>, RunStoreError> {
+        RunStore::open(move || self.store_error.set(Some(STORE_BLOCKED_MESSAGE.into())))
+            .await
+            .map(Rc::new)
     }
 
     /// Reads the cards. A card of an older fwit is created again from its run. Recovered runs whose
     /// time is over are deleted.
-    pub async fn refresh(self) {
-        let number = self.inner.try_update_value(|inner| {
-            inner.refreshes += 1;
-            inner.refreshes
+    pub async fn refresh_cards(self) {
+        let refresh_id = self.inner.try_update_value(|inner| {
+            inner.refreshes_started += 1;
+            inner.refreshes_started
         });
-        let mut cards = match self.stored().await {
+        let mut cards = match self.load_stored_cards().await {
             Ok(cards) => {
-                self.trouble.set(None);
+                self.store_error.set(None);
                 cards
             }
             Err(error) => {
-                self.trouble.set(Some(error.to_string()));
+                self.store_error.set(Some(error.to_string()));
                 Vec::new()
             }
         };
         self.inner.with_value(|inner| {
-            cards.extend(inner.unkept.iter().map(Item::card));
+            cards.extend(inner.unsaved.iter().map(LibraryItem::card));
         });
-        sort(&mut cards);
+        sort_newest_first(&mut cards);
         // A read that began later may have ended earlier, and its list is newer.
         let newer = self.inner.try_update_value(|inner| {
-            let newer = number > Some(inner.refreshed);
-            inner.refreshed = inner.refreshed.max(number.unwrap_or_default());
+            let newer = refresh_id > Some(inner.last_finished_refresh);
+            inner.last_finished_refresh =
+                inner.last_finished_refresh.max(refresh_id.unwrap_or_default());
             newer
         });
         if newer == Some(true) {
@@ -164,45 +170,45 @@ impl Library {
         }
     }
 
-    async fn stored(self) -> Result<Vec<Card>, StoreError> {
-        let store = self.store().await?;
+    async fn load_stored_cards(self) -> Result<Vec<LibraryCard>, RunStoreError> {
+        let store = self.get_or_open_store().await?;
         let mut cards = Vec::new();
-        for (id, text) in store.cards().await? {
-            if let Some(card) = Card::read(&text) {
+        for (id, text) in store.load_cards().await? {
+            if let Some(card) = LibraryCard::from_json(&text) {
                 cards.push(card);
-            } else if let Some(json) = store.run(&id).await?
-                && let Ok(opened) = self.read(json.clone().into_bytes()).await
+            } else if let Some(json) = store.load_run_text(&id).await?
+                && let Ok(opened) = self.parse_file(json.clone().into_bytes()).await
             {
-                let card = Card { until: until_of(&text), ..opened.card() };
+                let card = LibraryCard { expires_at: parse_card_expiry(&text), ..opened.card() };
                 let new = card.to_json();
                 // If another tab has changed the run in the meantime, the next refresh reads it.
-                let kept = store
-                    .edit(&id, |now| {
-                        (now.run == json).then(|| Stored { run: json.clone(), card: new })
+                let saved = store
+                    .update_run(&id, |current| {
+                        (current.run == json).then(|| StoredRun { run: json.clone(), card: new })
                     })
                     .await?;
-                if kept.is_some() {
+                if saved.is_some() {
                     cards.push(card);
                 }
             }
         }
-        for id in expired(&cards, &now_rfc3339()) {
-            store.delete(&id).await?;
+        for id in expired_run_ids(&cards, &now_rfc3339()) {
+            store.delete_run(&id).await?;
             cards.retain(|card| card.id != id);
         }
         Ok(cards)
     }
 
     /// The worker that computes with runs.
-    pub fn analysis(self) -> Analysis {
+    pub fn analysis_client(self) -> AnalysisClient {
         self.inner.with_value(|inner| inner.analysis.clone())
     }
 
     /// Saves an item. If that fails, the item stays in memory until the page closes. An item with
     /// the same id is replaced, but the user's changes of its name and labels are kept.
-    pub async fn add(self, item: Item) -> Result<(), StoreError> {
+    pub async fn save_item(self, item: LibraryItem) -> Result<(), RunStoreError> {
         let card = item.card();
-        self.put(item, card, false).await
+        self.save_and_refresh(item, card, false).await
     }
 
     /// Saves a new item, like [`Library::add`].
@@ -210,95 +216,108 @@ impl Library {
     /// # Errors
     /// As [`Library::add`]; [`StoreError::Taken`] if another item has its id. The item is not kept
     /// then.
-    pub async fn add_new(self, item: Item) -> Result<(), StoreError> {
+    pub async fn save_new_item(self, item: LibraryItem) -> Result<(), RunStoreError> {
         let card = item.card();
-        self.put(item, card, true).await
+        self.save_and_refresh(item, card, true).await
     }
 
     /// Saves an item, and returns it as saved. If there is no room, deletes recovered runs that the
     /// user has not chosen to keep.
-    async fn write(self, item: &Item, card: &Card, new: bool) -> Result<Item, StoreError> {
-        let store = self.store().await?;
+    async fn write_with_eviction(
+        self,
+        item: &LibraryItem,
+        card: &LibraryCard,
+        is_new: bool,
+    ) -> Result<LibraryItem, RunStoreError> {
+        let store = self.get_or_open_store().await?;
         loop {
-            let put = if new {
-                store.put(&card.id, item.json(), &card.to_json(), true).await.map(|()| item.clone())
+            let result = if is_new {
+                store
+                    .save_run(&card.id, item.json(), &card.to_json(), true)
+                    .await
+                    .map(|()| item.clone())
             } else {
-                self.replace(&store, item, card).await
+                self.replace_preserving_labels(&store, item, card).await
             };
-            let Err(StoreError::Full) = put else { return put };
-            let first = self.cards.with_untracked(|cards| {
+            let Err(RunStoreError::QuotaExceeded) = result else { return result };
+            let victim = self.cards.with_untracked(|cards| {
                 let cards = cards.as_deref().unwrap_or_default();
-                first_to_go(cards).filter(|first| first.id != card.id).cloned()
+                next_card_to_evict(cards).filter(|victim| victim.id != card.id).cloned()
             });
-            let Some(first) = first else { return put };
-            store.delete(&first.id).await?;
-            self.made_room.update(|names| names.push(first.name.clone()));
+            let Some(victim) = victim else { return result };
+            store.delete_run(&victim.id).await?;
+            self.evicted_names.update(|names| names.push(victim.name.clone()));
             self.cards
-                .update(|cards| cards.iter_mut().for_each(|c| c.retain(|c| c.id != first.id)));
-            self.changed(&first.id);
+                .update(|cards| cards.iter_mut().for_each(|c| c.retain(|c| c.id != victim.id)));
+            self.broadcast_change(&victim.id);
         }
     }
 
-    async fn put(self, item: Item, card: Card, new: bool) -> Result<(), StoreError> {
-        let (item, kept) = match self.write(&item, &card, new).await {
-            Ok(kept) => (kept, Ok(())),
-            Err(StoreError::Taken) => return Err(StoreError::Taken),
+    async fn save_and_refresh(
+        self,
+        item: LibraryItem,
+        card: LibraryCard,
+        is_new: bool,
+    ) -> Result<(), RunStoreError> {
+        let (item, saved) = match self.write_with_eviction(&item, &card, is_new).await {
+            Ok(saved) => (saved, Ok(())),
+            Err(RunStoreError::DuplicateId) => return Err(RunStoreError::DuplicateId),
             Err(error) => (item, Err(error)),
         };
-        self.remember(item.clone());
+        self.cache_item(item.clone());
         self.inner.update_value(|inner| {
-            inner.unkept.retain(|other| other.id() != card.id);
-            if kept.is_err() {
-                inner.unkept.push(item);
+            inner.unsaved.retain(|other| other.id() != card.id);
+            if saved.is_err() {
+                inner.unsaved.push(item);
             }
         });
-        self.refresh().await;
-        self.changed(&card.id);
-        kept
+        self.refresh_cards().await;
+        self.broadcast_change(&card.id);
+        saved
     }
 
     /// Waits until the cards are loaded.
-    pub async fn ready(self) {
+    pub async fn ensure_cards_loaded(self) {
         if self.cards.with_untracked(Option::is_none) {
-            self.refresh().await;
+            self.refresh_cards().await;
         }
     }
 
     /// Returns whether there is a run with this id, in the store or in memory.
-    pub fn has(self, id: &str) -> bool {
+    pub fn contains_id(self, id: &str) -> bool {
         let card =
             self.cards.with_untracked(|cards| cards.iter().flatten().any(|card| card.id == id));
-        card || self.inner.with_value(|inner| inner.unkept.iter().any(|item| item.id() == id))
+        card || self.inner.with_value(|inner| inner.unsaved.iter().any(|item| item.id() == id))
     }
 
     /// Reads a file in the worker.
-    pub async fn read(self, bytes: Vec<u8>) -> Result<Item, String> {
-        self.analysis().open(bytes).await
+    pub async fn parse_file(self, bytes: Vec<u8>) -> Result<LibraryItem, String> {
+        self.analysis_client().open_file(bytes).await
     }
 
     /// Computes the intervals of separate runs, or takes them from memory: see
     /// [`Analysis::compare_separate_runs`].
     pub fn compare_separate_runs(
         self,
-        runs: Vec<Arc<Opened>>,
+        runs: Vec<Arc<OpenedRun>>,
         measure: Measure,
         on_update: impl Fn(ComparisonUpdate) + 'static,
     ) -> Result<PendingComparison, String> {
-        let ids: Vec<RunKey> = runs.iter().map(|run| RunKey::of(run)).collect();
-        let (analysis, known) = self.inner.with_value(|inner| {
-            let known =
+        let ids: Vec<RunKey> = runs.iter().map(|run| RunKey::from_run(run)).collect();
+        let (analysis, cached) = self.inner.with_value(|inner| {
+            let cached =
                 inner.comparisons.iter().find(|(keys, c)| *keys == ids && c.measure == measure);
-            (inner.analysis.clone(), known.map(|(_, c)| c.clone()))
+            (inner.analysis.clone(), cached.map(|(_, c)| c.clone()))
         });
-        if let Some(known) = known {
-            on_update(ComparisonUpdate::Known(known, true));
-            return Ok(analysis.completed());
+        if let Some(cached) = cached {
+            on_update(ComparisonUpdate::Intervals(cached, true));
+            return Ok(analysis.completed_handle());
         }
         analysis.compare_separate_runs(runs, measure, move |update| {
-            if let ComparisonUpdate::Known(intervals, true) = &update {
+            if let ComparisonUpdate::Intervals(intervals, true) = &update {
                 self.inner.try_update_value(|inner| {
                     inner.comparisons.push_back((ids.clone(), intervals.clone()));
-                    if inner.comparisons.len() > KEEP {
+                    if inner.comparisons.len() > MAX_CACHED_ITEMS {
                         inner.comparisons.pop_front();
                     }
                 });
@@ -311,22 +330,22 @@ impl Library {
     ///
     /// # Errors
     /// When the worker can't be started, or a run can't be read.
-    pub async fn compare_separate_runs_to_end(
+    pub async fn compute_final_intervals(
         self,
-        runs: Vec<Arc<Opened>>,
+        runs: Vec<Arc<OpenedRun>>,
         measure: Measure,
     ) -> Result<Arc<RunIntervals>, String> {
         let (send, receive) = futures_channel::oneshot::channel();
         let send = std::cell::RefCell::new(Some(send));
         let _pending = self.compare_separate_runs(runs, measure, move |update| {
-            let answer = match update {
-                ComparisonUpdate::Known(intervals, true) => Ok(intervals),
+            let result = match update {
+                ComparisonUpdate::Intervals(intervals, true) => Ok(intervals),
                 ComparisonUpdate::Failed(error) => Err(error),
-                ComparisonUpdate::Known(..) | ComparisonUpdate::Progress(_) => return,
+                ComparisonUpdate::Intervals(..) | ComparisonUpdate::Progress(_) => return,
             };
             if let Some(send) = send.borrow_mut().take() {
                 // The caller may no longer wait.
-                let _ = send.send(answer);
+                let _ = send.send(result);
             }
         })?;
         receive
@@ -336,27 +355,27 @@ impl Library {
 
     /// Returns another run of the library with the same settings as the first of these runs. It
     /// shows how much the results vary without a change of settings.
-    pub async fn control(self, runs: &[Arc<Opened>]) -> Option<Arc<Opened>> {
+    pub async fn find_control_run(self, runs: &[Arc<OpenedRun>]) -> Option<Arc<OpenedRun>> {
         let first = &runs.first()?.view;
-        self.ready().await;
-        let key = setting_key(&first.plan);
+        self.ensure_cards_loaded().await;
+        let key = settings_hash(&first.plan);
         let others: Vec<&str> = runs.iter().map(|r| r.view.id.as_str()).collect();
-        let id = self
-            .cards
-            .with_untracked(|cards| nearest(cards.as_deref()?, key, &others, &first.started_at))?;
-        let run = self.open(&id).await.ok()?;
-        same_setting(&first.plan, &run.view.plan).then_some(run)
+        let id = self.cards.with_untracked(|cards| {
+            nearest_run_with_setting(cards.as_deref()?, key, &others, &first.started_at)
+        })?;
+        let run = self.open_run(&id).await.ok()?;
+        have_same_settings(&first.plan, &run.view.plan).then_some(run)
     }
 
     /// Returns the text of an item's file, with the latest changes of other tabs.
-    pub async fn file(self, id: &str) -> Result<String, String> {
-        let stored = match self.store().await {
-            Ok(store) => store.run(id).await.map_err(|error| error.to_string())?,
+    pub async fn latest_file_text(self, id: &str) -> Result<String, String> {
+        let stored = match self.get_or_open_store().await {
+            Ok(store) => store.load_run_text(id).await.map_err(|error| error.to_string())?,
             Err(_) => None,
         };
         match stored {
             Some(json) => Ok(json),
-            None => self.json(id).await,
+            None => self.load_json(id).await,
         }
     }
 
@@ -364,36 +383,36 @@ impl Library {
     ///
     /// # Errors
     /// When there is no run with this id, or it can't be read.
-    pub async fn open(self, id: &str) -> Result<Arc<Opened>, String> {
-        match self.item(id).await? {
-            Item::Run(run) => Ok(run),
-            Item::Experiment(_) => Err(format!("“{id}” is an experiment, not a run.")),
+    pub async fn open_run(self, id: &str) -> Result<Arc<OpenedRun>, String> {
+        match self.open_item(id).await? {
+            LibraryItem::Run(run) => Ok(run),
+            LibraryItem::Experiment(_) => Err(format!("“{id}” is an experiment, not a run.")),
         }
     }
 
     /// Returns an experiment of the library.
     pub async fn open_experiment(self, id: &str) -> Result<Arc<OpenedExperiment>, String> {
-        match self.item(id).await? {
-            Item::Experiment(experiment) => Ok(experiment),
-            Item::Run(_) => Err(format!("“{id}” is a run, not an experiment.")),
+        match self.open_item(id).await? {
+            LibraryItem::Experiment(experiment) => Ok(experiment),
+            LibraryItem::Run(_) => Err(format!("“{id}” is a run, not an experiment.")),
         }
     }
 
     /// Returns a run or an experiment of the library.
-    pub async fn item(self, id: &str) -> Result<Item, String> {
-        let item = match self.in_memory(id) {
+    pub async fn open_item(self, id: &str) -> Result<LibraryItem, String> {
+        let item = match self.find_in_memory(id) {
             Some(item) => item,
             None => {
-                let json = self.json(id).await?;
-                self.read(json.into_bytes()).await?
+                let json = self.load_json(id).await?;
+                self.parse_file(json.into_bytes()).await?
             }
         };
-        self.remember(item.clone());
+        self.cache_item(item.clone());
         Ok(item)
     }
 
-    async fn json(self, id: &str) -> Result<String, String> {
-        if let Some(item) = self.in_memory(id) {
+    async fn load_json(self, id: &str) -> Result<String, String> {
+        if let Some(item) = self.find_in_memory(id) {
             return Ok(item.json().to_string());
         }
         let missing = || {
@@ -402,24 +421,26 @@ impl Library {
                  them: open its file here."
             )
         };
-        let store = self.store().await.map_err(|error| error.to_string())?;
-        store.run(id).await.map_err(|error| error.to_string())?.ok_or_else(missing)
+        let store = self.get_or_open_store().await.map_err(|error| error.to_string())?;
+        store.load_run_text(id).await.map_err(|error| error.to_string())?.ok_or_else(missing)
     }
 
-    fn in_memory(self, id: &str) -> Option<Item> {
+    fn find_in_memory(self, id: &str) -> Option<LibraryItem> {
         self.inner.with_value(|inner| {
-            inner.opened.iter().chain(&inner.unkept).find(|item| item.id() == id).cloned()
+            inner.cache.iter().chain(&inner.unsaved).find(|item| item.id() == id).cloned()
         })
     }
 
-    fn remember(self, item: Item) {
+    fn cache_item(self, item: LibraryItem) {
         self.inner.update_value(|inner| {
-            inner.opened.retain(|other| other.id() != item.id());
-            inner.opened.push_back(item);
-            let bytes = |inner: &Inner| inner.opened.iter().map(|o| o.json().len()).sum::<usize>();
-            while inner.opened.len() > KEEP || (inner.opened.len() > 1 && bytes(inner) > KEEP_BYTES)
+            inner.cache.retain(|other| other.id() != item.id());
+            inner.cache.push_back(item);
+            let bytes =
+                |inner: &RunLibraryInner| inner.cache.iter().map(|o| o.json().len()).sum::<usize>();
+            while inner.cache.len() > MAX_CACHED_ITEMS
+                || (inner.cache.len() > 1 && bytes(inner) > MAX_CACHE_BYTES)
             {
-                inner.opened.pop_front();
+                inner.cache.pop_front();
             }
         });
     }

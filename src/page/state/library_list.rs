@@ -3,24 +3,24 @@
 
 use leptos::prelude::*;
 
-use fwit_present::library_choice::Choice;
-use fwit_present::library_order::Order;
+use fwit_present::library_choice::LibrarySelection;
+use fwit_present::library_order::LibrarySortOrder;
 
 #[derive(Clone, Copy)]
-pub struct LibraryList {
-    pub order: RwSignal<Order>,
-    pub choice: RwSignal<Choice>,
+pub struct LibraryListState {
+    pub order: RwSignal<LibrarySortOrder>,
+    pub selection: RwSignal<LibrarySelection>,
     /// During an export, the number of packed runs and of all runs.
-    pub export: RwSignal<Option<[usize; 2]>>,
+    pub export_progress: RwSignal<Option<[usize; 2]>>,
 }
 
-impl LibraryList {
+impl LibraryListState {
     /// The latest run first, none selected.
-    pub fn new() -> LibraryList {
-        LibraryList {
-            order: RwSignal::new(Order::default()),
-            choice: RwSignal::new(Choice::default()),
-            export: RwSignal::new(None),
+    pub fn new() -> LibraryListState {
+        LibraryListState {
+            order: RwSignal::new(LibrarySortOrder::default()),
+            selection: RwSignal::new(LibrarySelection::default()),
+            export_progress: RwSignal::new(None),
         }
     }
 }

@@ -21,16 +21,19 @@ mod result_filters;
 mod theme;
 
 pub use self::analysis::{ComparisonUpdate, PendingComparison};
-pub use self::checks::Checks;
-pub use self::engine::{Check, Engine, Keep, RunEnd, Status, Trial, Way, name_of_load, run_lock};
-pub use self::experiment_form::ExperimentForm;
-pub use self::imports::{Ambiguous, Imports, Progress};
-pub use self::item::Item;
-pub use self::library::Library;
-pub use self::library::edit::EditError;
-pub use self::library_list::LibraryList;
-pub use self::navigation::{CurrentRoute, go};
-pub use self::notices::{Notice, Notices, Tone, UNDO};
-pub use self::plan_form::PlanForm;
+pub use self::checks::FormValidation;
+pub use self::engine::{
+    ConnectionCheckState, EngineClient, EngineStatus, ProgressCheckpoint, RunMode, RunOutcome,
+    TrialState, run_lock_name, run_name_from_lock,
+};
+pub use self::experiment_form::ExperimentFormState;
+pub use self::imports::{AmbiguousFile, FileImportProgress, ImportQueue};
+pub use self::item::LibraryItem;
+pub use self::library::RunLibrary;
+pub use self::library::edit::LibraryEditError;
+pub use self::library_list::LibraryListState;
+pub use self::navigation::{CurrentRoute, navigate_to};
+pub use self::notices::{Notice, NoticeKind, NoticeQueue, UNDO_LABEL};
+pub use self::plan_form::PlanFormState;
 pub use self::result_filters::ResultFilters;
-pub use self::theme::{ColorScheme, Theme};
+pub use self::theme::{Theme, ThemeSetting};

@@ -4,7 +4,7 @@ use leptos::prelude::*;
 
 use crate::browser::document;
 use fwit_present::compared_runs::ComparedRuns;
-use fwit_present::route::{Route, TrendOf};
+use fwit_present::route::{Route, TrendQuery};
 
 /// The route that the page shows.
 #[derive(Clone, Copy)]
@@ -13,12 +13,12 @@ pub struct CurrentRoute(RwSignal<Route>);
 impl CurrentRoute {
     /// Reads the route from the address.
     pub fn new() -> CurrentRoute {
-        CurrentRoute(RwSignal::new(Route::parse(&document::hash())))
+        CurrentRoute(RwSignal::new(Route::parse(&document::location_hash())))
     }
 
     /// Reads the address again, after the browser has changed it.
-    pub fn follow_address(self) {
-        self.0.set(Route::parse(&document::hash()));
+    pub fn sync_from_url(self) {
+        self.0.set(Route::parse(&document::location_hash()));
     }
 
     /// Returns the route, and tracks it.
@@ -32,17 +32,17 @@ impl CurrentRoute {
     }
 
     /// Returns whether the route is one of those that `is` accepts, and tracks it.
-    pub fn is(self, is: fn(&Route) -> bool) -> bool {
-        self.0.with(is)
+    pub fn matches(self, predicate: fn(&Route) -> bool) -> bool {
+        self.0.with(predicate)
     }
 
     /// Returns whether the route is one of those that `is` accepts.
-    pub fn is_untracked(self, is: fn(&Route) -> bool) -> bool {
-        self.0.with_untracked(is)
+    pub fn matches_untracked(self, predicate: fn(&Route) -> bool) -> bool {
+        self.0.with_untracked(predicate)
     }
 
     /// Returns the search text of the library, and tracks it.
-    pub fn search(self) -> String {
+    pub fn library_query(self) -> String {
         self.0.with(|route| match route {
             Route::Library(search) => search.clone(),
             _ => String::new(),
@@ -58,21 +58,21 @@ impl CurrentRoute {
     }
 
     /// Returns the runs whose trend is shown, and tracks them.
-    pub fn trend(self) -> TrendOf {
+    pub fn trend_selection(self) -> TrendQuery {
         self.0.with(|route| match route {
             Route::Trend(trend) => trend.clone(),
-            _ => TrendOf::default(),
+            _ => TrendQuery::default(),
         })
     }
 
     /// Replaces the current route, without a new entry in the browser's history.
     pub fn replace(self, route: Route) {
-        document::replace(&route.to_string());
+        document::replace_hash(&route.to_string());
         self.0.set(route);
     }
 }
 
 /// Goes to a route. The browser's back button returns to the old one.
-pub fn go(route: &Route) {
-    document::go(&route.to_string());
+pub fn navigate_to(route: &Route) {
+    document::navigate_to_hash(&route.to_string());
 }

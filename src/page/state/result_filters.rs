@@ -8,27 +8,27 @@ use gloo_timers::callback::Timeout;
 use leptos::prelude::*;
 
 use crate::browser::document;
-use crate::browser::listener::Listener;
-use fwit_present::selection::seconds_of;
-use fwit_present::view_state::{Tab, ViewState};
-use fwit_report::run::select::{Selected, Selection};
+use crate::browser::listener::EventListener;
+use fwit_present::selection::round_out_to_seconds;
+use fwit_present::view_state::{ResultTab, ResultViewState};
+use fwit_report::run::select::{RunSelection, SelectionView};
 use fwit_report::run::view::Measure;
 
 /// Time without changes before the address is updated, ms. Browsers refuse hundreds of updates in a
 /// row, as a drag would cause.
-const REST_MS: u32 = 250;
+const URL_DEBOUNCE_MS: u32 = 250;
 
 #[derive(Clone, Copy)]
 pub struct ResultFilters {
     /// The selected tab.
-    pub tab: RwSignal<Tab>,
+    pub tab: RwSignal<ResultTab>,
     /// The kind of latency in tables and charts.
     pub measure: RwSignal<Measure>,
     /// The time range of the charts over time, s since the start; `None` for all.
-    pub stretch: RwSignal<Option<[f64; 2]>>,
+    pub time_range: RwSignal<Option<[f64; 2]>>,
     /// The numbers of the selection; `None` without a selection, and until they are computed. Not
     /// in the address.
-    pub part: RwSignal<Option<Arc<Selected>>>,
+    pub selection_metrics: RwSignal<Option<Arc<SelectionView>>>,
     /// The cursor's position in the charts over time, s since the start. Not in the address.
     pub cursor: RwSignal<Option<f64>>,
     /// Selected operations; empty for all.
@@ -41,19 +41,19 @@ pub struct ResultFilters {
     pub hidden: RwSignal<BTreeMap<String, Vec<String>>>,
 }
 
-fn path(hash: &str) -> &str {
+fn hash_path(hash: &str) -> &str {
     hash.split('?').next().unwrap_or_default()
 }
 
 impl ResultFilters {
     /// Reads the filters from the address. The two follow each other as long as the calling view
     /// exists.
-    pub fn in_address() -> ResultFilters {
-        let looked = ResultFilters {
-            tab: RwSignal::new(Tab::default()),
+    pub fn synced_with_url() -> ResultFilters {
+        let filters = ResultFilters {
+            tab: RwSignal::new(ResultTab::default()),
             measure: RwSignal::new(Measure::Cluster),
-            part: RwSignal::new(None),
-            stretch: RwSignal::new(None),
+            selection_metrics: RwSignal::new(None),
+            time_range: RwSignal::new(None),
             cursor: RwSignal::new(None),
             ops: RwSignal::new(Vec::new()),
             nodes: RwSignal::new(Vec::new()),
@@ -61,49 +61,53 @@ impl ResultFilters {
 
             hidden: RwSignal::new(BTreeMap::new()),
         };
-        let view_path = path(&document::hash()).to_string();
-        looked.show(ViewState::read(&document::hash()));
-        let place = view_path.clone();
-        let followed = Listener::on_window("hashchange", move |_| {
-            let hash = document::hash();
-            let state = ViewState::read(&hash);
-            if path(&hash) == place
-                && looked.state_untracked().is_some_and(|current| current != state)
+        let view_path = hash_path(&document::location_hash()).to_string();
+        filters.apply_view_state(ResultViewState::from_fragment(&document::location_hash()));
+        let listener_path = view_path.clone();
+        let hash_listener = EventListener::on_window("hashchange", move |_| {
+            let hash = document::location_hash();
+            let state = ResultViewState::from_fragment(&hash);
+            if hash_path(&hash) == listener_path
+                && filters.view_state_untracked().is_some_and(|current| current != state)
             {
-                looked.show(state);
+                filters.apply_view_state(state);
             }
         });
-        let (_kept, timer) =
-            (StoredValue::new_local(followed), StoredValue::new_local(None::<Timeout>));
-        let state = Memo::new(move |_| looked.state());
+        let (_listener, timer) =
+            (StoredValue::new_local(hash_listener), StoredValue::new_local(None::<Timeout>));
+        let state = Memo::new(move |_| filters.view_state());
         Effect::new(move |_| {
             let (state, view_path) = (state.get(), view_path.clone());
-            let later = Timeout::new(REST_MS, move || {
-                let (hash, state) = (document::hash(), state);
+            let later = Timeout::new(URL_DEBOUNCE_MS, move || {
+                let (hash, state) = (document::location_hash(), state);
                 // The user may have left the page in the meantime.
-                if path(&hash) == view_path && state.write(&hash) != hash {
-                    document::replace(&state.write(&hash));
+                if hash_path(&hash) == view_path && state.apply_to_fragment(&hash) != hash {
+                    document::replace_hash(&state.apply_to_fragment(&hash));
                 }
             });
             timer.set_value(Some(later));
         });
-        looked
+        filters
     }
 
-    fn show(self, state: ViewState) {
-        let ViewState { tab, measure, selection: Selection { seconds, ops, nodes }, hidden } =
-            state;
+    fn apply_view_state(self, state: ResultViewState) {
+        let ResultViewState {
+            tab,
+            measure,
+            selection: RunSelection { seconds, ops, nodes },
+            hidden,
+        } = state;
         self.tab.set(tab);
         self.measure.set(measure);
-        self.stretch.set(seconds.map(|(from, to)| [f64::from(from), f64::from(to)]));
+        self.time_range.set(seconds.map(|(from, to)| [f64::from(from), f64::from(to)]));
         self.ops.set(ops);
         self.nodes.set(nodes);
         self.hidden.set(hidden);
     }
 
     /// Returns the state for the address, and tracks it.
-    pub fn state(self) -> ViewState {
-        ViewState {
+    pub fn view_state(self) -> ResultViewState {
+        ResultViewState {
             tab: self.tab.get(),
             measure: self.measure.get(),
             selection: self.selection(),
@@ -112,21 +116,21 @@ impl ResultFilters {
     }
 
     /// Returns the current state without tracking it; `None` if the view no longer exists.
-    fn state_untracked(self) -> Option<ViewState> {
-        self.measure.try_get_untracked().map(|_| untrack(|| self.state()))
+    fn view_state_untracked(self) -> Option<ResultViewState> {
+        self.measure.try_get_untracked().map(|_| untrack(|| self.view_state()))
     }
 
     /// Clears the selection.
-    pub fn select_all(self) {
-        self.stretch.set(None);
+    pub fn clear_selection(self) {
+        self.time_range.set(None);
         self.ops.set(Vec::new());
         self.nodes.set(Vec::new());
     }
 
     /// Returns the part of the run whose numbers are needed, and tracks it.
-    pub fn selection(self) -> Selection {
-        Selection {
-            seconds: self.stretch.get().map(seconds_of),
+    pub fn selection(self) -> RunSelection {
+        RunSelection {
+            seconds: self.time_range.get().map(round_out_to_seconds),
             ops: self.ops.get(),
             nodes: self.nodes.get(),
         }

@@ -24,7 +24,7 @@ impl Theme {
 
     /// Returns the name that is stored and set as the root element's `data-theme`; `None` is the
     /// system's theme.
-    pub fn name(self) -> Option<&'static str> {
+    pub fn attribute_value(self) -> Option<&'static str> {
         match self {
             Theme::System => None,
             Theme::Light => Some("light"),
@@ -34,12 +34,12 @@ impl Theme {
 }
 
 #[derive(Clone, Copy)]
-pub struct ColorScheme(pub RwSignal<Theme>);
+pub struct ThemeSetting(pub RwSignal<Theme>);
 
-impl ColorScheme {
+impl ThemeSetting {
     /// Reads the theme that was chosen on an earlier visit.
-    pub fn new() -> ColorScheme {
-        ColorScheme(RwSignal::new(match prefs::get("theme").as_deref() {
+    pub fn new() -> ThemeSetting {
+        ThemeSetting(RwSignal::new(match prefs::get_preference("theme").as_deref() {
             Some("light") => Theme::Light,
             Some("dark") => Theme::Dark,
             _ => Theme::System,

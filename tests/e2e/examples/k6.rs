@@ -4,49 +4,67 @@
 //! (default 30).
 
 use anyhow::{Context as _, Result, ensure};
-use fwit_e2e::k6::{K6, Ran};
-use fwit_e2e::{Cluster, Etcd, Webdis};
+use fwit_e2e::k6::{K6RunOutput, K6Runner};
+use fwit_e2e::{EtcdCluster, TestCluster, WebdisCluster};
 use fwit_report::run::summary;
 use serde_json::{Value, json};
 
 fn main() -> Result<()> {
     let seconds: u64 = match std::env::args().nth(1) {
-        Some(word) => word.parse().with_context(|| format!("`{word}` is no number"))?,
+        Some(arg) => arg.parse().with_context(|| format!("`{arg}` is no number"))?,
         None => 30,
     };
-    let k6 = K6::ready()?;
+    let k6 = K6Runner::install()?;
     eprintln!("{}", k6.version().trim());
-    let cluster = Cluster::start(3, &["--client-ms", "10,2,2", "--write-ms", "3"])?;
+    let cluster = TestCluster::start(3, &["--client-ms", "10,2,2", "--write-ms", "3"])?;
     for sticky in [true, false] {
         let name = if sticky { "sticky" } else { "not sticky" };
-        let plan = plan(name, "insi", &cluster.plan_nodes(), sticky, seconds);
-        let before = cluster.asked();
-        let ran = k6.run(&plan)?;
-        ran.check(&before, &cluster.asked())?;
-        print(name, &ran)?;
+        let plan = twenty_client_plan(name, "insi", &cluster.plan_nodes_json(), sticky, seconds);
+        let before = cluster.request_counts();
+        let output = k6.run_plan(&plan)?;
+        output.verify_counts(&before, &cluster.request_counts())?;
+        print_run_summary(name, &output)?;
         println!("the nodes have as many");
     }
     cluster.stop()?;
-    if let Some(etcd) = Etcd::start()? {
-        let ran = k6.run(&plan("etcd", "etcd", &etcd.nodes(), true, seconds))?;
-        print("etcd", &ran)?;
+    if let Some(etcd) = EtcdCluster::start()? {
+        let output = k6.run_plan(&twenty_client_plan(
+            "etcd",
+            "etcd",
+            &etcd.plan_nodes_json(),
+            true,
+            seconds,
+        ))?;
+        print_run_summary("etcd", &output)?;
         let methods = ["Put", "Range", "DeleteRange", "Txn"];
-        let handled = methods.map(|method| etcd.handled(method));
+        let handled = methods.map(|method| etcd.successful_grpc_calls(method));
         let handled = handled.into_iter().sum::<Result<u64>>()?;
-        let all = ran.run.totals.values().chain(ran.run.warmup_totals.values());
-        let answered: u64 = all.map(|c| c.ok + c.not_found + c.conflict).sum();
-        ensure!(answered == handled, "k6 has {answered} answers, etcd handled {handled}");
+        let all = output.run.totals.values().chain(output.run.warmup_totals.values());
+        let successes: u64 = all.map(|c| c.ok + c.not_found + c.conflict).sum();
+        ensure!(successes == handled, "k6 has {successes} answers, etcd handled {handled}");
         println!("etcd handled {handled} requests, and k6 has as many answers");
     }
-    if let Some(webdis) = Webdis::start()? {
-        let ran = k6.run(&plan("redis-webdis", "redis-webdis", &webdis.nodes(), true, seconds))?;
-        print("redis-webdis", &ran)?;
+    if let Some(webdis) = WebdisCluster::start()? {
+        let output = k6.run_plan(&twenty_client_plan(
+            "redis-webdis",
+            "redis-webdis",
+            &webdis.plan_nodes_json(),
+            true,
+            seconds,
+        ))?;
+        print_run_summary("redis-webdis", &output)?;
     }
     Ok(())
 }
 
 /// A plan with twenty clients that use all operations equally often.
-fn plan(name: &str, protocol: &str, nodes: &Value, sticky: bool, seconds: u64) -> Value {
+fn twenty_client_plan(
+    name: &str,
+    protocol: &str,
+    nodes: &Value,
+    sticky: bool,
+    seconds: u64,
+) -> Value {
     json!({
         "name": name, "cluster": { "dialect": protocol, "nodes": nodes },
         "load": { "entities": 20, "think_ms": 10, "think_jitter_ms": 10, "warmup_s": 2,
@@ -55,13 +73,13 @@ fn plan(name: &str, protocol: &str, nodes: &Value, sticky: bool, seconds: u64) -
     })
 }
 
-fn print(name: &str, ran: &Ran) -> Result<()> {
-    let view = summary::view(&ran.run);
+fn print_run_summary(name: &str, output: &K6RunOutput) -> Result<()> {
+    let view = summary::build_run_view(&output.run);
     let total = &view.total;
     ensure!(total.errors() == 0, "{name}: requests failed: {:?}", view.errors);
     println!(
         "{name}: {} requests, {} of them redirected, {:.0}/s; k6 sent {}",
-        total.issued, total.redirected, total.rate_per_s, ran.hops
+        total.issued, total.redirected, total.rate_per_s, output.http_requests
     );
     Ok(())
 }

@@ -6,23 +6,23 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use fwit_e2e::bench::median;
-use fwit_e2e::{Browser, Page};
+use fwit_e2e::{Browser, PageServer};
 use serde_json::json;
 
-const PATIENCE: Duration = Duration::from_secs(120);
+const WAIT_TIMEOUT: Duration = Duration::from_secs(120);
 
 fn main() -> Result<()> {
     let numbers: Vec<usize> = std::env::args()
         .skip(1)
-        .map(|word| word.parse().with_context(|| format!("`{word}` is no number")))
+        .map(|arg| arg.parse().with_context(|| format!("`{arg}` is no number")))
         .collect::<Result<_>>()?;
     let count = numbers.first().copied().unwrap_or(12);
     let rounds = numbers.get(1).copied().unwrap_or(5);
     ensure!((2..=12).contains(&count) && rounds > 0, "2 to 12 runs, and a round");
-    let page = Page::serve()?;
+    let page = PageServer::serve()?;
     let browser = Browser::start()?;
     browser.open(&page.url("#/runs"))?;
-    browser.wait("window.fwit", PATIENCE)?;
+    browser.wait_for("window.fwit", WAIT_TIMEOUT)?;
     let mut ids = Vec::new();
     for seed in 1..=count {
         let script =
@@ -48,7 +48,7 @@ fn main() -> Result<()> {
     for round in 1..=rounds {
         browser.open("about:blank")?;
         browser.open(&page.url("#/runs"))?;
-        browser.wait("document.querySelector('.table-runs')", PATIENCE)?;
+        browser.wait_for("document.querySelector('.table-runs')", WAIT_TIMEOUT)?;
         let times = browser.eval(script, std::slice::from_ref(&hash))?;
         let [overlay, all] = [0, 1].map(|i| times[i].as_f64().unwrap_or(f64::NAN));
         println!("round {round}: overlay {overlay:.0} ms, with all intervals {all:.0} ms");

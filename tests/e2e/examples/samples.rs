@@ -10,22 +10,22 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use flate2::{Compression, GzBuilder};
-use fwit_e2e::{Browser, Cluster, Page};
+use fwit_e2e::{Browser, PageServer, TestCluster};
 use serde_json::{Value, json};
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
 
 fn main() -> Result<()> {
     let folder = std::env::args().nth(1).context("the argument is missing: a folder")?;
-    let cluster = Cluster::start(3, &["--client-ms", "40,3,3", "--write-ms", "2"])?;
-    let page = Page::serve()?;
+    let cluster = TestCluster::start(3, &["--client-ms", "40,3,3", "--write-ms", "2"])?;
+    let page = PageServer::serve()?;
     let browser = Browser::start()?;
     browser.open(&page.url("#/runs"))?;
-    browser.wait("window.fwit", PATIENCE)?;
+    browser.wait_for("window.fwit", WAIT_TIMEOUT)?;
     let plan = |name: &str, sticky: bool| {
         json!({
             "format": "fwit-plan", "name": name,
-            "cluster": { "dialect": "insi", "nodes": cluster.plan_nodes() },
+            "cluster": { "dialect": "insi", "nodes": cluster.plan_nodes_json() },
             "load": { "entities": 18, "think_ms": 100, "warmup_s": 2, "duration_s": 20 },
             "mix": { "get": 3, "set": 2, "bump": 1 },
             "disable_leader_stickiness": !sticky,

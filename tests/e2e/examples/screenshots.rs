@@ -6,28 +6,28 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
-use fwit_e2e::{Browser, Page, Scheme};
+use fwit_e2e::{Browser, ColourScheme, PageServer};
 
-const SIZES: [(u32, u32); 2] = [(1280, 800), (400, 800)];
+const WINDOW_SIZES: [(u32, u32); 2] = [(1280, 800), (400, 800)];
 /// Maximum time for opening files.
-const OPENING: Duration = Duration::from_secs(20);
-const PATIENCE: Duration = Duration::from_secs(60);
+const FILE_OPEN_TIMEOUT: Duration = Duration::from_secs(20);
+const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
 
 fn main() -> Result<()> {
-    let mut words = std::env::args().skip(1);
-    let folder = PathBuf::from(words.next().context("usage: screenshots DIR ROUTE...")?);
+    let mut args = std::env::args().skip(1);
+    let folder = PathBuf::from(args.next().context("usage: screenshots DIR ROUTE...")?);
     fs::create_dir_all(&folder).with_context(|| format!("cannot make {}", folder.display()))?;
-    let page = Page::serve()?;
+    let page = PageServer::serve()?;
     let browser = Browser::start()?;
     let mut errors = Vec::new();
-    for route in words {
+    for route in args {
         if route == "manual" {
-            manual(&browser, &page, &folder)?;
+            save_manual_screenshots(&browser, &page, &folder)?;
             continue;
         }
-        for scheme in [Scheme::Light, Scheme::Dark] {
-            for (width, height) in SIZES {
-                browser.set_scheme(scheme)?;
+        for scheme in [ColourScheme::Light, ColourScheme::Dark] {
+            for (width, height) in WINDOW_SIZES {
+                browser.set_colour_scheme(scheme)?;
                 browser.resize(width, height)?;
                 // Open a blank page first, since a change of only the hash would not reload the
                 // page.
@@ -35,18 +35,22 @@ fn main() -> Result<()> {
                 browser.open(&page.url(&route))?;
                 // Wait until the page has started, its fonts are loaded, and two more frames were
                 // drawn.
-                browser.wait("document.documentElement.dataset.fwit", PATIENCE)?;
+                browser.wait_for("document.documentElement.dataset.fwit", WAIT_TIMEOUT)?;
                 // Wait until files are opened. A view that stays busy is saved as it is.
-                let _ = browser.wait("!document.body.innerText.includes('Opening')", OPENING);
+                let _ = browser
+                    .wait_for("!document.body.innerText.includes('Opening')", FILE_OPEN_TIMEOUT);
                 browser.eval(
                     "await document.fonts.ready;
                      for (let i = 0; i < 2; i++) await new Promise((drawn) => \
                      requestAnimationFrame(drawn));",
                     &[],
                 )?;
-                let path =
-                    folder.join(format!("{}-{}-{width}.png", file_name(&route), scheme.name()));
-                browser.screenshot(&path)?;
+                let path = folder.join(format!(
+                    "{}-{}-{width}.png",
+                    route_to_file_name(&route),
+                    scheme.name()
+                ));
+                browser.save_screenshot(&path)?;
                 println!("{}", path.display());
                 errors.extend(
                     browser.console_errors()?.into_iter().map(|error| format!("{route}: {error}")),
@@ -62,7 +66,7 @@ fn main() -> Result<()> {
 }
 
 /// The pictures of the manual: results of simulated clusters.
-fn manual(browser: &Browser, page: &Page, folder: &Path) -> Result<()> {
+fn save_manual_screenshots(browser: &Browser, page: &PageServer, folder: &Path) -> Result<()> {
     let compare = "const ids = [];
         for (const sticky of [false, true]) {
             const plan = { ...fwit.preset('three regions'), name: sticky ? 'sticky' : 'not sticky' };
@@ -82,13 +86,15 @@ fn manual(browser: &Browser, page: &Page, folder: &Path) -> Result<()> {
     ] {
         browser.resize(1280, 900)?;
         browser.open(&page.url("#/"))?;
-        browser.wait("window.fwit && document.querySelector('.examples')", PATIENCE)?;
+        browser.wait_for("window.fwit && document.querySelector('.examples')", WAIT_TIMEOUT)?;
         browser.eval(script, &[])?;
         let drawn = "document.querySelector('.first-screen .chart-data-canvas[width]') && !document.querySelector('.busy-line')";
-        browser.wait(&format!("location.hash.startsWith('{route}') && {drawn}"), PATIENCE)?;
-        for scheme in [Scheme::Light, Scheme::Dark] {
-            browser.set_scheme(scheme)?;
-            let picture = browser.run("screenshot", async |client| client.screenshot().await)?;
+        browser
+            .wait_for(&format!("location.hash.startsWith('{route}') && {drawn}"), WAIT_TIMEOUT)?;
+        for scheme in [ColourScheme::Light, ColourScheme::Dark] {
+            browser.set_colour_scheme(scheme)?;
+            let picture = browser
+                .run_webdriver_command("screenshot", async |client| client.screenshot().await)?;
             fs::write(folder.join(format!("{name}-{}.png", scheme.name())), picture)?;
         }
     }
@@ -96,7 +102,7 @@ fn manual(browser: &Browser, page: &Page, folder: &Path) -> Result<()> {
 }
 
 /// Converts a route to a file name: `#/run/1?a=b` becomes `run-1-a-b`, the empty route `start`.
-fn file_name(route: &str) -> String {
+fn route_to_file_name(route: &str) -> String {
     let name: String =
         route.chars().map(|c| if c.is_ascii_alphanumeric() { c } else { ' ' }).collect();
     let name = name.split_whitespace().collect::<Vec<_>>().join("-");

@@ -10,32 +10,32 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
 use fwit_e2e::Browser;
-use fwit_e2e::states::{State, visit};
+use fwit_e2e::states::{PageState, visit_states};
 use serde_json::json;
 
 fn main() -> Result<()> {
-    let mut words = std::env::args().skip(1);
-    let out = PathBuf::from(words.next().context("usage: states OUT_DIR [WORD]")?);
+    let mut args = std::env::args().skip(1);
+    let out = PathBuf::from(args.next().context("usage: states OUT_DIR [WORD]")?);
     fs::create_dir_all(&out).with_context(|| format!("cannot make {}", out.display()))?;
     let mut first = true;
-    let mut look = |browser: &Browser, state: &State<'_>| {
+    let mut visitor = |browser: &Browser, state: &PageState<'_>| {
         // The document's head is the same in all states except for its title, which is in the file
         // of the body.
         if std::mem::take(&mut first) {
-            write(&out.join("head.html"), browser, state, "head")?;
+            write_dom(&out.join("head.html"), browser, state, "head")?;
         }
         let name = format!("{}-{:02}-{}.html", state.group, state.number, state.name);
-        write(&out.join(name), browser, state, "body")
+        write_dom(&out.join(name), browser, state, "body")
     };
-    let wanted = words.next().unwrap_or_default();
-    let count = visit(Browser::start()?, |group| group.contains(&wanted), &mut look)?;
+    let filter = args.next().unwrap_or_default();
+    let count = visit_states(Browser::start()?, |group| group.contains(&filter), &mut visitor)?;
     println!("{count} states");
     Ok(())
 }
 
-fn write(file: &Path, browser: &Browser, state: &State<'_>, part: &str) -> Result<()> {
-    let told = json!({ "replace": state.replace, "masked": state.moves });
-    let text = browser.eval("return states.dom(...args);", &[json!(part), told])?;
+fn write_dom(file: &Path, browser: &Browser, state: &PageState<'_>, part: &str) -> Result<()> {
+    let options = json!({ "replace": state.replacements, "masked": state.is_dynamic });
+    let text = browser.eval("return states.dom(...args);", &[json!(part), options])?;
     let text = text.as_str().context("the page gave no text")?;
     fs::write(file, text).with_context(|| format!("cannot write {}", file.display()))
 }

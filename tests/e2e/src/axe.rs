@@ -7,18 +7,19 @@ use std::fs;
 use anyhow::{Context as _, Result};
 use serde_json::json;
 
-use crate::{Browser, Scheme, npm};
+use crate::{Browser, ColourScheme, npm};
 
-const AXE: &str = "axe-core@4.14.1";
+const AXE_PACKAGE: &str = "axe-core@4.14.1";
 
 /// The rule sets to check: WCAG 2.2 up to level AA, and best practices.
-const TAGS: [&str; 6] = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"];
+const RULE_TAGS: [&str; 6] =
+    ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"];
 
 /// Returns a description of each violation, with its location. The page is scrolled to the top
 /// first, since fixed bars would otherwise cover whatever an earlier state had scrolled below them.
 /// Most rows of long tables are hidden: they are alike, and axe-core's time grows with the number
 /// of visible elements.
-const CHECK: &str = "
+const AUDIT_SCRIPT: &str = "
     scrollTo({ top: 0, behavior: 'instant' });
     const options = { runOnly: { type: 'tag', values: args[0] }, resultTypes: ['violations'] };
     const few = document.head.appendChild(document.createElement('style'));
@@ -31,45 +32,49 @@ const CHECK: &str = "
 
 /// The source of axe-core.
 #[derive(Debug)]
-pub struct Axe {
-    program: String,
+pub struct AxeAuditor {
+    script: String,
 }
 
 /// Colour schemes and window widths to check. By default, only the first two are used.
-const SHOWN: [(Scheme, u32); 4] =
-    [(Scheme::Light, 1280), (Scheme::Dark, 400), (Scheme::Dark, 1280), (Scheme::Light, 400)];
+const AUDITED_LAYOUTS: [(ColourScheme, u32); 4] = [
+    (ColourScheme::Light, 1280),
+    (ColourScheme::Dark, 400),
+    (ColourScheme::Dark, 1280),
+    (ColourScheme::Light, 400),
+];
 
-impl Axe {
+impl AxeAuditor {
     /// Installs axe-core from npm. Returns `None`, and prints a message, if npm is missing; the
     /// tests that need it can then be skipped.
     ///
     /// # Errors
     /// When npm is missing in CI, or axe-core cannot be installed.
-    pub fn ready() -> Result<Option<Self>> {
-        let Some(folder) = npm::package(AXE)? else { return Ok(None) };
+    pub fn install() -> Result<Option<Self>> {
+        let Some(folder) = npm::install_package(AXE_PACKAGE)? else { return Ok(None) };
         let file = folder.join("axe.min.js");
-        let program =
+        let script =
             fs::read_to_string(&file).with_context(|| format!("cannot read {}", file.display()))?;
-        Ok(Some(Self { program }))
+        Ok(Some(Self { script }))
     }
 
     /// Checks the page as it is shown now. Returns violations with the impact "serious" or
     /// "critical", and prints the others.
-    pub fn look(&self, browser: &Browser) -> Result<Vec<String>> {
+    pub fn audit(&self, browser: &Browser) -> Result<Vec<String>> {
         if browser.eval("return !window.axe;", &[])? == json!(true) {
-            browser.eval(&self.program, &[])?;
+            browser.eval(&self.script, &[])?;
         }
-        let found = browser.eval(CHECK, &[json!(TAGS)])?;
-        let mut wrong = Vec::new();
+        let found = browser.eval(AUDIT_SCRIPT, &[json!(RULE_TAGS)])?;
+        let mut violations = Vec::new();
         for finding in found.as_array().into_iter().flatten() {
             let text = finding["text"].as_str().unwrap_or_default().to_owned();
             if matches!(finding["impact"].as_str(), Some("serious" | "critical")) {
-                wrong.push(text);
+                violations.push(text);
             } else {
                 println!("  {text}");
             }
         }
-        Ok(wrong)
+        Ok(violations)
     }
 
     /// Runs [`Axe::look`] with a wide light and a narrow dark page, and with `all` also with the
@@ -77,22 +82,23 @@ impl Axe {
     ///
     /// # Errors
     /// As [`Axe::look`], or when the browser can't be resized.
-    pub fn look_everywhere(&self, browser: &Browser, all: bool) -> Result<Vec<String>> {
-        let mut wrong = Vec::new();
-        for (scheme, width) in SHOWN.into_iter().take(if all { 4 } else { 2 }) {
-            browser.set_scheme(scheme)?;
+    pub fn audit_layouts(&self, browser: &Browser, all: bool) -> Result<Vec<String>> {
+        let mut violations = Vec::new();
+        for (scheme, width) in AUDITED_LAYOUTS.into_iter().take(if all { 4 } else { 2 }) {
+            browser.set_colour_scheme(scheme)?;
             browser.resize(width, 800)?;
-            let found = self.look(browser)?;
-            let place = format!("{}, {width} px", scheme.name());
-            wrong.extend(found.into_iter().map(|text| format!("{place}: {text}")));
-            let beyond = "return document.documentElement.scrollWidth - innerWidth;";
-            let beyond = browser.eval(beyond, &[])?.as_f64().unwrap_or_default();
-            if beyond > 0.0 {
-                wrong.push(format!("{place}: the page is {beyond} px wider than the window"));
+            let found = self.audit(browser)?;
+            let layout = format!("{}, {width} px", scheme.name());
+            violations.extend(found.into_iter().map(|text| format!("{layout}: {text}")));
+            let overflow = "return document.documentElement.scrollWidth - innerWidth;";
+            let overflow = browser.eval(overflow, &[])?.as_f64().unwrap_or_default();
+            if overflow > 0.0 {
+                violations
+                    .push(format!("{layout}: the page is {overflow} px wider than the window"));
             }
         }
-        browser.set_scheme(Scheme::Light)?;
+        browser.set_colour_scheme(ColourScheme::Light)?;
         browser.resize(1280, 800)?;
-        Ok(wrong)
+        Ok(violations)
     }
 }

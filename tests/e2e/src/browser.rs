@@ -14,28 +14,28 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use fantoccini::wd::{Capabilities, TimeoutConfiguration, WindowHandle};
 use fantoccini::{Client, ClientBuilder};
-use fwit_drive::Driver;
+use fwit_drive::WebDriverProcess;
 use hyper_util::client::legacy::connect::HttpConnector;
 use serde_json::{Value, json};
 use tokio::runtime::{self, Runtime};
 
-use crate::command::Command;
+use crate::command::ChromedriverCommand;
 use crate::given;
 
 /// Maximum time of a single command. One command waits for a whole run.
-pub const PATIENCE: Duration = Duration::from_secs(600);
+pub const COMMAND_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Maximum time for the browser to start.
-const START: Duration = Duration::from_secs(120);
+const START_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Interval between checks of a condition in the page.
-const LOOK: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// `--remote-debugging-pipe` makes the browser end whenever its driver ends.
 /// `--ignore-certificate-errors` is for the self-signed certificate of the tests' server. The
 /// others keep the browser from sending requests of its own, make screenshots reproducible, and let
 /// it run in a container.
-const ARGS: [&str; 14] = [
+const CHROMIUM_ARGS: [&str; 14] = [
     "--headless",
     "--hide-scrollbars",
     "--disable-gpu",
@@ -63,7 +63,7 @@ const FIREFOX_PREFS: [(&str, bool); 4] = [
 ];
 
 /// Browsers that no test is using, to be reused by the next test.
-static FREE: Mutex<Vec<Browser>> = Mutex::new(Vec::new());
+static IDLE_BROWSERS: Mutex<Vec<Browser>> = Mutex::new(Vec::new());
 
 /// A browser with one window. It ends when dropped.
 #[derive(Debug)]
@@ -72,19 +72,19 @@ pub struct Browser {
     /// `None` only during the drop.
     client: Option<Client>,
     has_console: bool,
-    driver: Driver,
+    driver: WebDriverProcess,
 }
 
 /// A colour scheme of the page.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Scheme {
+pub enum ColourScheme {
     /// `prefers-color-scheme: light`
     Light,
     /// `prefers-color-scheme: dark`
     Dark,
 }
 
-impl Scheme {
+impl ColourScheme {
     /// `light` or `dark`.
     pub fn name(self) -> &'static str {
         match self {
@@ -101,15 +101,15 @@ impl Browser {
     ///
     /// # Errors
     /// As [`Browser::start`], or when an earlier test has left the browser unusable.
-    pub fn shared() -> Result<Shared> {
-        let free = FREE.lock().unwrap_or_else(PoisonError::into_inner).pop();
+    pub fn from_pool() -> Result<PooledBrowser> {
+        let free = IDLE_BROWSERS.lock().unwrap_or_else(PoisonError::into_inner).pop();
         let browser = match free {
             Some(browser) => browser,
             None => Self::start()?,
         };
         browser.open("about:blank")?;
         browser.console_errors()?;
-        Ok(Shared(Some(browser)))
+        Ok(PooledBrowser(Some(browser)))
     }
 
     /// Starts chromedriver on a free port, and a Chromium with an empty profile and a window of
@@ -122,16 +122,18 @@ impl Browser {
     }
 
     /// Like [`Browser::start`], with additional arguments for Chromium.
-    pub fn start_with_args(more: &[String]) -> Result<Self> {
-        let chrome = given::path("CHROME")?;
+    pub fn start_with_args(extra_args: &[String]) -> Result<Self> {
+        let chrome = given::path_from_env("CHROME")?;
         let mut capabilities = Capabilities::new();
-        let mut args: Vec<&str> = ARGS.into_iter().chain(more.iter().map(String::as_str)).collect();
+        let mut args: Vec<&str> =
+            CHROMIUM_ARGS.into_iter().chain(extra_args.iter().map(String::as_str)).collect();
         // Chromium's sandbox does not start for root.
         args.extend(xtask::browser::is_root().then_some("--no-sandbox"));
         capabilities
             .insert("goog:chromeOptions".to_owned(), json!({ "binary": chrome, "args": args }));
         capabilities.insert("goog:loggingPrefs".to_owned(), json!({ "browser": "ALL" }));
-        let browser = Self::start_with(&chrome, &given::path("CHROMEDRIVER")?, capabilities)?;
+        let browser =
+            Self::start_session(&chrome, &given::path_from_env("CHROMEDRIVER")?, capabilities)?;
         browser.resize(1280, 800)?;
         Ok(browser)
     }
@@ -143,8 +145,9 @@ impl Browser {
     /// # Errors
     /// When `FIREFOX` or `GECKODRIVER` is wrong or, in CI, missing, or either program does not
     /// start.
-    pub fn firefox() -> Result<Option<Self>> {
-        let (Some(firefox), Some(driver)) = (Self::found("FIREFOX")?, Self::found("GECKODRIVER")?)
+    pub fn start_firefox() -> Result<Option<Self>> {
+        let (Some(firefox), Some(driver)) =
+            (Self::optional_program_path("FIREFOX")?, Self::optional_program_path("GECKODRIVER")?)
         else {
             return Ok(None);
         };
@@ -154,44 +157,54 @@ impl Browser {
         let options = json!({ "binary": firefox, "args": ["-headless"], "prefs": prefs });
         capabilities.insert("moz:firefoxOptions".to_owned(), options);
         capabilities.insert("acceptInsecureCerts".to_owned(), json!(true));
-        let mut browser = Self::start_with(&firefox, &driver, capabilities)?;
+        let mut browser = Self::start_session(&firefox, &driver, capabilities)?;
         browser.has_console = false;
         Ok(Some(browser))
     }
 
     /// The path of a program, which may be missing outside CI.
-    fn found(variable: &str) -> Result<Option<PathBuf>> {
-        if xtask::need::in_ci() || std::env::var_os(variable).is_some_and(|value| !value.is_empty())
+    fn optional_program_path(variable: &str) -> Result<Option<PathBuf>> {
+        if xtask::need::is_ci() || std::env::var_os(variable).is_some_and(|value| !value.is_empty())
         {
-            return given::path(variable).map(Some);
+            return given::path_from_env(variable).map(Some);
         }
         eprintln!("SKIPPED: {variable} is not set, so nothing runs in Firefox here");
         Ok(None)
     }
 
-    fn start_with(program: &Path, driver: &Path, capabilities: Capabilities) -> Result<Self> {
-        let driver = Driver::start(driver)?;
+    fn start_session(program: &Path, driver: &Path, capabilities: Capabilities) -> Result<Self> {
+        let driver = WebDriverProcess::start(driver)?;
         let runtime = runtime::Builder::new_current_thread().enable_all().build()?;
         let url = driver.url();
         let client = runtime
             .block_on(async {
                 let mut builder = ClientBuilder::new(HttpConnector::new());
-                tokio::time::timeout(START, builder.capabilities(capabilities).connect(&url)).await
+                tokio::time::timeout(
+                    START_TIMEOUT,
+                    builder.capabilities(capabilities).connect(&url),
+                )
+                .await
             })
             .with_context(|| {
-                format!("{} did not start within {} s", program.display(), START.as_secs())
+                format!("{} did not start within {} s", program.display(), START_TIMEOUT.as_secs())
             })?
             .with_context(|| format!("{} did not start", program.display()))?;
         let browser = Self { runtime, client: Some(client), has_console: true, driver };
-        let timeouts = TimeoutConfiguration::new(Some(PATIENCE), Some(START), Some(Duration::ZERO));
-        browser.run("set the timeouts", async |client| client.update_timeouts(timeouts).await)?;
+        let timeouts = TimeoutConfiguration::new(
+            Some(COMMAND_TIMEOUT),
+            Some(START_TIMEOUT),
+            Some(Duration::ZERO),
+        );
+        browser.run_webdriver_command("set the timeouts", async |client| {
+            client.update_timeouts(timeouts).await
+        })?;
         Ok(browser)
     }
 
     /// Opens a URL and waits until it has loaded. If only the hash changes, the page is not
     /// reloaded.
     pub fn open(&self, url: &str) -> Result<()> {
-        self.run(&format!("open {url}"), async |client| client.goto(url).await)
+        self.run_webdriver_command(&format!("open {url}"), async |client| client.goto(url).await)
     }
 
     /// Runs the body of an async JavaScript function with the argument `args`, and returns its
@@ -209,13 +222,13 @@ impl Browser {
                  (error) => done({{ error: text(error) }}),
              );"
         );
-        let mut answer = self.run("run a script", async |client| {
+        let mut reply = self.run_webdriver_command("run a script", async |client| {
             client.execute_async(&script, vec![json!(args)]).await
         })?;
-        if let Some(error) = answer.get("error") {
+        if let Some(error) = reply.get("error") {
             bail!("the script failed: {}\nin: {body}", error.as_str().unwrap_or_default());
         }
-        Ok(answer.get_mut("value").map(Value::take).unwrap_or_default())
+        Ok(reply.get_mut("value").map(Value::take).unwrap_or_default())
     }
 
     /// Waits until a JavaScript expression is truthy, and returns its value.
@@ -223,8 +236,8 @@ impl Browser {
     /// # Errors
     /// When the expression throws, or is not truthy within `patience`. The error includes its last
     /// value and the console's errors.
-    pub fn wait(&self, expression: &str, patience: Duration) -> Result<Value> {
-        let deadline = Instant::now() + patience;
+    pub fn wait_for(&self, expression: &str, timeout: Duration) -> Result<Value> {
+        let deadline = Instant::now() + timeout;
         let body = format!("const value = await ({expression}); return [!!value, value];");
         loop {
             let mut last = self.eval(&body, &[])?;
@@ -235,11 +248,11 @@ impl Browser {
                 bail!(
                     "`{expression}` was {} after {} s; errors of the console: {:#?}",
                     last[1],
-                    patience.as_secs(),
+                    timeout.as_secs(),
                     self.console_errors().unwrap_or_default()
                 );
             }
-            self.runtime.block_on(async { tokio::time::sleep(LOOK).await });
+            self.runtime.block_on(async { tokio::time::sleep(POLL_INTERVAL).await });
         }
     }
 
@@ -252,8 +265,9 @@ impl Browser {
     /// Returns the console's errors since the last call: exceptions, `console.error` and failed
     /// loads.
     pub fn console_errors(&self) -> Result<Vec<String>> {
-        let log =
-            self.run("read the console", async |client| client.issue_cmd(Command::log()).await)?;
+        let log = self.run_webdriver_command("read the console", async |client| {
+            client.issue_cmd(ChromedriverCommand::read_console_log()).await
+        })?;
         let entries = log.as_array().context("the driver's log is no list")?;
         let errors = entries.iter().filter(|entry| entry["level"] == "SEVERE");
         Ok(errors.filter_map(|entry| Some(entry["message"].as_str()?.to_owned())).collect())
@@ -263,50 +277,55 @@ impl Browser {
     pub fn resize(&self, width: u32, height: u32) -> Result<()> {
         let metrics =
             json!({ "width": width, "height": height, "deviceScaleFactor": 1, "mobile": false });
-        self.devtools("Emulation.setDeviceMetricsOverride", &metrics).map(drop)
+        self.send_devtools_command("Emulation.setDeviceMetricsOverride", &metrics).map(drop)
     }
 
     /// Sets the colour scheme, and turns animations off so that screenshots are reproducible.
-    pub fn set_scheme(&self, scheme: Scheme) -> Result<()> {
+    pub fn set_colour_scheme(&self, scheme: ColourScheme) -> Result<()> {
         let features = json!([
             { "name": "prefers-color-scheme", "value": scheme.name() },
             { "name": "prefers-reduced-motion", "value": "reduce" },
         ]);
-        self.devtools("Emulation.setEmulatedMedia", &json!({ "features": features })).map(drop)
+        self.send_devtools_command("Emulation.setEmulatedMedia", &json!({ "features": features }))
+            .map(drop)
     }
 
     /// Opens a new tab in front and sends further commands to it. Returns the handle of the
     /// previous tab, for [`Browser::show`].
     pub fn new_tab(&self) -> Result<WindowHandle> {
-        let before = self.run("ask for the tab", async |client| client.window().await)?;
-        let opened = self.run("open a tab", async |client| client.new_window(true).await)?;
-        self.show(opened.handle)?;
+        let before =
+            self.run_webdriver_command("ask for the tab", async |client| client.window().await)?;
+        let opened =
+            self.run_webdriver_command("open a tab", async |client| client.new_window(true).await)?;
+        self.switch_to_tab(opened.handle)?;
         Ok(before)
     }
 
     /// Brings a tab to the front and sends further commands to it.
-    pub fn show(&self, tab: WindowHandle) -> Result<()> {
-        self.run("show a tab", async |client| client.switch_to_window(tab).await)?;
-        self.devtools("Page.bringToFront", &json!({})).map(drop)
+    pub fn switch_to_tab(&self, tab: WindowHandle) -> Result<()> {
+        self.run_webdriver_command("show a tab", async |client| {
+            client.switch_to_window(tab).await
+        })?;
+        self.send_devtools_command("Page.bringToFront", &json!({})).map(drop)
     }
 
     /// Saves a PNG of the whole page, including the part below the window.
-    pub fn screenshot(&self, path: &Path) -> Result<()> {
-        let metrics = self.devtools("Page.getLayoutMetrics", &json!({}))?;
+    pub fn save_screenshot(&self, path: &Path) -> Result<()> {
+        let metrics = self.send_devtools_command("Page.getLayoutMetrics", &json!({}))?;
         let size = &metrics["cssContentSize"];
         let clip =
             json!({ "x": 0, "y": 0, "width": size["width"], "height": size["height"], "scale": 1 });
         let options = json!({ "format": "png", "captureBeyondViewport": true, "clip": clip });
-        let picture = self.devtools("Page.captureScreenshot", &options)?;
+        let picture = self.send_devtools_command("Page.captureScreenshot", &options)?;
         let data = picture["data"].as_str().context("the browser gave no picture")?;
         let png = BASE64.decode(data).context("the browser's picture is no base64")?;
         fs::write(path, png).with_context(|| format!("cannot write {}", path.display()))
     }
 
     /// Sends a DevTools command to the page's tab.
-    pub fn devtools(&self, command: &str, parameters: &Value) -> Result<Value> {
-        let sent = Command::devtools(command, parameters);
-        self.run(command, async |client| client.issue_cmd(sent).await)
+    pub fn send_devtools_command(&self, command: &str, parameters: &Value) -> Result<Value> {
+        let sent = ChromedriverCommand::devtools(command, parameters);
+        self.run_webdriver_command(command, async |client| client.issue_cmd(sent).await)
     }
 
     /// Runs a WebDriver command and waits for its end. This also gives access to the client's other
@@ -314,34 +333,41 @@ impl Browser {
     ///
     /// # Errors
     /// When the command fails, or takes longer than [`PATIENCE`].
-    pub fn run<T, E>(
+    pub fn run_webdriver_command<T, E>(
         &self,
-        what: &str,
+        description: &str,
         command: impl AsyncFnOnce(&Client) -> Result<T, E>,
     ) -> Result<T>
     where
         E: std::error::Error + Send + Sync + 'static,
     {
         let client = self.client.as_ref().context("the browser was closed")?;
-        let outcome = self.block_on(PATIENCE + START, command(client));
+        let outcome = self.block_on_with_timeout(COMMAND_TIMEOUT + START_TIMEOUT, command(client));
         outcome
             .with_context(|| {
-                format!("cannot {what}: no answer; is the driver {} alive?", self.driver.url())
+                format!(
+                    "cannot {description}: no answer; is the driver {} alive?",
+                    self.driver.url()
+                )
             })?
-            .with_context(|| format!("cannot {what}"))
+            .with_context(|| format!("cannot {description}"))
     }
 
-    fn block_on<T>(&self, patience: Duration, future: impl Future<Output = T>) -> Option<T> {
-        self.runtime.block_on(async { tokio::time::timeout(patience, future).await.ok() })
+    fn block_on_with_timeout<T>(
+        &self,
+        timeout: Duration,
+        future: impl Future<Output = T>,
+    ) -> Option<T> {
+        self.runtime.block_on(async { tokio::time::timeout(timeout, future).await.ok() })
     }
 }
 
 /// A browser from [`Browser::shared`]. When dropped, it is kept for the next test, unless this test
 /// failed.
 #[derive(Debug)]
-pub struct Shared(Option<Browser>);
+pub struct PooledBrowser(Option<Browser>);
 
-impl Deref for Shared {
+impl Deref for PooledBrowser {
     type Target = Browser;
 
     #[allow(clippy::expect_used, reason = "only its end takes the browser out")]
@@ -350,10 +376,10 @@ impl Deref for Shared {
     }
 }
 
-impl Drop for Shared {
+impl Drop for PooledBrowser {
     fn drop(&mut self) {
         if !std::thread::panicking() {
-            FREE.lock().unwrap_or_else(PoisonError::into_inner).extend(self.0.take());
+            IDLE_BROWSERS.lock().unwrap_or_else(PoisonError::into_inner).extend(self.0.take());
         }
     }
 }
@@ -362,7 +388,7 @@ impl Drop for Browser {
     fn drop(&mut self) {
         if let Some(client) = self.client.take() {
             // If this fails, the browser still ends with its driver, below.
-            let _ = self.block_on(Duration::from_secs(10), client.close());
+            let _ = self.block_on_with_timeout(Duration::from_secs(10), client.close());
         }
     }
 }

@@ -7,45 +7,46 @@ use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
-use xtask::cluster::{Cluster as Running, Node};
-use xtask::ports::check_free;
+use xtask::cluster::{ClusterNode, ClusterProcess as Running};
+use xtask::ports::ensure_port_free;
 
 use crate::given;
 
 /// Maximum time for the cluster to elect its first leader, or to answer.
-const PATIENCE: Duration = Duration::from_secs(60);
+const CLUSTER_TIMEOUT: Duration = Duration::from_secs(60);
 /// [`Cluster::asked`] counts redirects under this name.
-pub const REDIRECTS: &str = "307";
+pub const REDIRECTS_KEY: &str = "307";
 
 /// The cluster of `FWIT_CLUSTER_BIN`. It stops when dropped.
 #[derive(Debug)]
-pub struct Cluster {
+pub struct TestCluster {
     running: Running,
     client: reqwest::blocking::Client,
 }
 
-impl Cluster {
+impl TestCluster {
     /// Starts this number of nodes on free ports, with additional flags for `fwit-cluster up`.
     ///
     /// # Errors
     /// When `FWIT_CLUSTER_BIN` is not set, no ports are free, or the cluster does not become ready.
     pub fn start(nodes: u16, flags: &[&str]) -> Result<Self> {
-        let program = given::path("FWIT_CLUSTER_BIN")?;
-        let (port, count) = (free_ports(nodes)?.to_string(), nodes.to_string());
+        let program = given::path_from_env("FWIT_CLUSTER_BIN")?;
+        let (port, count) = (find_free_ports(nodes)?.to_string(), nodes.to_string());
         let mut all = vec!["--nodes", &count, "--port", &port];
         all.extend(flags);
-        let running = Running::start(&program, &all, PATIENCE)?;
-        let client = reqwest::blocking::Client::builder().no_proxy().timeout(PATIENCE).build()?;
+        let running = Running::start(&program, &all, CLUSTER_TIMEOUT)?;
+        let client =
+            reqwest::blocking::Client::builder().no_proxy().timeout(CLUSTER_TIMEOUT).build()?;
         Ok(Self { running, client })
     }
 
     /// The nodes, with their roles at the start.
-    pub fn nodes(&self) -> &[Node] {
+    pub fn nodes(&self) -> &[ClusterNode] {
         self.running.nodes()
     }
 
     /// The node that was the leader at the start.
-    pub fn leader(&self) -> Result<&Node> {
+    pub fn initial_leader(&self) -> Result<&ClusterNode> {
         self.nodes()
             .iter()
             .find(|node| node.role == "leader")
@@ -53,15 +54,15 @@ impl Cluster {
     }
 
     /// The nodes in the format of the page's links: `n1=URL,n2=URL`.
-    pub fn link(&self) -> String {
+    pub fn nodes_link_param(&self) -> String {
         let nodes: Vec<String> =
             self.nodes().iter().map(|node| format!("{}={}", node.name, node.url)).collect();
         nodes.join(",")
     }
 
     /// The nodes in the format of a plan's JSON.
-    pub fn plan_nodes(&self) -> serde_json::Value {
-        let node = |node: &Node| serde_json::json!({ "name": node.name, "url": node.url });
+    pub fn plan_nodes_json(&self) -> serde_json::Value {
+        let node = |node: &ClusterNode| serde_json::json!({ "name": node.name, "url": node.url });
         self.nodes().iter().map(node).collect()
     }
 
@@ -69,20 +70,20 @@ impl Cluster {
     ///
     /// # Errors
     /// When the node does not answer, or its answer can't be parsed.
-    pub fn metrics(&self, node: &Node) -> Result<BTreeMap<String, f64>> {
+    pub fn fetch_metrics(&self, node: &ClusterNode) -> Result<BTreeMap<String, f64>> {
         let url = format!("{}/metrics", node.url);
-        let answer =
-            self.client.get(&url).send().and_then(|answer| answer.error_for_status()?.text());
-        let text = answer.with_context(|| format!("cannot get {url}"))?;
-        read_metrics(&text).with_context(|| format!("{url} has a line that is no metric"))
+        let response =
+            self.client.get(&url).send().and_then(|response| response.error_for_status()?.text());
+        let text = response.with_context(|| format!("cannot get {url}"))?;
+        parse_metrics(&text).with_context(|| format!("{url} has a line that is no metric"))
     }
 
     /// Number of client requests per operation, summed over all nodes that answer. Redirects are
     /// counted separately, under [`REDIRECTS`].
-    pub fn asked(&self) -> BTreeMap<String, u64> {
+    pub fn request_counts(&self) -> BTreeMap<String, u64> {
         let mut sums = BTreeMap::new();
         for node in self.nodes() {
-            let Ok(metrics) = self.metrics(node) else { continue };
+            let Ok(metrics) = self.fetch_metrics(node) else { continue };
             for (series, count) in metrics {
                 let label = |name: &str| {
                     Some(series.split(&format!("{name}=\"")).nth(1)?.split('"').next()?.to_string())
@@ -92,8 +93,8 @@ impl Cluster {
                     && label("method").as_deref() != Some("OPTIONS")
                     && let Some(route) = label("route")
                 {
-                    let redirect = label("code").as_deref() == Some(REDIRECTS);
-                    let name = if redirect { REDIRECTS.to_string() } else { route };
+                    let redirect = label("code").as_deref() == Some(REDIRECTS_KEY);
+                    let name = if redirect { REDIRECTS_KEY.to_string() } else { route };
                     *sums.entry(name).or_default() += count as u64;
                 }
             }
@@ -106,7 +107,7 @@ impl Cluster {
     /// # Errors
     /// When there is no such node, or its process id is unknown or gone.
     #[cfg(unix)]
-    pub fn kill(&self, name: &str) -> Result<()> {
+    pub fn kill_node(&self, name: &str) -> Result<()> {
         use nix::sys::signal::{Signal, kill};
         let node = self.nodes().iter().find(|node| node.name == name);
         let pid = node
@@ -121,21 +122,21 @@ impl Cluster {
     ///
     /// # Errors
     /// When there is no such node, or its process does not start.
-    pub fn restart(&self, name: &str, data: &Path, flags: &[&str]) -> Result<Restarted> {
+    pub fn restart_node(&self, name: &str, data: &Path, flags: &[&str]) -> Result<RestartedNode> {
         let first = self.nodes().first().context("the cluster has no nodes")?;
         let port = first.url.rsplit(':').next().context("a node's URL has a port")?;
         let id = name.trim_start_matches('n');
-        let mut command = Command::new(given::path("FWIT_CLUSTER_BIN")?);
+        let mut command = Command::new(given::path_from_env("FWIT_CLUSTER_BIN")?);
         command.args(["node", "--id", id, "--port", port]);
         command.args(["--nodes", &self.nodes().len().to_string()]).arg("--data").arg(data);
         command.args(flags).stdout(Stdio::null());
         let child = command.spawn().with_context(|| format!("cannot start {name} again"))?;
-        Ok(Restarted(child))
+        Ok(RestartedNode(child))
     }
 
     /// Sends a fault (`pause`, `resume`, `step-down`) to a node. The cluster needs `--faults`.
-    pub fn fault(&self, node: &Node, what: &str) -> Result<()> {
-        let url = format!("{}/fault/{what}", node.url);
+    pub fn inject_fault(&self, node: &ClusterNode, fault: &str) -> Result<()> {
+        let url = format!("{}/fault/{fault}", node.url);
         self.client.post(&url).send().and_then(reqwest::blocking::Response::error_for_status)?;
         Ok(())
     }
@@ -148,40 +149,41 @@ impl Cluster {
 
 /// A restarted node. It is killed when dropped.
 #[derive(Debug)]
-pub struct Restarted(Child);
+pub struct RestartedNode(Child);
 
-impl Restarted {
+impl RestartedNode {
     /// Sends SIGKILL to the node and waits for its end.
     pub fn kill(mut self) {
-        self.end();
+        self.kill_and_wait();
     }
 
-    fn end(&mut self) {
+    fn kill_and_wait(&mut self) {
         // The process may have ended by itself.
         let _ = self.0.kill();
         let _ = self.0.wait();
     }
 }
 
-impl Drop for Restarted {
+impl Drop for RestartedNode {
     fn drop(&mut self) {
-        self.end();
+        self.kill_and_wait();
     }
 }
 
 /// Finds this number of consecutive free ports, and returns the first one. The cluster's internal
 /// ports, 1000 higher, are free too.
-pub fn free_ports(nodes: u16) -> Result<u16> {
+pub fn find_free_ports(nodes: u16) -> Result<u16> {
     /// Number of ranges handed out. Each of the tests that run in parallel gets its own.
-    static GIVEN: AtomicU16 = AtomicU16::new(0);
+    static ALLOCATED_RANGES: AtomicU16 = AtomicU16::new(0);
     // Stay below the ephemeral port range. Test runs in parallel begin at different places.
-    let own = u16::try_from(std::process::id() % 7)?;
+    let process_offset = u16::try_from(std::process::id() % 7)?;
     for _ in 0..100 {
-        let place = (own * 14 + GIVEN.fetch_add(1, Ordering::Relaxed)) % 100;
+        let range_index =
+            (process_offset * 14 + ALLOCATED_RANGES.fetch_add(1, Ordering::Relaxed)) % 100;
         // Each range has ten ports. The internal ports are in the next thousand.
-        let first = 20_000 + place * 10;
+        let first = 20_000 + range_index * 10;
         let mut ports = (first..first + nodes).chain(first + 1000..first + 1000 + nodes);
-        if ports.all(|port| check_free(port).is_ok()) {
+        if ports.all(|port| ensure_port_free(port).is_ok()) {
             return Ok(first);
         }
     }
@@ -189,7 +191,7 @@ pub fn free_ports(nodes: u16) -> Result<u16> {
 }
 
 /// Parses Prometheus' text format. Each series must end in a number, without a time stamp.
-pub(crate) fn read_metrics(text: &str) -> Result<BTreeMap<String, f64>> {
+pub(crate) fn parse_metrics(text: &str) -> Result<BTreeMap<String, f64>> {
     let lines =
         text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
     lines
@@ -211,21 +213,21 @@ mod tests {
     fn metrics_are_read_with_their_labels() {
         let text =
             "# HELP a b\n# TYPE a counter\na{route=\"set\",code=\"200\"} 12\n\nb 1.5e3\nc +Inf\n";
-        let read = read_metrics(text).unwrap();
+        let read = parse_metrics(text).unwrap();
         assert_eq!(read.len(), 3);
         assert!((read["a{route=\"set\",code=\"200\"}"] - 12.0).abs() < f64::EPSILON);
         assert!((read["b"] - 1500.0).abs() < f64::EPSILON);
         assert!(
-            format!("{:#}", read_metrics("<html>").unwrap_err()).contains("`<html>` has no value")
+            format!("{:#}", parse_metrics("<html>").unwrap_err()).contains("`<html>` has no value")
         );
-        assert!(format!("{:#}", read_metrics("a b").unwrap_err()).contains("`a b`"));
+        assert!(format!("{:#}", parse_metrics("a b").unwrap_err()).contains("`a b`"));
     }
 
     #[test]
-    fn ports_in_a_row_are_free() {
-        let first = free_ports(3).unwrap();
+    fn finds_consecutive_free_ports() {
+        let first = find_free_ports(3).unwrap();
         for port in [first, first + 2, first + 1000] {
-            check_free(port).unwrap();
+            ensure_port_free(port).unwrap();
         }
     }
 }

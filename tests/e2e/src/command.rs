@@ -7,14 +7,14 @@ use url::{ParseError, Url};
 
 /// A command that posts parameters to a path of the session.
 #[derive(Debug)]
-pub(crate) struct Command {
+pub(crate) struct ChromedriverCommand {
     path: &'static str,
     parameters: Value,
 }
 
-impl Command {
+impl ChromedriverCommand {
     /// Reads the console's messages since the last call.
-    pub(crate) fn log() -> Self {
+    pub(crate) fn read_console_log() -> Self {
         Self { path: "se/log", parameters: json!({ "type": "browser" }) }
     }
 
@@ -27,7 +27,7 @@ impl Command {
     }
 }
 
-impl WebDriverCompatibleCommand for Command {
+impl WebDriverCompatibleCommand for ChromedriverCommand {
     fn endpoint(&self, base: &Url, session: Option<&str>) -> Result<Url, ParseError> {
         base.join(&format!("session/{}/{}", session.unwrap_or_default(), self.path))
     }

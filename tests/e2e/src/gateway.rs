@@ -4,32 +4,35 @@ use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
-use xtask::service::Service;
+use xtask::service::BackgroundProcess;
 
-use crate::cluster::free_ports;
-use crate::{Page, given};
+use crate::cluster::find_free_ports;
+use crate::{PageServer, given};
 
 /// Maximum time for the gateway to start.
-const PATIENCE: Duration = Duration::from_secs(60);
+const START_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The gateway of `FWIT_GATEWAY_BIN`. It stops when dropped.
 #[derive(Debug)]
-pub struct Gateway {
-    _service: Service,
+pub struct TestGateway {
+    _service: BackgroundProcess,
     /// The address that the gateway prints: the page with the nodes filled in.
-    pub open: String,
+    pub page_url: String,
 }
 
-impl Gateway {
+impl TestGateway {
     /// Starts the gateway with the built page in front of these nodes (`name=URL`). `key` is the
     /// prefix of the API key and the key itself, which is passed in an environment variable.
     ///
     /// # Errors
     /// When `FWIT_GATEWAY_BIN` or `FWIT_DIST` is not set, or the gateway does not become ready.
     pub fn start(nodes: &[String], key: Option<(&str, &str)>) -> Result<Self> {
-        let mut command = Command::new(given::path("FWIT_GATEWAY_BIN")?);
-        let first = free_ports(u16::try_from(nodes.len())? + 1)?;
-        command.arg("--page").arg(Page::built()?).args(["--page-port", &first.to_string()]);
+        let mut command = Command::new(given::path_from_env("FWIT_GATEWAY_BIN")?);
+        let first = find_free_ports(u16::try_from(nodes.len())? + 1)?;
+        command
+            .arg("--page")
+            .arg(PageServer::dist_folder()?)
+            .args(["--page-port", &first.to_string()]);
         command.args(["--port", &(first + 1).to_string(), "--exit-on-stdin-eof"]);
         for node in nodes {
             command.args(["--node", node]);
@@ -38,12 +41,15 @@ impl Gateway {
             command.env("FWIT_E2E_KEY", key).args(["--key-env", "FWIT_E2E_KEY"]);
             command.args(["--key-prefix", prefix]);
         }
-        let mut open = None;
-        let service = Service::start("the gateway", &mut command, PATIENCE, |line| {
-            open = open.take().or_else(|| line.strip_prefix("open: ").map(ToString::to_string));
-            Ok(line == "ready")
-        })?;
-        let open = open.context("the gateway said no address to open")?;
-        Ok(Self { _service: service, open })
+        let mut page_url = None;
+        let service =
+            BackgroundProcess::start("the gateway", &mut command, START_TIMEOUT, |line| {
+                page_url = page_url
+                    .take()
+                    .or_else(|| line.strip_prefix("open: ").map(ToString::to_string));
+                Ok(line == "ready")
+            })?;
+        let page_url = page_url.context("the gateway said no address to open")?;
+        Ok(Self { _service: service, page_url })
     }
 }

@@ -22,56 +22,56 @@ use tokio::runtime;
 use tokio::sync::oneshot;
 
 /// The headers from docs/hosting.md.
-const ISOLATION: [(&str, &str); 2] = [
+const ISOLATION_HEADERS: [(&str, &str); 2] = [
     ("cross-origin-opener-policy", "same-origin"),
     ("cross-origin-embedder-policy", "credentialless"),
 ];
 
 /// What a host serves, with which headers.
 #[derive(Debug, Clone)]
-pub struct Site {
+pub struct StaticSite {
     pub folder: PathBuf,
     /// The path before its files, such as `/a/fwit`, without a final slash.
-    pub path: &'static str,
+    pub base_path: &'static str,
     /// The `Content-Security-Policy` of all answers.
-    pub policy: Option<&'static str>,
+    pub content_security_policy: Option<&'static str>,
     /// Whether to send the headers that isolate the page, which gives it a more precise clock.
     pub isolated: bool,
     /// Additional answers by path, with timing headers. They simulate a cluster at the page's own
     /// origin.
-    pub answers: BTreeMap<String, (&'static str, &'static str)>,
+    pub canned_responses: BTreeMap<String, (&'static str, &'static str)>,
 }
 
 /// A running host. It stops when dropped.
 #[derive(Debug)]
-pub struct Host {
+pub struct StaticHost {
     address: SocketAddr,
-    asked: Arc<Mutex<Vec<String>>>,
+    requested_paths: Arc<Mutex<Vec<String>>>,
     stop: Option<oneshot::Sender<()>>,
     thread: Option<JoinHandle<()>>,
 }
 
-impl Host {
+impl StaticHost {
     /// Serves on a free port, or on the port of a host that was stopped. All connections end when
     /// the host is dropped.
-    pub fn serve(site: Site, port: u16) -> Result<Self> {
+    pub fn serve(site: StaticSite, port: u16) -> Result<Self> {
         let runtime = runtime::Builder::new_current_thread().enable_all().build()?;
         let bound = TcpListener::bind((Ipv4Addr::LOCALHOST, port));
         let listener = runtime.block_on(bound).context("the port is taken")?;
         let address = listener.local_addr()?;
         let (stop, stopped) = oneshot::channel();
-        let asked = Arc::new(Mutex::new(Vec::new()));
-        let books = asked.clone();
+        let requested_paths = Arc::new(Mutex::new(Vec::new()));
+        let path_log = requested_paths.clone();
         // Connections are tasks of this runtime, and end with it.
         let thread = std::thread::spawn(move || {
             runtime.block_on(async {
                 tokio::select! {
-                    () = answer_all(listener, Arc::new(site), books) => {}
+                    () = accept_connections(listener, Arc::new(site), path_log) => {}
                     _ = stopped => {}
                 }
             });
         });
-        Ok(Self { address, asked, stop: Some(stop), thread: Some(thread) })
+        Ok(Self { address, requested_paths, stop: Some(stop), thread: Some(thread) })
     }
 
     /// The port of the host.
@@ -85,12 +85,12 @@ impl Host {
     }
 
     /// The paths of all requests so far, in order.
-    pub fn asked(&self) -> Vec<String> {
-        self.asked.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    pub fn requested_paths(&self) -> Vec<String> {
+        self.requested_paths.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 }
 
-impl Drop for Host {
+impl Drop for StaticHost {
     fn drop(&mut self) {
         drop(self.stop.take());
         if let Some(thread) = self.thread.take() {
@@ -99,55 +99,61 @@ impl Drop for Host {
     }
 }
 
-async fn answer_all(listener: TcpListener, site: Arc<Site>, asked: Arc<Mutex<Vec<String>>>) {
+async fn accept_connections(
+    listener: TcpListener,
+    site: Arc<StaticSite>,
+    requested_paths: Arc<Mutex<Vec<String>>>,
+) {
     loop {
         // The connection may break before it is accepted. The browser handles that.
         let Ok((stream, _)) = listener.accept().await else { continue };
-        let (site, asked) = (site.clone(), asked.clone());
+        let (site, requested_paths) = (site.clone(), requested_paths.clone());
         tokio::spawn(async move {
             let service = service_fn(move |request: Request<Incoming>| {
                 let path = request.uri().path().to_owned();
-                asked.lock().unwrap_or_else(PoisonError::into_inner).push(path.clone());
-                let answer = answer(&site, &path);
-                async move { Ok::<_, Infallible>(answer) }
+                requested_paths.lock().unwrap_or_else(PoisonError::into_inner).push(path.clone());
+                let response = build_response(&site, &path);
+                async move { Ok::<_, Infallible>(response) }
             });
             let _ = http1::Builder::new().serve_connection(TokioIo::new(stream), service).await;
         });
     }
 }
 
-fn answer(site: &Site, path: &str) -> Response<Full<Bytes>> {
-    let (found, kind) = match site.answers.get(path) {
-        Some((kind, text)) => (Some(Bytes::from_static(text.as_bytes())), *kind),
-        None => file(site, path),
+fn build_response(site: &StaticSite, path: &str) -> Response<Full<Bytes>> {
+    let (found, content_type) = match site.canned_responses.get(path) {
+        Some((content_type, text)) => (Some(Bytes::from_static(text.as_bytes())), *content_type),
+        None => read_site_file(site, path),
     };
     let missing = found.is_none();
-    let mut answer = Response::new(Full::new(found.unwrap_or_default()));
+    let mut response = Response::new(Full::new(found.unwrap_or_default()));
     if missing {
-        *answer.status_mut() = StatusCode::NOT_FOUND;
+        *response.status_mut() = StatusCode::NOT_FOUND;
     }
-    let headers = answer.headers_mut();
-    headers.insert(CONTENT_TYPE, HeaderValue::from_static(kind));
+    let headers = response.headers_mut();
+    headers.insert(CONTENT_TYPE, HeaderValue::from_static(content_type));
     headers.insert(HeaderName::from_static("timing-allow-origin"), HeaderValue::from_static("*"));
-    if let Some(policy) = site.policy {
+    if let Some(policy) = site.content_security_policy {
         headers.insert(CONTENT_SECURITY_POLICY, HeaderValue::from_static(policy));
     }
     if site.isolated {
-        for (name, value) in ISOLATION {
+        for (name, value) in ISOLATION_HEADERS {
             headers.insert(HeaderName::from_static(name), HeaderValue::from_static(value));
         }
     }
-    answer
+    response
 }
 
 /// Returns the file at a path, and its content type.
-fn file(site: &Site, path: &str) -> (Option<Bytes>, &'static str) {
-    let inside = match path.strip_prefix(site.path) {
+fn read_site_file(site: &StaticSite, path: &str) -> (Option<Bytes>, &'static str) {
+    let relative_path = match path.strip_prefix(site.base_path) {
         Some("" | "/") => Path::new("index.html"),
-        Some(inside) if !inside.contains("..") => Path::new(inside.trim_start_matches('/')),
+        Some(relative_path) if !relative_path.contains("..") => {
+            Path::new(relative_path.trim_start_matches('/'))
+        }
         _ => return (None, "text/plain"),
     };
-    let kind = match inside.extension().and_then(|end| end.to_str()) {
+    let content_type = match relative_path.extension().and_then(|end| end.to_str()) {
         Some("html") => "text/html",
         Some("js") => "text/javascript",
         Some("css") => "text/css",
@@ -157,5 +163,5 @@ fn file(site: &Site, path: &str) -> (Option<Bytes>, &'static str) {
         Some("md") => "text/markdown",
         _ => "application/octet-stream",
     };
-    (std::fs::read(site.folder.join(inside)).ok().map(Bytes::from), kind)
+    (std::fs::read(site.folder.join(relative_path)).ok().map(Bytes::from), content_type)
 }

@@ -9,12 +9,12 @@ use serde_json::json;
 use crate::Browser;
 
 /// Maximum number of Tab presses on the way to an element.
-const STOPS: usize = 400;
+const MAX_TAB_PRESSES: usize = 400;
 
 /// Returns the name of the focused element, and a problem if it is hidden. An element is hidden if
 /// a fixed or sticky element, such as a bar, covers it. Elements taller than 100 pixels may be
 /// partly covered.
-const FOCUS: &str = r"
+const FOCUS_SCRIPT: &str = r"
     await new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn)));
     const at = document.activeElement;
     const labels = [...(at.labels ?? [])].map((label) => label.innerText).join(' ');
@@ -44,37 +44,39 @@ pub struct Keyboard<'a>(pub &'a Browser);
 impl Keyboard<'_> {
     /// Presses keys one after another, holding down all but the last: `[Shift, Tab]`.
     pub fn press(self, keys: &[Key]) -> Result<()> {
-        self.chord(&keys.iter().map(|key| char::from(*key)).collect::<Vec<_>>())
+        self.press_chord(&keys.iter().map(|key| char::from(*key)).collect::<Vec<_>>())
     }
 
     /// Types a text into the focused element. A single character may be a keyboard shortcut of the
     /// page.
-    pub fn write(self, text: &str) -> Result<()> {
-        text.chars().try_for_each(|sign| self.chord(&[sign]))
+    pub fn type_text(self, text: &str) -> Result<()> {
+        text.chars().try_for_each(|character| self.press_chord(&[character]))
     }
 
     /// Replaces a field's text.
-    pub fn replace(self, text: &str) -> Result<()> {
-        self.chord(&[char::from(Key::Control), 'a'])?;
-        self.write(text)
+    pub fn replace_text(self, text: &str) -> Result<()> {
+        self.press_chord(&[char::from(Key::Control), 'a'])?;
+        self.type_text(text)
     }
 
-    fn chord(self, keys: &[char]) -> Result<()> {
+    fn press_chord(self, keys: &[char]) -> Result<()> {
         let down = keys.iter().map(|value| KeyAction::Down { value: *value });
         let up = keys.iter().rev().map(|value| KeyAction::Up { value: *value });
         let actions = down.chain(up).fold(KeyActions::new("keys".into()), KeyActions::then);
-        self.0.run("press a key", async |client| client.perform_actions(actions).await)
+        self.0.run_webdriver_command("press a key", async |client| {
+            client.perform_actions(actions).await
+        })
     }
 
     /// The name of the focused element.
     ///
     /// # Errors
     /// When the body has the focus, or the element is hidden.
-    pub fn focus(self) -> Result<String> {
-        let mut found = self.0.eval(FOCUS, &[])?;
+    pub fn focused_element_name(self) -> Result<String> {
+        let mut found = self.0.eval(FOCUS_SCRIPT, &[])?;
         let name = found["name"].take().as_str().context("no name")?.to_owned();
-        let wrong = found["wrong"].as_str().unwrap_or_default();
-        ensure!(wrong.is_empty(), "`{name}` has the focus, and is hidden: {wrong}");
+        let problem = found["wrong"].as_str().unwrap_or_default();
+        ensure!(problem.is_empty(), "`{name}` has the focus, and is hidden: {problem}");
         Ok(name)
     }
 
@@ -83,17 +85,18 @@ impl Keyboard<'_> {
     /// # Errors
     /// When there is none, or an element on the way is hidden. The error lists all elements on the
     /// way.
-    pub fn go_to(self, name: &str) -> Result<()> {
+    pub fn tab_to(self, name: &str) -> Result<()> {
         let mut stops = Vec::new();
         let at_end = "return document.activeElement === document.body;";
-        while stops.len() < STOPS {
+        while stops.len() < MAX_TAB_PRESSES {
             self.press(&[Key::Tab])?;
             // After the last element, the browser's own controls get the focus, then the first
             // element again.
             if self.0.eval(at_end, &[])? == json!(true) {
                 self.press(&[Key::Tab])?;
             }
-            let stop = self.focus().with_context(|| format!("on the way to `{name}`"))?;
+            let stop =
+                self.focused_element_name().with_context(|| format!("on the way to `{name}`"))?;
             if stop.starts_with(name) {
                 return Ok(());
             }

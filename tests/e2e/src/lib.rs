@@ -50,17 +50,17 @@ pub mod server;
 pub mod states;
 pub mod systems;
 
-pub use browser::{Browser, Scheme, Shared};
-pub use cluster::{Cluster, Restarted};
-pub use k6::K6;
-pub use page::Page;
-pub use python::Python;
-pub use systems::{Etcd, Webdis};
+pub use browser::{Browser, ColourScheme, PooledBrowser};
+pub use cluster::{RestartedNode, TestCluster};
+pub use k6::K6Runner;
+pub use page::PageServer;
+pub use python::PythonEnv;
+pub use systems::{EtcdCluster, WebdisCluster};
 
 /// The path of fwit's command-line program, built without the page.
 ///
 /// # Errors
 /// When `FWIT_BIN` is not set, or there is no such file.
-pub fn program() -> anyhow::Result<std::path::PathBuf> {
-    given::path("FWIT_BIN")
+pub fn fwit_binary_path() -> anyhow::Result<std::path::PathBuf> {
+    given::path_from_env("FWIT_BIN")
 }

@@ -3,32 +3,32 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
-use xtask::page::Page as Served;
+use xtask::page::PageServerProcess as Served;
 
 use crate::given;
 
 /// A served page. The server stops when dropped.
 #[derive(Debug)]
-pub struct Page {
+pub struct PageServer {
     served: Served,
 }
 
-impl Page {
+impl PageServer {
     /// Serves the page in `FWIT_DIST`.
     ///
     /// # Errors
     /// When `FWIT_DIST` or `FWIT_CLUSTER_BIN` is not set, or the page cannot be served.
     pub fn serve() -> Result<Self> {
-        Self::serve_folder(&Self::built()?)
+        Self::serve_folder(&Self::dist_folder()?)
     }
 
     /// The folder of the built page.
-    pub fn built() -> Result<PathBuf> {
-        given::path("FWIT_DIST")
+    pub fn dist_folder() -> Result<PathBuf> {
+        given::path_from_env("FWIT_DIST")
     }
 
     /// The folder of another build in `FWIT_BEFORE`. Measurements then compare the two builds.
-    pub fn before() -> Option<PathBuf> {
+    pub fn baseline_dist_folder() -> Option<PathBuf> {
         std::env::var_os("FWIT_BEFORE").map(PathBuf::from)
     }
 
@@ -37,7 +37,7 @@ impl Page {
     /// # Errors
     /// When `FWIT_CLUSTER_BIN` is not set, or the folder has no page.
     pub fn serve_folder(folder: &Path) -> Result<Self> {
-        Ok(Self { served: Served::serve(&given::path("FWIT_CLUSTER_BIN")?, folder, 0)? })
+        Ok(Self { served: Served::serve(&given::path_from_env("FWIT_CLUSTER_BIN")?, folder, 0)? })
     }
 
     /// The page's origin, `http://127.0.0.1:PORT`, as needed for a cluster's `--page-origin`.

@@ -15,26 +15,26 @@ const PACKAGE: &str = "hdrhistogram==0.10.3";
 
 /// A Python interpreter in the tools' cache that has [`PACKAGE`].
 #[derive(Debug)]
-pub struct Python {
+pub struct PythonEnv {
     program: PathBuf,
 }
 
-impl Python {
+impl PythonEnv {
     /// Finds the interpreter, or creates it with `python3 -m venv` and installs the package from
     /// PyPI.
     ///
     /// # Errors
     /// When there is no Python 3 with `venv`, or PyPI cannot be reached.
-    pub fn ready() -> Result<Self> {
-        let fits = |program: &Path| Self { program: program.into() }.fits();
-        Ok(Self { program: pypi::program(PACKAGE, "python", fits)? })
+    pub fn install() -> Result<Self> {
+        let is_usable = |program: &Path| Self { program: program.into() }.has_hdrhistogram();
+        Ok(Self { program: pypi::install_program(PACKAGE, "python", is_usable)? })
     }
 
     /// Runs a script with this standard input and returns its standard output.
     ///
     /// # Errors
     /// When the script fails. The error includes its standard error.
-    pub fn run(&self, script: &str, input: &str) -> Result<String> {
+    pub fn run_script(&self, script: &str, input: &str) -> Result<String> {
         let mut child = Command::new(&self.program)
             .args(["-c", script])
             .stdin(Stdio::piped())
@@ -59,7 +59,7 @@ impl Python {
         String::from_utf8(output.stdout).context("the Python script's output is no UTF-8")
     }
 
-    fn fits(&self) -> bool {
-        Path::new(&self.program).exists() && self.run("import hdrh.histogram", "").is_ok()
+    fn has_hdrhistogram(&self) -> bool {
+        Path::new(&self.program).exists() && self.run_script("import hdrh.histogram", "").is_ok()
     }
 }

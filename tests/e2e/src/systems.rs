@@ -12,18 +12,18 @@ use anyhow::{Context as _, Result, bail};
 use serde_json::{Value, json};
 use xtask::need;
 
-use crate::cluster::{free_ports, read_metrics};
+use crate::cluster::{find_free_ports, parse_metrics};
 
 /// How long a system may take until it answers.
-const PATIENCE: Duration = Duration::from_secs(60);
+const READY_TIMEOUT: Duration = Duration::from_secs(60);
 /// Pause between two questions whether it does.
-const PAUSE: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// A process that ends with its value.
 #[derive(Debug)]
-struct Process(Child);
+struct KillOnDrop(Child);
 
-impl Process {
+impl KillOnDrop {
     fn start(command: &mut Command) -> Result<Self> {
         let child = command
             .stdin(Stdio::null())
@@ -35,7 +35,7 @@ impl Process {
     }
 }
 
-impl Drop for Process {
+impl Drop for KillOnDrop {
     fn drop(&mut self) {
         // It may have ended by itself.
         let _ = self.0.kill();
@@ -43,67 +43,67 @@ impl Drop for Process {
     }
 }
 
-fn client() -> Result<reqwest::blocking::Client> {
+fn http_client() -> Result<reqwest::blocking::Client> {
     Ok(reqwest::blocking::Client::builder().no_proxy().timeout(Duration::from_secs(10)).build()?)
 }
 
 /// Asks until there is something, for [`PATIENCE`].
-fn until<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> Result<T> {
-    let end = Instant::now() + PATIENCE;
-    while Instant::now() < end {
-        if let Some(found) = look() {
+fn poll_until<T>(description: &str, mut probe: impl FnMut() -> Option<T>) -> Result<T> {
+    let deadline = Instant::now() + READY_TIMEOUT;
+    while Instant::now() < deadline {
+        if let Some(found) = probe() {
             return Ok(found);
         }
-        std::thread::sleep(PAUSE);
+        std::thread::sleep(POLL_INTERVAL);
     }
-    bail!("{what}: not within {} s", PATIENCE.as_secs())
+    bail!("{description}: not within {} s", READY_TIMEOUT.as_secs())
 }
 
 /// Nodes as a plan's JSON has them.
-fn plan_nodes(ports: impl Iterator<Item = u16>) -> Value {
+fn plan_nodes_json(ports: impl Iterator<Item = u16>) -> Value {
     let node = |(i, port): (usize, u16)| json!({ "name": format!("n{}", i + 1), "url": format!("http://127.0.0.1:{port}") });
     ports.enumerate().map(node).collect()
 }
 
 /// etcd, three members.
 #[derive(Debug)]
-pub struct Etcd {
+pub struct EtcdCluster {
     program: PathBuf,
-    control: PathBuf,
+    etcdctl: PathBuf,
     folder: tempfile::TempDir,
     port: u16,
-    members: Vec<Option<Process>>,
+    members: Vec<Option<KillOnDrop>>,
     client: reqwest::blocking::Client,
 }
 
-impl Etcd {
+impl EtcdCluster {
     /// Starts three members and waits for a leader. None where etcd is missing outside CI.
     pub fn start() -> Result<Option<Self>> {
-        let program = need::program("etcd", "apt-get install etcd-server")?;
-        let control = need::program("etcdctl", "apt-get install etcd-client")?;
-        let (Some(program), Some(control)) = (program, control) else { return Ok(None) };
+        let program = need::find_program_or_skip("etcd", "apt-get install etcd-server")?;
+        let etcdctl = need::find_program_or_skip("etcdctl", "apt-get install etcd-client")?;
+        let (Some(program), Some(etcdctl)) = (program, etcdctl) else { return Ok(None) };
         let folder = tempfile::tempdir()?;
         let mut etcd = Self {
             program,
-            control,
+            etcdctl,
             folder,
-            port: free_ports(3)?,
+            port: find_free_ports(3)?,
             members: vec![],
-            client: client()?,
+            client: http_client()?,
         };
         for i in 0..3 {
-            let member = etcd.member(i)?;
+            let member = etcd.start_member(i)?;
             etcd.members.push(Some(member));
         }
-        until("a leader of etcd", || etcd.leader())?;
+        poll_until("a leader of etcd", || etcd.leader_index())?;
         Ok(Some(etcd))
     }
 
-    fn member(&self, i: u16) -> Result<Process> {
+    fn start_member(&self, i: u16) -> Result<KillOnDrop> {
         let client = format!("http://127.0.0.1:{}", self.port + i);
         let peer = |i: u16| format!("http://127.0.0.1:{}", self.port + 1000 + i);
         let all: Vec<String> = (0..3).map(|i| format!("n{i}={}", peer(i))).collect();
-        Process::start(
+        KillOnDrop::start(
             Command::new(&self.program)
                 .args(["--name", &format!("n{i}")])
                 .arg("--data-dir")
@@ -118,16 +118,16 @@ impl Etcd {
         )
     }
 
-    fn post(&self, i: u16, path: &str) -> Option<Value> {
+    fn post_to_member(&self, i: u16, path: &str) -> Option<Value> {
         let url = format!("http://127.0.0.1:{}{path}", self.port + i);
         let text = self.client.post(url).body("{}").send().ok()?.text().ok()?;
         serde_json::from_str(&text).ok()
     }
 
     /// The member that says that it leads.
-    pub fn leader(&self) -> Option<u16> {
+    pub fn leader_index(&self) -> Option<u16> {
         (0..3).find(|i| {
-            self.post(*i, "/v3/maintenance/status").is_some_and(|status| {
+            self.post_to_member(*i, "/v3/maintenance/status").is_some_and(|status| {
                 let leader = status.get("leader");
                 leader.is_some() && leader == status.pointer("/header/member_id")
             })
@@ -135,45 +135,49 @@ impl Etcd {
     }
 
     /// The nodes as a plan has them.
-    pub fn nodes(&self) -> Value {
-        plan_nodes(self.port..self.port + 3)
+    pub fn plan_nodes_json(&self) -> Value {
+        plan_nodes_json(self.port..self.port + 3)
     }
 
     /// Requests of a gRPC method that all members handled with success. The JSON gateway is one of
     /// its clients.
-    pub fn handled(&self, method: &str) -> Result<u64> {
+    pub fn successful_grpc_calls(&self, method: &str) -> Result<u64> {
         let mut sum = 0.0;
         for i in 0..3 {
             let url = format!("http://127.0.0.1:{}/metrics", self.port + i);
             let text = self.client.get(url).send()?.text()?;
-            let ours = |name: &str| {
+            let matches_method = |name: &str| {
                 name.starts_with("grpc_server_handled_total")
                     && name.contains("grpc_code=\"OK\"")
                     && name.contains(&format!("grpc_method=\"{method}\""))
             };
-            let metrics = read_metrics(&text)?;
-            sum += metrics.iter().filter(|(name, _)| ours(name)).map(|(_, n)| n).sum::<f64>();
+            let metrics = parse_metrics(&text)?;
+            sum += metrics
+                .iter()
+                .filter(|(name, _)| matches_method(name))
+                .map(|(_, n)| n)
+                .sum::<f64>();
         }
         Ok(sum as u64)
     }
 
     /// Sends SIGKILL to a member.
-    pub fn kill(&mut self, i: u16) {
+    pub fn kill_member(&mut self, i: u16) {
         self.members[usize::from(i)] = None;
     }
 
     /// Starts a killed member again.
-    pub fn restart(&mut self, i: u16) -> Result<()> {
-        let member = self.member(i)?;
+    pub fn restart_member(&mut self, i: u16) -> Result<()> {
+        let member = self.start_member(i)?;
         self.members[usize::from(i)] = Some(member);
         Ok(())
     }
 
     /// What etcd's own client says.
-    fn etcdctl(&self, args: &[&str]) -> Result<String> {
+    fn run_etcdctl(&self, args: &[&str]) -> Result<String> {
         let endpoints: Vec<String> =
             (0..3).map(|i| format!("127.0.0.1:{}", self.port + i)).collect();
-        let output = Command::new(&self.control)
+        let output = Command::new(&self.etcdctl)
             .env("ETCDCTL_API", "3")
             .args(["--endpoints", &endpoints.join(",")])
             .args(args)
@@ -185,49 +189,49 @@ impl Etcd {
     }
 
     /// All keys with a prefix, as etcd's own client reads them.
-    pub fn keys(&self, prefix: &str) -> Result<Vec<String>> {
-        let text = self.etcdctl(&["get", "--prefix", "--keys-only", prefix])?;
+    pub fn keys_with_prefix(&self, prefix: &str) -> Result<Vec<String>> {
+        let text = self.run_etcdctl(&["get", "--prefix", "--keys-only", prefix])?;
         Ok(text.lines().filter(|line| !line.is_empty()).map(ToString::to_string).collect())
     }
 
     /// Lets nobody in without a token from now on. Gives one.
-    pub fn demand_token(&self) -> Result<String> {
-        self.etcdctl(&["user", "add", "root:fwit"])?;
-        self.etcdctl(&["user", "grant-role", "root", "root"])?;
-        self.etcdctl(&["auth", "enable"])?;
+    pub fn enable_auth(&self) -> Result<String> {
+        self.run_etcdctl(&["user", "add", "root:fwit"])?;
+        self.run_etcdctl(&["user", "grant-role", "root", "root"])?;
+        self.run_etcdctl(&["auth", "enable"])?;
         let url = format!("http://127.0.0.1:{}/v3/auth/authenticate", self.port);
         let body = r#"{"name":"root","password":"fwit"}"#;
         let text = self.client.post(url).body(body).send()?.text()?;
-        let answer: Value = serde_json::from_str(&text)?;
-        let token = answer.get("token").and_then(Value::as_str);
+        let response: Value = serde_json::from_str(&text)?;
+        let token = response.get("token").and_then(Value::as_str);
         Ok(token.with_context(|| format!("no token in {text}"))?.to_string())
     }
 }
 
 /// Redis, a master and two replicas, each behind a webdis.
 #[derive(Debug)]
-pub struct Webdis {
+pub struct WebdisCluster {
     port: u16,
     /// Each node's Redis, then each node's webdis.
-    processes: Vec<Process>,
+    processes: Vec<KillOnDrop>,
     _folder: tempfile::TempDir,
     client: reqwest::blocking::Client,
 }
 
-impl Webdis {
+impl WebdisCluster {
     /// Starts all six, and waits until the replicas follow. None where a program is missing outside
     /// CI.
     ///
     /// # Errors
     /// When they don't start, or a program is missing in CI.
     pub fn start() -> Result<Option<Self>> {
-        let redis = need::program("redis-server", "apt-get install redis-server")?;
-        let webdis = need::program("webdis", "apt-get install webdis")?;
+        let redis = need::find_program_or_skip("redis-server", "apt-get install redis-server")?;
+        let webdis = need::find_program_or_skip("webdis", "apt-get install webdis")?;
         let (Some(redis), Some(webdis)) = (redis, webdis) else { return Ok(None) };
-        let (folder, port) = (tempfile::tempdir()?, free_ports(3)?);
+        let (folder, port) = (tempfile::tempdir()?, find_free_ports(3)?);
         let mut processes = Vec::new();
         for i in 0..3 {
-            processes.push(redis_server(&redis, folder.path(), port, i)?);
+            processes.push(start_redis_server(&redis, folder.path(), port, i)?);
             let config = folder.path().join(format!("webdis{i}.json"));
             let settings = json!({
                 "redis_host": "127.0.0.1", "redis_port": port + 1000 + i,
@@ -238,22 +242,22 @@ impl Webdis {
             });
             std::fs::write(&config, settings.to_string())?;
         }
-        let this = Self { port, processes, _folder: folder, client: client()? };
+        let this = Self { port, processes, _folder: folder, client: http_client()? };
         // webdis connects when it starts.
         let listens =
             |i: u16| std::net::TcpStream::connect(("127.0.0.1", this.port + 1000 + i)).ok();
         for i in 0..3 {
-            until("redis", || listens(i))?;
+            poll_until("redis", || listens(i))?;
         }
         let mut this = this;
         for i in 0..3 {
             let config = this._folder.path().join(format!("webdis{i}.json"));
-            this.processes.push(Process::start(Command::new(&webdis).arg(config))?);
+            this.processes.push(KillOnDrop::start(Command::new(&webdis).arg(config))?);
         }
-        until("a replica's link", || {
+        poll_until("a replica's link", || {
             let linked =
-                |i| this.get(i, "/ROLE").is_some_and(|r| r.to_string().contains("connected"));
-            (linked(1) && linked(2) && this.get(0, "/ROLE").is_some()).then_some(())
+                |i| this.get_json(i, "/ROLE").is_some_and(|r| r.to_string().contains("connected"));
+            (linked(1) && linked(2) && this.get_json(0, "/ROLE").is_some()).then_some(())
         })?;
         Ok(Some(this))
     }
@@ -264,48 +268,49 @@ impl Webdis {
     }
 
     /// Sends SIGKILL to a node's Redis.
-    pub fn kill(&mut self, i: u16) {
-        let Process(redis) = &mut self.processes[usize::from(i)];
+    pub fn kill_redis(&mut self, i: u16) {
+        let KillOnDrop(redis) = &mut self.processes[usize::from(i)];
         // It may have ended by itself.
         let _ = redis.kill();
         let _ = redis.wait();
     }
 
     /// The answer of a node's webdis.
-    pub fn get(&self, i: u16, path: &str) -> Option<Value> {
+    pub fn get_json(&self, i: u16, path: &str) -> Option<Value> {
         let url = format!("http://127.0.0.1:{}{path}", self.port + i);
         serde_json::from_str(&self.client.get(url).send().ok()?.text().ok()?).ok()
     }
 
     /// The nodes as a plan has them.
-    pub fn nodes(&self) -> Value {
-        plan_nodes(self.port..self.port + 3)
+    pub fn plan_nodes_json(&self) -> Value {
+        plan_nodes_json(self.port..self.port + 3)
     }
 
     /// Makes a node the master, and the others its replicas.
     pub fn fail_over(&self, to: u16) -> Result<()> {
-        self.get(to, "/REPLICAOF/NO/ONE").context("no answer to REPLICAOF NO ONE")?;
-        let of = format!("/REPLICAOF/127%2e0%2e0%2e1/{}", self.port + 1000 + to);
+        self.get_json(to, "/REPLICAOF/NO/ONE").context("no answer to REPLICAOF NO ONE")?;
+        let replicaof_path = format!("/REPLICAOF/127%2e0%2e0%2e1/{}", self.port + 1000 + to);
         for i in (0..3).filter(|i| *i != to) {
-            self.get(i, &of).with_context(|| format!("no answer to {of}"))?;
+            self.get_json(i, &replicaof_path)
+                .with_context(|| format!("no answer to {replicaof_path}"))?;
         }
         Ok(())
     }
 
     /// What a node says that it is: `master`, `slave`.
     pub fn role(&self, i: u16) -> Option<String> {
-        Some(self.get(i, "/ROLE")?.pointer("/ROLE/0")?.as_str()?.to_string())
+        Some(self.get_json(i, "/ROLE")?.pointer("/ROLE/0")?.as_str()?.to_string())
     }
 }
 
-fn redis_server(program: &Path, folder: &Path, port: u16, i: u16) -> Result<Process> {
-    let own = folder.join(format!("redis{i}"));
-    std::fs::create_dir_all(&own)?;
+fn start_redis_server(program: &Path, folder: &Path, port: u16, i: u16) -> Result<KillOnDrop> {
+    let data_dir = folder.join(format!("redis{i}"));
+    std::fs::create_dir_all(&data_dir)?;
     let mut command = Command::new(program);
     command.args(["--port", &(port + 1000 + i).to_string(), "--bind", "127.0.0.1"]);
-    command.arg("--dir").arg(own).args(["--save", "", "--appendonly", "no"]);
+    command.arg("--dir").arg(data_dir).args(["--save", "", "--appendonly", "no"]);
     if i > 0 {
         command.args(["--replicaof", "127.0.0.1", &(port + 1000).to_string()]);
     }
-    Process::start(&mut command)
+    KillOnDrop::start(&mut command)
 }

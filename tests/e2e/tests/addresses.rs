@@ -3,49 +3,49 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use fwit_e2e::server::{Options, Pace, Server};
-use fwit_e2e::{Browser, Cluster, Page};
+use fwit_e2e::server::{LatencyProfile, MockServer, MockServerOptions};
+use fwit_e2e::{Browser, PageServer, TestCluster};
 use fwit_run::wire::RunFile;
 use serde_json::{Value, json};
 
-use crate::runs::PATIENCE;
+use crate::runs::RUN_TIMEOUT;
 
 /// Opens the plan form as a new visitor's.
-fn open_form(browser: &Browser, page: &Page, nodes: &str) {
+fn open_form(browser: &Browser, page: &PageServer, nodes: &str) {
     // From a blank page, or a change of the hash alone would load nothing.
     browser.open("about:blank").unwrap();
     browser.open(&page.url(&format!("#/?nodes={nodes}"))).unwrap();
-    browser.wait("window.fwit && document.querySelector('.node')", PATIENCE).unwrap();
+    browser.wait_for("window.fwit && document.querySelector('.node')", RUN_TIMEOUT).unwrap();
 }
 
 /// Types a text into a field.
-fn fill(browser: &Browser, id: &str, text: &str) {
+fn fill_field(browser: &Browser, id: &str, text: &str) {
     let script = "const field = document.getElementById(args[0]);
         field.value = args[1];
         field.dispatchEvent(new Event('input', { bubbles: true }));";
     browser.eval(script, &[json!(id), json!(text)]).unwrap();
 }
 
-fn click(browser: &Browser, label: &str) {
+fn click_button(browser: &Browser, label: &str) {
     let script = "[...document.querySelectorAll('main button')]
         .find((button) => button.textContent.trim() === args[0]).click();";
     browser.eval(script, &[json!(label)]).unwrap();
 }
 
 /// The addresses of a node in the form, as soon as there are so many.
-fn addresses(browser: &Browser, node: usize, count: usize) -> Vec<String> {
+fn wait_for_addresses(browser: &Browser, node: usize, count: usize) -> Vec<String> {
     let lines = format!(
         "(document.getElementById('f-cluster-nodes-{node}-lanes')?.value ?? '').split('\\n').filter(Boolean)"
     );
     let found = format!("{lines}.length === {count} && {lines}");
-    serde_json::from_value(browser.wait(&found, PATIENCE).unwrap()).unwrap()
+    serde_json::from_value(browser.wait_for(&found, RUN_TIMEOUT).unwrap()).unwrap()
 }
 
 /// Presses Start and returns the run's file once it is over.
-fn run(browser: &Browser) -> RunFile {
-    click(browser, "Start");
-    browser.wait("document.documentElement.dataset.fwit === 'running'", PATIENCE).unwrap();
-    browser.wait("location.hash.startsWith('#/run/')", PATIENCE).unwrap();
+fn start_and_await_run(browser: &Browser) -> RunFile {
+    click_button(browser, "Start");
+    browser.wait_for("document.documentElement.dataset.fwit === 'running'", RUN_TIMEOUT).unwrap();
+    browser.wait_for("location.hash.startsWith('#/run/')", RUN_TIMEOUT).unwrap();
     let script = "const id = decodeURIComponent(location.hash.split('/').pop());
         const asked = (request) => new Promise((done, fail) => {
             [request.onsuccess, request.onerror] = [() => done(request.result), fail];
@@ -53,15 +53,18 @@ fn run(browser: &Browser) -> RunFile {
         const runs = (await asked(indexedDB.open('fwit'))).transaction('runs').objectStore('runs');
         return asked(runs.get(id));";
     let text = browser.eval(script, &[]).unwrap();
-    fwit_report::run::open(text.as_str().unwrap().as_bytes()).unwrap().0
+    fwit_report::run::open_run(text.as_str().unwrap().as_bytes()).unwrap().0
 }
 
 /// So slow that 50 clients have nearly 50 requests under way at a time on any machine.
-fn server() -> Server {
-    Server::start(Options::paced(Pace::Fixed(Duration::from_millis(700)))).unwrap()
+fn start_slow_server() -> MockServer {
+    MockServer::start(MockServerOptions::with_latency(LatencyProfile::Fixed(
+        Duration::from_millis(700),
+    )))
+    .unwrap()
 }
 
-fn fill_load(browser: &Browser) {
+fn fill_short_load_fields(browser: &Browser) {
     for (id, text) in [
         ("f-load-warmup_s", "1"),
         ("f-load-duration_s", "3"),
@@ -69,70 +72,72 @@ fn fill_load(browser: &Browser) {
         ("f-load-think_jitter_ms", "0"),
         ("f-subscribers", "0"),
     ] {
-        fill(browser, id, text);
+        fill_field(browser, id, text);
     }
 }
 
 #[test]
-fn fifty_clients_get_nine_addresses_and_are_under_way_at_once() {
-    let (page, server, browser) = (Page::serve().unwrap(), server(), Browser::shared().unwrap());
-    let own = server.url("127.0.0.1");
-    open_form(&browser, &page, &own);
-    let mut expected = vec![own.clone()];
+fn fifty_clients_get_nine_addresses_and_higher_concurrency() {
+    let (page, server, browser) =
+        (PageServer::serve().unwrap(), start_slow_server(), Browser::from_pool().unwrap());
+    let node_url = server.url("127.0.0.1");
+    open_form(&browser, &page, &node_url);
+    let mut expected = vec![node_url.clone()];
     expected.extend((1..9).map(|i| server.url(&format!("l{i}.localhost"))));
-    assert_eq!(addresses(&browser, 0, 9), expected);
-    let said = browser.eval("return document.querySelector('.lane-notes').textContent;", &[]);
-    let said = said.unwrap().as_str().unwrap().to_string();
-    assert!(said.contains("9 addresses found for n1: 54 connections."), "{said}");
+    assert_eq!(wait_for_addresses(&browser, 0, 9), expected);
+    let notes = browser.eval("return document.querySelector('.lane-notes').textContent;", &[]);
+    let notes = notes.unwrap().as_str().unwrap().to_string();
+    assert!(notes.contains("9 addresses found for n1: 54 connections."), "{notes}");
     // The node twice for its state; then it and two names, once each.
     browser
-        .wait("/away/.test(document.querySelector('.node-states').textContent)", PATIENCE)
+        .wait_for("/away/.test(document.querySelector('.node-states').textContent)", RUN_TIMEOUT)
         .unwrap();
-    let counts = server.counts();
+    let counts = server.request_counts();
     assert_eq!((counts.status, counts.requests, counts.with_key), (5, 5, 0), "{counts:?}");
 
-    fill_load(&browser);
+    fill_short_load_fields(&browser);
     server.reset();
-    let file = run(&browser);
+    let file = start_and_await_run(&browser);
     assert_eq!(file.nodes[0].addresses, expected);
-    let with_addresses = (server.peak(), file.concurrency.effective);
+    let with_addresses = (server.peak_concurrency(), file.concurrency.effective);
 
     // The same with one address: it stays one, also in the plan that is kept for the next visit.
     browser.eval("location.hash = '#/';", &[]).unwrap();
-    assert_eq!(addresses(&browser, 0, 9), expected);
-    click(&browser, "Remove extra addresses");
-    let one = vec![own];
-    assert_eq!(addresses(&browser, 0, 1), one);
+    assert_eq!(wait_for_addresses(&browser, 0, 9), expected);
+    click_button(&browser, "Remove extra addresses");
+    let one = vec![node_url];
+    assert_eq!(wait_for_addresses(&browser, 0, 1), one);
     browser
-        .wait("/44 wait/.test(document.querySelector('.lane-notes').textContent)", PATIENCE)
+        .wait_for("/44 wait/.test(document.querySelector('.lane-notes').textContent)", RUN_TIMEOUT)
         .unwrap();
     server.reset();
-    let file = run(&browser);
+    let file = start_and_await_run(&browser);
     assert_eq!(file.nodes[0].addresses, one);
-    assert_eq!(server.peak(), 6);
+    assert_eq!(server.peak_concurrency(), 6);
     assert!(file.concurrency.effective < 6.1, "{:?}", file.concurrency);
     let (peak, in_flight) = with_addresses;
     assert!(
-        peak > 3 * server.peak() && in_flight > 2.0 * file.concurrency.effective,
+        peak > 3 * server.peak_concurrency() && in_flight > 2.0 * file.concurrency.effective,
         "{with_addresses:?}"
     );
 
     browser.open("about:blank").unwrap();
     browser.open(&page.url("#/")).unwrap();
-    assert_eq!(addresses(&browser, 0, 1), one);
-    click(&browser, "Find extra addresses");
-    assert_eq!(addresses(&browser, 0, 9), expected);
+    assert_eq!(wait_for_addresses(&browser, 0, 1), one);
+    click_button(&browser, "Find extra addresses");
+    assert_eq!(wait_for_addresses(&browser, 0, 9), expected);
     assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
 }
 
 #[test]
-fn start_looks_first_and_scripts_and_links_keep_their_plan() {
-    let (page, server, browser) = (Page::serve().unwrap(), server(), Browser::shared().unwrap());
-    let own = server.url("127.0.0.1");
-    open_form(&browser, &page, &own);
-    fill_load(&browser);
+fn start_button_finds_addresses_but_scripted_and_loaded_plans_are_unchanged() {
+    let (page, server, browser) =
+        (PageServer::serve().unwrap(), start_slow_server(), Browser::from_pool().unwrap());
+    let node_url = server.url("127.0.0.1");
+    open_form(&browser, &page, &node_url);
+    fill_short_load_fields(&browser);
     // Pressed before the address has settled, or after: the run has addresses.
-    let file = run(&browser);
+    let file = start_and_await_run(&browser);
     assert_eq!(file.nodes[0].addresses.len(), 9);
 
     let script = "const plan = fwit.preset('quick');
@@ -142,8 +147,8 @@ fn start_looks_first_and_scripts_and_links_keep_their_plan() {
         const run = await fwit.start(plan);
         const found = await fwit.findLanes(plan);
         return [run.plan.cluster.nodes[0].lanes ?? [], found.cluster.nodes[0].lanes.length];";
-    let told = browser.eval(script, &[json!(own)]).unwrap();
-    assert_eq!(told, json!([[], 9]));
+    let result = browser.eval(script, &[json!(node_url)]).unwrap();
+    assert_eq!(result, json!([[], 9]));
 
     // A plan that came as a whole is not changed until the user asks.
     let script = "const plan = fwit.preset('quick');
@@ -156,14 +161,14 @@ fn start_looks_first_and_scripts_and_links_keep_their_plan() {
         const input = form();
         input.files = files.files;
         input.dispatchEvent(new Event('change', { bubbles: true }));";
-    browser.eval(script, &[json!(own)]).unwrap();
-    browser.wait("/is in the form/.test(document.body.innerText)", PATIENCE).unwrap();
+    browser.eval(script, &[json!(node_url)]).unwrap();
+    browser.wait_for("/is in the form/.test(document.body.innerText)", RUN_TIMEOUT).unwrap();
     server.reset();
-    fill(&browser, "f-load-duration_s", "1");
-    fill(&browser, "f-subscribers", "0");
-    let file = run(&browser);
+    fill_field(&browser, "f-load-duration_s", "1");
+    fill_field(&browser, "f-subscribers", "0");
+    let file = start_and_await_run(&browser);
     assert!(
-        file.nodes[0].addresses.len() == 1 && server.peak() == 6,
+        file.nodes[0].addresses.len() == 1 && server.peak_concurrency() == 6,
         "{:?}",
         file.nodes[0].addresses
     );
@@ -171,15 +176,15 @@ fn start_looks_first_and_scripts_and_links_keep_their_plan() {
 
 #[test]
 fn every_node_of_a_cluster_gets_addresses_of_its_own() {
-    let page = Page::serve().unwrap();
-    let cluster = Cluster::start(3, &[]).unwrap();
-    let browser = Browser::shared().unwrap();
+    let page = PageServer::serve().unwrap();
+    let cluster = TestCluster::start(3, &[]).unwrap();
+    let browser = Browser::from_pool().unwrap();
     let nodes: Vec<String> =
         cluster.nodes().iter().map(|n| format!("{}={}", n.name, n.url)).collect();
     open_form(&browser, &page, &nodes.join(","));
     let mut all = BTreeSet::new();
     for (i, node) in cluster.nodes().iter().enumerate() {
-        let addresses = addresses(&browser, i, 9);
+        let addresses = wait_for_addresses(&browser, i, 9);
         let port = node.url.rsplit(':').next().unwrap();
         assert!(addresses.iter().all(|address| address.ends_with(port)), "{addresses:?}");
         all.extend(addresses);
@@ -187,15 +192,17 @@ fn every_node_of_a_cluster_gets_addresses_of_its_own() {
     assert_eq!(all.len(), 27);
     // What was found is in the plan that is shared.
     let opened = "162 connections: 9 addresses × 6 at each of 3 nodes";
-    let said = format!("document.querySelector('.lane-notes').textContent.includes('{opened}')");
-    assert_eq!(browser.wait(&said, PATIENCE).unwrap(), Value::Bool(true));
+    let condition =
+        format!("document.querySelector('.lane-notes').textContent.includes('{opened}')");
+    assert_eq!(browser.wait_for(&condition, RUN_TIMEOUT).unwrap(), Value::Bool(true));
 
     // Coming back to the window shows who leads by then.
-    let leads = "[...document.querySelectorAll('.node-states li')]
+    let leader_name = "[...document.querySelectorAll('.node-states li')]
         .find((node) => node.textContent.includes('leader'))?.querySelector('strong').textContent";
-    let before = browser.wait(leads, PATIENCE).unwrap();
-    cluster.kill(before.as_str().unwrap()).unwrap();
-    let after =
-        format!("window.dispatchEvent(new Event('focus')) && ({leads} ?? {before}) !== {before}");
-    browser.wait(&after, PATIENCE).unwrap();
+    let before = browser.wait_for(leader_name, RUN_TIMEOUT).unwrap();
+    cluster.kill_node(before.as_str().unwrap()).unwrap();
+    let after = format!(
+        "window.dispatchEvent(new Event('focus')) && ({leader_name} ?? {before}) !== {before}"
+    );
+    browser.wait_for(&after, RUN_TIMEOUT).unwrap();
 }

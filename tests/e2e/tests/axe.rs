@@ -4,12 +4,12 @@
 use std::collections::BTreeSet;
 
 use fwit_e2e::Browser;
-use fwit_e2e::axe::Axe;
-use fwit_e2e::states::{State, visit};
+use fwit_e2e::axe::AxeAuditor;
+use fwit_e2e::states::{PageState, visit_states};
 
 /// The states that are checked by default: each view when empty, when full, with everything
 /// expanded, and with errors.
-const VIEWS: [&str; 31] = [
+const DEFAULT_STATES: [&str; 31] = [
     "form/first-visit",
     "form/sim-problem",
     "fields/problems",
@@ -44,55 +44,55 @@ const VIEWS: [&str; 31] = [
 ];
 
 #[test]
-fn forms_are_for_everyone() {
-    look_at(&["form", "fields", "check", "frame"]);
+fn forms_are_accessible() {
+    assert_groups_accessible(&["form", "fields", "check", "frame"]);
 }
 
 #[test]
-fn runs_are_for_everyone() {
-    look_at(&["live", "library"]);
+fn live_view_and_library_are_accessible() {
+    assert_groups_accessible(&["live", "library"]);
 }
 
 #[test]
-fn results_are_for_everyone() {
-    look_at(&["result"]);
+fn results_are_accessible() {
+    assert_groups_accessible(&["result"]);
 }
 
 #[test]
-fn comparisons_are_for_everyone() {
-    look_at(&["compare", "experiment"]);
+fn comparisons_and_experiments_are_accessible() {
+    assert_groups_accessible(&["compare", "experiment"]);
 }
 
 /// `cargo xtask prove firefox`. Each state waits for what the action before it must show.
 #[test]
 #[ignore = "takes minutes"]
 fn every_state_is_reached_in_firefox() {
-    let Some(browser) = Browser::firefox().unwrap() else { return };
-    let mut look = |browser: &Browser, _: &State<'_>| {
+    let Some(browser) = Browser::start_firefox().unwrap() else { return };
+    let mut visitor = |browser: &Browser, _: &PageState<'_>| {
         let broken = browser
             .eval("return document.querySelector('.panic, .chart-failure')?.textContent;", &[])?;
         anyhow::ensure!(broken.is_null(), "{broken}");
         Ok(())
     };
-    println!("{} states", visit(browser, |_| true, &mut look).unwrap());
+    println!("{} states", visit_states(browser, |_| true, &mut visitor).unwrap());
 }
 
 /// Checks the states of these groups.
-fn look_at(groups: &[&str]) {
-    let Some(axe) = Axe::ready().unwrap() else { return };
+fn assert_groups_accessible(groups: &[&str]) {
+    let Some(axe) = AxeAuditor::install().unwrap() else { return };
     let all = std::env::var("FWIT_AXE").is_ok_and(|which| which == "all");
-    let of_groups = |name: &&str| name.split('/').next().is_some_and(|name| groups.contains(&name));
-    let mut missing: BTreeSet<&str> = VIEWS.into_iter().filter(of_groups).collect();
-    let mut wrong = Vec::new();
-    let mut look = |browser: &Browser, state: &State<'_>| {
+    let in_groups = |name: &&str| name.split('/').next().is_some_and(|name| groups.contains(&name));
+    let mut missing: BTreeSet<&str> = DEFAULT_STATES.into_iter().filter(in_groups).collect();
+    let mut violations = Vec::new();
+    let mut visitor = |browser: &Browser, state: &PageState<'_>| {
         let name = format!("{}/{}", state.group, state.name);
         if missing.remove(name.as_str()) || all {
-            let found = axe.look_everywhere(browser, all)?;
-            wrong.extend(found.into_iter().map(|text| format!("{name}: {text}")));
+            let found = axe.audit_layouts(browser, all)?;
+            violations.extend(found.into_iter().map(|text| format!("{name}: {text}")));
         }
         Ok(())
     };
-    visit(Browser::start().unwrap(), |group| groups.contains(&group), &mut look).unwrap();
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    visit_states(Browser::start().unwrap(), |group| groups.contains(&group), &mut visitor).unwrap();
+    assert!(violations.is_empty(), "{}", violations.join("\n"));
     assert!(missing.is_empty(), "states that are no more: {missing:?}");
 }

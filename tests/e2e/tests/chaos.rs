@@ -1,46 +1,51 @@
 //! Faults of a plan that the page causes, on the local cluster and on etcd. Results are compared
 //! with the nodes' own metrics.
 
-use fwit_e2e::{Browser, Cluster, Etcd, Page};
-use fwit_report::run::view::{EventKind, RunView};
-use fwit_run::leadership::Gap;
+use fwit_e2e::{Browser, EtcdCluster, PageServer, TestCluster};
+use fwit_report::run::view::{RunView, TimelineEventKind};
+use fwit_run::leadership::WriteGap;
 use serde_json::{Value, json};
 
-use crate::runs::{finish, open, start};
+use crate::runs::{open_library, start_run, wait_for_run};
 
-fn carry_out(page: &Page, plan: &Value) -> RunView {
-    let browser = open(page);
-    start(&browser, plan);
-    let (_, _, view) = finish(&browser);
-    println!("{:?}\n{:?}\n{:?}", view.timeline, view.leadership, view.episodes);
+fn run_plan_in_page(page: &PageServer, plan: &Value) -> RunView {
+    let browser = open_library(page);
+    start_run(&browser, plan);
+    let (_, _, view) = wait_for_run(&browser);
+    println!("{:?}\n{:?}\n{:?}", view.timeline, view.leadership, view.event_impacts);
     view
 }
 
 #[test]
-fn a_cluster_is_paused_crashes_and_comes_back_by_the_plan() {
-    let page = Page::serve().unwrap();
+fn planned_pause_and_crash_are_injected_and_cluster_recovers() {
+    let page = PageServer::serve().unwrap();
     let origin = page.origin();
     let flags = ["--faults", "--restart-s", "1", "--reads", "newest", "--page-origin", &origin];
-    let cluster = Cluster::start(3, &flags).unwrap();
-    let before = cluster.leader().unwrap().name.clone();
-    let view = carry_out(
+    let cluster = TestCluster::start(3, &flags).unwrap();
+    let before = cluster.initial_leader().unwrap().name.clone();
+    let view = run_plan_in_page(
         &page,
         &json!({
             "format": "fwit-plan", "name": "chaos",
-            "cluster": { "dialect": "insi", "nodes": cluster.plan_nodes() },
+            "cluster": { "dialect": "insi", "nodes": cluster.plan_nodes_json() },
             "load": { "entities": 12, "think_ms": 150, "warmup_s": 1, "duration_s": 24, "timeout_ms": 5_000 },
             "mix": { "set": 2, "get": 2, "bump": 1 }, "verify": true,
             "chaos": ["at 5s: pause leader for 3s", "at 14s: crash leader", "at 20s: remove a client"],
         }),
     );
-    let words: Vec<&str> = view.timeline.iter().map(|e| e.words.as_str()).collect();
-    assert_eq!(words[0], format!("pause {before} for 3.00 s"));
+    let descriptions: Vec<&str> = view.timeline.iter().map(|e| e.description.as_str()).collect();
+    assert_eq!(descriptions[0], format!("pause {before} for 3.00 s"));
     assert!(
-        words[1].starts_with("crash n") && words[1].len() == 8 && words[2] == "a client removed",
-        "{words:?}"
+        descriptions[1].starts_with("crash n")
+            && descriptions[1].len() == 8
+            && descriptions[2] == "a client removed",
+        "{descriptions:?}"
     );
     let pause = &view.timeline[0];
-    assert!(pause.until_s - pause.at_s >= 3.0 && pause.kind == EventKind::Fault, "{pause:?}");
+    assert!(
+        pause.until_s - pause.at_s >= 3.0 && pause.kind == TimelineEventKind::Fault,
+        "{pause:?}"
+    );
     let leadership = view.leadership.as_ref().unwrap();
     let elections = leadership.elections();
     assert!(elections.len() >= 2, "{elections:?}");
@@ -48,23 +53,30 @@ fn a_cluster_is_paused_crashes_and_comes_back_by_the_plan() {
     // While the leader was paused, no write was acknowledged until another node became the leader.
     assert!(leadership.gaps.iter().any(|g| g.from_s < 6.0 && g.until_s > 5.0), "{leadership:?}");
     // The paused node is back, and the crashed one was restarted.
-    let found = view.verification.as_ref().unwrap();
-    assert_eq!((found.missing, found.outdated, found.counters.low), (0, 0, 0), "{found:?}");
-    assert!(found.linearizable.as_ref().is_some_and(|l| l.keys > 0 && l.broken == 0), "{found:?}");
-    // The recovery of the rate also depends on other load on this machine, so it is only printed.
-    println!("after the pause: {:?}", view.episodes[0].recovery);
+    let verification = view.verification.as_ref().unwrap();
+    assert_eq!(
+        (verification.missing, verification.outdated, verification.counters.low),
+        (0, 0, 0),
+        "{verification:?}"
+    );
     assert!(
-        view.episodes[0].after.as_ref().is_some_and(|a| a.errors == 0),
+        verification.linearizable.as_ref().is_some_and(|l| l.keys > 0 && l.broken == 0),
+        "{verification:?}"
+    );
+    // The recovery of the rate also depends on other load on this machine, so it is only printed.
+    println!("after the pause: {:?}", view.event_impacts[0].recovery);
+    assert!(
+        view.event_impacts[0].after.as_ref().is_some_and(|a| a.errors == 0),
         "{:?}",
-        view.episodes[0]
+        view.event_impacts[0]
     );
     let terms: Vec<u64> = leadership.spans.iter().filter_map(|s| s.term).collect();
     // The current leader's own metrics have the time of its election. That time must be within the
     // gap without acknowledged writes, and not after the page noticed the new leader.
-    let browser = Browser::shared().unwrap();
+    let browser = Browser::from_pool().unwrap();
     let start = browser.eval("return Date.parse(args[0]);", &[json!(view.started_at)]).unwrap();
     let start = start.as_f64().unwrap() / 1e3;
-    let since = |node| cluster.metrics(node).unwrap()["fwit_raft_leading_since_seconds"];
+    let since = |node| cluster.fetch_metrics(node).unwrap()["fwit_raft_leading_since_seconds"];
     let since = cluster.nodes().iter().map(since).fold(0.0, f64::max) - start;
     let seen = leadership.spans.last().unwrap();
     println!(
@@ -72,38 +84,38 @@ fn a_cluster_is_paused_crashes_and_comes_back_by_the_plan() {
         seen.node, seen.from_s
     );
     // Both clocks are of the same machine. Times are rounded to milliseconds.
-    let around = |g: &&Gap| g.from_s - 0.01 <= since && since <= g.until_s + 0.01;
+    let around = |g: &&WriteGap| g.from_s - 0.01 <= since && since <= g.until_s + 0.01;
     let gap = leadership.gaps.iter().find(around);
     assert!(seen.from_s >= since - 0.01, "{since} {leadership:?}");
     assert!(gap.is_some(), "{since} {leadership:?}");
-    let term = |node| cluster.metrics(node).unwrap()["fwit_raft_term"] as u64;
+    let term = |node| cluster.fetch_metrics(node).unwrap()["fwit_raft_term"] as u64;
     let latest = cluster.nodes().iter().map(term).max();
     assert_eq!(terms.last().copied(), latest);
 }
 
 #[test]
 fn etcds_leader_is_moved_by_the_plan() {
-    let Some(etcd) = Etcd::start().unwrap() else { return };
-    let page = Page::serve().unwrap();
-    let before = etcd.leader().unwrap();
-    let view = carry_out(
+    let Some(etcd) = EtcdCluster::start().unwrap() else { return };
+    let page = PageServer::serve().unwrap();
+    let before = etcd.leader_index().unwrap();
+    let view = run_plan_in_page(
         &page,
         &json!({
             "format": "fwit-plan", "name": "move-leader",
-            "cluster": { "dialect": "etcd", "nodes": etcd.nodes() },
+            "cluster": { "dialect": "etcd", "nodes": etcd.plan_nodes_json() },
             "load": { "entities": 10, "think_ms": 150, "warmup_s": 1, "duration_s": 14, "timeout_ms": 10_000 },
             "mix": { "put": 2, "get": 1, "publish": 1 }, "subscribers": 2, "verify": true,
             "chaos": ["at 6s: move-leader"],
         }),
     );
-    let after = etcd.leader().unwrap();
+    let after = etcd.leader_index().unwrap();
     assert_ne!(before, after);
     assert_eq!(view.timeline.len(), 1);
-    assert!(view.timeline[0].words.starts_with("move-leader "), "{:?}", view.timeline);
-    assert!(!view.timeline[0].words.contains(':'), "{:?}", view.timeline);
+    assert!(view.timeline[0].description.starts_with("move-leader "), "{:?}", view.timeline);
+    assert!(!view.timeline[0].description.contains(':'), "{:?}", view.timeline);
     let elections = view.leadership.as_ref().unwrap().elections();
     assert_eq!(elections.len(), 1, "{elections:?}");
-    let found = view.verification.as_ref().unwrap();
-    assert_eq!(found.lost(), 0, "{found:?}");
+    let verification = view.verification.as_ref().unwrap();
+    assert_eq!(verification.lost_write_count(), 0, "{verification:?}");
     assert!(view.subscribers.list.iter().all(|s| s.lost == 0), "{:?}", view.subscribers);
 }

@@ -2,20 +2,20 @@
 
 use fwit_e2e::Browser;
 
-use crate::runs::PATIENCE;
+use crate::runs::RUN_TIMEOUT;
 
 /// Clicks the button with this label, once it is enabled.
-pub fn press(browser: &Browser, label: &str) {
+pub fn click_button(browser: &Browser, label: &str) {
     let button = format!(
         "[...document.querySelectorAll('button')].find((b) => !b.disabled
             && (b.querySelector('span') ?? b).textContent.trim() === '{label}')"
     );
-    browser.wait(&button, PATIENCE).unwrap();
+    browser.wait_for(&button, RUN_TIMEOUT).unwrap();
     browser.eval(&format!("{button}.click();"), &[]).unwrap();
 }
 
 /// Fills in a field, or selects an option.
-pub fn write_into(browser: &Browser, id: &str, text: &str) {
+pub fn fill_field(browser: &Browser, id: &str, text: &str) {
     let script = "const field = document.getElementById(args[0]);
         const set = Object.getOwnPropertyDescriptor(Object.getPrototypeOf(field), 'value').set;
         set.call(field, args[1]);

@@ -4,13 +4,13 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use fwit_e2e::{Browser, Cluster, Page};
+use fwit_e2e::{Browser, PageServer, TestCluster};
 use serde_json::{Value, json};
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Number of a node's answers to clients' `set` requests, with any status code.
-fn sets(metrics: &BTreeMap<String, f64>) -> f64 {
+fn count_set_requests(metrics: &BTreeMap<String, f64>) -> f64 {
     let is_set = |series: &str| {
         series.starts_with("fwit_requests_total{")
             && series.contains("route=\"set\"")
@@ -22,13 +22,13 @@ fn sets(metrics: &BTreeMap<String, f64>) -> f64 {
 
 #[test]
 fn the_page_reaches_every_node_and_the_nodes_count_its_requests() {
-    let page = Page::serve().unwrap();
-    let cluster = Cluster::start(3, &[]).unwrap();
-    let browser = Browser::shared().unwrap();
+    let page = PageServer::serve().unwrap();
+    let cluster = TestCluster::start(3, &[]).unwrap();
+    let browser = Browser::from_pool().unwrap();
     browser.open(&page.url("#/runs")).unwrap();
     let urls: Vec<&str> = cluster.nodes().iter().map(|node| node.url.as_str()).collect();
-    let leader = cluster.leader().unwrap();
-    let before = sets(&cluster.metrics(leader).unwrap());
+    let leader = cluster.initial_leader().unwrap();
+    let before = count_set_requests(&cluster.fetch_metrics(leader).unwrap());
     let set_at_each = "
         const seen = [];
         for (const url of args[0]) {
@@ -43,7 +43,7 @@ fn the_page_reaches_every_node_and_the_nodes_count_its_requests() {
         urls.iter().map(|url| json!([200, *url != leader.url, leader.url])).collect();
     assert_eq!(seen, json!(expected));
     // All three requests reached the leader, two of them through a redirect.
-    let after = sets(&cluster.metrics(leader).unwrap());
+    let after = count_set_requests(&cluster.fetch_metrics(leader).unwrap());
     assert!((after - before - 3.0).abs() < f64::EPSILON, "{before} sets before, {after} after");
     assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
     cluster.stop().unwrap();
@@ -51,19 +51,19 @@ fn the_page_reaches_every_node_and_the_nodes_count_its_requests() {
 
 #[cfg(unix)]
 #[test]
-fn a_killed_leader_is_followed_by_another() {
-    let page = Page::serve().unwrap();
-    let cluster = Cluster::start(3, &[]).unwrap();
-    let browser = Browser::shared().unwrap();
+fn writes_succeed_after_the_leader_is_killed() {
+    let page = PageServer::serve().unwrap();
+    let cluster = TestCluster::start(3, &[]).unwrap();
+    let browser = Browser::from_pool().unwrap();
     browser.open(&page.url("#/runs")).unwrap();
-    let leader = cluster.leader().unwrap().clone();
+    let leader = cluster.initial_leader().unwrap().clone();
     let others: Vec<&str> = cluster
         .nodes()
         .iter()
         .filter(|node| **node != leader)
         .map(|node| node.url.as_str())
         .collect();
-    cluster.kill(&leader.name).unwrap();
+    cluster.kill_node(&leader.name).unwrap();
     let set = format!(
         "(async () => {{ for (const url of {}) {{
             const body = JSON.stringify({{ key: 'k', value: 'v' }});
@@ -73,6 +73,6 @@ fn a_killed_leader_is_followed_by_another() {
         }} }})()",
         json!(others)
     );
-    let set_at = browser.wait(&set, PATIENCE).unwrap();
+    let set_at = browser.wait_for(&set, WAIT_TIMEOUT).unwrap();
     assert!(others.iter().any(|url| set_at.as_str().unwrap().starts_with(url)), "{set_at}");
 }

@@ -1,28 +1,28 @@
 //! Runs compared as a user does it: chosen in the list, named, coloured, the baseline set, taken
 //! out as a report; and their trend, from which a run opens.
 
-use fwit_e2e::{Browser, Page};
-use fwit_model::plan::{preset, wire};
+use fwit_e2e::{Browser, PageServer};
+use fwit_model::plan::{preset_plan, wire};
 use serde_json::{Value, json};
 
-use crate::clicks::{press, write_into};
-use crate::runs::{PATIENCE, finish, merge, start};
+use crate::clicks::{click_button, fill_field};
+use crate::runs::{RUN_TIMEOUT, merge_plan_changes, start_run, wait_for_run};
 
 /// A simulated minute of so many clients. Returns its id.
-fn run(browser: &Browser, name: &str, clients: u32) -> String {
-    let text = wire::to_json(&preset("three regions").unwrap());
+fn simulate_one_minute_run(browser: &Browser, name: &str, clients: u32) -> String {
+    let text = wire::plan_to_json(&preset_plan("three regions").unwrap());
     let mut plan: Value = serde_json::from_str(&text).unwrap();
     let load = json!({ "entities": clients, "warmup_s": 2, "duration_s": 60 });
-    merge(&mut plan, json!({ "name": name, "load": load }));
-    start(browser, &plan);
-    finish(browser).2.run.id
+    merge_plan_changes(&mut plan, json!({ "name": name, "load": load }));
+    start_run(browser, &plan);
+    wait_for_run(browser).2.run.id
 }
 
 #[test]
 fn operations_with_different_names_are_paired() {
-    let page = Page::serve().unwrap();
-    let browser = crate::runs::open(&page);
-    let first = run(&browser, "first", 20);
+    let page = PageServer::serve().unwrap();
+    let browser = crate::runs::open_library(&page);
+    let first = simulate_one_minute_run(&browser, "first", 20);
     // The same numbers under another name, so that a right pair shows no change.
     let copy = "const text = JSON.stringify({ ...await fwit.run(args[0]), id: 'copy' });
         await fwit.open(text.replaceAll('\"get\"', '\"GET /a,b/get\"'));
@@ -30,90 +30,96 @@ fn operations_with_different_names_are_paired() {
     browser.eval(copy, &[json!(first)]).unwrap();
     let row = "[...document.querySelectorAll('#operations tr')].find((row) => row.innerText.startsWith('get p50'))";
     browser
-        .wait(
+        .wait_for(
             &format!(
                 "document.getElementById('pair-0') && {row}?.cells[2].innerText.trim() === '–'"
             ),
-            PATIENCE,
+            RUN_TIMEOUT,
         )
         .unwrap();
-    press(&browser, "Pair similar names");
+    click_button(&browser, "Pair similar names");
     let paired = format!(
         "{row}?.cells[2].innerText.includes('the same') && {row}.querySelector('.interval')"
     );
-    browser.wait(&paired, PATIENCE).unwrap();
+    browser.wait_for(&paired, RUN_TIMEOUT).unwrap();
     browser.eval("window.old = true; location.reload();", &[]).unwrap();
-    let kept =
+    let is_persisted =
         format!("!window.old && {paired} && document.getElementById('pair-0').value === 'get'");
-    browser.wait(&kept, PATIENCE).unwrap();
-    write_into(&browser, "pair-0", "");
-    browser.wait(&format!("!({paired})"), PATIENCE).unwrap();
+    browser.wait_for(&is_persisted, RUN_TIMEOUT).unwrap();
+    fill_field(&browser, "pair-0", "");
+    browser.wait_for(&format!("!({paired})"), RUN_TIMEOUT).unwrap();
 
     // The list shows each run's answer.
     browser.eval("location.hash = '#/runs';", &[]).unwrap();
     browser
-        .wait("document.querySelector('.row-answer')?.innerText.startsWith('Reads')", PATIENCE)
+        .wait_for(
+            "document.querySelector('.row-answer')?.innerText.startsWith('Reads')",
+            RUN_TIMEOUT,
+        )
         .unwrap();
 
     // Both get a tag at once.
     browser.eval("document.querySelector('.table-runs thead input').click();", &[]).unwrap();
-    browser.wait("document.getElementById('tag-all')", PATIENCE).unwrap();
-    write_into(&browser, "tag-all", "nightly");
-    press(&browser, "Add tag");
-    browser.wait("document.querySelectorAll('.table-runs .tag').length === 2", PATIENCE).unwrap();
+    browser.wait_for("document.getElementById('tag-all')", RUN_TIMEOUT).unwrap();
+    fill_field(&browser, "tag-all", "nightly");
+    click_button(&browser, "Add tag");
+    browser
+        .wait_for("document.querySelectorAll('.table-runs .tag').length === 2", RUN_TIMEOUT)
+        .unwrap();
 }
 
 #[test]
-fn runs_are_named_coloured_compared_and_followed() {
-    let page = Page::serve().unwrap();
-    let browser = Browser::shared().unwrap();
+fn runs_can_be_labelled_compared_exported_and_viewed_as_trend() {
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::from_pool().unwrap();
     browser.open(&page.url("#/runs")).unwrap();
-    browser.wait("window.fwit", PATIENCE).unwrap();
-    let ids = [("old", 20), ("again", 20), ("more", 40)].map(|(n, e)| run(&browser, n, e));
+    browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
+    let ids = [("old", 20), ("again", 20), ("more", 40)]
+        .map(|(n, e)| simulate_one_minute_run(&browser, n, e));
 
     // Chosen in the list, compared in the order of time.
     browser.eval("location.hash = '#/runs';", &[]).unwrap();
     let boxes = "document.querySelectorAll('.table-runs tbody input[type=checkbox]')";
-    browser.wait(&format!("{boxes}.length >= 3"), PATIENCE).unwrap();
+    browser.wait_for(&format!("{boxes}.length >= 3"), RUN_TIMEOUT).unwrap();
     let choose = "const rows = [...document.querySelectorAll('.table-runs tbody tr')];
         for (const id of args) rows.find((row) => row.querySelector(`a[href$='${id}']`))
             .querySelector('input[type=checkbox]').click();";
     browser.eval(choose, &ids.clone().map(Value::from)).unwrap();
-    press(&browser, "Compare 3 runs");
-    browser.wait("document.querySelectorAll('.side').length === 3", PATIENCE).unwrap();
-    browser.wait("document.querySelector('#numbers table')", PATIENCE).unwrap();
+    click_button(&browser, "Compare 3 runs");
+    browser.wait_for("document.querySelectorAll('.side').length === 3", RUN_TIMEOUT).unwrap();
+    browser.wait_for("document.querySelector('#numbers table')", RUN_TIMEOUT).unwrap();
 
     // The third gets a name and a colour, and is the baseline; a reload keeps it.
     browser.eval("document.querySelector('.view-head details').open = true;", &[]).unwrap();
-    write_into(&browser, "side-name-2", "forty");
+    fill_field(&browser, "side-name-2", "forty");
     browser.eval("document.getElementById('side-look-2').click();", &[]).unwrap();
     let wine = "document.querySelector('.signs input[aria-label=wine]')";
-    browser.wait(wine, PATIENCE).unwrap();
+    browser.wait_for(wine, RUN_TIMEOUT).unwrap();
     browser.eval(&format!("{wine}.click();"), &[]).unwrap();
     let baseline = "document.querySelector('button[aria-label=\"Make baseline: forty\"]')";
-    browser.wait(baseline, PATIENCE).unwrap();
+    browser.wait_for(baseline, RUN_TIMEOUT).unwrap();
     browser.eval(&format!("{baseline}.click();"), &[]).unwrap();
     let address = format!(
         "location.hash === '#/compare/{},{},{}?names=forty,A,B&colors=7,1,2&lines=3,1,2'",
         ids[2], ids[0], ids[1]
     );
-    browser.wait(&address, PATIENCE).unwrap();
+    browser.wait_for(&address, RUN_TIMEOUT).unwrap();
     browser.eval("location.reload();", &[]).unwrap();
     let ready = "document.querySelector('.interval') && !document.querySelector('.busy-line') && \
                  document.querySelector('#numbers table thead').innerText.includes('forty')";
-    browser.wait(ready, PATIENCE).unwrap();
-    browser.wait(&address, PATIENCE).unwrap();
-    press(&browser, "All");
+    browser.wait_for(ready, RUN_TIMEOUT).unwrap();
+    browser.wait_for(&address, RUN_TIMEOUT).unwrap();
+    click_button(&browser, "All");
     let legends = "[...document.querySelectorAll('.compare .chart-legend')]
         .filter((l) => l.innerText.includes('forty') && l.innerHTML.includes('--series-7')).length";
-    browser.wait(&format!("{legends} >= 4"), PATIENCE).unwrap();
+    browser.wait_for(&format!("{legends} >= 4"), RUN_TIMEOUT).unwrap();
 
     // The report has the page's numbers, and no script.
     let catch = "const make = URL.createObjectURL;
         URL.createObjectURL = (blob) => { window.saved = blob; return make.call(URL, blob); };";
     browser.eval(catch, &[]).unwrap();
-    press(&browser, "Save report (HTML)");
-    browser.wait("window.saved", PATIENCE).unwrap();
+    click_button(&browser, "Save report (HTML)");
+    browser.wait_for("window.saved", RUN_TIMEOUT).unwrap();
     let cells = "const cells = (table) => [...table.querySelectorAll('tbody td')]
             .map((cell) => cell.textContent.replace(/\\s/g, ''));
         const report = new DOMParser().parseFromString(await saved.text(), 'text/html');
@@ -137,14 +143,16 @@ fn runs_are_named_coloured_compared_and_followed() {
         key('Enter');";
     browser.eval(keys, &[]).unwrap();
     let part = "document.querySelector('.compare').innerText.includes('seconds 0 to 5, counted')";
-    browser.wait(part, PATIENCE).unwrap();
-    browser.wait("document.activeElement.matches('.chart-plot')", PATIENCE).unwrap();
-    press(&browser, "Compare the whole runs");
-    browser.wait(&format!("!{part}"), PATIENCE).unwrap();
+    browser.wait_for(part, RUN_TIMEOUT).unwrap();
+    browser.wait_for("document.activeElement.matches('.chart-plot')", RUN_TIMEOUT).unwrap();
+    click_button(&browser, "Compare the whole runs");
+    browser.wait_for(&format!("!{part}"), RUN_TIMEOUT).unwrap();
 
     // The trend says that the plan changed, and a point opens its run, by the keyboard too.
     browser.eval("document.querySelector('.compare-out a').click();", &[]).unwrap();
-    browser.wait("document.querySelectorAll('.trend .chart-plot').length === 3", PATIENCE).unwrap();
+    browser
+        .wait_for("document.querySelectorAll('.trend .chart-plot').length === 3", RUN_TIMEOUT)
+        .unwrap();
     let newest =
         browser.eval("return document.querySelector('.table-trend tbody tr').innerText;", &[]);
     assert!(newest.unwrap().as_str().unwrap().contains("Clients: 20 → 40"));
@@ -154,5 +162,5 @@ fn runs_are_named_coloured_compared_and_followed() {
             plot.dispatchEvent(new KeyboardEvent('keydown', { key, bubbles: true }));
         return location.hash;";
     let second = format!("#/run/{}", ids[1]);
-    browser.wait(&format!("(() => {{ {keys} }})() === '{second}'"), PATIENCE).unwrap();
+    browser.wait_for(&format!("(() => {{ {keys} }})() === '{second}'"), RUN_TIMEOUT).unwrap();
 }

@@ -4,34 +4,34 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
-use fwit_e2e::{Browser, Page};
-use fwit_run::wire::CountsFile;
+use fwit_e2e::{Browser, PageServer};
+use fwit_run::wire::OutcomeCounts;
 
-use crate::clicks::{press, write_into};
-use crate::plain_server::{self, Asked};
-use crate::runs::PATIENCE;
+use crate::clicks::{click_button, fill_field};
+use crate::plain_server::{self, PlainRequest};
+use crate::runs::RUN_TIMEOUT;
 
 /// Items by path, and the number of requests by method.
 #[derive(Default)]
-struct Store {
+struct ItemStore {
     items: BTreeMap<String, String>,
     counts: BTreeMap<String, u64>,
 }
 
 /// Serves items at `/items/KEY`: PUT, GET, DELETE.
-fn serve() -> (String, Arc<Mutex<Store>>) {
-    let store = Arc::new(Mutex::new(Store::default()));
+fn start_item_server() -> (String, Arc<Mutex<ItemStore>>) {
+    let store = Arc::new(Mutex::new(ItemStore::default()));
     let shared = store.clone();
-    let url = plain_server::serve(move |asked: &Asked| {
+    let url = plain_server::serve(move |request: &PlainRequest| {
         let mut store = shared.lock().unwrap();
-        let (method, path) = (asked.method.as_str(), &asked.path);
+        let (method, path) = (request.method.as_str(), &request.path);
         if path.starts_with("/items/") {
             *store.counts.entry(method.to_string()).or_default() += 1;
         }
         match method {
             "OPTIONS" => ("204 No Content", String::new()),
             "PUT" => {
-                store.items.insert(path.clone(), asked.body.clone());
+                store.items.insert(path.clone(), request.body.clone());
                 ("201 Created", String::new())
             }
             "DELETE" if store.items.remove(path).is_some() => ("204 No Content", String::new()),
@@ -47,38 +47,41 @@ fn serve() -> (String, Arc<Mutex<Store>>) {
 
 #[test]
 fn a_protocol_made_of_curl_commands_in_the_page_loads_a_plain_server() {
-    let (url, store) = serve();
-    let page = Page::serve().unwrap();
-    let browser = Browser::shared().unwrap();
+    let (url, store) = start_item_server();
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::from_pool().unwrap();
     browser.open(&page.url(&format!("#/?nodes=n1={url}"))).unwrap();
-    browser.wait("window.fwit", PATIENCE).unwrap();
-    write_into(&browser, "f-cluster-dialect", "custom");
-    browser.wait("document.getElementById('f-custom-import')", PATIENCE).unwrap();
+    browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
+    fill_field(&browser, "f-cluster-dialect", "custom");
+    browser.wait_for("document.getElementById('f-custom-import')", RUN_TIMEOUT).unwrap();
     let curl = format!(
         "curl -X PUT '{url}/items/${{key}}' -H 'Content-Type: text/plain' -d '${{value}}'\n\
          curl '{url}/items/${{key}}'\ncurl -X DELETE '{url}/items/${{key}}'"
     );
-    write_into(&browser, "f-custom-import", &curl);
-    press(&browser, "Create operations");
-    press(&browser, "Send one of each");
-    browser.wait("document.querySelectorAll('#trial details').length === 3", PATIENCE).unwrap();
-    let tried = browser.eval("return document.getElementById('trial').innerText;", &[]).unwrap();
-    let tried = tried.as_str().unwrap();
-    assert!(tried.contains("All 3 operations were answered"), "{tried}");
-    write_into(&browser, "f-load-duration_s", "4");
-    write_into(&browser, "f-load-entities", "6");
+    fill_field(&browser, "f-custom-import", &curl);
+    click_button(&browser, "Create operations");
+    click_button(&browser, "Send one of each");
+    browser
+        .wait_for("document.querySelectorAll('#trial details').length === 3", RUN_TIMEOUT)
+        .unwrap();
+    let trial_text =
+        browser.eval("return document.getElementById('trial').innerText;", &[]).unwrap();
+    let trial_text = trial_text.as_str().unwrap();
+    assert!(trial_text.contains("All 3 operations were answered"), "{trial_text}");
+    fill_field(&browser, "f-load-duration_s", "4");
+    fill_field(&browser, "f-load-entities", "6");
     store.lock().unwrap().counts.clear();
-    press(&browser, "Start");
-    browser.wait("document.documentElement.dataset.fwit === 'done'", PATIENCE).unwrap();
-    browser.wait("location.hash.startsWith('#/run/')", PATIENCE).unwrap();
+    click_button(&browser, "Start");
+    browser.wait_for("document.documentElement.dataset.fwit === 'done'", RUN_TIMEOUT).unwrap();
+    browser.wait_for("location.hash.startsWith('#/run/')", RUN_TIMEOUT).unwrap();
     let text = browser
         .eval("return JSON.stringify(await fwit.run(location.hash.split('/').pop()));", &[])
         .unwrap();
-    let (file, view) = fwit_report::run::open(text.as_str().unwrap().as_bytes()).unwrap();
-    let theirs = store.lock().unwrap().counts.clone();
-    println!("{theirs:?}; {:?}", file.totals);
+    let (file, view) = fwit_report::run::open_run(text.as_str().unwrap().as_bytes()).unwrap();
+    let server_counts = store.lock().unwrap().counts.clone();
+    println!("{server_counts:?}; {:?}", file.totals);
     for (op, method) in [("put_items", "PUT"), ("get_items", "GET"), ("delete_items", "DELETE")] {
-        let own = |f: fn(&CountsFile) -> u64| -> u64 {
+        let own = |f: fn(&OutcomeCounts) -> u64| -> u64 {
             file.totals
                 .iter()
                 .chain(&file.warmup_totals)
@@ -86,14 +89,14 @@ fn a_protocol_made_of_curl_commands_in_the_page_loads_a_plain_server() {
                 .map(|(_, c)| f(c))
                 .sum()
         };
-        let answered = own(|c| c.ok + c.not_found);
-        let cut_off = own(|c| c.aborted);
-        assert!(answered > 0, "{op}");
-        assert!((answered..=answered + cut_off).contains(&theirs[method]), "{op}");
+        let successes = own(|c| c.ok + c.not_found);
+        let aborted = own(|c| c.aborted);
+        assert!(successes > 0, "{op}");
+        assert!((successes..=successes + aborted).contains(&server_counts[method]), "{op}");
     }
     assert_eq!(view.total.errors(), 0, "{:?}", view.errors);
     // PUT and DELETE need CORS preflights.
-    assert!(theirs["OPTIONS"] > 0);
+    assert!(server_counts["OPTIONS"] > 0);
     // The plan includes the protocol.
     assert!(file.plan.cluster.custom.is_some_and(|own| own.operations.len() == 3));
 }

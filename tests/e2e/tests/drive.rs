@@ -8,92 +8,104 @@ use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use fwit_drive::{
-    DriveError, End, ExperimentOutcome, Outcome, Place, Progress, Settings, State, Stop, run,
+    BrowserCompletion, BrowserExperimentOutcome, BrowserRunError, BrowserRunOutcome,
+    BrowserSettings, BrowserSource, BrowserStopHandle, RemoteBrowserState, RemoteProgress,
+    run_plan_in_browsers,
 };
-use fwit_e2e::grid::Grid;
-use fwit_e2e::{Cluster, Page};
+use fwit_e2e::grid::SeleniumGrid;
+use fwit_e2e::{PageServer, TestCluster};
 use fwit_model::plan::{Plan, wire};
-use fwit_report::experiment::sticky_or_not;
+use fwit_report::experiment::stickiness_experiment;
 use fwit_report::run::summary;
-use fwit_report::run::view::{Ended, Measure, PERCENTILES, RunView};
-use fwit_run::wire::{LatencyFile, RunFile};
+use fwit_report::run::view::{Measure, PERCENTILES, RunEndReason, RunView};
+use fwit_run::wire::{LatencyRecord, RunFile};
 use serde_json::json;
 use tempfile::TempDir;
 
-use crate::load::assert_counted_exactly;
-use crate::runs::PATIENCE;
+use crate::load::assert_counts_match_cluster;
+use crate::runs::RUN_TIMEOUT;
 
-fn plan(cluster: &Cluster, clients: u32, seconds: u64) -> Plan {
+fn cluster_plan(cluster: &TestCluster, clients: u32, seconds: u64) -> Plan {
     let text = json!({
         "format": "fwit-plan", "name": "many browsers",
-        "cluster": { "dialect": "insi", "nodes": cluster.plan_nodes() },
+        "cluster": { "dialect": "insi", "nodes": cluster.plan_nodes_json() },
         "load": { "entities": clients, "think_ms": 60, "think_jitter_ms": 20, "warmup_s": 0,
             "duration_s": seconds },
         "mix": { "get": 3, "set": 2, "bump": 1 },
         "subscribers": 0,
     });
-    wire::read(&text.to_string()).unwrap()
+    wire::parse_plan(&text.to_string()).unwrap()
 }
 
-fn settings(page: &Page, browsers: u32) -> Settings {
-    let of = |name| std::env::var_os(name).map(PathBuf::from);
-    Settings {
-        place: Place::Here { driver: of("CHROMEDRIVER"), browser: of("CHROME") },
+fn local_browser_settings(page: &PageServer, browsers: u32) -> BrowserSettings {
+    let env_path = |name| std::env::var_os(name).map(PathBuf::from);
+    BrowserSettings {
+        source: BrowserSource::Local {
+            driver: env_path("CHROMEDRIVER"),
+            browser: env_path("CHROME"),
+        },
         browsers,
-        ..Settings::of_page(&page.url(""))
+        ..BrowserSettings::from_page_url(&page.url(""))
     }
 }
 
-fn carry_out(
+fn run_in_browsers(
     plan: &Plan,
-    settings: &Settings,
-    stop: &Stop,
-    tell: &mut dyn FnMut(&Progress),
-) -> Result<Outcome, DriveError> {
-    runtime().block_on(run(plan, settings, stop, tell))
+    settings: &BrowserSettings,
+    stop: &BrowserStopHandle,
+    on_progress: &mut dyn FnMut(&RemoteProgress),
+) -> Result<BrowserRunOutcome, BrowserRunError> {
+    current_thread_runtime().block_on(run_plan_in_browsers(plan, settings, stop, on_progress))
 }
 
-fn runtime() -> tokio::runtime::Runtime {
+fn current_thread_runtime() -> tokio::runtime::Runtime {
     tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap()
 }
 
 /// “Sticky or not?” in two browsers, with periods of three seconds.
-fn compare(
-    cluster: &Cluster,
-    settings: &Settings,
+fn run_stickiness_experiment(
+    cluster: &TestCluster,
+    settings: &BrowserSettings,
     pairs: u32,
-    tell: &mut dyn FnMut(&Progress),
-) -> ExperimentOutcome {
-    let mut file = sticky_or_not(&plan(cluster, 6, 5));
+    on_progress: &mut dyn FnMut(&RemoteProgress),
+) -> BrowserExperimentOutcome {
+    let mut file = stickiness_experiment(&cluster_plan(cluster, 6, 5));
     (file.design.pairs, file.design.period_s, file.design.settle_s) = (pairs, 3.0, 1.0);
-    runtime().block_on(fwit_drive::experiment(&file, settings, &Stop::default(), tell)).unwrap()
+    current_thread_runtime()
+        .block_on(fwit_drive::run_experiment_in_browsers(
+            &file,
+            settings,
+            &BrowserStopHandle::default(),
+            on_progress,
+        ))
+        .unwrap()
 }
 
 /// Checks a merged run against the nodes and its browsers' own runs; prints what is worth a line.
-fn check(
-    outcome: &Outcome,
+fn assert_merged_run_consistent(
+    outcome: &BrowserRunOutcome,
     before: &std::collections::BTreeMap<String, u64>,
-    cluster: &Cluster,
+    cluster: &TestCluster,
 ) -> RunView {
-    assert_counted_exactly(&outcome.file, before, &cluster.asked());
-    let view = summary::view(&outcome.file);
+    assert_counts_match_cluster(&outcome.file, before, &cluster.request_counts());
+    let view = summary::build_run_view(&outcome.file);
     assert_eq!(view.total.errors(), 0, "{:?}", view.errors);
-    let own: Vec<RunFile> = outcome
+    let browser_runs: Vec<RunFile> = outcome
         .browsers
         .iter()
         .map(|browser| {
             let text = browser.run.as_ref().expect("each gives its own run");
-            fwit_run::read(text.as_bytes()).unwrap()
+            fwit_run::read_run_file(text.as_bytes()).unwrap()
         })
         .collect();
     for measure in Measure::ALL {
-        let samples = samples(&own, measure);
-        assert_eq!(samples.len() as u64, view.total.measure(measure).count, "{measure:?}");
+        let samples = sorted_latency_samples(&browser_runs, measure);
+        assert_eq!(samples.len() as u64, view.total.latency(measure).count, "{measure:?}");
         // Of answers: what the end cut off has no time, but a bound.
-        let summary = view.total.measure(measure);
+        let summary = view.total.latency(measure);
         let at_us = summary.censored.map_or(summary.at_us, |cut| cut.answers_at_us);
-        for (at_us, share) in at_us.into_iter().zip(PERCENTILES) {
-            let rank = (share * samples.len() as f64).ceil().max(1.0) as usize;
+        for (at_us, percentile) in at_us.into_iter().zip(PERCENTILES) {
+            let rank = (percentile * samples.len() as f64).ceil().max(1.0) as usize;
             assert_eq!(at_us, samples[rank - 1], "{measure:?}");
         }
     }
@@ -103,14 +115,14 @@ fn check(
             browser.name,
             seen.issued,
             seen.started_s,
-            browser.clock.ahead_s * 1e3,
-            browser.clock.within_s * 1e3,
-            browser.end
+            browser.clock_offset.ahead_s * 1e3,
+            browser.clock_offset.uncertainty_s * 1e3,
+            browser.completion
         );
     }
     println!(
         "  together {} answers, {:.0}/s, p50 {} µs, p99 {} µs",
-        view.total.answers(),
+        view.total.successes(),
         view.total.rate_per_s,
         view.total.cluster.at_us[0],
         view.total.cluster.at_us[3]
@@ -119,11 +131,11 @@ fn check(
 }
 
 /// All samples of several runs, one by one, in order.
-fn samples(runs: &[RunFile], measure: Measure) -> Vec<u64> {
-    let entries = runs.iter().flat_map(|run| &run.latency).flat_map(LatencyFile::latencies);
+fn sorted_latency_samples(runs: &[RunFile], measure: Measure) -> Vec<u64> {
+    let entries = runs.iter().flat_map(|run| &run.latency).flat_map(LatencyRecord::histograms);
     let mut all = Vec::new();
     for (_, latencies) in entries.filter(|(own, _)| *own == measure) {
-        for cell in latencies.histogram().iter_recorded() {
+        for cell in latencies.to_histogram().iter_recorded() {
             let count = usize::try_from(cell.count_at_value()).unwrap();
             all.extend(std::iter::repeat_n(cell.value_iterated_to(), count));
         }
@@ -133,59 +145,68 @@ fn samples(runs: &[RunFile], measure: Measure) -> Vec<u64> {
 }
 
 #[test]
-fn two_browsers_are_one_run() {
-    let (page, cluster) = (Page::serve().unwrap(), Cluster::start(3, &[]).unwrap());
-    let before = cluster.asked();
-    let mut told = Vec::new();
-    let plan = plan(&cluster, 13, 6);
-    let stop = Stop::default();
-    let mut tell = |progress: &Progress| told.push(progress.clone());
-    let outcome = carry_out(&plan, &settings(&page, 2), &stop, &mut tell).unwrap();
-    let view = check(&outcome, &before, &cluster);
-    assert!(outcome.browsers.iter().all(|browser| browser.end == End::Whole));
-    assert_eq!((outcome.file.ended, view.clients.len()), (Ended::Completed, 13));
+fn two_browsers_produce_one_merged_run() {
+    let (page, cluster) = (PageServer::serve().unwrap(), TestCluster::start(3, &[]).unwrap());
+    let before = cluster.request_counts();
+    let mut updates = Vec::new();
+    let plan = cluster_plan(&cluster, 13, 6);
+    let stop = BrowserStopHandle::default();
+    let mut on_progress = |progress: &RemoteProgress| updates.push(progress.clone());
+    let outcome =
+        run_in_browsers(&plan, &local_browser_settings(&page, 2), &stop, &mut on_progress).unwrap();
+    let view = assert_merged_run_consistent(&outcome, &before, &cluster);
+    assert!(
+        outcome.browsers.iter().all(|browser| browser.completion == BrowserCompletion::Complete)
+    );
+    assert_eq!((outcome.file.ended, view.clients.len()), (RunEndReason::Completed, 13));
     // As the page's form does, it found further addresses of nodes on this machine.
-    let mut made = outcome.file.plan;
-    let addresses: Vec<_> = made
+    let mut executed_plan = outcome.file.plan;
+    let addresses: Vec<_> = executed_plan
         .cluster
         .nodes
         .iter_mut()
         .map(|node| std::mem::take(&mut node.extra_addresses))
         .collect();
     assert!(addresses.iter().all(|addresses| addresses.len() > 1), "{addresses:?}");
-    assert_eq!(made, wire::to_file(&plan));
-    let summed = |p: &Progress| {
+    assert_eq!(executed_plan, wire::to_plan_file(&plan));
+    let summed = |p: &RemoteProgress| {
         p.sum.answers > 0
             && p.sum.answers == p.browsers.iter().map(|b| b.numbers.answers).sum::<u64>()
     };
-    assert!(told.iter().any(summed), "{told:?}");
+    assert!(updates.iter().any(summed), "{updates:?}");
     cluster.stop().unwrap();
 }
 
 #[test]
-fn a_plan_whose_nodes_do_not_answer_is_refused_with_the_pages_words() {
-    let (page, cluster) = (Page::serve().unwrap(), Cluster::start(1, &[]).unwrap());
-    let plan = plan(&cluster, 2, 5);
+fn unreachable_nodes_are_rejected_with_the_page_message() {
+    let (page, cluster) = (PageServer::serve().unwrap(), TestCluster::start(1, &[]).unwrap());
+    let plan = cluster_plan(&cluster, 2, 5);
     cluster.stop().unwrap();
-    let refused = carry_out(&plan, &settings(&page, 1), &Stop::default(), &mut |_| ());
-    let said = refused.unwrap_err().to_string();
-    assert!(said.contains("None of the plan's nodes answers"), "{said}");
+    let result = run_in_browsers(
+        &plan,
+        &local_browser_settings(&page, 1),
+        &BrowserStopHandle::default(),
+        &mut |_| (),
+    );
+    let message = result.unwrap_err().to_string();
+    assert!(message.contains("None of the plan's nodes answers"), "{message}");
 }
 
 #[test]
 fn two_browsers_share_every_period_of_an_experiment() {
-    let (page, cluster) = (Page::serve().unwrap(), Cluster::start(3, &[]).unwrap());
-    let before = cluster.asked();
+    let (page, cluster) = (PageServer::serve().unwrap(), TestCluster::start(3, &[]).unwrap());
+    let before = cluster.request_counts();
     let mut variants = BTreeSet::new();
-    let mut tell = |progress: &Progress| {
+    let mut on_progress = |progress: &RemoteProgress| {
         variants.extend(progress.period.iter().map(|period| (period.pair, period.variant.clone())));
     };
-    let outcome = compare(&cluster, &settings(&page, 2), 2, &mut tell);
+    let outcome =
+        run_stickiness_experiment(&cluster, &local_browser_settings(&page, 2), 2, &mut on_progress);
     let file = &outcome.file;
     assert!(file.trouble.is_none(), "{:?}", file.trouble);
-    let carried =
+    let executed =
         file.periods.iter().map(|p| (p.pair + 1, file.variants[p.variant as usize].name.clone()));
-    assert_eq!(variants, carried.collect());
+    assert_eq!(variants, executed.collect());
     assert_eq!(variants.len(), 4);
     let mut started_s = -1.0;
     for period in &file.periods {
@@ -195,13 +216,14 @@ fn two_browsers_share_every_period_of_an_experiment() {
         started_s = period.started_s;
     }
     // All that the nodes were asked is in the periods' books.
-    let after = cluster.asked();
+    let after = cluster.request_counts();
     for op in ["get", "set", "bump"] {
         let runs = file.periods.iter().map(|period| &period.run);
-        let booked = runs.flat_map(|run| [run.totals.get(op), run.warmup_totals.get(op)]).flatten();
-        let (least, most) = booked.fold((0, 0), |(least, most), counts| {
-            let answered = counts.ok + counts.not_found;
-            (least + answered, most + counts.issued)
+        let counted =
+            runs.flat_map(|run| [run.totals.get(op), run.warmup_totals.get(op)]).flatten();
+        let (least, most) = counted.fold((0, 0), |(least, most), counts| {
+            let successes = counts.ok + counts.not_found;
+            (least + successes, most + counts.issued)
         });
         let seen = after.get(op).unwrap_or(&0) - before.get(op).unwrap_or(&0);
         assert!((least..=most).contains(&seen), "{op}: {seen} of {least} to {most}");
@@ -211,72 +233,93 @@ fn two_browsers_share_every_period_of_an_experiment() {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn an_experiment_that_loses_a_browser_keeps_the_pairs_until_then() {
-    let (page, cluster) = (Page::serve().unwrap(), Cluster::start(3, &[]).unwrap());
+fn experiment_keeps_completed_pairs_after_losing_a_browser() {
+    let (page, cluster) = (PageServer::serve().unwrap(), TestCluster::start(3, &[]).unwrap());
     let folder = TempDir::new().unwrap();
-    let driver = own_driver(folder.path());
+    let driver = symlink_chromedriver(folder.path());
     let mut is_killed = false;
-    let mut tell = |progress: &Progress| {
+    let mut on_progress = |progress: &RemoteProgress| {
         let is_second = progress.period.as_ref().is_some_and(|period| period.pair == 2);
         if is_second && !is_killed {
-            kill_one(&driver);
+            kill_one_browser(&driver);
             is_killed = true;
         }
     };
-    let outcome = compare(&cluster, &with_driver(settings(&page, 2), &driver), 3, &mut tell);
+    let outcome = run_stickiness_experiment(
+        &cluster,
+        &with_driver(local_browser_settings(&page, 2), &driver),
+        3,
+        &mut on_progress,
+    );
     let trouble = outcome.file.trouble.unwrap();
     assert!(trouble.contains("went away"), "{trouble}");
     assert_eq!(outcome.file.periods.iter().filter(|period| period.pair == 0).count(), 2);
-    assert_eq!(outcome.file.ended, Some(Ended::Stopped));
+    assert_eq!(outcome.file.ended, Some(RunEndReason::Stopped));
     cluster.stop().unwrap();
 }
 
 /// Needs Linux's /proc to find a browser's process.
 #[cfg(target_os = "linux")]
 #[test]
-fn a_killed_browser_costs_its_own_part_only() {
-    let (page, cluster) = (Page::serve().unwrap(), Cluster::start(3, &[]).unwrap());
+fn killed_browser_loses_only_its_own_part() {
+    let (page, cluster) = (PageServer::serve().unwrap(), TestCluster::start(3, &[]).unwrap());
     let folder = TempDir::new().unwrap();
-    let driver = own_driver(folder.path());
-    one_is_killed(&with_driver(settings(&page, 2), &driver), &driver, &cluster, 10);
+    let driver = symlink_chromedriver(folder.path());
+    assert_run_survives_killed_browser(
+        &with_driver(local_browser_settings(&page, 2), &driver),
+        &driver,
+        &cluster,
+        10,
+    );
     cluster.stop().unwrap();
 }
 
 /// Kills one browser as soon as something of each part is kept, and stops the others later.
 #[cfg(target_os = "linux")]
-fn one_is_killed(settings: &Settings, driver: &Path, cluster: &Cluster, clients: u32) {
-    let before = cluster.asked();
-    let stop = Stop::default();
+fn assert_run_survives_killed_browser(
+    settings: &BrowserSettings,
+    driver: &Path,
+    cluster: &TestCluster,
+    clients: u32,
+) {
+    let before = cluster.request_counts();
+    let stop = BrowserStopHandle::default();
     let (mut killed_at, mut gone_at) = (None, None);
-    let mut tell = |progress: &Progress| {
-        let gone = progress.browsers.iter().any(|b| matches!(b.state, State::Gone(_)));
+    let mut on_progress = |progress: &RemoteProgress| {
+        let gone = progress.browsers.iter().any(|b| matches!(b.state, RemoteBrowserState::Gone(_)));
         match killed_at {
-            None if progress.browsers.iter().all(|browser| browser.kept) => {
-                kill_one(driver);
+            None if progress.browsers.iter().all(|browser| browser.has_checkpoint) => {
+                kill_one_browser(driver);
                 killed_at = Some(progress.elapsed);
             }
-            Some(at) if gone && progress.elapsed.since(at).as_secs() > 4.0 => stop.stop(),
+            Some(at) if gone && progress.elapsed.since(at).as_secs() > 4.0 => stop.request_stop(),
             _ => {}
         }
         if gone {
             gone_at.get_or_insert(progress.elapsed);
         }
     };
-    let outcome = carry_out(&plan(cluster, clients, 600), settings, &stop, &mut tell).unwrap();
+    let outcome =
+        run_in_browsers(&cluster_plan(cluster, clients, 600), settings, &stop, &mut on_progress)
+            .unwrap();
     let gone_s = gone_at.expect("one was killed").as_secs();
-    let after = cluster.asked();
+    let after = cluster.request_counts();
     for browser in &outcome.browsers {
-        println!("  {}: {:?}", browser.name, browser.end);
+        println!("  {}: {:?}", browser.name, browser.completion);
     }
-    let cut = outcome.browsers.iter().filter_map(|browser| match &browser.end {
-        End::Recovered { until, .. } => Some(until.as_secs()),
+    let cut = outcome.browsers.iter().filter_map(|browser| match &browser.completion {
+        BrowserCompletion::Recovered { until, .. } => Some(until.as_secs()),
         _ => None,
     });
     let cut: Vec<f64> = cut.collect();
     assert!(cut.len() == 1 && cut[0] > 0.0 && cut[0] <= gone_s + 2.0, "{cut:?} {gone_s}");
-    let whole = outcome.browsers.iter().filter(|browser| browser.end == End::Whole).count();
+    let whole = outcome
+        .browsers
+        .iter()
+        .filter(|browser| browser.completion == BrowserCompletion::Complete)
+        .count();
     assert_eq!(whole, outcome.browsers.len() - 1);
-    let view = summary::view(&outcome.file);
+    let view = summary::build_run_view(&outcome.file);
     assert!(
         view.headlines[0].contains("browsers broke off or gave no result"),
         "{:?}",
@@ -284,65 +327,69 @@ fn one_is_killed(settings: &Settings, driver: &Path, cluster: &Cluster, clients:
     );
     assert!(view.window.measured_s > cut[0], "the others went on");
     for (op, counts) in outcome.file.totals.iter().chain(&outcome.file.warmup_totals) {
-        assert!(counts.is_conserved(), "{op}: {counts:?}");
+        assert!(counts.outcomes_sum_to_issued(), "{op}: {counts:?}");
     }
     // What the killed browser sent after its part was kept is at the nodes only.
     for (op, counts) in &outcome.file.totals {
         let seen = after.get(op).unwrap_or(&0) - before.get(op).unwrap_or(&0);
         assert!(counts.ok + counts.not_found <= seen, "{op}: {counts:?}, {seen} at the nodes");
     }
-    let deadline = Instant::now() + PATIENCE;
-    while !browsers(driver).is_empty() {
-        assert!(Instant::now() < deadline, "browsers are left: {:?}", browsers(driver));
+    let deadline = Instant::now() + RUN_TIMEOUT;
+    while !browser_pids(driver).is_empty() {
+        assert!(Instant::now() < deadline, "browsers are left: {:?}", browser_pids(driver));
         std::thread::yield_now();
     }
 }
 
 /// Another name for the driver: the browsers that it starts are known by it.
 #[cfg(target_os = "linux")]
-pub(crate) fn own_driver(folder: &Path) -> PathBuf {
+pub(crate) fn symlink_chromedriver(folder: &Path) -> PathBuf {
     let driver = folder.join("chromedriver");
     std::os::unix::fs::symlink(std::env::var_os("CHROMEDRIVER").unwrap(), &driver).unwrap();
     driver
 }
 
 #[cfg(target_os = "linux")]
-fn with_driver(settings: Settings, driver: &Path) -> Settings {
+fn with_driver(settings: BrowserSettings, driver: &Path) -> BrowserSettings {
     let browser = std::env::var_os("CHROME").map(PathBuf::from);
-    Settings { place: Place::Here { driver: Some(driver.to_owned()), browser }, ..settings }
+    BrowserSettings {
+        source: BrowserSource::Local { driver: Some(driver.to_owned()), browser },
+        ..settings
+    }
 }
 
 /// Kills a browser that this driver started.
 #[cfg(target_os = "linux")]
-pub(crate) fn kill_one(driver: &Path) {
+pub(crate) fn kill_one_browser(driver: &Path) {
     use nix::sys::signal::{Signal, kill};
     use nix::unistd::Pid;
-    let victim = *browsers(driver).first().expect("a browser runs");
+    let victim = *browser_pids(driver).first().expect("a browser runs");
     kill(Pid::from_raw(victim), Signal::SIGKILL).unwrap();
 }
 
 /// The browsers that this driver, or a grid with this text in its command line, started: their
 /// first processes.
 #[cfg(target_os = "linux")]
-fn browsers(driver: &Path) -> Vec<i32> {
-    let words =
+fn browser_pids(driver: &Path) -> Vec<i32> {
+    let cmdline =
         |pid: i32| std::fs::read_to_string(format!("/proc/{pid}/cmdline")).unwrap_or_default();
     let parent = |pid: &i32| {
         let text = std::fs::read_to_string(format!("/proc/{pid}/status")).ok()?;
         let line = text.lines().find_map(|line| line.strip_prefix("PPid:"))?;
         line.trim().parse().ok().filter(|pid| *pid > 1)
     };
-    let of_driver = |pid: i32| {
+    let descends_from_driver = |pid: i32| {
         std::iter::successors(Some(pid), parent)
-            .any(|pid| words(pid).contains(driver.to_str().unwrap()))
+            .any(|pid| cmdline(pid).contains(driver.to_str().unwrap()))
     };
-    let is_first = |pid: &i32| {
-        let words = words(*pid);
-        words.contains("--headless") && !words.contains("--type=")
+    let is_main_process = |pid: &i32| {
+        let cmdline = cmdline(*pid);
+        cmdline.contains("--headless") && !cmdline.contains("--type=")
     };
     let entries = std::fs::read_dir("/proc").unwrap().flatten();
     let pids = entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
-    let mut found: Vec<i32> = pids.filter(is_first).filter(|pid| of_driver(*pid)).collect();
+    let mut found: Vec<i32> =
+        pids.filter(is_main_process).filter(|pid| descends_from_driver(*pid)).collect();
     found.sort_unstable();
     found
 }
@@ -352,18 +399,32 @@ fn browsers(driver: &Path) -> Vec<i32> {
 fn grid_of_two_and_of_four_browsers() {
     let seconds = std::env::var("FWIT_GRID_S").expect("FWIT_GRID_S says how long");
     let seconds = seconds.parse().expect("FWIT_GRID_S is a number");
-    let (page, cluster) = (Page::serve().unwrap(), Cluster::start(3, &[]).unwrap());
+    let (page, cluster) = (PageServer::serve().unwrap(), TestCluster::start(3, &[]).unwrap());
     for browsers in [2, 4] {
-        let Some(grid) = Grid::start(browsers).unwrap() else { return };
-        let at_grid = Settings { place: Place::Server(grid.url()), ..settings(&page, browsers) };
-        let plan = plan(&cluster, 12 * browsers, seconds);
-        let before = cluster.asked();
+        let Some(grid) = SeleniumGrid::start(browsers).unwrap() else { return };
+        let at_grid = BrowserSettings {
+            source: BrowserSource::Server(grid.url()),
+            ..local_browser_settings(&page, browsers)
+        };
+        let plan = cluster_plan(&cluster, 12 * browsers, seconds);
+        let before = cluster.request_counts();
         println!("{browsers} browsers of a grid, {seconds} s:");
-        let outcome = carry_out(&plan, &at_grid, &Stop::default(), &mut |_| ()).unwrap();
-        check(&outcome, &before, &cluster);
-        assert!(outcome.browsers.iter().all(|browser| browser.end == End::Whole));
+        let outcome =
+            run_in_browsers(&plan, &at_grid, &BrowserStopHandle::default(), &mut |_| ()).unwrap();
+        assert_merged_run_consistent(&outcome, &before, &cluster);
+        assert!(
+            outcome
+                .browsers
+                .iter()
+                .all(|browser| browser.completion == BrowserCompletion::Complete)
+        );
         #[cfg(target_os = "linux")]
-        one_is_killed(&at_grid, Path::new("selenium"), &cluster, 12 * browsers);
+        assert_run_survives_killed_browser(
+            &at_grid,
+            Path::new("selenium"),
+            &cluster,
+            12 * browsers,
+        );
     }
     cluster.stop().unwrap();
 }

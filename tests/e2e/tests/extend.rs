@@ -3,19 +3,19 @@
 
 use std::time::Duration;
 
-use fwit_e2e::{Browser, Cluster, Page};
+use fwit_e2e::{Browser, PageServer, TestCluster};
 use serde_json::{Value, json};
 
-const PATIENCE: Duration = Duration::from_secs(120);
+const WAIT_TIMEOUT: Duration = Duration::from_secs(120);
 
 #[test]
-fn an_experiment_survives_a_reload_goes_on_and_takes_more_pairs() {
-    let page = Page::serve().unwrap();
-    let cluster = Cluster::start(3, &["--client-ms", "20"]).unwrap();
-    let browser = Browser::shared().unwrap();
+fn experiment_resumes_after_reload_and_can_be_extended() {
+    let page = PageServer::serve().unwrap();
+    let cluster = TestCluster::start(3, &["--client-ms", "20"]).unwrap();
+    let browser = Browser::from_pool().unwrap();
     browser.open(&page.url("#/runs")).unwrap();
-    browser.wait("window.fwit", PATIENCE).unwrap();
-    let nodes = cluster.plan_nodes();
+    browser.wait_for("window.fwit", WAIT_TIMEOUT).unwrap();
+    let nodes = cluster.plan_nodes_json();
     let experiment = json!({
         "format": "fwit-experiment", "version": 3, "name": "cut off",
         "base": {
@@ -34,28 +34,28 @@ fn an_experiment_survives_a_reload_goes_on_and_takes_more_pairs() {
         fwit.experiment(args[0]).catch(() => {});";
     browser.eval(script, std::slice::from_ref(&experiment)).unwrap();
     let begun = "document.querySelector('.progress-phase')?.textContent.includes('now pair 3')";
-    browser.wait(begun, PATIENCE).unwrap();
+    browser.wait_for(begun, WAIT_TIMEOUT).unwrap();
     browser.open("about:blank").unwrap();
     browser.open(&page.url("#/runs")).unwrap();
-    browser.wait("document.querySelector('a[href^=\"#/experiment/\"]')", PATIENCE).unwrap();
+    browser.wait_for("document.querySelector('a[href^=\"#/experiment/\"]')", WAIT_TIMEOUT).unwrap();
     browser.eval("document.querySelector('a[href^=\"#/experiment/\"]').click();", &[]).unwrap();
     let button = "[...document.querySelectorAll('#more-pairs button')]
         .find((b) => b.textContent.includes('Go on'))";
-    browser.wait(button, PATIENCE).unwrap();
+    browser.wait_for(button, WAIT_TIMEOUT).unwrap();
     let told = "return document.querySelector('article').innerText;";
     let text = browser.eval(told, &[]).unwrap();
     let text = text.as_str().unwrap();
     assert!(text.contains("closed or reloaded") && text.contains("of 4 pairs count"), "{text}");
     let id = browser.eval("return location.hash.split('/').pop();", &[]).unwrap();
     browser.eval(&format!("{button}.click();"), &[]).unwrap();
-    browser.wait("location.hash === '#/experiment'", PATIENCE).unwrap();
-    browser.wait("location.hash.startsWith('#/experiment/')", PATIENCE).unwrap();
+    browser.wait_for("location.hash === '#/experiment'", WAIT_TIMEOUT).unwrap();
+    browser.wait_for("location.hash.startsWith('#/experiment/')", WAIT_TIMEOUT).unwrap();
 
     let script = "window.over = null;
         fwit.extend(args[0], 2).then((e) => { window.over = { e }; }, (error) => \
         { window.over = { error: String(error) }; });";
     browser.eval(script, std::slice::from_ref(&id)).unwrap();
-    browser.wait("window.over", PATIENCE).unwrap();
+    browser.wait_for("window.over", WAIT_TIMEOUT).unwrap();
     assert_eq!(browser.eval("return over.error ?? null;", &[]).unwrap(), Value::Null);
     let told = browser.eval("return JSON.stringify(over.e);", &[]).unwrap();
     let done: Value = serde_json::from_str(told.as_str().unwrap()).unwrap();

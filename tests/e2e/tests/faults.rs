@@ -6,19 +6,19 @@
 
 use std::time::Duration;
 
-use fwit_e2e::{Browser, Cluster, Page, Restarted};
+use fwit_e2e::{Browser, PageServer, RestartedNode, TestCluster};
 use serde_json::json;
 
-use crate::runs::{PATIENCE, finish, start};
+use crate::runs::{RUN_TIMEOUT, start_run, wait_for_run};
 
-const FLAGS: [&str; 1] = ["--faults"];
-const SECONDS: u64 = 14;
+const CLUSTER_FLAGS: [&str; 1] = ["--faults"];
+const RUN_DURATION_S: u64 = 14;
 
 /// A small random number generator with a fixed seed. It selects nodes, faults and durations.
-struct Dice(u64);
+struct SeededRng(u64);
 
-impl Dice {
-    fn below(&mut self, n: u64) -> u64 {
+impl SeededRng {
+    fn next_below(&mut self, n: u64) -> u64 {
         self.0 =
             self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         (self.0 >> 33) % n
@@ -27,43 +27,44 @@ impl Dice {
 
 /// Number of faults caused.
 #[derive(Default, Debug)]
-struct Done {
+struct FaultCounts {
     kills: u32,
     restarts: u32,
     pauses: u32,
 }
 
 /// Causes faults for about ten seconds, one node at a time, so that a majority is always available.
-fn break_and_mend(
-    cluster: &Cluster,
+fn inject_random_faults(
+    cluster: &TestCluster,
     data: &std::path::Path,
-    again: &mut [Option<Restarted>],
-    dice: &mut Dice,
-    done: &mut Done,
+    restarted_nodes: &mut [Option<RestartedNode>],
+    rng: &mut SeededRng,
+    fault_counts: &mut FaultCounts,
 ) {
     let mut spent = Duration::ZERO;
     while spent < Duration::from_secs(9) {
-        let i = dice.below(3) as usize;
+        let i = rng.next_below(3) as usize;
         let node = &cluster.nodes()[i];
-        let away = Duration::from_millis(500 + dice.below(2_000));
-        let rest = Duration::from_millis(800 + dice.below(700));
-        if dice.below(3) == 0 {
-            cluster.fault(node, "pause").unwrap();
-            std::thread::sleep(away);
-            cluster.fault(node, "resume").unwrap();
-            done.pauses += 1;
+        let downtime = Duration::from_millis(500 + rng.next_below(2_000));
+        let recovery_time = Duration::from_millis(800 + rng.next_below(700));
+        if rng.next_below(3) == 0 {
+            cluster.inject_fault(node, "pause").unwrap();
+            std::thread::sleep(downtime);
+            cluster.inject_fault(node, "resume").unwrap();
+            fault_counts.pauses += 1;
         } else {
-            match again[i].take() {
+            match restarted_nodes[i].take() {
                 Some(restarted) => restarted.kill(),
-                None => cluster.kill(&node.name).unwrap(),
+                None => cluster.kill_node(&node.name).unwrap(),
             }
-            done.kills += 1;
-            std::thread::sleep(away);
-            again[i] = Some(cluster.restart(&node.name, data, &FLAGS).unwrap());
-            done.restarts += 1;
+            fault_counts.kills += 1;
+            std::thread::sleep(downtime);
+            restarted_nodes[i] =
+                Some(cluster.restart_node(&node.name, data, &CLUSTER_FLAGS).unwrap());
+            fault_counts.restarts += 1;
         }
-        std::thread::sleep(rest);
-        spent += away + rest;
+        std::thread::sleep(recovery_time);
+        spent += downtime + recovery_time;
     }
 }
 
@@ -73,46 +74,48 @@ fn nodes_that_die_and_come_back_lose_no_acknowledged_write() {
         .map_or(1, |n| n.parse::<u32>().expect("FWIT_FAULT_ROUNDS is a number"));
     let folder = tempfile::tempdir().unwrap();
     let data = folder.path();
-    let page = Page::serve().unwrap();
+    let page = PageServer::serve().unwrap();
     let flags = ["--faults", "--data", data.to_str().unwrap()];
-    let cluster = Cluster::start(3, &flags).unwrap();
-    let browser = Browser::shared().unwrap();
+    let cluster = TestCluster::start(3, &flags).unwrap();
+    let browser = Browser::from_pool().unwrap();
     browser.open(&page.url("#/runs")).unwrap();
-    browser.wait("window.fwit", PATIENCE).unwrap();
-    let nodes = cluster.plan_nodes();
+    browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
+    let nodes = cluster.plan_nodes_json();
     let plan = json!({
         "format": "fwit-plan", "name": "faults",
         "cluster": { "dialect": "insi", "nodes": nodes },
-        "load": { "entities": 30, "think_ms": 100, "warmup_s": 1, "duration_s": SECONDS,
+        "load": { "entities": 30, "think_ms": 100, "warmup_s": 1, "duration_s": RUN_DURATION_S,
             "timeout_ms": 5_000 },
         "mix": { "set": 3, "get": 2, "bump": 1, "publish": 1 },
         "subscribers": 3, "verify": true,
     });
-    let mut again: Vec<Option<Restarted>> = vec![None, None, None];
-    let (mut dice, mut done) = (Dice(7), Done::default());
+    let mut restarted_nodes: Vec<Option<RestartedNode>> = vec![None, None, None];
+    let (mut rng, mut fault_counts) = (SeededRng(7), FaultCounts::default());
     let (mut written, mut issued) = (0, 0);
     for round in 1..=rounds {
-        start(&browser, &plan);
-        browser.wait("document.documentElement.dataset.fwit === 'running'", PATIENCE).unwrap();
-        break_and_mend(&cluster, data, &mut again, &mut dice, &mut done);
-        let (_, file, view) = finish(&browser);
-        let found = file.verification.clone().expect("the keys were read back");
+        start_run(&browser, &plan);
+        browser
+            .wait_for("document.documentElement.dataset.fwit === 'running'", RUN_TIMEOUT)
+            .unwrap();
+        inject_random_faults(&cluster, data, &mut restarted_nodes, &mut rng, &mut fault_counts);
+        let (_, file, view) = wait_for_run(&browser);
+        let verification = file.verification.clone().expect("the keys were read back");
         let events = &view.subscribers;
         let lost: u64 = events.list.iter().map(|s| s.lost).sum();
         let received: u64 = events.list.iter().map(|s| s.received).sum();
         println!(
-            "round {round}: {} issued, {} errors; {found:?}; {} events published, {received} \
+            "round {round}: {} issued, {} errors; {verification:?}; {} events published, {received} \
              received, {lost} lost by 3 subscribers",
             view.total.issued,
             view.total.errors(),
             events.published
         );
-        assert_eq!(found.missing, 0, "{found:?}");
-        assert!(found.present > 0, "{found:?}");
-        written += found.present;
+        assert_eq!(verification.missing, 0, "{verification:?}");
+        assert!(verification.present > 0, "{verification:?}");
+        written += verification.present;
         issued += view.total.issued;
     }
     println!(
-        "{rounds} rounds, {done:?}: {issued} requests, {written} keys read back, none missing"
+        "{rounds} rounds, {fault_counts:?}: {issued} requests, {written} keys read back, none missing"
     );
 }

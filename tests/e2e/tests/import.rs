@@ -4,38 +4,38 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use fwit_e2e::{Browser, Page};
+use fwit_e2e::{Browser, PageServer};
 use serde_json::{Value, json};
 
 use crate::plain_server;
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
 
-fn fixture(path: &str) -> PathBuf {
+fn fixture_path(path: &str) -> PathBuf {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../crates/import/tests/fixtures");
     // Chromium does not accept paths with “..”.
     folder.canonicalize().unwrap().join(path)
 }
 
 /// Drops files and folders on the page with real drag events.
-fn drop_on(browser: &Browser, paths: &[&Path]) {
+fn drop_files(browser: &Browser, paths: &[&Path]) {
     let data = json!({ "items": [], "files": paths, "dragOperationsMask": 1 });
     for kind in ["dragEnter", "dragOver", "drop"] {
         let event = json!({ "type": kind, "x": 300, "y": 300, "data": data });
-        browser.devtools("Input.dispatchDragEvent", &event).unwrap();
+        browser.send_devtools_command("Input.dispatchDragEvent", &event).unwrap();
     }
 }
 
 /// Waits until the library has this number of runs, and returns their names.
-fn runs(browser: &Browser, count: usize) -> Vec<String> {
+fn wait_for_run_names(browser: &Browser, count: usize) -> Vec<String> {
     browser.eval("location.hash = '#/runs';", &[]).unwrap();
     let rows = "[...document.querySelectorAll('.table-runs tbody th a')].map((a) => a.innerText)";
-    let there = format!("{rows}.length === {count} && {rows}");
-    serde_json::from_value(browser.wait(&there, PATIENCE).unwrap()).unwrap()
+    let condition = format!("{rows}.length === {count} && {rows}");
+    serde_json::from_value(browser.wait_for(&condition, WAIT_TIMEOUT).unwrap()).unwrap()
 }
 
 /// Returns the numbers of requests, failed requests and latencies in a run.
-const SUMS: &str = "const sums = (file) => {
+const RUN_TOTALS_SCRIPT: &str = "const sums = (file) => {
     const list = Object.values(file.totals);
     const sum = (of) => list.reduce((all, c) => all + of(c), 0);
     const failed = ['not_leader', 'rate_limited', 'rejected', 'unavailable', 'network', 'timeout'];
@@ -45,23 +45,23 @@ const SUMS: &str = "const sums = (file) => {
         timed: file.latency.reduce((n, l) => n + l.count, 0) || given?.count };
 };";
 
-fn truth(path: &str) -> Value {
-    let text = std::fs::read_to_string(fixture(&format!("{path}.truth.json"))).unwrap();
+fn expected_totals(path: &str) -> Value {
+    let text = std::fs::read_to_string(fixture_path(&format!("{path}.truth.json"))).unwrap();
     serde_json::from_str::<Vec<Value>>(&text).unwrap().remove(0)
 }
 
 #[test]
-fn files_and_folders_are_dropped_and_seen_true() {
-    let (page, browser) = (Page::serve().unwrap(), Browser::shared().unwrap());
+fn dropped_files_and_folders_import_with_correct_totals() {
+    let (page, browser) = (PageServer::serve().unwrap(), Browser::from_pool().unwrap());
     browser.open(&page.url("#/runs")).unwrap();
-    browser.wait("window.fwit", PATIENCE).unwrap();
+    browser.wait_for("window.fwit", WAIT_TIMEOUT).unwrap();
     let (k6, jtl) = ("k6/points.json", "jmeter/mix.csv.jtl");
     // Three files of one Locust run become one run.
-    let of_locust = ["run.json", "run_failures.csv", "run_stats_history.csv"]
-        .map(|name| fixture("../together").canonicalize().unwrap().join(name));
-    let [json, failures, history] = &of_locust;
-    drop_on(&browser, &[&fixture(k6), json, &fixture(jtl), failures, history]);
-    let names = runs(&browser, 3);
+    let locust_files = ["run.json", "run_failures.csv", "run_stats_history.csv"]
+        .map(|name| fixture_path("../together").canonicalize().unwrap().join(name));
+    let [json, failures, history] = &locust_files;
+    drop_files(&browser, &[&fixture_path(k6), json, &fixture_path(jtl), failures, history]);
+    let names = wait_for_run_names(&browser, 3);
     assert!(names.iter().any(|n| n.starts_with("k6: ")), "{names:?}");
 
     // A folder that contains a file without results, and a subfolder with a file.
@@ -69,41 +69,41 @@ fn files_and_folders_are_dropped_and_seen_true() {
     let inner = folder.path().join("results");
     std::fs::create_dir_all(inner.join("old")).unwrap();
     let (oha, locust) = ("oha/get.json", "locust/run.json");
-    std::fs::copy(fixture(oha), inner.join("a.json")).unwrap();
-    std::fs::copy(fixture(locust), inner.join("old/b.json")).unwrap();
+    std::fs::copy(fixture_path(oha), inner.join("a.json")).unwrap();
+    std::fs::copy(fixture_path(locust), inner.join("old/b.json")).unwrap();
     std::fs::write(inner.join("notes.txt"), "remember the milk").unwrap();
-    drop_on(&browser, &[&inner]);
-    runs(&browser, 5);
-    let told = "[...document.querySelectorAll('.notice')].some((n) =>
+    drop_files(&browser, &[&inner]);
+    wait_for_run_names(&browser, 5);
+    let shows_notice = "[...document.querySelectorAll('.notice')].some((n) =>
         n.innerText.includes('notes.txt') && n.innerText.includes('remember the milk'))";
-    browser.wait(told, PATIENCE).unwrap();
+    browser.wait_for(shows_notice, WAIT_TIMEOUT).unwrap();
 
     // The runs have the same numbers as the tools' output.
     for path in [k6, jtl, oha, locust] {
-        let bytes = std::fs::read(fixture(path)).unwrap();
-        let truth = truth(path);
+        let bytes = std::fs::read(fixture_path(path)).unwrap();
+        let expected_totals = expected_totals(path);
         let script = format!(
-            "{SUMS} const bytes = new Uint8Array(args[0]);
+            "{RUN_TOTALS_SCRIPT} const bytes = new Uint8Array(args[0]);
              const ids = await fwit.import(new Blob([bytes]), {{ name: args[1] }});
              return sums(await fwit.run(ids[0]));"
         );
         let seen = browser.eval(&script, &[json!(bytes), json!(path)]).unwrap();
         for figure in ["requests", "errors", "timed"] {
-            if let Some(wanted) = truth.get(figure).filter(|v| !v.is_null()) {
-                assert_eq!(&seen[figure], wanted, "{path}: {figure}: {seen}");
+            if let Some(expected) = expected_totals.get(figure).filter(|v| !v.is_null()) {
+                assert_eq!(&seen[figure], expected, "{path}: {figure}: {seen}");
             }
         }
     }
     // Importing the same files again does not add runs.
-    runs(&browser, 5);
+    wait_for_run_names(&browser, 5);
     assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
 }
 
 #[test]
-fn an_archive_a_text_and_links_are_opened() {
-    let (page, browser) = (Page::serve().unwrap(), Browser::shared().unwrap());
+fn imports_zip_archive_pasted_text_and_links() {
+    let (page, browser) = (PageServer::serve().unwrap(), Browser::from_pool().unwrap());
     browser.open(&page.url("#/runs")).unwrap();
-    browser.wait("window.fwit", PATIENCE).unwrap();
+    browser.wait_for("window.fwit", WAIT_TIMEOUT).unwrap();
 
     // A zip file with two results and a text file.
     let folder = tempfile::tempdir().unwrap();
@@ -111,29 +111,29 @@ fn an_archive_a_text_and_links_are_opened() {
     let mut zip = zip::ZipWriter::new(std::fs::File::create(&path).unwrap());
     let options = zip::write::SimpleFileOptions::default();
     for (name, bytes) in [
-        ("a/wrk.txt", std::fs::read(fixture("wrk/latency.txt")).unwrap()),
-        ("a/hey.csv", std::fs::read(fixture("hey/get.csv")).unwrap()),
+        ("a/wrk.txt", std::fs::read(fixture_path("wrk/latency.txt")).unwrap()),
+        ("a/hey.csv", std::fs::read(fixture_path("hey/get.csv")).unwrap()),
         ("a/README", b"two runs of the night".to_vec()),
     ] {
         zip.start_file(name, options).unwrap();
         zip.write_all(&bytes).unwrap();
     }
     zip.finish().unwrap();
-    drop_on(&browser, &[&path]);
-    runs(&browser, 2);
+    drop_files(&browser, &[&path]);
+    wait_for_run_names(&browser, 2);
 
     // fwit-t's log as text: three runs, with mean latencies of latency groups.
-    let text = std::fs::read_to_string(fixture("fwit-t/three-runs.markdown")).unwrap();
+    let text = std::fs::read_to_string(fixture_path("fwit-t/three-runs.markdown")).unwrap();
     let script = "const data = new DataTransfer();
         data.setData('text/plain', args[0]);
         window.dispatchEvent(new ClipboardEvent('paste', { clipboardData: data }));";
     browser.eval(script, &[json!(text)]).unwrap();
-    let names = runs(&browser, 5);
+    let names = wait_for_run_names(&browser, 5);
     assert!(names.iter().any(|n| n == "Before the update"), "{names:?}");
 
     // Links to two files, each with its own run name.
-    let (a, b) = (std::fs::read_to_string(fixture("oha/get.json")).unwrap(), text);
-    let server = plain_server::serve(move |asked| match asked.path.as_str() {
+    let (a, b) = (std::fs::read_to_string(fixture_path("oha/get.json")).unwrap(), text);
+    let server = plain_server::serve(move |request| match request.path.as_str() {
         "/oha.json" => ("200 OK", a.clone()),
         "/fwit-t.log" => ("200 OK", b.clone()),
         _ => ("404 Not Found", String::new()),
@@ -141,43 +141,44 @@ fn an_archive_a_text_and_links_are_opened() {
     let link =
         format!("#/open?run={server}/oha.json&run={server}/none.json&title=before%20the%20change");
     browser.eval("location.hash = args[0];", &[json!(link)]).unwrap();
-    browser.wait("location.hash.startsWith('#/run/oha-')", PATIENCE).unwrap();
+    browser.wait_for("location.hash.startsWith('#/run/oha-')", WAIT_TIMEOUT).unwrap();
     let named = "document.querySelector('h1')?.innerText === 'before the change'";
-    browser.wait(named, PATIENCE).unwrap();
-    let told = "[...document.querySelectorAll('.notice')].some((n) =>
+    browser.wait_for(named, WAIT_TIMEOUT).unwrap();
+    let shows_notice = "[...document.querySelectorAll('.notice')].some((n) =>
         n.innerText.includes('none.json') && n.innerText.includes('404'))";
-    browser.wait(told, PATIENCE).unwrap();
+    browser.wait_for(shows_notice, WAIT_TIMEOUT).unwrap();
     // The result names the tool, and lists what the file does not contain.
-    crate::clicks::press(&browser, "All");
+    crate::clicks::click_button(&browser, "All");
     let page_text = "document.querySelector('article.result').textContent";
-    for words in ["oha", "What this file can't show", "Where the time goes"] {
-        let said = format!("{page_text}.includes(\"{words}\")");
-        browser.wait(&said, PATIENCE).unwrap();
+    for expected in ["oha", "What this file can't show", "Where the time goes"] {
+        let shows_text = format!("{page_text}.includes(\"{expected}\")");
+        browser.wait_for(&shows_text, WAIT_TIMEOUT).unwrap();
     }
 
     // A comparison of runs from different tools says what can't be compared.
     let script = "const cards = [...document.querySelectorAll('.table-runs tbody th a')];
         const of = (tool) => cards.find((a) => a.href.includes('/' + tool)).href.split('/').pop();
         location.hash = `#/compare/${of('oha')},${of('hey')}`;";
-    runs(&browser, 6);
+    wait_for_run_names(&browser, 6);
     browser.eval(script, &[]).unwrap();
-    let said = "document.body.textContent.includes('These runs were made by different tools')";
-    browser.wait(said, PATIENCE).unwrap();
-    assert_eq!(unexpected(&browser), Vec::<String>::new());
+    let shows_text =
+        "document.body.textContent.includes('These runs were made by different tools')";
+    browser.wait_for(shows_text, WAIT_TIMEOUT).unwrap();
+    assert_eq!(unexpected_console_errors(&browser), Vec::<String>::new());
 }
 
 /// Console errors, except for the one about the missing address.
-fn unexpected(browser: &Browser) -> Vec<String> {
+fn unexpected_console_errors(browser: &Browser) -> Vec<String> {
     let mut errors = browser.console_errors().unwrap();
     errors.retain(|error| !error.contains("none.json"));
     errors
 }
 
 #[test]
-fn a_large_file_is_read_while_the_page_answers_and_can_be_cancelled() {
-    let (page, browser) = (Page::serve().unwrap(), Browser::shared().unwrap());
+fn large_import_keeps_page_responsive_and_can_be_cancelled() {
+    let (page, browser) = (PageServer::serve().unwrap(), Browser::from_pool().unwrap());
     browser.open(&page.url("#/runs")).unwrap();
-    browser.wait("window.fwit", PATIENCE).unwrap();
+    browser.wait_for("window.fwit", WAIT_TIMEOUT).unwrap();
     // Create a JTL in the page, with one request every hundred milliseconds.
     let make = "const head = 'timeStamp,elapsed,label,responseCode,responseMessage,threadName,'
             + 'success,bytes,sentBytes,grpThreads,allThreads,Latency,IdleTime,Connect\\n';
@@ -197,7 +198,7 @@ fn a_large_file_is_read_while_the_page_answers_and_can_be_cancelled() {
     browser.eval(make, &[]).unwrap();
     // All rows are counted, and the page drew frames during the import.
     let script = format!(
-        "{SUMS} const blob = window.jtl(200000);
+        "{RUN_TOTALS_SCRIPT} const blob = window.jtl(200000);
          let frames = 0, on = true;
          const count = () => {{ frames += 1; if (on) requestAnimationFrame(count); }};
          count();
@@ -212,7 +213,7 @@ fn a_large_file_is_read_while_the_page_answers_and_can_be_cancelled() {
 
     // Two imports at once run one after the other, and both are complete.
     let script = format!(
-        "{SUMS} const both = [20000, 30000].map((rows) =>
+        "{RUN_TOTALS_SCRIPT} const both = [20000, 30000].map((rows) =>
              fwit.import(window.jtl(rows), {{ name: `${{rows}}.jtl` }}));
          const ids = await Promise.all(both);
          return Promise.all(ids.map(async ([id]) => sums(await fwit.run(id)).requests));"
@@ -225,11 +226,11 @@ fn a_large_file_is_read_while_the_page_answers_and_can_be_cancelled() {
     browser.eval(script, &[]).unwrap();
     // The list's dialogs have other buttons with that name.
     let cancel = "document.querySelector('.importing button')";
-    browser.wait(cancel, PATIENCE).unwrap();
+    browser.wait_for(cancel, WAIT_TIMEOUT).unwrap();
     browser.eval(&format!("{cancel}.click();"), &[]).unwrap();
-    let told = browser.eval("return await window.cancelled;", &[]).unwrap();
-    assert!(told.as_str().unwrap().contains("cancelled"), "{told}");
-    browser.wait("!document.querySelector('.importing')", PATIENCE).unwrap();
-    runs(&browser, 3);
+    let message = browser.eval("return await window.cancelled;", &[]).unwrap();
+    assert!(message.as_str().unwrap().contains("cancelled"), "{message}");
+    browser.wait_for("!document.querySelector('.importing')", WAIT_TIMEOUT).unwrap();
+    wait_for_run_names(&browser, 3);
     assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
 }

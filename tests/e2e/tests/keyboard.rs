@@ -3,88 +3,94 @@
 
 use fantoccini::key::Key;
 use fwit_e2e::keyboard::Keyboard;
-use fwit_e2e::{Browser, Cluster, Page};
+use fwit_e2e::{Browser, PageServer, TestCluster};
 
-use crate::runs::PATIENCE;
+use crate::runs::RUN_TIMEOUT;
 
 /// Waits for a view whose heading begins with this text and has the focus.
-fn is_at(browser: &Browser, heading: &str) {
-    let there = format!("document.querySelector('main h1')?.innerText.startsWith('{heading}')");
-    browser.wait(&there, PATIENCE).unwrap();
+fn wait_for_focused_view(browser: &Browser, heading: &str) {
+    let condition = format!("document.querySelector('main h1')?.innerText.startsWith('{heading}')");
+    browser.wait_for(&condition, RUN_TIMEOUT).unwrap();
     let focus = "document.activeElement.closest('main')";
-    browser.wait(&format!("!!{focus}"), PATIENCE).unwrap();
+    browser.wait_for(&format!("!!{focus}"), RUN_TIMEOUT).unwrap();
 }
 
 #[test]
-fn a_keyboard_is_enough_from_the_set_up_to_the_comparison() {
-    let (page, browser) = (Page::serve().unwrap(), Browser::start().unwrap());
+fn page_is_usable_by_keyboard_from_setup_to_comparison() {
+    let (page, browser) = (PageServer::serve().unwrap(), Browser::start().unwrap());
     browser.resize(1280, 700).unwrap();
-    let cluster = Cluster::start(3, &["--page-origin", &page.origin()]).unwrap();
-    browser.open(&page.url(&format!("#/?nodes={}", cluster.link()))).unwrap();
-    browser.wait("window.fwit && document.querySelector('main form')", PATIENCE).unwrap();
+    let cluster = TestCluster::start(3, &["--page-origin", &page.origin()]).unwrap();
+    browser.open(&page.url(&format!("#/?nodes={}", cluster.nodes_link_param()))).unwrap();
+    browser.wait_for("window.fwit && document.querySelector('main form')", RUN_TIMEOUT).unwrap();
     let keys = Keyboard(&browser);
 
     // Fill in a plan, start it, and stop it.
-    keys.go_to("Clients").unwrap();
-    keys.replace("4").unwrap();
-    keys.go_to("Name").unwrap();
-    keys.replace("by keyboard").unwrap();
-    keys.go_to("More settings").unwrap();
+    keys.tab_to("Clients").unwrap();
+    keys.replace_text("4").unwrap();
+    keys.tab_to("Name").unwrap();
+    keys.replace_text("by keyboard").unwrap();
+    keys.tab_to("More settings").unwrap();
     keys.press(&[Key::Enter]).unwrap();
-    keys.go_to("Warm-up").unwrap();
-    keys.replace("0").unwrap();
-    keys.go_to("Start").unwrap();
+    keys.tab_to("Warm-up").unwrap();
+    keys.replace_text("0").unwrap();
+    keys.tab_to("Start").unwrap();
     keys.press(&[Key::Enter]).unwrap();
     browser
-        .wait("location.hash === '#/run' && document.querySelector('main tbody tr')", PATIENCE)
+        .wait_for(
+            "location.hash === '#/run' && document.querySelector('main tbody tr')",
+            RUN_TIMEOUT,
+        )
         .unwrap();
-    is_at(&browser, "by keyboard");
-    let answers =
+    wait_for_focused_view(&browser, "by keyboard");
+    let has_responses =
         "Number(document.querySelector('.tile-note').innerText.replace(/\\D/g, '')) > 300";
-    browser.wait(answers, PATIENCE).unwrap();
-    keys.go_to("Stop").unwrap();
+    browser.wait_for(has_responses, RUN_TIMEOUT).unwrap();
+    keys.tab_to("Stop").unwrap();
     keys.press(&[Key::Enter]).unwrap();
-    browser.wait("location.hash.startsWith('#/run/')", PATIENCE).unwrap();
-    is_at(&browser, "by keyboard");
+    browser.wait_for("location.hash.startsWith('#/run/')", RUN_TIMEOUT).unwrap();
+    wait_for_focused_view(&browser, "by keyboard");
 
     // Select a part of the result, and show the result in another form.
-    keys.go_to("Latency over time").unwrap();
+    keys.tab_to("Latency over time").unwrap();
     keys.press(&[Key::Home]).unwrap();
     keys.press(&[Key::Shift, Key::Right]).unwrap();
     keys.press(&[Key::Enter]).unwrap();
-    browser.wait("document.querySelector('.selection tbody tr')", PATIENCE).unwrap();
+    browser.wait_for("document.querySelector('.selection tbody tr')", RUN_TIMEOUT).unwrap();
     let catch = "window.saved = []; const make = URL.createObjectURL;
         URL.createObjectURL = (blob) => { saved.push(blob); return make.call(URL, blob); };";
     browser.eval(catch, &[]).unwrap();
-    keys.go_to("Export").unwrap();
+    keys.tab_to("Export").unwrap();
     keys.press(&[Key::Enter]).unwrap();
-    keys.go_to("Markdown").unwrap();
+    keys.tab_to("Markdown").unwrap();
     keys.press(&[Key::Enter]).unwrap();
-    browser.wait("saved.length === 1", PATIENCE).unwrap();
+    browser.wait_for("saved.length === 1", RUN_TIMEOUT).unwrap();
 
     // Start another run with the page's keyboard shortcuts.
-    keys.write("n").unwrap();
-    is_at(&browser, "New run");
-    keys.go_to("Clients").unwrap();
+    keys.type_text("n").unwrap();
+    wait_for_focused_view(&browser, "New run");
+    keys.tab_to("Clients").unwrap();
     keys.press(&[Key::Control, Key::Enter]).unwrap();
     browser
-        .wait("location.hash === '#/run' && document.querySelector('main tbody tr')", PATIENCE)
+        .wait_for(
+            "location.hash === '#/run' && document.querySelector('main tbody tr')",
+            RUN_TIMEOUT,
+        )
         .unwrap();
-    keys.write("s").unwrap();
-    browser.wait("location.hash.startsWith('#/run/')", PATIENCE).unwrap();
+    keys.type_text("s").unwrap();
+    browser.wait_for("location.hash.startsWith('#/run/')", RUN_TIMEOUT).unwrap();
 
     // Compare both runs.
-    keys.write("r").unwrap();
-    is_at(&browser, "Runs");
+    keys.type_text("r").unwrap();
+    wait_for_focused_view(&browser, "Runs");
     browser
-        .wait("document.querySelectorAll('.table-runs tbody tr').length === 2", PATIENCE)
+        .wait_for("document.querySelectorAll('.table-runs tbody tr').length === 2", RUN_TIMEOUT)
         .unwrap();
-    keys.go_to("Choose all").unwrap();
-    keys.write(" ").unwrap();
-    keys.go_to("Compare 2").unwrap();
+    keys.tab_to("Choose all").unwrap();
+    keys.type_text(" ").unwrap();
+    keys.tab_to("Compare 2").unwrap();
     keys.press(&[Key::Enter]).unwrap();
-    is_at(&browser, "Comparison");
-    browser.wait("document.querySelector('main table tbody tr')", PATIENCE).unwrap();
+    wait_for_focused_view(&browser, "Comparison");
+    browser.wait_for("document.querySelector('main table tbody tr')", RUN_TIMEOUT).unwrap();
     assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
     cluster.stop().unwrap();
 }

@@ -4,21 +4,21 @@
 use std::path::Path;
 use std::time::Duration;
 
-use fwit_e2e::{Browser, Page};
+use fwit_e2e::{Browser, PageServer};
 use serde_json::{Value, json};
 
-use crate::clicks::{press, write_into};
+use crate::clicks::{click_button, fill_field};
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The names in the list, in order.
-const NAMES: &str =
+const RUN_NAMES_JS: &str =
     "[...document.querySelectorAll('.table-runs tbody th > a')].map((a) => a.innerText)";
 
 /// Opens the list with three runs, one each of oha, wrk and hey. Returns their ids.
-fn three_runs(browser: &Browser, page: &Page) -> Vec<String> {
+fn import_three_runs(browser: &Browser, page: &PageServer) -> Vec<String> {
     browser.open(&page.url("#/runs")).unwrap();
-    browser.wait("window.fwit", PATIENCE).unwrap();
+    browser.wait_for("window.fwit", WAIT_TIMEOUT).unwrap();
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../crates/import/tests/fixtures");
     let import = |file: &str| {
         let bytes = std::fs::read(folder.join(file)).unwrap();
@@ -29,85 +29,85 @@ fn three_runs(browser: &Browser, page: &Page) -> Vec<String> {
     };
     let ids: Vec<String> =
         ["oha/get.json", "wrk/latency.txt", "hey/get.csv"].into_iter().map(import).collect();
-    wait_for(browser, 3);
+    wait_for_run_names(browser, 3);
     ids
 }
 
 /// Waits until the list has this number of runs, and returns their names.
-fn wait_for(browser: &Browser, count: usize) -> Vec<String> {
-    let there = format!("{NAMES}.length === {count} && JSON.stringify({NAMES})");
-    let names = browser.wait(&there, PATIENCE).unwrap();
+fn wait_for_run_names(browser: &Browser, count: usize) -> Vec<String> {
+    let condition = format!("{RUN_NAMES_JS}.length === {count} && JSON.stringify({RUN_NAMES_JS})");
+    let names = browser.wait_for(&condition, WAIT_TIMEOUT).unwrap();
     serde_json::from_str(names.as_str().unwrap()).unwrap()
 }
 
 /// Clicks a button in a row: `labels`, `rename` or `delete`.
-fn press_in_row(browser: &Browser, what: &str, id: &str) {
-    let button = format!("document.getElementById('{what}-{id}')");
-    browser.wait(&button, PATIENCE).unwrap();
+fn click_row_button(browser: &Browser, action: &str, id: &str) {
+    let button = format!("document.getElementById('{action}-{id}')");
+    browser.wait_for(&button, WAIT_TIMEOUT).unwrap();
     browser.eval(&format!("{button}.focus(); {button}.click();"), &[]).unwrap();
 }
 
-fn label(browser: &Browser, id: &str, tags: &str, note: &str) {
-    press_in_row(browser, "labels", id);
-    browser.wait("document.querySelector('.labels-dialog[open]')", PATIENCE).unwrap();
-    write_into(browser, "labels-tags", tags);
-    write_into(browser, "labels-note", note);
-    press(browser, "Save");
-    browser.wait("!document.querySelector('.labels-dialog[open]')", PATIENCE).unwrap();
+fn set_tags_and_note(browser: &Browser, id: &str, tags: &str, note: &str) {
+    click_row_button(browser, "labels", id);
+    browser.wait_for("document.querySelector('.labels-dialog[open]')", WAIT_TIMEOUT).unwrap();
+    fill_field(browser, "labels-tags", tags);
+    fill_field(browser, "labels-note", note);
+    click_button(browser, "Save");
+    browser.wait_for("!document.querySelector('.labels-dialog[open]')", WAIT_TIMEOUT).unwrap();
 }
 
-fn rename(browser: &Browser, id: &str, name: &str) {
-    press_in_row(browser, "rename", id);
-    browser.wait("document.querySelector('.table-runs .rename input')", PATIENCE).unwrap();
+fn rename_run(browser: &Browser, id: &str, name: &str) {
+    click_row_button(browser, "rename", id);
+    browser.wait_for("document.querySelector('.table-runs .rename input')", WAIT_TIMEOUT).unwrap();
     let script = "const field = document.querySelector('.table-runs .rename input');
         field.value = args[0];
         field.dispatchEvent(new Event('input', { bubbles: true }));";
     browser.eval(script, &[json!(name)]).unwrap();
-    press(browser, "Rename");
-    browser.wait(&format!("{NAMES}.includes({})", json!(name)), PATIENCE).unwrap();
+    click_button(browser, "Rename");
+    browser.wait_for(&format!("{RUN_NAMES_JS}.includes({})", json!(name)), WAIT_TIMEOUT).unwrap();
 }
 
 /// Sends a key event, such as `/` or `Escape`.
-fn key(browser: &Browser, key: &str) {
+fn press_key(browser: &Browser, key: &str) {
     let down = match key {
         "Escape" => json!({ "type": "keyDown", "key": key, "windowsVirtualKeyCode": 27 }),
         _ => json!({ "type": "keyDown", "key": key, "text": key }),
     };
-    browser.devtools("Input.dispatchKeyEvent", &down).unwrap();
+    browser.send_devtools_command("Input.dispatchKeyEvent", &down).unwrap();
     let up = json!({ "type": "keyUp", "key": key });
-    browser.devtools("Input.dispatchKeyEvent", &up).unwrap();
+    browser.send_devtools_command("Input.dispatchKeyEvent", &up).unwrap();
 }
 
-fn is_focused(browser: &Browser, id: &str) {
-    browser.wait(&format!("document.activeElement?.id === '{id}'"), PATIENCE).unwrap();
+fn wait_for_focus(browser: &Browser, id: &str) {
+    browser.wait_for(&format!("document.activeElement?.id === '{id}'"), WAIT_TIMEOUT).unwrap();
 }
 
-fn hash(browser: &Browser) -> Value {
+fn location_hash(browser: &Browser) -> Value {
     browser.eval("return location.hash;", &[]).unwrap()
 }
 
 #[test]
 fn runs_are_found_labelled_sorted_and_renamed() {
-    let (page, browser) = (Page::serve().unwrap(), Browser::shared().unwrap());
-    let ids = three_runs(&browser, &page);
+    let (page, browser) = (PageServer::serve().unwrap(), Browser::from_pool().unwrap());
+    let ids = import_three_runs(&browser, &page);
 
     // Tags and a note. Too long ones are reported, and Escape changes nothing.
-    label(&browser, &ids[0], "Größe, base line", "After the update");
-    press_in_row(&browser, "labels", &ids[1]);
-    browser.wait("document.querySelector('.labels-dialog[open]')", PATIENCE).unwrap();
-    write_into(&browser, "labels-tags", &"x".repeat(41));
-    press(&browser, "Save");
-    let told =
+    set_tags_and_note(&browser, &ids[0], "Größe, base line", "After the update");
+    click_row_button(&browser, "labels", &ids[1]);
+    browser.wait_for("document.querySelector('.labels-dialog[open]')", WAIT_TIMEOUT).unwrap();
+    fill_field(&browser, "labels-tags", &"x".repeat(41));
+    click_button(&browser, "Save");
+    let shows_message =
         "document.querySelector('.labels-dialog [role=alert]').innerText.includes('41 characters')";
-    browser.wait(told, PATIENCE).unwrap();
-    key(&browser, "Escape");
-    browser.wait("!document.querySelector('.labels-dialog[open]')", PATIENCE).unwrap();
-    is_focused(&browser, &format!("labels-{}", ids[1]));
-    label(&browser, &ids[1], "base line", "");
+    browser.wait_for(shows_message, WAIT_TIMEOUT).unwrap();
+    press_key(&browser, "Escape");
+    browser.wait_for("!document.querySelector('.labels-dialog[open]')", WAIT_TIMEOUT).unwrap();
+    wait_for_focus(&browser, &format!("labels-{}", ids[1]));
+    set_tags_and_note(&browser, &ids[1], "base line", "");
 
     // Search, filters, and the address that contains them.
-    key(&browser, "/");
-    is_focused(&browser, "runs-search");
+    press_key(&browser, "/");
+    wait_for_focus(&browser, "runs-search");
     for (search, count) in [
         ("update", 1),
         ("tag:\"base line\"", 2),
@@ -116,32 +116,32 @@ fn runs_are_found_labelled_sorted_and_renamed() {
         ("is:imported", 3),
         ("tag:\"base line\" tool:oha", 1),
     ] {
-        write_into(&browser, "runs-search", search);
-        wait_for(&browser, count);
+        fill_field(&browser, "runs-search", search);
+        wait_for_run_names(&browser, count);
     }
     let count = "document.querySelector('.search-count').innerText === '1 of 3 runs'";
-    browser.wait(count, PATIENCE).unwrap();
-    let linked = hash(&browser);
+    browser.wait_for(count, WAIT_TIMEOUT).unwrap();
+    let linked = location_hash(&browser);
     assert!(linked.as_str().unwrap().starts_with("#/runs?q=tag"), "{linked}");
-    write_into(&browser, "runs-search", "is:simulated");
-    browser.wait("document.querySelector('.empty-found')", PATIENCE).unwrap();
-    press(&browser, "Clear the search");
-    wait_for(&browser, 3);
-    is_focused(&browser, "runs-search");
-    write_into(&browser, "runs-search", "x");
-    key(&browser, "Escape");
-    wait_for(&browser, 3);
-    assert_eq!(hash(&browser), json!("#/runs"));
+    fill_field(&browser, "runs-search", "is:simulated");
+    browser.wait_for("document.querySelector('.empty-found')", WAIT_TIMEOUT).unwrap();
+    click_button(&browser, "Clear the search");
+    wait_for_run_names(&browser, 3);
+    wait_for_focus(&browser, "runs-search");
+    fill_field(&browser, "runs-search", "x");
+    press_key(&browser, "Escape");
+    wait_for_run_names(&browser, 3);
+    assert_eq!(location_hash(&browser), json!("#/runs"));
     // A tag is a link, and Back returns from it.
     let tag = "[...document.querySelectorAll('.table-runs .tag')].find((t) => t.innerText.includes('Größe'))";
     browser.eval(&format!("({tag}).click();"), &[]).unwrap();
-    wait_for(&browser, 1);
+    wait_for_run_names(&browser, 1);
     browser.eval("history.back();", &[]).unwrap();
-    wait_for(&browser, 3);
+    wait_for_run_names(&browser, 3);
     browser.eval("location.hash = args[0];", &[linked]).unwrap();
-    wait_for(&browser, 1);
+    wait_for_run_names(&browser, 1);
     browser.eval("location.hash = '#/runs';", &[]).unwrap();
-    wait_for(&browser, 3);
+    wait_for_run_names(&browser, 3);
 
     // Names are sorted from A to Z, then in reverse. Numbers begin with the largest.
     let head = |name: &str| {
@@ -151,17 +151,17 @@ fn runs_are_found_labelled_sorted_and_renamed() {
         );
         browser.eval(&format!("({button}).click();"), &[]).unwrap();
         let sort = format!("return ({button}).closest('th').ariaSort;");
-        browser.wait(&format!("({button}).closest('th').ariaSort"), PATIENCE).unwrap();
+        browser.wait_for(&format!("({button}).closest('th').ariaSort"), WAIT_TIMEOUT).unwrap();
         browser.eval(&sort, &[]).unwrap()
     };
     assert_eq!(head("name"), json!("ascending"));
-    let names = wait_for(&browser, 3);
+    let names = wait_for_run_names(&browser, 3);
     let mut sorted = names.clone();
     sorted.sort_by_key(|name| name.to_lowercase());
     assert_eq!(names, sorted);
     assert_eq!(head("name"), json!("descending"));
     sorted.reverse();
-    assert_eq!(wait_for(&browser, 3), sorted);
+    assert_eq!(wait_for_run_names(&browser, 3), sorted);
     assert_eq!(head("per second"), json!("descending"));
 
     // F2 renames a row. Escape cancels, then another name is saved. The result's header shows the
@@ -169,11 +169,11 @@ fn runs_are_found_labelled_sorted_and_renamed() {
     let f2 = "document.getElementById(args[0]).dispatchEvent(
         new KeyboardEvent('keydown', { key: 'F2', bubbles: true }));";
     browser.eval(f2, &[json!(format!("delete-{}", ids[0]))]).unwrap();
-    browser.wait("document.activeElement?.closest('.rename')", PATIENCE).unwrap();
-    key(&browser, "Escape");
-    is_focused(&browser, &format!("rename-{}", ids[0]));
-    rename(&browser, &ids[0], "Of the night");
-    is_focused(&browser, &format!("rename-{}", ids[0]));
+    browser.wait_for("document.activeElement?.closest('.rename')", WAIT_TIMEOUT).unwrap();
+    press_key(&browser, "Escape");
+    wait_for_focus(&browser, &format!("rename-{}", ids[0]));
+    rename_run(&browser, &ids[0], "Of the night");
+    wait_for_focus(&browser, &format!("rename-{}", ids[0]));
     let file = browser.eval("return fwit.run(args[0]);", &[json!(ids[0])]).unwrap();
     assert_eq!(file["name"], "Of the night");
     let labels = json!({ "tags": ["Größe", "base line"], "note": "After the update" });
@@ -181,17 +181,17 @@ fn runs_are_found_labelled_sorted_and_renamed() {
     browser.eval("location.hash = `#/run/${args[0]}`;", &[json!(ids[0])]).unwrap();
     let head = "document.querySelector('h1')?.innerText === 'Of the night'
         && document.querySelector('.labels')?.innerText.includes('After the update')";
-    browser.wait(head, PATIENCE).unwrap();
+    browser.wait_for(head, WAIT_TIMEOUT).unwrap();
     assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
 }
 
 #[test]
-fn runs_are_deleted_brought_back_and_taken_elsewhere() {
-    let (page, browser) = (Page::serve().unwrap(), Browser::shared().unwrap());
-    let ids = three_runs(&browser, &page);
-    label(&browser, &ids[2], "kept", "of hey");
-    rename(&browser, &ids[2], "a / name: with “signs”");
-    let names = wait_for(&browser, 3);
+fn runs_can_be_deleted_restored_exported_and_reimported() {
+    let (page, browser) = (PageServer::serve().unwrap(), Browser::from_pool().unwrap());
+    let ids = import_three_runs(&browser, &page);
+    set_tags_and_note(&browser, &ids[2], "kept", "of hey");
+    rename_run(&browser, &ids[2], "a / name: with “signs”");
+    let names = wait_for_run_names(&browser, 3);
 
     // Delete one run. The focus moves to the next row, and Undo restores the run.
     let first = browser
@@ -199,11 +199,11 @@ fn runs_are_deleted_brought_back_and_taken_elsewhere() {
         .unwrap();
     let next =
         browser.eval("return document.querySelectorAll('[id^=delete-]')[1].id;", &[]).unwrap();
-    press_in_row(&browser, "delete", first.as_str().unwrap());
-    wait_for(&browser, 2);
-    is_focused(&browser, next.as_str().unwrap());
-    press(&browser, "Undo");
-    assert_eq!(wait_for(&browser, 3), names);
+    click_row_button(&browser, "delete", first.as_str().unwrap());
+    wait_for_run_names(&browser, 2);
+    wait_for_focus(&browser, next.as_str().unwrap());
+    click_button(&browser, "Undo");
+    assert_eq!(wait_for_run_names(&browser, 3), names);
 
     // Select a range with Shift and a click. Two runs are deleted at once, and one Undo restores
     // both.
@@ -212,12 +212,12 @@ fn runs_are_deleted_brought_back_and_taken_elsewhere() {
             new MouseEvent('click', { bubbles: true, cancelable: true, shiftKey: args[1] }));";
     browser.eval(click, &[json!(1), json!(false)]).unwrap();
     browser.eval(click, &[json!(2), json!(true)]).unwrap();
-    press(&browser, "Delete 2");
-    assert_eq!(wait_for(&browser, 1), names[..1]);
-    let told = "[...document.querySelectorAll('.notice')].some((n) => n.innerText.includes('2 runs deleted.'))";
-    browser.wait(told, PATIENCE).unwrap();
-    press(&browser, "Undo");
-    assert_eq!(wait_for(&browser, 3), names);
+    click_button(&browser, "Delete 2");
+    assert_eq!(wait_for_run_names(&browser, 1), names[..1]);
+    let shows_message = "[...document.querySelectorAll('.notice')].some((n) => n.innerText.includes('2 runs deleted.'))";
+    browser.wait_for(shows_message, WAIT_TIMEOUT).unwrap();
+    click_button(&browser, "Undo");
+    assert_eq!(wait_for_run_names(&browser, 3), names);
 
     // Export all runs as one zip file.
     let catch = "const make = URL.createObjectURL;
@@ -226,8 +226,8 @@ fn runs_are_deleted_brought_back_and_taken_elsewhere() {
             return make.call(URL, blob);
         };";
     browser.eval(catch, &[]).unwrap();
-    press(&browser, "Export all");
-    browser.wait("window.saved", PATIENCE).unwrap();
+    click_button(&browser, "Export all");
+    browser.wait_for("window.saved", WAIT_TIMEOUT).unwrap();
     let bytes =
         browser.eval("return [...new Uint8Array(await saved.arrayBuffer())];", &[]).unwrap();
     let bytes: Vec<u8> = serde_json::from_value(bytes).unwrap();
@@ -242,43 +242,45 @@ fn runs_are_deleted_brought_back_and_taken_elsewhere() {
     // Delete all runs. Importing the zip file restores them unchanged.
     let all = "document.querySelector('.table-runs thead .choose input').click();";
     browser.eval(all, &[]).unwrap();
-    press(&browser, "Delete 3");
+    click_button(&browser, "Delete 3");
     browser
-        .wait("document.querySelector('.empty h2')?.innerText === 'No runs yet'", PATIENCE)
+        .wait_for("document.querySelector('.empty h2')?.innerText === 'No runs yet'", WAIT_TIMEOUT)
         .unwrap();
     let import = "return (await fwit.import(saved, { name: 'all.zip' })).sort();";
-    let mut wanted = ids.clone();
-    wanted.sort();
-    assert_eq!(browser.eval(import, &[]).unwrap(), json!(wanted));
-    assert_eq!(wait_for(&browser, 3), names);
+    let mut expected = ids.clone();
+    expected.sort();
+    assert_eq!(browser.eval(import, &[]).unwrap(), json!(expected));
+    assert_eq!(wait_for_run_names(&browser, 3), names);
     // Importing the zip file again does not add runs.
-    assert_eq!(browser.eval(import, &[]).unwrap(), json!(wanted));
-    assert_eq!(wait_for(&browser, 3), names);
+    assert_eq!(browser.eval(import, &[]).unwrap(), json!(expected));
+    assert_eq!(wait_for_run_names(&browser, 3), names);
     let file = browser.eval("return fwit.run(args[0]);", &[json!(ids[2])]).unwrap();
     assert_eq!(file["labels"], json!({ "tags": ["kept"], "note": "of hey" }));
     assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
 }
 
 #[test]
-fn two_tabs_lose_nothing_of_each_others() {
-    let (page, browser) = (Page::serve().unwrap(), Browser::start().unwrap());
-    let ids = three_runs(&browser, &page);
+fn edits_in_two_tabs_do_not_overwrite_each_other() {
+    let (page, browser) = (PageServer::serve().unwrap(), Browser::start().unwrap());
+    let ids = import_three_runs(&browser, &page);
     // The first tab has the run open, with its labels in the dialog.
     browser.eval("return fwit.run(args[0]).then(() => 1);", &[json!(ids[0])]).unwrap();
-    press_in_row(&browser, "labels", &ids[0]);
-    browser.wait("document.querySelector('.labels-dialog[open]')", PATIENCE).unwrap();
-    write_into(&browser, "labels-tags", "first");
+    click_row_button(&browser, "labels", &ids[0]);
+    browser.wait_for("document.querySelector('.labels-dialog[open]')", WAIT_TIMEOUT).unwrap();
+    fill_field(&browser, "labels-tags", "first");
 
     let first = browser.new_tab().unwrap();
     browser.open(&page.url("#/runs")).unwrap();
-    wait_for(&browser, 3);
-    rename(&browser, &ids[0], "renamed there");
-    label(&browser, &ids[1], "second", "");
-    let second = browser.run("ask for the tab", async |client| client.window().await).unwrap();
+    wait_for_run_names(&browser, 3);
+    rename_run(&browser, &ids[0], "renamed there");
+    set_tags_and_note(&browser, &ids[1], "second", "");
+    let second = browser
+        .run_webdriver_command("ask for the tab", async |client| client.window().await)
+        .unwrap();
 
-    browser.show(first.clone()).unwrap();
-    press(&browser, "Save");
-    browser.wait("!document.querySelector('.labels-dialog[open]')", PATIENCE).unwrap();
+    browser.switch_to_tab(first.clone()).unwrap();
+    click_button(&browser, "Save");
+    browser.wait_for("!document.querySelector('.labels-dialog[open]')", WAIT_TIMEOUT).unwrap();
     let file = browser.eval("return fwit.run(args[0]);", &[json!(ids[0])]).unwrap();
     assert_eq!(
         (&file["name"], &file["labels"]["tags"]),
@@ -286,26 +288,29 @@ fn two_tabs_lose_nothing_of_each_others() {
     );
 
     // Both tabs change the same field. The second one to save gets a warning.
-    press_in_row(&browser, "labels", &ids[1]);
-    browser.wait("document.getElementById('labels-tags').value === 'second'", PATIENCE).unwrap();
-    write_into(&browser, "labels-tags", "mine");
-    browser.show(second).unwrap();
-    browser.wait(&format!("{NAMES}.includes('renamed there')"), PATIENCE).unwrap();
-    label(&browser, &ids[1], "theirs", "");
-    browser.show(first).unwrap();
-    press(&browser, "Save");
-    let told = "document.querySelector('.labels-dialog [role=alert]').innerText.includes('theirs')";
-    browser.wait(told, PATIENCE).unwrap();
-    press(&browser, "Save");
-    browser.wait("!document.querySelector('.labels-dialog[open]')", PATIENCE).unwrap();
+    click_row_button(&browser, "labels", &ids[1]);
+    browser
+        .wait_for("document.getElementById('labels-tags').value === 'second'", WAIT_TIMEOUT)
+        .unwrap();
+    fill_field(&browser, "labels-tags", "mine");
+    browser.switch_to_tab(second).unwrap();
+    browser.wait_for(&format!("{RUN_NAMES_JS}.includes('renamed there')"), WAIT_TIMEOUT).unwrap();
+    set_tags_and_note(&browser, &ids[1], "theirs", "");
+    browser.switch_to_tab(first).unwrap();
+    click_button(&browser, "Save");
+    let shows_message =
+        "document.querySelector('.labels-dialog [role=alert]').innerText.includes('theirs')";
+    browser.wait_for(shows_message, WAIT_TIMEOUT).unwrap();
+    click_button(&browser, "Save");
+    browser.wait_for("!document.querySelector('.labels-dialog[open]')", WAIT_TIMEOUT).unwrap();
     let file = browser.eval("return fwit.run(args[0]);", &[json!(ids[1])]).unwrap();
     assert_eq!(file["labels"]["tags"], json!(["mine"]));
     assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
 }
 
 #[test]
-fn a_tab_that_stands_in_the_way_of_an_upgrade_is_named_and_awaited() {
-    let (page, browser) = (Page::serve().unwrap(), Browser::start().unwrap());
+fn database_upgrade_blocked_by_another_tab_is_reported_and_retried() {
+    let (page, browser) = (PageServer::serve().unwrap(), Browser::start().unwrap());
     // A page of the same origin that has the first version of the database open, like an old fwit.
     browser.open(&page.url("null")).unwrap();
     let hold = "window.held = await new Promise((done, fail) => {
@@ -319,14 +324,20 @@ fn a_tab_that_stands_in_the_way_of_an_upgrade_is_named_and_awaited() {
     browser.console_errors().unwrap();
     let old = browser.new_tab().unwrap();
     browser.open(&page.url("#/runs")).unwrap();
-    let told = "document.querySelector('.note-warn')?.innerText.includes('close that tab')";
-    browser.wait(told, PATIENCE).unwrap();
-    let new = browser.run("ask for the tab", async |client| client.window().await).unwrap();
-    browser.show(old).unwrap();
+    let shows_message =
+        "document.querySelector('.note-warn')?.innerText.includes('close that tab')";
+    browser.wait_for(shows_message, WAIT_TIMEOUT).unwrap();
+    let new = browser
+        .run_webdriver_command("ask for the tab", async |client| client.window().await)
+        .unwrap();
+    browser.switch_to_tab(old).unwrap();
     browser.eval("held.close();", &[]).unwrap();
-    browser.show(new).unwrap();
+    browser.switch_to_tab(new).unwrap();
     browser
-        .wait("document.querySelector('.empty') && !document.querySelector('.note-warn')", PATIENCE)
+        .wait_for(
+            "document.querySelector('.empty') && !document.querySelector('.note-warn')",
+            WAIT_TIMEOUT,
+        )
         .unwrap();
 
     // This tab closes its database when a newer fwit upgrades it, and reports that on its next

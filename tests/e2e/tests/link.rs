@@ -1,24 +1,25 @@
 //! Links to results: the address includes the current selection, and another browser shows the same
 //! result from the link alone.
 
-use fwit_e2e::{Browser, Page};
+use fwit_e2e::{Browser, PageServer};
 
-use crate::clicks::press;
-use crate::runs::PATIENCE;
+use crate::clicks::click_button;
+use crate::runs::RUN_TIMEOUT;
 
 /// The rows of the table of operations.
-const TABLE: &str = "[...document.querySelector('#operations table').rows].map((row) => \
+const OPERATION_ROWS_JS: &str = "[...document.querySelector('#operations table').rows].map((row) => \
                      [...row.cells].map((cell) => cell.textContent.trim()))";
 
 /// The selected operations.
-const CHOSEN: &str = "[...document.querySelectorAll('.selection .chip[aria-pressed=true]')]
+const SELECTED_OPERATIONS_JS: &str =
+    "[...document.querySelectorAll('.selection .chip[aria-pressed=true]')]
     .map((chip) => chip.textContent).join()";
 
 #[test]
-fn a_result_is_sent_as_a_link_and_seen_as_it_was_looked_at() {
-    let (page, browser) = (Page::serve().unwrap(), Browser::shared().unwrap());
+fn shared_link_reproduces_result_and_selection() {
+    let (page, browser) = (PageServer::serve().unwrap(), Browser::from_pool().unwrap());
     browser.open(&page.url("#/runs")).unwrap();
-    browser.wait("window.fwit", PATIENCE).unwrap();
+    browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
     let simulate = "const plan = fwit.preset('three regions');
         plan.load.duration_s = 20;
         plan.name = 'to be sent';
@@ -27,71 +28,79 @@ fn a_result_is_sent_as_a_link_and_seen_as_it_was_looked_at() {
         return run.id;";
     let id = browser.eval(simulate, &[]).unwrap();
     let id = id.as_str().unwrap();
-    let op =
-        browser.wait("document.querySelector('.selection .chip')?.textContent", PATIENCE).unwrap();
+    let op = browser
+        .wait_for("document.querySelector('.selection .chip')?.textContent", RUN_TIMEOUT)
+        .unwrap();
     let op = op.as_str().unwrap();
 
     // The address changes without a new history entry, and a reload shows the same selection.
     let before = browser.eval("return history.length;", &[]).unwrap();
-    press(&browser, "All");
-    let look = "document.querySelector('.selection .chip').click();
+    click_button(&browser, "All");
+    let change_selection = "document.querySelector('.selection .chip').click();
         const measure = document.querySelector('.result .switch input:not(:checked)');
         measure.click();
         const series = document.querySelector('.chart-key[aria-pressed=true]');
         series.click();";
-    browser.eval(look, &[]).unwrap();
+    browser.eval(change_selection, &[]).unwrap();
     let followed = "/measure=.*op=.*hide=/.test(location.hash) && location.hash";
-    let address = browser.wait(followed, PATIENCE).unwrap();
+    let address = browser.wait_for(followed, RUN_TIMEOUT).unwrap();
     assert_eq!(browser.eval("return history.length;", &[]).unwrap(), before);
     browser.eval("location.reload();", &[]).unwrap();
-    browser.wait(&format!("window.fwit && {CHOSEN} === '{op}'"), PATIENCE).unwrap();
-    browser.wait("document.querySelector('.chart-key[aria-pressed=false]')", PATIENCE).unwrap();
+    browser
+        .wait_for(&format!("window.fwit && {SELECTED_OPERATIONS_JS} === '{op}'"), RUN_TIMEOUT)
+        .unwrap();
+    browser
+        .wait_for("document.querySelector('.chart-key[aria-pressed=false]')", RUN_TIMEOUT)
+        .unwrap();
     assert_eq!(browser.eval("return location.hash;", &[]).unwrap(), address);
     // Returning from another view also keeps the selection.
     browser.eval("location.hash = '#/runs';", &[]).unwrap();
-    browser.wait("document.querySelector('.table-runs')", PATIENCE).unwrap();
+    browser.wait_for("document.querySelector('.table-runs')", RUN_TIMEOUT).unwrap();
     browser.eval("history.back();", &[]).unwrap();
-    browser.wait(&format!("{CHOSEN} === '{op}'"), PATIENCE).unwrap();
+    browser.wait_for(&format!("{SELECTED_OPERATIONS_JS} === '{op}'"), RUN_TIMEOUT).unwrap();
 
     // The page shows what the link contains before it is copied.
-    press(&browser, "Link to this result");
-    let link = browser.wait("document.querySelector('.share-link')?.value", PATIENCE).unwrap();
+    click_button(&browser, "Link to this result");
+    let link =
+        browser.wait_for("document.querySelector('.share-link')?.value", RUN_TIMEOUT).unwrap();
     let link = link.as_str().unwrap().to_string();
     assert!(
         link.len() < 16_000 && link.starts_with(&page.url("#/link?show=all&measure=")),
         "{link}"
     );
-    let said = browser.eval("return document.querySelector('.share').innerText;", &[]).unwrap();
-    assert!(said.as_str().unwrap().contains("no API key"), "{said}");
+    let dialog_text =
+        browser.eval("return document.querySelector('.share').innerText;", &[]).unwrap();
+    assert!(dialog_text.as_str().unwrap().contains("no API key"), "{dialog_text}");
     browser.eval("document.querySelector('.share').close();", &[]).unwrap();
     // A worker computes the numbers of the selected operation.
-    let selected = format!("{TABLE}.length === 2 && {TABLE}");
-    let table = browser.wait(&selected, PATIENCE).unwrap();
+    let selected = format!("{OPERATION_ROWS_JS}.length === 2 && {OPERATION_ROWS_JS}");
+    let table = browser.wait_for(&selected, RUN_TIMEOUT).unwrap();
 
     // Another user's browser.
     let other = Browser::start().unwrap();
     other.open(&link).unwrap();
-    other.wait("document.querySelector('.from-link')", PATIENCE).unwrap();
-    assert_eq!(other.wait(&selected, PATIENCE).unwrap(), table);
-    other.wait(&format!("{CHOSEN} === '{op}'"), PATIENCE).unwrap();
+    other.wait_for("document.querySelector('.from-link')", RUN_TIMEOUT).unwrap();
+    assert_eq!(other.wait_for(&selected, RUN_TIMEOUT).unwrap(), table);
+    other.wait_for(&format!("{SELECTED_OPERATIONS_JS} === '{op}'"), RUN_TIMEOUT).unwrap();
     assert_eq!(
         other.eval("return document.querySelector('h1').innerText;", &[]).unwrap(),
         "to be sent"
     );
-    press(&other, "Keep it in your library");
-    other.wait(&format!("location.hash.startsWith('#/run/{id}?')"), PATIENCE).unwrap();
-    other.wait("document.querySelector('.result .labels')", PATIENCE).unwrap();
+    click_button(&other, "Keep it in your library");
+    other.wait_for(&format!("location.hash.startsWith('#/run/{id}?')"), RUN_TIMEOUT).unwrap();
+    other.wait_for("document.querySelector('.result .labels')", RUN_TIMEOUT).unwrap();
     other.eval("location.hash = '#/runs';", &[]).unwrap();
-    other.wait(&format!("document.getElementById('delete-{id}')"), PATIENCE).unwrap();
+    other.wait_for(&format!("document.getElementById('delete-{id}')"), RUN_TIMEOUT).unwrap();
 
     // A truncated link, and an invalid one.
-    for (cut, why) in
+    for (cut, reason) in
         [(&link[..link.len() - 300], "cut off"), (&page.url("#/link?run=x"), "no run")]
     {
         other.open("about:blank").unwrap();
         other.open(cut).unwrap();
-        let told = format!("document.querySelector('[role=alert]')?.innerText.includes('{why}')");
-        other.wait(&told, PATIENCE).unwrap();
+        let shows_error =
+            format!("document.querySelector('[role=alert]')?.innerText.includes('{reason}')");
+        other.wait_for(&shows_error, RUN_TIMEOUT).unwrap();
     }
     for browser in [&*browser, &other] {
         assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());

@@ -3,28 +3,28 @@
 use std::collections::BTreeMap;
 use std::time::Instant;
 
-use fwit_e2e::cluster::REDIRECTS;
-use fwit_e2e::{Browser, Cluster, Page, Python};
-use fwit_quantities::sample::Outcome;
+use fwit_e2e::cluster::REDIRECTS_KEY;
+use fwit_e2e::{Browser, PageServer, PythonEnv, TestCluster};
+use fwit_quantities::sample::RequestOutcome;
 use fwit_report::run::view::Measure;
 use fwit_run::wire::RunFile;
 use serde_json::{Value, json};
 
-use crate::runs::{PATIENCE, finish, merge, start};
+use crate::runs::{RUN_TIMEOUT, merge_plan_changes, start_run, wait_for_run};
 
 /// The preset `quick` (50 clients, all nine operations) for a cluster, with changes.
-fn plan(browser: &Browser, cluster: &Cluster, changes: Value) -> Value {
+fn quick_plan(browser: &Browser, cluster: &TestCluster, changes: Value) -> Value {
     let mut plan = browser.eval("return fwit.preset('quick');", &[]).unwrap();
-    let nodes = cluster.plan_nodes();
+    let nodes = cluster.plan_nodes_json();
     plan["cluster"]["nodes"] = nodes;
-    merge(&mut plan, changes);
+    merge_plan_changes(&mut plan, changes);
     plan
 }
 
 /// Waits until the cluster has received this number of requests for an operation.
-fn wait_until_asked(cluster: &Cluster, op: &str, times: u64) {
-    let deadline = Instant::now() + PATIENCE;
-    while cluster.asked().get(op).is_none_or(|n| *n < times) {
+fn wait_for_cluster_requests(cluster: &TestCluster, op: &str, times: u64) {
+    let deadline = Instant::now() + RUN_TIMEOUT;
+    while cluster.request_counts().get(op).is_none_or(|n| *n < times) {
         assert!(Instant::now() < deadline, "the load does not start");
         std::thread::sleep(std::time::Duration::from_millis(50));
     }
@@ -32,7 +32,7 @@ fn wait_until_asked(cluster: &Cluster, op: &str, times: u64) {
 
 /// Checks that the run's counts equal the cluster's, except for requests whose answer was not
 /// received.
-pub fn assert_counted_exactly(
+pub fn assert_counts_match_cluster(
     file: &RunFile,
     before: &BTreeMap<String, u64>,
     after: &BTreeMap<String, u64>,
@@ -52,17 +52,17 @@ pub fn assert_counted_exactly(
     }
 }
 
-fn leader_now(file: &RunFile) -> &str {
+fn final_leader_name(file: &RunFile) -> &str {
     &file.nodes.iter().find(|n| n.leads == Some(true)).expect("a leader at the end").name
 }
 
 #[test]
-fn fifty_clients_sticky_and_not() {
-    let page = Page::serve().unwrap();
-    let cluster = Cluster::start(3, &[]).unwrap();
-    let browser = Browser::shared().unwrap();
+fn counts_match_the_cluster_with_and_without_stickiness() {
+    let page = PageServer::serve().unwrap();
+    let cluster = TestCluster::start(3, &[]).unwrap();
+    let browser = Browser::from_pool().unwrap();
     browser.open(&page.url("#/runs")).unwrap();
-    browser.wait("window.fwit", PATIENCE).unwrap();
+    browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
     assert_eq!(
         browser.eval("return document.documentElement.dataset.fwit;", &[]).unwrap(),
         json!("idle")
@@ -70,31 +70,33 @@ fn fifty_clients_sticky_and_not() {
 
     let mut texts = Vec::new();
     for sticky in [true, false] {
-        let before = cluster.asked();
+        let before = cluster.request_counts();
         let name = if sticky { "sticky" } else { "not sticky" };
         let changes = json!({ "name": name, "disable_leader_stickiness": !sticky,
             "load": { "warmup_s": 0, "duration_s": 5 } });
-        start(&browser, &plan(&browser, &cluster, changes));
-        browser.wait("document.documentElement.dataset.fwit === 'running'", PATIENCE).unwrap();
-        let (text, file, view) = finish(&browser);
-        let after = cluster.asked();
-        assert_counted_exactly(&file, &before, &after);
+        start_run(&browser, &quick_plan(&browser, &cluster, changes));
+        browser
+            .wait_for("document.documentElement.dataset.fwit === 'running'", RUN_TIMEOUT)
+            .unwrap();
+        let (text, file, view) = wait_for_run(&browser);
+        let after = cluster.request_counts();
+        assert_counts_match_cluster(&file, &before, &after);
         assert_eq!(view.total.errors(), 0, "{:?}", view.errors);
         assert!((view.window.measured_s - 5.0).abs() < 0.5 && view.clients.len() == 50);
 
         // Times are from Resource Timing, except for the last request of a client, whose entry may
         // come too late. Service time and wait add up to the response time.
         let sources = file.time_sources;
-        assert_eq!(sources.wire + sources.page_clock, view.total.answers());
+        assert_eq!(sources.wire + sources.page_clock, view.total.successes());
         assert!(sources.page_clock <= 50, "{sources:?}");
         let (wait, response) = (view.total.wait.mean_us, view.total.response.mean_us);
         assert!(view.total.service.mean_us + wait <= response * 1.02, "{:?}", view.total);
 
         // The number of redirects matches the nodes' counts, except for those in progress at the
         // end of the run.
-        let leader = leader_now(&file).to_string();
+        let leader = final_leader_name(&file).to_string();
         let redirected: u64 = file.counts.iter().map(|c| c.redirected).sum();
-        let sent = after.get(REDIRECTS).unwrap_or(&0) - before.get(REDIRECTS).unwrap_or(&0);
+        let sent = after.get(REDIRECTS_KEY).unwrap_or(&0) - before.get(REDIRECTS_KEY).unwrap_or(&0);
         assert!(
             (redirected..=redirected + 50).contains(&sent),
             "{redirected} redirects, {sent} by the nodes"
@@ -106,16 +108,16 @@ fn fifty_clients_sticky_and_not() {
                 sent <= elsewhere,
                 "{sent} redirects of {elsewhere} clients that began elsewhere"
             );
-            let latched = file.clients.iter().filter(|e| e.latched.is_some()).count() as u64;
+            let latched = file.clients.iter().filter(|e| e.sticky_node.is_some()).count() as u64;
             assert!(latched >= redirected, "{latched} on the leader, {redirected} redirects");
-            let astray: Vec<_> = file
+            let on_wrong_node: Vec<_> = file
                 .clients
                 .iter()
-                .filter(|e| e.latched.as_ref().is_some_and(|l| *l != leader))
+                .filter(|e| e.sticky_node.as_ref().is_some_and(|l| *l != leader))
                 .collect();
-            assert!(astray.is_empty(), "not on {leader}: {astray:?}");
+            assert!(on_wrong_node.is_empty(), "not on {leader}: {on_wrong_node:?}");
         } else {
-            assert!(file.clients.iter().all(|e| e.latched.is_none()));
+            assert!(file.clients.iter().all(|e| e.sticky_node.is_none()));
             // More than one redirect per client, since clients are not sticky.
             assert!(
                 elsewhere > 10 && redirected > elsewhere,
@@ -135,14 +137,14 @@ fn fifty_clients_sticky_and_not() {
     // A saved file gives the same numbers when it is opened again.
     let (text, view) = &texts[0];
     browser.open(&page.url("#/runs")).unwrap();
-    browser.wait("window.fwit", PATIENCE).unwrap();
+    browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
     let id = browser.eval("return fwit.open(args[0]);", &[json!(text)]).unwrap();
     assert_eq!(id, json!(view.id));
     let shown = browser
-        .wait(
+        .wait_for(
             "document.querySelector('main')?.innerText.includes('sticky') && \
                               document.querySelector('main').innerText",
-            PATIENCE,
+            RUN_TIMEOUT,
         )
         .unwrap();
     assert!(shown.as_str().unwrap().contains("set"), "{shown}");
@@ -153,14 +155,14 @@ fn fifty_clients_sticky_and_not() {
         );
         assert!(error.unwrap().as_str().is_some_and(|e| e.contains("This ")), "{broken:.40}");
     }
-    python_reads_the_same(text);
+    assert_python_decodes_same_histograms(text);
     assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
     cluster.stop().unwrap();
 }
 
 /// Checks that Python's `hdrhistogram` decodes the same counts and percentiles.
-fn python_reads_the_same(run: &str) {
-    let python = Python::ready().unwrap();
+fn assert_python_decodes_same_histograms(run: &str) {
+    let python = PythonEnv::install().unwrap();
     let script = "
 import json, sys
 from hdrh.histogram import HdrHistogram
@@ -171,11 +173,12 @@ for entry in json.load(sys.stdin)['latency']:
     (50, 90, 95, 99, 99.9)])
 print(json.dumps(out))
 ";
-    let read: Vec<Vec<u64>> = serde_json::from_str(&python.run(script, run).unwrap()).unwrap();
-    let (file, _) = fwit_report::run::open(run.as_bytes()).unwrap();
+    let read: Vec<Vec<u64>> =
+        serde_json::from_str(&python.run_script(script, run).unwrap()).unwrap();
+    let (file, _) = fwit_report::run::open_run(run.as_bytes()).unwrap();
     assert_eq!(read.len(), file.latency.len());
     for (python, entry) in read.iter().zip(&file.latency) {
-        let ours = entry.hist.histogram();
+        let ours = entry.hist.to_histogram();
         // Python rounds the rank p n to the nearest integer, while HdrHistogram rounds up. Use
         // Python's rank here.
         let at = |p: f64| {
@@ -200,31 +203,38 @@ print(json.dumps(out))
 
 #[test]
 fn a_stopped_run_is_a_valid_run() {
-    let page = Page::serve().unwrap();
-    let cluster = Cluster::start(3, &[]).unwrap();
-    let browser = Browser::shared().unwrap();
+    let page = PageServer::serve().unwrap();
+    let cluster = TestCluster::start(3, &[]).unwrap();
+    let browser = Browser::from_pool().unwrap();
     browser.open(&page.url("#/runs")).unwrap();
-    browser.wait("window.fwit", PATIENCE).unwrap();
-    start(
+    browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
+    start_run(
         &browser,
-        &plan(&browser, &cluster, json!({ "load": { "warmup_s": 0, "duration_s": 600 } })),
+        &quick_plan(&browser, &cluster, json!({ "load": { "warmup_s": 0, "duration_s": 600 } })),
     );
-    browser.wait("document.documentElement.dataset.fwit === 'running'", PATIENCE).unwrap();
+    browser.wait_for("document.documentElement.dataset.fwit === 'running'", RUN_TIMEOUT).unwrap();
     // The live view shows answers before the run is stopped.
     browser
-        .wait("/answers|throughput/i.test(document.querySelector('main').innerText)", PATIENCE)
+        .wait_for(
+            "/answers|throughput/i.test(document.querySelector('main').innerText)",
+            RUN_TIMEOUT,
+        )
         .unwrap();
-    wait_until_asked(&cluster, "set", 20);
+    wait_for_cluster_requests(&cluster, "set", 20);
     browser.eval("fwit.stop();", &[]).unwrap();
-    let (_, file, view) = finish(&browser);
-    assert_eq!(file.ended, fwit_report::run::view::Ended::Stopped);
-    assert!(view.total.answers() > 0 && view.window.measured_s < 600.0);
+    let (_, file, view) = wait_for_run(&browser);
+    assert_eq!(file.ended, fwit_report::run::view::RunEndReason::Stopped);
+    assert!(view.total.successes() > 0 && view.window.measured_s < 600.0);
     for measure in [Measure::Cluster, Measure::Service, Measure::Response] {
-        assert_eq!(view.total.measure(measure).count, view.total.answers());
+        assert_eq!(view.total.latency(measure).count, view.total.successes());
     }
     // Stop aborted these requests, so their full service times would have been longer.
     let cut = view.total.service.censored.map_or(0, |c| c.count);
-    assert_eq!(cut, view.total.count(Outcome::Aborted) + view.total.count(Outcome::Timeout));
+    assert_eq!(
+        cut,
+        view.total.outcome_count(RequestOutcome::Aborted)
+            + view.total.outcome_count(RequestOutcome::Timeout)
+    );
     let error = browser
         .eval(
             "return fwit.start({ cluster: { dialect: 'insi', nodes: [] }, load: \
@@ -238,28 +248,28 @@ fn a_stopped_run_is_a_valid_run() {
 
 #[cfg(unix)]
 #[test]
-fn the_leader_is_killed_in_mid_run() {
-    let page = Page::serve().unwrap();
-    let cluster = Cluster::start(3, &[]).unwrap();
-    let browser = Browser::shared().unwrap();
+fn run_continues_after_the_leader_is_killed() {
+    let page = PageServer::serve().unwrap();
+    let cluster = TestCluster::start(3, &[]).unwrap();
+    let browser = Browser::from_pool().unwrap();
     browser.open(&page.url("#/runs")).unwrap();
-    browser.wait("window.fwit", PATIENCE).unwrap();
+    browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
     let load = json!({ "entities": 21, "think_ms": 150, "warmup_s": 0, "duration_s": 600 });
     let changes = json!({ "load": load, "verify": true,
         "mix": { "set": 2, "get": 1, "blob_set": 2, "bump": 1, "publish": 1 }, "subscribers": 0 });
-    start(&browser, &plan(&browser, &cluster, changes));
-    wait_until_asked(&cluster, "blob_set", 80);
-    let dead = cluster.leader().unwrap().name.clone();
-    cluster.kill(&dead).unwrap();
+    start_run(&browser, &quick_plan(&browser, &cluster, changes));
+    wait_for_cluster_requests(&cluster, "blob_set", 80);
+    let dead = cluster.initial_leader().unwrap().name.clone();
+    cluster.kill_node(&dead).unwrap();
     // The two remaining nodes elect a new leader, and the load continues there.
-    let served = cluster.asked().get("blob_set").copied().unwrap_or_default();
-    wait_until_asked(&cluster, "blob_set", served + 200);
+    let served = cluster.request_counts().get("blob_set").copied().unwrap_or_default();
+    wait_for_cluster_requests(&cluster, "blob_set", served + 200);
     let at = "return performance.now();";
     let before = browser.eval(at, &[]).unwrap().as_f64().unwrap();
-    browser.wait(&format!("performance.now() > {before} + 3000"), PATIENCE).unwrap();
+    browser.wait_for(&format!("performance.now() > {before} + 3000"), RUN_TIMEOUT).unwrap();
     browser.eval("fwit.stop();", &[]).unwrap();
-    let (_, file, view) = finish(&browser);
-    let leader = leader_now(&file);
+    let (_, file, view) = wait_for_run(&browser);
+    let leader = final_leader_name(&file);
     assert_ne!(leader, dead);
     // In the last two full seconds there are answers and no errors, and all clients use the new
     // leader.
@@ -271,14 +281,14 @@ fn the_leader_is_killed_in_mid_run() {
         view.seconds
     );
     assert!(
-        file.clients.iter().all(|e| e.latched.as_deref().unwrap_or(&e.home) == leader),
+        file.clients.iter().all(|e| e.sticky_node.as_deref().unwrap_or(&e.home) == leader),
         "{:?}",
         view.nodes
     );
     // Errors have the correct class.
     assert!(view.total.errors() > 0);
     for e in &view.errors {
-        use fwit_quantities::sample::Outcome::{Network, NotLeader, Unavailable};
+        use fwit_quantities::sample::RequestOutcome::{Network, NotLeader, Unavailable};
         // While there is no leader, a node may still redirect to the old one.
         assert!(matches!(e.outcome, Network | NotLeader | Unavailable), "{e:?}");
     }
@@ -286,8 +296,8 @@ fn the_leader_is_killed_in_mid_run() {
     // machine is so busy that another election happens in the meantime, some keys are not checked.
     let check = view.run.verification.unwrap();
     assert_eq!(check.missing, 0, "{check:?}");
-    let asked = check.present + check.unchecked;
-    assert!(check.present > 0 && asked >= file.totals["blob_set"].ok, "{check:?}");
-    println!("{} keys unchecked of {asked}", check.unchecked);
+    let read_back = check.present + check.unchecked;
+    assert!(check.present > 0 && read_back >= file.totals["blob_set"].ok, "{check:?}");
+    println!("{} keys unchecked of {read_back}", check.unchecked);
     cluster.stop().unwrap();
 }

@@ -1,56 +1,56 @@
 //! The form says what is wrong with each node, and answers questions without a cluster.
 
-use fwit_e2e::{Browser, Cluster, Page};
+use fwit_e2e::{Browser, PageServer, TestCluster};
 use serde_json::json;
 
-use crate::clicks::{press, write_into};
-use crate::runs::PATIENCE;
+use crate::clicks::{click_button, fill_field};
+use crate::runs::RUN_TIMEOUT;
 
-fn shows(browser: &Browser, selector: &str, text: &str) {
+fn wait_for_text(browser: &Browser, selector: &str, text: &str) {
     let found =
         format!("document.querySelector('{selector}')?.textContent.includes({})", json!(text));
-    browser.wait(&found, PATIENCE).unwrap();
+    browser.wait_for(&found, RUN_TIMEOUT).unwrap();
 }
 
 #[test]
-fn start_asks_for_a_missing_key_and_a_typed_key_is_tried() {
-    let (page, browser) = (Page::serve().unwrap(), Browser::shared().unwrap());
-    let cluster = Cluster::start(1, &["--api-key", "right"]).unwrap();
-    browser.open(&page.url(&format!("#/?nodes={}", cluster.link()))).unwrap();
-    shows(&browser, ".node-states", "needs an API key");
-    press(&browser, "Start");
-    shows(&browser, ".actions", "A valid API key is needed for n1.");
-    write_into(&browser, "f-api-key", "wrong");
-    shows(&browser, ".node-states", "refuses this API key");
-    browser.wait("!document.getElementById('silent-nodes')", PATIENCE).unwrap();
-    write_into(&browser, "f-api-key", "right");
-    shows(&browser, ".node-states", "leader");
+fn form_requires_api_key_and_validates_it() {
+    let (page, browser) = (PageServer::serve().unwrap(), Browser::from_pool().unwrap());
+    let cluster = TestCluster::start(1, &["--api-key", "right"]).unwrap();
+    browser.open(&page.url(&format!("#/?nodes={}", cluster.nodes_link_param()))).unwrap();
+    wait_for_text(&browser, ".node-states", "needs an API key");
+    click_button(&browser, "Start");
+    wait_for_text(&browser, ".actions", "A valid API key is needed for n1.");
+    fill_field(&browser, "f-api-key", "wrong");
+    wait_for_text(&browser, ".node-states", "refuses this API key");
+    browser.wait_for("!document.getElementById('silent-nodes')", RUN_TIMEOUT).unwrap();
+    fill_field(&browser, "f-api-key", "right");
+    wait_for_text(&browser, ".node-states", "leader");
 }
 
 #[test]
-fn a_visitor_without_a_cluster_finds_lost_values_and_no_node_is_asked() {
-    let (page, browser) = (Page::serve().unwrap(), Browser::shared().unwrap());
+fn simulated_examples_run_without_contacting_a_node() {
+    let (page, browser) = (PageServer::serve().unwrap(), Browser::from_pool().unwrap());
     browser.open(&page.url("#/")).unwrap();
-    shows(&browser, ".examples", "No cluster yet?");
+    wait_for_text(&browser, ".examples", "No cluster yet?");
     // Timers fire in order, and the form's is shorter.
-    let asked = "await new Promise((done) => setTimeout(done, 600));
+    let contacted_script = "await new Promise((done) => setTimeout(done, 600));
         return [document.querySelector('.node-states').textContent,
             performance.getEntriesByType('resource').some(({ name }) => /:7101\\/|worker_loader/.test(name))];";
-    assert_eq!(browser.eval(asked, &[]).unwrap(), json!(["", false]));
+    assert_eq!(browser.eval(contacted_script, &[]).unwrap(), json!(["", false]));
     browser.eval("document.querySelectorAll('[name=cluster]')[1].click();", &[]).unwrap();
-    shows(&browser, ".actions", "for 10");
-    press(&browser, "Undo");
-    shows(&browser, ".actions", "for 20 s");
-    press(&browser, "Does this database lose values?");
-    browser.wait("document.querySelector('#correctness .chart-plot')", PATIENCE).unwrap();
-    shows(&browser, ".answer", "The cluster loses");
-    for (question, answer) in [
+    wait_for_text(&browser, ".actions", "for 10");
+    click_button(&browser, "Undo");
+    wait_for_text(&browser, ".actions", "for 20 s");
+    click_button(&browser, "Does this database lose values?");
+    browser.wait_for("document.querySelector('#correctness .chart-plot')", RUN_TIMEOUT).unwrap();
+    wait_for_text(&browser, ".answer", "The cluster loses");
+    for (question, headline) in [
         ("What does a far leader cost?", "Reads take"),
         ("Should clients stick to the leader?", "Send reads to a nearby node"),
         ("How much load does a cluster sustain?", "The cluster sustains"),
     ] {
         browser.open(&page.url("#/")).unwrap();
-        press(&browser, question);
-        shows(&browser, ".answer", answer);
+        click_button(&browser, question);
+        wait_for_text(&browser, ".answer", headline);
     }
 }

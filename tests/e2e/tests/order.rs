@@ -10,29 +10,29 @@ use std::sync::{Arc, Mutex};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use fwit_e2e::{Browser, Cluster, Etcd, Page, Webdis};
-use fwit_engine::order::{Event, Orders, Promise};
+use fwit_e2e::{Browser, EtcdCluster, PageServer, TestCluster, WebdisCluster};
+use fwit_engine::order::{LinearizabilityChecker, ReadGuarantee, TimedOperation};
 use fwit_quantities::units::Micros;
-use fwit_run::verification::Linearizable;
-use fwit_stats::random::Stream;
+use fwit_run::verification::LinearizabilityResult;
+use fwit_stats::random::RandomStream;
 use reqwest::blocking::Client;
 use serde_json::{Value, json};
 
 use fwit_test_support::checker;
 
-use crate::runs::{PATIENCE, finish, open, start};
+use crate::runs::{RUN_TIMEOUT, open_library, start_run, wait_for_run};
 
 /// Length of one run's measured window, seconds. Several runs follow each other.
-const SECONDS: u64 = 90;
+const RUN_DURATION_S: u64 = 90;
 /// Number of failovers to try.
-const TRIES: usize = 10;
+const FAILOVER_ATTEMPTS: usize = 10;
 
-fn runs() -> u64 {
+fn run_count_from_env() -> u64 {
     let seconds = std::env::var("FWIT_ORDER_S").expect("FWIT_ORDER_S says how long");
-    seconds.parse::<u64>().expect("FWIT_ORDER_S is a number").div_ceil(SECONDS)
+    seconds.parse::<u64>().expect("FWIT_ORDER_S is a number").div_ceil(RUN_DURATION_S)
 }
 
-fn plan(protocol: &str, nodes: &Value, seconds: u64, mix: &Value) -> Value {
+fn verified_plan(protocol: &str, nodes: &Value, seconds: u64, mix: &Value) -> Value {
     json!({
         "format": "fwit-plan", "name": "order",
         "cluster": { "dialect": protocol, "nodes": nodes },
@@ -42,27 +42,27 @@ fn plan(protocol: &str, nodes: &Value, seconds: u64, mix: &Value) -> Value {
 }
 
 /// The finished run's linearizability result, and its number of failed requests.
-fn found(browser: &Browser) -> (Linearizable, u64) {
-    let (_, file, view) = finish(browser);
-    let found = file.verification.unwrap();
-    println!("{} errors; {:?}", view.total.errors(), found.linearizable);
-    (found.linearizable.unwrap(), view.total.errors())
+fn await_linearizability_result(browser: &Browser) -> (LinearizabilityResult, u64) {
+    let (_, file, view) = wait_for_run(browser);
+    let verification = file.verification.unwrap();
+    println!("{} errors; {:?}", view.total.errors(), verification.linearizable);
+    (verification.linearizable.unwrap(), view.total.errors())
 }
 
 #[test]
 #[ignore = "takes ten minutes: `cargo xtask prove order` runs it"]
-fn a_cluster_whose_leader_is_killed_again_and_again_is_linearizable() {
-    let page = Page::serve().unwrap();
+fn local_cluster_is_linearizable_under_repeated_leader_kills() {
+    let page = PageServer::serve().unwrap();
     let origin = page.origin();
     let flags = ["--faults", "--restart-s", "1", "--reads", "newest", "--page-origin", &origin];
-    let cluster = Cluster::start(3, &flags).unwrap();
-    let browser = open(&page);
-    for _ in 0..runs() {
+    let cluster = TestCluster::start(3, &flags).unwrap();
+    let browser = open_library(&page);
+    for _ in 0..run_count_from_env() {
         let mix = json!({ "set": 1, "get": 2 });
-        let mut plan = plan("insi", &cluster.plan_nodes(), SECONDS, &mix);
+        let mut plan = verified_plan("insi", &cluster.plan_nodes_json(), RUN_DURATION_S, &mix);
         plan["chaos"] = json!(["every 20s: crash leader"]);
-        start(&browser, &plan);
-        let (order, errors) = found(&browser);
+        start_run(&browser, &plan);
+        let (order, errors) = await_linearizability_result(&browser);
         assert!(errors > 0, "no kill was felt");
         assert!(order.operations > 1_000 && order.not_checked.is_none(), "{order:?}");
         assert_eq!(order.broken, 0, "{order:?}");
@@ -71,21 +71,31 @@ fn a_cluster_whose_leader_is_killed_again_and_again_is_linearizable() {
 
 #[test]
 #[ignore = "takes ten minutes: `cargo xtask prove order` runs it"]
-fn etcd_whose_leader_is_killed_again_and_again_is_linearizable() {
-    let Some(mut etcd) = Etcd::start().unwrap() else { return };
-    let page = Page::serve().unwrap();
-    let browser = open(&page);
-    for _ in 0..runs() {
-        start(&browser, &plan("etcd", &etcd.nodes(), SECONDS, &json!({ "put": 1, "get": 2 })));
-        browser.wait("document.documentElement.dataset.fwit === 'running'", PATIENCE).unwrap();
-        for _ in 0..SECONDS / 20 {
+fn etcd_is_linearizable_under_repeated_leader_kills() {
+    let Some(mut etcd) = EtcdCluster::start().unwrap() else { return };
+    let page = PageServer::serve().unwrap();
+    let browser = open_library(&page);
+    for _ in 0..run_count_from_env() {
+        start_run(
+            &browser,
+            &verified_plan(
+                "etcd",
+                &etcd.plan_nodes_json(),
+                RUN_DURATION_S,
+                &json!({ "put": 1, "get": 2 }),
+            ),
+        );
+        browser
+            .wait_for("document.documentElement.dataset.fwit === 'running'", RUN_TIMEOUT)
+            .unwrap();
+        for _ in 0..RUN_DURATION_S / 20 {
             thread::sleep(Duration::from_secs(15));
-            let leader = etcd.leader().unwrap();
-            etcd.kill(leader);
+            let leader = etcd.leader_index().unwrap();
+            etcd.kill_member(leader);
             thread::sleep(Duration::from_secs(5));
-            etcd.restart(leader).unwrap();
+            etcd.restart_member(leader).unwrap();
         }
-        let (order, errors) = found(&browser);
+        let (order, errors) = await_linearizability_result(&browser);
         assert!(errors > 0, "no kill was felt");
         assert!(order.operations > 1_000 && order.not_checked.is_none(), "{order:?}");
         assert_eq!(order.broken, 0, "{order:?}");
@@ -93,16 +103,16 @@ fn etcd_whose_leader_is_killed_again_and_again_is_linearizable() {
 }
 
 /// Sends a write or a read to a node, and returns the value.
-fn ask(client: &Client, node: &str, key: &str, write: Option<u64>) -> Option<u64> {
+fn send_read_or_write(client: &Client, node: &str, key: &str, write: Option<u64>) -> Option<u64> {
     let api = format!("{node}/db/api/v1");
     let Some(value) = write else {
-        let answer = client.get(format!("{api}/get?key={key}")).send().unwrap().text().unwrap();
-        let answer: Value = serde_json::from_str(&answer).unwrap_or_default();
-        return answer["data"].as_str()?.parse().ok();
+        let response = client.get(format!("{api}/get?key={key}")).send().unwrap().text().unwrap();
+        let response: Value = serde_json::from_str(&response).unwrap_or_default();
+        return response["data"].as_str()?.parse().ok();
     };
     let body = json!({ "key": key, "value": value.to_string() }).to_string();
-    let answer = client.post(format!("{api}/set")).body(body).send().unwrap();
-    assert!(answer.status().is_success(), "{answer:?}");
+    let response = client.post(format!("{api}/set")).body(body).send().unwrap();
+    assert!(response.status().is_success(), "{response:?}");
     Some(value)
 }
 
@@ -110,47 +120,49 @@ fn ask(client: &Client, node: &str, key: &str, write: Option<u64>) -> Option<u64
 #[test]
 #[ignore = "takes a minute: `cargo xtask prove order` runs it"]
 fn another_checker_agrees_on_histories_of_the_local_cluster() {
-    let cluster = Cluster::start(3, &["--hop-ms", "4"]).unwrap();
+    let cluster = TestCluster::start(3, &["--hop-ms", "4"]).unwrap();
     let nodes: Vec<String> = cluster.nodes().iter().map(|node| node.url.clone()).collect();
     let (client, start) = (Client::new(), Instant::now());
     let mut wrong = 0;
     for history in 0..400 {
         let key = format!("history-{history}");
-        let one = |who: u32| {
-            let mut random = Stream::new(history, "local", who.into());
+        let run_client = |client_id: u32| {
+            let mut random = RandomStream::new(history, "local", client_id.into());
             let mut ops = Vec::new();
             for number in 0..4 {
-                let write = (random.below(3) == 0).then_some(u64::from(10 * who + number + 1));
-                let node = &nodes[random.below(3) as usize];
+                let write = (random.uniform_below(3) == 0)
+                    .then_some(u64::from(10 * client_id + number + 1));
+                let node = &nodes[random.uniform_below(3) as usize];
                 let began = start.elapsed().as_micros() as u64;
-                let value = ask(&client, node, &key, write);
+                let value = send_read_or_write(&client, node, &key, write);
                 let ended = start.elapsed().as_micros() as u64;
                 // The check ignores reads that found no value.
-                ops.extend(value.map(|value| (who, write.is_some(), value, began, ended)));
+                ops.extend(value.map(|value| (client_id, write.is_some(), value, began, ended)));
             }
             ops
         };
         let ops: Vec<_> = thread::scope(|scope| {
-            let one = &one;
-            let clients: Vec<_> = (0..4).map(|who| scope.spawn(move || one(who))).collect();
+            let run_client = &run_client;
+            let clients: Vec<_> =
+                (0..4).map(|client_id| scope.spawn(move || run_client(client_id))).collect();
             clients.into_iter().flat_map(|client| client.join().unwrap()).collect()
         });
-        let mut orders = Orders::default();
-        let event = |writes, began| Event::new(writes, 0, 0, 0, Micros(began));
+        let mut orders = LinearizabilityChecker::default();
+        let event = |writes, began| TimedOperation::new(writes, 0, 0, 0, Micros(began));
         for (_, _, value, began, ended) in ops.iter().filter(|op| op.1) {
-            orders.write(&key, *value, event(true, *began));
-            orders.written(&key, *value, Micros(*ended));
+            orders.record_write_start(&key, *value, event(true, *began));
+            orders.record_write_acknowledged(&key, *value, Micros(*ended));
         }
         for (_, _, value, began, ended) in ops.iter().filter(|op| !op.1) {
-            let read = event(false, *began).until(Micros(*ended));
-            orders.read(&key, *value, read, Promise::Newest);
+            let read = event(false, *began).with_end(Micros(*ended));
+            orders.record_read(&key, *value, read, ReadGuarantee::Linearizable);
         }
-        orders.finish(None);
-        let each = ops.iter().map(|(who, writes, value, began, ended)| {
-            (*who as usize, *writes, *value, *began, *ended)
+        orders.check_all_keys(None);
+        let each = ops.iter().map(|(client_id, writes, value, began, ended)| {
+            (*client_id as usize, *writes, *value, *began, *ended)
         });
         let theirs = checker::is_linearizable(each);
-        assert_eq!(orders.wrong() == 0, theirs, "{ops:?}");
+        assert_eq!(orders.violating_key_count() == 0, theirs, "{ops:?}");
         wrong += u32::from(!theirs);
     }
     println!("400 histories, {wrong} not linearizable");
@@ -159,18 +171,18 @@ fn another_checker_agrees_on_histories_of_the_local_cluster() {
 
 /// A TCP proxy with a fixed address and a changeable target port, like a virtual IP address or a
 /// load balancer.
-struct Address {
+struct SwitchableProxy {
     port: u16,
-    to: Arc<AtomicU16>,
-    open: Arc<Mutex<Vec<TcpStream>>>,
+    target_port: Arc<AtomicU16>,
+    connections: Arc<Mutex<Vec<TcpStream>>>,
 }
 
-impl Address {
+impl SwitchableProxy {
     fn new(to: u16) -> io::Result<Self> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
         let port = listener.local_addr()?.port();
-        let (to, open) = (Arc::new(AtomicU16::new(to)), Arc::new(Mutex::new(Vec::new())));
-        let address = Self { port, to: to.clone(), open: open.clone() };
+        let (to, connections) = (Arc::new(AtomicU16::new(to)), Arc::new(Mutex::new(Vec::new())));
+        let proxy = Self { port, target_port: to.clone(), connections: connections.clone() };
         // The thread ends with the test process.
         thread::spawn(move || {
             for client in listener.incoming().flatten() {
@@ -178,7 +190,7 @@ impl Address {
                 let Ok(server) = TcpStream::connect(to) else { continue };
                 for (from, into) in [(&client, &server), (&server, &client)] {
                     let (mut from, mut into) = (from.try_clone()?, into.try_clone()?);
-                    open.lock().unwrap().push(from.try_clone()?);
+                    connections.lock().unwrap().push(from.try_clone()?);
                     thread::spawn(move || {
                         // Either side may close the connection at any time.
                         let _ = io::copy(&mut from, &mut into);
@@ -188,12 +200,12 @@ impl Address {
             }
             io::Result::Ok(())
         });
-        Ok(address)
+        Ok(proxy)
     }
 
-    fn lead_to(&self, port: u16) {
-        self.to.store(port, Ordering::Relaxed);
-        for stream in self.open.lock().unwrap().drain(..) {
+    fn switch_to_port(&self, port: u16) {
+        self.target_port.store(port, Ordering::Relaxed);
+        for stream in self.connections.lock().unwrap().drain(..) {
             // The connection may already be closed.
             let _ = stream.shutdown(Shutdown::Both);
         }
@@ -202,23 +214,27 @@ impl Address {
 
 #[test]
 #[ignore = "takes four minutes: `cargo xtask prove order` runs it"]
-fn a_failover_of_redis_that_loses_writes_is_found_each_time() {
-    let page = Page::serve().unwrap();
-    let browser = open(&page);
+fn lossy_redis_failover_is_always_detected() {
+    let page = PageServer::serve().unwrap();
+    let browser = open_library(&page);
     let mut broken = Vec::new();
-    for _ in 0..TRIES {
-        let Some(mut redis) = Webdis::start().unwrap() else { return };
-        let address = Address::new(redis.port(0)).unwrap();
-        let nodes =
-            json!([{ "name": "redis", "url": format!("http://127.0.0.1:{}", address.port) }]);
-        start(&browser, &plan("redis-webdis", &nodes, 8, &json!({ "set": 1, "get": 2 })));
-        browser.wait("document.documentElement.dataset.fwit === 'running'", PATIENCE).unwrap();
+    for _ in 0..FAILOVER_ATTEMPTS {
+        let Some(mut redis) = WebdisCluster::start().unwrap() else { return };
+        let proxy = SwitchableProxy::new(redis.port(0)).unwrap();
+        let nodes = json!([{ "name": "redis", "url": format!("http://127.0.0.1:{}", proxy.port) }]);
+        start_run(
+            &browser,
+            &verified_plan("redis-webdis", &nodes, 8, &json!({ "set": 1, "get": 2 })),
+        );
+        browser
+            .wait_for("document.documentElement.dataset.fwit === 'running'", RUN_TIMEOUT)
+            .unwrap();
         thread::sleep(Duration::from_secs(4));
-        redis.get(1, "/REPLICAOF/NO/ONE").unwrap();
+        redis.get_json(1, "/REPLICAOF/NO/ONE").unwrap();
         thread::sleep(Duration::from_secs(1));
-        redis.kill(0);
-        address.lead_to(redis.port(1));
-        broken.push(found(&browser).0.broken);
+        redis.kill_redis(0);
+        proxy.switch_to_port(redis.port(1));
+        broken.push(await_linearizability_result(&browser).0.broken);
     }
     assert!(broken.iter().all(|keys| *keys > 0), "{broken:?}");
 }

@@ -6,7 +6,7 @@ use std::net::{TcpListener, TcpStream};
 use std::sync::{Arc, Mutex};
 
 /// A request, as passed to the handler.
-pub struct Asked {
+pub struct PlainRequest {
     /// The HTTP method in upper case.
     pub method: String,
     /// Path and query.
@@ -18,20 +18,20 @@ pub struct Asked {
 }
 
 /// Status line and body of an answer.
-pub type Answered = (&'static str, String);
+pub type PlainResponse = (&'static str, String);
 
 /// Open answers to `GET /stream…`. Data written to them is sent to their listeners.
-pub type Streams = Arc<Mutex<Vec<TcpStream>>>;
+pub type OpenStreams = Arc<Mutex<Vec<TcpStream>>>;
 
 /// Starts a server with this handler, which runs until the tests end. Returns its URL.
-pub fn serve(handler: impl Fn(&Asked) -> Answered + Send + Sync + 'static) -> String {
-    serve_streams(handler, &Streams::default())
+pub fn serve(handler: impl Fn(&PlainRequest) -> PlainResponse + Send + Sync + 'static) -> String {
+    serve_with_streams(handler, &OpenStreams::default())
 }
 
 /// Like [`serve`], with event streams.
-pub fn serve_streams(
-    handler: impl Fn(&Asked) -> Answered + Send + Sync + 'static,
-    streams: &Streams,
+pub fn serve_with_streams(
+    handler: impl Fn(&PlainRequest) -> PlainResponse + Send + Sync + 'static,
+    streams: &OpenStreams,
 ) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
@@ -40,21 +40,21 @@ pub fn serve_streams(
         for stream in listener.incoming().flatten() {
             let (handler, streams) = (handler.clone(), streams.clone());
             // The thread ends when the client disconnects.
-            std::thread::spawn(move || converse(stream, &*handler, &streams).ok());
+            std::thread::spawn(move || handle_connection(stream, &*handler, &streams).ok());
         }
     });
     url
 }
 
-fn converse(
+fn handle_connection(
     mut stream: TcpStream,
-    handler: &impl Fn(&Asked) -> Answered,
-    streams: &Streams,
+    handler: &impl Fn(&PlainRequest) -> PlainResponse,
+    streams: &OpenStreams,
 ) -> std::io::Result<()> {
     stream.set_nodelay(true)?;
     let mut reader = BufReader::new(stream.try_clone()?);
-    while let Some(asked) = read(&mut reader)? {
-        if asked.path.starts_with("/stream") {
+    while let Some(request) = read_request(&mut reader)? {
+        if request.path.starts_with("/stream") {
             let mut list = streams.lock().unwrap();
             write!(
                 stream,
@@ -64,26 +64,26 @@ fn converse(
             list.push(stream);
             return Ok(());
         }
-        let (status, answer) = handler(&asked);
+        let (status, body) = handler(&request);
         write!(
             stream,
             "HTTP/1.1 {status}\r\nContent-Length: {}\r\nAccess-Control-Allow-Origin: *\r\n\
              Access-Control-Allow-Methods: PUT, DELETE\r\nAccess-Control-Allow-Headers: \
-             Content-Type\r\nAccess-Control-Max-Age: 600\r\nTiming-Allow-Origin: *\r\n\r\n{answer}",
-            answer.len()
+             Content-Type\r\nAccess-Control-Max-Age: 600\r\nTiming-Allow-Origin: *\r\n\r\n{body}",
+            body.len()
         )?;
     }
     Ok(())
 }
 
 /// Reads a request. Returns `None` if the connection was closed.
-pub fn read(reader: &mut impl BufRead) -> std::io::Result<Option<Asked>> {
+pub fn read_request(reader: &mut impl BufRead) -> std::io::Result<Option<PlainRequest>> {
     let mut line = String::new();
     if reader.read_line(&mut line)? == 0 {
         return Ok(None);
     }
-    let mut words = line.split_whitespace().map(ToString::to_string);
-    let (method, path) = (words.next().unwrap_or_default(), words.next().unwrap_or_default());
+    let mut parts = line.split_whitespace().map(ToString::to_string);
+    let (method, path) = (parts.next().unwrap_or_default(), parts.next().unwrap_or_default());
     let (mut length, mut last_event_id) = (0, None);
     loop {
         let mut header = String::new();
@@ -104,5 +104,5 @@ pub fn read(reader: &mut impl BufRead) -> std::io::Result<Option<Asked>> {
     let mut body = vec![0; length];
     reader.read_exact(&mut body)?;
     let body = String::from_utf8_lossy(&body).into_owned();
-    Ok(Some(Asked { method, path, body, last_event_id }))
+    Ok(Some(PlainRequest { method, path, body, last_event_id }))
 }

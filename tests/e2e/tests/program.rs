@@ -7,19 +7,19 @@ use std::io::{BufRead as _, BufReader};
 use std::path::Path;
 use std::process::{Command, Output, Stdio};
 
-use fwit_e2e::{Browser, Cluster, Page, program};
-use fwit_report::run::view::Ended;
+use fwit_e2e::{Browser, PageServer, TestCluster, fwit_binary_path};
+use fwit_report::run::view::RunEndReason;
 use serde_json::json;
 use tempfile::TempDir;
 
-use crate::load::assert_counted_exactly;
-use crate::runs::PATIENCE;
+use crate::load::assert_counts_match_cluster;
+use crate::runs::RUN_TIMEOUT;
 
 /// A plan for the cluster as a file.
-fn plan(folder: &Path, cluster: &Cluster, seconds: u32, threshold: &str) {
+fn write_plan_file(folder: &Path, cluster: &TestCluster, seconds: u32, threshold: &str) {
     let plan = json!({
         "format": "fwit-plan", "name": "script",
-        "cluster": { "dialect": "insi", "nodes": cluster.plan_nodes() },
+        "cluster": { "dialect": "insi", "nodes": cluster.plan_nodes_json() },
         "load": { "entities": 6, "think_ms": 80, "warmup_s": 1, "duration_s": seconds },
         "mix": { "get": 3, "set": 1 },
         "subscribers": 0,
@@ -29,88 +29,90 @@ fn plan(folder: &Path, cluster: &Cluster, seconds: u32, threshold: &str) {
 }
 
 /// `fwit run plan.json`, with this machine's browser.
-pub fn fwit(folder: &Path, words: &[&str]) -> Command {
-    let of = |name: &str| std::env::var_os(name).unwrap_or_default();
-    in_browser([&of("CHROMEDRIVER"), &of("CHROME")], folder, words)
+pub fn fwit_run_command(folder: &Path, args: &[&str]) -> Command {
+    let env_var = |name: &str| std::env::var_os(name).unwrap_or_default();
+    browser_run_command([&env_var("CHROMEDRIVER"), &env_var("CHROME")], folder, args)
 }
 
-fn in_browser([driver, browser]: [&OsStr; 2], folder: &Path, words: &[&str]) -> Command {
-    let mut command = Command::new(program().unwrap());
-    command.args(["run", "plan.json", "-o", "run.fwit.json", "--page"]).arg(Page::built().unwrap());
+fn browser_run_command([driver, browser]: [&OsStr; 2], folder: &Path, args: &[&str]) -> Command {
+    let mut command = Command::new(fwit_binary_path().unwrap());
+    command
+        .args(["run", "plan.json", "-o", "run.fwit.json", "--page"])
+        .arg(PageServer::dist_folder().unwrap());
     command.arg("--driver").arg(driver).arg("--browser").arg(browser);
-    command.args(words).current_dir(folder).env_remove("GITHUB_STEP_SUMMARY").stdin(Stdio::null());
+    command.args(args).current_dir(folder).env_remove("GITHUB_STEP_SUMMARY").stdin(Stdio::null());
     command
 }
 
 /// `fwit run plan.json`, without a browser.
-fn native(folder: &Path) -> Command {
-    let mut command = Command::new(program().unwrap());
+fn native_run_command(folder: &Path) -> Command {
+    let mut command = Command::new(fwit_binary_path().unwrap());
     command.args(["run", "plan.json", "-o", "run.fwit.json", "--native"]);
     command.current_dir(folder).env_remove("GITHUB_STEP_SUMMARY").stdin(Stdio::null());
     command
 }
 
 /// Exit code, and all that was said.
-pub fn said(output: &Output) -> (Option<i32>, String) {
+pub fn exit_code_and_output(output: &Output) -> (Option<i32>, String) {
     let text = [&output.stdout[..], &output.stderr[..]].concat();
     (output.status.code(), String::from_utf8(text).unwrap())
 }
 
 #[test]
-fn a_script_learns_from_the_exit_code() {
-    let (folder, cluster) = (TempDir::new().unwrap(), Cluster::start(3, &[]).unwrap());
+fn exit_code_reflects_the_outcome() {
+    let (folder, cluster) = (TempDir::new().unwrap(), TestCluster::start(3, &[]).unwrap());
     let folder = folder.path();
     // The same plan in a page and without: each run has the nodes' own counts.
-    for way in [fwit(folder, &[]), native(folder)] {
-        let (mut way, before) = (way, cluster.asked());
-        plan(folder, &cluster, 3, "errors < 50%");
-        let (code, text) = said(&way.output().unwrap());
+    for command in [fwit_run_command(folder, &[]), native_run_command(folder)] {
+        let (mut command, before) = (command, cluster.request_counts());
+        write_plan_file(folder, &cluster, 3, "errors < 50%");
+        let (code, text) = exit_code_and_output(&command.output().unwrap());
         assert!(code == Some(0) && text.contains("✓ errors < 50%"), "{code:?} {text}");
         assert!(!text.contains('\u{1b}'), "no colours in a pipe: {text}");
         let saved = fs::read(folder.join("run.fwit.json")).unwrap();
-        let (file, view) = fwit_report::run::open(&saved).unwrap();
+        let (file, view) = fwit_report::run::open_run(&saved).unwrap();
         assert_eq!(view.total.errors(), 0, "{:?}", view.errors);
-        assert_counted_exactly(&file, &before, &cluster.asked());
+        assert_counts_match_cluster(&file, &before, &cluster.request_counts());
     }
 
-    plan(folder, &cluster, 3, "get.service.p50 < 0.001ms");
-    let (code, text) = said(&native(folder).output().unwrap());
+    write_plan_file(folder, &cluster, 3, "get.service.p50 < 0.001ms");
+    let (code, text) = exit_code_and_output(&native_run_command(folder).output().unwrap());
     assert!(code == Some(99) && text.contains("✗ get.service.p50"), "{code:?} {text}");
 
     let missing = OsStr::new("/no/such/program");
-    let output = in_browser([missing, missing], folder, &[]).output().unwrap();
-    let (code, text) = said(&output);
+    let output = browser_run_command([missing, missing], folder, &[]).output().unwrap();
+    let (code, text) = exit_code_and_output(&output);
     assert!(code == Some(1) && text.contains("/no/such/program"), "{code:?} {text}");
     let driver = std::env::var_os("CHROMEDRIVER").unwrap_or_default();
-    let output = in_browser([&driver, missing], folder, &[]).output().unwrap();
-    let (code, text) = said(&output);
+    let output = browser_run_command([&driver, missing], folder, &[]).output().unwrap();
+    let (code, text) = exit_code_and_output(&output);
     assert!(code == Some(1) && text.contains("apt install chromium"), "{code:?} {text}");
 
     cluster.stop().unwrap();
-    let (code, text) = said(&native(folder).output().unwrap());
+    let (code, text) = exit_code_and_output(&native_run_command(folder).output().unwrap());
     assert!(code == Some(1) && text.contains("None of the plan's nodes"), "{code:?} {text}");
 }
 
 /// Needs Linux's /proc to find the browser.
 #[cfg(target_os = "linux")]
 #[test]
-fn a_browser_that_dies_is_no_success_and_its_part_is_saved() {
-    use crate::drive::{kill_one, own_driver};
-    let (folder, cluster) = (TempDir::new().unwrap(), Cluster::start(3, &[]).unwrap());
-    plan(folder.path(), &cluster, 60, "errors < 50%");
-    let driver = own_driver(folder.path());
+fn browser_crash_fails_the_command_and_saves_partial_run() {
+    use crate::drive::{kill_one_browser, symlink_chromedriver};
+    let (folder, cluster) = (TempDir::new().unwrap(), TestCluster::start(3, &[]).unwrap());
+    write_plan_file(folder.path(), &cluster, 60, "errors < 50%");
+    let driver = symlink_chromedriver(folder.path());
     let browser = std::env::var_os("CHROME").unwrap();
-    let mut command = in_browser([driver.as_os_str(), &browser], folder.path(), &[]);
+    let mut command = browser_run_command([driver.as_os_str(), &browser], folder.path(), &[]);
     let mut child = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
     let mut lines = BufReader::new(child.stderr.take().unwrap()).lines().map(Result::unwrap);
     // A line a tenth: by the third, a part was kept three times.
     lines.find(|line| line.starts_with("Watch it at ")).expect("it begins");
     lines.nth(2).expect("it goes on");
-    kill_one(&driver);
+    kill_one_browser(&driver);
     lines.for_each(drop);
     assert_eq!(child.wait().unwrap().code(), Some(4));
     let saved = fs::read(folder.path().join("run.fwit.json")).unwrap();
-    assert!(fwit_report::run::open(&saved).unwrap().1.total.answers() > 0);
+    assert!(fwit_report::run::open_run(&saved).unwrap().1.total.successes() > 0);
     cluster.stop().unwrap();
 }
 
@@ -121,11 +123,11 @@ fn two_firefoxes_share_a_plan() {
     else {
         return println!("left out: GECKODRIVER and FIREFOX name no programs");
     };
-    let (folder, cluster) = (TempDir::new().unwrap(), Cluster::start(3, &[]).unwrap());
-    plan(folder.path(), &cluster, 3, "errors < 50%");
-    let words = ["--firefox", "--browsers", "2"];
-    let output = in_browser([&driver, &firefox], folder.path(), &words).output().unwrap();
-    let (code, text) = said(&output);
+    let (folder, cluster) = (TempDir::new().unwrap(), TestCluster::start(3, &[]).unwrap());
+    write_plan_file(folder.path(), &cluster, 3, "errors < 50%");
+    let args = ["--firefox", "--browsers", "2"];
+    let output = browser_run_command([&driver, &firefox], folder.path(), &args).output().unwrap();
+    let (code, text) = exit_code_and_output(&output);
     assert!(
         code == Some(0) && text.contains("2 browsers, 2 of them to the end"),
         "{code:?} {text}"
@@ -139,14 +141,14 @@ fn two_firefoxes_share_a_plan() {
 fn a_run_of_two_browsers_is_watched_in_the_page_and_ended_by_ctrl_c() {
     use nix::sys::signal::{Signal, kill};
     use nix::unistd::Pid;
-    let (folder, cluster) = (TempDir::new().unwrap(), Cluster::start(3, &[]).unwrap());
-    plan(folder.path(), &cluster, 600, "errors < 50%");
-    let mut command = fwit(folder.path(), &["--browsers", "2"]);
+    let (folder, cluster) = (TempDir::new().unwrap(), TestCluster::start(3, &[]).unwrap());
+    write_plan_file(folder.path(), &cluster, 600, "errors < 50%");
+    let mut command = fwit_run_command(folder.path(), &["--browsers", "2"]);
     let mut child = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
     let mut lines = BufReader::new(child.stderr.take().unwrap()).lines().map(Result::unwrap);
     let address = lines.find_map(|line| line.strip_prefix("Watch it at ").map(ToString::to_string));
 
-    let browser = Browser::shared().unwrap();
+    let browser = Browser::from_pool().unwrap();
     browser.open(&address.expect("it says where to watch")).unwrap();
     // Both send, and their sum is in the tile.
     let both = "(() => {
@@ -156,8 +158,8 @@ fn a_run_of_two_browsers_is_watched_in_the_page_and_ended_by_ctrl_c() {
         const sum = [...document.querySelectorAll('.tile-note')].map(number)[0];
         return own.length === 2 && sum === own[0] + own[1];
     })()";
-    browser.wait(both, PATIENCE).unwrap();
-    browser.wait("document.querySelector('canvas, .plot')", PATIENCE).unwrap();
+    browser.wait_for(both, RUN_TIMEOUT).unwrap();
+    browser.wait_for("document.querySelector('canvas, .plot')", RUN_TIMEOUT).unwrap();
     assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
 
     kill(Pid::from_raw(i32::try_from(child.id()).unwrap()), Signal::SIGINT).unwrap();
@@ -165,9 +167,9 @@ fn a_run_of_two_browsers_is_watched_in_the_page_and_ended_by_ctrl_c() {
     lines.for_each(drop);
     assert_eq!(child.wait().unwrap().code(), Some(130));
     let saved = fs::read(folder.path().join("run.fwit.json")).unwrap();
-    let (_, view) = fwit_report::run::open(&saved).unwrap();
-    assert_eq!((view.ended, view.browsers.len()), (Ended::Stopped, 2));
+    let (_, view) = fwit_report::run::open_run(&saved).unwrap();
+    assert_eq!((view.ended, view.browsers.len()), (RunEndReason::Stopped, 2));
     let over = "document.body.innerText.includes('fwit no longer sends updates')";
-    browser.wait(over, PATIENCE).unwrap();
+    browser.wait_for(over, RUN_TIMEOUT).unwrap();
     cluster.stop().unwrap();
 }

@@ -5,16 +5,16 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-use fwit_e2e::Etcd;
-use fwit_e2e::cluster::free_ports;
+use fwit_e2e::EtcdCluster;
+use fwit_e2e::cluster::find_free_ports;
 use xtask::need;
 
-const PAGE: &str = include_str!("../../../docs/proxies.md");
-const PATIENCE: Duration = Duration::from_secs(30);
+const PROXIES_DOC: &str = include_str!("../../../docs/proxies.md");
+const PROXY_TIMEOUT: Duration = Duration::from_secs(30);
 
-struct Running(Child);
+struct ProxyProcess(Child);
 
-impl Drop for Running {
+impl Drop for ProxyProcess {
     fn drop(&mut self) {
         // Use SIGTERM instead of SIGKILL, so that nginx also ends its worker. The process may have
         // ended by itself.
@@ -29,37 +29,40 @@ impl Drop for Running {
 }
 
 /// A configuration from docs/proxies.md, changed to use ports that are free here.
-fn configuration(kind: &str, etcd: &Etcd, first: u16) -> String {
-    let text = PAGE.split(&format!("```{kind}\n")).nth(1).expect("it is on the page");
+fn documented_config(kind: &str, etcd: &EtcdCluster, first: u16) -> String {
+    let text = PROXIES_DOC.split(&format!("```{kind}\n")).nth(1).expect("it is on the page");
     let mut text = text.split("```").next().unwrap().to_string();
-    let nodes = etcd.nodes();
-    for (i, (own, theirs)) in [(8101, 2379), (8102, 22379), (8103, 32379)].into_iter().enumerate() {
+    let nodes = etcd.plan_nodes_json();
+    for (i, (proxy_port, etcd_port)) in
+        [(8101, 2379), (8102, 22379), (8103, 32379)].into_iter().enumerate()
+    {
         let url = nodes[i]["url"].as_str().unwrap();
         let port = url.rsplit(':').next().unwrap();
         let free = first + i as u16;
-        for sign in [":", " "] {
-            text = text.replace(&format!("{sign}{own}"), &format!("{sign}{free}"));
+        for separator in [":", " "] {
+            text = text.replace(&format!("{separator}{proxy_port}"), &format!("{separator}{free}"));
         }
-        text = text.replace(&format!("127.0.0.1:{theirs}"), &format!("127.0.0.1:{port}"));
+        text = text.replace(&format!("127.0.0.1:{etcd_port}"), &format!("127.0.0.1:{port}"));
     }
     text
 }
 
-fn start(command: &mut Command) -> Running {
-    Running(
+fn start_proxy(command: &mut Command) -> ProxyProcess {
+    ProxyProcess(
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap(),
     )
 }
 
 /// Waits until each port accepts connections, then checks the answers to requests like those of a
 /// browser.
-fn hold(first: u16) {
-    let client = reqwest::blocking::Client::builder().no_proxy().timeout(PATIENCE).build().unwrap();
+fn assert_cors_and_timing_headers(first: u16) {
+    let client =
+        reqwest::blocking::Client::builder().no_proxy().timeout(PROXY_TIMEOUT).build().unwrap();
     for port in first..first + 3 {
         let url = format!("http://127.0.0.1:{port}/v3/kv/range");
-        let end = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + PROXY_TIMEOUT;
         while std::net::TcpStream::connect(("127.0.0.1", port)).is_err() {
-            assert!(Instant::now() < end, "nothing listens at {port}");
+            assert!(Instant::now() < deadline, "nothing listens at {port}");
             std::thread::sleep(Duration::from_millis(50));
         }
         let preflight = client
@@ -75,10 +78,10 @@ fn hold(first: u16) {
         };
         // A successful answer, and an error.
         for (body, status) in [(r#"{"key":"YQ=="}"#, 200), ("{}", 400)] {
-            let answer = post(body);
-            assert_eq!(answer.status().as_u16(), status);
+            let response = post(body);
+            assert_eq!(response.status().as_u16(), status);
             for name in ["access-control-allow-origin", "timing-allow-origin"] {
-                let all: Vec<_> = answer.headers().get_all(name).iter().collect();
+                let all: Vec<_> = response.headers().get_all(name).iter().collect();
                 assert_eq!(all, ["*"], "{name} of {status} at {port}");
             }
         }
@@ -86,35 +89,40 @@ fn hold(first: u16) {
 }
 
 #[test]
-fn nginx_adds_what_a_page_needs() {
-    let Some(nginx) = need::program("nginx", "apt-get install nginx").unwrap() else { return };
-    let Some(etcd) = Etcd::start().unwrap() else { return };
+fn nginx_config_adds_cors_and_timing_headers() {
+    let Some(nginx) = need::find_program_or_skip("nginx", "apt-get install nginx").unwrap() else {
+        return;
+    };
+    let Some(etcd) = EtcdCluster::start().unwrap() else { return };
     let folder = tempfile::tempdir().unwrap();
-    let first = free_ports(3).unwrap();
-    let file = written(folder.path(), "nginx.conf", &configuration("nginx", &etcd, first));
+    let first = find_free_ports(3).unwrap();
+    let file = write_file(folder.path(), "nginx.conf", &documented_config("nginx", &etcd, first));
     let _running =
-        start(Command::new(nginx).arg("-p").arg(folder.path()).arg("-c").arg(file).args([
+        start_proxy(Command::new(nginx).arg("-p").arg(folder.path()).arg("-c").arg(file).args([
             "-e",
             "stderr",
             "-g",
             "daemon off; pid nginx.pid;",
         ]));
-    hold(first);
+    assert_cors_and_timing_headers(first);
 }
 
 #[test]
-fn caddy_adds_what_a_page_needs() {
-    let Some(caddy) = need::program("caddy", "apt-get install caddy").unwrap() else { return };
-    let Some(etcd) = Etcd::start().unwrap() else { return };
+fn caddy_config_adds_cors_and_timing_headers() {
+    let Some(caddy) = need::find_program_or_skip("caddy", "apt-get install caddy").unwrap() else {
+        return;
+    };
+    let Some(etcd) = EtcdCluster::start().unwrap() else { return };
     let folder = tempfile::tempdir().unwrap();
-    let first = free_ports(3).unwrap();
-    let file = written(folder.path(), "Caddyfile", &configuration("caddy", &etcd, first));
-    let _running =
-        start(Command::new(caddy).args(["run", "--adapter", "caddyfile", "--config"]).arg(file));
-    hold(first);
+    let first = find_free_ports(3).unwrap();
+    let file = write_file(folder.path(), "Caddyfile", &documented_config("caddy", &etcd, first));
+    let _running = start_proxy(
+        Command::new(caddy).args(["run", "--adapter", "caddyfile", "--config"]).arg(file),
+    );
+    assert_cors_and_timing_headers(first);
 }
 
-fn written(folder: &Path, name: &str, text: &str) -> std::path::PathBuf {
+fn write_file(folder: &Path, name: &str, text: &str) -> std::path::PathBuf {
     let path = folder.join(name);
     std::fs::write(&path, text).unwrap();
     path

@@ -1,10 +1,10 @@
 //! Checks that the Python library works, by reading a histogram that it wrote itself.
 
-use fwit_e2e::Python;
+use fwit_e2e::PythonEnv;
 
 #[test]
 fn python_reads_a_histogram_that_it_wrote() {
-    let python = Python::ready().unwrap();
+    let python = PythonEnv::install().unwrap();
     let script = "
 import sys
 from hdrh.histogram import HdrHistogram
@@ -14,6 +14,12 @@ for word in sys.stdin.read().split():
 read = HdrHistogram.decode(histogram.encode())
 print(read.get_total_count(), read.get_max_value())
 ";
-    assert_eq!(python.run(script, "10 20 30").unwrap().trim(), "3 30");
-    assert!(python.run("raise SystemExit('wrong')", "").unwrap_err().to_string().contains("wrong"));
+    assert_eq!(python.run_script(script, "10 20 30").unwrap().trim(), "3 30");
+    assert!(
+        python
+            .run_script("raise SystemExit('wrong')", "")
+            .unwrap_err()
+            .to_string()
+            .contains("wrong")
+    );
 }

@@ -6,16 +6,16 @@
 
 use std::time::{Duration, Instant};
 
-use fwit_e2e::{Browser, Cluster, Page};
+use fwit_e2e::{Browser, PageServer, TestCluster};
 use fwit_report::experiment;
 use fwit_report::experiment::view::ExperimentView;
 use serde_json::{Value, json};
 
-use crate::clicks::{press, write_into};
-use crate::runs::PATIENCE;
+use crate::clicks::{click_button, fill_field};
+use crate::runs::RUN_TIMEOUT;
 
-fn base(cluster: &Cluster, clients: u32) -> Value {
-    let nodes = cluster.plan_nodes();
+fn base_plan(cluster: &TestCluster, clients: u32) -> Value {
+    let nodes = cluster.plan_nodes_json();
     json!({
         "cluster": { "dialect": "insi", "nodes": nodes },
         "load": { "entities": clients, "think_ms": 20, "think_jitter_ms": 20 },
@@ -23,60 +23,60 @@ fn base(cluster: &Cluster, clients: u32) -> Value {
     })
 }
 
-fn carry_out(browser: &Browser, experiment: &Value) -> ExperimentView {
+fn run_experiment(browser: &Browser, experiment: &Value) -> ExperimentView {
     let script = "window.over = null;
         fwit.experiment(args[0]).then((e) => { window.over = { e: JSON.stringify(e) }; },
             (error) => { window.over = { error: String(error) }; });";
     browser.eval(script, std::slice::from_ref(experiment)).unwrap();
-    browser.wait("window.over", Duration::from_secs(900)).unwrap();
-    let told = browser.eval("return over.error ?? over.e;", &[]).unwrap();
-    let told = told.as_str().unwrap();
-    let (_, view) =
-        experiment::open(told.as_bytes()).unwrap_or_else(|error| panic!("{error}: {told}"));
+    browser.wait_for("window.over", Duration::from_secs(900)).unwrap();
+    let json = browser.eval("return over.error ?? over.e;", &[]).unwrap();
+    let json = json.as_str().unwrap();
+    let (_, view) = experiment::open_experiment(json.as_bytes())
+        .unwrap_or_else(|error| panic!("{error}: {json}"));
     view
 }
 
 #[test]
 #[ignore = "takes half an hour: `cargo xtask prove real` runs it"]
-fn the_same_against_itself_claims_rarely() {
+fn identical_variants_rarely_report_a_difference() {
     let count = std::env::var("FWIT_REAL").expect("FWIT_REAL says how many");
     let count: u32 = count.parse().expect("FWIT_REAL is a number");
     let (page, cluster) =
-        (Page::serve().unwrap(), Cluster::start(3, &["--client-ms", "5"]).unwrap());
-    let browser = Browser::shared().unwrap();
+        (PageServer::serve().unwrap(), TestCluster::start(3, &["--client-ms", "5"]).unwrap());
+    let browser = Browser::from_pool().unwrap();
     browser.open(&page.url("#/runs")).unwrap();
-    browser.wait("window.fwit", PATIENCE).unwrap();
-    let mut claims = 0;
+    browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
+    let mut false_positives = 0;
     for i in 0..count {
         let experiment = json!({
             "format": "fwit-experiment", "version": 3, "name": "A-A", "seed": 1_000 + i,
-            "base": base(&cluster, 6),
+            "base": base_plan(&cluster, 6),
             "arms": [{ "name": "a", "changes": {} }, { "name": "b", "changes": {} }],
             "design": { "pairs": 8, "period_s": 4.0, "settle_s": 1.0 },
         });
-        let view = carry_out(&browser, &experiment);
+        let view = run_experiment(&browser, &experiment);
         let found = view.comparisons[0].primaries.iter().filter(|m| m.verdict.is_difference());
         let names: Vec<&str> = found.map(|m| m.name.as_str()).collect();
         println!("A-A {}: {} pairs, claims {names:?}", i + 1, view.pairs_used);
-        claims += u32::from(!names.is_empty());
+        false_positives += u32::from(!names.is_empty());
     }
-    println!("{claims} of {count} experiments without a difference claim one");
+    println!("{false_positives} of {count} experiments without a difference claim one");
     // With 20 experiments, one false result is expected (5 %). More than three occur in 1.6 % of
     // such series.
-    assert!(claims <= 3.max(count * 15 / 100), "{claims} of {count}");
+    assert!(false_positives <= 3.max(count * 15 / 100), "{false_positives} of {count}");
 }
 
 #[test]
 #[ignore = "takes five minutes: `cargo xtask prove real` runs it"]
-fn a_busy_leader_is_decided_by_clicks_and_agrees_with_the_nodes_books() {
-    let page = Page::serve().unwrap();
+fn busy_leader_experiment_is_conclusive_and_matches_node_counts() {
+    let page = PageServer::serve().unwrap();
     // Each node handles one request at a time and needs 12 ms for it. The leader is overloaded when
     // it gets all requests, but the browser is not (at most 250 requests per second, with about 3
     // ms of CPU time each).
-    let cluster = Cluster::start(3, &["--read-ms", "12", "--write-ms", "12"]).unwrap();
-    let browser = Browser::shared().unwrap();
-    browser.open(&page.url(&format!("#/?nodes={}", cluster.link()))).unwrap();
-    browser.wait("window.fwit", PATIENCE).unwrap();
+    let cluster = TestCluster::start(3, &["--read-ms", "12", "--write-ms", "12"]).unwrap();
+    let browser = Browser::from_pool().unwrap();
+    browser.open(&page.url(&format!("#/?nodes={}", cluster.nodes_link_param()))).unwrap();
+    browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
     let handled = || -> f64 {
         let sum = |series: &(&String, &f64)| {
             series.0.starts_with("fwit_requests_total{")
@@ -84,26 +84,29 @@ fn a_busy_leader_is_decided_by_clicks_and_agrees_with_the_nodes_books() {
                 && !series.0.contains("ping")
                 && !series.0.contains("limits")
         };
-        let of = |n| cluster.metrics(n).unwrap().iter().filter(sum).map(|s| s.1).sum::<f64>();
-        cluster.nodes().iter().map(of).sum()
+        let handled_by =
+            |n| cluster.fetch_metrics(n).unwrap().iter().filter(sum).map(|s| s.1).sum::<f64>();
+        cluster.nodes().iter().map(handled_by).sum()
     };
     let before = handled();
     let began = Instant::now();
-    press(&browser, "Sticky or not?");
+    click_button(&browser, "Sticky or not?");
     for (id, value) in
         [("x-design-pairs", "10"), ("x-design-period_s", "8"), ("x-design-settle_s", "2")]
     {
         let field = format!("document.getElementById('{id}')");
-        browser.wait(&field, PATIENCE).unwrap();
-        write_into(&browser, id, value);
+        browser.wait_for(&field, RUN_TIMEOUT).unwrap();
+        fill_field(&browser, id, value);
     }
-    press(&browser, "Start");
-    browser.wait("location.hash.startsWith('#/experiment/')", Duration::from_secs(600)).unwrap();
+    click_button(&browser, "Start");
+    browser
+        .wait_for("location.hash.startsWith('#/experiment/')", Duration::from_secs(600))
+        .unwrap();
     let took = began.elapsed().as_secs_f64();
     let handled = handled() - before;
     let file = "return JSON.stringify(await fwit.run(location.hash.split('/').pop()));";
     let file = browser.eval(file, &[]).unwrap();
-    let (file, view) = experiment::open(file.as_str().unwrap().as_bytes()).unwrap();
+    let (file, view) = experiment::open_experiment(file.as_str().unwrap().as_bytes()).unwrap();
     let headline = &view.comparisons[0].headline;
     println!("after {took:.0} s: {headline}");
     let decided = view.comparisons[0].primaries.iter().any(|m| m.verdict.is_difference());

@@ -5,30 +5,31 @@
 
 use std::time::{Duration, Instant};
 
-use fwit_e2e::{Browser, Cluster, Page};
-use fwit_report::run::view::Ended;
+use fwit_e2e::{Browser, PageServer, TestCluster};
+use fwit_report::run::view::RunEndReason;
 use fwit_run::wire::RunFile;
 use serde_json::{Value, json};
 
-use crate::runs::PATIENCE;
+use crate::runs::RUN_TIMEOUT;
 
 /// Maximum loss, seconds. The stored data is up to five seconds and one snapshot old. The rest is a
 /// margin for slow writes on a busy machine.
-const LOST_MAX_S: f64 = 6.0 + 3.0;
+const MAX_LOST_S: f64 = 6.0 + 3.0;
 
 /// How the run is interrupted.
 #[derive(Clone, Copy, Debug)]
-enum Way {
+enum Interruption {
     Reload,
     Close,
     Crash,
-    Worker,
+    KillWorker,
 }
 
-const WAYS: [Way; 4] = [Way::Reload, Way::Close, Way::Crash, Way::Worker];
+const INTERRUPTIONS: [Interruption; 4] =
+    [Interruption::Reload, Interruption::Close, Interruption::Crash, Interruption::KillWorker];
 
-fn long_plan(cluster: &Cluster) -> Value {
-    let nodes = cluster.plan_nodes();
+fn long_plan(cluster: &TestCluster) -> Value {
+    let nodes = cluster.plan_nodes_json();
     json!({
         "format": "fwit-plan", "name": "to be cut off",
         "cluster": { "dialect": "insi", "nodes": nodes },
@@ -38,11 +39,11 @@ fn long_plan(cluster: &Cluster) -> Value {
 }
 
 /// Opens the page in the current tab, and records its workers so that they can be terminated.
-fn open(browser: &Browser, page: &Page) {
+fn open_page_tracking_workers(browser: &Browser, page: &PageServer) {
     // Open a blank page first, so that the page is loaded again if it is already open.
     browser.open("about:blank").unwrap();
     browser.open(&page.url("#/runs")).unwrap();
-    browser.wait("window.fwit", PATIENCE).unwrap();
+    browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
     let hook = "const W = Worker; window.workers = [];
         window.Worker = class extends W {
             constructor(...a) { super(...a); window.workers.push(this); }
@@ -53,7 +54,7 @@ fn open(browser: &Browser, page: &Page) {
 }
 
 /// Starts the run, and returns its id once it is in progress.
-fn start(browser: &Browser, plan: &Value) -> String {
+fn start_and_get_run_id(browser: &Browser, plan: &Value) -> String {
     let script = "window.over = fwit.start(args[0]).then((run) => ({ run }), (error) => \
                   ({ error: String(error) }));";
     browser.eval(script, std::slice::from_ref(plan)).unwrap();
@@ -71,7 +72,7 @@ fn start(browser: &Browser, plan: &Value) -> String {
 }
 
 /// Waits until some data of the run is stored, and then for `ms` milliseconds.
-fn wait_until_kept(browser: &Browser, ms: f64) {
+fn wait_until_checkpoint_saved(browser: &Browser, ms: f64) {
     let script = "const db = await new Promise((ok, no) => {
             const r = indexedDB.open('fwit'); r.onsuccess = () => ok(r.result); r.onerror = no; });
         const heads = () => new Promise((ok) => {
@@ -89,17 +90,19 @@ fn wait_until_kept(browser: &Browser, ms: f64) {
 }
 
 /// Interrupts the run. Returns the time, in ms since 1970.
-fn cut(browser: &Browser, way: Way) -> f64 {
+fn interrupt_run(browser: &Browser, interruption: Interruption) -> f64 {
     let now = || browser.eval("return Date.now();", &[]).unwrap().as_f64().unwrap();
     let at = now();
-    match way {
-        Way::Reload => browser.open("about:blank").unwrap(),
-        Way::Close => {
-            browser.run("close the tab", async |client| client.close_window().await).unwrap();
+    match interruption {
+        Interruption::Reload => browser.open("about:blank").unwrap(),
+        Interruption::Close => {
+            browser
+                .run_webdriver_command("close the tab", async |client| client.close_window().await)
+                .unwrap();
         }
         // This command gets no answer, since the page that would send it has crashed.
-        Way::Crash => drop(browser.devtools("Page.crash", &json!({}))),
-        Way::Worker => {
+        Interruption::Crash => drop(browser.send_devtools_command("Page.crash", &json!({}))),
+        Interruption::KillWorker => {
             browser.eval("workers.forEach((w) => w.terminate());", &[]).unwrap();
         }
     }
@@ -107,7 +110,7 @@ fn cut(browser: &Browser, way: Way) -> f64 {
 }
 
 /// Waits until the recovered run is in the library.
-fn recovered(browser: &Browser, id: &str) -> RunFile {
+fn wait_for_recovered_run(browser: &Browser, id: &str) -> RunFile {
     let script = "const until = performance.now() + args[1];
         for (;;) {
             try { return JSON.stringify(await fwit.run(args[0])); } catch (error) {
@@ -118,65 +121,73 @@ fn recovered(browser: &Browser, id: &str) -> RunFile {
     let text = browser.eval(script, &[json!(id), json!(30_000)]).unwrap();
     let text = text.as_str().unwrap();
     let (file, view) =
-        fwit_report::run::open(text.as_bytes()).unwrap_or_else(|e| panic!("{e} {text}"));
-    assert_eq!((file.ended, &view.warnings), (Ended::Recovered, &Vec::new()));
+        fwit_report::run::open_run(text.as_bytes()).unwrap_or_else(|e| panic!("{e} {text}"));
+    assert_eq!((file.ended, &view.warnings), (RunEndReason::Recovered, &Vec::new()));
     for counts in file.totals.values().chain(file.warmup_totals.values()) {
-        assert!(counts.is_conserved(), "{counts:?}");
+        assert!(counts.outcomes_sum_to_issued(), "{counts:?}");
     }
-    assert!(view.total.answers() > 0);
+    assert!(view.total.successes() > 0);
     file
 }
 
 #[test]
-fn what_was_measured_until_a_run_was_cut_off_is_found_again() {
-    let (page, cluster) = (Page::serve().unwrap(), Cluster::start(3, &[]).unwrap());
+fn interrupted_run_is_recovered_on_next_visit() {
+    let (page, cluster) = (PageServer::serve().unwrap(), TestCluster::start(3, &[]).unwrap());
     let kills =
         std::env::var("FWIT_KILLS").map_or(4, |n| n.parse().expect("FWIT_KILLS is a number"));
-    let browser = Browser::shared().unwrap();
+    let browser = Browser::from_pool().unwrap();
     let began = Instant::now();
-    let mut most = 0.0_f64;
+    let mut max_lost = 0.0_f64;
     for i in 0..kills {
-        let way = WAYS[i % WAYS.len()];
+        let interruption = INTERRUPTIONS[i % INTERRUPTIONS.len()];
         let before = browser.new_tab().unwrap();
-        open(&browser, &page);
-        let id = start(&browser, &long_plan(&cluster));
+        open_page_tracking_workers(&browser, &page);
+        let id = start_and_get_run_id(&browser, &long_plan(&cluster));
         // Spread the interruptions evenly between two writes to storage, using the golden ratio.
-        wait_until_kept(&browser, 5_000.0 * (i as f64 * 0.618).fract());
-        let at = cut(&browser, way);
-        if matches!(way, Way::Worker) {
+        wait_until_checkpoint_saved(&browser, 5_000.0 * (i as f64 * 0.618).fract());
+        let at = interrupt_run(&browser, interruption);
+        if matches!(interruption, Interruption::KillWorker) {
             // The page reports the failure, and Stop ends the run.
-            browser.wait("document.querySelector('[role=alert] button')", PATIENCE).unwrap();
+            browser.wait_for("document.querySelector('[role=alert] button')", RUN_TIMEOUT).unwrap();
             let pressed = Instant::now();
             browser.eval("fwit.stop();", &[]).unwrap();
-            browser.wait("document.documentElement.dataset.fwit === 'done'", PATIENCE).unwrap();
+            browser
+                .wait_for("document.documentElement.dataset.fwit === 'done'", RUN_TIMEOUT)
+                .unwrap();
             println!("Stop took {:.1} s", pressed.elapsed().as_secs_f64());
             let ended = "return (await over).run.ended;";
             assert_eq!(browser.eval(ended, &[]).unwrap(), json!("recovered"));
         } else {
-            let crashed = matches!(way, Way::Crash);
-            if crashed || matches!(way, Way::Close) {
-                browser.show(before.clone()).unwrap();
+            let crashed = matches!(interruption, Interruption::Crash);
+            if crashed || matches!(interruption, Interruption::Close) {
+                browser.switch_to_tab(before.clone()).unwrap();
             }
-            open(&browser, &page);
+            open_page_tracking_workers(&browser, &page);
         }
-        let file = recovered(&browser, &id);
-        let kept = "return Date.parse(args[0]);";
-        let kept = browser.eval(kept, &[json!(file.finished_at)]).unwrap().as_f64().unwrap();
-        let lost = (at - kept) / 1e3;
-        most = most.max(lost);
+        let file = wait_for_recovered_run(&browser, &id);
+        let saved_until = "return Date.parse(args[0]);";
+        let saved_until =
+            browser.eval(saved_until, &[json!(file.finished_at)]).unwrap().as_f64().unwrap();
+        let lost = (at - saved_until) / 1e3;
+        max_lost = max_lost.max(lost);
         let measured = file.window.measured_s;
-        println!("{way:?}: {measured:.1} s measured, the last {lost:.1} s are lost");
-        assert!(lost <= LOST_MAX_S, "{way:?}: {lost} s are lost");
-        let told = "document.body.innerText.includes('was cut off')";
-        browser.wait(told, PATIENCE).unwrap();
-        if matches!(way, Way::Worker) {
+        println!("{interruption:?}: {measured:.1} s measured, the last {lost:.1} s are lost");
+        assert!(lost <= MAX_LOST_S, "{interruption:?}: {lost} s are lost");
+        let shows_notice = "document.body.innerText.includes('was cut off')";
+        browser.wait_for(shows_notice, RUN_TIMEOUT).unwrap();
+        if matches!(interruption, Interruption::KillWorker) {
             browser.open("about:blank").unwrap();
-            browser.show(before).unwrap();
+            browser.switch_to_tab(before).unwrap();
         }
     }
-    println!("{kills} kills in {:.0} s: at most {most:.1} s lost", began.elapsed().as_secs_f64());
+    println!(
+        "{kills} kills in {:.0} s: at most {max_lost:.1} s lost",
+        began.elapsed().as_secs_f64()
+    );
     browser.open(&page.url("#/runs")).unwrap();
-    browser.wait("document.querySelectorAll('.table-runs tbody tr').length > 0", PATIENCE).unwrap();
+    browser
+        .wait_for("document.querySelectorAll('.table-runs tbody tr').length > 0", RUN_TIMEOUT)
+        .unwrap();
     let rows =
         "return [...document.querySelectorAll('.table-runs tbody tr')].map((r) => r.innerText);";
     let rows = browser.eval(rows, &[]).unwrap();
@@ -189,8 +200,8 @@ fn what_was_measured_until_a_run_was_cut_off_is_found_again() {
     // A recovered run is not deleted if the user chooses to keep it.
     browser.eval("document.querySelector('.table-runs tbody a').click();", &[]).unwrap();
     let keep = "[...document.querySelectorAll('button')].find((b) => b.textContent === 'Keep it')";
-    browser.wait(keep, PATIENCE).unwrap();
+    browser.wait_for(keep, RUN_TIMEOUT).unwrap();
     browser.eval(&format!("{keep}.click();"), &[]).unwrap();
-    browser.wait(&format!("!({keep})"), Duration::from_secs(20)).unwrap();
+    browser.wait_for(&format!("!({keep})"), Duration::from_secs(20)).unwrap();
     assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
 }

@@ -6,63 +6,63 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use fwit_e2e::{Browser, Page, Scheme};
+use fwit_e2e::{Browser, ColourScheme, PageServer};
 use serde_json::json;
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A file is missing, truncated or from another build, or the host answers with its own page.
 #[test]
 fn a_page_that_cannot_be_loaded_says_which_file_and_why() {
-    let built = Page::built().unwrap();
-    let browser = Browser::shared().unwrap();
-    let broken = |name: &str, content: Option<Vec<u8>>, why: &str| {
+    let built = PageServer::dist_folder().unwrap();
+    let browser = Browser::from_pool().unwrap();
+    let assert_load_error = |name: &str, content: Option<Vec<u8>>, reason: &str| {
         // Use a new address for each case, so that nothing comes from the browser's cache.
-        let copy = Copy::of(&built);
+        let copy = TempPageCopy::new(&built);
         match content {
-            Some(content) => fs::write(copy.file(name), content).unwrap(),
-            None => fs::remove_file(copy.file(name)).unwrap(),
+            Some(content) => fs::write(copy.build_file_path(name), content).unwrap(),
+            None => fs::remove_file(copy.build_file_path(name)).unwrap(),
         }
-        let page = Page::serve_folder(&copy.0).unwrap();
+        let page = PageServer::serve_folder(&copy.0).unwrap();
         browser.open(&page.url("")).unwrap();
-        browser.wait("document.querySelector('[role=alert]')", PATIENCE).unwrap();
-        let said =
+        browser.wait_for("document.querySelector('[role=alert]')", WAIT_TIMEOUT).unwrap();
+        let message =
             browser.eval("return document.querySelector('[role=alert]').innerText;", &[]).unwrap();
-        let start = format!("fwit could not be loaded. {name}: {why}. Reload the page");
-        assert!(said.as_str().unwrap().starts_with(&start), "{start}: {said}");
+        let start = format!("fwit could not be loaded. {name}: {reason}. Reload the page");
+        assert!(message.as_str().unwrap().starts_with(&start), "{start}: {message}");
     };
     let cut = "it is cut, or of another build";
     for name in ["page_bg.wasm", "split_rest.wasm", "page.js"] {
-        broken(name, None, "the host answered 404");
-        let whole =
-            fs::read(built.join(fwit_builder::build_of(&built).unwrap()).join(name)).unwrap();
-        broken(name, Some([&whole, &b"\n"[..]].concat()), cut);
+        assert_load_error(name, None, "the host answered 404");
+        let whole = fs::read(built.join(fwit_builder::read_build_name(&built).unwrap()).join(name))
+            .unwrap();
+        assert_load_error(name, Some([&whole, &b"\n"[..]].concat()), cut);
         if name == "page_bg.wasm" {
-            broken(name, Some(whole[..whole.len() - 100].to_vec()), cut);
-            broken(name, Some(b"<!DOCTYPE html>".to_vec()), cut);
+            assert_load_error(name, Some(whole[..whole.len() - 100].to_vec()), cut);
+            assert_load_error(name, Some(b"<!DOCTYPE html>".to_vec()), cut);
         }
     }
 }
 
 /// A copy of the built page. It is removed when dropped.
-struct Copy(PathBuf);
+struct TempPageCopy(PathBuf);
 
-impl Copy {
-    fn of(built: &Path) -> Self {
-        static NUMBER: AtomicUsize = AtomicUsize::new(0);
-        let number = NUMBER.fetch_add(1, Ordering::Relaxed);
+impl TempPageCopy {
+    fn new(built: &Path) -> Self {
+        static NEXT_COPY_ID: AtomicUsize = AtomicUsize::new(0);
+        let number = NEXT_COPY_ID.fetch_add(1, Ordering::Relaxed);
         let copy = env::temp_dir().join(format!("fwit-e2e-copy-{}-{number}", std::process::id()));
         copy_folder(built, &copy);
         Self(copy)
     }
 
     /// The path of a file in the build's folder.
-    fn file(&self, name: &str) -> PathBuf {
-        self.0.join(fwit_builder::build_of(&self.0).unwrap()).join(name)
+    fn build_file_path(&self, name: &str) -> PathBuf {
+        self.0.join(fwit_builder::read_build_name(&self.0).unwrap()).join(name)
     }
 }
 
-impl Drop for Copy {
+impl Drop for TempPageCopy {
     fn drop(&mut self) {
         let _ = fs::remove_dir_all(&self.0);
     }
@@ -70,8 +70,8 @@ impl Drop for Copy {
 
 /// Elements that are visible before the program is loaded do not move when it starts.
 #[test]
-fn the_frame_is_there_before_the_program_and_does_not_move() {
-    let built = Page::built().unwrap();
+fn page_frame_renders_before_wasm_without_layout_shift() {
+    let built = PageServer::dist_folder().unwrap();
     let browser = Browser::start().unwrap();
     let frame = "return [...document.querySelectorAll('header, header :is(a, .button-icon), \
                  main')].map((element) => {
@@ -82,17 +82,17 @@ fn the_frame_is_there_before_the_program_and_does_not_move() {
     for (route, width) in [("#/?preset=quick", 1280), ("#/runs", 1280), ("#/experiment", 400)] {
         browser.resize(width, 800).unwrap();
         // Without its program, the page shows only the frame.
-        let copy = Copy::of(&built);
-        fs::remove_file(copy.file("page_bg.wasm")).unwrap();
-        let page = Page::serve_folder(&copy.0).unwrap();
+        let copy = TempPageCopy::new(&built);
+        fs::remove_file(copy.build_file_path("page_bg.wasm")).unwrap();
+        let page = PageServer::serve_folder(&copy.0).unwrap();
         browser.open(&page.url(route)).unwrap();
-        browser.wait("document.querySelector('[role=alert]')", PATIENCE).unwrap();
+        browser.wait_for("document.querySelector('[role=alert]')", WAIT_TIMEOUT).unwrap();
         let before = browser.eval(frame, &[]).unwrap();
         assert_eq!(before.as_array().unwrap().len(), 8, "{before}");
 
-        let page = Page::serve_folder(&built).unwrap();
+        let page = PageServer::serve_folder(&built).unwrap();
         browser.open(&page.url(route)).unwrap();
-        browser.wait("window.fwit && !document.getElementById('start')", PATIENCE).unwrap();
+        browser.wait_for("window.fwit && !document.getElementById('start')", WAIT_TIMEOUT).unwrap();
         assert_eq!(browser.eval(frame, &[]).unwrap(), before, "{route} at {width}");
         let shifted = "const drawn = () => new Promise((done) => requestAnimationFrame(done));
             const shifts = [];
@@ -123,11 +123,11 @@ fn copy_folder(from: &Path, to: &Path) {
 
 /// The form is replaced while it changes, in both directions and more than once.
 #[test]
-fn a_link_that_is_followed_on_the_open_form_fills_it_again() {
-    let page = Page::serve().unwrap();
-    let browser = Browser::shared().unwrap();
+fn following_a_link_refills_the_open_form() {
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::from_pool().unwrap();
     browser.open(&page.url("#/?preset=quick")).unwrap();
-    browser.wait("window.fwit", PATIENCE).unwrap();
+    browser.wait_for("window.fwit", WAIT_TIMEOUT).unwrap();
     assert_eq!(browser.eval("return crossOriginIsolated;", &[]).unwrap(), json!(true));
     for (link, shown) in [
         (
@@ -144,14 +144,14 @@ fn a_link_that_is_followed_on_the_open_form_fills_it_again() {
         // The other load model has different fields, which are replaced too.
         browser.eval("document.querySelectorAll('input[name=model]')[1].click();", &[]).unwrap();
         browser.eval("location.hash = args[0];", &[json!(link)]).unwrap();
-        browser.wait(shown, PATIENCE).unwrap();
+        browser.wait_for(shown, WAIT_TIMEOUT).unwrap();
         assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new(), "{link}");
     }
 }
 
 #[test]
 fn the_harness_sees_errors_and_sets_size_and_scheme() {
-    let page = Page::serve().unwrap();
+    let page = PageServer::serve().unwrap();
     let browser = Browser::start().unwrap();
     browser.open(&page.url("")).unwrap();
     assert_eq!(
@@ -165,18 +165,18 @@ fn the_harness_sees_errors_and_sets_size_and_scheme() {
     browser.eval("console.error('logged'); await fetch('missing');", &[]).unwrap();
     let errors = browser.console_errors().unwrap().join("\n");
     assert!(errors.contains("logged") && errors.contains("404"), "{errors}");
-    let error = browser.wait("document.title === 'other'", Duration::ZERO).unwrap_err();
+    let error = browser.wait_for("document.title === 'other'", Duration::ZERO).unwrap_err();
     assert!(error.to_string().contains("was false"), "{error}");
 
     browser.resize(400, 700).unwrap();
-    browser.set_scheme(Scheme::Dark).unwrap();
+    browser.set_colour_scheme(ColourScheme::Dark).unwrap();
     let seen =
         "return [innerWidth, innerHeight, matchMedia('(prefers-color-scheme: dark)').matches];";
     assert_eq!(browser.eval(seen, &[]).unwrap(), json!([400, 700, true]));
-    browser.set_scheme(Scheme::Light).unwrap();
+    browser.set_colour_scheme(ColourScheme::Light).unwrap();
     assert_eq!(browser.eval(seen, &[]).unwrap(), json!([400, 700, false]));
     let picture = std::env::temp_dir().join(format!("fwit-e2e-{}.png", std::process::id()));
-    browser.screenshot(&picture).unwrap();
+    browser.save_screenshot(&picture).unwrap();
     let png = std::fs::read(&picture).unwrap();
     std::fs::remove_file(&picture).unwrap();
     // Bytes 16 to 19 of a PNG are its width.
@@ -184,5 +184,8 @@ fn the_harness_sees_errors_and_sets_size_and_scheme() {
     assert_eq!(png[16..20], 400_u32.to_be_bytes());
 
     browser.eval("window.looks = 0;", &[]).unwrap();
-    assert_eq!(browser.wait("++window.looks > 3 && window.looks", PATIENCE).unwrap(), json!(4));
+    assert_eq!(
+        browser.wait_for("++window.looks > 3 && window.looks", WAIT_TIMEOUT).unwrap(),
+        json!(4)
+    );
 }

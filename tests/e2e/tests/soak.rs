@@ -4,13 +4,13 @@
 
 use std::time::Duration;
 
-use fwit_e2e::{Browser, Cluster, Page};
+use fwit_e2e::{Browser, PageServer, TestCluster};
 use serde_json::json;
 
-use crate::runs::{PATIENCE, start};
+use crate::runs::{RUN_TIMEOUT, start_run};
 
 /// Memory of the page and its workers after a garbage collection, bytes.
-fn memory(browser: &Browser) -> f64 {
+fn measure_memory_bytes(browser: &Browser) -> f64 {
     let script = "return (await performance.measureUserAgentSpecificMemory()).bytes;";
     browser.eval(script, &[]).unwrap().as_f64().unwrap()
 }
@@ -20,11 +20,11 @@ fn memory(browser: &Browser) -> f64 {
 fn memory_does_not_grow_with_the_length_of_a_run() {
     let seconds = std::env::var("FWIT_SOAK_S").expect("FWIT_SOAK_S says how long");
     let seconds: u64 = seconds.parse().expect("FWIT_SOAK_S is a number");
-    let (page, cluster) = (Page::serve().unwrap(), Cluster::start(3, &[]).unwrap());
-    let browser = Browser::shared().unwrap();
+    let (page, cluster) = (PageServer::serve().unwrap(), TestCluster::start(3, &[]).unwrap());
+    let browser = Browser::from_pool().unwrap();
     browser.open(&page.url("#/runs")).unwrap();
-    browser.wait("window.fwit", PATIENCE).unwrap();
-    let nodes = cluster.plan_nodes();
+    browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
+    let nodes = cluster.plan_nodes_json();
     let plan = json!({
         "format": "fwit-plan", "name": "soak",
         "cluster": { "dialect": "insi", "nodes": nodes },
@@ -32,20 +32,20 @@ fn memory_does_not_grow_with_the_length_of_a_run() {
             "duration_s": seconds + 60 },
         "mix": { "set": 1, "get": 2, "bump": 1, "cache_set": 1 },
     });
-    start(&browser, &plan);
-    browser.wait("document.documentElement.dataset.fwit === 'running'", PATIENCE).unwrap();
-    let mut at = [0.0; 2];
+    start_run(&browser, &plan);
+    browser.wait_for("document.documentElement.dataset.fwit === 'running'", RUN_TIMEOUT).unwrap();
+    let mut samples = [0.0; 2];
     for (i, after) in [seconds / 4, seconds - seconds / 4].into_iter().enumerate() {
         std::thread::sleep(Duration::from_secs(after));
-        at[i] = memory(&browser);
-        println!("{:.1} MB", at[i] / 1e6);
+        samples[i] = measure_memory_bytes(&browser);
+        println!("{:.1} MB", samples[i] / 1e6);
     }
     browser.eval("fwit.stop();", &[]).unwrap();
-    browser.wait("document.documentElement.dataset.fwit === 'done'", PATIENCE).unwrap();
+    browser.wait_for("document.documentElement.dataset.fwit === 'done'", RUN_TIMEOUT).unwrap();
     let issued = "const { run } = await over;
         return Object.values(run.totals).reduce((n, c) => n + c.issued, 0);";
     let issued = browser.eval(issued, &[]).unwrap();
-    let grew = at[1] / at[0] - 1.0;
+    let grew = samples[1] / samples[0] - 1.0;
     println!("{issued} requests in {seconds} s; memory grew by {:.1} %", 100.0 * grew);
     assert!(grew < 0.10, "memory grew by {:.1} %", 100.0 * grew);
 }

@@ -1,99 +1,99 @@
 //! Browser storage that is granted, refused, full or missing. No data is lost without a message.
 
-use fwit_e2e::{Browser, Page};
+use fwit_e2e::{Browser, PageServer};
 use serde_json::json;
 
-use crate::clicks::press;
-use crate::runs::PATIENCE;
+use crate::clicks::click_button;
+use crate::runs::RUN_TIMEOUT;
 
 /// Runs a simulated cluster for this number of seconds, and returns the run's id.
-const SIMULATE: &str = "const plan = fwit.preset('three regions');
+const SIMULATE_RUN_SCRIPT: &str = "const plan = fwit.preset('three regions');
     plan.load.duration_s = args[0];
     return (await fwit.start(plan)).id;";
 
 /// Waits for a notice that contains this text.
-fn told(browser: &Browser, words: &str) {
+fn wait_for_notice(browser: &Browser, text: &str) {
     let notice = format!(
-        "[...document.querySelectorAll('.notice, .note')].some((n) => n.innerText.includes('{words}'))"
+        "[...document.querySelectorAll('.notice, .note')].some((n) => n.innerText.includes('{text}'))"
     );
-    browser.wait(&notice, PATIENCE).unwrap();
+    browser.wait_for(&notice, RUN_TIMEOUT).unwrap();
 }
 
-fn simulate(browser: &Browser, seconds: u32) -> String {
-    let id = browser.eval(SIMULATE, &[json!(seconds)]).unwrap();
+fn simulate_run(browser: &Browser, seconds: u32) -> String {
+    let id = browser.eval(SIMULATE_RUN_SCRIPT, &[json!(seconds)]).unwrap();
     id.as_str().unwrap().to_string()
 }
 
 /// Checks that the run can be opened, and is in the list.
-fn is_there(browser: &Browser, id: &str) {
+fn assert_run_in_library(browser: &Browser, id: &str) {
     browser.eval("location.hash = args[0];", &[json!(format!("#/run/{id}"))]).unwrap();
-    browser.wait("document.querySelector('.result .tiles')", PATIENCE).unwrap();
+    browser.wait_for("document.querySelector('.result .tiles')", RUN_TIMEOUT).unwrap();
     browser.eval("location.hash = '#/runs';", &[]).unwrap();
-    browser.wait(&format!("document.getElementById('delete-{id}')"), PATIENCE).unwrap();
+    browser.wait_for(&format!("document.getElementById('delete-{id}')"), RUN_TIMEOUT).unwrap();
 }
 
 #[test]
-fn the_browser_is_asked_to_keep_the_runs_and_its_answer_is_told() {
-    let (page, browser) = (Page::serve().unwrap(), Browser::start().unwrap());
+fn persistent_storage_request_reports_denial_and_grant() {
+    let (page, browser) = (PageServer::serve().unwrap(), Browser::start().unwrap());
     browser.open(&page.url("#/runs")).unwrap();
-    browser.wait("window.fwit", PATIENCE).unwrap();
-    let id = simulate(&browser, 5);
-    is_there(&browser, &id);
-    press(&browser, "Keep this storage");
-    told(&browser, "The browser said no.");
+    browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
+    let id = simulate_run(&browser, 5);
+    assert_run_in_library(&browser, &id);
+    click_button(&browser, "Keep this storage");
+    wait_for_notice(&browser, "The browser said no.");
     let grant = json!({ "permissions": ["durableStorage"], "origin": page.origin() });
-    browser.devtools("Browser.grantPermissions", &grant).unwrap();
-    press(&browser, "Keep this storage");
-    told(&browser, "keeps your runs until you delete them");
+    browser.send_devtools_command("Browser.grantPermissions", &grant).unwrap();
+    click_button(&browser, "Keep this storage");
+    wait_for_notice(&browser, "keeps your runs until you delete them");
     let gone = "![...document.querySelectorAll('button')]
         .some((b) => b.textContent.trim() === 'Keep this storage')";
-    browser.wait(gone, PATIENCE).unwrap();
+    browser.wait_for(gone, RUN_TIMEOUT).unwrap();
     assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
 }
 
 #[test]
-fn a_run_that_has_no_room_is_told_of_shown_and_kept_once_there_is_some() {
-    let (page, browser) = (Page::serve().unwrap(), Browser::start().unwrap());
+fn run_exceeding_storage_quota_is_reported_and_still_viewable() {
+    let (page, browser) = (PageServer::serve().unwrap(), Browser::start().unwrap());
     browser.open(&page.url("#/runs")).unwrap();
-    browser.wait("window.fwit", PATIENCE).unwrap();
+    browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
     let quota = |bytes: Option<u32>| {
-        let mut wanted = json!({ "origin": page.origin() });
+        let mut params = json!({ "origin": page.origin() });
         if let Some(bytes) = bytes {
-            wanted["quotaSize"] = json!(bytes);
+            params["quotaSize"] = json!(bytes);
         }
-        browser.devtools("Storage.overrideQuotaForOrigin", &wanted).unwrap();
+        browser.send_devtools_command("Storage.overrideQuotaForOrigin", &params).unwrap();
     };
     quota(Some(20_000));
-    let id = simulate(&browser, 60);
-    told(&browser, "no room left for this run");
-    is_there(&browser, &id);
+    let id = simulate_run(&browser, 60);
+    wait_for_notice(&browser, "no room left for this run");
+    assert_run_in_library(&browser, &id);
     let file = browser.eval("return (await fwit.run(args[0])).format;", &[json!(id)]).unwrap();
     assert_eq!(file, "fwit-run");
     quota(None);
 }
 
 #[test]
-fn without_a_store_the_page_works_and_says_that_runs_are_not_kept() {
-    let (page, browser) = (Page::serve().unwrap(), Browser::start().unwrap());
+fn page_works_without_indexeddb_and_warns_that_runs_are_not_saved() {
+    let (page, browser) = (PageServer::serve().unwrap(), Browser::start().unwrap());
     // Simulates browsers and private windows without storage.
     let without = "Object.defineProperty(window, 'indexedDB', { value: undefined });";
     let script = json!({ "source": without });
-    browser.devtools("Page.addScriptToEvaluateOnNewDocument", &script).unwrap();
+    browser.send_devtools_command("Page.addScriptToEvaluateOnNewDocument", &script).unwrap();
     browser.open(&page.url("#/runs")).unwrap();
-    told(&browser, "runs last until the page closes");
-    let id = simulate(&browser, 5);
-    told(&browser, "The run is not kept in this browser.");
-    is_there(&browser, &id);
+    wait_for_notice(&browser, "runs last until the page closes");
+    let id = simulate_run(&browser, 5);
+    wait_for_notice(&browser, "The run is not kept in this browser.");
+    assert_run_in_library(&browser, &id);
     assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
 }
 
 #[test]
-fn an_export_that_is_cancelled_and_begun_again_goes_out_once() {
-    let (page, browser) = (Page::serve().unwrap(), Browser::start().unwrap());
+fn cancelled_and_restarted_export_downloads_once() {
+    let (page, browser) = (PageServer::serve().unwrap(), Browser::start().unwrap());
     browser.open(&page.url("#/runs")).unwrap();
-    browser.wait("window.fwit", PATIENCE).unwrap();
-    let ids = [simulate(&browser, 5), simulate(&browser, 6)];
-    ids.iter().for_each(|id| is_there(&browser, id));
+    browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
+    let ids = [simulate_run(&browser, 5), simulate_run(&browser, 6)];
+    ids.iter().for_each(|id| assert_run_in_library(&browser, id));
     // The clicks follow each other in microtasks, so the browser reads no file in between.
     let clicks = "window.saved = [];
         const make = URL.createObjectURL;
@@ -112,7 +112,7 @@ fn an_export_that_is_cancelled_and_begun_again_goes_out_once() {
         };
         await press('Export all'); await press('Cancel'); await press('Export all');";
     browser.eval(clicks, &[]).unwrap();
-    told(&browser, "The export was cancelled");
-    told(&browser, "2 runs in");
+    wait_for_notice(&browser, "The export was cancelled");
+    wait_for_notice(&browser, "2 runs in");
     assert_eq!(browser.eval("return saved.length;", &[]).unwrap(), json!(1));
 }

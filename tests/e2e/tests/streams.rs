@@ -7,44 +7,44 @@ use std::net::{TcpListener, TcpStream};
 use std::sync::{Arc, Condvar, Mutex};
 use std::time::Duration;
 
-use fwit_e2e::{Browser, Page};
-use fwit_report::run::view::SubscriberFile;
+use fwit_e2e::{Browser, PageServer};
+use fwit_report::run::view::SubscriberStats;
 use serde_json::{Value, json};
 
-use crate::plain_server::{Asked, read};
-use crate::runs::{PATIENCE, finish, start};
+use crate::plain_server::{PlainRequest, read_request};
+use crate::runs::{RUN_TIMEOUT, start_run, wait_for_run};
 
 /// The server closes its streams after this number of events, and refuses one of this number of
 /// polls.
-const CUT_EVERY: usize = 30;
+const DISCONNECT_EVERY: usize = 30;
 /// Maximum time that the server delays the answer to a poll.
-const HELD: Duration = Duration::from_secs(2);
+const LONG_POLL_TIMEOUT: Duration = Duration::from_secs(2);
 /// CORS headers of all answers.
-const CORS: &str = "Access-Control-Allow-Origin: *\r\nAccess-Control-Allow-Headers: \
+const CORS_HEADERS: &str = "Access-Control-Allow-Origin: *\r\nAccess-Control-Allow-Headers: \
                     Last-Event-ID\r\nAccess-Control-Expose-Headers: X-Index\r\n";
 
 #[derive(Default)]
-struct Books {
+struct FeedState {
     /// Published events, in order.
     events: Vec<String>,
     /// Number of events published while no stream was open.
-    unheard: u64,
+    published_while_disconnected: u64,
     streams: Vec<TcpStream>,
     polls: usize,
-    refused: u64,
-    cut: u64,
+    rejected_polls: u64,
+    disconnects: u64,
 }
 
 #[derive(Default)]
-struct Feed {
-    books: Mutex<Books>,
-    new: Condvar,
+struct EventServer {
+    state: Mutex<FeedState>,
+    event_published: Condvar,
 }
 
-impl Feed {
+impl EventServer {
     /// Starts the server, which runs until the tests end. Returns its URL.
-    fn serve() -> (String, Arc<Feed>) {
-        let feed = Arc::new(Feed::default());
+    fn start() -> (String, Arc<EventServer>) {
+        let feed = Arc::new(EventServer::default());
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let shared = feed.clone();
@@ -52,88 +52,89 @@ impl Feed {
             for stream in listener.incoming().flatten() {
                 let feed = shared.clone();
                 // The thread ends when the client disconnects.
-                std::thread::spawn(move || feed.converse(stream).ok());
+                std::thread::spawn(move || feed.handle_connection(stream).ok());
             }
         });
         (url, feed)
     }
 
-    fn converse(&self, mut stream: TcpStream) -> std::io::Result<()> {
+    fn handle_connection(&self, mut stream: TcpStream) -> std::io::Result<()> {
         stream.set_nodelay(true)?;
         let mut reader = BufReader::new(stream.try_clone()?);
-        while let Some(asked) = read(&mut reader)? {
-            if asked.path.starts_with("/sse") && asked.method == "GET" {
-                return self.listen(stream, &asked);
+        while let Some(request) = read_request(&mut reader)? {
+            if request.path.starts_with("/sse") && request.method == "GET" {
+                return self.handle_sse(stream, &request);
             }
-            let (status, index, body) = match asked.path.split_once("/poll") {
-                Some((_, query)) => self.poll(query),
-                None if asked.method == "POST" => self.publish(asked.body),
+            let (status, index, body) = match request.path.split_once("/poll") {
+                Some((_, query)) => self.handle_long_poll(query),
+                None if request.method == "POST" => self.handle_publish(request.body),
                 None => ("204 No Content", 0, String::new()),
             };
             write!(
                 stream,
-                "HTTP/1.1 {status}\r\nContent-Length: {}\r\n{CORS}X-Index: {index}\r\n\r\n{body}",
+                "HTTP/1.1 {status}\r\nContent-Length: {}\r\n{CORS_HEADERS}X-Index: {index}\r\n\r\n{body}",
                 body.len()
             )?;
         }
         Ok(())
     }
 
-    fn publish(&self, event: String) -> (&'static str, usize, String) {
-        let mut books = self.books.lock().unwrap();
-        books.events.push(event);
-        let number = books.events.len();
-        books.unheard += u64::from(books.streams.is_empty());
-        let text = format!("id: e{number}\ndata: {}\n\n", books.events[number - 1]);
-        books.streams.retain_mut(|stream| stream.write_all(text.as_bytes()).is_ok());
-        if number.is_multiple_of(CUT_EVERY) && !books.streams.is_empty() {
-            books.cut += 1;
-            books.streams.clear();
+    fn handle_publish(&self, event: String) -> (&'static str, usize, String) {
+        let mut state = self.state.lock().unwrap();
+        state.events.push(event);
+        let number = state.events.len();
+        state.published_while_disconnected += u64::from(state.streams.is_empty());
+        let text = format!("id: e{number}\ndata: {}\n\n", state.events[number - 1]);
+        state.streams.retain_mut(|stream| stream.write_all(text.as_bytes()).is_ok());
+        if number.is_multiple_of(DISCONNECT_EVERY) && !state.streams.is_empty() {
+            state.disconnects += 1;
+            state.streams.clear();
         }
-        self.new.notify_all();
+        self.event_published.notify_all();
         ("201 Created", number, String::new())
     }
 
     /// Sends the events after the listener's `Last-Event-ID`, and then all new ones.
-    fn listen(&self, mut stream: TcpStream, asked: &Asked) -> std::io::Result<()> {
-        let mut books = self.books.lock().unwrap();
-        let last = asked.last_event_id.as_deref().and_then(|id| id.strip_prefix('e'));
-        let from = last.and_then(|id| id.parse().ok()).unwrap_or(books.events.len());
-        write!(stream, "HTTP/1.1 200 OK\r\nConnection: close\r\n{CORS}\r\n: hello\n\n")?;
-        for (i, event) in books.events.iter().enumerate().skip(from) {
+    fn handle_sse(&self, mut stream: TcpStream, request: &PlainRequest) -> std::io::Result<()> {
+        let mut state = self.state.lock().unwrap();
+        let last = request.last_event_id.as_deref().and_then(|id| id.strip_prefix('e'));
+        let from = last.and_then(|id| id.parse().ok()).unwrap_or(state.events.len());
+        write!(stream, "HTTP/1.1 200 OK\r\nConnection: close\r\n{CORS_HEADERS}\r\n: hello\n\n")?;
+        for (i, event) in state.events.iter().enumerate().skip(from) {
             write!(stream, "id: e{}\ndata: {event}\n\n", i + 1)?;
         }
-        books.streams.push(stream);
+        state.streams.push(stream);
         Ok(())
     }
 
     /// Waits until there are events after the index, and returns them. Without an index, returns
     /// the current position.
-    fn poll(&self, query: &str) -> (&'static str, usize, String) {
-        let mut books = self.books.lock().unwrap();
-        books.polls += 1;
-        if books.polls.is_multiple_of(CUT_EVERY) {
-            books.refused += 1;
+    fn handle_long_poll(&self, query: &str) -> (&'static str, usize, String) {
+        let mut state = self.state.lock().unwrap();
+        state.polls += 1;
+        if state.polls.is_multiple_of(DISCONNECT_EVERY) {
+            state.rejected_polls += 1;
             return ("503 Service Unavailable", 0, String::new());
         }
         let index = query.strip_prefix("?index=").and_then(|text| text.parse::<usize>().ok());
-        let from = index.unwrap_or(books.events.len());
+        let from = index.unwrap_or(state.events.len());
         if index.is_some() {
-            let wait = |books: &mut Books| books.events.len() <= from;
-            books = self.new.wait_timeout_while(books, HELD, wait).unwrap().0;
+            let wait = |state: &mut FeedState| state.events.len() <= from;
+            state =
+                self.event_published.wait_timeout_while(state, LONG_POLL_TIMEOUT, wait).unwrap().0;
         }
-        let index = books.events.len();
-        let news = books.events.get(from..).unwrap_or_default().join(",");
-        ("200 OK", index, format!("{{\"index\":{index},\"events\":[{news}]}}"))
+        let index = state.events.len();
+        let new_events = state.events.get(from..).unwrap_or_default().join(",");
+        ("200 OK", index, format!("{{\"index\":{index},\"events\":[{new_events}]}}"))
     }
 }
 
 /// Publishes events with one listener. Returns the listener's counts, and the number of published
 /// events.
-fn heard(page: &Page, url: &str, events: &Value) -> (SubscriberFile, u64) {
-    let browser = Browser::shared().unwrap();
+fn run_with_one_subscriber(page: &PageServer, url: &str, events: &Value) -> (SubscriberStats, u64) {
+    let browser = Browser::from_pool().unwrap();
     browser.open(&page.url("#/runs")).unwrap();
-    browser.wait("window.fwit", PATIENCE).unwrap();
+    browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
     let plan = json!({
         "format": "fwit-plan", "name": "streams",
         "cluster": { "dialect": "custom", "nodes": [{ "name": "n1", "url": url }], "custom": {
@@ -145,53 +146,71 @@ fn heard(page: &Page, url: &str, events: &Value) -> (SubscriberFile, u64) {
         "load": { "entities": 3, "think_ms": 20, "warmup_s": 1, "duration_s": 8 },
         "mix": { "say": 1 }, "subscribers": 1,
     });
-    start(&browser, &plan);
-    let (_, _, view) = finish(&browser);
+    start_run(&browser, &plan);
+    let (_, _, view) = wait_for_run(&browser);
     println!("{:?}", view.subscribers);
     (view.subscribers.list[0].clone(), view.subscribers.published)
 }
 
 #[test]
-fn a_listener_that_is_cut_off_goes_on_after_the_last_event() {
-    let page = Page::serve().unwrap();
-    let (url, feed) = Feed::serve();
+fn sse_subscriber_resumes_after_the_last_event() {
+    let page = PageServer::serve().unwrap();
+    let (url, feed) = EventServer::start();
     let mut events =
         json!({ "stream": "sse", "path": "/sse/${key}", "event": { "pointer": "" }, "resume": {} });
-    let (own, published) = heard(&page, &url, &events);
-    let cut = std::mem::take(&mut *feed.books.lock().unwrap()).cut;
-    assert!(cut > 1 && u64::from(own.disconnects) >= cut - 1, "{cut} cut, {own:?}");
-    assert_eq!((own.lost, own.duplicates, own.reordered), (0, 0, 0), "{own:?}");
-    assert!(own.received >= published && published > 50, "{published} {own:?}");
+    let (subscriber, published) = run_with_one_subscriber(&page, &url, &events);
+    let disconnects = std::mem::take(&mut *feed.state.lock().unwrap()).disconnects;
+    assert!(
+        disconnects > 1 && u64::from(subscriber.disconnects) >= disconnects - 1,
+        "{disconnects} cut, {subscriber:?}"
+    );
+    assert_eq!(
+        (subscriber.lost, subscriber.duplicates, subscriber.reordered),
+        (0, 0, 0),
+        "{subscriber:?}"
+    );
+    assert!(subscriber.received >= published && published > 50, "{published} {subscriber:?}");
     // For comparison: without `resume`, events published during an interruption are lost and
     // reported.
     events.as_object_mut().unwrap().remove("resume");
-    let (own, _) = heard(&page, &url, &events);
-    let unheard = feed.books.lock().unwrap().unheard;
-    assert!(own.lost > 0 && own.lost <= unheard, "{unheard} unheard, {own:?}");
+    let (subscriber, _) = run_with_one_subscriber(&page, &url, &events);
+    let unheard = feed.state.lock().unwrap().published_while_disconnected;
+    assert!(subscriber.lost > 0 && subscriber.lost <= unheard, "{unheard} unheard, {subscriber:?}");
     // Except for at most one event per interruption, sent at its very beginning, all lost events
     // were published while the stream was closed.
-    let cut = feed.books.lock().unwrap().cut;
-    assert!(own.lost - own.missed <= cut && own.duplicates == 0, "{cut} cut, {own:?}");
+    let disconnects = feed.state.lock().unwrap().disconnects;
+    assert!(
+        subscriber.lost - subscriber.missed <= disconnects && subscriber.duplicates == 0,
+        "{disconnects} cut, {subscriber:?}"
+    );
 }
 
 #[test]
 fn long_polling_loses_nothing_with_the_position_in_the_body_or_a_header() {
-    let page = Page::serve().unwrap();
-    let with = |resume: Value| {
-        let (url, feed) = Feed::serve();
+    let page = PageServer::serve().unwrap();
+    let assert_lossless = |resume: Value| {
+        let (url, feed) = EventServer::start();
         let mut events =
             json!({ "stream": "poll", "path": "/poll", "event": { "pointer": "/events/*" } });
         events["resume"] = resume;
-        let (own, published) = heard(&page, &url, &events);
-        let books = std::mem::take(&mut *feed.books.lock().unwrap());
-        println!("{} polls, {} refused", books.polls, books.refused);
+        let (subscriber, published) = run_with_one_subscriber(&page, &url, &events);
+        let state = std::mem::take(&mut *feed.state.lock().unwrap());
+        println!("{} polls, {} refused", state.polls, state.rejected_polls);
         // If the first poll is refused, it does not count as a disconnect, since the listener has
         // no stream yet.
-        assert!(books.refused > 0 && u64::from(own.disconnects) >= books.refused - 1, "{own:?}");
-        assert_eq!((own.lost, own.duplicates, own.reordered), (0, 0, 0), "{own:?}");
-        assert!(own.received >= published && published > 50, "{published} {own:?}");
+        assert!(
+            state.rejected_polls > 0
+                && u64::from(subscriber.disconnects) >= state.rejected_polls - 1,
+            "{subscriber:?}"
+        );
+        assert_eq!(
+            (subscriber.lost, subscriber.duplicates, subscriber.reordered),
+            (0, 0, 0),
+            "{subscriber:?}"
+        );
+        assert!(subscriber.received >= published && published > 50, "{published} {subscriber:?}");
     };
     let path = "/poll?index=${position}";
-    with(json!({ "position_at": "/index", "path": path }));
-    with(json!({ "position_header": "X-Index", "path": path }));
+    assert_lossless(json!({ "position_at": "/index", "path": path }));
+    assert_lossless(json!({ "position_header": "X-Index", "path": path }));
 }

@@ -1,20 +1,20 @@
 //! Two tabs of one browser: each knows about runs in the other, and their libraries show the same
 //! runs.
 
-use fwit_e2e::{Browser, Cluster, Page};
+use fwit_e2e::{Browser, PageServer, TestCluster};
 use serde_json::{Value, json};
 
-use crate::runs::{PATIENCE, finish, start, start_with};
+use crate::runs::{RUN_TIMEOUT, start_run, start_run_with_options, wait_for_run};
 
-fn open(browser: &Browser, page: &Page, route: &str) {
+fn open_route(browser: &Browser, page: &PageServer, route: &str) {
     browser.open(&page.url(route)).unwrap();
-    browser.wait("window.fwit", PATIENCE).unwrap();
+    browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
 }
 
 #[test]
-fn a_second_tab_is_told_which_tab_runs_and_sees_its_run() {
-    let (page, cluster) = (Page::serve().unwrap(), Cluster::start(1, &[]).unwrap());
-    let browser = Browser::shared().unwrap();
+fn second_tab_warns_about_active_run_and_lists_it_afterwards() {
+    let (page, cluster) = (PageServer::serve().unwrap(), TestCluster::start(1, &[]).unwrap());
+    let browser = Browser::from_pool().unwrap();
     let plan = |name: &str, duration_s: u32| {
         let node = &cluster.nodes()[0];
         json!({
@@ -24,29 +24,29 @@ fn a_second_tab_is_told_which_tab_runs_and_sees_its_run() {
             "mix": { "get": 1 },
         })
     };
-    open(&browser, &page, "#/runs");
-    start(&browser, &plan("the first", 60));
-    browser.wait("document.documentElement.dataset.fwit === 'running'", PATIENCE).unwrap();
+    open_route(&browser, &page, "#/runs");
+    start_run(&browser, &plan("the first", 60));
+    browser.wait_for("document.documentElement.dataset.fwit === 'running'", RUN_TIMEOUT).unwrap();
     let first = browser.new_tab().unwrap();
-    open(&browser, &page, "#/runs");
-    browser.wait("document.querySelector('.empty')", PATIENCE).unwrap();
+    open_route(&browser, &page, "#/runs");
+    browser.wait_for("document.querySelector('.empty')", RUN_TIMEOUT).unwrap();
 
     // A script's run is refused unless it sets `beside`.
-    start(&browser, &plan("the second", 1));
+    start_run(&browser, &plan("the second", 1));
     let error = browser.eval("return (await over).error;", &[]).unwrap();
     let error = error.as_str().unwrap();
     assert!(error.contains("“the first”") && error.contains("beside"), "{error}");
-    start_with(&browser, &plan("the second", 1), &json!({ "beside": true }));
-    let (_, file, _) = finish(&browser);
+    start_run_with_options(&browser, &plan("the second", 1), &json!({ "beside": true }));
+    let (_, file, _) = wait_for_run(&browser);
     assert_eq!(file.name, "the second");
 
     // If the user clicks Start, the page asks first.
-    open(&browser, &page, &format!("#/?nodes={}", cluster.nodes()[0].url));
-    browser.wait("document.querySelector('button[type=submit]')", PATIENCE).unwrap();
+    open_route(&browser, &page, &format!("#/?nodes={}", cluster.nodes()[0].url));
+    browser.wait_for("document.querySelector('button[type=submit]')", RUN_TIMEOUT).unwrap();
     browser.eval("document.querySelector('button[type=submit]').click();", &[]).unwrap();
     let question = "[...document.querySelectorAll('.notice')]
         .find((n) => n.innerText.includes('Another tab') && n.innerText.includes('the first'))";
-    browser.wait(question, PATIENCE).unwrap();
+    browser.wait_for(question, RUN_TIMEOUT).unwrap();
     let no = format!(
         "[...({question}).querySelectorAll('button')].find((b) => b.innerText === \"Cancel\").click();"
     );
@@ -55,16 +55,18 @@ fn a_second_tab_is_told_which_tab_runs_and_sees_its_run() {
     assert_ne!(state, json!("running"));
 
     // Runs that the first tab stores appear in the second tab's list at once.
-    open(&browser, &page, "#/runs");
-    let second = browser.run("ask for the tab", async |client| client.window().await).unwrap();
-    browser.show(first).unwrap();
+    open_route(&browser, &page, "#/runs");
+    let second = browser
+        .run_webdriver_command("ask for the tab", async |client| client.window().await)
+        .unwrap();
+    browser.switch_to_tab(first).unwrap();
     browser.eval("fwit.stop();", &[]).unwrap();
-    let (_, file, _) = finish(&browser);
+    let (_, file, _) = wait_for_run(&browser);
     assert_eq!(file.name, "the first");
-    browser.show(second).unwrap();
+    browser.switch_to_tab(second).unwrap();
     let rows =
         "[...document.querySelectorAll('.table-runs tbody tr')].map((r) => r.innerText).join('')";
-    browser.wait(&format!("({rows}).includes('the first')"), PATIENCE).unwrap();
+    browser.wait_for(&format!("({rows}).includes('the first')"), RUN_TIMEOUT).unwrap();
     let rows = browser.eval(&format!("return {rows};"), &[]).unwrap();
     assert!(rows.as_str().unwrap().contains("the second"), "{rows}");
     assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());

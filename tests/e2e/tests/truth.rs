@@ -18,14 +18,14 @@ mod measured {
 
 use std::time::Duration;
 
-use fwit_e2e::bare::{self, Load};
-use fwit_e2e::server::{Options, Records, Server};
-use fwit_e2e::{Browser, Page};
+use fwit_e2e::bare::{self, LoopConfig};
+use fwit_e2e::server::{MockServer, MockServerOptions, RequestRecords};
+use fwit_e2e::{Browser, PageServer};
 use fwit_report::run::view::{Measure, RunView};
 use fwit_run::wire::RunFile;
 use serde_json::{Value, json};
 
-use crate::runs::{PATIENCE, finish, merge, start};
+use crate::runs::{RUN_TIMEOUT, merge_plan_changes, start_run, wait_for_run};
 
 /// Warm-up and measured window of a single run, seconds.
 const WARMUP_S: f64 = 1.0;
@@ -37,135 +37,151 @@ const ROUND_MEASURED: Duration = Duration::from_millis(1_500);
 
 /// Minimum and maximum number of rounds. More than the minimum are used while the results vary too
 /// much to detect a difference of 5 %.
-const ROUNDS: usize = 3;
-const ROUNDS_MAX: usize = 6;
+const MIN_ROUNDS: usize = 3;
+const MAX_ROUNDS: usize = 6;
 
 /// No more rounds are needed once the standard error of the mean log ratio is below this value.
-const SURE: f64 = 0.012;
+const TARGET_STANDARD_ERROR: f64 = 0.012;
 
 /// Allowed relative difference between the engine and the loop.
-const CLOSE: f64 = 0.05;
+const RELATIVE_TOLERANCE: f64 = 0.05;
 
-fn open_page(browser: &Browser, page: &Page) {
+fn open_page(browser: &Browser, page: &PageServer) {
     browser.open(&page.url("#/runs")).unwrap();
-    browser.wait("window.fwit", PATIENCE).unwrap();
+    browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
 }
 
 /// A plan with 50 clients without think time, only GET requests, and one node at `127.0.0.1` with
 /// these extra addresses.
-fn plan(server: &Server, addresses: &[String], changes: Value) -> Value {
+fn get_only_plan(server: &MockServer, addresses: &[String], changes: Value) -> Value {
     let mut plan = json!({
         "name": "truth",
         "cluster": { "dialect": "insi", "nodes": [{ "name": "n1", "url": server.url("127.0.0.1"), "lanes": addresses }] },
         "load": { "entities": 50, "think_ms": 0, "think_jitter_ms": 0, "warmup_s": WARMUP_S, "duration_s": MEASURED_S },
         "mix": { "get": 1 },
     });
-    merge(&mut plan, changes);
+    merge_plan_changes(&mut plan, changes);
     plan
 }
 
 /// Host names of this machine as extra addresses, with six connections each.
-fn addresses(server: &Server, count: usize) -> Vec<String> {
+fn extra_addresses(server: &MockServer, count: usize) -> Vec<String> {
     (1..=count).map(|n| server.url(&format!("l{n}.localhost"))).collect()
 }
 
 /// A run, and the server's records of its measured window and of the whole run.
-struct Told {
+struct RecordedRun {
     file: RunFile,
     view: RunView,
-    records: Records,
-    all: Records,
+    window_records: RequestRecords,
+    all_records: RequestRecords,
 }
 
-fn run(browser: &Browser, server: &Server, plan: &Value) -> Told {
+fn run_and_record(browser: &Browser, server: &MockServer, plan: &Value) -> RecordedRun {
     server.reset();
-    start(browser, plan);
-    let told = told(browser, server);
-    told.assert_whole();
-    told
+    start_run(browser, plan);
+    let recorded = await_recorded_run(browser, server);
+    recorded.assert_all_requests_counted();
+    recorded
 }
 
-fn told(browser: &Browser, server: &Server) -> Told {
-    let (_, file, view) = finish(browser);
+fn await_recorded_run(browser: &Browser, server: &MockServer) -> RecordedRun {
+    let (_, file, view) = wait_for_run(browser);
     let all = server.records();
     let seconds = |s: f64| Duration::from_secs_f64(s);
-    let records = all.within(seconds(file.window.warmup_s), seconds(file.window.measured_s));
-    Told { file, view, records, all }
+    let records =
+        all.completed_in_window(seconds(file.window.warmup_s), seconds(file.window.measured_s));
+    RecordedRun { file, view, window_records: records, all_records: all }
 }
 
 /// Runs against a server with these options and this number of extra addresses (0: only the node's
 /// own address).
-fn run_against(options: Options, address_count: usize, changes: Value) -> (Told, Server) {
-    let page = Page::serve().unwrap();
-    let server = Server::start(options).unwrap();
-    let browser = Browser::shared().unwrap();
+fn run_against_mock_server(
+    options: MockServerOptions,
+    address_count: usize,
+    changes: Value,
+) -> (RecordedRun, MockServer) {
+    let page = PageServer::serve().unwrap();
+    let server = MockServer::start(options).unwrap();
+    let browser = Browser::from_pool().unwrap();
     open_page(&browser, &page);
-    let told = run(&browser, &server, &plan(&server, &addresses(&server, address_count), changes));
-    told.print();
+    let recorded = run_and_record(
+        &browser,
+        &server,
+        &get_only_plan(&server, &extra_addresses(&server, address_count), changes),
+    );
+    recorded.print_summary();
     assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
-    (told, server)
+    (recorded, server)
 }
 
 /// The service times that one client measured, and the server's own for the same requests, ms.
 #[derive(Default)]
-struct Side {
-    seen: Vec<f64>,
-    server: Vec<f64>,
+struct ServiceTimeSamples {
+    client_ms: Vec<f64>,
+    server_ms: Vec<f64>,
 }
 
-impl Side {
-    fn add(&mut self, seen: Vec<f64>, records: &Records) {
-        assert!(seen.len() > 20 && records.0.len() > 20, "{} and {}", seen.len(), records.0.len());
-        self.seen.extend(seen);
-        self.server.extend(records.0.iter().map(|r| r.took().as_secs_f64() * 1e3));
+impl ServiceTimeSamples {
+    fn add_round(&mut self, client_ms: Vec<f64>, records: &RequestRecords) {
+        assert!(
+            client_ms.len() > 20 && records.0.len() > 20,
+            "{} and {}",
+            client_ms.len(),
+            records.0.len()
+        );
+        self.client_ms.extend(client_ms);
+        self.server_ms.extend(records.0.iter().map(|r| r.response_time().as_secs_f64() * 1e3));
     }
 
     /// The client's percentile divided by the server's own.
-    fn stretch(&self, p: f64) -> f64 {
-        percentile(&self.seen, p) / percentile(&self.server, p)
+    fn client_to_server_ratio(&self, p: f64) -> f64 {
+        percentile(&self.client_ms, p) / percentile(&self.server_ms, p)
     }
 }
 
 /// Results of the engine and the loop on the same server.
-struct Beside {
+struct EngineLoopComparison {
     /// The engine and the loop, for each round.
-    rounds: Vec<[Side; 2]>,
-    engine: Side,
-    bare: Side,
+    rounds: Vec<[ServiceTimeSamples; 2]>,
+    engine: ServiceTimeSamples,
+    reference: ServiceTimeSamples,
     /// The engine's last run.
-    last: Told,
-    server: Server,
+    last_run: RecordedRun,
+    server: MockServer,
 }
 
-impl Beside {
+impl EngineLoopComparison {
     /// The engine's percentile divided by the loop's, each relative to the server's own, because
     /// random response times differ between the two.
-    fn ratio(&self, p: f64) -> f64 {
-        self.engine.stretch(p) / self.bare.stretch(p)
+    fn engine_to_loop_ratio(&self, p: f64) -> f64 {
+        self.engine.client_to_server_ratio(p) / self.reference.client_to_server_ratio(p)
     }
 
     /// Allowed difference from the loop at this percentile: 5 %, plus twice the standard error
     /// between rounds. The latter is larger on a busy machine, and larger in the tail than at the
     /// median.
-    fn allowed(&self, p: f64) -> f64 {
-        CLOSE + 2.0 * restless(&self.rounds, p)
+    fn tolerance_at(&self, p: f64) -> f64 {
+        RELATIVE_TOLERANCE + 2.0 * log_ratio_standard_error(&self.rounds, p)
     }
 
     /// Checks that the engine and the loop agree at this percentile.
-    fn assert_close(&self, p: f64) {
-        let ratio = self.ratio(p);
-        let ms = |side: &Side| (percentile(&side.seen, p), percentile(&side.server, p));
-        let ((engine, at_engine), (bare, at_bare)) = (ms(&self.engine), ms(&self.bare));
+    fn assert_percentile_agrees(&self, p: f64) {
+        let ratio = self.engine_to_loop_ratio(p);
+        let ms = |side: &ServiceTimeSamples| {
+            (percentile(&side.client_ms, p), percentile(&side.server_ms, p))
+        };
+        let ((engine, at_engine), (bare, at_bare)) = (ms(&self.engine), ms(&self.reference));
         println!(
             "p{}: engine {engine:.2} ms (server {at_engine:.2}), loop {bare:.2} ms (server \
              {at_bare:.2}), ratio {ratio:.3}, allowed {:.3}; {} and {} answers",
             100.0 * p,
-            self.allowed(p),
-            self.engine.seen.len(),
-            self.bare.seen.len()
+            self.tolerance_at(p),
+            self.engine.client_ms.len(),
+            self.reference.client_ms.len()
         );
         assert!(
-            (ratio - 1.0).abs() <= self.allowed(p),
+            (ratio - 1.0).abs() <= self.tolerance_at(p),
             "p{}: engine over loop is {ratio:.3}",
             100.0 * p
         );
@@ -175,96 +191,110 @@ impl Beside {
 /// Runs the engine and the loop in alternating rounds against a server with these options.
 /// `concurrency` is the number of concurrent requests that the plan causes: six per address, or one
 /// per client if there are enough connections.
-fn beside_the_loop(
+fn compare_with_reference_loop(
     browser: &Browser,
-    options: Options,
+    options: MockServerOptions,
     address_count: usize,
     concurrency: usize,
     changes: Value,
-) -> Beside {
-    let page = Page::serve().unwrap();
-    let server = Server::start(options).unwrap();
+) -> EngineLoopComparison {
+    let page = PageServer::serve().unwrap();
+    let server = MockServer::start(options).unwrap();
     open_page(browser, &page);
-    let addresses = addresses(&server, address_count);
+    let addresses = extra_addresses(&server, address_count);
     let (warmup, measured) = (ROUND_WARMUP, ROUND_MEASURED);
-    let mut plan = plan(&server, &addresses, changes);
+    let mut plan = get_only_plan(&server, &addresses, changes);
     plan["load"]["warmup_s"] = json!(warmup.as_secs_f64());
     plan["load"]["duration_s"] = json!(measured.as_secs_f64());
     let think = |name: &str| plan["load"][name].as_f64().unwrap();
-    let load = Load {
-        bases: if addresses.is_empty() { vec![server.url("127.0.0.1")] } else { addresses },
+    let load = LoopConfig {
+        base_urls: if addresses.is_empty() { vec![server.url("127.0.0.1")] } else { addresses },
         concurrency,
         think_ms: [think("think_ms"), think("think_jitter_ms")],
         warmup,
         measured,
-        wire: options.timing_headers,
+        use_resource_timing: options.timing_headers,
         body: String::new(),
         post_share: 0.0,
     };
-    let (mut engine, mut bare) = (Side::default(), Side::default());
+    let (mut engine, mut bare) = (ServiceTimeSamples::default(), ServiceTimeSamples::default());
     let mut last = None;
-    let mut rounds: Vec<[Side; 2]> = Vec::new();
+    let mut rounds: Vec<[ServiceTimeSamples; 2]> = Vec::new();
     let mut parts: [Vec<[f64; 2]>; 2] = Default::default();
-    while rounds.len() < ROUNDS || (rounds.len() < ROUNDS_MAX && restless(&rounds, 0.5) > SURE) {
-        let mut round = [Side::default(), Side::default()];
+    while rounds.len() < MIN_ROUNDS
+        || (rounds.len() < MAX_ROUNDS
+            && log_ratio_standard_error(&rounds, 0.5) > TARGET_STANDARD_ERROR)
+    {
+        let mut round = [ServiceTimeSamples::default(), ServiceTimeSamples::default()];
         // The engine and the loop take turns in going first.
-        for of_engine in [rounds.len().is_multiple_of(2), rounds.len() % 2 == 1] {
-            if of_engine {
-                let told = run(browser, &server, &plan);
-                round[0].add(told.service_times(), &told.records);
-                let own = told.view.total.parts.unwrap_or_default();
-                parts[0].push([own.browser_us / 1e3, own.page_us / 1e3]);
-                last = Some(told);
+        for is_engine in [rounds.len().is_multiple_of(2), rounds.len() % 2 == 1] {
+            if is_engine {
+                let recorded = run_and_record(browser, &server, &plan);
+                round[0].add_round(recorded.service_times_ms(), &recorded.window_records);
+                let latency_parts = recorded.view.total.parts.unwrap_or_default();
+                parts[0].push([latency_parts.browser_us / 1e3, latency_parts.page_us / 1e3]);
+                last = Some(recorded);
             } else {
                 server.reset();
-                let found = bare::run(browser, &load).unwrap();
-                parts[1].push([&found.browser_ms, &found.page_ms].map(|list| mean(list)));
-                round[1]
-                    .add(found.times_ms, &server.records().within(found.warmup, found.measured));
+                let results = bare::run_loop(browser, &load).unwrap();
+                parts[1].push(
+                    [&results.browser_queue_ms, &results.page_processing_ms].map(|list| mean(list)),
+                );
+                round[1].add_round(
+                    results.times_ms,
+                    &server.records().completed_in_window(results.warmup, results.measured),
+                );
             }
         }
         for (all, round) in [&mut engine, &mut bare].into_iter().zip(&round) {
-            all.seen.extend(&round.seen);
-            all.server.extend(&round.server);
+            all.client_ms.extend(&round.client_ms);
+            all.server_ms.extend(&round.server_ms);
         }
         rounds.push(round);
     }
-    let ratios: Vec<_> = logs(&rounds, 0.5).iter().map(|log| format!("{:.3}", log.exp())).collect();
-    let by = restless(&rounds, 0.5);
-    println!("medians of the rounds, engine over loop, ±{by:.3}: {}", ratios.join(" "));
+    let ratios: Vec<_> =
+        log_ratios(&rounds, 0.5).iter().map(|log| format!("{:.3}", log.exp())).collect();
+    let error = log_ratio_standard_error(&rounds, 0.5);
+    println!("medians of the rounds, engine over loop, ±{error:.3}: {}", ratios.join(" "));
     if options.timing_headers {
-        assert_parts(&parts);
+        assert_client_overhead_comparable(&parts);
     }
     if browser.has_console() {
         assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
     }
-    let beside = Beside { rounds, engine, bare, last: last.unwrap(), server };
-    beside.assert_close(0.5);
-    beside
+    let comparison =
+        EngineLoopComparison { rounds, engine, reference: bare, last_run: last.unwrap(), server };
+    comparison.assert_percentile_agrees(0.5);
+    comparison
 }
 
 /// For each round, the logarithm of the engine's percentile divided by the loop's, each relative to
 /// the server's own.
-fn logs(rounds: &[[Side; 2]], p: f64) -> Vec<f64> {
-    rounds.iter().map(|[engine, bare]| (engine.stretch(p) / bare.stretch(p)).ln()).collect()
+fn log_ratios(rounds: &[[ServiceTimeSamples; 2]], p: f64) -> Vec<f64> {
+    rounds
+        .iter()
+        .map(|[engine, bare]| {
+            (engine.client_to_server_ratio(p) / bare.client_to_server_ratio(p)).ln()
+        })
+        .collect()
 }
 
 /// The standard error of the mean log ratio, which is larger on a busy machine.
-fn restless(rounds: &[[Side; 2]], p: f64) -> f64 {
-    standard_error(&logs(rounds, p))
+fn log_ratio_standard_error(rounds: &[[ServiceTimeSamples; 2]], p: f64) -> f64 {
+    standard_error(&log_ratios(rounds, p))
 }
 
 /// Compares the time that the browser and the page add to a request, between the engine and the
 /// loop. It is a few milliseconds, and the ratio depends on other load on the machine. The aim is
 /// at most a tenth more; the ratio is printed. The limit only detects waiting time that is wrongly
 /// included here, which would be a hundred times as long.
-fn assert_parts(parts: &[Vec<[f64; 2]>; 2]) {
+fn assert_client_overhead_comparable(parts: &[Vec<[f64; 2]>; 2]) {
     let [engine, bare] = parts
         .each_ref()
         .map(|side| side.iter().map(|[browser, page]| browser + page).collect::<Vec<_>>());
     let logs: Vec<f64> = engine.iter().zip(&bare).map(|(e, b)| (e / b).ln()).collect();
-    let (ratio, restless) = (mean(&logs).exp(), standard_error(&logs));
-    println!("browser and page, engine over loop: {ratio:.3} ± {restless:.3}");
+    let (ratio, error) = (mean(&logs).exp(), standard_error(&logs));
+    println!("browser and page, engine over loop: {ratio:.3} ± {error:.3}");
     assert!(ratio.ln().abs() < 4.0_f64.ln(), "{ratio}");
     for (i, name) in ["browser", "page"].into_iter().enumerate() {
         let [engine, bare] =
@@ -294,12 +324,12 @@ fn percentile(values: &[f64], p: f64) -> f64 {
     sorted[rank.saturating_sub(1)]
 }
 
-impl Told {
+impl RecordedRun {
     /// The service times in the run's histograms, ms.
-    fn service_times(&self) -> Vec<f64> {
+    fn service_times_ms(&self) -> Vec<f64> {
         let mut times = Vec::new();
         for entry in self.file.latency.iter().filter(|l| l.measure == Measure::Service) {
-            let histogram = entry.hist.histogram();
+            let histogram = entry.hist.to_histogram();
             for cell in histogram.iter_recorded() {
                 let ms = histogram.median_equivalent(cell.value_iterated_to()) as f64 / 1e3;
                 times.extend(std::iter::repeat_n(ms, cell.count_at_value() as usize));
@@ -309,18 +339,19 @@ impl Told {
     }
 
     /// A percentile of the service time, ms. Place 0 is p50, 3 is p99.
-    fn service_ms(&self, place: usize) -> f64 {
-        self.view.total.measure(Measure::Service).at_us[place] as f64 / 1e3
+    fn service_percentile_ms(&self, index: usize) -> f64 {
+        self.view.total.latency(Measure::Service).at_us[index] as f64 / 1e3
     }
 
-    fn print(&self) {
-        let (ours, theirs) = (self.service_ms(0), self.records.percentile_ms(0.5));
+    fn print_summary(&self) {
+        let (ours, theirs) =
+            (self.service_percentile_ms(0), self.window_records.percentile_ms(0.5));
         println!(
             "service p50 {ours:.2} ms, server {theirs:.2} ms ({:+.1} %); p99 {:.2} ms, server \
              {:.2} ms; {:.0}/s, in flight {:.2}",
             100.0 * (ours / theirs - 1.0),
-            self.service_ms(3),
-            self.records.percentile_ms(0.99),
+            self.service_percentile_ms(3),
+            self.window_records.percentile_ms(0.99),
             self.view.total.rate_per_s,
             self.file.concurrency.effective,
         );
@@ -328,22 +359,22 @@ impl Told {
 
     /// Checks that all measured requests were counted, none failed, and the server recorded as many
     /// requests as the run reports, so that none was lost or sent twice.
-    fn assert_whole(&self) {
+    fn assert_all_requests_counted(&self) {
         assert_eq!(self.view.total.errors(), 0, "{:?}", self.view.errors);
         // Service times belong to requests issued in the window, response times to requests that
         // became due in it. The two counts may differ by the requests that were waiting when the
         // window began or ended.
         for measure in [Measure::Service, Measure::Cluster] {
-            assert_eq!(self.view.total.measure(measure).count, self.view.total.answers());
+            assert_eq!(self.view.total.latency(measure).count, self.view.total.successes());
         }
         let (total, waiting) = (&self.view.total, u64::from(self.file.concurrency.clients));
-        assert!(total.response.count.abs_diff(total.answers()) <= waiting, "{total:?}");
+        assert!(total.response.count.abs_diff(total.successes()) <= waiting, "{total:?}");
         let sources = self.view.time_sources;
-        assert_eq!(sources.wire + sources.page_clock, self.view.total.answers());
+        assert_eq!(sources.wire + sources.page_clock, self.view.total.successes());
         let counts = || self.file.totals.values().chain(self.file.warmup_totals.values());
         let issued: u64 = counts().map(|c| c.issued).sum();
         let unseen: u64 = counts().map(|c| c.aborted).sum();
-        let seen = self.all.0.len() as u64;
+        let seen = self.all_records.0.len() as u64;
         assert!(
             (issued - unseen..=issued).contains(&seen),
             "{issued} issued, {unseen} aborted, {seen} at the server"
@@ -352,7 +383,7 @@ impl Told {
 
     /// Checks that the five parts add up to the response time. The browser's and the page's parts
     /// depend on the machine, so they are only printed.
-    fn assert_adds_up(&self) {
+    fn assert_latency_parts_add_up(&self) {
         let (parts, response) = (self.view.total.parts.unwrap(), self.view.total.response.mean_us);
         println!("mean response {response:.0} µs: {parts:?}");
         // The histograms' means are accurate to 0.1 %.
@@ -362,7 +393,7 @@ impl Told {
 
     /// Checks that all fifty clients always have a request in progress, except for the time that
     /// the page itself needs for each.
-    fn assert_all_under_way(&self) {
+    fn assert_all_clients_in_flight(&self) {
         let concurrency = self.file.concurrency;
         let (parts, response) = (self.view.total.parts.unwrap(), self.view.total.response.mean_us);
         let expected = 50.0 * (1.0 - parts.page_us / response);
@@ -373,21 +404,22 @@ impl Told {
     /// Compares the mean number of requests at the server, from its own records, with the number in
     /// flight in the page. By Little's law, their ratio is that of the times spent at the server
     /// and in flight.
-    fn assert_same_load(&self) {
+    fn assert_concurrency_matches_server(&self) {
         let in_flight = self.file.concurrency.effective;
         let [wait, response] =
-            [Measure::Wait, Measure::Response].map(|m| self.view.total.measure(m).mean_us / 1e3);
-        let expected = in_flight * self.records.mean_ms() / (response - wait);
+            [Measure::Wait, Measure::Response].map(|m| self.view.total.latency(m).mean_us / 1e3);
+        let expected = in_flight * self.window_records.mean_ms() / (response - wait);
         // Exclude the end of the window: requests in progress at the end were aborted, and the
         // server has no record of them.
         let (skip, length) = (self.file.window.warmup_s, self.file.window.measured_s - 0.5);
-        let at_server =
-            self.all.concurrency(Duration::from_secs_f64(skip), Duration::from_secs_f64(length));
+        let at_server = self
+            .all_records
+            .mean_concurrency(Duration::from_secs_f64(skip), Duration::from_secs_f64(length));
         println!(
             "{in_flight:.2} in flight, so {expected:.2} at the server; by its books {at_server:.2}"
         );
         assert!(
-            (at_server / expected - 1.0).abs() < CLOSE,
+            (at_server / expected - 1.0).abs() < RELATIVE_TOLERANCE,
             "{at_server} at the server, not {expected}"
         );
     }

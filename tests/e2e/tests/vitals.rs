@@ -5,13 +5,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use fwit_e2e::{Browser, Cluster, Page};
+use fwit_e2e::{Browser, PageServer, TestCluster};
 use serde_json::json;
 
-use crate::runs::{PATIENCE, finish, start};
+use crate::runs::{RUN_TIMEOUT, start_run, wait_for_run};
 
 /// Resident memory in bytes and CPU time in ticks of a process, from /proc.
-fn of_process(pid: u32) -> Option<(f64, f64)> {
+fn read_rss_and_cpu_ticks(pid: u32) -> Option<(f64, f64)> {
     let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
     let fields: Vec<f64> = stat
         .rsplit_once(')')?
@@ -26,33 +26,33 @@ fn of_process(pid: u32) -> Option<(f64, f64)> {
 }
 
 #[test]
-fn vitals_are_what_the_kernel_says() {
-    let page = Page::serve().unwrap();
-    let cluster = Cluster::start(3, &[]).unwrap();
-    let browser = Browser::shared().unwrap();
+fn server_metrics_match_procfs() {
+    let page = PageServer::serve().unwrap();
+    let cluster = TestCluster::start(3, &[]).unwrap();
+    let browser = Browser::from_pool().unwrap();
     browser.open(&page.url("#/runs")).unwrap();
-    browser.wait("window.fwit", PATIENCE).unwrap();
+    browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
     let plan = json!({
         "format": "fwit-plan", "name": "vitals",
-        "cluster": { "dialect": "insi", "nodes": cluster.plan_nodes() },
+        "cluster": { "dialect": "insi", "nodes": cluster.plan_nodes_json() },
         "load": { "entities": 10, "think_ms": 10, "warmup_s": 0, "duration_s": 9 },
     });
     let pids: Vec<u32> = cluster.nodes().iter().map(|n| n.pid.unwrap()).collect();
-    let over = Arc::new(AtomicBool::new(false));
-    let (until, watched) = (over.clone(), pids);
+    let finished = Arc::new(AtomicBool::new(false));
+    let (until, watched) = (finished.clone(), pids);
     let watch = std::thread::spawn(move || {
         let mut seen: Vec<Vec<(f64, f64)>> = vec![Vec::new(); watched.len()];
         while !until.load(Ordering::Relaxed) {
             for (list, pid) in seen.iter_mut().zip(&watched) {
-                list.extend(of_process(*pid));
+                list.extend(read_rss_and_cpu_ticks(*pid));
             }
             std::thread::sleep(Duration::from_millis(100));
         }
         seen
     });
-    start(&browser, &plan);
-    let (_, _, view) = finish(&browser);
-    over.store(true, Ordering::Relaxed);
+    start_run(&browser, &plan);
+    let (_, _, view) = wait_for_run(&browser);
+    finished.store(true, Ordering::Relaxed);
     let seen = watch.join().unwrap();
     let vitals = view.vitals.as_ref().unwrap();
     assert_eq!(vitals.nodes.len(), 3);

@@ -4,34 +4,38 @@
 use std::fs;
 use std::process::Command;
 
-use fwit_e2e::{Browser, Page};
+use fwit_e2e::{Browser, PageServer};
 
 use serde_json::json;
 
-use crate::runs::PATIENCE;
+use crate::runs::RUN_TIMEOUT;
 
-const LINK: &str = include_str!("../../fixtures/formats/link-1.txt");
+const RUN_LINK: &str = include_str!("../../fixtures/formats/link-1.txt");
 
 #[test]
-fn a_link_shows_its_result_before_the_second_file_and_it_stays_in_place() {
-    let (page, browser) = (Page::serve().unwrap(), Browser::start().unwrap());
+fn linked_result_renders_before_second_wasm_file_without_layout_shift() {
+    let (page, browser) = (PageServer::serve().unwrap(), Browser::start().unwrap());
     let hold = "const real = fetch, held = new Promise((go) => (window.release = go));
         window.fetch = (url, ...more) => (/split_rest/.test(url) ? held : Promise.resolve()).then(() => real(url, ...more));";
-    browser.devtools("Page.addScriptToEvaluateOnNewDocument", &json!({ "source": hold })).unwrap();
-    browser.open(&page.url(&format!("#/link?run={}", LINK.trim()))).unwrap();
-    let shown = || {
-        browser.wait("document.querySelector('.chart-data-canvas[width]')", PATIENCE).unwrap();
+    browser
+        .send_devtools_command("Page.addScriptToEvaluateOnNewDocument", &json!({ "source": hold }))
+        .unwrap();
+    browser.open(&page.url(&format!("#/link?run={}", RUN_LINK.trim()))).unwrap();
+    let read_layout = || {
+        browser
+            .wait_for("document.querySelector('.chart-data-canvas[width]')", RUN_TIMEOUT)
+            .unwrap();
         let read = "return ['h1', '.answer', '.tiles', '.chart-plot'].map((selector) => document.querySelector(selector))
             .map((element) => [element.innerText, Math.round(element.getBoundingClientRect().top)]);";
         browser.eval(read, &[]).unwrap()
     };
-    let first = shown();
+    let first = read_layout();
     assert_eq!(
         browser.eval("const has = !!window.fwit; release(); return has;", &[]).unwrap(),
         false
     );
-    browser.wait("window.fwit", PATIENCE).unwrap();
-    assert_eq!(shown(), first);
+    browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
+    assert_eq!(read_layout(), first);
 
     // Tabs are built when they are opened. A printed page has all, with their charts drawn.
     let charts = "const all = [...document.querySelectorAll('.tab-parts .chart-data-canvas')];
@@ -41,22 +45,24 @@ fn a_link_shows_its_result_before_the_second_file_and_it_stays_in_place() {
         "addEventListener('afterprint', () => (window.printed = (() => {{ {charts} }})()));"
     );
     browser.eval(&count, &[]).unwrap();
-    browser.devtools("Page.printToPDF", &json!({})).unwrap();
-    let printed = browser.wait("window.printed", PATIENCE).unwrap();
+    browser.send_devtools_command("Page.printToPDF", &json!({})).unwrap();
+    let printed = browser.wait_for("window.printed", RUN_TIMEOUT).unwrap();
     assert!(printed[0].as_u64() > Some(3) && printed[0] == printed[1], "{printed}");
     assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
 }
 
 #[test]
-fn a_links_result_stays_if_the_second_file_fails() {
-    let (page, browser) = (Page::serve().unwrap(), Browser::start().unwrap());
+fn linked_result_stays_if_second_wasm_file_fails() {
+    let (page, browser) = (PageServer::serve().unwrap(), Browser::start().unwrap());
     let fail = "const real = fetch, failed = new Promise((go) => (window.fail = go));
         window.fetch = (url, ...more) => /split_rest/.test(url) ? failed.then(() => new Response('', { status: 404 })) : real(url, ...more);";
-    browser.devtools("Page.addScriptToEvaluateOnNewDocument", &json!({ "source": fail })).unwrap();
-    browser.open(&page.url(&format!("#/link?run={}", LINK.trim()))).unwrap();
-    browser.wait("document.querySelector('.result .tiles')", PATIENCE).unwrap();
+    browser
+        .send_devtools_command("Page.addScriptToEvaluateOnNewDocument", &json!({ "source": fail }))
+        .unwrap();
+    browser.open(&page.url(&format!("#/link?run={}", RUN_LINK.trim()))).unwrap();
+    browser.wait_for("document.querySelector('.result .tiles')", RUN_TIMEOUT).unwrap();
     browser.eval("fail(); return 0;", &[]).unwrap();
-    browser.wait("document.querySelector('.panic')", PATIENCE).unwrap();
+    browser.wait_for("document.querySelector('.panic')", RUN_TIMEOUT).unwrap();
     assert_eq!(
         browser.eval("return !!document.querySelector('.result .tiles');", &[]).unwrap(),
         true
@@ -64,29 +70,29 @@ fn a_links_result_stays_if_the_second_file_fails() {
 }
 
 #[test]
-fn a_link_opens_without_workers_and_workers_of_another_build_are_refused() {
+fn link_opens_without_workers_and_mismatched_workers_are_rejected() {
     let folder = tempfile::tempdir().unwrap();
     let copy = folder.path().join("page");
     assert!(
         Command::new("cp")
             .arg("-r")
-            .args([&Page::built().unwrap(), &copy])
+            .args([&PageServer::dist_folder().unwrap(), &copy])
             .status()
             .unwrap()
             .success()
     );
     let mut paths =
         fs::read_dir(&copy).unwrap().map(|entry| entry.unwrap().path().join("fwit-worker_bg.wasm"));
-    let program = paths.find(|path| path.exists()).unwrap();
-    let (mut bytes, build) = (fs::read(&program).unwrap(), b"fwit-messages-");
+    let worker_wasm = paths.find(|path| path.exists()).unwrap();
+    let (mut bytes, build) = (fs::read(&worker_wasm).unwrap(), b"fwit-messages-");
     let at = bytes.windows(build.len()).position(|part| part == build).unwrap();
     bytes[at] = b'F';
-    fs::write(program, bytes).unwrap();
+    fs::write(worker_wasm, bytes).unwrap();
 
-    let (page, browser) = (Page::serve_folder(&copy).unwrap(), Browser::start().unwrap());
-    let link = LINK.trim();
+    let (page, browser) = (PageServer::serve_folder(&copy).unwrap(), Browser::start().unwrap());
+    let link = RUN_LINK.trim();
     browser.open(&page.url(&format!("#/link?run={link}"))).unwrap();
-    browser.wait("window.fwit && document.querySelector('.chart-plot')", PATIENCE).unwrap();
+    browser.wait_for("window.fwit && document.querySelector('.chart-plot')", RUN_TIMEOUT).unwrap();
     let error = browser
         .eval("return fwit.start(fwit.preset('three regions')).then(() => '', String);", &[])
         .unwrap();

@@ -5,9 +5,9 @@ use todc_utils::linearizability::history::Action::{Call, Response};
 use todc_utils::linearizability::history::History;
 use todc_utils::specifications::Specification;
 
-struct Register;
+struct RegisterSpec;
 
-impl Specification for Register {
+impl Specification for RegisterSpec {
     type State = u64;
     /// Whether it writes, and its value.
     type Operation = (bool, u64);
@@ -25,12 +25,12 @@ impl Specification for Register {
 pub fn is_linearizable(ops: impl Iterator<Item = (usize, bool, u64, u64, u64)>) -> bool {
     // At the same time, starts are sorted before ends.
     let mut steps: Vec<_> = ops
-        .flat_map(|(who, writes, value, began, ended)| {
-            let what = (writes, value);
-            [(began, 0, (who, Call(what))), (ended, 1, (who, Response(what)))]
+        .flat_map(|(client, writes, value, began, ended)| {
+            let operation = (writes, value);
+            [(began, 0, (client, Call(operation))), (ended, 1, (client, Response(operation)))]
         })
         .collect();
     steps.sort_by_key(|(at, ends, _)| (*at, *ends));
     let steps: Vec<_> = steps.into_iter().map(|(.., step)| step).collect();
-    steps.is_empty() || WGLChecker::<Register>::is_linearizable(History::from_actions(steps))
+    steps.is_empty() || WGLChecker::<RegisterSpec>::is_linearizable(History::from_actions(steps))
 }

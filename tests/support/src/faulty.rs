@@ -11,51 +11,51 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 #[derive(Clone, Debug)]
-pub enum Fault {
+pub enum ServerFault {
     None,
     /// Closes a connection that was idle for this time, with a reset or without.
-    Idle(Duration, bool),
+    CloseWhenIdle(Duration, bool),
     /// Closes each connection after its answer, and says so.
-    Close,
+    ConnectionClose,
     /// Closes each connection after this many answers, without notice.
-    Every(u32),
+    CloseAfterResponses(u32),
     /// Reads each request after the first of a connection, and closes the connection unanswered.
-    Swallows,
+    DropSecondRequest,
     /// Answers one request in so many; closes the connections of the others.
-    Answers(u32),
+    RespondToOneIn(u32),
     /// HTTP/1.0: the end of the connection is the end of the body.
     Http10,
     /// 204 and 304 with the length of a body that does not follow.
     Bodiless,
     /// 103 and 100 before each answer.
-    Early,
+    InformationalResponses,
     /// Always packs bodies, whatever the client accepts, and sends them in chunks of 7 bytes.
     Gzip,
     /// Chunks with extensions, and a trailer.
-    Chunks,
+    ChunkedWithTrailer,
     /// Ends the connection before the end of a body, with a length or in chunks.
-    Cut(bool),
+    TruncatedBody(bool),
     /// Bodies of reads never end.
-    Endless,
+    EndlessBody,
     /// 429 with this `Retry-After`.
-    Retry(&'static str),
-    Text(&'static str),
+    RetryAfter(&'static str),
+    FixedBody(&'static str),
     /// 500 with control characters.
-    Odd,
+    ControlCharacters,
     /// Redirects to the same path with a slash, with this status.
-    Slash(u16),
+    RedirectToTrailingSlash(u16),
     /// Redirects to this origin.
-    Away(String),
+    RedirectToOrigin(String),
     /// From this request on, nothing is answered for a time.
     Stall(u32, Duration),
     /// Answers take this long.
     Slow(Duration),
     /// After this many requests, all connections are closed, and new ones are refused.
-    Gone(u32),
+    ShutDownAfter(u32),
 }
 
 #[derive(Debug, Default)]
-pub struct Seen {
+pub struct FaultyServerState {
     pub connections: AtomicU32,
     /// Connections that this server has closed.
     pub closed: AtomicU32,
@@ -65,23 +65,27 @@ pub struct Seen {
     stalls_until: Mutex<Option<Instant>>,
 }
 
-impl Seen {
-    pub fn value(count: &AtomicU32) -> u32 {
+impl FaultyServerState {
+    pub fn load_counter(count: &AtomicU32) -> u32 {
         count.load(Ordering::SeqCst)
     }
 }
 
 /// Starts a server on a free port of this machine. Returns its URL.
-pub async fn serve(fault: Fault) -> (String, Arc<Seen>) {
+pub async fn start_faulty_server(fault: ServerFault) -> (String, Arc<FaultyServerState>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
-    let seen = Arc::new(Seen::default());
-    let all = seen.clone();
+    let state = Arc::new(FaultyServerState::default());
+    let server_state = state.clone();
     tokio::spawn(async move {
         loop {
             let accepted = match fault {
-                Fault::Gone(after) if Seen::value(&all.requests) >= after => return,
-                Fault::Gone(_) => {
+                ServerFault::ShutDownAfter(after)
+                    if FaultyServerState::load_counter(&server_state.requests) >= after =>
+                {
+                    return;
+                }
+                ServerFault::ShutDownAfter(_) => {
                     match timeout(Duration::from_millis(5), listener.accept()).await {
                         Ok(accepted) => accepted,
                         Err(_) => continue,
@@ -90,32 +94,32 @@ pub async fn serve(fault: Fault) -> (String, Arc<Seen>) {
                 _ => listener.accept().await,
             };
             let Ok((stream, _)) = accepted else { return };
-            all.connections.fetch_add(1, Ordering::SeqCst);
-            let (fault, seen) = (fault.clone(), all.clone());
+            server_state.connections.fetch_add(1, Ordering::SeqCst);
+            let (fault, state) = (fault.clone(), server_state.clone());
             tokio::spawn(async move {
-                talk(stream, &fault, &seen).await;
-                seen.closed.fetch_add(1, Ordering::SeqCst);
+                handle_connection(stream, &fault, &state).await;
+                state.closed.fetch_add(1, Ordering::SeqCst);
             });
         }
     });
-    (url, seen)
+    (url, state)
 }
 
-struct Asked {
+struct ParsedRequest {
     method: String,
     path: String,
     body: String,
 }
 
 /// Answers the requests of a connection, until one of both sides ends it.
-async fn talk(mut stream: TcpStream, fault: &Fault, seen: &Seen) {
+async fn handle_connection(mut stream: TcpStream, fault: &ServerFault, state: &FaultyServerState) {
     let _ = stream.set_nodelay(true);
-    let mut rest = Vec::new();
+    let mut buffer = Vec::new();
     for number in 1.. {
-        let asked = match fault {
-            Fault::Idle(most, resets) if number > 1 => {
-                match timeout(*most, read(&mut stream, &mut rest)).await {
-                    Ok(asked) => asked,
+        let request = match fault {
+            ServerFault::CloseWhenIdle(idle_timeout, resets) if number > 1 => {
+                match timeout(*idle_timeout, read_request(&mut stream, &mut buffer)).await {
+                    Ok(request) => request,
                     Err(_) => {
                         if *resets {
                             stream.set_zero_linger().unwrap();
@@ -124,21 +128,21 @@ async fn talk(mut stream: TcpStream, fault: &Fault, seen: &Seen) {
                     }
                 }
             }
-            _ => read(&mut stream, &mut rest).await,
+            _ => read_request(&mut stream, &mut buffer).await,
         };
-        let Some(asked) = asked else { return };
-        let count = seen.requests.fetch_add(1, Ordering::SeqCst) + 1;
-        seen.writes.fetch_add(u32::from(asked.method == "PUT"), Ordering::SeqCst);
-        let open = answer(&mut stream, fault, seen, &asked, (number, count)).await;
+        let Some(request) = request else { return };
+        let count = state.requests.fetch_add(1, Ordering::SeqCst) + 1;
+        state.writes.fetch_add(u32::from(request.method == "PUT"), Ordering::SeqCst);
+        let open = write_response(&mut stream, fault, state, &request, (number, count)).await;
         if open != Some(true) {
             return;
         }
     }
 }
 
-async fn read(stream: &mut TcpStream, rest: &mut Vec<u8>) -> Option<Asked> {
+async fn read_request(stream: &mut TcpStream, buffer: &mut Vec<u8>) -> Option<ParsedRequest> {
     loop {
-        let text = String::from_utf8_lossy(rest).into_owned();
+        let text = String::from_utf8_lossy(buffer).into_owned();
         if let Some((head, body)) = text.split_once("\r\n\r\n") {
             let mut lines = head.lines();
             let mut first = lines.next()?.split(' ');
@@ -147,31 +151,31 @@ async fn read(stream: &mut TcpStream, rest: &mut Vec<u8>) -> Option<Asked> {
             });
             let length = length.unwrap_or_default();
             if body.len() >= length {
-                rest.drain(..head.len() + 4 + length);
+                buffer.drain(..head.len() + 4 + length);
                 let (method, path) = (first.next()?.to_owned(), first.next()?.to_owned());
-                return Some(Asked { method, path, body: body[..length].to_owned() });
+                return Some(ParsedRequest { method, path, body: body[..length].to_owned() });
             }
         }
-        if stream.read_buf(rest).await.ok()? == 0 {
+        if stream.read_buf(buffer).await.ok()? == 0 {
             return None;
         }
     }
 }
 
 /// Answers a request. Returns whether the connection stays open.
-async fn answer(
+async fn write_response(
     stream: &mut TcpStream,
-    fault: &Fault,
-    seen: &Seen,
-    asked: &Asked,
+    fault: &ServerFault,
+    state: &FaultyServerState,
+    request: &ParsedRequest,
     (number, count): (u32, u32),
 ) -> Option<bool> {
-    let (path, query) = asked.path.split_once('?').unwrap_or((&asked.path, ""));
+    let (path, query) = request.path.split_once('?').unwrap_or((&request.path, ""));
     let key = path.trim_end_matches('/').rsplit('/').next()?.to_owned();
-    let do_it = || {
-        let mut items = seen.items.lock().unwrap();
-        if asked.method == "PUT" {
-            items.insert(key.clone(), asked.body.clone());
+    let execute = || {
+        let mut items = state.items.lock().unwrap();
+        if request.method == "PUT" {
+            items.insert(key.clone(), request.body.clone());
             return (200, "{\"done\":true}".to_owned());
         }
         match items.get(&key) {
@@ -179,45 +183,48 @@ async fn answer(
             None => (404, "{}".to_owned()),
         }
     };
-    let with = |(status, body): (u16, String), headers: &str| {
+    let format_response = |(status, body): (u16, String), headers: &str| {
         format!("HTTP/1.1 {status} S\r\nContent-Length: {}\r\n{headers}\r\n{body}", body.len())
     };
-    let mut stays = true;
+    let mut keep_alive = true;
     let text = match fault {
-        Fault::None | Fault::Idle(..) => with(do_it(), ""),
-        Fault::Close => {
-            stays = false;
-            with(do_it(), "Connection: close\r\n")
+        ServerFault::None | ServerFault::CloseWhenIdle(..) => format_response(execute(), ""),
+        ServerFault::ConnectionClose => {
+            keep_alive = false;
+            format_response(execute(), "Connection: close\r\n")
         }
-        Fault::Every(most) => {
-            stays = number < *most;
-            with(do_it(), "")
+        ServerFault::CloseAfterResponses(max_responses) => {
+            keep_alive = number < *max_responses;
+            format_response(execute(), "")
         }
-        Fault::Swallows if number > 1 => return None,
-        Fault::Answers(one_in) if !count.is_multiple_of(*one_in) => return None,
-        Fault::Gone(after) if count >= *after => return None,
-        Fault::Swallows | Fault::Answers(_) | Fault::Gone(_) => with(do_it(), ""),
-        Fault::Http10 => {
-            stays = false;
-            let (status, body) = do_it();
+        ServerFault::DropSecondRequest if number > 1 => return None,
+        ServerFault::RespondToOneIn(one_in) if !count.is_multiple_of(*one_in) => return None,
+        ServerFault::ShutDownAfter(after) if count >= *after => return None,
+        ServerFault::DropSecondRequest
+        | ServerFault::RespondToOneIn(_)
+        | ServerFault::ShutDownAfter(_) => format_response(execute(), ""),
+        ServerFault::Http10 => {
+            keep_alive = false;
+            let (status, body) = execute();
             format!("HTTP/1.0 {status} S\r\n\r\n{body}")
         }
-        Fault::Bodiless => {
-            let status = if asked.method == "PUT" { 204 } else { 304 };
+        ServerFault::Bodiless => {
+            let status = if request.method == "PUT" { 204 } else { 304 };
             format!("HTTP/1.1 {status} S\r\nContent-Length: 1234\r\n\r\n")
         }
-        Fault::Early => {
+        ServerFault::InformationalResponses => {
             stream.write_all(b"HTTP/1.1 103 Early Hints\r\nLink: </a>\r\n\r\n").await.ok()?;
             stream.write_all(b"HTTP/1.1 100 Continue\r\n\r\n").await.ok()?;
-            with(do_it(), "")
+            format_response(execute(), "")
         }
-        Fault::Gzip => {
-            let (status, body) = do_it();
-            let mut packed = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
-            packed.write_all(body.as_bytes()).unwrap();
+        ServerFault::Gzip => {
+            let (status, body) = execute();
+            let mut encoder =
+                flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
+            encoder.write_all(body.as_bytes()).unwrap();
             let head = "Content-Encoding: gzip\r\nTransfer-Encoding: chunked\r\n\r\n";
             let mut bytes = format!("HTTP/1.1 {status} S\r\n{head}").into_bytes();
-            for piece in packed.finish().unwrap().chunks(7) {
+            for piece in encoder.finish().unwrap().chunks(7) {
                 bytes.extend(format!("{:x}\r\n", piece.len()).into_bytes());
                 bytes.extend([piece, b"\r\n"].concat());
             }
@@ -225,15 +232,15 @@ async fn answer(
             stream.write_all(&bytes).await.ok()?;
             return Some(true);
         }
-        Fault::Chunks => {
-            let (status, body) = do_it();
+        ServerFault::ChunkedWithTrailer => {
+            let (status, body) = execute();
             let head = "Transfer-Encoding: chunked\r\nTrailer: X-Sum\r\n\r\n";
             let size = body.len();
             format!("HTTP/1.1 {status} S\r\n{head}{size:x};a=b\r\n{body}\r\n0\r\nX-Sum: 1\r\n\r\n")
         }
-        Fault::Cut(chunked) => {
-            stays = false;
-            let (status, body) = do_it();
+        ServerFault::TruncatedBody(chunked) => {
+            keep_alive = false;
+            let (status, body) = execute();
             let size = body.len();
             if *chunked {
                 format!(
@@ -243,36 +250,44 @@ async fn answer(
                 format!("HTTP/1.1 {status} S\r\nContent-Length: {}\r\n\r\n{body}", size + 40)
             }
         }
-        Fault::Endless if asked.method == "GET" => {
+        ServerFault::EndlessBody if request.method == "GET" => {
             stream.write_all(b"HTTP/1.1 200 S\r\n\r\n").await.ok()?;
             loop {
                 stream.write_all(&[b'x'; 65_536]).await.ok()?;
             }
         }
-        Fault::Endless => with(do_it(), ""),
-        Fault::Retry(after) => with((429, "{}".into()), &format!("Retry-After: {after}\r\n")),
-        Fault::Text(text) => with((200, (*text).to_owned()), ""),
-        Fault::Odd => with((500, "\u{1b}[31mdisk | full \u{0} \u{7} ]]> <b>\nsecond".into()), ""),
-        Fault::Slash(_) if path.ends_with('/') => with(do_it(), ""),
-        Fault::Slash(status) => {
-            with((*status, String::new()), &format!("Location: {path}/?{query}\r\n"))
+        ServerFault::EndlessBody => format_response(execute(), ""),
+        ServerFault::RetryAfter(after) => {
+            format_response((429, "{}".into()), &format!("Retry-After: {after}\r\n"))
         }
-        Fault::Away(to) => with((307, String::new()), &format!("Location: {to}{}\r\n", asked.path)),
-        Fault::Stall(from, time) => {
+        ServerFault::FixedBody(text) => format_response((200, (*text).to_owned()), ""),
+        ServerFault::ControlCharacters => {
+            format_response((500, "\u{1b}[31mdisk | full \u{0} \u{7} ]]> <b>\nsecond".into()), "")
+        }
+        ServerFault::RedirectToTrailingSlash(_) if path.ends_with('/') => {
+            format_response(execute(), "")
+        }
+        ServerFault::RedirectToTrailingSlash(status) => {
+            format_response((*status, String::new()), &format!("Location: {path}/?{query}\r\n"))
+        }
+        ServerFault::RedirectToOrigin(to) => {
+            format_response((307, String::new()), &format!("Location: {to}{}\r\n", request.path))
+        }
+        ServerFault::Stall(from, time) => {
             if count == *from {
-                *seen.stalls_until.lock().unwrap() = Some(Instant::now() + *time);
+                *state.stalls_until.lock().unwrap() = Some(Instant::now() + *time);
             }
-            let until = *seen.stalls_until.lock().unwrap();
+            let until = *state.stalls_until.lock().unwrap();
             if let Some(until) = until {
                 sleep_until(until).await;
             }
-            with(do_it(), "")
+            format_response(execute(), "")
         }
-        Fault::Slow(time) => {
+        ServerFault::Slow(time) => {
             sleep(*time).await;
-            with(do_it(), "")
+            format_response(execute(), "")
         }
     };
     stream.write_all(text.as_bytes()).await.ok()?;
-    Some(stays)
+    Some(keep_alive)
 }

@@ -12,16 +12,18 @@ use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
-use fwit_builder::Profile;
+use fwit_builder::PageBuildProfile;
 
-use crate::browser::{self, Browser, Firefox};
-use crate::tools::{self, WITH_LINTS, cargo, workspace_cargo, yielding};
+use crate::browser::{self, ChromeInstallation, FirefoxInstallation};
+use crate::tools::{
+    self, CLIPPY_WRAPPER_ARGS, cargo_command, with_low_priority, workspace_cargo_command,
+};
 use crate::{build, e2e, need, process, prove, workspace};
 
-use table::{Line, Outcome};
+use table::{StepOutcome, StepResult};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Step {
+pub enum TestStep {
     Fmt,
     /// Compiles all native code and its tests, with lints.
     Clippy,
@@ -36,7 +38,7 @@ pub enum Step {
     Proofs,
 }
 
-impl Step {
+impl TestStep {
     /// All steps in their order. The builds come first, so that no test shares the cores with one.
     pub const ALL: [Self; 7] = [
         Self::Fmt,
@@ -62,61 +64,75 @@ impl Step {
     }
 
     /// Whether the step is a build, which takes only seconds when nothing has changed.
-    fn builds(self) -> bool {
+    fn is_build(self) -> bool {
         matches!(self, Self::Clippy | Self::ClippyWasm | Self::Page)
     }
 
     /// All names, for a message.
-    pub fn names() -> String {
+    pub fn comma_separated_names() -> String {
         Self::ALL.map(Self::name).join(", ")
     }
 }
 
 /// Runs the steps, even after one has failed, and prints a table.
-pub fn run(steps: &[Step]) -> Result<()> {
-    process::stop_on_signals()?;
+pub fn run_test_steps(steps: &[TestStep]) -> Result<()> {
+    process::install_signal_handler()?;
     let started = Instant::now();
-    let needs_page = steps.iter().any(|step| matches!(step, Step::Page | Step::E2e));
-    let mut page = needs_page.then(|| Page::build(steps.contains(&Step::ClippyWasm)));
-    let mut programs = steps.contains(&Step::E2e).then(|| thread::spawn(install_programs));
-    let mut lines: Vec<Line> = Vec::new();
+    let needs_page = steps.iter().any(|step| matches!(step, TestStep::Page | TestStep::E2e));
+    let mut page =
+        needs_page.then(|| BackgroundPageBuild::spawn(steps.contains(&TestStep::ClippyWasm)));
+    let mut programs =
+        steps.contains(&TestStep::E2e).then(|| thread::spawn(install_e2e_dependencies));
+    let mut results: Vec<StepResult> = Vec::new();
     for step in steps {
         eprintln!("\n== {} ==", step.name());
-        let began = Instant::now();
-        let done = match step {
-            Step::Fmt => process::show_and_run(cargo().args(["fmt", "--all", "--check"])),
-            Step::Clippy => clippy(),
-            Step::ClippyWasm => {
+        let step_started = Instant::now();
+        let result = match step {
+            TestStep::Fmt => {
+                process::echo_and_run(cargo_command().args(["fmt", "--all", "--check"]))
+            }
+            TestStep::Clippy => lint_native(),
+            TestStep::ClippyWasm => {
                 // The page's build uses the same folders. If it fails, the step `page` does.
                 if page.is_some() {
-                    Page::dist(&mut page).inspect_err(|error| eprintln!("{error:#}")).ok();
+                    BackgroundPageBuild::wait_until_built(&mut page)
+                        .inspect_err(|error| eprintln!("{error:#}"))
+                        .ok();
                 }
-                clippy_wasm()
+                lint_wasm()
             }
             // More threads than cores, because the longest tests mostly wait for real servers.
-            Step::Native => process::show_and_run(workspace_cargo("test").args([
+            TestStep::Native => process::echo_and_run(workspace_cargo_command("test").args([
                 "--no-fail-fast",
                 "--",
                 "--test-threads=6",
             ])),
-            Step::Page => Page::size(&mut page),
-            Step::E2e => e2e(programs.take(), &mut page),
-            Step::Proofs => prove::subset_of_ci(),
+            TestStep::Page => BackgroundPageBuild::check_size_budget(&mut page),
+            TestStep::E2e => run_e2e_step(programs.take(), &mut page),
+            TestStep::Proofs => prove::run_ci_subset(),
         };
-        let outcome = match done {
-            Ok(()) => Outcome::Passed,
-            Err(_) if process::stopped() => Outcome::Stopped,
-            Err(wrong) => Outcome::Failed(format!("{wrong:#}")),
+        let outcome = match result {
+            Ok(()) => StepOutcome::Passed,
+            Err(_) if process::is_stop_requested() => StepOutcome::Stopped,
+            Err(failure) => StepOutcome::Failed(format!("{failure:#}")),
         };
-        let took = began.elapsed();
-        lines.push(Line { name: step.name(), outcome, took, builds: step.builds() });
-        if process::stopped() {
+        let took = step_started.elapsed();
+        results.push(StepResult {
+            name: step.name(),
+            outcome,
+            elapsed: took,
+            is_build: step.is_build(),
+        });
+        if process::is_stop_requested() {
             break;
         }
     }
-    eprintln!("\n{}", table::render(&lines, started.elapsed()));
-    let failed: Vec<&str> =
-        lines.iter().filter(|line| line.outcome != Outcome::Passed).map(|line| line.name).collect();
+    eprintln!("\n{}", table::format_summary_table(&results, started.elapsed()));
+    let failed: Vec<&str> = results
+        .iter()
+        .filter(|line| line.outcome != StepOutcome::Passed)
+        .map(|line| line.name)
+        .collect();
     if !failed.is_empty() {
         bail!("failed: {}; again with `cargo xtask test {}`", failed.join(", "), failed.join(" "));
     }
@@ -125,40 +141,40 @@ pub fn run(steps: &[Step]) -> Result<()> {
 
 /// The page's build. It runs at the same time as the steps that don't need it, because its last
 /// part, the linking, uses only one core.
-enum Page {
-    UnderWay(JoinHandle<Result<Duration>>),
+enum BackgroundPageBuild {
+    Running(JoinHandle<Result<Duration>>),
     Built,
-    Broken,
+    Failed,
 }
 
-impl Page {
+impl BackgroundPageBuild {
     /// With `lints`, they are compiled too, so that their step only prints them.
-    fn build(lints: bool) -> Self {
-        Self::UnderWay(thread::spawn(move || {
-            let began = Instant::now();
-            let [mut page, bindgen] = build::page_in_parts(Profile::Page)?;
+    fn spawn(lints: bool) -> Self {
+        Self::Running(thread::spawn(move || {
+            let step_started = Instant::now();
+            let [mut page, bindgen] = build::page_build_commands(PageBuildProfile::Page)?;
             let ended = thread::scope(|scope| {
                 // `finish_page` reports its error.
-                scope.spawn(|| process::run(&mut yielding(bindgen), |_| ()));
-                process::run(&mut page, |_| ())
+                scope.spawn(|| process::run_command(&mut with_low_priority(bindgen), |_| ()));
+                process::run_command(&mut page, |_| ())
             })?;
-            if !ended.ok {
+            if !ended.success {
                 let tail = Vec::from(ended.tail.clone()).join("\n");
-                bail!("the page does not build: {}\n{tail}", ended.reason());
+                bail!("the page does not build: {}\n{tail}", ended.failure_reason());
             }
-            build::finish_page(Profile::Page)?;
-            let took = began.elapsed();
+            build::assemble_page(PageBuildProfile::Page)?;
+            let took = step_started.elapsed();
             if lints {
-                process::run(&mut build::lint_page()?, |_| ())?;
+                process::run_command(&mut build::page_lint_command()?, |_| ())?;
             }
             Ok(took)
         }))
     }
 
     /// Waits for the build, and returns an error if it failed, also in later calls.
-    fn dist(page: &mut Option<Self>) -> Result<()> {
-        match page.replace(Self::Broken) {
-            Some(Self::UnderWay(build)) => {
+    fn wait_until_built(page: &mut Option<Self>) -> Result<()> {
+        match page.replace(Self::Failed) {
+            Some(Self::Running(build)) => {
                 let took = build.join().map_err(|_| anyhow!("the page's build panicked"))??;
                 eprintln!("The page was built in {} s beside other steps", took.as_secs());
             }
@@ -169,69 +185,74 @@ impl Page {
         Ok(())
     }
 
-    fn size(page: &mut Option<Self>) -> Result<()> {
-        Self::dist(page)?;
+    fn check_size_budget(page: &mut Option<Self>) -> Result<()> {
+        Self::wait_until_built(page)?;
         let measure =
             ["run", "--quiet", "--locked", "--package", "xtask", "--example", "page-size"];
-        process::show_and_run(cargo().args(measure).arg("--").arg(workspace::dist()?))
+        process::echo_and_run(cargo_command().args(measure).arg("--").arg(workspace::dist_dir()?))
     }
 }
 
-fn clippy() -> Result<()> {
+fn lint_native() -> Result<()> {
     // Plain `cargo test` does not compile the end-to-end tests.
-    let mut native = workspace_cargo("test");
+    let mut native = workspace_cargo_command("test");
     native.arg("--no-run");
-    [native, e2e::compile()].into_iter().try_for_each(|build| lint(&mut yielding(build)))
+    [native, e2e::compile_tests_command()]
+        .into_iter()
+        .try_for_each(|build| build_without_warnings(&mut with_low_priority(build)))
 }
 
 /// In the folders and with the settings of the page's build, which has compiled the macros.
-fn clippy_wasm() -> Result<()> {
-    let [_, mut bindgen] = build::page_in_parts(Profile::Page)?;
-    lint(bindgen.args(WITH_LINTS))?;
-    lint(&mut build::lint_page()?)
+fn lint_wasm() -> Result<()> {
+    let [_, mut bindgen] = build::page_build_commands(PageBuildProfile::Page)?;
+    build_without_warnings(bindgen.args(CLIPPY_WRAPPER_ARGS))?;
+    build_without_warnings(&mut build::page_lint_command()?)
 }
 
 /// Runs a build, and fails if it warns. `-D warnings` would stop the build that the tests need.
-fn lint(command: &mut Command) -> Result<()> {
-    eprintln!("$ {}", process::describe(command));
+fn build_without_warnings(command: &mut Command) -> Result<()> {
+    eprintln!("$ {}", process::format_command(command));
     let mut warnings = 0;
-    let ended = process::run(command.arg("--color=never"), |line| {
+    let ended = process::run_command(command.arg("--color=never"), |line| {
         warnings += line
             .iter()
             .filter(|line| line.starts_with("warning:") && line.contains(" generated "))
             .count();
         line.inspect(|line| eprintln!("{line}"));
     })?;
-    ensure!(ended.ok, "{}", ended.reason());
+    ensure!(ended.success, "{}", ended.failure_reason());
     ensure!(warnings == 0, "there are warnings: see above");
     Ok(())
 }
 
 /// Installs what the end-to-end tests need. It runs beside the builds, because it mostly waits.
-fn install_programs() -> Result<Browser> {
-    let browser = Browser::ready()?;
-    if need::in_ci() {
-        Firefox::found()?;
+fn install_e2e_dependencies() -> Result<ChromeInstallation> {
+    let browser = ChromeInstallation::find_or_install()?;
+    if need::is_ci() {
+        FirefoxInstallation::find_or_skip()?;
     }
-    browser::python_ready()?;
-    browser::systems_ready()?;
+    browser::ensure_python_venv()?;
+    browser::install_test_systems_in_ci()?;
     Ok(browser)
 }
 
 /// Tests of views run in parallel. Tests that measure run alone, after them.
-fn e2e(programs: Option<JoinHandle<Result<Browser>>>, page: &mut Option<Page>) -> Result<()> {
+fn run_e2e_step(
+    programs: Option<JoinHandle<Result<ChromeInstallation>>>,
+    page: &mut Option<BackgroundPageBuild>,
+) -> Result<()> {
     // First, so that a page that does not build leaves no installation half done.
     let installed = programs.and_then(|installation| installation.join().ok());
-    Page::dist(page)?;
+    BackgroundPageBuild::wait_until_built(page)?;
     let browser = installed.context("the installation of the programs panicked")??;
-    process::show_and_run(&mut e2e::compile())?;
-    let group = |words: &[&str]| {
-        process::show_and_run(e2e::environment(e2e::command().arg("--").args(words), &browser)?)
+    process::echo_and_run(&mut e2e::compile_tests_command())?;
+    let group = |args: &[&str]| {
+        process::echo_and_run(e2e::set_e2e_env(e2e::test_command().arg("--").args(args), &browser)?)
     };
-    if tools::on_path("trunk").is_some() {
-        prove::trunk()?;
+    if tools::find_on_path("trunk").is_some() {
+        prove::test_trunk_build()?;
     }
-    let side_by_side = group(&["--test-threads=5", "--skip", "measured::"]);
-    let alone = group(&["--test-threads=1", "measured::"]);
-    side_by_side.and(alone)
+    let parallel = group(&["--test-threads=5", "--skip", "measured::"]);
+    let serial = group(&["--test-threads=1", "measured::"]);
+    parallel.and(serial)
 }

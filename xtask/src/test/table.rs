@@ -5,16 +5,16 @@ use std::time::Duration;
 
 /// A step that was run.
 #[derive(Debug)]
-pub(super) struct Line {
+pub(super) struct StepResult {
     pub(super) name: &'static str,
-    pub(super) outcome: Outcome,
-    pub(super) took: Duration,
+    pub(super) outcome: StepOutcome,
+    pub(super) elapsed: Duration,
     /// Whether its time is that of a build.
-    pub(super) builds: bool,
+    pub(super) is_build: bool,
 }
 
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Outcome {
+pub(super) enum StepOutcome {
     Passed,
     /// With the reason.
     Failed(String),
@@ -24,27 +24,27 @@ pub(super) enum Outcome {
 
 /// One line per step, with the reason below a failed step, and the totals. The one without
 /// builds is about the time of a run with everything built.
-pub(super) fn render(lines: &[Line], total: Duration) -> String {
+pub(super) fn format_summary_table(lines: &[StepResult], total: Duration) -> String {
     let mut text = format!("{:<12} {:<7} {:>9}\n", "step", "result", "time");
-    for Line { name, outcome, took, .. } in lines {
-        let (word, reason) = match outcome {
-            Outcome::Passed => ("ok", None),
-            Outcome::Failed(reason) => ("FAILED", Some(reason)),
-            Outcome::Stopped => ("stopped", None),
+    for StepResult { name, outcome, elapsed: took, .. } in lines {
+        let (status, reason) = match outcome {
+            StepOutcome::Passed => ("ok", None),
+            StepOutcome::Failed(reason) => ("FAILED", Some(reason)),
+            StepOutcome::Stopped => ("stopped", None),
         };
         // Writing into a string cannot fail.
-        let _ = writeln!(text, "{name:<12} {word:<7} {:>9}", seconds(*took));
+        let _ = writeln!(text, "{name:<12} {status:<7} {:>9}", format_seconds(*took));
         for line in reason.iter().flat_map(|reason| reason.lines()) {
             let _ = writeln!(text, "             {line}");
         }
     }
-    let tests = lines.iter().filter(|line| !line.builds).map(|line| line.took).sum();
-    let _ = writeln!(text, "{:<20} {:>9}", "total without builds", seconds(tests));
-    let _ = write!(text, "{:<20} {:>9}", "total", seconds(total));
+    let tests = lines.iter().filter(|line| !line.is_build).map(|line| line.elapsed).sum();
+    let _ = writeln!(text, "{:<20} {:>9}", "total without builds", format_seconds(tests));
+    let _ = write!(text, "{:<20} {:>9}", "total", format_seconds(total));
     text
 }
 
-fn seconds(time: Duration) -> String {
+fn format_seconds(time: Duration) -> String {
     format!("{:.1} s", time.as_secs_f64())
 }
 
@@ -53,12 +53,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn failures_carry_their_reason() {
+    fn table_shows_the_reason_of_each_failure() {
         let took = Duration::from_millis(1240);
-        let line = |name, outcome| Line { name, outcome, took, builds: name == "page" };
+        let line =
+            |name, outcome| StepResult { name, outcome, elapsed: took, is_build: name == "page" };
         let lines = [
-            line("page", Outcome::Passed),
-            line("e2e", Outcome::Failed("error: two\nlines".to_owned())),
+            line("page", StepOutcome::Passed),
+            line("e2e", StepOutcome::Failed("error: two\nlines".to_owned())),
         ];
         let expected = "\
 step         result       time
@@ -68,6 +69,6 @@ e2e          FAILED      1.2 s
              lines
 total without builds     1.2 s
 total                    3.0 s";
-        assert_eq!(render(&lines, Duration::from_secs(3)), expected);
+        assert_eq!(format_summary_table(&lines, Duration::from_secs(3)), expected);
     }
 }

@@ -14,40 +14,43 @@ use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use fwit_model::json;
 use fwit_model::plan::{Plan, wire};
 use fwit_report::checks::{Check, CheckKind, planned_checks};
-use fwit_report::experiment::extend;
+use fwit_report::experiment::extend_experiment;
 use fwit_report::experiment::view::ExperimentView;
-use fwit_stats::search::{LOOKS, Search, Seen, VersionResult, classify, confirm};
+use fwit_stats::search::{
+    LogRatioSummary, PAIRS_AT_ANALYSES, VersionBisection, VersionTestResult, classify_version,
+    confirm_change,
+};
 use serde::{Deserialize, Serialize};
 
-use self::result::{BisectResult, Commit, Slowdown, Step};
-use super::contest::{self, Contest, Design};
-use super::processes::Processes;
-use super::side::Side;
+use self::result::{BisectResult, CommitEffect, GitCommit, Slowdown};
+use super::contest::{self, AbRun, PeriodDesign};
+use super::processes::ProcessFaults;
+use super::side::VariantBuild;
 use super::worktree;
-use crate::exit::Exit;
+use crate::exit::ExitOutcome;
 use crate::files;
 use crate::flags::{BisectFlags, BrowserFlags, NativeFlags};
-use crate::interrupt::Interrupt;
-use crate::native::Means;
-use crate::progress::Progress;
+use crate::interrupt::InterruptFlag;
+use crate::native::NativeClientConfig;
+use crate::progress::ProgressReporter;
 
 /// Results so far. They are saved in `known.json`.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-struct Known {
+struct BisectState {
     /// The last commit compared with the good one.
     slowdown: Option<Slowdown>,
     /// Verdicts by commit hash.
-    judged: BTreeMap<String, Judged>,
+    judged: BTreeMap<String, CommitVerdict>,
     /// The commits whose verdict is proven, and not only the more likely one.
     proven: BTreeSet<String>,
     /// The commit that was found, compared with its parent.
-    step: Option<Step>,
+    step: Option<CommitEffect>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-enum Judged {
+enum CommitVerdict {
     Fast,
     Slow,
     /// The commit does not build or start, or it can't be measured.
@@ -56,9 +59,9 @@ enum Judged {
 
 /// The error of a build that does not start, with the build's name.
 #[derive(Debug)]
-pub struct NotStarted(pub String);
+pub struct BuildStartError(pub String);
 
-impl fmt::Display for NotStarted {
+impl fmt::Display for BuildStartError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} did not start", self.0)
     }
@@ -66,59 +69,61 @@ impl fmt::Display for NotStarted {
 
 /// Ends the search: periods without the plan's fault can't be compared.
 #[derive(Debug)]
-struct FaultFailed(Check);
+struct FaultInjectionError(Check);
 
-impl fmt::Display for FaultFailed {
+impl fmt::Display for FaultInjectionError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&fwit_present::checks::description(&self.0))
+        f.write_str(&fwit_present::checks::describe_check(&self.0))
     }
 }
 
-struct Hunt<'a> {
+struct Bisection<'a> {
     flags: &'a BisectFlags,
     plan: Option<Plan>,
     /// Hash of the fast commit.
     good: String,
     /// Has the builds and `known.json`.
     folder: PathBuf,
-    means: Means,
-    interrupt: Interrupt,
-    progress: Progress,
+    client_config: NativeClientConfig,
+    interrupt: InterruptFlag,
+    progress: ProgressReporter,
 }
 
 /// Finds the commit.
 ///
 /// # Errors
 /// When the good commit does not build or start, or Ctrl-C ends the search.
-pub fn carry_out(flags: &BisectFlags) -> Result<Exit> {
-    let mut plan = contest::plan(flags.plan.as_deref(), &flags.load)?;
-    let commits = worktree::between(&flags.good, &flags.bad)?;
+pub fn run_bisect(flags: &BisectFlags) -> Result<ExitOutcome> {
+    let mut plan = contest::read_ab_plan(flags.plan.as_deref(), &flags.load)?;
+    let commits = worktree::commits_between(&flags.good, &flags.bad)?;
     let commits: Vec<_> =
-        commits.into_iter().map(|(hash, subject)| Commit { hash, subject }).collect();
-    let progress = Progress::start();
-    let interrupt = Interrupt::listen(progress.voice(), || {}, || {})?;
-    let good = worktree::commit(&flags.good)?;
-    let folder = folder(plan.as_ref(), flags, &good)?;
-    let skipped_checks = plan.as_mut().map(skip_checks).unwrap_or_default();
-    let means =
-        Means::new(&NativeFlags::default(), &BrowserFlags::default())?.with_faults(Processes);
-    let hunt = Hunt { flags, plan, good, folder, means, interrupt, progress };
-    let voice = hunt.progress.voice();
+        commits.into_iter().map(|(hash, subject)| GitCommit { hash, subject }).collect();
+    let progress = ProgressReporter::new();
+    let interrupt = InterruptFlag::install_handler(progress.line_printer(), || {}, || {})?;
+    let good = worktree::resolve_commit(&flags.good)?;
+    let folder = create_cache_folder(plan.as_ref(), flags, &good)?;
+    let skipped_checks = plan.as_mut().map(remove_plan_checks).unwrap_or_default();
+    let client_config = NativeClientConfig::new(&NativeFlags::default(), &BrowserFlags::default())?
+        .with_faults(ProcessFaults);
+    let bisection = Bisection { flags, plan, good, folder, client_config, interrupt, progress };
+    let print = bisection.progress.line_printer();
     if !skipped_checks.is_empty() {
         let names = skipped_checks.join("”, “");
-        voice(&format!("bisect compares only speed, and skips these checks: “{names}”."));
+        print(&format!("bisect compares only speed, and skips these checks: “{names}”."));
     }
-    voice(&format!("Builds are kept in {}", hunt.folder.display()));
-    let result = hunt.search(&commits).or_else(|error| {
-        error.downcast::<FaultFailed>().map(|fault| BisectResult::NotFound(fault.to_string()))
+    print(&format!("Builds are kept in {}", bisection.folder.display()));
+    let result = bisection.find_first_slow_commit(&commits).or_else(|error| {
+        error
+            .downcast::<FaultInjectionError>()
+            .map(|fault| BisectResult::NotFound(fault.to_string()))
     })?;
-    hunt.progress.end();
-    result.report(flags, &skipped_checks)
+    bisection.progress.finish_and_clear();
+    result.print_report(flags, &skipped_checks)
 }
 
 /// Removes `verify` and the thresholds from the plan. Returns the names of their checks. Faults are
 /// still injected and checked.
-fn skip_checks(plan: &mut Plan) -> Vec<String> {
+fn remove_plan_checks(plan: &mut Plan) -> Vec<String> {
     let checks = planned_checks(plan).into_iter();
     let skipped = checks.filter(|c| !matches!(c.kind, CheckKind::Fault | CheckKind::LoadCompleted));
     (plan.verify, plan.thresholds) = (false, Vec::new());
@@ -126,89 +131,95 @@ fn skip_checks(plan: &mut Plan) -> Vec<String> {
 }
 
 /// The statistics of the metric with this id.
-fn statistics(view: &ExperimentView, id: &str) -> Option<Seen> {
+fn log_ratio_summary(view: &ExperimentView, id: &str) -> Option<LogRatioSummary> {
     let metrics = &view.comparisons.first()?.primaries;
     let metric = metrics.iter().find(|m| m.id == id && m.difference.is_none())?;
-    Some(Seen { mean: metric.ratio.ln(), sd: metric.sd, pairs: metric.pairs })
+    Some(LogRatioSummary { mean: metric.ratio.ln(), sd: metric.sd, pairs: metric.pairs })
 }
 
-fn short(hash: &str) -> &str {
+fn short_hash(hash: &str) -> &str {
     hash.get(..10).unwrap_or(hash)
 }
 
 /// The folder of a search. It depends on the plan, the commits, the commands and the length of a
 /// period, so that the same search can continue.
-fn folder(plan: Option<&Plan>, flags: &BisectFlags, good: &str) -> Result<PathBuf> {
-    let mut question = DefaultHasher::new();
-    let bad = worktree::commit(&flags.bad)?;
-    let plan = plan.map(wire::to_json).unwrap_or_default();
-    (plan, good, bad, &flags.build, &flags.run, flags.period).hash(&mut question);
+fn create_cache_folder(plan: Option<&Plan>, flags: &BisectFlags, good: &str) -> Result<PathBuf> {
+    let mut hasher = DefaultHasher::new();
+    let bad = worktree::resolve_commit(&flags.bad)?;
+    let plan = plan.map(wire::plan_to_json).unwrap_or_default();
+    (plan, good, bad, &flags.build, &flags.run, flags.period).hash(&mut hasher);
     if flags.load.load.is_some() || flags.load.prepare.is_some() {
-        flags.load.hash(&mut question);
+        flags.load.hash(&mut hasher);
     }
-    let named = |name| env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
-    let cache = named("XDG_CACHE_HOME").or_else(|| env::home_dir().map(|home| home.join(".cache")));
+    let env_path = |name| env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
+    let cache =
+        env_path("XDG_CACHE_HOME").or_else(|| env::home_dir().map(|home| home.join(".cache")));
     let cache = cache.context("there is no home folder: set XDG_CACHE_HOME")?;
-    let folder = cache.join(format!("fwit/bisect/{:016x}", question.finish()));
+    let folder = cache.join(format!("fwit/bisect/{:016x}", hasher.finish()));
     fs::create_dir_all(&folder).with_context(|| format!("cannot make {}", folder.display()))?;
     Ok(folder)
 }
 
-impl Hunt<'_> {
+impl Bisection<'_> {
     /// Searches among these commits, the oldest first.
-    fn search(&self, commits: &[Commit]) -> Result<BisectResult> {
-        let mut known = self.remembered();
+    fn find_first_slow_commit(&self, commits: &[GitCommit]) -> Result<BisectResult> {
+        let mut state = self.load_state();
         let newest = commits.last().context("there are no commits")?;
-        let slowdown = match known.slowdown.clone() {
+        let slowdown = match state.slowdown.clone() {
             Some(slowdown) => slowdown,
             None => match self.measure_slowdown(newest)? {
                 Ok(slowdown) => slowdown,
                 Err(reason) => return Ok(BisectResult::NotFound(reason)),
             },
         };
-        known.slowdown = Some(slowdown.clone());
-        self.remember(&known)?;
-        self.progress.voice()(&format!("After {} commits, {slowdown}", commits.len()));
+        state.slowdown = Some(slowdown.clone());
+        self.save_state(&state)?;
+        self.progress.line_printer()(&format!("After {} commits, {slowdown}", commits.len()));
         let change = slowdown.ratio.ln();
-        let mut search = Search::new(commits.len());
-        let steps = search.steps();
-        while let Some(version) = search.next() {
-            let result = self.test_commit(&commits[version - 1], &mut known, |view, is_last| {
-                classify(statistics(view, &slowdown.id)?, change, steps, is_last)
+        let mut search = VersionBisection::new(commits.len());
+        let steps = search.max_steps();
+        while let Some(version) = search.next_version() {
+            let result = self.test_commit(&commits[version - 1], &mut state, |view, is_last| {
+                classify_version(log_ratio_summary(view, &slowdown.id)?, change, steps, is_last)
             })?;
             match result {
-                Some(result) => search.record(version, result),
-                None => search.skip(version),
+                Some(result) => search.record_result(version, result),
+                None => search.skip_version(version),
             }
         }
-        let (first, last) = search.found().into_inner();
-        if known.step.is_none() {
+        let (first, last) = search.candidate_range().into_inner();
+        if state.step.is_none() {
             // If commits before it were skipped, the last one that could be tested is its parent.
             let parent = first.checked_sub(2).map_or(&self.good, |index| &commits[index].hash);
             let slow = &commits[last - 1].hash;
-            self.progress.voice()(&format!("Confirming {} against {}", short(slow), short(parent)));
-            known.step = self.compare(parent, slow, |view, is_last| {
-                confirm(statistics(view, &slowdown.id)?, change, is_last).map(Step::from)
+            self.progress.line_printer()(&format!(
+                "Confirming {} against {}",
+                short_hash(slow),
+                short_hash(parent)
+            ));
+            state.step = self.compare_commits(parent, slow, |view, is_last| {
+                confirm_change(log_ratio_summary(view, &slowdown.id)?, change, is_last)
+                    .map(CommitEffect::from)
             })?;
-            self.remember(&known)?;
+            self.save_state(&state)?;
         }
-        let is_confirmed = known.step.is_some_and(|step| step.is_confirmed);
-        let range = if is_confirmed { search.found() } else { search.proven_range() };
+        let is_confirmed = state.step.is_some_and(|step| step.is_confirmed);
+        let range = if is_confirmed { search.candidate_range() } else { search.proven_range() };
         Ok(BisectResult::Found {
             slowdown,
             commits: commits[range.start() - 1..*range.end()].to_vec(),
             candidate: commits[last - 1].clone(),
-            step: known.step,
+            step: state.step,
         })
     }
 
     /// Compares the newest commit with the good one. The inner error is why there is no slowdown.
-    fn measure_slowdown(&self, newest: &Commit) -> Result<Result<Slowdown, String>> {
-        let found = self.compare(&self.good, &newest.hash, |view, _| {
-            let mut problems = view.checks.iter().filter(|check| check.is_problem());
+    fn measure_slowdown(&self, newest: &GitCommit) -> Result<Result<Slowdown, String>> {
+        let found = self.compare_commits(&self.good, &newest.hash, |view, _| {
+            let mut problems = view.checks.iter().filter(|check| check.is_failed_or_unchecked());
             match problems.find(|check| check.kind == CheckKind::BenchmarkNumbers) {
                 Some(constant) => Some(Err(constant.detail.clone())),
-                None => Slowdown::largest(view).map(Ok),
+                None => Slowdown::find_largest(view).map(Ok),
             }
         })?;
         let reason = "is not proven to be slower, or it fails to build, start or run the benchmark";
@@ -218,124 +229,134 @@ impl Hunt<'_> {
     /// Tests a commit against the good one, unless its result is known. `None` if it is skipped.
     fn test_commit(
         &self,
-        commit: &Commit,
-        known: &mut Known,
-        classify: impl Fn(&ExperimentView, bool) -> Option<VersionResult>,
-    ) -> Result<Option<VersionResult>> {
-        let Commit { hash, subject } = commit;
-        let result = match known.judged.get(hash) {
-            None => self.compare(&self.good, hash, classify)?,
-            Some(Judged::Skipped) => None,
+        commit: &GitCommit,
+        state: &mut BisectState,
+        classify: impl Fn(&ExperimentView, bool) -> Option<VersionTestResult>,
+    ) -> Result<Option<VersionTestResult>> {
+        let GitCommit { hash, subject } = commit;
+        let result = match state.judged.get(hash) {
+            None => self.compare_commits(&self.good, hash, classify)?,
+            Some(CommitVerdict::Skipped) => None,
             Some(verdict) => {
-                let is_proven = known.proven.contains(hash);
-                Some(VersionResult { has_change: *verdict == Judged::Slow, is_proven })
+                let is_proven = state.proven.contains(hash);
+                Some(VersionTestResult { has_change: *verdict == CommitVerdict::Slow, is_proven })
             }
         };
         let (verdict, text) = match result.map(|result| (result.has_change, result.is_proven)) {
-            Some((true, true)) => (Judged::Slow, "is slow"),
-            Some((true, false)) => (Judged::Slow, "is probably slow"),
-            Some((false, true)) => (Judged::Fast, "is fast"),
-            Some((false, false)) => (Judged::Fast, "is probably fast"),
-            None => (Judged::Skipped, "is skipped: it does not build, start or answer"),
+            Some((true, true)) => (CommitVerdict::Slow, "is slow"),
+            Some((true, false)) => (CommitVerdict::Slow, "is probably slow"),
+            Some((false, true)) => (CommitVerdict::Fast, "is fast"),
+            Some((false, false)) => (CommitVerdict::Fast, "is probably fast"),
+            None => (CommitVerdict::Skipped, "is skipped: it does not build, start or answer"),
         };
-        self.progress.voice()(&format!("{} {text}: {subject}", short(hash)));
-        known.judged.insert(hash.clone(), verdict);
-        known.proven.extend(result.filter(|result| result.is_proven).map(|_| hash.clone()));
-        self.remember(known)?;
+        self.progress.line_printer()(&format!("{} {text}: {subject}", short_hash(hash)));
+        state.judged.insert(hash.clone(), verdict);
+        state.proven.extend(result.filter(|result| result.is_proven).map(|_| hash.clone()));
+        self.save_state(state)?;
         Ok(result)
     }
 
-    fn notes(&self) -> PathBuf {
+    fn state_path(&self) -> PathBuf {
         self.folder.join("known.json")
     }
 
-    fn remembered(&self) -> Known {
+    fn load_state(&self) -> BisectState {
         // If the file can't be read, the search starts again.
-        let text = fs::read(self.notes()).unwrap_or_default();
-        json::read(&text).unwrap_or_default()
+        let text = fs::read(self.state_path()).unwrap_or_default();
+        json::parse_json(&text).unwrap_or_default()
     }
 
-    fn remember(&self, known: &Known) -> Result<()> {
-        files::write(&self.notes(), &json::write(known))
+    fn save_state(&self, state: &BisectState) -> Result<()> {
+        files::write_output(&self.state_path(), &json::to_compact_string(state))
     }
 
     /// Loads a commit and an earlier one in turn, until `judge` returns a verdict. The second
     /// argument of `judge` is true for the last look. Returns `None` if the commit does not build
     /// or start, or if there is no verdict after the last look.
-    fn compare<T>(
+    fn compare_commits<T>(
         &self,
         earlier: &str,
         commit: &str,
-        judge: impl Fn(&ExperimentView, bool) -> Option<T>,
+        evaluate: impl Fn(&ExperimentView, bool) -> Option<T>,
     ) -> Result<Option<T>> {
-        let side = |letter, commit: &str, other: Option<&Side>| {
-            let tree = worktree::Tree::kept(commit, self.folder.join(short(commit)))?;
-            let named = (letter, short(commit).to_owned());
-            Side::new(named, self.flags.run.clone(), tree.folder.clone(), other)
+        let check_out = |letter, commit: &str, other: Option<&VariantBuild>| {
+            let tree = worktree::Worktree::check_out_persistent(
+                commit,
+                self.folder.join(short_hash(commit)),
+            )?;
+            let label = (letter, short_hash(commit).to_owned());
+            VariantBuild::new(label, self.flags.run.clone(), tree.folder.clone(), other)
         };
-        let good = side('a', earlier, None)?;
-        let other = side('b', commit, Some(&good))?;
-        self.build(&good, earlier)?;
-        if let Err(error) = self.build(&other, commit) {
-            self.progress.voice()(&format!("{error:#}"));
+        let good = check_out('a', earlier, None)?;
+        let other = check_out('b', commit, Some(&good))?;
+        self.build_commit_once(&good, earlier)?;
+        if let Err(error) = self.build_commit_once(&other, commit) {
+            self.progress.line_printer()(&format!("{error:#}"));
             return Ok(None);
         }
         let builds = [good, other];
-        let design = Design { pairs: LOOKS[0], period: self.flags.period, random_order: true };
-        let mut file = contest::experiment(self.plan.as_ref(), &builds, design)?;
+        let design = PeriodDesign {
+            pairs: PAIRS_AT_ANALYSES[0],
+            period_s: self.flags.period,
+            random_order: true,
+        };
+        let mut file = contest::create_ab_experiment(self.plan.as_ref(), &builds, design)?;
         let one_at_a_time = self.flags.one_at_a_time;
         let (interrupt, progress) = (&self.interrupt, &self.progress);
-        let contest = Contest::new(
+        let ab_run = AbRun::new(
             builds,
             &file,
             one_at_a_time,
             &self.flags.load,
-            &self.means,
+            &self.client_config,
             interrupt,
             progress,
         )?;
-        match contest.start(1) {
+        match ab_run.ensure_running(1) {
             Err(error)
-                if error.downcast_ref::<NotStarted>().is_some_and(|it| it.0 == short(commit)) =>
+                if error
+                    .downcast_ref::<BuildStartError>()
+                    .is_some_and(|start_error| start_error.0 == short_hash(commit)) =>
             {
-                progress.voice()(&format!("{error:#}"));
+                progress.line_printer()(&format!("{error:#}"));
                 return Ok(None);
             }
             started => started?,
         }
-        for (i, look) in LOOKS.iter().enumerate() {
-            let (carried, view) = contest.carry_out(&file)?;
-            ensure!(!interrupt.is_asked(), "stopped; the same command goes on from here");
-            if let Some(trouble) = &view.trouble {
+        for (i, pairs_so_far) in PAIRS_AT_ANALYSES.iter().enumerate() {
+            let (measured, view) = ab_run.run_remaining_periods(&file)?;
+            ensure!(!interrupt.is_interrupted(), "stopped; the same command goes on from here");
+            if let Some(failure) = &view.trouble {
                 // The benchmark fails only with this commit.
                 if view.comparisons.iter().any(|c| matches!(c.excluded, [[0, _], [(1..), _]])) {
                     return Ok(None);
                 }
-                bail!("{trouble}");
+                bail!("{failure}");
             }
             if let Some(fault) = view.checks.iter().find(|check| check.is_failed_fault()) {
-                bail!(FaultFailed(fault.clone()));
+                bail!(FaultInjectionError(fault.clone()));
             }
-            if let Some(verdict) = judge(&view, i + 1 == LOOKS.len()) {
-                contest.end(true);
+            if let Some(verdict) = evaluate(&view, i + 1 == PAIRS_AT_ANALYSES.len()) {
+                ab_run.stop_builds(true);
                 return Ok(Some(verdict));
             }
-            if let Some(next) = LOOKS.get(i + 1) {
-                file = extend(&carried, next - look).map_err(|problem| anyhow!("{problem}"))?;
+            if let Some(next) = PAIRS_AT_ANALYSES.get(i + 1) {
+                file = extend_experiment(&measured, next - pairs_so_far)
+                    .map_err(|problem| anyhow!("{problem}"))?;
             }
         }
-        contest.end(true);
+        ab_run.stop_builds(true);
         Ok(None)
     }
 
     /// Builds a commit, unless an earlier call did.
-    fn build(&self, side: &Side, commit: &str) -> Result<()> {
-        let done = self.folder.join(format!("{}.built", short(commit)));
+    fn build_commit_once(&self, build: &VariantBuild, commit: &str) -> Result<()> {
+        let marker = self.folder.join(format!("{}.built", short_hash(commit)));
         if let Some(command) = &self.flags.build
-            && !Path::exists(&done)
+            && !Path::exists(&marker)
         {
-            side.build(command, &self.progress)?;
-            fs::write(&done, "").context("cannot write beside the builds")?;
+            build.run_build_command(command, &self.progress)?;
+            fs::write(&marker, "").context("cannot write beside the builds")?;
         }
         Ok(())
     }

@@ -3,28 +3,28 @@
 use std::fmt;
 
 use anyhow::Result;
-use fwit_quantities::ratio::{ratio_range, ratio_signs, ratio_words};
+use fwit_quantities::ratio::{describe_ratio, format_ratio_range, format_ratio_short};
 use fwit_report::checks::{CheckKind, CheckStatus, default_check};
 use fwit_report::experiment::view::{ExperimentView, MetricUnit};
-use fwit_stats::search::StepEstimate;
+use fwit_stats::search::VersionEffectEstimate;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::short;
-use crate::ab::say_last;
-use crate::exit::Exit;
-use crate::flags::{BisectFlags, PolicyFlags};
+use super::short_hash;
+use crate::ab::print_summary_line;
+use crate::exit::ExitOutcome;
+use crate::flags::{BisectFlags, ExitPolicyFlags};
 use crate::gate;
 
 #[derive(Clone, Debug)]
-pub struct Commit {
+pub struct GitCommit {
     pub hash: String,
     pub subject: String,
 }
 
-impl fmt::Display for Commit {
+impl fmt::Display for GitCommit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} “{}”", short(&self.hash), self.subject)
+        write!(f, "{} “{}”", short_hash(&self.hash), self.subject)
     }
 }
 
@@ -39,7 +39,7 @@ pub struct Slowdown {
 }
 
 impl Slowdown {
-    pub fn largest(view: &ExperimentView) -> Option<Slowdown> {
+    pub fn find_largest(view: &ExperimentView) -> Option<Slowdown> {
         let worse = view.comparisons.first()?.primaries.iter().filter(|m| {
             let has_ratio = m.difference.is_none() && (m.latency || view.is_benchmark);
             has_ratio && m.verdict.is_difference() && !m.improves
@@ -50,7 +50,7 @@ impl Slowdown {
     }
 
     /// Whether the whole confidence interval of a step is clearly smaller than this slowdown.
-    fn exceeds(&self, step: Step) -> bool {
+    fn exceeds_step(&self, step: CommitEffect) -> bool {
         let size = |ratio: f64| ratio.ln() * self.ratio.ln().signum();
         let least = self.ci95.map_or(size(self.ratio), |[low, high]| size(low).min(size(high)));
         step.ci95.iter().all(|end| size(*end) < least)
@@ -59,9 +59,9 @@ impl Slowdown {
 
 impl fmt::Display for Slowdown {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} is {}", self.name, ratio_words(self.ratio, self.unit.words()))?;
+        write!(f, "{} is {}", self.name, describe_ratio(self.ratio, self.unit.ratio_wording()))?;
         match self.ci95 {
-            Some([low, high]) => write!(f, " ({})", ratio_range(low, high)),
+            Some([low, high]) => write!(f, " ({})", format_ratio_range(low, high)),
             None => Ok(()),
         }
     }
@@ -69,23 +69,25 @@ impl fmt::Display for Slowdown {
 
 /// A commit compared with its parent, in new pairs of periods.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub struct Step {
+pub struct CommitEffect {
     ratio: f64,
     ci95: [f64; 2],
     #[serde(rename = "confirmed")]
     pub is_confirmed: bool,
 }
 
-impl From<StepEstimate> for Step {
-    fn from(StepEstimate { mean, interval, is_confirmed }: StepEstimate) -> Step {
-        Step { ratio: mean.exp(), ci95: interval.map(f64::exp), is_confirmed }
+impl From<VersionEffectEstimate> for CommitEffect {
+    fn from(
+        VersionEffectEstimate { mean, interval, is_confirmed }: VersionEffectEstimate,
+    ) -> CommitEffect {
+        CommitEffect { ratio: mean.exp(), ci95: interval.map(f64::exp), is_confirmed }
     }
 }
 
-impl fmt::Display for Step {
+impl fmt::Display for CommitEffect {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (change, [low, high]) = (ratio_signs(self.ratio), self.ci95);
-        write!(f, "{change} (95 % confidence interval {})", ratio_range(low, high))
+        let (change, [low, high]) = (format_ratio_short(self.ratio), self.ci95);
+        write!(f, "{change} (95 % confidence interval {})", format_ratio_range(low, high))
     }
 }
 
@@ -95,15 +97,15 @@ pub enum BisectResult {
     Found {
         slowdown: Slowdown,
         /// The commits that may have caused it, the oldest first. There is at least one.
-        commits: Vec<Commit>,
+        commits: Vec<GitCommit>,
         /// The first commit that looked slow, and its comparison with the last that looked fast.
-        candidate: Commit,
-        step: Option<Step>,
+        candidate: GitCommit,
+        step: Option<CommitEffect>,
     },
 }
 
 impl BisectResult {
-    fn status_and_sentence(&self) -> (CheckStatus, String) {
+    fn status_and_summary(&self) -> (CheckStatus, String) {
         let (slowdown, commits, candidate, step) = match self {
             BisectResult::NotFound(reason) => {
                 return (CheckStatus::NotChecked, format!("No commit to find: {reason}."));
@@ -121,11 +123,11 @@ impl BisectResult {
         let Some(step) = step.filter(|step| step.is_confirmed) else {
             let measured =
                 step.map(|step| format!(": {step} against its parent")).unwrap_or_default();
-            let name = short(&candidate.hash);
+            let name = short_hash(&candidate.hash);
             let text = format!("{slowdown} since {since}. {name} is not confirmed{measured}.");
             return (CheckStatus::Inconclusive, text);
         };
-        let text = if slowdown.exceeds(step) {
+        let text = if slowdown.exceeds_step(step) {
             format!(
                 "{slowdown} in total. Of that, {since} causes {step}; other commits cause the rest."
             )
@@ -136,11 +138,16 @@ impl BisectResult {
     }
 
     /// Prints the result, and returns the exit code.
-    pub fn report(&self, flags: &BisectFlags, skipped_checks: &[String]) -> Result<Exit> {
-        let (status, answer) = self.status_and_sentence();
-        let checks = [default_check(CheckKind::Bisection).with_result(status, &answer)];
-        let exit = PolicyFlags { strict: flags.strict, ..PolicyFlags::default() }.exit(&checks);
-        say_last(&answer, flags.json)?;
+    pub fn print_report(
+        &self,
+        flags: &BisectFlags,
+        skipped_checks: &[String],
+    ) -> Result<ExitOutcome> {
+        let (status, summary) = self.status_and_summary();
+        let checks = [default_check(CheckKind::Bisection).with_result(status, &summary)];
+        let exit = ExitPolicyFlags { strict: flags.strict, ..ExitPolicyFlags::default() }
+            .exit_outcome(&checks);
+        print_summary_line(&summary, flags.json)?;
         if flags.json {
             let (slowdown, commits, step) = match self {
                 BisectResult::NotFound(_) => (None, &[][..], None),
@@ -150,7 +157,7 @@ impl BisectResult {
             };
             let fields = json!({
                 "verdict": if commits.is_empty() { "not_found" } else { "found" },
-                "answer": answer,
+                "answer": summary,
                 "commits": commits.iter().map(|commit| &commit.hash).collect::<Vec<_>>(),
                 "metric": slowdown.map(|slowdown| &slowdown.name),
                 "metric_id": slowdown.map(|slowdown| &slowdown.id),
@@ -169,24 +176,27 @@ impl BisectResult {
 mod tests {
     use super::*;
 
-    fn sentence(step: Step, count: usize) -> (CheckStatus, String) {
-        let commit = |i| Commit { hash: format!("c{i}"), subject: "x".into() };
+    fn summary_for_step(step: CommitEffect, count: usize) -> (CheckStatus, String) {
+        let commit = |i| GitCommit { hash: format!("c{i}"), subject: "x".into() };
         let (id, name, unit) = ("t".into(), "t".into(), MetricUnit::Micros);
         let slowdown = Slowdown { id, name, unit, ratio: 1.3, ci95: Some([1.25, 1.35]) };
         let commits = (1..=count).map(commit).collect();
         BisectResult::Found { slowdown, commits, candidate: commit(1), step: Some(step) }
-            .status_and_sentence()
+            .status_and_summary()
     }
 
     #[test]
     fn the_step_is_reported_next_to_the_total() {
         let (status, text) =
-            sentence(Step { ratio: 1.29, ci95: [1.2, 1.4], is_confirmed: true }, 1);
+            summary_for_step(CommitEffect { ratio: 1.29, ci95: [1.2, 1.4], is_confirmed: true }, 1);
         assert!(status == CheckStatus::Passed && text.contains("since c1 “x”. Against"), "{text}");
-        let (_, text) = sentence(Step { ratio: 1.08, ci95: [1.05, 1.11], is_confirmed: true }, 1);
+        let (_, text) = summary_for_step(
+            CommitEffect { ratio: 1.08, ci95: [1.05, 1.11], is_confirmed: true },
+            1,
+        );
         assert!(text.contains("causes +8.0 %") && text.ends_with("cause the rest."), "{text}");
         let (status, text) =
-            sentence(Step { ratio: 1.1, ci95: [0.9, 1.3], is_confirmed: false }, 3);
+            summary_for_step(CommitEffect { ratio: 1.1, ci95: [0.9, 1.3], is_confirmed: false }, 3);
         assert_eq!(status, CheckStatus::Inconclusive);
         assert!(text.contains("3 commits from c1 “x” to c3 “x”. c1 is not confirmed"), "{text}");
     }

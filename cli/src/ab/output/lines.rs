@@ -3,14 +3,15 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context as _, Result, ensure};
-use fwit_report::experiment::benchmark::NumberKind;
+use fwit_report::experiment::benchmark::BenchmarkMetricKind;
 use fwit_report::experiment::view::MetricUnit;
 use regex_lite::Regex;
 
 use super::units::{
-    clock_duration, duration, first_word, parse_number, prefix_factor, rate_factor, time_unit,
+    parse_clock_duration_us, parse_duration_us, parse_number, per_second_factor, prefix_factor,
+    split_first_word, time_unit_us,
 };
-use super::{NumberValue, PeriodOutput};
+use super::{MetricValue, PeriodOutput};
 
 /// Longer lines are not headings, characters.
 const MAX_HEADING_CHARS: usize = 60;
@@ -20,63 +21,69 @@ const COUNT_WORDS: [&str; 10] =
     ["", "of", "out", "total", "times", "ops", "operations", "requests", "errors", "failures"];
 
 /// The headings above a line: the last banner (`== SET ==`), and the last plain one after it.
-type Section<'a> = [&'a str; 2];
+type SectionHeadings<'a> = [&'a str; 2];
 
-pub(super) struct LineReader {
+pub(super) struct MetricLineParser {
     /// The flags `--better`: names, and whether higher is better.
     directions: Vec<(String, bool)>,
-    line: Regex,
-    failures: Regex,
-    elapsed: Regex,
+    line_pattern: Regex,
+    failure_pattern: Regex,
+    elapsed_pattern: Regex,
 }
 
-impl LineReader {
-    pub(super) fn new(directions: Vec<(String, bool)>) -> Result<LineReader> {
+impl MetricLineParser {
+    pub(super) fn new(directions: Vec<(String, bool)>) -> Result<MetricLineParser> {
         // A word of a name may also end at an underscore or a capital letter.
         let failure_terms =
             r"err(?:or)?s?|fail(?:s|ed|ures?)?|time[-_ ]?outs?|timed[-_ ]?out|non-2xx";
         let camel_case = "[a-z](?:Errors?|Failed|Failures?|Timeouts?)";
-        Ok(LineReader {
+        Ok(MetricLineParser {
             directions,
-            line: Regex::new(r"^\s*([^:]{1,60}?)\.*\s*:\s*(\d+(?:[.,]\d+)*(?:[eE][-+]?\d+)?)(.*)")?,
-            failures: Regex::new(&format!(
+            line_pattern: Regex::new(
+                r"^\s*([^:]{1,60}?)\.*\s*:\s*(\d+(?:[.,]\d+)*(?:[eE][-+]?\d+)?)(.*)",
+            )?,
+            failure_pattern: Regex::new(&format!(
                 "(?:(?:^|[^a-zA-Z])(?i:{failure_terms})|{camel_case})(?:$|[^a-z])"
             ))?,
-            elapsed: Regex::new("(?i)elapsed|took|duration")?,
+            elapsed_pattern: Regex::new("(?i)elapsed|took|duration")?,
         })
     }
 
     /// Whether a name or a unit is about errors, failures or timeouts.
-    pub(super) fn names_failures(&self, text: &str) -> bool {
-        self.failures.is_match(text)
+    pub(super) fn mentions_failures(&self, text: &str) -> bool {
+        self.failure_pattern.is_match(text)
     }
 
-    fn direction(&self, name: &str) -> Option<bool> {
+    fn configured_higher_is_better(&self, name: &str) -> Option<bool> {
         self.directions.iter().find(|(known, _)| known == name).map(|(_, higher)| *higher)
     }
 
     /// Sets the direction that `--better` gives for this number, if any.
-    pub(super) fn apply_direction(&self, value: &mut NumberValue) {
+    pub(super) fn apply_direction(&self, value: &mut MetricValue) {
         let number = &mut value.number;
-        number.higher_is_better = self.direction(&number.name).unwrap_or(number.higher_is_better);
-        if number.higher_is_better && number.kind == NumberKind::Failures {
-            number.kind = NumberKind::Standard;
+        number.higher_is_better =
+            self.configured_higher_is_better(&number.name).unwrap_or(number.higher_is_better);
+        if number.higher_is_better && number.kind == BenchmarkMetricKind::Failures {
+            number.kind = BenchmarkMetricKind::Standard;
         }
     }
 
-    pub(super) fn read(&self, text: &str) -> PeriodOutput {
+    pub(super) fn parse_lines(&self, text: &str) -> PeriodOutput {
         let mut output = PeriodOutput::default();
-        let (mut section, mut found) = (Section::default(), Vec::new());
+        let (mut section, mut found) = (SectionHeadings::default(), Vec::new());
         for line in text.lines().map(str::trim).filter(|line| !line.is_empty()) {
-            let parts = self.line.captures(line);
-            if let Some(value) = parts.as_ref().and_then(|p| self.result(&p[1], &p[2], &p[3])) {
+            let parts = self.line_pattern.captures(line);
+            if let Some(value) =
+                parts.as_ref().and_then(|p| self.parse_line_metric(&p[1], &p[2], &p[3]))
+            {
                 found.push((section, value));
                 continue;
             }
             let has_digit = line.contains(|c: char| c.is_ascii_digit());
             let title = line.trim_matches(|c: char| "=#-*[]: ".contains(c));
             let is_heading = parts.is_none() && (1..=MAX_HEADING_CHARS).contains(&title.len());
-            if is_heading && line.starts_with(['=', '#', '-', '*', '[']) && !has_progress(title) {
+            if is_heading && line.starts_with(['=', '#', '-', '*', '[']) && !is_progress_line(title)
+            {
                 section = [title, ""];
             } else if is_heading && (line.ends_with(':') || !has_digit) {
                 section[1] = title;
@@ -84,30 +91,37 @@ impl LineReader {
                 output.ignored_lines.push(line.into());
             }
         }
-        self.add_distinct(found, &mut output);
+        self.add_distinct_metrics(found, &mut output);
         output
     }
 
     /// The number of a line; `None` if it is not compared.
-    fn result(&self, name: &str, value: &str, rest: &str) -> Option<NumberValue> {
+    fn parse_line_metric(&self, name: &str, value: &str, rest: &str) -> Option<MetricValue> {
         // A time of day at the start of a log line.
         if !name.contains(|c: char| c.is_alphabetic() || c == '%') {
             return None;
         }
-        let found = self.number(name, value, rest).ok()?;
-        let is_count =
-            found.number.kind == NumberKind::Failures && found.number.unit == MetricUnit::Plain;
-        let is_message = is_count && !COUNT_WORDS.contains(&first_word(&rest.to_lowercase()).0);
-        (!is_message || self.direction(name).is_some()).then_some(found)
+        let found = self.parse_metric_value(name, value, rest).ok()?;
+        let is_count = found.number.kind == BenchmarkMetricKind::Failures
+            && found.number.unit == MetricUnit::Plain;
+        let is_message =
+            is_count && !COUNT_WORDS.contains(&split_first_word(&rest.to_lowercase()).0);
+        (!is_message || self.configured_higher_is_better(name).is_some()).then_some(found)
     }
 
     /// Adds each name once per section and unit, with its last value.
-    fn add_distinct(&self, found: Vec<(Section<'_>, NumberValue)>, output: &mut PeriodOutput) {
-        let mut by_name: BTreeMap<String, Vec<(usize, Section, NumberValue)>> = BTreeMap::new();
+    fn add_distinct_metrics(
+        &self,
+        found: Vec<(SectionHeadings<'_>, MetricValue)>,
+        output: &mut PeriodOutput,
+    ) {
+        let mut by_name: BTreeMap<String, Vec<(usize, SectionHeadings, MetricValue)>> =
+            BTreeMap::new();
         for (position, (section, value)) in found.into_iter().enumerate() {
             let name = &value.number.name;
             let list = by_name.entry(name.clone()).or_default();
-            let is_same = |s: &Section, v: &NumberValue| *s == section && v.number == value.number;
+            let is_same =
+                |s: &SectionHeadings, v: &MetricValue| *s == section && v.number == value.number;
             let Some(index) = list.iter().rposition(|(_, s, v)| is_same(s, v)) else {
                 list.push((position, section, value));
                 continue;
@@ -147,41 +161,51 @@ impl LineReader {
     ///
     /// # Errors
     /// When the value is no number, or it is not known which direction is better.
-    pub(super) fn number(&self, name: &str, value: &str, rest: &str) -> Result<NumberValue> {
+    pub(super) fn parse_metric_value(
+        &self,
+        name: &str,
+        value: &str,
+        rest: &str,
+    ) -> Result<MetricValue> {
         let (value, comma) =
             parse_number(value).with_context(|| format!("{name} is “{value}”, not a number"))?;
         let (rest, lower_name) = (rest.to_lowercase(), name.to_lowercase());
         let unit = rest.split(|c: char| c.is_ascii_digit() || ",;".contains(c)).next();
         let unit = unit.unwrap_or_default();
-        let per_second = rate_factor(unit).or_else(|| rate_factor(&lower_name));
+        let per_second = per_second_factor(unit).or_else(|| per_second_factor(&lower_name));
         let unit_in_name = || {
             let (_, word) = name.trim_end_matches([')', ']']).rsplit_once(['(', '[', '_', ' '])?;
-            time_unit(word).filter(|_| per_second.is_none())
+            time_unit_us(word).filter(|_| per_second.is_none())
         };
-        let time = duration(value, &rest)
-            .or_else(|| clock_duration(value, &rest).filter(|_| self.elapsed.is_match(name)))
+        let time = parse_duration_us(value, &rest)
+            .or_else(|| {
+                parse_clock_duration_us(value, &rest)
+                    .filter(|_| self.elapsed_pattern.is_match(name))
+            })
             .or_else(|| Some(value * unit_in_name()?));
-        let scaled = value * prefix_factor(first_word(unit).0);
+        let scaled = value * prefix_factor(split_first_word(unit).0);
         let mut found = match (time, per_second) {
-            (Some(us), _) => NumberValue::new(name, MetricUnit::Micros, us),
-            (None, Some(factor)) => NumberValue::rate(name, scaled * factor),
-            (None, None) => NumberValue::new(name, MetricUnit::Plain, scaled),
+            (Some(us), _) => MetricValue::new(name, MetricUnit::Micros, us),
+            (None, Some(factor)) => MetricValue::rate(name, scaled * factor),
+            (None, None) => MetricValue::new(name, MetricUnit::Plain, scaled),
         };
-        if time.is_none() && (self.names_failures(name) || self.names_failures(first_word(unit).0))
+        if time.is_none()
+            && (self.mentions_failures(name) || self.mentions_failures(split_first_word(unit).0))
         {
             found = found.into_failures();
         } else {
             ensure!(
-                found.number.unit != MetricUnit::Plain || self.direction(name).is_some(),
+                found.number.unit != MetricUnit::Plain
+                    || self.configured_higher_is_better(name).is_some(),
                 "{name} is neither a time nor a rate: add --better '{name}=lower' or '{name}=higher'"
             );
         }
         self.apply_direction(&mut found);
-        Ok(NumberValue { comma, ..found })
+        Ok(MetricValue { comma, ..found })
     }
 }
 
 /// Whether a banner is a progress line, such as `[ 2s ] 40% done`, and so starts no section.
-fn has_progress(title: &str) -> bool {
+fn is_progress_line(title: &str) -> bool {
     title.contains(['%', ']']) || !title.contains(char::is_alphabetic)
 }

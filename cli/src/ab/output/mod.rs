@@ -13,17 +13,17 @@ mod units;
 use std::io::Cursor;
 
 use anyhow::{Context as _, Result, bail, ensure};
-use fwit_present::figure::percent;
-use fwit_report::experiment::benchmark::{Number, NumberKind};
+use fwit_present::figure::format_percent;
+use fwit_report::experiment::benchmark::{BenchmarkMetric, BenchmarkMetricKind};
 use fwit_report::experiment::view::MetricUnit;
-use fwit_report::run::columns::Column;
+use fwit_report::run::columns::StatColumn;
 use fwit_report::run::view::{Measure, RunView};
-use fwit_stats::verdict::Metric;
+use fwit_stats::verdict::ComparedMetric;
 use regex_lite::Regex;
 
-use self::lines::LineReader;
+use self::lines::MetricLineParser;
 pub use self::units::CommaUse;
-use crate::files::{self, Opened};
+use crate::files::{self, OpenedItem};
 use crate::terminal;
 
 /// With a larger share of failed requests, a period's numbers say nothing about the build's speed.
@@ -32,55 +32,55 @@ const MAX_FAILED_SHARE: f64 = 0.05;
 const MAX_IGNORED_LINES: usize = 12;
 const MAX_LINE_CHARS: usize = 100;
 /// The percentile that sets the margin of times and rates that are not percentiles.
-const MEDIAN: f64 = 0.5;
+const MEDIAN_QUANTILE: f64 = 0.5;
 
 /// One number of one period.
 #[derive(Clone, Debug)]
-pub struct NumberValue {
-    pub number: Number,
+pub struct MetricValue {
+    pub number: BenchmarkMetric,
     pub value: f64,
     pub comma: CommaUse,
 }
 
-impl NumberValue {
-    fn new(name: impl Into<String>, unit: MetricUnit, value: f64) -> NumberValue {
-        let number = Number {
+impl MetricValue {
+    fn new(name: impl Into<String>, unit: MetricUnit, value: f64) -> MetricValue {
+        let number = BenchmarkMetric {
             name: name.into(),
             unit,
             higher_is_better: unit == MetricUnit::PerSecond,
-            margin: Metric::throughput().margin,
-            kind: NumberKind::Standard,
+            margin: ComparedMetric::throughput().margin,
+            kind: BenchmarkMetricKind::Standard,
         };
-        NumberValue { number, value, comma: CommaUse::None }
+        MetricValue { number, value, comma: CommaUse::None }
     }
 
-    fn rate(name: impl Into<String>, per_second: f64) -> NumberValue {
-        NumberValue::new(name, MetricUnit::PerSecond, per_second)
+    fn rate(name: impl Into<String>, per_second: f64) -> MetricValue {
+        MetricValue::new(name, MetricUnit::PerSecond, per_second)
     }
 
     /// A latency that a known tool reports. `percentile` sets the margin.
-    fn latency(name: impl Into<String>, us: f64, percentile: f64) -> NumberValue {
-        let mut value = NumberValue::new(name, MetricUnit::Micros, us);
-        value.number.margin = Metric::latency("", percentile).margin;
-        value.number.kind = NumberKind::Rounded;
+    fn latency(name: impl Into<String>, us: f64, percentile: f64) -> MetricValue {
+        let mut value = MetricValue::new(name, MetricUnit::Micros, us);
+        value.number.margin = ComparedMetric::latency("", percentile).margin;
+        value.number.kind = BenchmarkMetricKind::Rounded;
         value
     }
 
-    fn into_failures(mut self) -> NumberValue {
-        (self.number.kind, self.number.higher_is_better) = (NumberKind::Failures, false);
+    fn into_failures(mut self) -> MetricValue {
+        (self.number.kind, self.number.higher_is_better) = (BenchmarkMetricKind::Failures, false);
         self
     }
 
     /// A share of failures, from 0 to 1, in percent.
-    fn failure_share(name: &str, share: f64) -> NumberValue {
-        NumberValue::new(format!("{name} (%)"), MetricUnit::Plain, 100.0 * share).into_failures()
+    fn failure_percentage(name: &str, share: f64) -> MetricValue {
+        MetricValue::new(format!("{name} (%)"), MetricUnit::Plain, 100.0 * share).into_failures()
     }
 }
 
 /// What was read in one period.
 #[derive(Debug, Default)]
 pub struct PeriodOutput {
-    pub values: Vec<NumberValue>,
+    pub values: Vec<MetricValue>,
     /// The program that wrote the output, if it is known.
     tool: Option<String>,
     /// The share of failed requests that the program reports, 0 to 1.
@@ -92,7 +92,7 @@ pub struct PeriodOutput {
 
 impl PeriodOutput {
     /// Which numbers are compared, in which direction, and what is ignored.
-    pub fn explanation(&self, numbers: &[Number]) -> String {
+    pub fn describe_compared_metrics(&self, numbers: &[BenchmarkMetric]) -> String {
         let mut lines = vec![match &self.tool {
             Some(tool) => format!("Comparing these numbers of {tool} (--number selects others):"),
             None => "Comparing these numbers:".into(),
@@ -104,52 +104,59 @@ impl PeriodOutput {
         if !self.ignored_lines.is_empty() {
             lines.push("Ignoring these lines (--number and --better select a number):".into());
             let shown = self.ignored_lines.iter().take(MAX_IGNORED_LINES);
-            lines.extend(shown.map(|line| format!("  {}", terminal::cut(line, MAX_LINE_CHARS))));
+            lines
+                .extend(shown.map(|line| {
+                    format!("  {}", terminal::truncate_to_width(line, MAX_LINE_CHARS))
+                }));
             if let Some(more @ 1..) = self.ignored_lines.len().checked_sub(MAX_IGNORED_LINES) {
                 lines.push(format!("  and {more} more"));
             }
         }
         lines.extend(self.warnings.iter().map(|warning| format!("Warning: {warning}")));
-        lines.iter().map(|line| terminal::clean(line)).collect::<Vec<_>>().join("\n")
+        lines.iter().map(|line| terminal::strip_control_chars(line)).collect::<Vec<_>>().join("\n")
     }
 
     fn with_failure_share(mut self, share: Option<f64>) -> PeriodOutput {
-        self.values.extend(share.map(|share| NumberValue::failure_share("failed", share)));
+        self.values.extend(share.map(|share| MetricValue::failure_percentage("failed", share)));
         self
     }
 }
 
-pub struct OutputReader {
+pub struct BenchmarkOutputParser {
     /// The name of each `--number`, and two expressions: the whole flag, and the part after the
     /// name.
     selected: Vec<(String, [Regex; 2])>,
-    lines: LineReader,
-    colours: Regex,
+    line_parser: MetricLineParser,
+    ansi_escapes: Regex,
 }
 
-impl OutputReader {
+impl BenchmarkOutputParser {
     /// The arguments are those of `--number` and `--better`.
-    pub fn new(numbers: &[String], better: &[String]) -> Result<OutputReader> {
+    pub fn new(numbers: &[String], better: &[String]) -> Result<BenchmarkOutputParser> {
         let number = |flag: &String| {
-            let wrong = || {
+            let usage_message = || {
                 format!(
                     "--number {flag}: write NAME=REGEX with one group, such as 'p99=([0-9.]+) ms'"
                 )
             };
-            let (name, expression) = flag.split_once('=').with_context(wrong)?;
-            let after = Regex::new(&format!("(?m){expression}")).with_context(wrong)?;
-            ensure!(after.captures_len() == 2 && !name.is_empty(), wrong());
+            let (name, expression) = flag.split_once('=').with_context(usage_message)?;
+            let after = Regex::new(&format!("(?m){expression}")).with_context(usage_message)?;
+            ensure!(after.captures_len() == 2 && !name.is_empty(), usage_message());
             let whole = Regex::new(&format!("(?m){}=(?:{expression})", regex_lite::escape(name)))?;
             Ok((name.to_owned(), [whole, after]))
         };
         let direction = |flag: &String| match flag.rsplit_once('=') {
-            Some((name, way @ ("lower" | "higher"))) => Ok((name.to_owned(), way == "higher")),
+            Some((name, better_direction @ ("lower" | "higher"))) => {
+                Ok((name.to_owned(), better_direction == "higher"))
+            }
             _ => bail!("--better {flag}: write NAME=lower or NAME=higher"),
         };
-        Ok(OutputReader {
+        Ok(BenchmarkOutputParser {
             selected: numbers.iter().map(number).collect::<Result<_>>()?,
-            lines: LineReader::new(better.iter().map(direction).collect::<Result<_>>()?)?,
-            colours: Regex::new(r"\x1b\[[0-9;?]*[A-Za-z]")?,
+            line_parser: MetricLineParser::new(
+                better.iter().map(direction).collect::<Result<_>>()?,
+            )?,
+            ansi_escapes: Regex::new(r"\x1b\[[0-9;?]*[A-Za-z]")?,
         })
     }
 
@@ -157,30 +164,34 @@ impl OutputReader {
     ///
     /// # Errors
     /// When there is no number, or too many requests failed.
-    pub fn read(&self, outputs: &[&[u8]]) -> Result<PeriodOutput> {
-        let texts: Vec<String> = outputs.iter().map(|output| self.plain_text(output)).collect();
-        let mut known = outputs.iter().zip(&texts).map(|(bytes, text)| read_known(bytes, text));
+    pub fn parse_streams(&self, outputs: &[&[u8]]) -> Result<PeriodOutput> {
+        let texts: Vec<String> =
+            outputs.iter().map(|output| self.strip_terminal_codes(output)).collect();
+        let mut known =
+            outputs.iter().zip(&texts).map(|(bytes, text)| parse_known_format(bytes, text));
         let known = known.find_map(Result::transpose).transpose()?;
         let failed_share = known.as_ref().and_then(|output| output.failed_share);
         if !self.selected.is_empty() {
             // The user may expect failures, so they are compared, and do not fail the period.
-            let values = self.selected.iter().map(|number| self.find(number, &texts));
+            let values =
+                self.selected.iter().map(|number| self.find_selected_metric(number, &texts));
             let output =
                 PeriodOutput { values: values.collect::<Result<_>>()?, ..Default::default() };
             return Ok(output.with_failure_share(failed_share));
         }
         if let Some(mut output) = known {
             let share = failed_share.unwrap_or_default();
-            ensure!(share <= MAX_FAILED_SHARE, "{} of its requests failed", percent(share));
+            ensure!(share <= MAX_FAILED_SHARE, "{} of its requests failed", format_percent(share));
             let tool = output.tool.as_deref().unwrap_or_default();
             ensure!(!output.values.is_empty(), "the output of {tool} has no results");
-            output.values.iter_mut().for_each(|value| self.lines.apply_direction(value));
+            output.values.iter_mut().for_each(|value| self.line_parser.apply_direction(value));
             return Ok(output.with_failure_share(failed_share));
         }
-        let outputs: Vec<PeriodOutput> = texts.iter().map(|text| self.lines.read(text)).collect();
+        let outputs: Vec<PeriodOutput> =
+            texts.iter().map(|text| self.line_parser.parse_lines(text)).collect();
         // Standard error may have the results while standard output has only a count of errors.
         let rank = |output: &PeriodOutput| {
-            output.values.iter().map(|v| v.number.kind != NumberKind::Failures).max()
+            output.values.iter().map(|v| v.number.kind != BenchmarkMetricKind::Failures).max()
         };
         outputs
             .into_iter()
@@ -193,50 +204,57 @@ impl OutputReader {
     }
 
     /// The text as a terminal shows it: without colours, and without progress that was overwritten.
-    fn plain_text(&self, output: &[u8]) -> String {
+    fn strip_terminal_codes(&self, output: &[u8]) -> String {
         let text = String::from_utf8_lossy(output);
-        let text = self.colours.replace_all(&text, "");
+        let text = self.ansi_escapes.replace_all(&text, "");
         let visible = text.lines().map(|line| line.rsplit('\r').find(|p| !p.trim().is_empty()));
         visible.map(Option::unwrap_or_default).collect::<Vec<_>>().join("\n")
     }
 
     /// The last match of a `--number`, in the first text that has one.
-    fn find(
+    fn find_selected_metric(
         &self,
         (name, expressions): &(String, [Regex; 2]),
         texts: &[String],
-    ) -> Result<NumberValue> {
+    ) -> Result<MetricValue> {
         let found = texts.iter().find_map(|text| {
             let found = expressions.iter().find_map(|e| e.captures_iter(text).last()?.get(1))?;
             Some((found.as_str(), text[found.end()..].lines().next().unwrap_or_default()))
         });
         let (value, rest) = match found {
             Some(found) => found,
-            None if self.lines.names_failures(name) => ("0", ""),
+            None if self.line_parser.mentions_failures(name) => ("0", ""),
             None => bail!("its output has no match for --number {name}"),
         };
-        self.lines.number(name, value, rest)
+        self.line_parser.parse_metric_value(name, value, rest)
     }
 }
 
 /// The output of a known program; `None` for any other.
-fn read_known(bytes: &[u8], text: &str) -> Result<Option<PeriodOutput>> {
-    if let Ok(mut items) = files::read("output", Cursor::new(bytes), &Default::default())
-        && let Some(Opened::Run(run)) = items.pop()
+fn parse_known_format(bytes: &[u8], text: &str) -> Result<Option<PeriodOutput>> {
+    if let Ok(mut items) = files::import_items("output", Cursor::new(bytes), &Default::default())
+        && let Some(OpenedItem::Run(run)) = items.pop()
     {
-        return Ok(Some(from_run(&run.view)));
+        return Ok(Some(metrics_from_run(&run.view)));
     }
-    tools::read(text)
+    tools::parse_tool_output(text)
 }
 
 /// Throughput, the median or else the mean, and the highest of p99 and p95 that a tool reports.
-fn from_run(run: &RunView) -> PeriodOutput {
-    let value = |column: Column| column.compared(&run.total, Measure::Cluster).filter(|v| *v > 0.0);
-    let latency = |column: Column, p| Some(NumberValue::latency(column.name(), value(column)?, p));
+fn metrics_from_run(run: &RunView) -> PeriodOutput {
+    let value = |column: StatColumn| {
+        column.comparison_value(&run.total, Measure::Cluster).filter(|v| *v > 0.0)
+    };
+    let latency = |column: StatColumn, p| {
+        Some(MetricValue::latency(column.comparison_name(), value(column)?, p))
+    };
     let values = [
-        value(Column::Rate).map(|rate| NumberValue::rate(Column::Rate.name(), rate)),
-        latency(Column::Percentile(0), MEDIAN).or_else(|| latency(Column::Mean, MEDIAN)),
-        latency(Column::Percentile(3), 0.99).or_else(|| latency(Column::Percentile(2), 0.95)),
+        value(StatColumn::Rate)
+            .map(|rate| MetricValue::rate(StatColumn::Rate.comparison_name(), rate)),
+        latency(StatColumn::Percentile(0), MEDIAN_QUANTILE)
+            .or_else(|| latency(StatColumn::Mean, MEDIAN_QUANTILE)),
+        latency(StatColumn::Percentile(3), 0.99)
+            .or_else(|| latency(StatColumn::Percentile(2), 0.95)),
     ];
     PeriodOutput {
         values: values.into_iter().flatten().collect(),

@@ -2,31 +2,31 @@
 
 use super::*;
 
-fn read_output(number: &[&str], better: &[&str], output: &str) -> Result<PeriodOutput> {
+fn parse_output_with_flags(number: &[&str], better: &[&str], output: &str) -> Result<PeriodOutput> {
     let owned = |flags: &[&str]| flags.iter().map(ToString::to_string).collect::<Vec<_>>();
-    OutputReader::new(&owned(number), &owned(better))?.read(&[output.as_bytes()])
+    BenchmarkOutputParser::new(&owned(number), &owned(better))?.parse_streams(&[output.as_bytes()])
 }
 
 /// `name value` with `+` if higher is better, or the error. Values have six significant digits.
-fn read(number: &[&str], better: &[&str], output: &str) -> String {
-    let shown = |NumberValue { number, value, .. }: &NumberValue| {
+fn parse_and_format_metrics(number: &[&str], better: &[&str], output: &str) -> String {
+    let format_metric = |MetricValue { number, value, .. }: &MetricValue| {
         let value: f64 = format!("{value:.5e}").parse().unwrap();
         format!("{} {value}{}", number.name, if number.higher_is_better { "+" } else { "" })
     };
-    read_output(number, better, output).map_or_else(
+    parse_output_with_flags(number, better, output).map_or_else(
         |error| error.to_string(),
-        |output| output.values.iter().map(shown).collect::<Vec<_>>().join(", "),
+        |output| output.values.iter().map(format_metric).collect::<Vec<_>>().join(", "),
     )
 }
 
-fn fixture(name: &str) -> String {
+fn read_fixture(name: &str) -> String {
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/benchmarks");
     std::fs::read_to_string(format!("{folder}/{name}.txt")).unwrap()
 }
 
 #[test]
-fn known_programs_give_their_results_and_no_settings() {
-    for (name, wanted) in [
+fn parses_results_but_not_settings_of_known_tools() {
+    for (name, expected) in [
         ("pgbench-ok", "tps 284.82+, latency average 3511, failed (%) 0"),
         (
             "sysbench-oltp",
@@ -49,10 +49,13 @@ fn known_programs_give_their_results_and_no_settings() {
             "BenchmarkPut 0.087965, BenchmarkPut B/op 7, BenchmarkPut allocs/op 1, BenchmarkGet/size=16 0.019895, BenchmarkGet/size=16 B/op 0, BenchmarkGet/size=16 allocs/op 0",
         ),
     ] {
-        assert_eq!(read(&[], &[], &fixture(name)), wanted, "{name}");
+        assert_eq!(parse_and_format_metrics(&[], &[], &read_fixture(name)), expected, "{name}");
     }
-    let wrk =
-        read(&[], &[], include_str!("../../../../crates/import/tests/fixtures/wrk/latency.txt"));
+    let wrk = parse_and_format_metrics(
+        &[],
+        &[],
+        include_str!("../../../../crates/import/tests/fixtures/wrk/latency.txt"),
+    );
     assert!(
         wrk.starts_with("throughput ") && wrk.contains("+, p50 ") && wrk.contains(", p99 "),
         "{wrk}"
@@ -60,7 +63,7 @@ fn known_programs_give_their_results_and_no_settings() {
 }
 
 #[test]
-fn failures_of_known_programs_fail_the_period() {
+fn failures_reported_by_known_tools_fail_the_period() {
     for (name, share) in [
         ("ab-half-500", "50.0"),
         ("hey-half-500", "50.0"),
@@ -71,26 +74,30 @@ fn failures_of_known_programs_fail_the_period() {
         ("pgbench-failures", "69.7"),
     ] {
         assert_eq!(
-            read(&[], &[], &fixture(name)),
+            parse_and_format_metrics(&[], &[], &read_fixture(name)),
             format!("{share}\u{202f}% of its requests failed"),
             "{name}"
         );
     }
-    let failed = fixture("go") + "--- FAIL: BenchmarkPut\n";
-    assert_eq!(read(&[], &[], &failed), "go test reports “--- FAIL: BenchmarkPut”");
+    let failed = read_fixture("go") + "--- FAIL: BenchmarkPut\n";
+    assert_eq!(
+        parse_and_format_metrics(&[], &[], &failed),
+        "go test reports “--- FAIL: BenchmarkPut”"
+    );
     // Bodies of different lengths are no failures.
     let lengths =
         "Failed requests:        60\n   (Connect: 0, Receive: 0, Length: 60, Exceptions: 0)";
-    let dynamic = fixture("ab-ok").replace("Failed requests:        0", lengths);
-    assert!(read(&[], &[], &dynamic).ends_with("failed (%) 0"));
+    let dynamic = read_fixture("ab-ok").replace("Failed requests:        0", lengths);
+    assert!(parse_and_format_metrics(&[], &[], &dynamic).ends_with("failed (%) 0"));
     // With --number, failures are compared instead.
-    let selected = read(&[r"rps=second: +([\d.]+)"], &[], &fixture("ab-half-500"));
+    let selected =
+        parse_and_format_metrics(&[r"rps=second: +([\d.]+)"], &[], &read_fixture("ab-half-500"));
     assert!(selected.ends_with("+, failed (%) 50"), "{selected}");
 }
 
 #[test]
-fn times_rates_and_failures_are_known_by_their_names_and_units() {
-    for (output, wanted) in [
+fn recognizes_times_rates_and_failures_by_name_and_unit() {
+    for (output, expected) in [
         ("SET: 9 ops/s\r \rSET: 80000.5 ops/s\r\n", "SET 80000.5+"),
         (
             "  Average:\t0.25 secs.\n  Requests/sec:\t1234.5\nkeys: 9",
@@ -117,25 +124,33 @@ fn times_rates_and_failures_are_known_by_their_names_and_units() {
             "put 0+, failover 2000000",
         ),
     ] {
-        assert_eq!(read(&[], &[], output), wanted);
+        assert_eq!(parse_and_format_metrics(&[], &[], output), expected);
     }
-    assert!(read(&[], &[], "keys: 9").contains("no time or rate"));
+    assert!(parse_and_format_metrics(&[], &[], "keys: 9").contains("no time or rate"));
 }
 
 #[test]
-fn a_repeated_name_is_separate_per_section_and_otherwise_warned_of() {
+fn separates_repeated_names_by_section_or_warns() {
     let sections = "== SET ==\nSummary:\n rate: 5 ops/s\n== GET ==\nSummary:\n rate: 7 ops/s";
-    assert_eq!(read(&[], &[], sections), "SET: rate 5+, GET: rate 7+");
+    assert_eq!(parse_and_format_metrics(&[], &[], sections), "SET: rate 5+, GET: rate 7+");
     assert_eq!(
-        read(&[], &[], "Reads:\n p99: 1 ms\nWrites:\n p99: 2 ms"),
+        parse_and_format_metrics(&[], &[], "Reads:\n p99: 1 ms\nWrites:\n p99: 2 ms"),
         "Reads: p99 1000, Writes: p99 2000"
     );
-    assert_eq!(read(&[], &[], "put: 1 ms\nput: 9 ops/s"), "put (time) 1000, put 9+");
-    let output =
-        read_output(&[], &[], "add: 2 ms\nadd: 7 ms\nerrors: 0\nkeys: 9\nsent 12 batches").unwrap();
-    let numbers: Vec<Number> = output.values.iter().map(|value| value.number.clone()).collect();
     assert_eq!(
-        output.explanation(&numbers),
+        parse_and_format_metrics(&[], &[], "put: 1 ms\nput: 9 ops/s"),
+        "put (time) 1000, put 9+"
+    );
+    let output = parse_output_with_flags(
+        &[],
+        &[],
+        "add: 2 ms\nadd: 7 ms\nerrors: 0\nkeys: 9\nsent 12 batches",
+    )
+    .unwrap();
+    let numbers: Vec<BenchmarkMetric> =
+        output.values.iter().map(|value| value.number.clone()).collect();
+    assert_eq!(
+        output.describe_compared_metrics(&numbers),
         "Comparing these numbers:\n  add (lower is better)\n  errors (lower is better)\n\
          Ignoring these lines (--number and --better select a number):\n  keys: 9\n  sent 12 batches\n\
          Warning: “add” appears several times. Only its last value is compared."
@@ -143,38 +158,41 @@ fn a_repeated_name_is_separate_per_section_and_otherwise_warned_of() {
 }
 
 #[test]
-fn flags_name_numbers_and_their_direction() {
+fn flags_select_metrics_and_their_direction() {
     let p99 = ["p99=([0-9.]+) ms"];
-    assert_eq!(read(&p99, &[], "p50=1 ms p99=4.5 ms max=9 ms"), "p99 4500");
-    assert_eq!(read(&p99, &[], "99 % within 7 ms"), "p99 7000");
-    assert!(read(&p99, &[], "refused").contains("no match for --number p99"));
-    assert_eq!(read(&[r"errors=(\d+) failed"], &[], "all fine"), "errors 0");
-    assert!(read(&[r"score=got (\d+)"], &[], "got 7").contains("add --better 'score=lower'"));
-    assert_eq!(read(&[], &["score=higher"], "score: 7"), "score 7+");
-    assert!(read(&["p99"], &[], "").contains("write NAME=REGEX"));
+    assert_eq!(parse_and_format_metrics(&p99, &[], "p50=1 ms p99=4.5 ms max=9 ms"), "p99 4500");
+    assert_eq!(parse_and_format_metrics(&p99, &[], "99 % within 7 ms"), "p99 7000");
+    assert!(parse_and_format_metrics(&p99, &[], "refused").contains("no match for --number p99"));
+    assert_eq!(parse_and_format_metrics(&[r"errors=(\d+) failed"], &[], "all fine"), "errors 0");
+    assert!(
+        parse_and_format_metrics(&[r"score=got (\d+)"], &[], "got 7")
+            .contains("add --better 'score=lower'")
+    );
+    assert_eq!(parse_and_format_metrics(&[], &["score=higher"], "score: 7"), "score 7+");
+    assert!(parse_and_format_metrics(&["p99"], &[], "").contains("write NAME=REGEX"));
 }
 
 #[test]
-fn any_output_gives_valid_numbers_or_an_error() {
+fn arbitrary_output_gives_valid_metrics_or_an_error() {
     let pieces = [
         "a", ": ", "\n", "0", "17", ",", ".", "e999", " µs", "/s", "k", "İ", "(", "\u{1b}[", "m",
         "min ", ":", "\r", "==", "errors",
     ];
-    let mut random = fwit_stats::random::Stream::new(1, "output", 0);
-    let readers =
-        [vec![], vec!["n=(.)".into()]].map(|flags| OutputReader::new(&flags, &[]).unwrap());
-    let known =
-        ["go", "hey-ok", "k6-ok", "locust-ok", "redis-csv", "sysbench-oltp", "ab-ok"].map(fixture);
+    let mut random = fwit_stats::random::RandomStream::new(1, "output", 0);
+    let readers = [vec![], vec!["n=(.)".into()]]
+        .map(|flags| BenchmarkOutputParser::new(&flags, &[]).unwrap());
+    let known = ["go", "hey-ok", "k6-ok", "locust-ok", "redis-csv", "sysbench-oltp", "ab-ok"]
+        .map(read_fixture);
     for round in 0..400 {
         let text: String =
-            (0..8).map(|_| pieces[random.below(pieces.len() as _) as usize]).collect();
+            (0..8).map(|_| pieces[random.uniform_below(pieces.len() as _) as usize]).collect();
         // Every tenth text is a real output with damage at a random place.
         let mut base: Vec<char> =
             known[round % known.len()].chars().filter(|_| round % 10 == 0).collect();
-        let at = random.below(base.len() as u32 + 1) as usize;
+        let at = random.uniform_below(base.len() as u32 + 1) as usize;
         base.splice(at..at, format!("n: 1{text}").chars());
         let text: String = base.into_iter().collect();
-        let output = readers[round % 3 % 2].read(&[text.as_bytes()]).unwrap_or_default();
+        let output = readers[round % 3 % 2].parse_streams(&[text.as_bytes()]).unwrap_or_default();
         assert!(output.values.iter().all(|found| (0.0..1e100).contains(&found.value)), "{text}");
     }
 }

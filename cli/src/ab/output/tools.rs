@@ -9,54 +9,69 @@ use anyhow::{Result, bail};
 use fwit_report::experiment::view::MetricUnit;
 use regex_lite::Regex;
 
-use super::units::{duration, parse_number, rate_factor, time_unit};
-use super::{MEDIAN, NumberValue, PeriodOutput};
+use super::units::{parse_duration_us, parse_number, per_second_factor, time_unit_us};
+use super::{MEDIAN_QUANTILE, MetricValue, PeriodOutput};
 
-const MS: f64 = 1e3;
-const SECOND: f64 = 1e6;
+const US_PER_MS: f64 = 1e3;
+const US_PER_SECOND: f64 = 1e6;
 
-struct Tool {
+struct BenchmarkTool {
     name: &'static str,
     /// A regular expression that only this program's output matches.
     signature: &'static str,
     /// Whether the signature appears once per run of the program.
-    is_once: bool,
-    read: fn(&str) -> Result<PeriodOutput>,
+    has_one_signature_per_run: bool,
+    parse: fn(&str) -> Result<PeriodOutput>,
 }
 
-const TOOLS: [Tool; 8] = [
-    Tool {
+const TOOLS: [BenchmarkTool; 8] = [
+    BenchmarkTool {
         name: "pgbench",
         signature: "^number of transactions actually processed:",
-        is_once: true,
-        read: pgbench,
+        has_one_signature_per_run: true,
+        parse: parse_pgbench,
     },
-    Tool { name: "sysbench", signature: "^Threads fairness:", is_once: true, read: sysbench },
-    Tool {
+    BenchmarkTool {
+        name: "sysbench",
+        signature: "^Threads fairness:",
+        has_one_signature_per_run: true,
+        parse: parse_sysbench,
+    },
+    BenchmarkTool {
         name: "redis-benchmark",
         signature: r#"^ +\d+ requests completed in |^\S.*: [\d.]+ requests per second, p50=|^"test","rps""#,
-        is_once: false,
-        read: redis_benchmark,
+        has_one_signature_per_run: false,
+        parse: parse_redis_benchmark,
     },
-    Tool {
+    BenchmarkTool {
         name: "hey",
         signature: r"^Details \(average, fastest, slowest\):",
-        is_once: true,
-        read: hey,
+        has_one_signature_per_run: true,
+        parse: parse_hey,
     },
-    Tool {
+    BenchmarkTool {
         name: "ApacheBench",
         signature: r"^Complete requests: +\d",
-        is_once: true,
-        read: apache_bench,
+        has_one_signature_per_run: true,
+        parse: parse_apache_bench,
     },
-    Tool { name: "k6", signature: r"^\W*iteration_duration\.*: +avg=", is_once: true, read: k6 },
-    Tool { name: "Locust", signature: r"# reqs +# fails +\|", is_once: false, read: locust },
-    Tool {
+    BenchmarkTool {
+        name: "k6",
+        signature: r"^\W*iteration_duration\.*: +avg=",
+        has_one_signature_per_run: true,
+        parse: parse_k6,
+    },
+    BenchmarkTool {
+        name: "Locust",
+        signature: r"# reqs +# fails +\|",
+        has_one_signature_per_run: false,
+        parse: parse_locust,
+    },
+    BenchmarkTool {
         name: "go test",
         signature: r"^Benchmark\S*\s+\d+\s+[\d.]+ ns/op",
-        is_once: false,
-        read: go_test,
+        has_one_signature_per_run: false,
+        parse: parse_go_test,
     },
 ];
 
@@ -64,19 +79,19 @@ const TOOLS: [Tool; 8] = [
 ///
 /// # Errors
 /// When the program reports that it failed.
-pub(super) fn read(text: &str) -> Result<Option<PeriodOutput>> {
-    let mut known = TOOLS.iter().map(|tool| (tool, matches(text, tool.signature).len()));
+pub(super) fn parse_tool_output(text: &str) -> Result<Option<PeriodOutput>> {
+    let mut known = TOOLS.iter().map(|tool| (tool, capture_groups(text, tool.signature).len()));
     let Some((tool, count)) = known.find(|(_, count)| *count > 0) else { return Ok(None) };
-    let mut output = (tool.read)(text)?;
+    let mut output = (tool.parse)(text)?;
     // Of several runs, the last one counts.
     let mut names = BTreeSet::new();
     let values = std::mem::take(&mut output.values);
-    let all = values.len();
+    let total = values.len();
     output.values =
         values.into_iter().rev().filter(|v| names.insert(v.number.name.clone())).collect();
     output.values.reverse();
     output.tool = Some(tool.name.into());
-    if tool.is_once && count > 1 || output.values.len() < all {
+    if tool.has_one_signature_per_run && count > 1 || output.values.len() < total {
         output
             .warnings
             .push(format!("{} ran several times. Only its last results are compared.", tool.name));
@@ -89,7 +104,7 @@ pub(super) fn read(text: &str) -> Result<Option<PeriodOutput>> {
 }
 
 /// The groups of each match, without the whole match. `^` and `$` are the ends of lines.
-fn matches<'t>(text: &'t str, pattern: &str) -> Vec<Vec<&'t str>> {
+fn capture_groups<'t>(text: &'t str, pattern: &str) -> Vec<Vec<&'t str>> {
     // The patterns are constants, which the tests use.
     let Ok(regex) = Regex::new(&format!("(?m){pattern}")) else { return Vec::new() };
     let groups = |found: regex_lite::Captures<'t>| {
@@ -99,52 +114,60 @@ fn matches<'t>(text: &'t str, pattern: &str) -> Vec<Vec<&'t str>> {
 }
 
 /// These programs never separate thousands, so a comma is a decimal separator.
-fn number(text: &str) -> Option<f64> {
+fn parse_decimal(text: &str) -> Option<f64> {
     Some(parse_number(&text.replace(',', "."))?.0)
 }
 
 /// The number in the first group of the last match.
-fn last(text: &str, pattern: &str) -> Option<f64> {
-    number(matches(text, pattern).last()?.first()?)
+fn last_matched_number(text: &str, pattern: &str) -> Option<f64> {
+    parse_decimal(capture_groups(text, pattern).last()?.first()?)
 }
 
-fn share(failed: f64, all: f64) -> Option<f64> {
-    (all > 0.0).then(|| (failed / all).clamp(0.0, 1.0))
+fn failed_fraction(failed: f64, total: f64) -> Option<f64> {
+    (total > 0.0).then(|| (failed / total).clamp(0.0, 1.0))
 }
 
-fn output(
-    values: impl IntoIterator<Item = Option<NumberValue>>,
+fn build_period_output(
+    values: impl IntoIterator<Item = Option<MetricValue>>,
     failed_share: Option<f64>,
 ) -> PeriodOutput {
     let values = values.into_iter().flatten().collect();
     PeriodOutput { values, failed_share, ..PeriodOutput::default() }
 }
 
-fn pgbench(text: &str) -> Result<PeriodOutput> {
-    let processed = last(text, r"^number of transactions actually processed: (\d+)");
-    let failed = last(text, r"^number of failed transactions: (\d+)").unwrap_or_default();
+fn parse_pgbench(text: &str) -> Result<PeriodOutput> {
+    let processed = last_matched_number(text, r"^number of transactions actually processed: (\d+)");
+    let failed =
+        last_matched_number(text, r"^number of failed transactions: (\d+)").unwrap_or_default();
     let values = [
-        last(text, r"^tps = (\S+)").map(|tps| NumberValue::rate("tps", tps)),
-        last(text, r"^latency average ?[=:] (\S+) ms")
-            .map(|ms| NumberValue::latency("latency average", ms * MS, MEDIAN)),
+        last_matched_number(text, r"^tps = (\S+)").map(|tps| MetricValue::rate("tps", tps)),
+        last_matched_number(text, r"^latency average ?[=:] (\S+) ms")
+            .map(|ms| MetricValue::latency("latency average", ms * US_PER_MS, MEDIAN_QUANTILE)),
     ];
-    Ok(output(values, share(failed, failed + processed.unwrap_or_default())))
+    Ok(build_period_output(values, failed_fraction(failed, failed + processed.unwrap_or_default())))
 }
 
-fn sysbench(text: &str) -> Result<PeriodOutput> {
-    let rate = |name: &str, pattern: &str| Some(NumberValue::rate(name, last(text, pattern)?));
+fn parse_sysbench(text: &str) -> Result<PeriodOutput> {
+    let rate = |name: &str, pattern: &str| {
+        Some(MetricValue::rate(name, last_matched_number(text, pattern)?))
+    };
     let events = || {
-        let seconds =
-            last(text, r"^ +(?:total time|time elapsed): +([\d.]+)s").filter(|s| *s > 0.0)?;
-        Some(NumberValue::rate(
+        let seconds = last_matched_number(text, r"^ +(?:total time|time elapsed): +([\d.]+)s")
+            .filter(|s| *s > 0.0)?;
+        Some(MetricValue::rate(
             "events per second",
-            last(text, r"total number of events: +(\d+)")? / seconds,
+            last_matched_number(text, r"total number of events: +(\d+)")? / seconds,
         ))
     };
     let transactions = rate("transactions", r"^ +transactions: +\d+ +\(([\d.]+) per sec");
-    let tail = matches(text, r"^ +((\d+)th percentile): +([\d.]+)").pop().and_then(|found| {
-        Some(NumberValue::latency(found[0], number(found[2])? * MS, number(found[1])? / 100.0))
-    });
+    let tail =
+        capture_groups(text, r"^ +((\d+)th percentile): +([\d.]+)").pop().and_then(|found| {
+            Some(MetricValue::latency(
+                found[0],
+                parse_decimal(found[2])? * US_PER_MS,
+                parse_decimal(found[1])? / 100.0,
+            ))
+        });
     // sysbench retries these transactions, so they are compared, but do not fail the period.
     let errors = rate("ignored errors", r"^ +ignored errors: +\d+ +\(([\d.]+) per sec");
     let values = [
@@ -153,15 +176,16 @@ fn sysbench(text: &str) -> Result<PeriodOutput> {
         rate("reads/s", r"^ +reads/s: +([\d.]+)"),
         rate("writes/s", r"^ +writes/s: +([\d.]+)"),
         rate("fsyncs/s", r"^ +fsyncs/s: +([\d.]+)"),
-        last(text, r"^ +avg: +([\d.]+)").map(|ms| NumberValue::latency("avg", ms * MS, MEDIAN)),
+        last_matched_number(text, r"^ +avg: +([\d.]+)")
+            .map(|ms| MetricValue::latency("avg", ms * US_PER_MS, MEDIAN_QUANTILE)),
         tail,
-        errors.map(NumberValue::into_failures),
+        errors.map(MetricValue::into_failures),
     ];
-    Ok(output(values, None))
+    Ok(build_period_output(values, None))
 }
 
-fn redis_benchmark(text: &str) -> Result<PeriodOutput> {
-    if let Some(error) = matches(text, "^(Error from server)").first() {
+fn parse_redis_benchmark(text: &str) -> Result<PeriodOutput> {
+    if let Some(error) = capture_groups(text, "^(Error from server)").first() {
         bail!("redis-benchmark reports “{}”", error[0]);
     }
     // Each format has the test's name, its rate, and its median in ms.
@@ -171,109 +195,128 @@ fn redis_benchmark(text: &str) -> Result<PeriodOutput> {
         r"^====== (.+) ======$(?s:.*?)throughput summary: ([\d.]+) .*\n.*\n.*\n +\S+ +\S+ +([\d.]+)",
         r"^====== (.+) ======$(?s:.*?)^([\d.]+) requests per second()",
     ];
-    let tests = formats.iter().map(|format| matches(text, format)).find(|tests| !tests.is_empty());
+    let tests =
+        formats.iter().map(|format| capture_groups(text, format)).find(|tests| !tests.is_empty());
     let values = tests.unwrap_or_default().into_iter().flat_map(|test| {
-        let median = |ms| NumberValue::latency(format!("{} p50", test[0]), ms * MS, MEDIAN);
-        [number(test[1]).map(|rate| NumberValue::rate(test[0], rate)), number(test[2]).map(median)]
+        let median =
+            |ms| MetricValue::latency(format!("{} p50", test[0]), ms * US_PER_MS, MEDIAN_QUANTILE);
+        [
+            parse_decimal(test[1]).map(|rate| MetricValue::rate(test[0], rate)),
+            parse_decimal(test[2]).map(median),
+        ]
     });
-    Ok(output(values, None))
+    Ok(build_period_output(values, None))
 }
 
-fn hey(text: &str) -> Result<PeriodOutput> {
+fn parse_hey(text: &str) -> Result<PeriodOutput> {
     let text = text.rsplit_once("Summary:").map_or(text, |(_, last_run)| last_run);
-    let (mut failed, mut all) = (0.0, 0.0);
-    for status in matches(text, r"^ +\[(\d{3})\]\s+(\d+) responses") {
-        let count = number(status[1]).unwrap_or_default();
-        all += count;
+    let (mut failed, mut total) = (0.0, 0.0);
+    for status in capture_groups(text, r"^ +\[(\d{3})\]\s+(\d+) responses") {
+        let count = parse_decimal(status[1]).unwrap_or_default();
+        total += count;
         failed += if status[0] >= "400" { count } else { 0.0 };
     }
     let (_, errors) = text.split_once("Error distribution:").unwrap_or_default();
-    let errors: f64 = matches(errors, r"^ +\[(\d+)\]").iter().filter_map(|e| number(e[0])).sum();
-    let latency =
-        |name, pattern, p| Some(NumberValue::latency(name, last(text, pattern)? * SECOND, p));
+    let errors: f64 =
+        capture_groups(errors, r"^ +\[(\d+)\]").iter().filter_map(|e| parse_decimal(e[0])).sum();
+    let latency = |name, pattern, p| {
+        Some(MetricValue::latency(name, last_matched_number(text, pattern)? * US_PER_SECOND, p))
+    };
     let values = [
-        last(text, r"^ +Requests/sec:\s+(\S+)").map(|rate| NumberValue::rate("Requests/sec", rate)),
-        latency("Average", r"^ +Average:\s+(\S+) secs", MEDIAN),
+        last_matched_number(text, r"^ +Requests/sec:\s+(\S+)")
+            .map(|rate| MetricValue::rate("Requests/sec", rate)),
+        latency("Average", r"^ +Average:\s+(\S+) secs", MEDIAN_QUANTILE),
         latency("95%", r"^ +95%+ in (\S+) secs", 0.95),
     ];
-    Ok(output(values, share(failed + errors, all + errors)))
+    Ok(build_period_output(values, failed_fraction(failed + errors, total + errors)))
 }
 
-fn apache_bench(text: &str) -> Result<PeriodOutput> {
+fn parse_apache_bench(text: &str) -> Result<PeriodOutput> {
     let text = text.rfind("Complete requests:").map_or(text, |last_run| &text[last_run..]);
-    let count = |pattern| last(text, pattern).unwrap_or_default();
+    let count = |pattern| last_matched_number(text, pattern).unwrap_or_default();
     // ApacheBench counts a body as failed if its length differs from that of the first one.
     let failed = count(r"^Failed requests: +(\d+)") - count(r"^ +\(Connect: .*Length: (\d+)")
         + count(r"^Non-2xx responses: +(\d+)")
         + count(r"^Write errors: +(\d+)");
-    let latency = |name, pattern, p| Some(NumberValue::latency(name, last(text, pattern)? * MS, p));
+    let latency = |name, pattern, p| {
+        Some(MetricValue::latency(name, last_matched_number(text, pattern)? * US_PER_MS, p))
+    };
     let values = [
-        last(text, r"^Requests per second: +(\S+)")
-            .map(|r| NumberValue::rate("Requests per second", r)),
-        latency("Time per request", r"^Time per request: +(\S+) \[ms\] \(mean\)", MEDIAN),
+        last_matched_number(text, r"^Requests per second: +(\S+)")
+            .map(|r| MetricValue::rate("Requests per second", r)),
+        latency("Time per request", r"^Time per request: +(\S+) \[ms\] \(mean\)", MEDIAN_QUANTILE),
         latency("95%", r"^ +95% +(\d+)", 0.95),
     ];
-    Ok(output(values, share(failed, count(r"^Complete requests: +(\d+)"))))
+    Ok(build_period_output(values, failed_fraction(failed, count(r"^Complete requests: +(\d+)"))))
 }
 
-fn k6(text: &str) -> Result<PeriodOutput> {
+fn parse_k6(text: &str) -> Result<PeriodOutput> {
     let mut values = Vec::new();
     for name in ["http_reqs", "iterations"] {
-        let rate = last(text, &format!(r"^\W*{name}\.*: +\d+ +([\d.]+)/s"));
-        values.push(rate.map(|rate| NumberValue::rate(name, rate)));
+        let rate = last_matched_number(text, &format!(r"^\W*{name}\.*: +\d+ +([\d.]+)/s"));
+        values.push(rate.map(|rate| MetricValue::rate(name, rate)));
     }
     let time = |text: &str| {
         let (value, unit) = text.split_at(text.find(|c: char| !c.is_ascii_digit() && c != '.')?);
-        duration(number(value)?, unit)
+        parse_duration_us(parse_decimal(value)?, unit)
     };
-    let mut trends = matches(text, r"^\W*(\w+)\.*: +avg=.*?med=(\S+)(?:.*?p\(95\)=(\S+))?");
+    let mut trends = capture_groups(text, r"^\W*(\w+)\.*: +avg=.*?med=(\S+)(?:.*?p\(95\)=(\S+))?");
     // The phases of a request are parts of its duration, and an iteration includes the sleeps.
     trends.retain(|trend| trend[0] == "http_req_duration" || !trend[0].starts_with("http_req_"));
     if trends.iter().any(|trend| trend[0].ends_with("_req_duration")) {
         trends.retain(|trend| trend[0] != "iteration_duration");
     }
     for trend in trends {
-        for (statistic, text, p) in [("med", trend[1], MEDIAN), ("p(95)", trend[2], 0.95)] {
+        for (statistic, text, p) in [("med", trend[1], MEDIAN_QUANTILE), ("p(95)", trend[2], 0.95)]
+        {
             let name = format!("{} {statistic}", trend[0]);
-            values.push(time(text).map(|us| NumberValue::latency(name, us, p)));
+            values.push(time(text).map(|us| MetricValue::latency(name, us, p)));
         }
     }
-    let percent = |name: &str| Some(last(text, &format!(r"^\W*{name}\.*: +([\d.]+)%"))? / 100.0);
+    let percent = |name: &str| {
+        Some(last_matched_number(text, &format!(r"^\W*{name}\.*: +([\d.]+)%"))? / 100.0)
+    };
     let failed_checks = percent("checks_failed").or_else(|| Some(1.0 - percent("checks")?));
     values.push(
-        failed_checks.map(|share| NumberValue::failure_share("failed checks", share.max(0.0))),
+        failed_checks.map(|share| MetricValue::failure_percentage("failed checks", share.max(0.0))),
     );
-    Ok(output(values, percent("http_req_failed")))
+    Ok(build_period_output(values, percent("http_req_failed")))
 }
 
-fn locust(text: &str) -> Result<PeriodOutput> {
+fn parse_locust(text: &str) -> Result<PeriodOutput> {
     // Requests, failures, average, and requests per second.
     let totals = r"^ +Aggregated +(\d+) +(\d+)\([\d.]+%\) +\| +(\d+) +\d+ +\d+ +\d+ +\| +([\d.]+)";
-    let totals = matches(text, totals).pop().unwrap_or_default();
-    let column = |index: usize| number(totals.get(index)?);
-    let p95 = last(text, r"^ +Aggregated(?: +\d+){5} +(\d+)(?: +\d+){6} *$");
+    let totals = capture_groups(text, totals).pop().unwrap_or_default();
+    let column = |index: usize| parse_decimal(totals.get(index)?);
+    let p95 = last_matched_number(text, r"^ +Aggregated(?: +\d+){5} +(\d+)(?: +\d+){6} *$");
     let values = [
-        column(3).map(|rate| NumberValue::rate("req/s", rate)),
-        column(2).map(|ms| NumberValue::latency("Avg", ms * MS, MEDIAN)),
-        p95.map(|ms| NumberValue::latency("95%", ms * MS, 0.95)),
+        column(3).map(|rate| MetricValue::rate("req/s", rate)),
+        column(2).map(|ms| MetricValue::latency("Avg", ms * US_PER_MS, MEDIAN_QUANTILE)),
+        p95.map(|ms| MetricValue::latency("95%", ms * US_PER_MS, 0.95)),
     ];
-    Ok(output(values, column(1).zip(column(0)).and_then(|(failed, all)| share(failed, all))))
+    Ok(build_period_output(
+        values,
+        column(1).zip(column(0)).and_then(|(failed, total)| failed_fraction(failed, total)),
+    ))
 }
 
-fn go_test(text: &str) -> Result<PeriodOutput> {
-    if let Some(failure) = matches(text, r"^(--- FAIL: \S+|FAIL\b)").first() {
+fn parse_go_test(text: &str) -> Result<PeriodOutput> {
+    if let Some(failure) = capture_groups(text, r"^(--- FAIL: \S+|FAIL\b)").first() {
         bail!("go test reports “{}”", failure[0]);
     }
-    let packages = matches(text, "^pkg: ").len();
-    let (mut package, mut sums) = ("", Vec::<(NumberValue, f64)>::new());
-    for line in matches(text, r"^pkg: (\S+)|^(Benchmark\S*?)(?:-\d+)?\s+\d+\s+(\S+ ns/op.*)") {
+    let packages = capture_groups(text, "^pkg: ").len();
+    let (mut package, mut sums) = ("", Vec::<(MetricValue, f64)>::new());
+    for line in capture_groups(text, r"^pkg: (\S+)|^(Benchmark\S*?)(?:-\d+)?\s+\d+\s+(\S+ ns/op.*)")
+    {
         if !line[0].is_empty() {
             package = line[0];
             continue;
         }
         let name = if packages > 1 { format!("{package}.{}", line[1]) } else { line[1].into() };
         let fields: Vec<&str> = line[2].split_whitespace().collect();
-        for found in fields.as_chunks().0.iter().filter_map(|[v, unit]| go_metric(&name, v, unit)) {
+        for found in
+            fields.as_chunks().0.iter().filter_map(|[v, unit]| parse_go_metric(&name, v, unit))
+        {
             // With `-count`, a benchmark has several lines.
             match sums.iter_mut().find(|(sum, _)| sum.number == found.number) {
                 Some((sum, count)) => (sum.value, *count) = (sum.value + found.value, *count + 1.0),
@@ -282,20 +325,21 @@ fn go_test(text: &str) -> Result<PeriodOutput> {
         }
     }
     let means =
-        sums.into_iter().map(|(sum, count)| Some(NumberValue { value: sum.value / count, ..sum }));
-    Ok(output(means, None))
+        sums.into_iter().map(|(sum, count)| Some(MetricValue { value: sum.value / count, ..sum }));
+    Ok(build_period_output(means, None))
 }
 
 /// One column of a Go benchmark. `MB/s` follows from the time, so it is left out.
-fn go_metric(benchmark: &str, value: &str, unit: &str) -> Option<NumberValue> {
-    let (value, name) = (number(value)?, format!("{benchmark} {unit}"));
-    let time = unit.split(['/', '-']).find_map(time_unit).filter(|_| rate_factor(unit).is_none());
-    let found = match (unit, time, rate_factor(unit)) {
-        ("ns/op", Some(us), _) => NumberValue::new(benchmark, MetricUnit::Micros, value * us),
+fn parse_go_metric(benchmark: &str, value: &str, unit: &str) -> Option<MetricValue> {
+    let (value, name) = (parse_decimal(value)?, format!("{benchmark} {unit}"));
+    let time =
+        unit.split(['/', '-']).find_map(time_unit_us).filter(|_| per_second_factor(unit).is_none());
+    let found = match (unit, time, per_second_factor(unit)) {
+        ("ns/op", Some(us), _) => MetricValue::new(benchmark, MetricUnit::Micros, value * us),
         ("MB/s", ..) => return None,
-        (_, Some(us), _) => NumberValue::new(name, MetricUnit::Micros, value * us),
-        (_, _, Some(factor)) => NumberValue::rate(name, value * factor),
-        _ if unit.ends_with("/op") => NumberValue::new(name, MetricUnit::Plain, value),
+        (_, Some(us), _) => MetricValue::new(name, MetricUnit::Micros, value * us),
+        (_, _, Some(factor)) => MetricValue::rate(name, value * factor),
+        _ if unit.ends_with("/op") => MetricValue::new(name, MetricUnit::Plain, value),
         _ => return None,
     };
     let is_failure = ["err", "fail", "timeout"].iter().any(|word| unit.starts_with(word));

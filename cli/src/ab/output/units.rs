@@ -3,7 +3,7 @@
 const MINUTE_US: f64 = 6e7;
 
 /// Units of time, in µs.
-const TIMES: [(&[&str], f64); 6] = [
+const TIME_UNITS_US: [(&[&str], f64); 6] = [
     (&["ns", "nsec", "nanoseconds"], 1e-3),
     (&["us", "µs", "μs", "usec", "usecs", "micros", "microsecond", "microseconds"], 1.0),
     (&["ms", "msec", "msecs", "millis", "millisecond", "milliseconds"], 1e3),
@@ -13,7 +13,7 @@ const TIMES: [(&[&str], f64); 6] = [
 ];
 
 /// Prefixes of rates. Tools choose them by the value, so they may change from period to period.
-const PREFIXES: [(&str, f64); 3] = [("k", 1e3), ("m", 1e6), ("g", 1e9)];
+const RATE_PREFIXES: [(&str, f64); 3] = [("k", 1e3), ("m", 1e6), ("g", 1e9)];
 
 /// What the comma in a number's text means.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,27 +47,27 @@ pub fn parse_number(text: &str) -> Option<(f64, CommaUse)> {
 }
 
 /// The length of a unit of time, µs.
-pub fn time_unit(word: &str) -> Option<f64> {
-    TIMES.iter().find(|(names, _)| names.contains(&word)).map(|(_, us)| *us)
+pub fn time_unit_us(word: &str) -> Option<f64> {
+    TIME_UNITS_US.iter().find(|(names, _)| names.contains(&word)).map(|(_, us)| *us)
 }
 
 /// The word at the start of a text, after blanks and brackets, and the text after that word.
-pub fn first_word(text: &str) -> (&str, &str) {
+pub fn split_first_word(text: &str) -> (&str, &str) {
     let text = text.trim_start_matches([' ', '\t', '[', '(']);
     text.split_at(text.find(|c: char| !c.is_alphabetic()).unwrap_or(text.len()))
 }
 
 /// The duration that begins with `value`, in µs. `rest` is the text after the value, in lower case:
 /// `ms`, or `min 5s` and `m5.2s` for a duration with several parts.
-pub fn duration(value: f64, rest: &str) -> Option<f64> {
-    let (word, rest) = first_word(rest);
+pub fn parse_duration_us(value: f64, rest: &str) -> Option<f64> {
+    let (word, rest) = split_first_word(rest);
     let smaller = |limit: f64| {
         let rest = rest.trim_start();
         let end = rest.find(|c: char| !c.is_ascii_digit() && c != '.' && c != ',')?;
         let (value, _) = parse_number(&rest[..end])?;
-        duration(value, &rest[end..]).filter(|us| *us <= limit)
+        parse_duration_us(value, &rest[end..]).filter(|us| *us <= limit)
     };
-    match time_unit(word) {
+    match time_unit_us(word) {
         // Only minutes and hours have further parts. This also bounds the recursion.
         Some(unit) if unit >= MINUTE_US && rest.len() < MAX_DURATION_CHARS => {
             Some(value * unit + smaller(unit).unwrap_or_default())
@@ -85,7 +85,7 @@ pub fn duration(value: f64, rest: &str) -> Option<f64> {
 const MAX_DURATION_CHARS: usize = 200;
 
 /// `1:05` or `1:02:05.5` in µs. `value` is the first part, and `rest` begins with the colon.
-pub fn clock_duration(value: f64, rest: &str) -> Option<f64> {
+pub fn parse_clock_duration_us(value: f64, rest: &str) -> Option<f64> {
     let parts = rest.strip_prefix(':')?.split_whitespace().next()?.split(':').take(2);
     let mut parts = parts.map(|part| Some(parse_number(part)?.0));
     parts.try_fold(value, |sum, part| Some(sum * 60.0 + part?)).map(|seconds| seconds * 1e6)
@@ -93,19 +93,20 @@ pub fn clock_duration(value: f64, rest: &str) -> Option<f64> {
 
 /// The factor of `k`, `MB`, `GiB` or `Mops`, in lower case; 1 for other words.
 pub fn prefix_factor(word: &str) -> f64 {
-    let factor = PREFIXES.iter().find_map(|(prefix, factor)| match word.strip_prefix(prefix)? {
-        "" | "b" | "ops" | "req" | "bytes" => Some(*factor),
-        "ib" => Some(1024_f64.powf(factor.log10() / 3.0)),
-        _ => None,
-    });
+    let factor =
+        RATE_PREFIXES.iter().find_map(|(prefix, factor)| match word.strip_prefix(prefix)? {
+            "" | "b" | "ops" | "req" | "bytes" => Some(*factor),
+            "ib" => Some(1024_f64.powf(factor.log10() / 3.0)),
+            _ => None,
+        });
     factor.unwrap_or(1.0)
 }
 
 /// The factor that converts a rate to one per second: 1,000 for `ops/ms`. `None` if the text, which
 /// is in lower case, names no rate.
-pub fn rate_factor(text: &str) -> Option<f64> {
+pub fn per_second_factor(text: &str) -> Option<f64> {
     let mut divisors = text.split('/').skip(1).chain(text.split("per ").skip(1));
-    if let Some(us) = divisors.find_map(|rest| time_unit(first_word(rest).0)) {
+    if let Some(us) = divisors.find_map(|rest| time_unit_us(split_first_word(rest).0)) {
         return Some(1e6 / us);
     }
     let mut words = text.split(|c: char| !c.is_alphanumeric());

@@ -16,23 +16,25 @@ use std::collections::HashMap;
 
 use hdrhistogram::Histogram;
 
-pub use self::tallies::{ClientTally, NodeTally, SecondCell};
-use fwit_quantities::sample::{HttpVersion, Outcome, Sample, TimeSource, TimeSources, WireTiming};
+pub use self::tallies::{ClientTally, NodeTally, SecondTally};
+use fwit_quantities::sample::{
+    HttpVersion, NetworkTiming, RequestOutcome, RequestSample, TimeSource, TimeSourceCounts,
+};
 use fwit_quantities::units::Micros;
-use fwit_run::measurements::{Counts, Measurements, Window};
-use fwit_run::times::Times;
-use fwit_run::wire::CELLS_MAX;
-use fwit_run::wire::SecondOp;
-use fwit_stats::errors::ErrorBook;
-use fwit_stats::gauge::{Gauge, WindowArea};
-use fwit_stats::histogram::{count, new_histogram};
+use fwit_run::measurements::{Measurements, RequestCounts, RunPhase};
+use fwit_run::times::LatencyHistograms;
+use fwit_run::wire::MAX_SERIES_BUCKETS;
+use fwit_run::wire::OperationSecondStats;
+use fwit_stats::errors::ErrorAggregator;
+use fwit_stats::gauge::{TimeWeightedGauge, WindowedGauge};
+use fwit_stats::histogram::{new_histogram, record_latency};
 use fwit_stats::moments::Moments;
-use fwit_stats::slowest::Slowest;
-use fwit_stats::sparse::Sparse;
+use fwit_stats::slowest::SlowestRequestTracker;
+use fwit_stats::sparse::SparseHistogram;
 
 /// The maximum time between an answer's last byte and our code. If it takes longer, the page was
 /// not running (a suspended tab, a long task), and the excess does not count as time in the system.
-const PAGE_MAX: Micros = Micros(100_000);
+const MAX_PAGE_PROCESSING: Micros = Micros(100_000);
 
 /// The aggregated data of a run: its measurements, and what only a running load needs.
 #[derive(Debug)]
@@ -41,36 +43,36 @@ pub struct Recorder {
     measured_from: Micros,
     measured_to: Micros,
     measurements: Measurements,
-    seconds: Vec<SecondCell>,
+    seconds: Vec<SecondTally>,
     /// Number of buckets in the histograms of all seconds.
     cells: usize,
     /// The first second with a latency that was not recorded because of [`CELLS_MAX`].
     full_from_s: Option<u32>,
     clients: Vec<ClientTally>,
     nodes: Vec<NodeTally>,
-    pending: HashMap<u64, Pending>,
-    in_flight: Gauge,
-    waiting: Gauge,
+    pending_timings: HashMap<u64, PendingTiming>,
+    in_flight: TimeWeightedGauge,
+    waiting: TimeWeightedGauge,
     /// Requests that are due and have not ended.
-    system: Gauge,
-    in_flight_window: WindowArea,
-    waiting_window: WindowArea,
-    active_window: WindowArea,
-    system_window: WindowArea,
+    in_system: TimeWeightedGauge,
+    in_flight_window: WindowedGauge,
+    waiting_window: WindowedGauge,
+    active_window: WindowedGauge,
+    system_window: WindowedGauge,
     /// Total time that recorded requests spent in the system within the measured window, µs.
     recorded_us: u64,
     stall: Histogram<u64>,
     server: Histogram<u64>,
     redirect: Histogram<u64>,
     /// Failed requests by class, operation, node and text.
-    pub errors: ErrorBook,
+    pub errors: ErrorAggregator,
     /// The slowest requests of the measured window.
-    pub slowest: Slowest,
+    pub slowest: SlowestRequestTracker,
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Pending {
-    sample: Sample,
+struct PendingTiming {
+    sample: RequestSample,
     since: Micros,
 }
 
@@ -95,20 +97,20 @@ impl Recorder {
             full_from_s: None,
             clients: vec![ClientTally { ops: vec![Moments::default(); ops], errors: 0 }; clients],
             nodes: Vec::new(),
-            pending: HashMap::new(),
-            in_flight: Gauge::new(start),
-            waiting: Gauge::new(start),
-            system: Gauge::new(start),
-            in_flight_window: WindowArea::new(measured.0, measured.1),
-            waiting_window: WindowArea::new(measured.0, measured.1),
-            active_window: WindowArea::new(measured.0, measured.1),
-            system_window: WindowArea::new(measured.0, measured.1),
+            pending_timings: HashMap::new(),
+            in_flight: TimeWeightedGauge::new(start),
+            waiting: TimeWeightedGauge::new(start),
+            in_system: TimeWeightedGauge::new(start),
+            in_flight_window: WindowedGauge::new(measured.0, measured.1),
+            waiting_window: WindowedGauge::new(measured.0, measured.1),
+            active_window: WindowedGauge::new(measured.0, measured.1),
+            system_window: WindowedGauge::new(measured.0, measured.1),
             recorded_us: 0,
             stall: new_histogram(),
             server: new_histogram(),
             redirect: new_histogram(),
-            errors: ErrorBook::default(),
-            slowest: Slowest::default(),
+            errors: ErrorAggregator::default(),
+            slowest: SlowestRequestTracker::default(),
         };
         nodes.into_iter().for_each(|name| recorder.add_node(name));
         recorder
@@ -119,104 +121,104 @@ impl Recorder {
         let node = self.measurements.nodes.len();
         self.measurements.nodes.push(name);
         for op in 0..self.measurements.operations.len() {
-            self.measurements.place(op, node);
+            self.measurements.stats_mut(op, node);
         }
         self.nodes.push(NodeTally {
             http_version: HttpVersion::Unknown,
-            sources: TimeSources::default(),
+            sources: TimeSourceCounts::default(),
             timing_header: false,
             cached: 0,
             hops: 0,
             status_requests: 0,
-            away: None,
+            min_rtt: None,
             new_connections: 0,
-            in_flight: WindowArea::new(self.measured_from, self.measured_to),
+            in_flight: WindowedGauge::new(self.measured_from, self.measured_to),
         });
     }
 
     /// The window for a request that was issued at this time.
-    pub fn window(&self, issued: Micros) -> Window {
-        if issued >= self.measured_from { Window::Measured } else { Window::Warmup }
+    pub fn window_at(&self, issued: Micros) -> RunPhase {
+        if issued >= self.measured_from { RunPhase::Measured } else { RunPhase::Warmup }
     }
 
     /// A request starts to wait for a connection.
-    pub fn wait_begins(&mut self, now: Micros) {
-        self.waiting.up(now);
-        self.waiting_window.up(now);
+    pub fn record_wait_start(&mut self, now: Micros) {
+        self.waiting.increment(now);
+        self.waiting_window.increment(now);
     }
 
     /// A request stops waiting for a connection.
-    pub fn wait_ends(&mut self, now: Micros) {
-        self.waiting.down(now);
-        self.waiting_window.down(now);
+    pub fn record_wait_end(&mut self, now: Micros) {
+        self.waiting.decrement(now);
+        self.waiting_window.decrement(now);
     }
 
     /// A client of the closed model becomes active.
-    pub fn joins(&mut self, now: Micros) {
-        self.active_window.up(now);
+    pub fn record_client_active(&mut self, now: Micros) {
+        self.active_window.increment(now);
     }
 
     /// A client becomes inactive.
-    pub fn leaves(&mut self, now: Micros) {
-        self.active_window.down(now);
+    pub fn record_client_inactive(&mut self, now: Micros) {
+        self.active_window.decrement(now);
     }
 
     /// A request enters the system. It was due at `due`, but is processed only from `now` on.
-    pub fn enters_system(&mut self, due: Micros, now: Micros) {
-        self.system.up_since(due, now);
-        self.system_window.up_since(due, now);
+    pub fn record_system_entry(&mut self, due: Micros, now: Micros) {
+        self.in_system.increment_backdated(due, now);
+        self.system_window.increment_backdated(due, now);
     }
 
     /// A request ended, with any outcome.
-    pub fn leaves_system(&mut self, now: Micros) {
-        self.system.down(now);
-        self.system_window.down(now);
+    pub fn record_system_exit(&mut self, now: Micros) {
+        self.in_system.decrement(now);
+        self.system_window.decrement(now);
     }
 
     /// Number of requests that are due and have not ended.
-    pub fn in_system(&self) -> u32 {
-        self.system.value()
+    pub fn requests_in_system(&self) -> u32 {
+        self.in_system.value()
     }
 
     /// A request was handed to the network stack.
-    pub fn issued(&mut self, op: u8, node: u16, now: Micros) {
-        let window = self.window(now);
-        self.counts(window, node, op).issued += 1;
-        self.flight_begins(node, now);
+    pub fn record_issued(&mut self, op: u8, node: u16, now: Micros) {
+        let window = self.window_at(now);
+        self.counts_mut(window, node, op).issued += 1;
+        self.increment_in_flight(node, now);
     }
 
     /// A hop of a request ended without an answer, and the request continues at another node.
-    pub fn left(&mut self, node: u16, now: Micros) {
-        self.flight_ends(node, now);
+    pub fn record_hop_end(&mut self, node: u16, now: Micros) {
+        self.decrement_in_flight(node, now);
     }
 
     /// The next hop of a request was handed to the network stack.
-    pub fn sent_on(&mut self, node: u16, now: Micros) {
-        self.flight_begins(node, now);
+    pub fn record_next_hop(&mut self, node: u16, now: Micros) {
+        self.increment_in_flight(node, now);
     }
 
     /// The browser sent a preflight (CORS) before a hop of a request that was issued at `issued`.
-    pub fn preflight(&mut self, op: u8, node: u16, issued: Micros) {
-        let window = self.window(issued);
-        self.counts(window, node, op).preflights += 1;
+    pub fn record_preflight(&mut self, op: u8, node: u16, issued: Micros) {
+        let window = self.window_at(issued);
+        self.counts_mut(window, node, op).preflights += 1;
     }
 
     /// A node is asked which node is the leader.
-    pub fn status_request(&mut self, node: u16) {
+    pub fn record_status_request(&mut self, node: u16) {
         if let Some(node) = self.nodes.get_mut(usize::from(node)) {
             node.status_requests += 1;
         }
     }
 
     /// A node answered which node is the leader. `took` is the time until its answer.
-    pub fn status_answered(&mut self, node: u16, took: Micros) {
+    pub fn record_status_response(&mut self, node: u16, latency: Micros) {
         if let Some(node) = self.nodes.get_mut(usize::from(node)) {
-            node.responded(took);
+            node.update_min_rtt(latency);
         }
     }
 
     /// Records the connection of an answer to a request that is not part of the load.
-    pub fn connection(&mut self, node: u16, timing: &WireTiming) {
+    pub fn record_connection_info(&mut self, node: u16, timing: &NetworkTiming) {
         if let Some(node) = self.nodes.get_mut(usize::from(node)) {
             node.timing_header = true;
             node.http_version = timing.http_version;
@@ -224,7 +226,7 @@ impl Recorder {
     }
 
     /// Copies the nodes' protocols and `timing_header` from another recorder.
-    pub fn keep_connections(&mut self, other: &Recorder) {
+    pub fn copy_connection_info(&mut self, other: &Recorder) {
         for (node, known) in self.nodes.iter_mut().zip(&other.nodes) {
             (node.http_version, node.timing_header) = (known.http_version, known.timing_header);
         }
@@ -233,71 +235,71 @@ impl Recorder {
     /// A request ended. `at` is the node of its last hop, if that hop is still in flight. `wire`
     /// has the times from the network stack, if they have arrived. Otherwise, `late` is the ticket
     /// with which they will arrive.
-    pub fn ended(
+    pub fn record_ended(
         &mut self,
-        sample: Sample,
-        at: Option<u16>,
-        wire: Option<WireTiming>,
-        late: Option<u64>,
+        sample: RequestSample,
+        last_hop_node: Option<u16>,
+        wire: Option<NetworkTiming>,
+        timing_ticket: Option<u64>,
     ) {
-        if let Some(at) = at {
-            self.flight_ends(at, sample.done);
+        if let Some(last_hop_node) = last_hop_node {
+            self.decrement_in_flight(last_hop_node, sample.done);
         }
-        let window = self.window(sample.issued);
-        let counts = self.counts(window, sample.asked, sample.op);
+        let window = self.window_at(sample.issued);
+        let counts = self.counts_mut(window, sample.first_node, sample.op);
         counts.outcomes[sample.outcome.index()] += 1;
         counts.redirected += u64::from(sample.redirected);
-        if sample.outcome.is_answer() && sample.done < self.measured_to {
-            let counts = self.counts(self.window(sample.done), sample.asked, sample.op);
+        if sample.outcome.is_success() && sample.done < self.measured_to {
+            let counts = self.counts_mut(self.window_at(sample.done), sample.first_node, sample.op);
             counts.completed += 1;
             counts.bytes.merge(sample.bytes);
         }
-        let response = sample.response().0;
-        if let Some(op) = self.second_op(sample.done, sample.op) {
-            op.ended(sample.outcome);
+        let response = sample.response_time().0;
+        if let Some(op) = self.second_op_mut(sample.done, sample.op) {
+            op.count_outcome(sample.outcome);
         }
-        if sample.outcome.is_answer() {
-            self.of_second(sample.done, sample.op, |op| &mut op.response, response);
+        if sample.outcome.is_success() {
+            self.record_latency_in_second(sample.done, sample.op, |op| &mut op.response, response);
         }
-        if !sample.outcome.is_answer() {
-            if window == Window::Measured
+        if !sample.outcome.is_success() {
+            if window == RunPhase::Measured
                 && sample.outcome.is_error()
                 && let Some(client) = self.clients.get_mut(sample.client as usize)
             {
                 client.errors += 1;
             }
             if sample.outcome.is_error() {
-                self.node_failed(sample.done, sample.asked);
+                self.record_node_failure(sample.done, sample.first_node);
                 if let Some(cell) = self.second_mut(sample.done) {
-                    let took = sample.done.since(sample.issued);
-                    cell.slowest = cell.slowest.max((took, sample.op, sample.asked));
+                    let latency = sample.done.since(sample.issued);
+                    cell.slowest = cell.slowest.max((latency, sample.op, sample.first_node));
                 }
             }
-            self.was_in_system(sample.due, sample.done);
+            self.add_time_in_system(sample.due, sample.done);
             // The answer would have taken longer than this, so the time is a lower bound.
-            if matches!(sample.outcome, Outcome::Timeout | Outcome::Aborted) {
+            if matches!(sample.outcome, RequestOutcome::Timeout | RequestOutcome::Aborted) {
                 let last_hop = sample.done.since(sample.sent);
                 let (issued, due) = (self.is_measured(sample.issued), self.is_measured(sample.due));
                 if issued || due {
-                    self.times(&sample).add_unanswered(&sample, last_hop, issued, due);
+                    self.times_mut(&sample).record_without_response(&sample, last_hop, issued, due);
                 }
             }
             return;
         }
-        match (wire, late) {
-            (Some(wire), _) => self.service(&sample, Some(&wire)),
+        match (wire, timing_ticket) {
+            (Some(wire), _) => self.record_latencies(&sample, Some(&wire)),
             (None, Some(ticket)) => {
-                self.pending.insert(ticket, Pending { sample, since: sample.done });
+                self.pending_timings.insert(ticket, PendingTiming { sample, since: sample.done });
             }
-            (None, None) => self.service(&sample, None),
+            (None, None) => self.record_latencies(&sample, None),
         }
     }
 
     /// A request was due, but got no connection before the load ended.
-    pub fn never_issued(&mut self, sample: &Sample) {
-        self.was_in_system(sample.due, sample.done);
+    pub fn record_never_issued(&mut self, sample: &RequestSample) {
+        self.add_time_in_system(sample.due, sample.done);
         if self.is_measured(sample.due) && sample.due < self.measured_to {
-            self.times(sample).add_never_issued(sample.done.since(sample.due));
+            self.times_mut(sample).record_never_issued(sample.done.since(sample.due));
         }
     }
 
@@ -305,11 +307,11 @@ impl Recorder {
     /// after the end of the window, before its timer fires, so that every request belongs to a
     /// window.
     fn is_measured(&self, at: Micros) -> bool {
-        self.window(at) == Window::Measured
+        self.window_at(at) == RunPhase::Measured
     }
 
     /// Adds the time that a request spent in the system.
-    fn was_in_system(&mut self, from: Micros, until: Micros) {
+    fn add_time_in_system(&mut self, from: Micros, until: Micros) {
         let inside =
             |from: Micros, until: Micros, a: Micros, b: Micros| until.min(b).since(from.max(a));
         self.recorded_us += inside(from, until, self.measured_from, self.measured_to).0;
@@ -325,48 +327,57 @@ impl Recorder {
 
     /// The times of a request arrived from the network stack. The transport delivers them only
     /// after [`Recorder::ended`].
-    pub fn wire(&mut self, ticket: u64, timing: Option<&WireTiming>) {
-        if let Some(pending) = self.pending.remove(&ticket) {
-            self.service(&pending.sample, timing);
+    pub fn record_network_timing(&mut self, ticket: u64, timing: Option<&NetworkTiming>) {
+        if let Some(pending) = self.pending_timings.remove(&ticket) {
+            self.record_latencies(&pending.sample, timing);
         }
     }
 
     /// Stops waiting for the network stack's times of requests that ended before `before`, and uses
     /// the page's clock for them.
-    pub fn settle(&mut self, before: Micros) {
-        let mut late: Vec<u64> =
-            self.pending.iter().filter(|(_, p)| p.since < before).map(|(t, _)| *t).collect();
-        late.sort_unstable();
-        for ticket in late {
-            if let Some(pending) = self.pending.remove(&ticket) {
-                self.service(&pending.sample, None);
+    pub fn expire_pending_timings(&mut self, before: Micros) {
+        let mut expired: Vec<u64> = self
+            .pending_timings
+            .iter()
+            .filter(|(_, p)| p.since < before)
+            .map(|(t, _)| *t)
+            .collect();
+        expired.sort_unstable();
+        for ticket in expired {
+            if let Some(pending) = self.pending_timings.remove(&ticket) {
+                self.record_latencies(&pending.sample, None);
             }
         }
     }
 
     /// Number of requests whose times from the network stack have not arrived yet.
-    pub fn pending(&self) -> usize {
-        self.pending.len()
+    pub fn pending_timing_count(&self) -> usize {
+        self.pending_timings.len()
     }
 
-    fn service(&mut self, sample: &Sample, wire: Option<&WireTiming>) {
+    fn record_latencies(&mut self, sample: &RequestSample, wire: Option<&NetworkTiming>) {
         let measured = self.is_measured(sample.issued);
         let due = self.is_measured(sample.due);
-        let parts = sample.parts(wire);
+        let parts = sample.latency_breakdown(wire);
         // The page was not running during this time.
-        let absent = parts.page - PAGE_MAX;
-        self.was_in_system(sample.due, sample.due + (parts.sum() - absent));
+        let suspended = parts.page_processing - MAX_PAGE_PROCESSING;
+        self.add_time_in_system(sample.due, sample.due + (parts.total() - suspended));
         let source = if wire.is_some() { TimeSource::Wire } else { TimeSource::PageClock };
-        self.of_second(sample.done, sample.op, |op| &mut op.cluster, parts.cluster().0);
-        self.node_answered(sample.done, sample.asked, parts.cluster());
+        self.record_latency_in_second(
+            sample.done,
+            sample.op,
+            |op| &mut op.cluster,
+            parts.cluster_latency().0,
+        );
+        self.record_node_success(sample.done, sample.first_node, parts.cluster_latency());
         // These times are of the node that answered.
-        let answered = sample.answered.unwrap_or(sample.asked);
-        if let Some(node) = self.nodes.get_mut(usize::from(answered)) {
+        let responder = sample.responding_node.unwrap_or(sample.first_node);
+        if let Some(node) = self.nodes.get_mut(usize::from(responder)) {
             if !wire.is_some_and(|wire| wire.from_cache) {
-                let took = parts.first_byte.unwrap_or(parts.service);
-                node.responded(took);
+                let latency = parts.first_byte.unwrap_or(parts.service);
+                node.update_min_rtt(latency);
             }
-            node.sources.count(source);
+            node.sources.increment(source);
             if let Some(wire) = wire {
                 node.timing_header = true;
                 node.http_version = wire.http_version;
@@ -377,72 +388,73 @@ impl Recorder {
         let server = wire.and_then(|wire| wire.server);
         let second = self.second_mut(sample.done);
         if let Some(cell) = second {
-            cell.parts.add(parts, server, source);
-            cell.slowest = cell.slowest.max((parts.cluster(), sample.op, sample.asked));
+            cell.parts.add_request(parts, server, source);
+            cell.slowest =
+                cell.slowest.max((parts.cluster_latency(), sample.op, sample.first_node));
         }
-        self.slowest.timed(sample, parts);
+        self.slowest.record_parts(sample, parts);
         if measured {
-            self.times(sample).add_service(parts);
+            self.times_mut(sample).record_service_time(parts);
         }
         if due {
-            self.times(sample).add_response(parts, server, source);
+            self.times_mut(sample).record_response_time(parts, server, source);
         }
         if !measured {
             return;
         }
-        self.measurements.time_sources.count(source);
+        self.measurements.time_sources.increment(source);
         if let Some(client) = self.clients.get_mut(sample.client as usize)
             && let Some(moments) = client.ops.get_mut(usize::from(sample.op))
         {
-            moments.add(parts.cluster().0);
+            moments.add(parts.cluster_latency().0);
         }
         if let Some(wire) = wire {
-            count(&mut self.stall, (parts.browser - wire.connect).0);
+            record_latency(&mut self.stall, (parts.browser_queue - wire.connect).0);
         }
         if let Some(server) = server {
-            count(&mut self.server, server.0);
+            record_latency(&mut self.server, server.0);
         }
         if sample.redirected {
-            count(&mut self.redirect, parts.redirect.0);
+            record_latency(&mut self.redirect, parts.redirect.0);
         }
     }
 
-    fn times(&mut self, sample: &Sample) -> &mut Times {
-        let place = self.measurements.place(sample.op.into(), sample.asked.into());
-        place.times(sample.redirected)
+    fn times_mut(&mut self, sample: &RequestSample) -> &mut LatencyHistograms {
+        let cell = self.measurements.stats_mut(sample.op.into(), sample.first_node.into());
+        cell.latencies_mut(sample.redirected)
     }
 
-    fn counts(&mut self, window: Window, node: u16, op: u8) -> &mut Counts {
-        self.measurements.place(op.into(), node.into()).counts(window)
+    fn counts_mut(&mut self, window: RunPhase, node: u16, op: u8) -> &mut RequestCounts {
+        self.measurements.stats_mut(op.into(), node.into()).counts_mut(window)
     }
 
     /// Counts a latency in its second, unless the limit [`CELLS_MAX`] is reached.
-    fn of_second(
+    fn record_latency_in_second(
         &mut self,
         at: Micros,
         op: u8,
-        histogram: impl Fn(&mut SecondOp) -> &mut Sparse,
+        histogram: impl Fn(&mut OperationSecondStats) -> &mut SparseHistogram,
         value: u64,
     ) {
-        if self.cells >= CELLS_MAX {
+        if self.cells >= MAX_SERIES_BUCKETS {
             let second = (at.since(self.start).0 / 1_000_000) as u32;
             self.full_from_s.get_or_insert(second);
             return;
         }
-        if let Some(op) = self.second_op(at, op) {
+        if let Some(op) = self.second_op_mut(at, op) {
             let histogram = histogram(op);
-            let before = histogram.cells().len();
+            let before = histogram.bucket_counts().len();
             histogram.record(value);
-            let more = histogram.cells().len() - before;
-            self.cells += more;
+            let added = histogram.bucket_counts().len() - before;
+            self.cells += added;
         }
     }
 
-    fn second_op(&mut self, at: Micros, op: u8) -> Option<&mut SecondOp> {
+    fn second_op_mut(&mut self, at: Micros, op: u8) -> Option<&mut OperationSecondStats> {
         self.second_mut(at)?.ops.get_mut(usize::from(op))
     }
 
-    fn second_mut(&mut self, at: Micros) -> Option<&mut SecondCell> {
+    fn second_mut(&mut self, at: Micros) -> Option<&mut SecondTally> {
         let second = (at.since(self.start).0 / 1_000_000) as usize;
         if self.seconds.len() <= second {
             // 25 hours, which is longer than any plan. This limits the memory if the clock is
@@ -450,33 +462,33 @@ impl Recorder {
             if second > 90_000 {
                 return None;
             }
-            let ops = vec![SecondOp::default(); self.measurements.operations.len()];
-            let empty = SecondCell { ops, ..SecondCell::default() };
+            let ops = vec![OperationSecondStats::default(); self.measurements.operations.len()];
+            let empty = SecondTally { ops, ..SecondTally::default() };
             self.seconds.resize(second + 1, empty);
         }
         self.seconds.get_mut(second)
     }
 
-    fn flight_begins(&mut self, node: u16, now: Micros) {
-        self.in_flight.up(now);
-        self.in_flight_window.up(now);
+    fn increment_in_flight(&mut self, node: u16, now: Micros) {
+        self.in_flight.increment(now);
+        self.in_flight_window.increment(now);
         let measured = now >= self.measured_from;
         if let Some(node) = self.nodes.get_mut(usize::from(node)) {
-            node.in_flight.up(now);
+            node.in_flight.increment(now);
             node.hops += u64::from(measured);
         }
     }
 
-    fn flight_ends(&mut self, node: u16, now: Micros) {
-        self.in_flight.down(now);
-        self.in_flight_window.down(now);
+    fn decrement_in_flight(&mut self, node: u16, now: Micros) {
+        self.in_flight.decrement(now);
+        self.in_flight_window.decrement(now);
         if let Some(node) = self.nodes.get_mut(usize::from(node)) {
-            node.in_flight.down(now);
+            node.in_flight.decrement(now);
         }
     }
 
     /// Ends the measured window at `now`, because the run was stopped.
-    pub fn stop(&mut self, now: Micros) {
+    pub fn end_measured_window(&mut self, now: Micros) {
         self.measured_to = self.measured_to.min(now).max(self.measured_from);
         for window in [
             &mut self.in_flight_window,
@@ -484,9 +496,9 @@ impl Recorder {
             &mut self.active_window,
             &mut self.system_window,
         ] {
-            window.end(self.measured_to);
+            window.end_window_at(self.measured_to);
         }
-        self.nodes.iter_mut().for_each(|node| node.in_flight.end(self.measured_to));
+        self.nodes.iter_mut().for_each(|node| node.in_flight.end_window_at(self.measured_to));
     }
 }
 

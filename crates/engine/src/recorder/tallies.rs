@@ -1,24 +1,24 @@
 //! The recorder's counts by second, by client, and by node.
 
-use fwit_quantities::sample::{HttpVersion, TimeSources};
+use fwit_quantities::sample::{HttpVersion, TimeSourceCounts};
 use fwit_quantities::units::Micros;
-use fwit_run::parts::PartSums;
-use fwit_run::wire::{NodeSecond, SecondOp};
-use fwit_stats::gauge::WindowArea;
+use fwit_run::parts::LatencyBreakdownSums;
+use fwit_run::wire::{NodeSecondStats, OperationSecondStats};
+use fwit_stats::gauge::WindowedGauge;
 use fwit_stats::moments::Moments;
 
 /// One second of the run.
 #[derive(Clone, Debug, Default)]
-pub struct SecondCell {
+pub struct SecondTally {
     /// One entry per operation.
-    pub ops: Vec<SecondOp>,
+    pub ops: Vec<OperationSecondStats>,
     /// One entry per node (of the first hop), up to the last node with a request that ended in this
     /// second.
-    pub nodes: Vec<NodeSecond>,
+    pub nodes: Vec<NodeSecondStats>,
     /// Total time that recorded requests spent in the system within this second, µs.
     pub recorded_us: u64,
     /// Sums of the parts of response times.
-    pub parts: PartSums,
+    pub parts: LatencyBreakdownSums,
     /// The slowest request: its latency, the operation, and the node of the first hop.
     pub slowest: (Micros, u8, u16),
 }
@@ -38,7 +38,7 @@ pub struct NodeTally {
     /// The most recent HTTP version.
     pub http_version: HttpVersion,
     /// Answers by the clock that timed them.
-    pub sources: TimeSources,
+    pub sources: TimeSourceCounts,
     /// Whether the browser has ever reported the times of an answer from this node.
     pub timing_header: bool,
     /// Answers in the measured window that came from the browser's cache.
@@ -49,16 +49,16 @@ pub struct NodeTally {
     pub status_requests: u64,
     /// The shortest time from sending a request to the first byte of its answer; `None` if there
     /// were no answers.
-    pub away: Option<Micros>,
+    pub min_rtt: Option<Micros>,
     /// New connections in the measured window.
     pub new_connections: u64,
     /// Requests in flight over the measured window.
-    pub in_flight: WindowArea,
+    pub in_flight: WindowedGauge,
 }
 
 impl NodeTally {
     /// Records the time from sending a request to its response.
-    pub(super) fn responded(&mut self, took: Micros) {
-        self.away = Some(self.away.map_or(took, |away| away.min(took)));
+    pub(super) fn update_min_rtt(&mut self, latency: Micros) {
+        self.min_rtt = Some(self.min_rtt.map_or(latency, |min_rtt| min_rtt.min(latency)));
     }
 }

@@ -15,32 +15,32 @@ use fwit_quantities::units::Micros;
 
 #[derive(Clone, Debug, Default)]
 pub struct VirtualClock {
-    inner: Rc<Inner>,
+    inner: Rc<VirtualClockState>,
 }
 
 #[derive(Debug, Default)]
-struct Inner {
+struct VirtualClockState {
     now: Cell<Micros>,
-    timers: RefCell<Timers>,
+    timers: RefCell<TimerQueue>,
 }
 
 /// The timers, and the tasks that wait for them. Most timers are deadlines that are cancelled
 /// early. Their entries are removed when they are more than half of the heap, which keeps the heap
 /// small.
 #[derive(Debug, Default)]
-struct Timers {
+struct TimerQueue {
     /// The next timer is on top, see [`entry`].
     heap: BinaryHeap<u128>,
-    sleepers: Vec<Sleeper>,
+    sleepers: Vec<WaitingTask>,
     free: Vec<u32>,
     next_order: u64,
     /// Entries of cancelled timers in the heap.
-    dead: usize,
+    cancelled: usize,
 }
 
 /// A reusable place for a task that waits.
 #[derive(Debug)]
-struct Sleeper {
+struct WaitingTask {
     /// The number of its timer. Heap entries with another number are obsolete.
     order: u64,
     fired: bool,
@@ -50,63 +50,63 @@ struct Sleeper {
 /// Packs a timer into one number, which is greater for earlier timers: its time, its order number
 /// and its sleeper's place. Timers of the same time fire in the order in which they were set. The
 /// order number has 40 bits, which is enough for any run.
-fn entry(at: Micros, order: u64, place: u32) -> u128 {
-    !(u128::from(at.0) << 64 | u128::from(order << 24 | u64::from(place)))
+fn pack_timer(at: Micros, order: u64, index: u32) -> u128 {
+    !(u128::from(at.0) << 64 | u128::from(order << 24 | u64::from(index)))
 }
 
 /// The parts of an [`entry`].
-fn parts(entry: u128) -> (Micros, u64, u32) {
+fn unpack_timer(entry: u128) -> (Micros, u64, u32) {
     let (at, rest) = ((!entry >> 64) as u64, !entry as u64);
     (Micros(at), rest >> 24, (rest & 0xff_ffff) as u32)
 }
 
-impl Timers {
-    fn set(&mut self, at: Micros, waker: &Waker) -> u32 {
+impl TimerQueue {
+    fn add_timer(&mut self, at: Micros, waker: &Waker) -> u32 {
         let order = self.next_order;
         self.next_order += 1;
-        let sleeper = Sleeper { order, fired: false, waker: waker.clone() };
-        let place = match self.free.pop() {
-            Some(place) => {
-                if let Some(old) = self.sleepers.get_mut(place as usize) {
+        let sleeper = WaitingTask { order, fired: false, waker: waker.clone() };
+        let index = match self.free.pop() {
+            Some(index) => {
+                if let Some(old) = self.sleepers.get_mut(index as usize) {
                     *old = sleeper;
                 }
-                place
+                index
             }
             None => {
                 self.sleepers.push(sleeper);
                 (self.sleepers.len() - 1) as u32
             }
         };
-        self.heap.push(entry(at, order, place));
-        place
+        self.heap.push(pack_timer(at, order, index));
+        index
     }
 
     /// Frees the place of a sleeper, whether or not its timer has fired.
-    fn clear(&mut self, place: u32) {
-        let Some(sleeper) = self.sleepers.get_mut(place as usize) else { return };
+    fn remove_timer(&mut self, index: u32) {
+        let Some(sleeper) = self.sleepers.get_mut(index as usize) else { return };
         let fired = sleeper.fired;
         // No heap entry has this number.
         sleeper.order = u64::MAX;
-        self.free.push(place);
-        self.dead += usize::from(!fired);
-        if self.dead > 64 && self.dead > self.heap.len() / 2 {
+        self.free.push(index);
+        self.cancelled += usize::from(!fired);
+        if self.cancelled > 64 && self.cancelled > self.heap.len() / 2 {
             let sleepers = &self.sleepers;
-            let lives = |order: u64, place: u32| {
-                sleepers.get(place as usize).is_some_and(|s| s.order == order)
+            let is_live = |order: u64, index: u32| {
+                sleepers.get(index as usize).is_some_and(|s| s.order == order)
             };
             self.heap.retain(|entry| {
-                let (_, order, place) = parts(*entry);
-                lives(order, place)
+                let (_, order, index) = unpack_timer(*entry);
+                is_live(order, index)
             });
-            self.dead = 0;
+            self.cancelled = 0;
         }
     }
 
     /// Removes the next timer that a future waits for.
-    fn pop(&mut self) -> Option<(Micros, Waker)> {
+    fn pop_next_timer(&mut self) -> Option<(Micros, Waker)> {
         while let Some(next) = self.heap.pop() {
-            let (at, order, place) = parts(next);
-            match self.sleepers.get_mut(place as usize) {
+            let (at, order, index) = unpack_timer(next);
+            match self.sleepers.get_mut(index as usize) {
                 Some(sleeper) if sleeper.order == order => {
                     sleeper.fired = true;
                     return Some((
@@ -114,7 +114,7 @@ impl Timers {
                         std::mem::replace(&mut sleeper.waker, Waker::noop().clone()),
                     ));
                 }
-                _ => self.dead = self.dead.saturating_sub(1),
+                _ => self.cancelled = self.cancelled.saturating_sub(1),
             }
         }
         None
@@ -127,25 +127,25 @@ impl Clock for VirtualClock {
     }
 
     fn sleep_until(&self, at: Micros) -> impl Future<Output = ()> {
-        Sleep { clock: self.clone(), at, place: None }
+        VirtualSleep { clock: self.clone(), at, timer_index: None }
     }
 }
 
-struct Sleep {
+struct VirtualSleep {
     clock: VirtualClock,
     at: Micros,
-    place: Option<u32>,
+    timer_index: Option<u32>,
 }
 
-impl Drop for Sleep {
+impl Drop for VirtualSleep {
     fn drop(&mut self) {
-        if let Some(place) = self.place {
-            self.clock.inner.timers.borrow_mut().clear(place);
+        if let Some(index) = self.timer_index {
+            self.clock.inner.timers.borrow_mut().remove_timer(index);
         }
     }
 }
 
-impl Future for Sleep {
+impl Future for VirtualSleep {
     type Output = ();
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
@@ -156,27 +156,27 @@ impl Future for Sleep {
         if self.at == Micros::MAX {
             return Poll::Pending;
         }
-        let (at, place) = (self.at, self.place);
+        let (at, index) = (self.at, self.timer_index);
         let set = {
             let mut timers = self.clock.inner.timers.borrow_mut();
-            match place.and_then(|p| timers.sleepers.get_mut(p as usize)) {
+            match index.and_then(|p| timers.sleepers.get_mut(p as usize)) {
                 Some(sleeper) => {
                     if !sleeper.waker.will_wake(cx.waker()) {
                         sleeper.waker.clone_from(cx.waker());
                     }
                     return Poll::Pending;
                 }
-                None => timers.set(at, cx.waker()),
+                None => timers.add_timer(at, cx.waker()),
             }
         };
-        self.place = Some(set);
+        self.timer_index = Some(set);
         Poll::Pending
     }
 }
 
-struct Flag(AtomicBool);
+struct WakeFlag(AtomicBool);
 
-impl Wake for Flag {
+impl Wake for WakeFlag {
     fn wake(self: Arc<Self>) {
         self.0.store(true, Ordering::Relaxed);
     }
@@ -185,18 +185,18 @@ impl Wake for Flag {
 /// The simulation can't continue: no future can run, and there is no timer.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the simulation is stuck at {0}: nothing is due and nothing can go on")]
-pub struct Stuck(pub Micros);
+pub struct SimulationStuck(pub Micros);
 
 impl VirtualClock {
     /// Runs a future to its end.
     ///
     /// # Errors
     /// [`Stuck`] if it waits for something that no timer causes.
-    pub fn run<F: Future>(&self, future: F) -> Result<F::Output, Stuck> {
+    pub fn block_on<F: Future>(&self, future: F) -> Result<F::Output, SimulationStuck> {
         let mut future = pin!(future);
-        let mut task = Task::default();
+        let mut task = RootTask::default();
         loop {
-            if let Some(out) = self.run_some(future.as_mut(), &mut task, u32::MAX)? {
+            if let Some(out) = self.run_steps(future.as_mut(), &mut task, u32::MAX)? {
                 return Ok(out);
             }
         }
@@ -208,29 +208,29 @@ impl VirtualClock {
     pub async fn run_in_slices<F: Future, R: Future>(
         &self,
         future: F,
-        mut over: impl FnMut() -> bool,
-        mut rest: impl FnMut() -> R,
-    ) -> Result<F::Output, Stuck> {
+        mut is_slice_over: impl FnMut() -> bool,
+        mut yield_now: impl FnMut() -> R,
+    ) -> Result<F::Output, SimulationStuck> {
         let mut future = pin!(future);
-        let mut task = Task::default();
+        let mut task = RootTask::default();
         loop {
-            if let Some(out) = self.run_some(future.as_mut(), &mut task, SLICE_STEPS)? {
+            if let Some(out) = self.run_steps(future.as_mut(), &mut task, STEPS_PER_SLICE_CHECK)? {
                 return Ok(out);
             }
-            if over() {
-                rest().await;
+            if is_slice_over() {
+                yield_now().await;
             }
         }
     }
 
     /// Runs up to `steps` steps. A step is a timer that fires, and everything that follows
     /// immediately.
-    fn run_some<F: Future>(
+    fn run_steps<F: Future>(
         &self,
         mut future: Pin<&mut F>,
-        task: &mut Task,
+        task: &mut RootTask,
         steps: u32,
-    ) -> Result<Option<F::Output>, Stuck> {
+    ) -> Result<Option<F::Output>, SimulationStuck> {
         let mut cx = Context::from_waker(&task.waker);
         for _ in 0..steps {
             while task.flag.0.swap(false, Ordering::Relaxed) {
@@ -238,16 +238,16 @@ impl VirtualClock {
                     return Ok(Some(out));
                 }
             }
-            if !self.fire() {
-                return Err(Stuck(self.now()));
+            if !self.fire_next_timer() {
+                return Err(SimulationStuck(self.now()));
             }
         }
         Ok(None)
     }
 
     /// Advances the time to the next timer that a future waits for. `false` if there is none.
-    fn fire(&self) -> bool {
-        let next = self.inner.timers.borrow_mut().pop();
+    fn fire_next_timer(&self) -> bool {
+        let next = self.inner.timers.borrow_mut().pop_next_timer();
         let Some((at, waker)) = next else { return false };
         self.inner.now.set(self.now().max(at));
         waker.wake();
@@ -256,18 +256,18 @@ impl VirtualClock {
 }
 
 /// Steps between two calls of `over`: a few hundred microseconds.
-const SLICE_STEPS: u32 = 500;
+const STEPS_PER_SLICE_CHECK: u32 = 500;
 
 /// The task that is run, and whether it can continue.
-struct Task {
-    flag: Arc<Flag>,
+struct RootTask {
+    flag: Arc<WakeFlag>,
     waker: Waker,
 }
 
-impl Default for Task {
-    fn default() -> Task {
-        let flag = Arc::new(Flag(AtomicBool::new(true)));
-        Task { waker: Waker::from(flag.clone()), flag }
+impl Default for RootTask {
+    fn default() -> RootTask {
+        let flag = Arc::new(WakeFlag(AtomicBool::new(true)));
+        RootTask { waker: Waker::from(flag.clone()), flag }
     }
 }
 
@@ -281,29 +281,31 @@ mod tests {
     fn time_jumps_from_timer_to_timer() {
         let clock = VirtualClock::default();
         let order = RefCell::new(Vec::new());
-        let nap = async |at: u64, name: u32| {
+        let sleep = async |at: u64, name: u32| {
             clock.sleep_until(Micros(at)).await;
             order.borrow_mut().push((name, clock.now().0));
         };
-        clock.run(join(join(nap(50, 1), nap(10, 2)), join(nap(50, 3), nap(0, 4)))).unwrap();
+        clock
+            .block_on(join(join(sleep(50, 1), sleep(10, 2)), join(sleep(50, 3), sleep(0, 4))))
+            .unwrap();
         assert_eq!(order.into_inner(), [(4, 0), (2, 10), (1, 50), (3, 50)]);
     }
 
     #[test]
-    fn sooner_timers_and_earlier_ones_of_an_instant_are_on_top() {
+    fn packed_timers_order_by_time_then_creation() {
         let timer = (Micros(u64::MAX - 1), (1 << 40) - 1, 0xff_ffff);
-        assert_eq!(parts(entry(timer.0, timer.1, timer.2)), timer);
+        assert_eq!(unpack_timer(pack_timer(timer.0, timer.1, timer.2)), timer);
         assert!(
-            entry(Micros(5), 9, 9) > entry(Micros(6), 1, 1)
-                && entry(Micros(5), 1, 9) > entry(Micros(5), 2, 1)
+            pack_timer(Micros(5), 9, 9) > pack_timer(Micros(6), 1, 1)
+                && pack_timer(Micros(5), 1, 9) > pack_timer(Micros(5), 2, 1)
         );
     }
 
     #[test]
-    fn a_dropped_sleeper_moves_no_time() {
+    fn cancelled_timer_does_not_advance_time() {
         let clock = VirtualClock::default();
         clock
-            .run(async {
+            .block_on(async {
                 let short = pin!(clock.sleep_until(Micros(5)));
                 select(short, pin!(clock.sleep_until(Micros(1_000)))).await;
                 clock.sleep_until(Micros(7)).await;
@@ -313,10 +315,10 @@ mod tests {
     }
 
     #[test]
-    fn deadlines_whose_wait_is_over_are_swept_out() {
+    fn cancelled_timers_are_removed_from_the_heap() {
         let clock = VirtualClock::default();
         clock
-            .run(async {
+            .block_on(async {
                 for _ in 0..10_000 {
                     let long = pin!(clock.sleep_until(clock.now() + Micros(10_000_000)));
                     select(pin!(clock.sleep_until(clock.now() + Micros(5))), long).await;
@@ -330,7 +332,7 @@ mod tests {
     }
 
     #[test]
-    fn slices_do_the_same_and_rest_between() {
+    fn sliced_run_gives_same_result_and_yields() {
         let (clock, outer) = (VirtualClock::default(), VirtualClock::default());
         let count = Cell::new(0);
         let work = async {
@@ -340,30 +342,30 @@ mod tests {
             }
             count.get()
         };
-        let rests = Cell::new(0);
+        let yields = Cell::new(0);
         let sliced = clock.run_in_slices(
             work,
             || true,
             || {
-                rests.set(rests.get() + 1);
+                yields.set(yields.get() + 1);
                 outer.sleep_until(outer.now() + Micros(1))
             },
         );
-        assert_eq!(outer.run(sliced), Ok(Ok(2_000)));
-        assert_eq!((clock.now(), rests.get()), (Micros(6_000), 4));
+        assert_eq!(outer.block_on(sliced), Ok(Ok(2_000)));
+        assert_eq!((clock.now(), yields.get()), (Micros(6_000), 4));
         let stuck = clock.run_in_slices(
             clock.sleep_until(Micros::MAX),
             || true,
             std::future::pending::<()>,
         );
-        assert_eq!(outer.run(stuck), Ok(Err(Stuck(Micros(6_000)))));
+        assert_eq!(outer.block_on(stuck), Ok(Err(SimulationStuck(Micros(6_000)))));
     }
 
     #[test]
-    fn waiting_for_nothing_is_an_error() {
+    fn pending_future_without_timer_is_stuck() {
         assert_eq!(
-            VirtualClock::default().run(std::future::pending::<()>()),
-            Err(Stuck(Micros(0)))
+            VirtualClock::default().block_on(std::future::pending::<()>()),
+            Err(SimulationStuck(Micros(0)))
         );
     }
 }

@@ -4,31 +4,31 @@
 //! processing can be computed immediately: when it starts, how long it takes, and whether a crash
 //! interrupts it (crashes are known in advance).
 
-use super::ask::{self, Ask, Change};
-use super::event_streams::EventStreams;
-use super::service_time::{Drifting, ServiceTime, one_way};
-use super::store::{Store, Value};
-use super::timeline::Timeline;
-use fwit_model::plan::{Delay, RateLimit, Reads, SimCluster, Writes};
+use super::ask::{self, SimRequest, SimWrite};
+use super::event_streams::SimEventStreams;
+use super::service_time::{DriftProcess, ServiceTimeDistribution, sample_one_way_delay};
+use super::store::{SimKeyValueStore, StoredValue};
+use super::timeline::OutageTimeline;
+use fwit_model::plan::{FollowerReadMode, FollowerWriteMode, SimCluster, SimDelay, SimRateLimit};
 use fwit_quantities::units::Micros;
-use fwit_stats::random::Stream;
+use fwit_stats::random::RandomStream;
 
 /// The state of a simulated cluster.
 #[derive(Debug)]
-pub struct Cluster {
+pub struct SimClusterState {
     sim: SimCluster,
-    nodes: Vec<Member>,
+    nodes: Vec<SimNodeState>,
     /// Round trips between nodes, at index `from * n + to`.
-    links: Vec<Delay>,
-    link_random: Stream,
-    factors: [f64; ask::OPERATIONS],
-    fsync: ServiceTime,
-    drift: Drifting,
+    links: Vec<SimDelay>,
+    link_random: RandomStream,
+    factors: [f64; ask::OPERATION_COUNT],
+    fsync: ServiceTimeDistribution,
+    drift: DriftProcess,
     /// Which nodes are up, and which one leads.
-    pub timeline: Timeline,
-    store: Store,
+    pub timeline: OutageTimeline,
+    store: SimKeyValueStore,
     /// The event streams.
-    pub event_streams: EventStreams,
+    pub event_streams: SimEventStreams,
     /// Time of the last commit. Later entries can't be committed earlier.
     last_commit: Micros,
     /// When each node has the entry on its disk, µs. Kept to reuse the memory.
@@ -37,28 +37,28 @@ pub struct Cluster {
 
 /// A node.
 #[derive(Debug)]
-struct Member {
+struct SimNodeState {
     name: String,
-    distance: Delay,
-    read: ServiceTime,
-    write: ServiceTime,
-    redirect: ServiceTime,
-    work: Stream,
-    way: Stream,
-    sync: Stream,
+    client_rtt: SimDelay,
+    read: ServiceTimeDistribution,
+    write: ServiceTimeDistribution,
+    redirect: ServiceTimeDistribution,
+    service_rng: RandomStream,
+    network_rng: RandomStream,
+    fsync_rng: RandomStream,
     /// When its server has finished all current requests.
-    free: Micros,
+    busy_until: Micros,
     tokens: f64,
     tokens_at: Micros,
 }
 
 /// What happens to a request at a node. `at` is the time at which it leaves the node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fate {
-    Answer {
+pub enum RequestDisposition {
+    Respond {
         at: Micros,
         status: u16,
-        body: Body,
+        body: SimResponseBody,
     },
     /// A redirect to that node (307).
     Redirect {
@@ -71,63 +71,63 @@ pub enum Fate {
         to: usize,
     },
     /// The node crashes before it has answered.
-    Dies {
+    Crash {
         at: Micros,
     },
 }
 
 /// The body of a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Body {
+pub enum SimResponseBody {
     /// This number of bytes.
     Bytes(u32),
     /// A key's value.
-    Value(Value),
+    Value(StoredValue),
     /// A counter's value.
     Count(u64),
     Text(&'static str),
     /// Too many requests. The client can try again after this time.
-    Limited(Micros),
+    RateLimited(Micros),
     /// The node's role.
     Role,
 }
 
-impl Cluster {
+impl SimClusterState {
     /// The cluster at its start.
-    pub fn new(sim: &SimCluster, seed: u64) -> Cluster {
+    pub fn new(sim: &SimCluster, seed: u64) -> SimClusterState {
         let n = sim.nodes.len();
-        let stream = |label, i: usize| Stream::new(seed, label, i as u64);
-        let nodes = sim.nodes.iter().enumerate().map(|(i, node)| Member {
+        let stream = |label, i: usize| RandomStream::new(seed, label, i as u64);
+        let nodes = sim.nodes.iter().enumerate().map(|(i, node)| SimNodeState {
             name: sim.node_name(i),
-            distance: node.distance,
-            read: ServiceTime::new(&node.read),
-            write: ServiceTime::new(&node.write),
-            redirect: ServiceTime::new(&node.redirect),
-            work: stream("sim work", i),
-            way: stream("sim way", i),
-            sync: stream("sim fsync", i),
-            free: Micros::ZERO,
+            client_rtt: node.distance,
+            read: ServiceTimeDistribution::new(&node.read),
+            write: ServiceTimeDistribution::new(&node.write),
+            redirect: ServiceTimeDistribution::new(&node.redirect),
+            service_rng: stream("sim work", i),
+            network_rng: stream("sim way", i),
+            fsync_rng: stream("sim fsync", i),
+            busy_until: Micros::ZERO,
             tokens: sim.rate_limit.map_or(0.0, |l| l.burst),
             tokens_at: Micros::ZERO,
         });
         let mut links = vec![sim.between; n * n];
         for link in &sim.links {
-            if let (Some(a), Some(b)) = (sim.position(&link.from), sim.position(&link.to)) {
+            if let (Some(a), Some(b)) = (sim.node_index(&link.from), sim.node_index(&link.to)) {
                 (links[a * n + b], links[b * n + a]) = (link.delay, link.delay);
             }
         }
-        Cluster {
+        SimClusterState {
             nodes: nodes.collect(),
             links,
             link_random: stream("sim link", 0),
             factors: std::array::from_fn(|op| {
-                sim.factors.get(ask::operation(op)).copied().unwrap_or(1.0)
+                sim.factors.get(ask::operation_name(op)).copied().unwrap_or(1.0)
             }),
-            fsync: ServiceTime::new(&sim.fsync),
-            drift: Drifting::new(sim.drift, seed),
-            timeline: Timeline::new(sim, seed),
-            store: Store::default(),
-            event_streams: EventStreams::new(sim.events, seed),
+            fsync: ServiceTimeDistribution::new(&sim.fsync),
+            drift: DriftProcess::new(sim.drift, seed),
+            timeline: OutageTimeline::new(sim, seed),
+            store: SimKeyValueStore::default(),
+            event_streams: SimEventStreams::new(sim.events, seed),
             last_commit: Micros::ZERO,
             acks: Vec::new(),
             sim: sim.clone(),
@@ -135,170 +135,197 @@ impl Cluster {
     }
 
     /// Name of a node.
-    pub fn name(&self, node: usize) -> &str {
+    pub fn node_name(&self, node: usize) -> &str {
         self.nodes.get(node).map_or("", |n| &n.name)
     }
 
     /// Most requests in flight per node, if the plan limits them.
-    pub fn connections(&self) -> Option<u32> {
+    pub fn connection_limit(&self) -> Option<u32> {
         self.sim.connections
     }
 
     /// How many nodes there are.
-    pub fn len(&self) -> usize {
+    pub fn node_count(&self) -> usize {
         self.nodes.len()
     }
 
     /// A random one-way delay between the clients and a node.
-    pub fn way(&mut self, node: usize) -> Micros {
-        self.nodes.get_mut(node).map_or(Micros::ZERO, |n| one_way(n.distance, &mut n.way))
+    pub fn sample_client_delay(&mut self, node: usize) -> Micros {
+        self.nodes
+            .get_mut(node)
+            .map_or(Micros::ZERO, |n| sample_one_way_delay(n.client_rtt, &mut n.network_rng))
     }
 
     /// A random one-way delay between two nodes.
-    pub fn link(&mut self, from: usize, to: usize) -> Micros {
+    pub fn sample_link_delay(&mut self, from: usize, to: usize) -> Micros {
         if from == to {
             return Micros::ZERO;
         }
         let delay = self.links.get(from * self.nodes.len() + to).copied().unwrap_or_default();
-        one_way(delay, &mut self.link_random)
+        sample_one_way_delay(delay, &mut self.link_random)
     }
 
     /// Processes a request that arrives now at a node that is up. `hop` means that another node has
     /// forwarded it.
-    pub fn arrive(
+    pub fn handle_request(
         &mut self,
         node: usize,
-        ask: Ask,
+        request: SimRequest,
         operation: usize,
         text: &str,
         now: Micros,
-        hop: bool,
-    ) -> Fate {
-        let answer = |at, status, body| Fate::Answer { at, status, body };
-        match ask {
-            Ask::Ping => return answer(now, 200, Body::Role),
-            Ask::Unknown => return answer(now, 404, Body::Text("404 page not found")),
+        is_forwarded: bool,
+    ) -> RequestDisposition {
+        let respond = |at, status, body| RequestDisposition::Respond { at, status, body };
+        match request {
+            SimRequest::Ping => return respond(now, 200, SimResponseBody::Role),
+            SimRequest::Unknown => {
+                return respond(now, 404, SimResponseBody::Text("404 page not found"));
+            }
             _ => {}
         }
-        if !hop && let Some(wait) = self.over_limit(node, now) {
-            return answer(now, 429, Body::Limited(wait));
+        if !is_forwarded && let Some(wait) = self.rate_limit_wait(node, now) {
+            return respond(now, 429, SimResponseBody::RateLimited(wait));
         }
-        let leader = self.timeline.leader(now);
-        let (moves, forwards) = match ask {
-            Ask::Read(_) => (self.sim.reads != Reads::Local, self.sim.reads == Reads::Forward),
-            _ => (true, self.sim.writes == Writes::Forward),
+        let leader = self.timeline.leader_at(now);
+        let (needs_leader, forwards) = match request {
+            SimRequest::Read(_) => (
+                self.sim.reads != FollowerReadMode::Local,
+                self.sim.reads == FollowerReadMode::Forward,
+            ),
+            _ => (true, self.sim.writes == FollowerWriteMode::Forward),
         };
-        if moves && leader != Some(node) {
-            let at = self.serve(node, Work::Redirect, now);
-            return match (self.survives(node, now, at), leader) {
-                (Err(dies), _) => dies,
-                (Ok(()), None) => answer(at, 503, Body::Text(NO_LEADER)),
-                (Ok(()), Some(to)) if forwards && !hop => Fate::Forward { at, to },
-                (Ok(()), Some(to)) => Fate::Redirect { at, to },
+        if needs_leader && leader != Some(node) {
+            let at = self.enqueue_work(node, ServerWork::Redirect, now);
+            return match (self.check_crash_and_clear_queue(node, now, at), leader) {
+                (Err(crash), _) => crash,
+                (Ok(()), None) => respond(at, 503, SimResponseBody::Text(NO_LEADER_MESSAGE)),
+                (Ok(()), Some(to)) if forwards && !is_forwarded => {
+                    RequestDisposition::Forward { at, to }
+                }
+                (Ok(()), Some(to)) => RequestDisposition::Redirect { at, to },
             };
         }
         let factor = self.factors.get(operation).copied().unwrap_or(1.0);
-        match ask {
-            Ask::Read(name) => {
-                let at = self.serve(node, Work::Read(factor), now);
-                if let Err(dies) = self.survives(node, now, at) {
-                    return dies;
+        match request {
+            SimRequest::Read(name) => {
+                let at = self.enqueue_work(node, ServerWork::Read(factor), now);
+                if let Err(crash) = self.check_crash_and_clear_queue(node, now, at) {
+                    return crash;
                 }
-                if let Some(count) = self.store.counted(name) {
-                    return answer(at, 200, Body::Count(count));
+                if let Some(count) = self.store.counter_value(name) {
+                    return respond(at, 200, SimResponseBody::Count(count));
                 }
-                let lag = leader.map_or(Micros::ZERO, |l| self.lag(l, node));
+                let lag = leader.map_or(Micros::ZERO, |l| self.replication_lag(l, node));
                 let found = if self.sim.uncommitted_reads && leader == Some(node) {
-                    self.store.read_shown(name, at)
+                    self.store.read_uncommitted(name, at)
                 } else {
-                    self.store.read(name, at - lag)
+                    self.store.read_committed(name, at - lag)
                 };
                 match found {
-                    Some(value) => answer(at, 200, Body::Value(value)),
-                    None => answer(at, 404, Body::Text("404 page not found")),
+                    Some(value) => respond(at, 200, SimResponseBody::Value(value)),
+                    None => respond(at, 404, SimResponseBody::Text("404 page not found")),
                 }
             }
-            Ask::Write(change) => {
-                let done = self.serve(node, Work::Write(factor), now);
-                if let Err(dies) = self.survives(node, now, done) {
-                    return dies;
+            SimRequest::Write(change) => {
+                let done = self.enqueue_work(node, ServerWork::Write(factor), now);
+                if let Err(crash) = self.check_crash_and_clear_queue(node, now, done) {
+                    return crash;
                 }
                 // The key is looked up when the request is processed, like everything that the
                 // leader decides.
-                if let Change::Set { name, fresh: true, .. } = change
-                    && self.store.read(name, Micros::MAX).is_some()
+                if let SimWrite::Set { name, fresh: true, .. } = change
+                    && self.store.read_committed(name, Micros::MAX).is_some()
                 {
-                    return answer(done, 400, Body::Text("Blob already exists"));
+                    return respond(done, 400, SimResponseBody::Text("Blob already exists"));
                 }
-                let Some(at) = self.commit(node, done) else {
-                    return answer(done, 503, Body::Text("lost the majority"));
+                let Some(at) = self.replicate_to_majority(node, done) else {
+                    return respond(done, 503, SimResponseBody::Text("lost the majority"));
                 };
                 // The server continues with other requests during the commit.
-                let survives = self.is_there(node, now, at);
-                if let (true, Change::Set { name, value, .. }) =
+                let survives = self.check_no_crash(node, now, at);
+                if let (true, SimWrite::Set { name, value, .. }) =
                     (self.sim.uncommitted_reads, change)
                 {
-                    let until = if let Err(Fate::Dies { at: dies }) = survives { dies } else { at };
-                    self.store.show(name, value, done, until);
+                    let until = if let Err(RequestDisposition::Crash { at: crash }) = survives {
+                        crash
+                    } else {
+                        at
+                    };
+                    self.store.expose_uncommitted(name, value, done, until);
                 }
-                if let Err(dies) = survives {
-                    return dies;
+                if let Err(crash) = survives {
+                    return crash;
                 }
                 match change {
-                    Change::Set { name, value, .. } => self.store.commit(name, Some(value), at),
-                    Change::Delete(name) => self.store.commit(name, None, at),
-                    Change::Count(name) => self.store.count(name),
-                    Change::Publish => self.publish(node, text, at),
-                    Change::Nothing => {}
+                    SimWrite::Set { name, value, .. } => {
+                        self.store.commit_write(name, Some(value), at)
+                    }
+                    SimWrite::Delete(name) => self.store.commit_write(name, None, at),
+                    SimWrite::Count(name) => self.store.increment_counter(name),
+                    SimWrite::Publish => self.publish_event(node, text, at),
+                    SimWrite::Nothing => {}
                 }
-                answer(at, 200, Body::Bytes(0))
+                respond(at, 200, SimResponseBody::Bytes(0))
             }
-            Ask::Ping | Ask::Unknown => answer(now, 404, Body::Bytes(0)),
+            SimRequest::Ping | SimRequest::Unknown => respond(now, 404, SimResponseBody::Bytes(0)),
         }
     }
 
     /// Adds work to the queue of a node's server, and returns when it is done.
-    fn serve(&mut self, node: usize, work: Work, now: Micros) -> Micros {
-        let drift = self.drift.factor(now);
+    fn enqueue_work(&mut self, node: usize, work: ServerWork, now: Micros) -> Micros {
+        let drift = self.drift.slowdown_factor_at(now);
         let Some(n) = self.nodes.get_mut(node) else { return now };
-        let takes = match work {
-            Work::Read(factor) => n.read.draw(&mut n.work, drift * factor),
-            Work::Write(factor) => n.write.draw(&mut n.work, drift * factor),
-            Work::Redirect => n.redirect.draw(&mut n.work, drift),
+        let service_time = match work {
+            ServerWork::Read(factor) => n.read.sample(&mut n.service_rng, drift * factor),
+            ServerWork::Write(factor) => n.write.sample(&mut n.service_rng, drift * factor),
+            ServerWork::Redirect => n.redirect.sample(&mut n.service_rng, drift),
         };
-        n.free = n.free.max(now) + takes;
-        n.free
+        n.busy_until = n.busy_until.max(now) + service_time;
+        n.busy_until
     }
 
     /// Checks that a node does not crash between `now` and `until`.
-    fn is_there(&self, node: usize, now: Micros, until: Micros) -> Result<(), Fate> {
-        let goes = self.timeline.goes_after(node, now);
-        if goes > until { Ok(()) } else { Err(Fate::Dies { at: goes }) }
+    fn check_no_crash(
+        &self,
+        node: usize,
+        now: Micros,
+        until: Micros,
+    ) -> Result<(), RequestDisposition> {
+        let crashes_at = self.timeline.next_outage_after(node, now);
+        if crashes_at > until { Ok(()) } else { Err(RequestDisposition::Crash { at: crashes_at }) }
     }
 
     /// Like `is_there`. If the node crashes, its queue is cleared.
-    fn survives(&mut self, node: usize, now: Micros, until: Micros) -> Result<(), Fate> {
-        let there = self.is_there(node, now, until);
-        if let (Err(Fate::Dies { at }), Some(n)) = (there, self.nodes.get_mut(node)) {
-            n.free = at;
+    fn check_crash_and_clear_queue(
+        &mut self,
+        node: usize,
+        now: Micros,
+        until: Micros,
+    ) -> Result<(), RequestDisposition> {
+        let result = self.check_no_crash(node, now, until);
+        if let (Err(RequestDisposition::Crash { at }), Some(n)) = (result, self.nodes.get_mut(node))
+        {
+            n.busy_until = at;
         }
-        there
+        result
     }
 
     /// When a write that the leader finished at `done` is durable at a majority. This depends on
     /// the leader's sync, and the round trips and syncs of the fastest other nodes. `None` if too
     /// few nodes are up.
-    fn commit(&mut self, leader: usize, done: Micros) -> Option<Micros> {
-        let drift = self.drift.factor(done);
+    fn replicate_to_majority(&mut self, leader: usize, done: Micros) -> Option<Micros> {
+        let drift = self.drift.slowdown_factor_at(done);
         let mut acks = std::mem::take(&mut self.acks);
         acks.clear();
         for node in 0..self.nodes.len() {
             if node != leader && !self.timeline.is_up(node, done) {
                 continue;
             }
-            let ways = self.link(leader, node) + self.link(node, leader);
+            let round_trip =
+                self.sample_link_delay(leader, node) + self.sample_link_delay(node, leader);
             let Some(n) = self.nodes.get_mut(node) else { continue };
-            acks.push((done + ways + self.fsync.draw(&mut n.sync, drift)).0);
+            acks.push((done + round_trip + self.fsync.sample(&mut n.fsync_rng, drift)).0);
         }
         acks.sort_unstable();
         // The leader's own sync counts like that of any other node.
@@ -310,7 +337,7 @@ impl Cluster {
     }
 
     /// How much later than the leader a node has a committed value.
-    fn lag(&self, leader: usize, node: usize) -> Micros {
+    fn replication_lag(&self, leader: usize, node: usize) -> Micros {
         if leader == node {
             return Micros::ZERO;
         }
@@ -319,16 +346,16 @@ impl Cluster {
     }
 
     /// Sends a committed event to every subscriber, through the subscriber's node.
-    fn publish(&mut self, leader: usize, text: &str, at: Micros) {
-        for (index, node) in self.event_streams.listeners(text) {
-            let way = self.link(leader, node) + self.way(node);
-            self.event_streams.deliver(index, text, at + way);
+    fn publish_event(&mut self, leader: usize, text: &str, at: Micros) {
+        for (index, node) in self.event_streams.streams_for_event(text) {
+            let delay = self.sample_link_delay(leader, node) + self.sample_client_delay(node);
+            self.event_streams.deliver_event(index, text, at + delay);
         }
     }
 
     /// How long a client has to wait, if the node's rate limit is reached.
-    fn over_limit(&mut self, node: usize, now: Micros) -> Option<Micros> {
-        let RateLimit { per_s, burst } = self.sim.rate_limit?;
+    fn rate_limit_wait(&mut self, node: usize, now: Micros) -> Option<Micros> {
+        let SimRateLimit { per_s, burst } = self.sim.rate_limit?;
         let n = self.nodes.get_mut(node)?;
         n.tokens = (n.tokens + now.since(n.tokens_at).as_secs() * per_s).min(burst);
         n.tokens_at = now;
@@ -342,11 +369,11 @@ impl Cluster {
 }
 
 /// The response of a node that knows no leader.
-pub const NO_LEADER: &str = "no current leader";
+pub const NO_LEADER_MESSAGE: &str = "no current leader";
 
 /// Work for a node's server. The number is the operation's factor.
 #[derive(Clone, Copy)]
-enum Work {
+enum ServerWork {
     Read(f64),
     Write(f64),
     Redirect,

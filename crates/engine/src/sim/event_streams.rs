@@ -6,44 +6,49 @@ use std::collections::BinaryHeap;
 use std::rc::Rc;
 use std::task::Waker;
 
-use super::ask::between;
-use super::service_time::one_way;
-use fwit_model::plan::Events;
+use super::ask::substring_between;
+use super::service_time::sample_one_way_delay;
+use fwit_model::plan::SimEventDelivery;
 use fwit_quantities::units::Micros;
-use fwit_stats::random::Stream;
+use fwit_stats::random::RandomStream;
 
 /// All open streams.
 #[derive(Debug)]
-pub struct EventStreams {
-    events: Events,
-    random: Stream,
-    streams: Vec<Rc<Inbox>>,
+pub struct SimEventStreams {
+    events: SimEventDelivery,
+    random: RandomStream,
+    streams: Vec<Rc<SubscriberInbox>>,
     order: u64,
 }
 
 /// An event in transit: its arrival time, its number and its text. Events with the same time arrive
 /// in the order of their numbers.
-type Underway = (Micros, u64, Rc<str>);
+type EventInTransit = (Micros, u64, Rc<str>);
 
 /// The events of one stream that are in transit or have arrived.
 #[derive(Debug)]
-pub struct Inbox {
+pub struct SubscriberInbox {
     /// The node of the stream.
     node: usize,
     topic: String,
-    events: RefCell<BinaryHeap<Reverse<Underway>>>,
+    events: RefCell<BinaryHeap<Reverse<EventInTransit>>>,
     waker: RefCell<Option<Waker>>,
 }
 
-impl Inbox {
+impl SubscriberInbox {
     /// The inbox of a subscriber at a node.
-    pub fn new(node: usize, topic: &str) -> Inbox {
-        Inbox { node, topic: topic.into(), events: RefCell::default(), waker: RefCell::default() }
+    pub fn new(node: usize, topic: &str) -> SubscriberInbox {
+        SubscriberInbox {
+            node,
+            topic: topic.into(),
+            events: RefCell::default(),
+            waker: RefCell::default(),
+        }
     }
 
     /// The next event, if it has arrived. Otherwise, the error is the time at which the next one
     /// will.
-    pub fn take(&self, now: Micros) -> Result<(Micros, Rc<str>), Option<Micros>> {
+    pub fn pop_arrived_event(&self, now: Micros) -> Result<(Micros, Rc<str>), Option<Micros>> {
         let mut events = self.events.borrow_mut();
         match events.peek().map(|Reverse((at, ..))| *at) {
             Some(at) if at <= now => {
@@ -54,51 +59,53 @@ impl Inbox {
     }
 
     /// Sets the task that is woken when another event is sent.
-    pub fn wake(&self, waker: &Waker) {
+    pub fn set_waker(&self, waker: &Waker) {
         self.waker.replace(Some(waker.clone()));
     }
 }
 
-impl EventStreams {
+impl SimEventStreams {
     /// Without open streams.
-    pub fn new(events: Events, seed: u64) -> EventStreams {
-        EventStreams {
+    pub fn new(events: SimEventDelivery, seed: u64) -> SimEventStreams {
+        SimEventStreams {
             events,
-            random: Stream::new(seed, "sim events", 0),
+            random: RandomStream::new(seed, "sim events", 0),
             streams: Vec::new(),
             order: 0,
         }
     }
 
     /// Adds a stream.
-    pub fn open(&mut self, inbox: &Rc<Inbox>) {
+    pub fn add_stream(&mut self, inbox: &Rc<SubscriberInbox>) {
         self.streams.push(inbox.clone());
     }
 
     /// Removes a stream.
-    pub fn close(&mut self, inbox: &Rc<Inbox>) {
+    pub fn remove_stream(&mut self, inbox: &Rc<SubscriberInbox>) {
         self.streams.retain(|s| !Rc::ptr_eq(s, inbox));
     }
 
     /// The streams with the topic of an event: their indices and nodes.
-    pub fn listeners(&self, text: &str) -> Vec<(usize, usize)> {
-        let topic = between(text, "{\"topic\":\"", b'"');
-        let concerned = self.streams.iter().enumerate().filter(|(_, s)| s.topic == topic);
-        concerned.map(|(i, s)| (i, s.node)).collect()
+    pub fn streams_for_event(&self, text: &str) -> Vec<(usize, usize)> {
+        let topic = substring_between(text, "{\"topic\":\"", b'"');
+        let matching = self.streams.iter().enumerate().filter(|(_, s)| s.topic == topic);
+        matching.map(|(i, s)| (i, s.node)).collect()
     }
 
     /// Sends an event to the stream with index `place`. It arrives at `at`, plus the simulated
     /// delay, and can be lost or duplicated.
-    pub fn deliver(&mut self, place: usize, text: &str, at: Micros) {
-        let Some(stream) = self.streams.get(place) else { return };
-        let Events { delay, loss, duplication } = self.events;
-        if loss > 0.0 && self.random.chance(loss) {
+    pub fn deliver_event(&mut self, index: usize, text: &str, at: Micros) {
+        let Some(stream) = self.streams.get(index) else { return };
+        let SimEventDelivery { delay, loss, duplication } = self.events;
+        if loss > 0.0 && self.random.bernoulli(loss) {
             return;
         }
-        let copies = 1 + u32::from(duplication > 0.0 && self.random.chance(duplication));
+        let copies = 1 + u32::from(duplication > 0.0 && self.random.bernoulli(duplication));
         for _ in 0..copies {
             // `one_way` returns half of a delay, but this one is given in full.
-            let at = at + one_way(delay, &mut self.random) + one_way(delay, &mut self.random);
+            let at = at
+                + sample_one_way_delay(delay, &mut self.random)
+                + sample_one_way_delay(delay, &mut self.random);
             self.order += 1;
             stream.events.borrow_mut().push(Reverse((at, self.order, text.into())));
         }

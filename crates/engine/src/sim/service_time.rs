@@ -3,14 +3,14 @@
 //! Logarithm, exponential and cosine come from the `libm` crate (also through [`Stream`]), so the
 //! results have the same bits natively and in wasm.
 
-use fwit_model::plan::{Delay, Drift, Service, Shape};
+use fwit_model::plan::{DistributionShape, ServiceTime, ServiceTimeDrift, SimDelay};
 use fwit_quantities::units::Micros;
-use fwit_stats::random::Stream;
+use fwit_stats::random::RandomStream;
 
 /// The distribution of service times of one kind of work.
 #[derive(Clone, Copy, Debug)]
-pub struct ServiceTime {
-    shape: Shape,
+pub struct ServiceTimeDistribution {
+    shape: DistributionShape,
     /// The mean, ms. For `bimodal`, that of the fast mode.
     mean: f64,
     /// `exp(-sigma^2 / 2)`, the ratio of a lognormal's median to its mean.
@@ -20,15 +20,15 @@ pub struct ServiceTime {
     slow_factor: f64,
 }
 
-impl ServiceTime {
+impl ServiceTimeDistribution {
     /// From a plan's parameters.
-    pub fn new(service: &Service) -> ServiceTime {
-        let Service { shape, mean_ms, sigma, slow_share, slow_factor } = *service;
+    pub fn new(service: &ServiceTime) -> ServiceTimeDistribution {
+        let ServiceTime { shape, mean_ms, sigma, slow_share, slow_factor } = *service;
         let mean = match shape {
-            Shape::Bimodal => mean_ms / (1.0 - slow_share + slow_share * slow_factor),
+            DistributionShape::Bimodal => mean_ms / (1.0 - slow_share + slow_share * slow_factor),
             _ => mean_ms,
         };
-        ServiceTime {
+        ServiceTimeDistribution {
             shape,
             mean,
             median: libm::exp(-sigma * sigma / 2.0),
@@ -39,36 +39,42 @@ impl ServiceTime {
     }
 
     /// Draws the next service time, multiplied by `factor`.
-    pub fn draw(&self, random: &mut Stream, factor: f64) -> Micros {
+    pub fn sample(&self, random: &mut RandomStream, factor: f64) -> Micros {
         let ms = match self.shape {
-            Shape::Constant => self.mean,
-            Shape::Exponential => random.exponential(self.mean),
-            Shape::Lognormal => self.lognormal(random, self.mean),
-            Shape::Bimodal => {
-                let slow = random.chance(self.slow_share);
-                self.lognormal(random, if slow { self.mean * self.slow_factor } else { self.mean })
+            DistributionShape::Constant => self.mean,
+            DistributionShape::Exponential => random.exponential(self.mean),
+            DistributionShape::Lognormal => self.sample_lognormal(random, self.mean),
+            DistributionShape::Bimodal => {
+                let slow = random.bernoulli(self.slow_share);
+                self.sample_lognormal(
+                    random,
+                    if slow { self.mean * self.slow_factor } else { self.mean },
+                )
             }
         };
         Micros::from_millis(ms * factor)
     }
 
-    fn lognormal(&self, random: &mut Stream, mean: f64) -> f64 {
+    fn sample_lognormal(&self, random: &mut RandomStream, mean: f64) -> f64 {
         if self.sigma > 0.0 { random.lognormal(mean * self.median, self.sigma) } else { mean }
     }
 }
 
 /// Draws a round trip, and returns half of it.
-pub fn one_way(delay: Delay, random: &mut Stream) -> Micros {
-    let bend =
-        if delay.jitter_ms > 0.0 { (random.unit() * 2.0 - 1.0) * delay.jitter_ms } else { 0.0 };
-    Micros::from_millis((delay.mean_ms + bend) / 2.0)
+pub fn sample_one_way_delay(delay: SimDelay, random: &mut RandomStream) -> Micros {
+    let jitter = if delay.jitter_ms > 0.0 {
+        (random.uniform_unit() * 2.0 - 1.0) * delay.jitter_ms
+    } else {
+        0.0
+    };
+    Micros::from_millis((delay.mean_ms + jitter) / 2.0)
 }
 
 /// The drift: how much slower the cluster is than at its start.
 #[derive(Debug)]
-pub struct Drifting {
-    drift: Drift,
-    random: Stream,
+pub struct DriftProcess {
+    drift: ServiceTimeDrift,
+    random: RandomStream,
     /// Whole seconds that `x` includes.
     seconds: u64,
     x: f64,
@@ -76,14 +82,14 @@ pub struct Drifting {
 }
 
 /// Limit of the factor's logarithm: the factor is between 0.01 and 100.
-const LN_MAX: f64 = 4.605_170_185_988_092;
+const MAX_LN_FACTOR: f64 = 4.605_170_185_988_092;
 
-impl Drifting {
+impl DriftProcess {
     /// The drift at the start of the cluster.
-    pub fn new(drift: Drift, seed: u64) -> Drifting {
-        Drifting {
+    pub fn new(drift: ServiceTimeDrift, seed: u64) -> DriftProcess {
+        DriftProcess {
             drift,
-            random: Stream::new(seed, "sim drift", 0),
+            random: RandomStream::new(seed, "sim drift", 0),
             seconds: 0,
             x: 0.0,
             factor: 1.0,
@@ -91,18 +97,18 @@ impl Drifting {
     }
 
     /// The factor at a time. The time must not decrease between calls.
-    pub fn factor(&mut self, now: Micros) -> f64 {
+    pub fn slowdown_factor_at(&mut self, now: Micros) -> f64 {
         let seconds = now.0 / 1_000_000;
         if seconds > self.seconds {
             if self.drift.sigma > 0.0 {
                 for _ in self.seconds..seconds {
-                    self.x =
-                        self.drift.persistence * self.x + self.drift.sigma * self.random.normal();
+                    self.x = self.drift.persistence * self.x
+                        + self.drift.sigma * self.random.standard_normal();
                 }
             }
             self.seconds = seconds;
             let ln = libm::log(self.drift.per_minute) * (seconds as f64 / 60.0) + self.x;
-            self.factor = libm::exp(ln.clamp(-LN_MAX, LN_MAX));
+            self.factor = libm::exp(ln.clamp(-MAX_LN_FACTOR, MAX_LN_FACTOR));
         }
         self.factor
     }
@@ -114,45 +120,61 @@ mod tests {
 
     #[test]
     fn every_shape_keeps_its_mean() {
-        for shape in [Shape::Constant, Shape::Exponential, Shape::Lognormal, Shape::Bimodal] {
-            let service_time =
-                ServiceTime::new(&Service { shape, sigma: 0.5, ..Service::exponential(4.0) });
-            let mut random = Stream::new(1, "law", shape as u64);
+        for shape in [
+            DistributionShape::Constant,
+            DistributionShape::Exponential,
+            DistributionShape::Lognormal,
+            DistributionShape::Bimodal,
+        ] {
+            let service_time = ServiceTimeDistribution::new(&ServiceTime {
+                shape,
+                sigma: 0.5,
+                ..ServiceTime::exponential(4.0)
+            });
+            let mut random = RandomStream::new(1, "law", shape as u64);
             let drawn: Vec<f64> =
-                (0..100_000).map(|_| service_time.draw(&mut random, 2.0).as_millis()).collect();
+                (0..100_000).map(|_| service_time.sample(&mut random, 2.0).as_millis()).collect();
             let mean = drawn.iter().sum::<f64>() / 1e5;
             assert!((mean / 8.0 - 1.0).abs() < 0.02, "{shape:?}: {mean}");
             let slow = drawn.iter().filter(|d| **d > 3.0 * mean).count() as f64 / 1e5;
             match shape {
-                Shape::Constant => assert!(drawn.iter().all(|d| *d == 8.0)),
-                Shape::Bimodal => assert!((0.08..0.12).contains(&slow), "{slow}"),
+                DistributionShape::Constant => assert!(drawn.iter().all(|d| *d == 8.0)),
+                DistributionShape::Bimodal => assert!((0.08..0.12).contains(&slow), "{slow}"),
                 _ => {}
             }
         }
     }
 
     #[test]
-    fn ways_are_half_the_round_trip_and_bend_by_half_the_jitter() {
-        let mut random = Stream::new(1, "way", 0);
-        let way = |random: &mut Stream| {
-            one_way(Delay { mean_ms: 10.0, jitter_ms: 4.0 }, random).as_millis()
+    fn one_way_delay_is_half_the_rtt_with_half_the_jitter() {
+        let mut random = RandomStream::new(1, "way", 0);
+        let one_way_ms = |random: &mut RandomStream| {
+            sample_one_way_delay(SimDelay { mean_ms: 10.0, jitter_ms: 4.0 }, random).as_millis()
         };
-        let drawn: Vec<f64> = (0..10_000).map(|_| way(&mut random)).collect();
+        let drawn: Vec<f64> = (0..10_000).map(|_| one_way_ms(&mut random)).collect();
         assert!(drawn.iter().all(|d| (3.0..=7.0).contains(d)));
         assert!((drawn.iter().sum::<f64>() / 1e4 - 5.0).abs() < 0.05);
     }
 
     #[test]
-    fn drift_grows_by_the_minute_and_wavers_by_the_second() {
-        let mut steady = Drifting::new(Drift { per_minute: 1.1, ..Drift::default() }, 1);
-        assert_eq!(steady.factor(Micros::ZERO), 1.0);
-        assert!((steady.factor(Micros::from_secs(120.0)) - 1.21).abs() < 1e-12);
-        let walk = Drift { sigma: 0.01, persistence: 1.0, ..Drift::default() };
-        let mut walk = Drifting::new(walk, 1);
-        let path: Vec<f64> = (0..600).map(|s| walk.factor(Micros(s * 1_000_000))).collect();
+    fn drift_has_a_trend_and_a_random_walk() {
+        let mut steady = DriftProcess::new(
+            ServiceTimeDrift { per_minute: 1.1, ..ServiceTimeDrift::default() },
+            1,
+        );
+        assert_eq!(steady.slowdown_factor_at(Micros::ZERO), 1.0);
+        assert!((steady.slowdown_factor_at(Micros::from_secs(120.0)) - 1.21).abs() < 1e-12);
+        let walk =
+            ServiceTimeDrift { sigma: 0.01, persistence: 1.0, ..ServiceTimeDrift::default() };
+        let mut walk = DriftProcess::new(walk, 1);
+        let path: Vec<f64> =
+            (0..600).map(|s| walk.slowdown_factor_at(Micros(s * 1_000_000))).collect();
         assert!(path.windows(2).all(|p| (p[1] / p[0]).ln().abs() < 0.05) && path[599] != 1.0);
         // Even after a long time, the factor is at most 100.
-        let mut far = Drifting::new(Drift { per_minute: 2.0, ..Drift::default() }, 1);
-        assert!((far.factor(Micros::from_secs(86_400.0)) - 100.0).abs() < 1e-9);
+        let mut far = DriftProcess::new(
+            ServiceTimeDrift { per_minute: 2.0, ..ServiceTimeDrift::default() },
+            1,
+        );
+        assert!((far.slowdown_factor_at(Micros::from_secs(86_400.0)) - 100.0).abs() < 1e-9);
     }
 }

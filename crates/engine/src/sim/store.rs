@@ -6,30 +6,30 @@ use std::hash::{BuildHasherDefault, Hasher};
 use fwit_quantities::units::Micros;
 
 /// Longest value whose text is stored, bytes.
-const TEXT_MAX: usize = 23;
+const MAX_TEXT_BYTES: usize = 23;
 
 /// A value: its size, and its text if that is short.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Value {
+pub struct StoredValue {
     /// Size of the response with it, bytes.
     pub bytes: u32,
     length: u8,
-    text: [u8; TEXT_MAX],
+    text: [u8; MAX_TEXT_BYTES],
 }
 
-impl Value {
+impl StoredValue {
     /// A value with this size and text.
-    pub fn new(bytes: u32, text: &str) -> Value {
-        let mut value = Value { bytes, ..Value::default() };
-        if let Some(place) = value.text.get_mut(..text.len()) {
-            place.copy_from_slice(text.as_bytes());
+    pub fn new(bytes: u32, text: &str) -> StoredValue {
+        let mut value = StoredValue { bytes, ..StoredValue::default() };
+        if let Some(buffer) = value.text.get_mut(..text.len()) {
+            buffer.copy_from_slice(text.as_bytes());
             value.length = text.len() as u8;
         }
         value
     }
 
     /// Its text. `None` if it was too long.
-    pub fn text(&self) -> Option<&str> {
+    pub fn stored_text(&self) -> Option<&str> {
         let text = self.text.get(..usize::from(self.length)).filter(|text| !text.is_empty())?;
         std::str::from_utf8(text).ok()
     }
@@ -37,30 +37,30 @@ impl Value {
 
 /// A key and its last two states.
 #[derive(Clone, Copy, Debug, Default)]
-struct Entry {
+struct StoreEntry {
     /// When the current state was committed.
-    at: Micros,
+    committed_at: Micros,
     /// The current value. `None` if the key does not exist.
-    now: Option<Value>,
-    before: Option<Value>,
+    current: Option<StoredValue>,
+    previous: Option<StoredValue>,
     /// An uncommitted value that the leader already returns, and from when until when.
-    shown: Option<(Value, Micros, Micros)>,
+    uncommitted: Option<(StoredValue, Micros, Micros)>,
 }
 
 /// The committed keys. A follower gets a state later than the leader, by the delay between them.
 #[derive(Debug, Default)]
-pub struct Store {
+pub struct SimKeyValueStore {
     /// By a 64-bit hash of the key and its kind. A collision would only cause a wrong response.
-    entries: HashMap<u64, Entry, BuildHasherDefault<Named>>,
-    counters: HashMap<u64, u64, BuildHasherDefault<Named>>,
+    entries: HashMap<u64, StoreEntry, BuildHasherDefault<PrehashedKeyHasher>>,
+    counters: HashMap<u64, u64, BuildHasherDefault<PrehashedKeyHasher>>,
 }
 
 /// A hasher for names, which are hashes already. The hash table uses the upper bits too, and only
 /// the lower bits of a name are random enough.
 #[derive(Clone, Copy, Debug, Default)]
-struct Named(u64);
+struct PrehashedKeyHasher(u64);
 
-impl Hasher for Named {
+impl Hasher for PrehashedKeyHasher {
     fn finish(&self) -> u64 {
         self.0
     }
@@ -69,51 +69,62 @@ impl Hasher for Named {
         bytes.iter().for_each(|byte| self.write_u64(self.0.rotate_left(8) ^ u64::from(*byte)));
     }
 
-    fn write_u64(&mut self, name: u64) {
-        self.0 = name ^ name.rotate_left(32);
+    fn write_u64(&mut self, key_hash: u64) {
+        self.0 = key_hash ^ key_hash.rotate_left(32);
     }
 }
 
 /// The hash of a key and its kind (values, blobs, …): 64-bit FNV-1a.
-pub fn name(kind: &str, key: &str) -> u64 {
+pub fn hash_key(kind: &str, key: &str) -> u64 {
     kind.bytes().chain([b'/']).chain(key.bytes()).fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| {
         (hash ^ u64::from(byte)).wrapping_mul(0x0000_0100_0000_01b3)
     })
 }
 
-impl Store {
+impl SimKeyValueStore {
     /// Commits a write. `None` is a deletion.
-    pub fn commit(&mut self, name: u64, value: Option<Value>, at: Micros) {
-        let entry = self.entries.entry(name).or_default();
-        *entry = Entry { at, now: value, before: entry.now, shown: entry.shown };
+    pub fn commit_write(&mut self, key_hash: u64, value: Option<StoredValue>, at: Micros) {
+        let entry = self.entries.entry(key_hash).or_default();
+        *entry = StoreEntry {
+            committed_at: at,
+            current: value,
+            previous: entry.current,
+            uncommitted: entry.uncommitted,
+        };
     }
 
     /// Lets the leader return a value before it is committed.
-    pub fn show(&mut self, name: u64, value: Value, from: Micros, until: Micros) {
-        self.entries.entry(name).or_default().shown = Some((value, from, until));
+    pub fn expose_uncommitted(
+        &mut self,
+        key_hash: u64,
+        value: StoredValue,
+        from: Micros,
+        until: Micros,
+    ) {
+        self.entries.entry(key_hash).or_default().uncommitted = Some((value, from, until));
     }
 
     /// The value that the leader returns at a time, committed or not.
-    pub fn read_shown(&self, name: u64, as_of: Micros) -> Option<Value> {
-        let shown = self.entries.get(&name).and_then(|entry| entry.shown);
-        let now = shown.filter(|(_, from, until)| *from <= as_of && as_of < *until);
-        now.map(|(value, ..)| value).or_else(|| self.read(name, as_of))
+    pub fn read_uncommitted(&self, key_hash: u64, as_of: Micros) -> Option<StoredValue> {
+        let uncommitted = self.entries.get(&key_hash).and_then(|entry| entry.uncommitted);
+        let now = uncommitted.filter(|(_, from, until)| *from <= as_of && as_of < *until);
+        now.map(|(value, ..)| value).or_else(|| self.read_committed(key_hash, as_of))
     }
 
     /// Increments a counter by one.
-    pub fn count(&mut self, name: u64) {
-        *self.counters.entry(name).or_default() += 1;
+    pub fn increment_counter(&mut self, key_hash: u64) {
+        *self.counters.entry(key_hash).or_default() += 1;
     }
 
     /// The value of a counter at the leader.
-    pub fn counted(&self, name: u64) -> Option<u64> {
-        self.counters.get(&name).copied()
+    pub fn counter_value(&self, key_hash: u64) -> Option<u64> {
+        self.counters.get(&key_hash).copied()
     }
 
     /// The committed value at a time.
-    pub fn read(&self, name: u64, as_of: Micros) -> Option<Value> {
-        let entry = self.entries.get(&name)?;
-        if as_of >= entry.at { entry.now } else { entry.before }
+    pub fn read_committed(&self, key_hash: u64, as_of: Micros) -> Option<StoredValue> {
+        let entry = self.entries.get(&key_hash)?;
+        if as_of >= entry.committed_at { entry.current } else { entry.previous }
     }
 }
 
@@ -122,18 +133,24 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_state_holds_from_its_commit_on() {
-        let (mut store, key) = (Store::default(), name("value", "k"));
-        assert_ne!(key, name("blob", "k"));
-        let value = Some(Value::new(18, "v"));
-        store.commit(key, value, Micros(100));
-        assert_eq!((store.read(key, Micros(99)), store.read(key, Micros(100))), (None, value));
-        store.commit(key, None, Micros(200));
-        assert_eq!((store.read(key, Micros(150)), store.read(key, Micros(200))), (value, None));
-        let lost = Value::new(18, "lost");
-        store.show(key, lost, Micros(300), Micros(310));
-        let seen = [299, 300, 310].map(|at| store.read_shown(key, Micros(at)));
+    fn value_is_visible_from_its_commit_time() {
+        let (mut store, key) = (SimKeyValueStore::default(), hash_key("value", "k"));
+        assert_ne!(key, hash_key("blob", "k"));
+        let value = Some(StoredValue::new(18, "v"));
+        store.commit_write(key, value, Micros(100));
+        assert_eq!(
+            (store.read_committed(key, Micros(99)), store.read_committed(key, Micros(100))),
+            (None, value)
+        );
+        store.commit_write(key, None, Micros(200));
+        assert_eq!(
+            (store.read_committed(key, Micros(150)), store.read_committed(key, Micros(200))),
+            (value, None)
+        );
+        let lost = StoredValue::new(18, "lost");
+        store.expose_uncommitted(key, lost, Micros(300), Micros(310));
+        let seen = [299, 300, 310].map(|at| store.read_uncommitted(key, Micros(at)));
         assert_eq!(seen, [None, Some(lost), None]);
-        assert_eq!(Value::new(90, &"x".repeat(90)).text(), None);
+        assert_eq!(StoredValue::new(90, &"x".repeat(90)).stored_text(), None);
     }
 }

@@ -1,45 +1,46 @@
 //! Which nodes are up and which one leads, for the whole time of the simulated cluster. This
 //! depends only on the plan's outages and the seed, so it is computed in advance.
 
-use super::service_time::one_way;
+use super::service_time::sample_one_way_delay;
 use fwit_model::plan::SimCluster;
 use fwit_quantities::units::Micros;
-use fwit_stats::random::Stream;
+use fwit_stats::random::RandomStream;
 
 /// The outages and leaders of the cluster.
 #[derive(Debug)]
-pub struct Timeline {
+pub struct OutageTimeline {
     /// The outages of each node, from start to end. They are sorted and don't overlap.
-    down: Vec<Vec<(Micros, Micros)>>,
+    outages: Vec<Vec<(Micros, Micros)>>,
     /// The leaders, each with the start of its time, in order.
     leaders: Vec<(Micros, Option<usize>)>,
 }
 
-impl Timeline {
+impl OutageTimeline {
     /// The timeline of a plan's simulated cluster.
-    pub fn new(sim: &SimCluster, seed: u64) -> Timeline {
+    pub fn new(sim: &SimCluster, seed: u64) -> OutageTimeline {
         let mut down = vec![Vec::new(); sim.nodes.len()];
         for outage in &sim.outages {
-            let place = sim.position(&outage.node).and_then(|i| down.get_mut(i));
-            if let Some(list) = place {
+            let node_outages = sim.node_index(&outage.node).and_then(|i| down.get_mut(i));
+            if let Some(list) = node_outages {
                 let back = outage.back_s.map_or(Micros::MAX, Micros::from_secs);
                 list.push((Micros::from_secs(outage.at_s), back));
             }
         }
-        down.iter_mut().for_each(merge);
-        let first = sim.position(&sim.leader).unwrap_or_default();
-        let mut timeline = Timeline { down, leaders: vec![(Micros::ZERO, Some(first))] };
-        timeline.elect(sim, first, seed);
+        down.iter_mut().for_each(merge_overlapping_outages);
+        let first = sim.node_index(&sim.leader).unwrap_or_default();
+        let mut timeline =
+            OutageTimeline { outages: down, leaders: vec![(Micros::ZERO, Some(first))] };
+        timeline.schedule_elections(sim, first, seed);
         timeline
     }
 
     /// Adds the elections. When the leader crashes or loses its majority, no node leads for a
     /// while. Then a random node of those that are up becomes the leader.
-    fn elect(&mut self, sim: &SimCluster, first: usize, seed: u64) {
-        let nodes = self.down.len();
-        let mut random = Stream::new(seed, "sim election", 0);
+    fn schedule_elections(&mut self, sim: &SimCluster, first: usize, seed: u64) {
+        let nodes = self.outages.len();
+        let mut random = RandomStream::new(seed, "sim election", 0);
         let mut changes: Vec<Micros> =
-            self.down.iter().flatten().flat_map(|(at, back)| [*at, *back]).collect();
+            self.outages.iter().flatten().flat_map(|(at, back)| [*at, *back]).collect();
         changes.retain(|t| *t < Micros::MAX);
         changes.sort_by(Ord::cmp);
         changes.dedup();
@@ -49,7 +50,7 @@ impl Timeline {
             // An election ends after its duration, unless a node changed its state before that.
             if let Some(at) = due.take_if(|at| *at <= change) {
                 let up: Vec<usize> = (0..nodes).filter(|n| self.is_up(*n, at)).collect();
-                leader = up.get(random.below(up.len() as u32) as usize).copied();
+                leader = up.get(random.uniform_below(up.len() as u32) as usize).copied();
                 self.leaders.push((at, leader));
             }
             if change == Micros::MAX {
@@ -64,7 +65,8 @@ impl Timeline {
                 due = None;
             } else if leader.is_none() && due.is_none() {
                 // `one_way` returns half of a delay, but this one is given in full.
-                let wait = one_way(sim.election, &mut random) + one_way(sim.election, &mut random);
+                let wait = sample_one_way_delay(sim.election, &mut random)
+                    + sample_one_way_delay(sim.election, &mut random);
                 due = Some(change + wait);
             }
         }
@@ -72,25 +74,25 @@ impl Timeline {
 
     /// Whether a node is up.
     pub fn is_up(&self, node: usize, at: Micros) -> bool {
-        self.down
+        self.outages
             .get(node)
             .is_some_and(|list| list.iter().all(|(from, to)| at < *from || at >= *to))
     }
 
     /// When the next outage of a node begins after `at`. `Micros::MAX` if there is none.
-    pub fn goes_after(&self, node: usize, at: Micros) -> Micros {
-        let list = self.down.get(node).map_or(&[][..], Vec::as_slice);
+    pub fn next_outage_after(&self, node: usize, at: Micros) -> Micros {
+        let list = self.outages.get(node).map_or(&[][..], Vec::as_slice);
         list.iter().map(|(from, _)| *from).find(|from| *from > at).unwrap_or(Micros::MAX)
     }
 
-    pub fn leader(&self, at: Micros) -> Option<usize> {
+    pub fn leader_at(&self, at: Micros) -> Option<usize> {
         let past = self.leaders.partition_point(|(from, _)| *from <= at);
         self.leaders.get(past.checked_sub(1)?)?.1
     }
 }
 
 /// Sorts outages and joins those that overlap.
-fn merge(list: &mut Vec<(Micros, Micros)>) {
+fn merge_overlapping_outages(list: &mut Vec<(Micros, Micros)>) {
     list.sort_by(Ord::cmp);
     let mut joined: Vec<(Micros, Micros)> = Vec::new();
     for (from, to) in list.drain(..) {
@@ -105,10 +107,10 @@ fn merge(list: &mut Vec<(Micros, Micros)>) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_model::plan::{Delay, Outage, SimNode};
+    use fwit_model::plan::{SimDelay, SimNode, SimOutage};
 
-    fn timeline(outages: &[(&str, f64, Option<f64>)]) -> Timeline {
-        let outage = |(node, at_s, back_s): &(&str, f64, Option<f64>)| Outage {
+    fn timeline_with_outages(outages: &[(&str, f64, Option<f64>)]) -> OutageTimeline {
+        let outage = |(node, at_s, back_s): &(&str, f64, Option<f64>)| SimOutage {
             node: (*node).into(),
             at_s: *at_s,
             back_s: *back_s,
@@ -116,36 +118,46 @@ mod tests {
         let sim = SimCluster {
             nodes: vec![SimNode::default(); 3],
             leader: "n2".into(),
-            election: Delay { mean_ms: 1_000.0, jitter_ms: 0.0 },
+            election: SimDelay { mean_ms: 1_000.0, jitter_ms: 0.0 },
             outages: outages.iter().map(outage).collect(),
             ..SimCluster::default()
         };
-        Timeline::new(&sim, 1)
+        OutageTimeline::new(&sim, 1)
     }
 
-    fn leader(t: &Timeline, s: f64) -> Option<usize> {
-        t.leader(Micros::from_secs(s))
+    fn leader_at_second(t: &OutageTimeline, s: f64) -> Option<usize> {
+        t.leader_at(Micros::from_secs(s))
     }
 
     #[test]
-    fn a_lost_leader_is_followed_after_the_election() {
-        let t = timeline(&[("n2", 10.0, Some(30.0))]);
-        assert_eq!((leader(&t, 0.0), leader(&t, 9.99), leader(&t, 10.5)), (Some(1), Some(1), None));
-        let new = leader(&t, 11.0).unwrap();
-        assert!(new != 1 && leader(&t, 1_000.0) == Some(new));
+    fn new_leader_is_elected_after_leader_crash() {
+        let t = timeline_with_outages(&[("n2", 10.0, Some(30.0))]);
+        assert_eq!(
+            (leader_at_second(&t, 0.0), leader_at_second(&t, 9.99), leader_at_second(&t, 10.5)),
+            (Some(1), Some(1), None)
+        );
+        let new = leader_at_second(&t, 11.0).unwrap();
+        assert!(new != 1 && leader_at_second(&t, 1_000.0) == Some(new));
         assert!(t.is_up(1, Micros::from_secs(9.9)) && !t.is_up(1, Micros::from_secs(20.0)));
         assert!(t.is_up(1, Micros::from_secs(30.0)));
-        assert_eq!(t.goes_after(1, Micros::ZERO), Micros::from_secs(10.0));
-        assert_eq!(t.goes_after(0, Micros::ZERO), Micros::MAX);
+        assert_eq!(t.next_outage_after(1, Micros::ZERO), Micros::from_secs(10.0));
+        assert_eq!(t.next_outage_after(0, Micros::ZERO), Micros::MAX);
     }
 
     #[test]
     fn without_a_majority_no_node_leads() {
-        let t = timeline(&[("n1", 5.0, None), ("n3", 10.0, Some(20.0)), ("n3", 15.0, Some(25.0))]);
-        assert_eq!((leader(&t, 7.0), leader(&t, 10.0), leader(&t, 25.9)), (Some(1), None, None));
-        assert!(matches!(leader(&t, 26.0), Some(1 | 2)));
-        let gone = timeline(&[("n1", 1.0, None), ("n2", 1.0, None)]);
-        assert_eq!((leader(&gone, 0.5), leader(&gone, 1e5)), (Some(1), None));
+        let t = timeline_with_outages(&[
+            ("n1", 5.0, None),
+            ("n3", 10.0, Some(20.0)),
+            ("n3", 15.0, Some(25.0)),
+        ]);
+        assert_eq!(
+            (leader_at_second(&t, 7.0), leader_at_second(&t, 10.0), leader_at_second(&t, 25.9)),
+            (Some(1), None, None)
+        );
+        assert!(matches!(leader_at_second(&t, 26.0), Some(1 | 2)));
+        let gone = timeline_with_outages(&[("n1", 1.0, None), ("n2", 1.0, None)]);
+        assert_eq!((leader_at_second(&gone, 0.5), leader_at_second(&gone, 1e5)), (Some(1), None));
     }
 
     #[test]
@@ -154,10 +166,10 @@ mod tests {
             .map(|seed| {
                 let sim = SimCluster {
                     nodes: vec![SimNode::default(); 3],
-                    outages: vec![Outage { node: "n1".into(), at_s: 1.0, back_s: Some(1.1) }],
+                    outages: vec![SimOutage { node: "n1".into(), at_s: 1.0, back_s: Some(1.1) }],
                     ..SimCluster::default()
                 };
-                Timeline::new(&sim, seed).leader(Micros::from_secs(9.0)).unwrap()
+                OutageTimeline::new(&sim, seed).leader_at(Micros::from_secs(9.0)).unwrap()
             })
             .collect();
         assert!((0..3).all(|n| winners.contains(&n)), "{winners:?}");

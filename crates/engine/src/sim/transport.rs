@@ -10,52 +10,56 @@ use std::pin::pin;
 use std::rc::Rc;
 use std::task::Poll;
 
-use super::ask::{self, Ask, between};
+use super::ask::{self, SimRequest, substring_between};
 use super::clock::VirtualClock;
-use super::cluster::{Body, Cluster, Fate, NO_LEADER};
-use super::event_streams::Inbox;
+use super::cluster::{NO_LEADER_MESSAGE, RequestDisposition, SimClusterState, SimResponseBody};
+use super::event_streams::SubscriberInbox;
 use crate::environment::{
-    Call, Clock, EventStream, NoAnswer, Reply, Room, StreamItem, Transport, Wire,
+    Clock, ConcurrencyLimits, EventStream, StreamItem, TimingAvailability, Transport,
+    TransportError, TransportRequest, TransportResponse,
 };
-use fwit_model::plan::{BaseUrl, SimCluster, sim_index, sim_url};
-use fwit_model::protocol::Stream;
-use fwit_quantities::sample::{HttpVersion, WireTiming};
+use fwit_model::plan::{BaseUrl, SimCluster, sim_node_index, sim_node_url};
+use fwit_model::protocol::EventSubscription;
+use fwit_quantities::sample::{HttpVersion, NetworkTiming};
 use fwit_quantities::units::Micros;
 
 /// Most hops of one request.
-const HOPS_MAX: usize = 5;
+const MAX_HOPS: usize = 5;
 
 /// A simulated cluster and the connections to it. Clones share the cluster, so several runs, in
 /// sequence or in parallel, use the same queues, leader, drift and keys.
 #[derive(Clone, Debug)]
 pub struct SimTransport {
     clock: VirtualClock,
-    inner: Rc<RefCell<Inner>>,
+    inner: Rc<RefCell<SimTransportState>>,
 }
 
 #[derive(Debug)]
-struct Inner {
-    cluster: Cluster,
+struct SimTransportState {
+    cluster: SimClusterState,
     /// When each node's connection was opened, or will be.
     connections: Vec<Option<Micros>>,
 }
 
 /// A hop's connection.
 #[derive(Clone, Copy)]
-struct Connected {
+struct SimConnection {
     /// When the request can be sent.
-    at: Micros,
-    connect: Micros,
-    new: bool,
+    ready_at: Micros,
+    connect_time: Micros,
+    is_new: bool,
 }
 
 impl SimTransport {
     /// A cluster on this clock. The times of its outages and drift count from the clock's zero. The
     /// seed determines all random values.
     pub fn new(sim: &SimCluster, seed: u64, clock: VirtualClock) -> SimTransport {
-        let cluster = Cluster::new(sim, seed);
-        let connections = vec![None; cluster.len()];
-        SimTransport { clock, inner: Rc::new(RefCell::new(Inner { cluster, connections })) }
+        let cluster = SimClusterState::new(sim, seed);
+        let connections = vec![None; cluster.node_count()];
+        SimTransport {
+            clock,
+            inner: Rc::new(RefCell::new(SimTransportState { cluster, connections })),
+        }
     }
 
     /// The cluster's clock.
@@ -64,105 +68,140 @@ impl SimTransport {
     }
 
     /// The current leader.
-    pub fn leader(&self) -> Option<usize> {
-        self.inner.borrow().cluster.timeline.leader(self.clock.now())
+    pub fn current_leader(&self) -> Option<usize> {
+        self.inner.borrow().cluster.timeline.leader_at(self.clock.now())
     }
 
     /// Whether both use the same cluster.
-    pub fn is_same(&self, other: &SimTransport) -> bool {
+    pub fn shares_cluster_with(&self, other: &SimTransport) -> bool {
         Rc::ptr_eq(&self.inner, &other.inner)
     }
 
-    fn is_up(&self, node: usize) -> bool {
+    fn is_node_up(&self, node: usize) -> bool {
         self.inner.borrow().cluster.timeline.is_up(node, self.clock.now())
     }
 
     /// HTTP/2, or HTTP/1.1 if the plan limits the requests in flight.
     fn http_version(&self) -> HttpVersion {
-        match self.inner.borrow().cluster.connections() {
+        match self.inner.borrow().cluster.connection_limit() {
             Some(_) => HttpVersion::Http1,
             None => HttpVersion::Http2,
         }
     }
 
-    fn way(&self, node: usize) -> Micros {
-        self.inner.borrow_mut().cluster.way(node)
+    fn sample_client_delay(&self, node: usize) -> Micros {
+        self.inner.borrow_mut().cluster.sample_client_delay(node)
     }
 
-    async fn until(&self, at: Micros) {
+    async fn sleep_until(&self, at: Micros) {
         self.clock.sleep_until(at).await;
     }
 
     /// The connection to a node. Opens one if necessary.
-    fn connect(&self, node: usize) -> Connected {
+    fn get_or_open_connection(&self, node: usize) -> SimConnection {
         let now = self.clock.now();
         let mut inner = self.inner.borrow_mut();
         let open = inner.connections.get(node).copied().flatten();
         // A crash closes the connection.
-        let open = open.filter(|at| inner.cluster.timeline.goes_after(node, (*at).min(now)) > now);
+        let open =
+            open.filter(|at| inner.cluster.timeline.next_outage_after(node, (*at).min(now)) > now);
         if let Some(at) = open {
-            return Connected { at: at.max(now), connect: Micros::ZERO, new: false };
+            return SimConnection {
+                ready_at: at.max(now),
+                connect_time: Micros::ZERO,
+                is_new: false,
+            };
         }
-        let takes = inner.cluster.way(node) + inner.cluster.way(node);
-        if let Some(place) = inner.connections.get_mut(node) {
-            *place = Some(now + takes);
+        let setup_time =
+            inner.cluster.sample_client_delay(node) + inner.cluster.sample_client_delay(node);
+        if let Some(entry) = inner.connections.get_mut(node) {
+            *entry = Some(now + setup_time);
         }
-        Connected { at: now + takes, connect: takes, new: true }
+        SimConnection { ready_at: now + setup_time, connect_time: setup_time, is_new: true }
     }
 
     /// The error of a node that is down, after a round trip.
-    async fn refused(&self, node: usize) -> NoAnswer {
-        if let Some(place) = self.inner.borrow_mut().connections.get_mut(node) {
-            *place = None;
+    async fn refuse_connection(&self, node: usize) -> TransportError {
+        if let Some(entry) = self.inner.borrow_mut().connections.get_mut(node) {
+            *entry = None;
         }
-        let back = self.way(node);
-        self.until(self.clock.now() + back).await;
-        NoAnswer("Failed to fetch".into())
+        let return_delay = self.sample_client_delay(node);
+        self.sleep_until(self.clock.now() + return_delay).await;
+        TransportError("Failed to fetch".into())
     }
 
-    fn arrive(&self, node: usize, ask: Ask, operation: usize, text: &str, hop: bool) -> Fate {
-        self.inner.borrow_mut().cluster.arrive(node, ask, operation, text, self.clock.now(), hop)
+    fn deliver_request(
+        &self,
+        node: usize,
+        request: SimRequest,
+        operation: usize,
+        text: &str,
+        is_forwarded: bool,
+    ) -> RequestDisposition {
+        self.inner.borrow_mut().cluster.handle_request(
+            node,
+            request,
+            operation,
+            text,
+            self.clock.now(),
+            is_forwarded,
+        )
     }
 
     /// Forwards a request from a node to the leader, and returns what happened to it.
-    async fn forward(
+    async fn forward_to_leader(
         &self,
         node: usize,
         to: usize,
-        ask: Ask,
+        request: SimRequest,
         operation: usize,
         text: &str,
-    ) -> Fate {
-        let there = self.inner.borrow_mut().cluster.link(node, to);
-        self.until(self.clock.now() + there).await;
-        let fate = if self.is_up(to) {
-            self.arrive(to, ask, operation, text, true)
+    ) -> RequestDisposition {
+        let outbound_delay = self.inner.borrow_mut().cluster.sample_link_delay(node, to);
+        self.sleep_until(self.clock.now() + outbound_delay).await;
+        let disposition = if self.is_node_up(to) {
+            self.deliver_request(to, request, operation, text, true)
         } else {
-            Fate::Dies { at: self.clock.now() }
+            RequestDisposition::Crash { at: self.clock.now() }
         };
-        let back = self.inner.borrow_mut().cluster.link(to, node);
-        let failed = Body::Text("Failed to forward request to leader");
-        match fate {
-            Fate::Answer { at, status, body } => Fate::Answer { at: at + back, status, body },
-            // The leader has changed in the meantime.
-            Fate::Redirect { at, .. } | Fate::Forward { at, .. } => {
-                Fate::Answer { at: at + back, status: 503, body: Body::Text(NO_LEADER) }
+        let return_delay = self.inner.borrow_mut().cluster.sample_link_delay(to, node);
+        let failed = SimResponseBody::Text("Failed to forward request to leader");
+        match disposition {
+            RequestDisposition::Respond { at, status, body } => {
+                RequestDisposition::Respond { at: at + return_delay, status, body }
             }
-            Fate::Dies { at } => Fate::Answer { at: at + back, status: 502, body: failed },
+            // The leader has changed in the meantime.
+            RequestDisposition::Redirect { at, .. } | RequestDisposition::Forward { at, .. } => {
+                RequestDisposition::Respond {
+                    at: at + return_delay,
+                    status: 503,
+                    body: SimResponseBody::Text(NO_LEADER_MESSAGE),
+                }
+            }
+            RequestDisposition::Crash { at } => {
+                RequestDisposition::Respond { at: at + return_delay, status: 502, body: failed }
+            }
         }
     }
 
-    fn reply(&self, call: &Call<'_>, node: usize, first: usize, status: u16, body: Body) -> Reply {
-        let mut reply = Reply { status, ..Reply::default() };
+    fn build_response(
+        &self,
+        call: &TransportRequest<'_>,
+        node: usize,
+        first: usize,
+        status: u16,
+        body: SimResponseBody,
+    ) -> TransportResponse {
+        let mut reply = TransportResponse { status, ..TransportResponse::default() };
         let text = match body {
-            Body::Bytes(n) => {
+            SimResponseBody::Bytes(n) => {
                 reply.bytes = u64::from(n);
                 None
             }
-            Body::Value(value) => {
+            SimResponseBody::Value(value) => {
                 reply.bytes = u64::from(value.bytes);
                 if (call.wants_text)(status)
-                    && let Some(text) = value.text()
+                    && let Some(text) = value.stored_text()
                 {
                     let is_blob = call.request.path.starts_with("/db/api/v1/blob/");
                     reply.text = Some(match is_blob {
@@ -172,158 +211,171 @@ impl SimTransport {
                 }
                 None
             }
-            Body::Count(count) => Some(format!("{{\"data\":\"{count}\"}}")),
-            Body::Text(text) => Some(text.to_string()),
-            Body::Limited(wait) => {
+            SimResponseBody::Count(count) => Some(format!("{{\"data\":\"{count}\"}}")),
+            SimResponseBody::Text(text) => Some(text.to_string()),
+            SimResponseBody::RateLimited(wait) => {
                 reply.retry_after = Some(wait);
                 Some("Too Many Requests".to_string())
             }
-            Body::Role => Some(self.role(node)),
+            SimResponseBody::Role => Some(self.status_json(node)),
         };
         if let Some(text) = text {
             reply.bytes = text.len() as u64;
             reply.text = (call.wants_text)(status).then_some(text);
         }
         if node != first {
-            reply.final_url = Some(format!("{}{}", sim_url(node), call.request.path));
-            reply.served_by = Some(self.inner.borrow().cluster.name(node).to_string());
+            reply.final_url = Some(format!("{}{}", sim_node_url(node), call.request.path));
+            reply.served_by = Some(self.inner.borrow().cluster.node_name(node).to_string());
         }
         reply
     }
 
-    fn role(&self, node: usize) -> String {
-        let leader = self.leader();
+    fn status_json(&self, node: usize) -> String {
+        let leader = self.current_leader();
         let role = if leader == Some(node) { "leader" } else { "follower" };
-        let url = leader.map(|l| format!(",\"leader_url\":\"{}\"", sim_url(l))).unwrap_or_default();
+        let url =
+            leader.map(|l| format!(",\"leader_url\":\"{}\"", sim_node_url(l))).unwrap_or_default();
         format!("{{\"status\":\"ok\",\"role\":\"{role}\"{url}}}")
     }
 }
 
 impl Transport for SimTransport {
-    type Events = SimEvents;
+    type Events = SimEventStream;
 
-    async fn send(&self, call: &Call<'_>) -> Result<Reply, NoAnswer> {
-        let first = sim_index(call.base).filter(|i| *i < self.inner.borrow().connections.len());
+    async fn send(&self, call: &TransportRequest<'_>) -> Result<TransportResponse, TransportError> {
+        let first =
+            sim_node_index(call.base).filter(|i| *i < self.inner.borrow().connections.len());
         let Some(first) = first else {
-            return Err(NoAnswer("there is no such simulated node".into()));
+            return Err(TransportError("there is no such simulated node".into()));
         };
-        let (ask, operation) = ask::read(call.request);
+        let (ask, operation) = ask::parse_request(call.request);
         let text = &*call.request.body;
         let mut node = first;
-        for _ in 0..HOPS_MAX {
-            let link = self.connect(node);
-            let there = self.way(node);
-            self.until(link.at + there).await;
+        for _ in 0..MAX_HOPS {
+            let link = self.get_or_open_connection(node);
+            let outbound_delay = self.sample_client_delay(node);
+            self.sleep_until(link.ready_at + outbound_delay).await;
             let arrived = self.clock.now();
-            if !self.is_up(node) {
-                return Err(self.refused(node).await);
+            if !self.is_node_up(node) {
+                return Err(self.refuse_connection(node).await);
             }
-            let mut fate = self.arrive(node, ask, operation, text, false);
-            if let Fate::Forward { at, to } = fate {
-                self.until(at).await;
-                fate = self.forward(node, to, ask, operation, text).await;
+            let mut disposition = self.deliver_request(node, ask, operation, text, false);
+            if let RequestDisposition::Forward { at, to } = disposition {
+                self.sleep_until(at).await;
+                disposition = self.forward_to_leader(node, to, ask, operation, text).await;
             }
-            let back = self.way(node);
-            match fate {
-                Fate::Answer { at, status, body } => {
-                    let mut reply = self.reply(call, node, first, status, body);
-                    self.until(at + back).await;
+            let return_delay = self.sample_client_delay(node);
+            match disposition {
+                RequestDisposition::Respond { at, status, body } => {
+                    let mut reply = self.build_response(call, node, first, status, body);
+                    self.sleep_until(at + return_delay).await;
                     let now = self.clock.now();
-                    reply.wire = Wire::Known(WireTiming {
-                        request_start: link.at,
+                    reply.network_timing = TimingAvailability::Known(NetworkTiming {
+                        request_start: link.ready_at,
                         response_start: None,
                         response_end: now,
-                        connect: link.connect,
-                        new_connection: link.new,
+                        connect: link.connect_time,
+                        new_connection: link.is_new,
                         from_cache: false,
                         server: Some(at.since(arrived)),
                         http_version: self.http_version(),
                     });
                     return Ok(reply);
                 }
-                Fate::Redirect { at, to } => {
-                    self.until(at + back).await;
-                    if !call.follow {
-                        return Ok(Reply { redirect: true, ..Reply::default() });
+                RequestDisposition::Redirect { at, to } => {
+                    self.sleep_until(at + return_delay).await;
+                    if !call.follow_redirects {
+                        return Ok(TransportResponse {
+                            redirect: true,
+                            ..TransportResponse::default()
+                        });
                     }
                     node = to;
                 }
-                Fate::Dies { at } | Fate::Forward { at, .. } => {
-                    self.until(at).await;
-                    return Err(self.refused(node).await);
+                RequestDisposition::Crash { at } | RequestDisposition::Forward { at, .. } => {
+                    self.sleep_until(at).await;
+                    return Err(self.refuse_connection(node).await);
                 }
             }
         }
-        Err(NoAnswer("too many redirects".into()))
+        Err(TransportError("too many redirects".into()))
     }
 
-    fn take_wire(&self) -> Vec<(u64, Option<WireTiming>)> {
+    fn drain_resource_timings(&self) -> Vec<(u64, Option<NetworkTiming>)> {
         Vec::new()
     }
 
-    fn subscribe(&self, base: &BaseUrl, stream: &Stream) -> SimEvents {
-        let node = sim_index(&base.to_string()).unwrap_or(usize::MAX);
-        let inbox = Rc::new(Inbox::new(node, between(&stream.path, "topic=", b'&')));
-        SimEvents { way: self.clone(), node, inbox, since: None }
+    fn subscribe(&self, base: &BaseUrl, stream: &EventSubscription) -> SimEventStream {
+        let node = sim_node_index(&base.to_string()).unwrap_or(usize::MAX);
+        let inbox =
+            Rc::new(SubscriberInbox::new(node, substring_between(&stream.path, "topic=", b'&')));
+        SimEventStream { transport: self.clone(), node, inbox, since: None }
     }
 
-    fn room(&self) -> Room {
-        let address = self.inner.borrow().cluster.connections();
-        address.map_or(Room::UNBOUNDED, |address| Room { address, ..Room::UNBOUNDED })
+    fn concurrency_limits(&self) -> ConcurrencyLimits {
+        let address = self.inner.borrow().cluster.connection_limit();
+        address.map_or(ConcurrencyLimits::UNBOUNDED, |address| ConcurrencyLimits {
+            per_address: address,
+            ..ConcurrencyLimits::UNBOUNDED
+        })
     }
 
-    fn resends(&self) -> bool {
+    fn may_resend_writes(&self) -> bool {
         false
     }
 }
 
 /// An event stream of a simulated node.
 #[derive(Debug)]
-pub struct SimEvents {
-    way: SimTransport,
+pub struct SimEventStream {
+    transport: SimTransport,
     node: usize,
-    inbox: Rc<Inbox>,
+    inbox: Rc<SubscriberInbox>,
     since: Option<Micros>,
 }
 
-impl Drop for SimEvents {
+impl Drop for SimEventStream {
     fn drop(&mut self) {
-        self.way.inner.borrow_mut().cluster.event_streams.close(&self.inbox);
+        self.transport.inner.borrow_mut().cluster.event_streams.remove_stream(&self.inbox);
     }
 }
 
-impl EventStream for SimEvents {
-    async fn next(&mut self) -> Result<StreamItem, NoAnswer> {
-        let clock = &self.way.clock;
+impl EventStream for SimEventStream {
+    async fn next(&mut self) -> Result<StreamItem, TransportError> {
+        let clock = &self.transport.clock;
         let Some(since) = self.since else {
             // One round trip for the connection, and one for the upgrade.
-            let takes = (0..4).map(|_| self.way.way(self.node)).fold(Micros::ZERO, |a, b| a + b);
-            clock.sleep_until(clock.now() + takes).await;
-            if !self.way.is_up(self.node) {
-                return Err(NoAnswer("the event stream was refused".into()));
+            let setup_time = (0..4)
+                .map(|_| self.transport.sample_client_delay(self.node))
+                .fold(Micros::ZERO, |a, b| a + b);
+            clock.sleep_until(clock.now() + setup_time).await;
+            if !self.transport.is_node_up(self.node) {
+                return Err(TransportError("the event stream was refused".into()));
             }
             self.since = Some(clock.now());
-            self.way.inner.borrow_mut().cluster.event_streams.open(&self.inbox);
+            self.transport.inner.borrow_mut().cluster.event_streams.add_stream(&self.inbox);
             return Ok(StreamItem::Open);
         };
-        let breaks = self.way.inner.borrow().cluster.timeline.goes_after(self.node, since);
+        let crashes_at =
+            self.transport.inner.borrow().cluster.timeline.next_outage_after(self.node, since);
         loop {
-            let next = match self.inbox.take(clock.now()) {
+            let next = match self.inbox.pop_arrived_event(clock.now()) {
                 Ok((at, text)) => return Ok(StreamItem::Message(text.to_string(), at)),
-                Err(_) if clock.now() >= breaks => {
-                    return Err(NoAnswer("the event stream broke off".into()));
+                Err(_) if clock.now() >= crashes_at => {
+                    return Err(TransportError("the event stream broke off".into()));
                 }
                 Err(next) => next,
             };
             // Wait until the next event arrives, the node crashes, or another event is sent that
             // arrives earlier.
-            let mut sleep = pin!(clock.sleep_until(next.map_or(breaks, |at| at.min(breaks))));
-            let mut looked = false;
+            let mut sleep =
+                pin!(clock.sleep_until(next.map_or(crashes_at, |at| at.min(crashes_at))));
+            let mut was_polled = false;
             poll_fn(|cx| {
-                if std::mem::replace(&mut looked, true) {
+                if std::mem::replace(&mut was_polled, true) {
                     return Poll::Ready(());
                 }
-                self.inbox.wake(cx.waker());
+                self.inbox.set_waker(cx.waker());
                 sleep.as_mut().poll(cx)
             })
             .await;

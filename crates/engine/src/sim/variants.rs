@@ -6,7 +6,11 @@ use fwit_model::plan::SimCluster;
 
 /// One transport per variant. Variants with the same parameters share a cluster. The others have
 /// their own, with the same seed, so that all have the same drift.
-pub fn transports(variants: &[&SimCluster], seed: u64, clock: &VirtualClock) -> Vec<SimTransport> {
+pub fn transports_for_variants(
+    variants: &[&SimCluster],
+    seed: u64,
+    clock: &VirtualClock,
+) -> Vec<SimTransport> {
     let mut list: Vec<SimTransport> = Vec::with_capacity(variants.len());
     for (i, sim) in variants.iter().enumerate() {
         let same = variants
@@ -22,14 +26,15 @@ pub fn transports(variants: &[&SimCluster], seed: u64, clock: &VirtualClock) -> 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_model::plan::sim_preset;
+    use fwit_model::plan::preset_sim_cluster;
 
     #[test]
-    fn equal_variants_meet_one_cluster() {
-        let (a, mut b) = (sim_preset("drifting").unwrap(), sim_preset("drifting").unwrap());
+    fn equal_variants_share_one_cluster() {
+        let (a, mut b) =
+            (preset_sim_cluster("drifting").unwrap(), preset_sim_cluster("drifting").unwrap());
         b.between.mean_ms *= 2.0;
         let clock = VirtualClock::default();
-        let list = transports(&[&a, &b, &a], 1, &clock);
-        assert!(list[0].is_same(&list[2]) && !list[0].is_same(&list[1]));
+        let list = transports_for_variants(&[&a, &b, &a], 1, &clock);
+        assert!(list[0].shares_cluster_with(&list[2]) && !list[0].shares_cluster_with(&list[1]));
     }
 }

@@ -1,47 +1,49 @@
 //! Requests as the engine records them, spread evenly over a run of ten minutes.
 
 use fwit_engine::recorder::Recorder;
-use fwit_quantities::sample::{Bytes, HttpVersion, Outcome, Sample, WireTiming};
+use fwit_quantities::sample::{
+    BodyBytes, HttpVersion, NetworkTiming, RequestOutcome, RequestSample,
+};
 use fwit_quantities::units::Micros;
-use fwit_stats::random::Stream;
+use fwit_stats::random::RandomStream;
 
 /// Length of the run: ten minutes, as in the default plan.
-const RUN: Micros = Micros(600_000_000);
+const RUN_DURATION: Micros = Micros(600_000_000);
 
 /// A recorder of nine operations, three nodes and 50 clients.
-pub fn recorder() -> Recorder {
+pub fn ten_minute_recorder() -> Recorder {
     let names = |count: u32| (0..count).map(|i| i.to_string()).collect();
-    Recorder::new(names(9), names(3), 50, Micros::ZERO, (Micros::ZERO, RUN))
+    Recorder::new(names(9), names(3), 50, Micros::ZERO, (Micros::ZERO, RUN_DURATION))
 }
 
 /// Records this many random requests.
-pub fn record(recorder: &mut Recorder, dice: &mut Stream, samples: u64) {
+pub fn record_random_requests(recorder: &mut Recorder, rng: &mut RandomStream, samples: u64) {
     for n in 0..samples {
-        let due = Micros(n * RUN.0 / samples);
-        let roll = dice.bits();
+        let due = Micros(n * RUN_DURATION.0 / samples);
+        let roll = rng.next_u64();
         let (node, op, client) = ((roll % 3) as u16, (roll / 3 % 9) as u8, (roll / 27 % 50) as u32);
         // 1 to 8.2 ms.
         let service = Micros(1_000 << (roll >> 60 & 3) | roll >> 32 & 0xfff);
         let issued = due + Micros(roll >> 20 & 0xff);
-        recorder.wait_begins(due);
-        recorder.wait_ends(issued);
-        recorder.issued(op, node, issued);
-        let sample = Sample {
+        recorder.record_wait_start(due);
+        recorder.record_wait_end(issued);
+        recorder.record_issued(op, node, issued);
+        let sample = RequestSample {
             client,
             op,
-            asked: node,
-            answered: Some(node),
+            first_node: node,
+            responding_node: Some(node),
             redirected: false,
             due,
             issued,
             sent: issued,
             redirect: Micros::ZERO,
             done: issued + service,
-            outcome: Outcome::Ok,
-            bytes: Bytes { sent: 18, received: 120 },
+            outcome: RequestOutcome::Ok,
+            bytes: BodyBytes { sent: 18, received: 120 },
         };
-        recorder.ended(sample, Some(node), None, Some(n));
-        let wire = WireTiming {
+        recorder.record_ended(sample, Some(node), None, Some(n));
+        let wire = NetworkTiming {
             request_start: issued + Micros(200),
             response_start: Some(issued + service - Micros(150)),
             response_end: issued + service - Micros(100),
@@ -51,13 +53,13 @@ pub fn record(recorder: &mut Recorder, dice: &mut Stream, samples: u64) {
             server: Some(service - Micros(500)),
             http_version: HttpVersion::Http1,
         };
-        recorder.wire(n, Some(&wire));
+        recorder.record_network_timing(n, Some(&wire));
     }
 }
 
 /// Resident memory of this process, bytes.
 #[cfg(target_os = "linux")]
-pub fn memory() -> u64 {
+pub fn resident_memory_bytes() -> u64 {
     let statm = std::fs::read_to_string("/proc/self/statm").unwrap_or_default();
     let pages = statm.split(' ').nth(1).and_then(|pages| pages.parse::<u64>().ok());
     pages.unwrap_or_default() * 4_096

@@ -1,14 +1,14 @@
 //! The parts of a plan that its k6 script leaves out or does differently.
 
-use fwit_model::plan::{Arrivals, Model, Plan};
+use fwit_model::plan::{ArrivalDistribution, LoadModel, Plan};
 
 use super::options;
 
 /// The parts of a plan that its script leaves out or does differently: sentences for users. Those
 /// that are specific to this plan come first.
-pub fn left_out(plan: &Plan) -> Vec<String> {
+pub fn describe_limitations(plan: &Plan) -> Vec<String> {
     let mut list = Vec::new();
-    let mut add = |there: bool, text: String| list.extend(there.then_some(text));
+    let mut add = |applies: bool, text: String| list.extend(applies.then_some(text));
     add(
         plan.subscribers > 0,
         format!(
@@ -25,8 +25,8 @@ pub fn left_out(plan: &Plan) -> Vec<String> {
     let faults: Vec<String> = plan.chaos.iter().map(|c| format!("“{}”", c.text)).collect();
     add(!faults.is_empty(), format!("Faults: {} must be caused by hand.", faults.join(", ")));
     for threshold in &plan.thresholds {
-        match options::threshold_entry(threshold, &plan.load) {
-            Err(why) => add(true, format!("The threshold “{}”: {why}.", threshold.text)),
+        match options::convert_threshold(threshold, &plan.load) {
+            Err(reason) => add(true, format!("The threshold “{}”: {reason}.", threshold.text)),
             Ok(_) => add(
                 threshold.abort,
                 format!(
@@ -37,16 +37,16 @@ pub fn left_out(plan: &Plan) -> Vec<String> {
             ),
         }
     }
-    if let Model::Open { arrivals, .. } = plan.load.model {
+    if let LoadModel::Open { arrivals, .. } = plan.load.model {
         add(
-            arrivals == Arrivals::Poisson,
+            arrivals == ArrivalDistribution::Poisson,
             "Poisson arrivals: k6 spaces requests evenly, which is easier for a cluster.".into(),
         );
-        let (_, most) = options::users(&plan.load);
+        let (_, max_users) = options::preallocated_and_max_vus(&plan.load);
         add(
             true,
             format!(
-                "The queue: a request that is due takes a virtual user at once, {most} at most. \
+                "The queue: a request that is due takes a virtual user at once, {max_users} at most. \
                  What is due beyond is dropped (dropped_iterations)."
             ),
         );

@@ -20,31 +20,31 @@ mod protocol;
 use fwit_model::json;
 use fwit_model::plan::{Plan, wire};
 
-pub use left_out::left_out;
+pub use left_out::describe_limitations;
 
 /// The parts of the script that are the same for all plans: one for users and nodes, one that
 /// interprets the protocol.
-const SCRIPT: &str = include_str!("script.js");
-const PROTOCOL: &str = include_str!("protocol.js");
+const SCRIPT_TEMPLATE: &str = include_str!("script.js");
+const PROTOCOL_INTERPRETER: &str = include_str!("protocol.js");
 /// The position of plan, protocol and options in the script.
-const PLACE: &str = "/* plan, protocol and options */\n";
+const DATA_PLACEHOLDER: &str = "/* plan, protocol and options */\n";
 /// Largest integer that JavaScript can represent exactly.
-const SEED_MAX: u64 = (1 << 53) - 1;
+const MAX_SEED: u64 = (1 << 53) - 1;
 
 /// A plan as a k6 script.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Script {
+pub struct K6Script {
     /// The name of its file, made from the plan's name: `….k6.js`.
     pub name: String,
     /// The script.
     pub text: String,
     /// What it leaves out of the plan or does differently: sentences for users.
-    pub left_out: Vec<String>,
+    pub limitations: Vec<String>,
 }
 
 /// Why a plan can't be exported as a k6 script.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum K6Error {
+pub enum K6ExportError {
     /// The cluster is simulated, so k6 can't send requests to it.
     #[error(
         "A simulated cluster is a part of fwit, and k6 can't reach it: choose the protocol and the \
@@ -54,29 +54,30 @@ pub enum K6Error {
 }
 
 /// The k6 script of a plan.
-pub fn script(plan: &Plan) -> Result<Script, K6Error> {
+pub fn export_k6_script(plan: &Plan) -> Result<K6Script, K6ExportError> {
     if plan.cluster.sim.is_some() {
-        return Err(K6Error::Simulated);
+        return Err(K6ExportError::Simulated);
     }
-    let left_out = left_out(plan);
-    let mut file = wire::to_file(plan);
-    file.seed &= SEED_MAX;
+    let limitations = describe_limitations(plan);
+    let mut file = wire::to_plan_file(plan);
+    file.seed &= MAX_SEED;
     let data = format!(
         "// The plan, as fwit's files have it.\nconst PLAN = {};\n\n\
          // What its nodes speak (docs/dialects.md of fwit).\nconst PROTOCOL = {};\n\n\
          export const options = {};\n",
-        json::pretty(&file),
-        json::pretty(&protocol::explicit(plan.cluster.protocol.file())),
-        json::pretty(&options::options(plan)),
+        json::to_pretty_string(&file),
+        json::to_pretty_string(&protocol::normalize_protocol(plan.cluster.protocol.source_file())),
+        json::to_pretty_string(&options::build_k6_options(plan)),
     );
-    let name = file_name(&plan.name);
-    let script = SCRIPT.replacen(PLACE, &data, 1);
-    let text = format!("{}\n{script}\n{PROTOCOL}", head(plan, &name, &left_out));
-    Ok(Script { name, text, left_out })
+    let name = script_file_name(&plan.name);
+    let script = SCRIPT_TEMPLATE.replacen(DATA_PLACEHOLDER, &data, 1);
+    let text =
+        format!("{}\n{script}\n{PROTOCOL_INTERPRETER}", header_comment(plan, &name, &limitations));
+    Ok(K6Script { name, text, limitations })
 }
 
 /// The comment at the top of the script.
-fn head(plan: &Plan, file: &str, left_out: &[String]) -> String {
+fn header_comment(plan: &Plan, file: &str, limitations: &[String]) -> String {
     let mut lines = vec![
         format!("“{}”: a plan of fwit as a k6 script.", plan.name),
         String::new(),
@@ -84,27 +85,28 @@ fn head(plan: &Plan, file: &str, left_out: &[String]) -> String {
         String::new(),
         "Open results.json.gz in fwit, or fwit-k6-summary.json, which it writes at its end.".into(),
     ];
-    if plan.cluster.protocol.file().auth.is_some() {
+    if plan.cluster.protocol.source_file().auth.is_some() {
         lines.push("An API key is taken from the environment: k6 run -e FWIT_API_KEY=…".into());
     }
     lines.push(String::new());
     lines.push("k6 does not do all that fwit does:".into());
-    lines.extend(left_out.iter().map(|text| format!("- {text}")));
+    lines.extend(limitations.iter().map(|text| format!("- {text}")));
     // A plan's name must not end the comment.
     let comment = |line: String| {
-        let line: String = line.chars().map(|c| if is_break(c) { ' ' } else { c }).collect();
+        let line: String =
+            line.chars().map(|c| if is_js_line_terminator(c) { ' ' } else { c }).collect();
         format!("// {line}").trim_end().to_string() + "\n"
     };
     lines.into_iter().map(comment).collect()
 }
 
 /// Whether a character ends a line in JavaScript, or might do so.
-fn is_break(c: char) -> bool {
+fn is_js_line_terminator(c: char) -> bool {
     c.is_control() || matches!(c, '\u{2028}' | '\u{2029}')
 }
 
-fn file_name(plan: &str) -> String {
-    let name = fwit_present::library::file_name(plan, "");
+fn script_file_name(plan: &str) -> String {
+    let name = fwit_present::library::run_file_name(plan, "");
     let name = name.trim_end_matches(".fwit.json").trim_end_matches('-');
     format!("{}.k6.js", if name.is_empty() { "plan" } else { name })
 }

@@ -3,82 +3,85 @@
 //!
 //! Tests: over the fixtures of both.
 
-use fwit_model::protocol::Kind;
+use fwit_model::protocol::OperationKind;
 
-use super::column;
-use super::skipped::another_run;
-use crate::draft::{Draft, Sample, outcome_of};
+use super::find_column;
+use super::skipped::warn_about_ignored_run;
+use crate::draft::{RequestSample, RunDraft, outcome_from_status};
 use crate::error::ImportError;
-use crate::input::Input;
-use crate::units::from_s;
+use crate::input::ImportInput;
+use crate::units::secs_to_micros;
 
 /// Names of the columns that are read.
-pub(super) struct Names {
+pub(super) struct ResponseColumns {
     /// Time since the start of the test; may be missing.
     pub began: &'static str,
-    pub took: &'static str,
+    pub latency: &'static str,
     pub status: &'static str,
 }
 
 /// Result of [`read`].
-pub(super) struct Read {
+pub(super) struct ResponseCsvStats {
     /// Number of requests.
     pub rows: u64,
     /// Whether the last line lacks columns.
-    pub cut_off: bool,
+    pub is_truncated: bool,
 }
 
 /// Reads the rows below a header. `None` if the header lacks a column. Lines without a time, or
 /// with an unlikely status, go to `left_out`.
-pub(super) fn read(
-    input: &mut Input<'_>,
-    draft: &mut Draft,
-    names: &Names,
-    mut left_out: impl FnMut(&mut Draft, u64),
-) -> Result<Option<Read>, ImportError> {
-    let header = input.line()?.unwrap_or_default().into_owned();
+pub(super) fn parse_response_rows(
+    input: &mut ImportInput<'_>,
+    draft: &mut RunDraft,
+    names: &ResponseColumns,
+    mut on_skipped: impl FnMut(&mut RunDraft, u64),
+) -> Result<Option<ResponseCsvStats>, ImportError> {
+    let header = input.next_line()?.unwrap_or_default().into_owned();
     let titles: Vec<String> = header.split(',').map(ToString::to_string).collect();
     let columns = titles.len();
-    let (Some(took), Some(status)) = (column(&titles, names.took), column(&titles, names.status))
+    let (Some(latency_column), Some(status)) =
+        (find_column(&titles, names.latency), find_column(&titles, names.status))
     else {
         return Ok(None);
     };
-    let start = column(&titles, names.began);
-    let mut read = Read { rows: 0, cut_off: false };
+    let start = find_column(&titles, names.began);
+    let mut stats = ResponseCsvStats { rows: 0, is_truncated: false };
     loop {
         let line = input.line_number() + 1;
-        let Some(text) = input.line()? else { break };
+        let Some(text) = input.next_line()? else { break };
         if text.is_empty() {
             continue;
         }
         if text == header {
-            another_run(draft, line);
+            warn_about_ignored_run(draft, line);
             break;
         }
         let row: Vec<&str> = text.split(',').take(columns).map(str::trim).collect();
         let number = |at: usize| row.get(at).and_then(|text| text.parse::<f64>().ok());
-        read.cut_off = row.len() < columns;
+        stats.is_truncated = row.len() < columns;
         let status = row.get(status).and_then(|s| s.parse::<u16>().ok());
         // Sums that somebody added have no such status.
         let status = status.filter(|s| (100..=999).contains(s));
-        let (Some(latency_us), Some(status)) = (number(took).and_then(from_s), status) else {
-            left_out(draft, line);
+        let (Some(latency_us), Some(status)) =
+            (number(latency_column).and_then(secs_to_micros), status)
+        else {
+            on_skipped(draft, line);
             continue;
         };
-        read.rows += 1;
+        stats.rows += 1;
         let began = start.and_then(number).filter(|s| (-1e6..1e6).contains(s));
-        draft.sample(&Sample {
+        draft.add_sample(&RequestSample {
             op: "request",
-            kind: Kind::Read,
+            kind: OperationKind::Read,
             url: "",
             began_us: began.map(|s| (s * 1e6) as i64),
             latency_us: Some(latency_us),
-            outcome: outcome_of(status),
+            outcome: outcome_from_status(status),
             redirected: (300..400).contains(&status),
             client: None,
             status,
             error: "",
         });
     }
-    Ok(Some(read))
+    Ok(Some(stats))
 }

@@ -10,46 +10,54 @@
 
 use std::collections::BTreeMap;
 
-use fwit_model::protocol::Kind;
-use fwit_run::source::{Carries, Correction};
+use fwit_model::protocol::OperationKind;
+use fwit_run::source::{LatencyDetail, OmissionCorrection};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::figures::{self, ENTRIES_MAX, Given};
-use super::{Importer, Layout};
-use crate::draft::{About, Draft, outcome_of};
+use super::figures::{self, MAX_LIST_ENTRIES, ReportedLatency};
+use super::{Importer, RecordLayout};
+use crate::draft::{RunDraft, SourceInfo, outcome_from_status};
 use crate::error::ImportError;
-use crate::input::Input;
+use crate::input::ImportInput;
 
 /// The importer.
-pub const REPORT: Importer =
-    Importer { tool: "Artillery", form: "report", layout: Layout::Whole, recognizes, read };
+pub const REPORT_IMPORTER: Importer = Importer {
+    tool: "Artillery",
+    format: "report",
+    layout: RecordLayout::Whole,
+    recognizes: is_artillery_report,
+    read: parse_artillery_report,
+};
 
-const FORM: &str = "Artillery report";
-const ENDPOINT: &str = "plugins.metrics-by-endpoint.";
-const TIMES: &str = "plugins.metrics-by-endpoint.response_time.";
+const FORMAT_NAME: &str = "Artillery report";
+const ENDPOINT_PREFIX: &str = "plugins.metrics-by-endpoint.";
+const ENDPOINT_LATENCY_PREFIX: &str = "plugins.metrics-by-endpoint.response_time.";
 /// Length of a period that does not state its length, ms.
 const PERIOD_MS: i64 = 10_000;
 
-fn recognizes(head: &[u8]) -> bool {
+fn is_artillery_report(head: &[u8]) -> bool {
     let keys = ["\"aggregate\"", "\"counters\"", "\"firstCounterAt\""];
-    figures::has_all(head, &keys)
-        || figures::has_all(head, &["\"aggregate\"", "\"counters\"", "\"vusers.created\""])
+    figures::is_json_object_containing(head, &keys)
+        || figures::is_json_object_containing(
+            head,
+            &["\"aggregate\"", "\"counters\"", "\"vusers.created\""],
+        )
 }
 
 #[derive(Deserialize)]
-struct File {
-    aggregate: Period,
+struct ArtilleryReport {
+    aggregate: PeriodMetrics,
     #[serde(default)]
-    intermediate: Vec<Period>,
+    intermediate: Vec<PeriodMetrics>,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct Period {
+struct PeriodMetrics {
     counters: BTreeMap<String, Value>,
-    summaries: BTreeMap<String, Times>,
-    histograms: BTreeMap<String, Times>,
+    summaries: BTreeMap<String, LatencySummary>,
+    histograms: BTreeMap<String, LatencySummary>,
     #[serde(rename = "firstMetricAt")]
     first: Value,
     #[serde(rename = "lastMetricAt")]
@@ -58,7 +66,7 @@ struct Period {
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct Times {
+struct LatencySummary {
     min: Value,
     max: Value,
     count: Value,
@@ -74,16 +82,16 @@ struct Times {
 
 /// How the requests of an endpoint, or all requests, ended: counts by status and by error.
 #[derive(Default)]
-struct Ends {
+struct OutcomeCounts {
     codes: BTreeMap<u16, u64>,
     errors: BTreeMap<String, u64>,
 }
 
-impl Period {
+impl PeriodMetrics {
     /// Early releases of version 2 have longer names: `engine.http.requests`,
     /// `core.vusers.created.total`.
-    fn rename(&mut self) {
-        fn all<T>(named: &mut BTreeMap<String, T>) {
+    fn normalize_metric_names(&mut self) {
+        fn shorten_keys<T>(named: &mut BTreeMap<String, T>) {
             let plain = |name: String| {
                 let short = name.strip_prefix("engine.").or_else(|| name.strip_prefix("core."));
                 let short =
@@ -92,32 +100,32 @@ impl Period {
             };
             *named = std::mem::take(named).into_iter().map(|(n, v)| (plain(n), v)).collect();
         }
-        all(&mut self.counters);
-        all(&mut self.summaries);
-        all(&mut self.histograms);
+        shorten_keys(&mut self.counters);
+        shorten_keys(&mut self.summaries);
+        shorten_keys(&mut self.histograms);
     }
 
-    fn count(&self, name: &str) -> u64 {
-        self.counters.get(name).and_then(figures::count).unwrap_or_default()
+    fn counter(&self, name: &str) -> u64 {
+        self.counters.get(name).and_then(figures::parse_count).unwrap_or_default()
     }
 
-    fn times(&self, name: &str) -> Option<&Times> {
+    fn latency_summary(&self, name: &str) -> Option<&LatencySummary> {
         self.summaries.get(name).or_else(|| self.histograms.get(name))
     }
 
     /// Counters `BEFORE…codes.200` and `BEFORE…errors.ECONNREFUSED`, grouped by the part in the
     /// middle.
-    fn ends(&self, before: &str) -> BTreeMap<&str, Ends> {
-        let mut all: BTreeMap<&str, Ends> = BTreeMap::new();
+    fn outcomes_by_endpoint(&self, prefix: &str) -> BTreeMap<&str, OutcomeCounts> {
+        let mut all: BTreeMap<&str, OutcomeCounts> = BTreeMap::new();
         for (name, n) in &self.counters {
-            let Some(rest) = name.strip_prefix(before) else { continue };
-            let Some(n) = figures::count(n).filter(|n| *n > 0) else { continue };
+            let Some(rest) = name.strip_prefix(prefix) else { continue };
+            let Some(n) = figures::parse_count(n).filter(|n| *n > 0) else { continue };
             if let Some((endpoint, code)) = rest.rsplit_once("codes.") {
                 if let Ok(code) = code.parse::<u16>() {
                     *all.entry(endpoint).or_default().codes.entry(code).or_default() += n;
                 }
             } else if let Some((endpoint, text)) = rest.split_once("errors.") {
-                let text = crate::error::clip(text);
+                let text = crate::error::truncate_to_line(text);
                 *all.entry(endpoint).or_default().errors.entry(text).or_default() += n;
             }
         }
@@ -125,90 +133,97 @@ impl Period {
     }
 }
 
-fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
-    let mut file: File = figures::document(FORM, &input.text()?)?;
-    std::iter::once(&mut file.aggregate).chain(&mut file.intermediate).for_each(Period::rename);
-    let mut draft = Draft::new(About {
+fn parse_artillery_report(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
+    let mut file: ArtilleryReport =
+        figures::parse_json_document(FORMAT_NAME, &input.read_remaining_text()?)?;
+    std::iter::once(&mut file.aggregate)
+        .chain(&mut file.intermediate)
+        .for_each(PeriodMetrics::normalize_metric_names);
+    let mut draft = RunDraft::new(SourceInfo {
         tool: "Artillery",
-        form: "report",
+        format: "report",
         unit: "ms",
-        carries: Carries::Percentiles,
-        corrected: Correction::Uncorrected,
+        carries: LatencyDetail::Percentiles,
+        corrected: OmissionCorrection::Uncorrected,
         latency: "from sending a request to the first byte of its answer; answers of any status, \
                   each hop of a redirect by itself",
     });
     let all = &file.aggregate;
-    if all.count("http.requests") == 0 && all.count("http.responses") == 0 {
-        return Err(ImportError::empty(FORM, "it counts no HTTP requests"));
+    if all.counter("http.requests") == 0 && all.counter("http.responses") == 0 {
+        return Err(ImportError::no_requests(FORMAT_NAME, "it counts no HTTP requests"));
     }
-    let whole = ms(&all.first).zip(ms(&all.last)).filter(|(first, last)| first <= last);
-    if let Some((first, last)) = whole {
-        draft.spans(first * 1_000, last * 1_000);
+    let run_range = parse_timestamp_ms(&all.first)
+        .zip(parse_timestamp_ms(&all.last))
+        .filter(|(first, last)| first <= last);
+    if let Some((first, last)) = run_range {
+        draft.extend_time_range(first * 1_000, last * 1_000);
         draft.duration_s = Some(((last - first) as f64 / 1e3).max(0.001));
     }
-    counts(&mut draft, all);
-    if let Some(times) = all.times("http.response_time") {
-        times.given().all(&mut draft);
+    add_request_counts(&mut draft, all);
+    if let Some(times) = all.latency_summary("http.response_time") {
+        times.to_reported_latency().add_for_whole_run(&mut draft);
     }
-    let created = all.count("vusers.created");
-    draft.facts.push(("virtual users".into(), created.to_string()));
-    periods(&mut draft, &file.intermediate, whole);
+    let created = all.counter("vusers.created");
+    draft.environment.push(("virtual users".into(), created.to_string()));
+    add_period_series(&mut draft, &file.intermediate, run_range);
     draft.warn("Artillery does not say methods: all its requests count as reads.");
     Ok(vec![draft])
 }
 
 /// Wall-clock time in ms, if it is between 1970 and 2201.
-fn ms(value: &Value) -> Option<i64> {
-    figures::number(value).filter(|ms| (0.0..7.3e12).contains(ms)).map(|ms| ms as i64)
+fn parse_timestamp_ms(value: &Value) -> Option<i64> {
+    figures::parse_finite_number(value).filter(|ms| (0.0..7.3e12).contains(ms)).map(|ms| ms as i64)
 }
 
 /// Counts requests by endpoint, and those that belong to no endpoint.
-fn counts(draft: &mut Draft, all: &Period) {
-    let mut rest = all.ends("").remove("http.").unwrap_or_default();
-    rest.errors = all.ends("").remove("").unwrap_or_default().errors;
-    let answered = rest.codes.values().sum::<u64>();
+fn add_request_counts(draft: &mut RunDraft, all: &PeriodMetrics) {
+    let mut rest = all.outcomes_by_endpoint("").remove("http.").unwrap_or_default();
+    rest.errors = all.outcomes_by_endpoint("").remove("").unwrap_or_default().errors;
+    let responses = rest.codes.values().sum::<u64>();
     // Requests without an answer. Their number may be lower than that of errors, because errors of
     // scenarios are counted too.
-    let requests = all.count("http.requests").max(answered);
-    let mut open = requests - answered;
-    for (endpoint, ends) in all.ends(ENDPOINT).iter().take(ENTRIES_MAX) {
+    let requests = all.counter("http.requests").max(responses);
+    let mut unanswered = requests - responses;
+    for (endpoint, outcomes) in
+        all.outcomes_by_endpoint(ENDPOINT_PREFIX).iter().take(MAX_LIST_ENTRIES)
+    {
         let name = endpoint.strip_suffix('.').unwrap_or(endpoint);
-        let place = draft.place(name, Kind::Read, "");
-        for (code, n) in &ends.codes {
+        let op_node = draft.op_node_index(name, OperationKind::Read, "");
+        for (code, n) in &outcomes.codes {
             let left = rest.codes.entry(*code).or_default();
             let n = (*n).min(*left);
             *left -= n;
-            figures::status_count(draft, place, *code, n);
+            figures::add_status_count(draft, op_node, *code, n);
         }
-        for (text, n) in &ends.errors {
+        for (text, n) in &outcomes.errors {
             let left = rest.errors.entry(text.clone()).or_default();
-            let n = (*n).min(*left).min(open);
-            (*left, open) = (*left - n, open - n);
-            figures::failures(draft, place, text, n);
+            let n = (*n).min(*left).min(unanswered);
+            (*left, unanswered) = (*left - n, unanswered - n);
+            figures::add_transport_failures(draft, op_node, text, n);
         }
-        if let Some(times) = all.times(&format!("{TIMES}{name}")) {
-            times.given().op(draft, place);
+        if let Some(times) = all.latency_summary(&format!("{ENDPOINT_LATENCY_PREFIX}{name}")) {
+            times.to_reported_latency().add_for_operation(draft, op_node);
         }
     }
     rest.codes.retain(|_, n| *n > 0);
     rest.errors.retain(|_, n| *n > 0);
-    if rest.codes.is_empty() && open == 0 && rest.errors.is_empty() {
+    if rest.codes.is_empty() && unanswered == 0 && rest.errors.is_empty() {
         return;
     }
-    let hops = open == 0 && rest.codes.keys().all(|code| (300..400).contains(code));
+    let hops = unanswered == 0 && rest.codes.keys().all(|code| (300..400).contains(code));
     let name = if hops { "redirects" } else { "other requests" };
-    let place = draft.place(name, Kind::Read, "");
+    let op_node = draft.op_node_index(name, OperationKind::Read, "");
     for (code, n) in &rest.codes {
-        figures::status_count(draft, place, *code, *n);
+        figures::add_status_count(draft, op_node, *code, *n);
     }
     let mut scenarios = 0_u64;
     for (text, n) in &rest.errors {
-        let of_requests = (*n).min(open);
-        open -= of_requests;
+        let of_requests = (*n).min(unanswered);
+        unanswered -= of_requests;
         scenarios = scenarios.saturating_add(*n - of_requests);
-        figures::failures(draft, place, text, of_requests);
+        figures::add_transport_failures(draft, op_node, text, of_requests);
     }
-    figures::failures(draft, place, "no answer", open);
+    figures::add_transport_failures(draft, op_node, "no answer", unanswered);
     if scenarios > 0 {
         draft.warn(format!(
             "Artillery counts {scenarios} errors of scenarios that are no request without an \
@@ -217,66 +232,72 @@ fn counts(draft: &mut Draft, all: &Period) {
     }
 }
 
-impl Times {
-    fn given(&self) -> Given {
-        let half = if self.p50.is_null() { &self.median } else { &self.p50 };
+impl LatencySummary {
+    fn to_reported_latency(&self) -> ReportedLatency {
+        let p50 = if self.p50.is_null() { &self.median } else { &self.p50 };
         let list = [
             (0.0, &self.min),
-            (50.0, half),
+            (50.0, p50),
             (75.0, &self.p75),
             (90.0, &self.p90),
             (95.0, &self.p95),
             (99.0, &self.p99),
             (99.9, &self.p999),
         ];
-        let percentile = |(p, value)| Some((p, figures::time(value, 1e3)?));
-        Given {
-            count: figures::count(&self.count).unwrap_or_default(),
-            mean_us: figures::exact(&self.mean, 1e3),
-            max_us: figures::time(&self.max, 1e3),
-            percent: list.into_iter().filter_map(percentile).collect(),
-            ..Given::default()
+        let percentile = |(p, value)| Some((p, figures::parse_rounded_latency_us(value, 1e3)?));
+        ReportedLatency {
+            count: figures::parse_count(&self.count).unwrap_or_default(),
+            mean_us: figures::parse_latency_us(&self.mean, 1e3),
+            max_us: figures::parse_rounded_latency_us(&self.max, 1e3),
+            percentiles: list.into_iter().filter_map(percentile).collect(),
+            ..ReportedLatency::default()
         }
     }
 }
 
 /// Fills the seconds from the periods: spreads the counts of a period over the seconds in which it
 /// has metrics.
-fn periods(draft: &mut Draft, periods: &[Period], whole: Option<(i64, i64)>) {
+fn add_period_series(
+    draft: &mut RunDraft,
+    periods: &[PeriodMetrics],
+    run_range: Option<(i64, i64)>,
+) {
     if periods.is_empty() {
         return;
     }
-    let op = ("all requests", Kind::Read);
+    let op = ("all requests", OperationKind::Read);
     for period in periods {
-        let (Some(first), Some(last)) = (ms(&period.first), ms(&period.last)) else {
+        let (Some(first), Some(last)) =
+            (parse_timestamp_ms(&period.first), parse_timestamp_ms(&period.last))
+        else {
             draft.warn("Periods without a time were left out.");
             continue;
         };
-        if whole.is_some_and(|(from, to)| first < from || last > to || first > last) {
+        if run_range.is_some_and(|(from, to)| first < from || last > to || first > last) {
             draft.warn("Periods outside of the run were left out.");
             continue;
         }
         let seconds = (last.min(first + 6 * PERIOD_MS) - first).max(0) / 1_000 + 1;
         let mut sums = [0_u64; 2];
-        let ends = period.ends("").remove("http.").unwrap_or_default();
-        for (code, n) in ends.codes {
-            let at = usize::from(outcome_of(code).is_error());
+        let outcomes = period.outcomes_by_endpoint("").remove("http.").unwrap_or_default();
+        for (code, n) in outcomes.codes {
+            let at = usize::from(outcome_from_status(code).is_error());
             sums[at] = sums[at].saturating_add(n);
         }
-        let missing = period.count("http.requests").saturating_sub(sums[0] + sums[1]);
+        let missing = period.counter("http.requests").saturating_sub(sums[0] + sums[1]);
         sums[1] += missing;
-        let times = period.times("http.response_time");
-        let half = times.and_then(|t| figures::time(&t.median, 1e3));
-        let high = times.and_then(|t| figures::time(&t.p99, 1e3));
+        let times = period.latency_summary("http.response_time");
+        let p50 = times.and_then(|t| figures::parse_rounded_latency_us(&t.median, 1e3));
+        let p99 = times.and_then(|t| figures::parse_rounded_latency_us(&t.p99, 1e3));
         for i in 0..seconds {
             let began_us = (first + i * 1_000) * 1_000;
             let part = |sum: u64| {
                 let upto = |i: i64| i128::from(sum) * i128::from(i) / i128::from(seconds);
                 u64::try_from(upto(i + 1) - upto(i)).unwrap_or_default()
             };
-            draft.second_sums(began_us, op, part(sums[0]), part(sums[1]), None);
-            if let (Some(half), Some(high)) = (half, high) {
-                draft.second_percentiles(began_us, half, high.max(half));
+            draft.add_second_counts(began_us, op, part(sums[0]), part(sums[1]), None);
+            if let (Some(p50), Some(p99)) = (p50, p99) {
+                draft.set_second_percentiles(began_us, p50, p99.max(p50));
             }
         }
     }

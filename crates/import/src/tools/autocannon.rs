@@ -9,31 +9,36 @@
 
 use std::collections::BTreeMap;
 
-use fwit_model::protocol::Kind;
-use fwit_quantities::sample::Outcome;
-use fwit_run::source::{Carries, Correction};
+use fwit_model::protocol::OperationKind;
+use fwit_quantities::sample::RequestOutcome;
+use fwit_run::source::{LatencyDetail, OmissionCorrection};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::figures::{self, ENTRIES_MAX, Given};
-use super::{Importer, Layout};
-use crate::draft::{About, Draft};
+use super::figures::{self, MAX_LIST_ENTRIES, ReportedLatency};
+use super::{Importer, RecordLayout};
+use crate::draft::{RunDraft, SourceInfo};
 use crate::error::ImportError;
-use crate::input::Input;
-use crate::units::rfc3339;
+use crate::input::ImportInput;
+use crate::units::parse_rfc3339;
 
 /// The importer.
-pub const JSON: Importer =
-    Importer { tool: "autocannon", form: "JSON", layout: Layout::Whole, recognizes, read };
+pub const JSON_IMPORTER: Importer = Importer {
+    tool: "autocannon",
+    format: "JSON",
+    layout: RecordLayout::Whole,
+    recognizes: is_autocannon_json,
+    read: parse_autocannon_json,
+};
 
-fn recognizes(head: &[u8]) -> bool {
+fn is_autocannon_json(head: &[u8]) -> bool {
     let keys = ["\"non2xx\"", "\"pipelining\"", "\"timeouts\"", "\"latency\"", "\"throughput\""];
-    figures::has_all(head, &keys)
+    figures::is_json_object_containing(head, &keys)
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct File {
+struct AutocannonResult {
     title: Value,
     url: Value,
     connections: Value,
@@ -46,56 +51,59 @@ struct File {
     mismatches: Value,
     resets: Value,
     #[serde(rename = "1xx")]
-    informed: Value,
+    status_1xx: Value,
     #[serde(rename = "2xx")]
-    done: Value,
+    status_2xx: Value,
     #[serde(rename = "3xx")]
-    moved: Value,
+    status_3xx: Value,
     #[serde(rename = "4xx")]
-    refused: Value,
+    status_4xx: Value,
     #[serde(rename = "5xx")]
-    failed: Value,
+    status_5xx: Value,
     #[serde(rename = "statusCodeStats")]
     statuses: BTreeMap<String, Value>,
     latency: BTreeMap<String, Value>,
-    requests: Requests,
+    requests: RequestTotals,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct Requests {
+struct RequestTotals {
     sent: Value,
 }
 
-fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
+fn parse_autocannon_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
     // Several runs (`--forever`) are one document per line.
-    let (files, damage) = figures::documents::<File>("autocannon JSON", &input.text()?)?;
-    let mut drafts: Vec<Draft> = files.iter().map(draft).collect();
-    if let (Some(last), Some(damage)) = (drafts.last_mut(), damage) {
-        last.warn(damage);
+    let (files, parse_warning) = figures::parse_json_documents::<AutocannonResult>(
+        "autocannon JSON",
+        &input.read_remaining_text()?,
+    )?;
+    let mut drafts: Vec<RunDraft> = files.iter().map(build_draft).collect();
+    if let (Some(last), Some(parse_warning)) = (drafts.last_mut(), parse_warning) {
+        last.warn(parse_warning);
     }
     Ok(drafts)
 }
 
-fn draft(file: &File) -> Draft {
-    let mut draft = Draft::new(About {
+fn build_draft(file: &AutocannonResult) -> RunDraft {
+    let mut draft = RunDraft::new(SourceInfo {
         tool: "autocannon",
-        form: "JSON",
+        format: "JSON",
         unit: "ms, whole",
-        carries: Carries::Percentiles,
-        corrected: Correction::Unknown,
+        carries: LatencyDetail::Percentiles,
+        corrected: OmissionCorrection::Unknown,
         latency: "from sending a request to the end of its answer; answers of any status",
     });
     draft.name = file.title.as_str().unwrap_or_default().to_string();
-    draft.duration_s = figures::length(&file.duration, 1.0);
-    draft.started_us = file.start.as_str().and_then(rfc3339);
-    let connections = figures::count(&file.connections).filter(|n| *n <= 1_000_000);
+    draft.duration_s = figures::parse_duration_s(&file.duration, 1.0);
+    draft.started_us = file.start.as_str().and_then(parse_rfc3339);
+    let connections = figures::parse_count(&file.connections).filter(|n| *n <= 1_000_000);
     draft.clients_planned = connections.and_then(|n| u32::try_from(n).ok());
-    let pipelining = figures::count(&file.pipelining).unwrap_or_default();
-    let workers = figures::count(&file.workers).unwrap_or_default();
+    let pipelining = figures::parse_count(&file.pipelining).unwrap_or_default();
+    let workers = figures::parse_count(&file.workers).unwrap_or_default();
     for (label, n) in [("pipelining", pipelining), ("workers", workers)] {
         if n > 0 {
-            draft.facts.push((label.to_string(), n.to_string()));
+            draft.environment.push((label.to_string(), n.to_string()));
         }
     }
     let url = match &file.url {
@@ -109,18 +117,23 @@ fn draft(file: &File) -> Draft {
         },
         _ => "",
     };
-    let place = draft.place(figures::path(url), Kind::Read, url);
-    let answers = answers(&mut draft, place, file);
-    let timeouts = figures::count(&file.timeouts).unwrap_or_default();
+    let op_node = draft.op_node_index(figures::op_name_from_url(url), OperationKind::Read, url);
+    let responses = add_status_counts(&mut draft, op_node, file);
+    let timeouts = figures::parse_count(&file.timeouts).unwrap_or_default();
     // Its errors are failed connections and timeouts.
-    let errors = figures::count(&file.errors).unwrap_or_default();
-    figures::failures(&mut draft, place, "timeout", timeouts);
-    figures::failures(&mut draft, place, "connection failed", errors.saturating_sub(timeouts));
-    if let Some(sent) = figures::count(&file.requests.sent) {
-        let ended = answers.all.saturating_add(errors.max(timeouts));
+    let errors = figures::parse_count(&file.errors).unwrap_or_default();
+    figures::add_transport_failures(&mut draft, op_node, "timeout", timeouts);
+    figures::add_transport_failures(
+        &mut draft,
+        op_node,
+        "connection failed",
+        errors.saturating_sub(timeouts),
+    );
+    if let Some(sent) = figures::parse_count(&file.requests.sent) {
+        let ended = responses.all.saturating_add(errors.max(timeouts));
         // Requests that were in flight at the end.
         let rest = sent.saturating_sub(ended);
-        draft.count(place, Outcome::Aborted, rest);
+        draft.add_requests(op_node, RequestOutcome::Aborted, rest);
         if rest > connections.unwrap_or(rest).saturating_mul(pipelining.max(1)) {
             draft.warn(
                 "autocannon counts more requests as sent than could be under way at the end (it \
@@ -135,82 +148,98 @@ fn draft(file: &File) -> Draft {
         ),
         (&file.resets, "times the request pipeline was reset"),
     ] {
-        if let Some(n) = figures::count(value).filter(|n| *n > 0) {
+        if let Some(n) = figures::parse_count(value).filter(|n| *n > 0) {
             draft.warn(format!("{n} {text}."));
         }
     }
-    latency(&mut draft, place, file, &answers);
+    add_latency_summary(&mut draft, op_node, file, &responses);
     draft
 }
 
-struct Answers {
+struct ResponseCounts {
     all: u64,
-    done: u64,
+    status_2xx: u64,
 }
 
 /// Counts answers by status, or by class of status (2xx) in old files.
-fn answers(draft: &mut Draft, place: crate::draft::Place, file: &File) -> Answers {
+fn add_status_counts(
+    draft: &mut RunDraft,
+    op_node: crate::draft::OpNodeIndex,
+    file: &AutocannonResult,
+) -> ResponseCounts {
     let hundreds = [
-        (&file.informed, 100),
-        (&file.done, 200),
-        (&file.moved, 300),
-        (&file.refused, 400),
-        (&file.failed, 500),
+        (&file.status_1xx, 100),
+        (&file.status_2xx, 200),
+        (&file.status_3xx, 300),
+        (&file.status_4xx, 400),
+        (&file.status_5xx, 500),
     ];
-    let done = figures::count(&file.done).unwrap_or_default();
+    let status_2xx = figures::parse_count(&file.status_2xx).unwrap_or_default();
     let mut listed = BTreeMap::new();
     let mut sum = 0_u64;
-    for (code, stats) in file.statuses.iter().take(ENTRIES_MAX) {
+    for (code, stats) in file.statuses.iter().take(MAX_LIST_ENTRIES) {
         let n = stats.get("count").cloned().unwrap_or_default();
-        sum = sum.saturating_add(figures::count(&n).unwrap_or_default());
+        sum = sum.saturating_add(figures::parse_count(&n).unwrap_or_default());
         listed.insert(code.clone(), n);
     }
-    let counts = hundreds.map(|(n, code)| (figures::count(n).unwrap_or_default(), code));
+    let counts = hundreds.map(|(n, code)| (figures::parse_count(n).unwrap_or_default(), code));
     let all = counts.iter().fold(0_u64, |sum, (n, _)| sum.saturating_add(*n));
     if sum > 0 {
-        figures::statuses(draft, place, &listed);
-        return Answers { all: sum, done };
+        figures::add_status_counts(draft, op_node, &listed);
+        return ResponseCounts { all: sum, status_2xx };
     }
     for (n, code) in counts {
-        figures::status_count(draft, place, code, n);
+        figures::add_status_count(draft, op_node, code, n);
     }
-    Answers { all, done }
+    ResponseCounts { all, status_2xx }
 }
 
-fn latency(draft: &mut Draft, place: crate::draft::Place, file: &File, answers: &Answers) {
-    let total_count = file.latency.get("totalCount").and_then(figures::count);
-    draft.about.corrected = match total_count {
+fn add_latency_summary(
+    draft: &mut RunDraft,
+    op_node: crate::draft::OpNodeIndex,
+    file: &AutocannonResult,
+    responses: &ResponseCounts,
+) {
+    let total_count = file.latency.get("totalCount").and_then(figures::parse_count);
+    draft.source_info.corrected = match total_count {
         // autocannon has added latencies of requests that it would have sent in the meantime.
-        Some(timed) if timed > answers.all => Correction::Corrected,
-        Some(timed) if timed == answers.all || timed == answers.done => Correction::Uncorrected,
-        _ => Correction::Unknown,
+        Some(latency_count) if latency_count > responses.all => OmissionCorrection::Corrected,
+        Some(latency_count)
+            if latency_count == responses.all || latency_count == responses.status_2xx =>
+        {
+            OmissionCorrection::Uncorrected
+        }
+        _ => OmissionCorrection::Unknown,
     };
-    if draft.about.corrected == Correction::Corrected {
+    if draft.source_info.corrected == OmissionCorrection::Corrected {
         draft.warn(format!(
             "autocannon corrected the latencies: {} are of answers, {} were added by it.",
-            answers.all,
-            total_count.unwrap_or_default().saturating_sub(answers.all)
+            responses.all,
+            total_count.unwrap_or_default().saturating_sub(responses.all)
         ));
     }
-    if total_count.is_some_and(|timed| timed < answers.all) {
+    if total_count.is_some_and(|latency_count| latency_count < responses.all) {
         draft.warn("The latencies are of 2xx answers only (--excludeErrorStats).");
     }
-    let named = |(key, value): (&String, &Value)| Some((percent(key)?, figures::time(value, 1e3)?));
-    let value_of = |key: &str| file.latency.get(key);
-    let lowest = value_of("min").and_then(|v| figures::time(v, 1e3)).map(|us| (0.0, us));
-    let mean = value_of("mean").or_else(|| value_of("average"));
-    let given = Given {
-        count: total_count.unwrap_or(answers.all),
-        mean_us: mean.and_then(|v| figures::exact(v, 1e3)),
-        max_us: value_of("max").and_then(|v| figures::time(v, 1e3)),
-        percent: lowest.into_iter().chain(file.latency.iter().filter_map(named)).collect(),
-        ..Given::default()
+    let named = |(key, value): (&String, &Value)| {
+        Some((parse_percentile_key(key)?, figures::parse_rounded_latency_us(value, 1e3)?))
     };
-    given.only(draft, place);
+    let value_of = |key: &str| file.latency.get(key);
+    let lowest =
+        value_of("min").and_then(|v| figures::parse_rounded_latency_us(v, 1e3)).map(|us| (0.0, us));
+    let mean = value_of("mean").or_else(|| value_of("average"));
+    let reported = ReportedLatency {
+        count: total_count.unwrap_or(responses.all),
+        mean_us: mean.and_then(|v| figures::parse_latency_us(v, 1e3)),
+        max_us: value_of("max").and_then(|v| figures::parse_rounded_latency_us(v, 1e3)),
+        percentiles: lowest.into_iter().chain(file.latency.iter().filter_map(named)).collect(),
+        ..ReportedLatency::default()
+    };
+    reported.add_for_sole_operation(draft, op_node);
 }
 
 /// `p97_5` is 97.5; `p999`, `p9999` and `p99999` of old files are 99.9, 99.99 and 99.999.
-fn percent(key: &str) -> Option<f64> {
+fn parse_percentile_key(key: &str) -> Option<f64> {
     let digits = key.strip_prefix('p').filter(|d| d.starts_with(|c: char| c.is_ascii_digit()))?;
     match digits.split_once('_') {
         Some((whole, part)) => format!("{whole}.{part}").parse().ok(),
@@ -241,17 +270,17 @@ mod tests {
             ("p1_2_3", None),
             ("pé", None),
         ] {
-            assert_eq!(percent(key), value, "{key}");
+            assert_eq!(parse_percentile_key(key), value, "{key}");
         }
     }
 
     #[test]
-    fn a_damaged_run_leaves_those_before_it() {
+    fn keeps_runs_before_a_malformed_one() {
         let run = r#"{"url":"http://u:secret@a:1/x?y","pipelining":1,"timeouts":0,"throughput":{},
             "2xx":10,"non2xx":0,"duration":1,"latency":{"mean":2,"totalCount":10},"requests":{}}"#;
         let text = format!("{run}\n{run}\n{}", &run[..60]);
-        let mut input = Input::new("x", text.as_bytes()).unwrap();
-        let drafts = read(&mut input).unwrap();
+        let mut input = ImportInput::new("x", text.as_bytes()).unwrap();
+        let drafts = parse_autocannon_json(&mut input).unwrap();
         assert_eq!(drafts.len(), 2);
         assert!(drafts[1].warnings().iter().any(|w| w.contains("line 5")), "{drafts:?}");
         assert!(!format!("{drafts:?}").contains("secret"));

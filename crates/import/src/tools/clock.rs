@@ -1,76 +1,78 @@
 //! Reads times as logs and spreadsheets write them: ms since 1970, or dates in the notation of many
 //! countries.
 
-use crate::units::rfc3339;
+use crate::units::parse_rfc3339;
 
 /// Which part of `03/04/2026` comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Order {
-    Day,
-    Month,
+pub(super) enum DateOrder {
+    DayFirst,
+    MonthFirst,
 }
 
 /// How complete a time is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Clock {
+pub(super) enum TimestampQuality {
     /// Date, time and zone are known.
     Exact,
     /// It has no time zone.
-    Date,
+    NoTimeZone,
     /// It has no time zone, and nothing shows which part of the date is the day.
-    Unsure,
+    AmbiguousDateOrder,
     /// It has no date.
     TimeOfDay,
     /// It has only minutes and seconds: `25:21.0`, as Excel shows dates with milliseconds.
-    Minutes,
+    MinutesAndSeconds,
     /// It has no seconds.
     NoSeconds,
     /// It shows that day and month were read in the wrong order.
-    OtherOrder,
+    WrongDateOrder,
     /// A spreadsheet wrote it with too few digits.
     Rounded,
     /// The text is empty.
     Missing,
 }
 
-impl Clock {
+impl TimestampQuality {
     /// After how many µs such times repeat; 0 if they do not.
-    pub(super) fn repeats_us(self) -> i64 {
+    pub(super) fn wraparound_us(self) -> i64 {
         match self {
-            Clock::TimeOfDay => 24 * 3_600_000_000,
-            Clock::Minutes => 3_600_000_000,
+            TimestampQuality::TimeOfDay => 24 * 3_600_000_000,
+            TimestampQuality::MinutesAndSeconds => 3_600_000_000,
             _ => 0,
         }
     }
 
-    pub(super) fn warning(self) -> Option<&'static str> {
+    pub(super) fn warning_message(self) -> Option<&'static str> {
         match self {
-            Clock::Exact => None,
-            Clock::Date => Some("Its times do not say their zone: they were taken as UTC."),
-            Clock::Unsure => Some(
+            TimestampQuality::Exact => None,
+            TimestampQuality::NoTimeZone => {
+                Some("Its times do not say their zone: they were taken as UTC.")
+            }
+            TimestampQuality::AmbiguousDateOrder => Some(
                 "Its dates were read as month/day/year, and as UTC: no row shows which part is \
                  the day.",
             ),
-            Clock::TimeOfDay => {
+            TimestampQuality::TimeOfDay => {
                 Some("Its times have no date: they were taken as of 1 January 1970.")
             }
-            Clock::Minutes => Some(
+            TimestampQuality::MinutesAndSeconds => Some(
                 "Its times have no date and no hour: they were taken as of 1 January 1970, after \
                  midnight.",
             ),
-            Clock::OtherOrder => Some(
+            TimestampQuality::WrongDateOrder => Some(
                 "Some of its dates show that day and month come in the other order. Their requests \
                  are not in the charts over time: choose that order.",
             ),
-            Clock::NoSeconds => Some(
+            TimestampQuality::NoSeconds => Some(
                 "Its times have no seconds, so that the run has no charts over time. Open the file \
                  that the tool wrote.",
             ),
-            Clock::Rounded => Some(
+            TimestampQuality::Rounded => Some(
                 "A spreadsheet rounded its times, so that the run has no charts over time. Open \
                  the file that the tool wrote.",
             ),
-            Clock::Missing => {
+            TimestampQuality::Missing => {
                 Some("It does not say when requests began: the run has no charts over time.")
             }
         }
@@ -78,17 +80,20 @@ impl Clock {
 }
 
 /// A time in µs since 1970, if the text has a date. `None` if the text is not a time.
-pub(super) fn read(text: &str, order: Option<Order>) -> Option<(Option<i64>, Clock)> {
+pub(super) fn parse_timestamp(
+    text: &str,
+    order: Option<DateOrder>,
+) -> Option<(Option<i64>, TimestampQuality)> {
     if text.is_empty() {
-        return Some((None, Clock::Missing));
+        return Some((None, TimestampQuality::Missing));
     }
-    if let Some(us) = number(text) {
-        return Some((Some(us), Clock::Exact));
+    if let Some(us) = parse_epoch_number(text) {
+        return Some((Some(us), TimestampQuality::Exact));
     }
     if text.contains(['E', 'e']) && text.parse::<f64>().is_ok_and(|ms| ms > 1e9) {
-        return Some((None, Clock::Rounded));
+        return Some((None, TimestampQuality::Rounded));
     }
-    if let Some(found) = serial(text) {
+    if let Some(found) = parse_spreadsheet_serial_date(text) {
         return Some(found);
     }
     // Spreadsheets write narrow spaces before `PM`.
@@ -101,21 +106,29 @@ pub(super) fn read(text: &str, order: Option<Order>) -> Option<(Option<i64>, Clo
     };
     let (time, zone) = split_zone(time);
     let minutes = date.is_empty() && time.matches(':').count() == 1 && time.contains(['.', ',']);
-    let (date, kind) = match date {
-        "" if minutes => ("1970-01-01".to_string(), Clock::Minutes),
-        "" => ("1970-01-01".to_string(), Clock::TimeOfDay),
-        date => day(date, order)?,
+    let (date, quality) = match date {
+        "" if minutes => ("1970-01-01".to_string(), TimestampQuality::MinutesAndSeconds),
+        "" => ("1970-01-01".to_string(), TimestampQuality::TimeOfDay),
+        date => normalize_date(date, order)?,
     };
-    let kind = if zone.is_some() && kind == Clock::Date { Clock::Exact } else { kind };
+    let quality = if zone.is_some() && quality == TimestampQuality::NoTimeZone {
+        TimestampQuality::Exact
+    } else {
+        quality
+    };
     let seconds = minutes || time.matches(':').count() > 1;
-    let time = if minutes { clock(&format!("0:{time}"))? } else { clock(time)? };
-    let us = rfc3339(&format!("{date}T{time}{}", zone.as_deref().unwrap_or("Z")))?;
-    Some(if seconds { (Some(us), kind) } else { (None, Clock::NoSeconds) })
+    let time = if minutes {
+        normalize_time_of_day(&format!("0:{time}"))?
+    } else {
+        normalize_time_of_day(time)?
+    };
+    let us = parse_rfc3339(&format!("{date}T{time}{}", zone.as_deref().unwrap_or("Z")))?;
+    Some(if seconds { (Some(us), quality) } else { (None, TimestampQuality::NoSeconds) })
 }
 
 /// Converts a number to µs since 1970. Its size shows the unit: JMeter writes ms, scripts also s,
 /// µs and ns. Between 1973 and 2200, the ranges do not overlap.
-fn number(text: &str) -> Option<i64> {
+fn parse_epoch_number(text: &str) -> Option<i64> {
     let value: f64 = text.parse().ok().filter(|_| !text.contains(['E', 'e']))?;
     let unit_us = match value {
         1e8..7.3e9 => 1e6,
@@ -130,50 +143,50 @@ fn number(text: &str) -> Option<i64> {
 }
 
 /// A spreadsheet's date: days since 30 December 1899, local time.
-fn serial(text: &str) -> Option<(Option<i64>, Clock)> {
+fn parse_spreadsheet_serial_date(text: &str) -> Option<(Option<i64>, TimestampQuality)> {
     const DAYS_UNTIL_1970: f64 = 25_569.0;
     let (_, fraction) = text.split_once('.')?;
     let days: f64 = text.parse().ok().filter(|days| (30_000.0..80_000.0).contains(days))?;
     // Five digits are a second.
     if fraction.len() < 5 {
-        return Some((None, Clock::Rounded));
+        return Some((None, TimestampQuality::Rounded));
     }
     let ms = ((days - DAYS_UNTIL_1970) * 86_400e3).round() as i64;
-    Some((Some(ms * 1_000), Clock::Date))
+    Some((Some(ms * 1_000), TimestampQuality::NoTimeZone))
 }
 
 /// Follows times that repeat each hour or day.
 #[derive(Debug, Default)]
-pub(super) struct Cycle {
+pub(super) struct TimestampUnwrapper {
     last_us: Option<i64>,
 }
 
-impl Cycle {
+impl TimestampUnwrapper {
     /// The time that is nearest to the last one.
-    pub(super) fn follow(&mut self, us: i64, repeats_us: i64) -> i64 {
+    pub(super) fn make_continuous(&mut self, us: i64, wraparound_us: i64) -> i64 {
         let last = self.last_us.unwrap_or(us);
-        let cycles = match repeats_us {
+        let cycles = match wraparound_us {
             0 => 0,
             cycle_us => (last - us + cycle_us / 2).div_euclid(cycle_us),
         };
-        let us = us + cycles * repeats_us;
+        let us = us + cycles * wraparound_us;
         self.last_us = Some(us);
         us
     }
 }
 
 /// The order of day and month, if a date shows it.
-pub(super) fn order(text: &str) -> Option<Order> {
-    let [first, second, _] = parts(text.split([' ', 'T']).next()?)?;
+pub(super) fn detect_date_order(text: &str) -> Option<DateOrder> {
+    let [first, second, _] = split_date_numbers(text.split([' ', 'T']).next()?)?;
     match (first, second) {
-        (13..=31, _) => Some(Order::Day),
-        (1..=12, 13..=31) => Some(Order::Month),
+        (13..=31, _) => Some(DateOrder::DayFirst),
+        (1..=12, 13..=31) => Some(DateOrder::MonthFirst),
         _ => None,
     }
 }
 
 /// The numbers of a date. A month may have its English name.
-fn parts(date: &str) -> Option<[u32; 3]> {
+fn split_date_numbers(date: &str) -> Option<[u32; 3]> {
     const MONTHS: &str = "jan feb mar apr may jun jul aug sep oct nov dec";
     let month = |name: &str| {
         let name = name.get(..3)?.to_ascii_lowercase();
@@ -186,20 +199,20 @@ fn parts(date: &str) -> Option<[u32; 3]> {
 }
 
 /// Converts a date to `2026-11-20`.
-fn day(date: &str, order: Option<Order>) -> Option<(String, Clock)> {
-    let [first, second, third] = parts(date)?;
-    let (year, month, day, kind) = match order {
-        _ if first > 31 => (first, second, third, Clock::Date),
+fn normalize_date(date: &str, order: Option<DateOrder>) -> Option<(String, TimestampQuality)> {
+    let [first, second, third] = split_date_numbers(date)?;
+    let (year, month, day, quality) = match order {
+        _ if first > 31 => (first, second, third, TimestampQuality::NoTimeZone),
         // In dates with points or names, the day always comes first.
         _ if date.contains(|c: char| c == '.' || c.is_alphabetic()) => {
-            (third, second, first, Clock::Date)
+            (third, second, first, TimestampQuality::NoTimeZone)
         }
-        Some(Order::Day) => (third, second, first, Clock::Date),
-        Some(Order::Month) => (third, first, second, Clock::Date),
-        None => (third, first, second, Clock::Unsure),
+        Some(DateOrder::DayFirst) => (third, second, first, TimestampQuality::NoTimeZone),
+        Some(DateOrder::MonthFirst) => (third, first, second, TimestampQuality::NoTimeZone),
+        None => (third, first, second, TimestampQuality::AmbiguousDateOrder),
     };
     let year = if year < 100 { year + 2000 } else { year };
-    Some((format!("{year:04}-{month:02}-{day:02}"), kind))
+    Some((format!("{year:04}-{month:02}-{day:02}"), quality))
 }
 
 /// Splits a time from its zone, which becomes `+01:00`.
@@ -221,11 +234,11 @@ fn split_zone(text: &str) -> (&str, Option<String>) {
 }
 
 /// Converts `9:05`, `09:05:01,250` or `9:05:01 PM` to the form `21:05:01.250`.
-fn clock(text: &str) -> Option<String> {
-    let (time, half) = text.split_at(text.find(char::is_alphabetic).unwrap_or(text.len()));
+fn normalize_time_of_day(text: &str) -> Option<String> {
+    let (time, meridiem) = text.split_at(text.find(char::is_alphabetic).unwrap_or(text.len()));
     // Also `p. m.`
-    let half: String = half.chars().filter(char::is_ascii_alphabetic).collect();
-    let noon = match half.to_ascii_uppercase().as_str() {
+    let meridiem: String = meridiem.chars().filter(char::is_ascii_alphabetic).collect();
+    let noon = match meridiem.to_ascii_uppercase().as_str() {
         "" => None,
         "AM" => Some(0),
         "PM" => Some(12),
@@ -246,54 +259,68 @@ mod tests {
     use super::*;
 
     #[test]
-    fn dates_are_read_in_every_order() {
+    fn parses_all_timestamp_formats() {
         let us = Some(1_795_814_721_500_000);
-        for (text, order, kind) in [
-            ("1795814721500", None, Clock::Exact),
-            ("2026/11/27 21:25:21.500", None, Clock::Date),
-            ("2026-11-27T21:25:21,500", None, Clock::Date),
-            ("2026-11-27T22:25:21.500+0100", None, Clock::Exact),
-            ("27.11.2026 21:25:21.5", None, Clock::Date),
-            ("27-Nov-26 9:25:21.5\u{202f}p. m.", None, Clock::Date),
-            ("2026.11.27. 21:25:21.5", None, Clock::Date),
-            ("2026-11-27 21:25:21.5 UTC", None, Clock::Exact),
-            ("46353.892609954", None, Clock::Date),
-            ("1795814721.5", None, Clock::Exact),
-            ("1795814721500000", None, Clock::Exact),
-            ("1795814721500000000", None, Clock::Exact),
-            ("27/11/26 21:25:21.500", Some(Order::Day), Clock::Date),
-            ("11/27/26 9:25:21.500 PM", Some(Order::Month), Clock::Date),
+        for (text, order, quality) in [
+            ("1795814721500", None, TimestampQuality::Exact),
+            ("2026/11/27 21:25:21.500", None, TimestampQuality::NoTimeZone),
+            ("2026-11-27T21:25:21,500", None, TimestampQuality::NoTimeZone),
+            ("2026-11-27T22:25:21.500+0100", None, TimestampQuality::Exact),
+            ("27.11.2026 21:25:21.5", None, TimestampQuality::NoTimeZone),
+            ("27-Nov-26 9:25:21.5\u{202f}p. m.", None, TimestampQuality::NoTimeZone),
+            ("2026.11.27. 21:25:21.5", None, TimestampQuality::NoTimeZone),
+            ("2026-11-27 21:25:21.5 UTC", None, TimestampQuality::Exact),
+            ("46353.892609954", None, TimestampQuality::NoTimeZone),
+            ("1795814721.5", None, TimestampQuality::Exact),
+            ("1795814721500000", None, TimestampQuality::Exact),
+            ("1795814721500000000", None, TimestampQuality::Exact),
+            ("27/11/26 21:25:21.500", Some(DateOrder::DayFirst), TimestampQuality::NoTimeZone),
+            ("11/27/26 9:25:21.500 PM", Some(DateOrder::MonthFirst), TimestampQuality::NoTimeZone),
         ] {
-            assert_eq!(read(text, order), Some((us, kind)), "{text}");
+            assert_eq!(parse_timestamp(text, order), Some((us, quality)), "{text}");
         }
         let ten = Some(36_001_250_000);
-        assert_eq!(read("10:00:01.250", None), Some((ten, Clock::TimeOfDay)));
-        assert_eq!(read("1.79581E+12", None), Some((None, Clock::Rounded)));
-        assert_eq!(read("46353.89", None), Some((None, Clock::Rounded)));
-        assert_eq!(read("25:21.0", None), Some((Some(1_521_000_000), Clock::Minutes)));
+        assert_eq!(parse_timestamp("10:00:01.250", None), Some((ten, TimestampQuality::TimeOfDay)));
+        assert_eq!(parse_timestamp("1.79581E+12", None), Some((None, TimestampQuality::Rounded)));
+        assert_eq!(parse_timestamp("46353.89", None), Some((None, TimestampQuality::Rounded)));
+        assert_eq!(
+            parse_timestamp("25:21.0", None),
+            Some((Some(1_521_000_000), TimestampQuality::MinutesAndSeconds))
+        );
         for text in ["27.11.2026 21:25", "2026-11-27T21:25+01:00", "21:25", "2026-11-27"] {
-            assert_eq!(read(text, None), Some((None, Clock::NoSeconds)), "{text}");
+            assert_eq!(
+                parse_timestamp(text, None),
+                Some((None, TimestampQuality::NoSeconds)),
+                "{text}"
+            );
         }
-        assert_eq!(read("", None), Some((None, Clock::Missing)));
+        assert_eq!(parse_timestamp("", None), Some((None, TimestampQuality::Missing)));
         for text in ["-5", "soon", "1.2", "1/2", "99:99", "40/40/2026"] {
-            assert_eq!(read(text, None), None, "{text}");
+            assert_eq!(parse_timestamp(text, None), None, "{text}");
         }
     }
 
     #[test]
-    fn times_that_repeat_go_on() {
-        let mut clock = Cycle::default();
-        let day = Clock::TimeOfDay.repeats_us();
+    fn unwraps_timestamps_across_midnight() {
+        let mut clock = TimestampUnwrapper::default();
+        let day = TimestampQuality::TimeOfDay.wraparound_us();
         let late = day - 1_000_000;
         let times = [late, 500_000, late + 900_000, 2_000_000];
-        let found = times.map(|us| clock.follow(us, day));
+        let found = times.map(|us| clock.make_continuous(us, day));
         assert_eq!(found, [late, day + 500_000, late + 900_000, day + 2_000_000]);
     }
 
     #[test]
-    fn a_day_above_twelve_decides() {
-        assert_eq!(order("20/11/2026 10:00"), Some(Order::Day));
-        assert_eq!(order("11/20/26"), Some(Order::Month));
-        assert_eq!((order("03/04/2026"), order("2026-11-20"), order("x")), (None, None, None));
+    fn day_above_twelve_determines_date_order() {
+        assert_eq!(detect_date_order("20/11/2026 10:00"), Some(DateOrder::DayFirst));
+        assert_eq!(detect_date_order("11/20/26"), Some(DateOrder::MonthFirst));
+        assert_eq!(
+            (
+                detect_date_order("03/04/2026"),
+                detect_date_order("2026-11-20"),
+                detect_date_order("x")
+            ),
+            (None, None, None)
+        );
     }
 }

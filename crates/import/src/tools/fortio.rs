@@ -13,33 +13,41 @@
 
 use std::collections::BTreeMap;
 
-use fwit_model::protocol::Kind;
-use fwit_run::source::{Carries, Correction};
+use fwit_model::protocol::OperationKind;
+use fwit_run::source::{LatencyDetail, OmissionCorrection};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::figures::{self, ENTRIES_MAX, Given};
-use super::{Importer, Layout};
-use crate::draft::{About, Draft, Place};
-use crate::error::{ImportError, clip};
-use crate::input::Input;
-use crate::units::{go_duration, rfc3339};
+use super::figures::{self, MAX_LIST_ENTRIES, ReportedLatency};
+use super::{Importer, RecordLayout};
+use crate::draft::{OpNodeIndex, RunDraft, SourceInfo};
+use crate::error::{ImportError, truncate_to_line};
+use crate::input::ImportInput;
+use crate::units::{parse_go_duration_us, parse_rfc3339};
 
 /// The importer. Nighthawk writes its counts as strings, which tells its files from Fortio's.
-pub const JSON: Importer =
-    Importer { tool: "Fortio", form: "JSON", layout: Layout::Whole, recognizes, read };
+pub const JSON_IMPORTER: Importer = Importer {
+    tool: "Fortio",
+    format: "JSON",
+    layout: RecordLayout::Whole,
+    recognizes: is_fortio_json,
+    read: parse_fortio_json,
+};
 
 /// Durations from this number on are nanoseconds, smaller ones seconds. It is 12 days in seconds,
 /// and 1 ms in nanoseconds.
-const NS_FROM: f64 = 1e6;
+const MIN_NANOSECOND_DURATION: f64 = 1e6;
 
-fn recognizes(head: &[u8]) -> bool {
-    figures::has_all(head, &["\"DurationHistogram\"", "\"ActualQPS\"", "\"ActualDuration\""])
+fn is_fortio_json(head: &[u8]) -> bool {
+    figures::is_json_object_containing(
+        head,
+        &["\"DurationHistogram\"", "\"ActualQPS\"", "\"ActualDuration\""],
+    )
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
-struct File {
+struct FortioResult {
     run_type: Value,
     labels: Value,
     start_time: Value,
@@ -51,7 +59,7 @@ struct File {
     actual_duration: Value,
     num_threads: Value,
     version: Value,
-    duration_histogram: Option<Histogram>,
+    duration_histogram: Option<FortioHistogram>,
     ret_codes: Option<BTreeMap<String, Value>>,
     #[serde(rename = "URL")]
     url: Value,
@@ -60,127 +68,155 @@ struct File {
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
-struct Histogram {
+struct FortioHistogram {
     count: Value,
     min: Value,
     max: Value,
     avg: Value,
-    data: Option<Vec<Bucket>>,
-    percentiles: Option<Vec<Percentile>>,
+    data: Option<Vec<HistogramBucket>>,
+    percentiles: Option<Vec<PercentileEntry>>,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
-struct Bucket {
+struct HistogramBucket {
     end: Value,
     percent: Value,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
-struct Percentile {
+struct PercentileEntry {
     percentile: Value,
     value: Value,
 }
 
-fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
-    let file: File = figures::document("Fortio JSON", &input.text()?)?;
+fn parse_fortio_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
+    let file: FortioResult =
+        figures::parse_json_document("Fortio JSON", &input.read_remaining_text()?)?;
     let histogram = file.duration_histogram.unwrap_or_default();
-    let nighthawk = histogram.count.is_string();
-    let mut draft = Draft::new(About {
-        tool: if nighthawk { "Nighthawk" } else { "Fortio" },
-        form: if nighthawk { "Fortio JSON" } else { "JSON" },
+    let is_nighthawk = histogram.count.is_string();
+    let mut draft = RunDraft::new(SourceInfo {
+        tool: if is_nighthawk { "Nighthawk" } else { "Fortio" },
+        format: if is_nighthawk { "Fortio JSON" } else { "JSON" },
         unit: "s",
-        carries: Carries::Percentiles,
-        corrected: if nighthawk { Correction::Unknown } else { Correction::Uncorrected },
+        carries: LatencyDetail::Percentiles,
+        corrected: if is_nighthawk {
+            OmissionCorrection::Unknown
+        } else {
+            OmissionCorrection::Uncorrected
+        },
         latency: "from sending a request to the end of its answer; all requests, failed ones too",
     });
-    let text = |value: &Value| value.as_str().map(clip).filter(|text| !text.is_empty());
+    let text = |value: &Value| value.as_str().map(truncate_to_line).filter(|text| !text.is_empty());
     draft.version = text(&file.version);
     draft.name = text(&file.labels).unwrap_or_default();
-    draft.started_us = file.start_time.as_str().and_then(rfc3339).filter(|us| *us > 0);
-    let unit = match figures::number(&file.actual_duration) {
-        Some(n) if n < NS_FROM => 1.0,
+    draft.started_us = file.start_time.as_str().and_then(parse_rfc3339).filter(|us| *us > 0);
+    let unit = match figures::parse_finite_number(&file.actual_duration) {
+        Some(n) if n < MIN_NANOSECOND_DURATION => 1.0,
         _ => 1e-9,
     };
-    let asked_s = || go_duration(file.requested_duration.as_str()?).map(|us| us / 1e6);
-    draft.duration_s = figures::length(&file.actual_duration, unit).or_else(asked_s);
-    let threads = figures::count(&file.num_threads).filter(|n| *n <= 1_000_000);
+    let requested_s = || parse_go_duration_us(file.requested_duration.as_str()?).map(|us| us / 1e6);
+    draft.duration_s = figures::parse_duration_s(&file.actual_duration, unit).or_else(requested_s);
+    let threads = figures::parse_count(&file.num_threads).filter(|n| *n <= 1_000_000);
     draft.clients_planned = threads.and_then(|n| u32::try_from(n).ok());
     // “max” is not a rate.
-    draft.offered_per_s = figures::rate(&file.requested_qps);
+    draft.offered_per_s = figures::parse_rate(&file.requested_qps);
     for (label, value) in [("kind of run", &file.run_type), ("rate asked for", &file.requested_qps)]
     {
-        draft.facts.extend(text(value).map(|text| (label.to_string(), text)));
+        draft.environment.extend(text(value).map(|text| (label.to_string(), text)));
     }
     let url = file.url.as_str().or_else(|| file.destination.as_str()).unwrap_or_default();
-    let place = draft.place(figures::path(url), Kind::Read, url);
-    let timed = figures::count(&histogram.count).unwrap_or_default();
+    let op_node = draft.op_node_index(figures::op_name_from_url(url), OperationKind::Read, url);
+    let latency_count = figures::parse_count(&histogram.count).unwrap_or_default();
     let codes = file.ret_codes.unwrap_or_default();
-    let counted = answers(&mut draft, place, &codes, timed);
-    if counted != timed {
-        draft.warn(format!("It counts {counted} answers by their status and {timed} latencies."));
+    let counted = add_return_code_counts(&mut draft, op_node, &codes, latency_count);
+    if counted != latency_count {
+        draft.warn(format!(
+            "It counts {counted} answers by their status and {latency_count} latencies."
+        ));
     }
-    if let (Some(rate), Some(s)) = (figures::rate(&file.actual_qps), draft.duration_s)
-        && (rate * s / counted.max(timed).max(1) as f64 - 1.0).abs() > 0.05
+    if let (Some(rate), Some(s)) = (figures::parse_rate(&file.actual_qps), draft.duration_s)
+        && (rate * s / counted.max(latency_count).max(1) as f64 - 1.0).abs() > 0.05
     {
         draft.warn("Its rate, its duration and its requests do not belong together.");
     }
-    latency(&mut draft, place, &histogram, timed, nighthawk);
+    add_latency_summary(&mut draft, op_node, &histogram, latency_count, is_nighthawk);
     Ok(vec![draft])
 }
 
 /// Counts statuses of HTTP and gRPC (“SERVING”), and failed connections (-1).
-fn answers(draft: &mut Draft, place: Place, codes: &BTreeMap<String, Value>, timed: u64) -> u64 {
+fn add_return_code_counts(
+    draft: &mut RunDraft,
+    op_node: OpNodeIndex,
+    codes: &BTreeMap<String, Value>,
+    latency_count: u64,
+) -> u64 {
     let mut all = 0_u64;
-    for (code, n) in codes.iter().take(ENTRIES_MAX) {
-        let Some(n) = figures::count(n) else {
+    for (code, n) in codes.iter().take(MAX_LIST_ENTRIES) {
+        let Some(n) = figures::parse_count(n) else {
             draft.warn("Statuses without a count were left out.");
             continue;
         };
         all = all.saturating_add(n);
         match code.parse::<i64>() {
             Ok(status @ 1..1_000) => {
-                figures::status_count(draft, place, u16::try_from(status).unwrap_or_default(), n);
+                figures::add_status_count(
+                    draft,
+                    op_node,
+                    u16::try_from(status).unwrap_or_default(),
+                    n,
+                );
             }
-            Ok(_) => figures::failures(draft, place, "connection failed", n),
+            Ok(_) => figures::add_transport_failures(draft, op_node, "connection failed", n),
             Err(_) if matches!(code.as_str(), "SERVING" | "OK") => {
-                figures::status_count(draft, place, 200, n);
+                figures::add_status_count(draft, op_node, 200, n);
             }
-            Err(_) => figures::failures(draft, place, code, n),
+            Err(_) => figures::add_transport_failures(draft, op_node, code, n),
         }
     }
-    if codes.is_empty() && timed > 0 {
+    if codes.is_empty() && latency_count > 0 {
         draft.warn("It does not say how requests ended: all count as done.");
-        figures::status_count(draft, place, 200, timed);
-        return timed;
+        figures::add_status_count(draft, op_node, 200, latency_count);
+        return latency_count;
     }
     all
 }
 
-fn latency(draft: &mut Draft, place: Place, histogram: &Histogram, timed: u64, nighthawk: bool) {
-    let lowest = figures::time(&histogram.min, 1e6).map(|us| (0.0, us));
-    let percentiles = histogram.percentiles.iter().flatten().take(ENTRIES_MAX);
+fn add_latency_summary(
+    draft: &mut RunDraft,
+    op_node: OpNodeIndex,
+    histogram: &FortioHistogram,
+    latency_count: u64,
+    is_nighthawk: bool,
+) {
+    let lowest = figures::parse_rounded_latency_us(&histogram.min, 1e6).map(|us| (0.0, us));
+    let percentiles = histogram.percentiles.iter().flatten().take(MAX_LIST_ENTRIES);
     // Nighthawk's percentiles are fractions of 1.
-    let scale = if nighthawk { 100.0 } else { 1.0 };
+    let scale = if is_nighthawk { 100.0 } else { 1.0 };
     let percentiles = percentiles.filter_map(|p| {
-        Some((figures::number(&p.percentile)? * scale, figures::time(&p.value, 1e6)?))
+        Some((
+            figures::parse_finite_number(&p.percentile)? * scale,
+            figures::parse_rounded_latency_us(&p.value, 1e6)?,
+        ))
     });
-    let mut more: Vec<(f64, u64)> = Vec::new();
-    for bucket in histogram.data.iter().flatten().take(ENTRIES_MAX) {
-        let point = figures::number(&bucket.percent).zip(figures::time(&bucket.end, 1e6));
+    let mut bucket_points: Vec<(f64, u64)> = Vec::new();
+    for bucket in histogram.data.iter().flatten().take(MAX_LIST_ENTRIES) {
+        let point = figures::parse_finite_number(&bucket.percent)
+            .zip(figures::parse_rounded_latency_us(&bucket.end, 1e6));
         // Skips buckets without a percentage or an end.
         let Some((percent, us)) = point else { continue };
-        if more.last().is_none_or(|(_, last)| *last < us) {
-            more.push((percent, us));
+        if bucket_points.last().is_none_or(|(_, last)| *last < us) {
+            bucket_points.push((percent, us));
         }
     }
-    let given = Given {
-        count: timed,
-        mean_us: figures::exact(&histogram.avg, 1e6),
-        max_us: figures::time(&histogram.max, 1e6).or_else(|| more.last().map(|(_, us)| *us)),
-        percent: lowest.into_iter().chain(percentiles).collect(),
-        more,
+    let reported = ReportedLatency {
+        count: latency_count,
+        mean_us: figures::parse_latency_us(&histogram.avg, 1e6),
+        max_us: figures::parse_rounded_latency_us(&histogram.max, 1e6)
+            .or_else(|| bucket_points.last().map(|(_, us)| *us)),
+        percentiles: lowest.into_iter().chain(percentiles).collect(),
+        histogram_points: bucket_points,
     };
-    given.only(draft, place);
+    reported.add_for_sole_operation(draft, op_node);
 }

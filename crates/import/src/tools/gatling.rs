@@ -13,62 +13,64 @@
 
 use std::collections::BTreeMap;
 
-use fwit_model::protocol::Kind;
-use fwit_quantities::sample::Outcome;
-use fwit_run::source::{Carries, Correction, GivenFile};
+use fwit_model::protocol::OperationKind;
+use fwit_quantities::sample::RequestOutcome;
+use fwit_run::source::{LatencyDetail, OmissionCorrection, ReportedSummary};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::{Importer, Layout};
-use crate::draft::{About, Draft, Sample, failure_of, kind_of};
+use super::{Importer, RecordLayout};
+use crate::draft::{RequestSample, RunDraft, SourceInfo, classify_failure, kind_from_method};
 use crate::error::ImportError;
-use crate::input::Input;
-use crate::units::from_ms;
+use crate::input::ImportInput;
+use crate::units::millis_to_micros;
 
 /// The reports' figures.
-pub const STATS: Importer = Importer {
+pub const STATS_IMPORTER: Importer = Importer {
     tool: "Gatling",
-    form: "statistics",
-    layout: Layout::Whole,
-    recognizes: is_stats,
-    read: read_stats,
+    format: "statistics",
+    layout: RecordLayout::Whole,
+    recognizes: is_stats_json,
+    read: parse_stats_json,
 };
 /// The log as text.
-pub const LOG: Importer = Importer {
+pub const TEXT_LOG_IMPORTER: Importer = Importer {
     tool: "Gatling",
-    form: "simulation.log",
-    layout: Layout::Whole,
-    recognizes: is_log,
-    read: read_log,
+    format: "simulation.log",
+    layout: RecordLayout::Whole,
+    recognizes: is_text_log,
+    read: parse_text_log,
 };
 /// Recognized files that can't be read.
-pub const OTHERS: Importer = Importer {
+pub const UNSUPPORTED_IMPORTER: Importer = Importer {
     tool: "Gatling",
-    form: "other file",
-    layout: Layout::Whole,
-    recognizes: is_other,
-    read: refuse,
+    format: "other file",
+    layout: RecordLayout::Whole,
+    recognizes: is_stats_script,
+    read: reject_stats_script,
 };
 
 /// Gatling's default percentiles.
-const PERCENTILES: [f64; 4] = [0.5, 0.75, 0.95, 0.99];
+const DEFAULT_PERCENTILES: [f64; 4] = [0.5, 0.75, 0.95, 0.99];
 /// The operation of requests without a name.
-const UNNAMED: &str = "request";
+const UNNAMED_OPERATION: &str = "request";
 /// Deepest nesting of groups.
-const DEPTH_MAX: usize = 50;
+const MAX_GROUP_DEPTH: usize = 50;
 /// Largest accepted number of requests.
-const COUNT_MAX: f64 = 1e12;
+const MAX_COUNT: f64 = 1e12;
 
-fn has(head: &[u8], what: &[u8]) -> bool {
-    head.windows(what.len()).any(|w| w == what)
+fn contains_bytes(head: &[u8], needle: &[u8]) -> bool {
+    head.windows(needle.len()).any(|w| w == needle)
 }
 
-fn is_stats(head: &[u8]) -> bool {
+fn is_stats_json(head: &[u8]) -> bool {
     let object = head.trim_ascii_start().first() == Some(&b'{');
-    object && has(head, b"\"numberOfRequests\"") && has(head, b"\"percentiles1\"")
+    object
+        && contains_bytes(head, b"\"numberOfRequests\"")
+        && contains_bytes(head, b"\"percentiles1\"")
 }
 
-fn is_log(head: &[u8]) -> bool {
+fn is_text_log(head: &[u8]) -> bool {
     let line = |l: &[u8]| {
         let mut fields = l.split(|b| *b == b'\t');
         // Up to version 2.0, the simulation's class and name come before it.
@@ -78,23 +80,23 @@ fn is_log(head: &[u8]) -> bool {
     head.split(|b| *b == b'\n').take(100).any(line)
 }
 
-fn is_other(head: &[u8]) -> bool {
-    head.starts_with(b"var stats = {") && has(head, b"numberOfRequests")
+fn is_stats_script(head: &[u8]) -> bool {
+    head.starts_with(b"var stats = {") && contains_bytes(head, b"numberOfRequests")
 }
 
-fn refuse(_: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
+fn reject_stats_script(_: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
     let message = "This is js/stats.js of Gatling’s HTML report, a script. Open the report’s \
                 simulation.log instead.";
-    Err(ImportError::Refused(message.into()))
+    Err(ImportError::Unsupported(message.into()))
 }
 
-pub(super) fn about(form: &'static str, carries: Carries) -> About {
-    About {
+pub(super) fn gatling_source_info(format: &'static str, carries: LatencyDetail) -> SourceInfo {
+    SourceInfo {
         tool: "Gatling",
-        form,
+        format,
         unit: "ms",
         carries,
-        corrected: Correction::Uncorrected,
+        corrected: OmissionCorrection::Uncorrected,
         latency: "from the sending of a request to the last byte of its answer, connecting \
                   included; failed requests too",
     }
@@ -104,13 +106,13 @@ pub(super) fn about(form: &'static str, carries: Carries) -> About {
 /// spaces and commas, or `-`.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
-struct Three {
+struct TotalOkKo {
     total: Value,
     ok: Value,
     ko: Value,
 }
 
-fn number(value: &Value) -> Option<f64> {
+fn parse_non_negative_number(value: &Value) -> Option<f64> {
     let found = match value {
         Value::Number(n) => n.as_f64(),
         Value::String(text) => text.trim().replace(',', "").parse().ok(),
@@ -119,42 +121,46 @@ fn number(value: &Value) -> Option<f64> {
     found.filter(|n| n.is_finite() && *n >= 0.0)
 }
 
-fn counted(value: &Value) -> Option<u64> {
-    number(value).filter(|n| *n <= COUNT_MAX && n.fract() == 0.0).map(|n| n as u64)
+fn parse_count(value: &Value) -> Option<u64> {
+    parse_non_negative_number(value)
+        .filter(|n| *n <= MAX_COUNT && n.fract() == 0.0)
+        .map(|n| n as u64)
 }
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-struct Stats {
+struct RequestStats {
     name: String,
-    number_of_requests: Three,
-    max_response_time: Three,
-    mean_response_time: Three,
-    percentiles1: Three,
-    percentiles2: Three,
-    percentiles3: Three,
-    percentiles4: Three,
-    mean_number_of_requests_per_second: Three,
+    number_of_requests: TotalOkKo,
+    max_response_time: TotalOkKo,
+    mean_response_time: TotalOkKo,
+    percentiles1: TotalOkKo,
+    percentiles2: TotalOkKo,
+    percentiles3: TotalOkKo,
+    percentiles4: TotalOkKo,
+    mean_number_of_requests_per_second: TotalOkKo,
 }
 
-impl Stats {
-    fn counts(&self) -> Option<[u64; 3]> {
-        let Three { total, ok, ko } = &self.number_of_requests;
-        let (total, ok) = (counted(total)?, counted(ok)?);
+impl RequestStats {
+    fn total_ok_ko_counts(&self) -> Option<[u64; 3]> {
+        let TotalOkKo { total, ok, ko } = &self.number_of_requests;
+        let (total, ok) = (parse_count(total)?, parse_count(ok)?);
         // Some versions write `-` if no request failed.
-        let ko = counted(ko).unwrap_or(total.saturating_sub(ok));
+        let ko = parse_count(ko).unwrap_or(total.saturating_sub(ok));
         (ok + ko == total).then_some([total, ok, ko])
     }
 
-    fn given(&self, op: Option<&str>, count: u64) -> GivenFile {
-        let us = |three: &Three| number(&three.total).and_then(from_ms);
+    fn to_summary(&self, op: Option<&str>, count: u64) -> ReportedSummary {
+        let us = |values: &TotalOkKo| {
+            parse_non_negative_number(&values.total).and_then(millis_to_micros)
+        };
         let all = [&self.percentiles1, &self.percentiles2, &self.percentiles3, &self.percentiles4];
         let mut percentiles: Vec<(f64, u64)> = Vec::new();
-        for (p, us) in PERCENTILES.into_iter().zip(all.map(us)) {
+        for (p, us) in DEFAULT_PERCENTILES.into_iter().zip(all.map(us)) {
             let last = percentiles.last().map_or(0, |(_, us)| *us);
             percentiles.extend(us.filter(|us| *us >= last).map(|us| (p, us)));
         }
-        GivenFile {
+        ReportedSummary {
             op: op.map(Into::into),
             node: None,
             count,
@@ -168,39 +174,40 @@ impl Stats {
 /// A group or a request of `stats.json`.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
-struct Node {
+struct StatsTreeNode {
     #[serde(rename = "type")]
     kind: String,
     name: String,
     path: String,
-    stats: Stats,
-    contents: BTreeMap<String, Node>,
+    stats: RequestStats,
+    contents: BTreeMap<String, StatsTreeNode>,
 }
 
-fn read_stats(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
-    let text = input.text()?;
-    let form = "Gatling statistics";
+fn parse_stats_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
+    let text = input.read_remaining_text()?;
+    let format = "Gatling statistics";
     let broken = |e: serde_json::Error| {
-        let place = format!("line {}, column {}", e.line(), e.column());
-        ImportError::broken(form, place, e.to_string())
+        let location = format!("line {}, column {}", e.line(), e.column());
+        ImportError::malformed(format, location, e.to_string())
     };
-    let mut draft = Draft::new(about("statistics", Carries::Percentiles));
+    let mut draft = RunDraft::new(gatling_source_info("statistics", LatencyDetail::Percentiles));
     let whole: Value = serde_json::from_str(&text).map_err(broken)?;
     let stats = if whole.get("contents").is_some() || whole.get("stats").is_some() {
-        let root: Node = serde_json::from_str(&text).map_err(broken)?;
-        request_rows(&mut draft, &root, 0);
+        let root: StatsTreeNode = serde_json::from_str(&text).map_err(broken)?;
+        add_requests_recursively(&mut draft, &root, 0);
         root.stats
     } else {
-        let stats: Stats = serde_json::from_str(&text).map_err(broken)?;
+        let stats: RequestStats = serde_json::from_str(&text).map_err(broken)?;
         draft.warn("It has the figures of all requests together only.");
-        add_requests(&mut draft, "all requests", &stats);
+        add_request_stats(&mut draft, "all requests", &stats);
         stats
     };
-    let Some([total, ..]) = stats.counts() else {
-        return Err(ImportError::broken(form, "numberOfRequests", "its counts do not add up"));
+    let Some([total, ..]) = stats.total_ok_ko_counts() else {
+        return Err(ImportError::malformed(format, "numberOfRequests", "its counts do not add up"));
     };
-    draft.given.insert(0, stats.given(None, total));
-    let rate = number(&stats.mean_number_of_requests_per_second.total).filter(|r| *r > 0.0);
+    draft.reported_summaries.insert(0, stats.to_summary(None, total));
+    let rate = parse_non_negative_number(&stats.mean_number_of_requests_per_second.total)
+        .filter(|r| *r > 0.0);
     draft.duration_s = rate.map(|rate| total as f64 / rate);
     draft.warn(
         "The percentiles are taken as 50, 75, 95 and 99, which are Gatling's \
@@ -210,47 +217,47 @@ fn read_stats(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
     Ok(vec![draft])
 }
 
-fn request_rows(draft: &mut Draft, node: &Node, depth: usize) {
+fn add_requests_recursively(draft: &mut RunDraft, node: &StatsTreeNode, depth: usize) {
     if node.kind == "REQUEST" {
         let name = [&node.path, &node.name, &node.stats.name].into_iter().find(|n| !n.is_empty());
-        add_requests(draft, name.map_or(UNNAMED, String::as_str), &node.stats);
+        add_request_stats(draft, name.map_or(UNNAMED_OPERATION, String::as_str), &node.stats);
     }
-    if depth < DEPTH_MAX {
-        node.contents.values().for_each(|child| request_rows(draft, child, depth + 1));
+    if depth < MAX_GROUP_DEPTH {
+        node.contents.values().for_each(|child| add_requests_recursively(draft, child, depth + 1));
     }
 }
 
-fn add_requests(draft: &mut Draft, name: &str, stats: &Stats) {
-    let Some([total, ok, ko]) = stats.counts() else {
+fn add_request_stats(draft: &mut RunDraft, name: &str, stats: &RequestStats) {
+    let Some([total, ok, ko]) = stats.total_ok_ko_counts() else {
         draft.warn("Requests whose counts are missing or do not add up were left out.");
         return;
     };
-    let place = draft.place(name, kind(name), "");
-    draft.count(place, Outcome::Ok, ok);
+    let op_node = draft.op_node_index(name, kind_from_request_name(name), "");
+    draft.add_requests(op_node, RequestOutcome::Ok, ok);
     if ko > 0 {
-        let outcome = failure_of(0, "");
-        draft.count(place, outcome, ko);
-        draft.errors(place, outcome, "KO; the file does not say why", ko, None);
+        let outcome = classify_failure(0, "");
+        draft.add_requests(op_node, outcome, ko);
+        draft.add_errors(op_node, outcome, "KO; the file does not say why", ko, None);
     }
-    if total > 0 && draft.given.iter().all(|g| g.op.as_deref() != Some(name)) {
-        draft.given.push(stats.given(Some(name), total));
+    if total > 0 && draft.reported_summaries.iter().all(|g| g.op.as_deref() != Some(name)) {
+        draft.reported_summaries.push(stats.to_summary(Some(name), total));
     }
 }
 
 /// The kind of an operation, from the method at the beginning of its name. Without a method, it
 /// counts as a read.
-fn kind(name: &str) -> Kind {
+fn kind_from_request_name(name: &str) -> OperationKind {
     let word = name.rsplit(" / ").next().unwrap_or(name).split_whitespace().next();
     let known = ["GET", "HEAD", "OPTIONS", "POST", "PUT", "PATCH", "DELETE"];
-    word.filter(|w| known.contains(w)).map_or(Kind::Read, kind_of)
+    word.filter(|w| known.contains(w)).map_or(OperationKind::Read, kind_from_method)
 }
 
-fn read_log(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
-    let mut draft = Draft::new(about("simulation.log", Carries::Samples));
-    let (mut users, mut most) = (0_u32, 0_u32);
-    let (mut wrong, mut first, mut number) = (0_u64, 0, 0);
-    while let Some(line) = input.line()? {
-        number += 1;
+fn parse_text_log(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
+    let mut draft = RunDraft::new(gatling_source_info("simulation.log", LatencyDetail::Samples));
+    let (mut users, mut peak_users) = (0_u32, 0_u32);
+    let (mut malformed_lines, mut first, mut line_number) = (0_u64, 0, 0);
+    while let Some(line) = input.next_line()? {
+        line_number += 1;
         let mut fields: Vec<&str> = line.split('\t').collect();
         if matches!(fields.get(2), Some(&("RUN" | "REQUEST" | "USER" | "GROUP"))) {
             // Up to version 2.0, a line has the scenario, the user, and then its kind.
@@ -259,48 +266,48 @@ fn read_log(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
             }
         }
         let read = match fields.first() {
-            Some(&"RUN") => run(&mut draft, &fields),
-            Some(&"REQUEST") => request(&mut draft, &fields),
+            Some(&"RUN") => parse_run_record(&mut draft, &fields),
+            Some(&"REQUEST") => parse_request_record(&mut draft, &fields),
             Some(&"USER") => {
                 if fields.contains(&"START") {
                     users = users.saturating_add(1);
                 } else if fields.contains(&"END") {
                     users = users.saturating_sub(1);
                 }
-                most = most.max(users);
+                peak_users = peak_users.max(users);
                 Some(())
             }
             // Other lines are groups, assertions, and errors of the script.
             _ => Some(()),
         };
         if read.is_none() {
-            wrong += 1;
-            first = if wrong == 1 { number } else { first };
+            malformed_lines += 1;
+            first = if malformed_lines == 1 { line_number } else { first };
         }
     }
-    if wrong > 0 {
+    if malformed_lines > 0 {
         draft.warn(format!(
-            "Lines that can't be read were left out: {wrong}, the first is line {first}. The file \
+            "Lines that can't be read were left out: {malformed_lines}, the first is line {first}. The file \
              may be cut off."
         ));
     }
-    draft.clients_planned = (most > 0).then_some(most);
+    draft.clients_planned = (peak_users > 0).then_some(peak_users);
     Ok(vec![draft])
 }
 
 /// A time, ms since 1970, as µs.
-fn time_of(text: &str) -> Option<i64> {
-    time(text.parse().ok()?)
+fn parse_epoch_ms(text: &str) -> Option<i64> {
+    epoch_ms_to_us(text.parse().ok()?)
 }
 
 /// Converts ms since 1970 to µs. `None` before 2001 and after 2201.
-pub(super) fn time(ms: i64) -> Option<i64> {
+pub(super) fn epoch_ms_to_us(ms: i64) -> Option<i64> {
     (1_000_000_000_000..7_300_000_000_000).contains(&ms).then(|| ms * 1_000)
 }
 
-fn run(draft: &mut Draft, fields: &[&str]) -> Option<()> {
-    let at = fields.iter().position(|f| time_of(f).is_some())?;
-    draft.started_us = fields.get(at).and_then(|f| time_of(f));
+fn parse_run_record(draft: &mut RunDraft, fields: &[&str]) -> Option<()> {
+    let at = fields.iter().position(|f| parse_epoch_ms(f).is_some())?;
+    draft.started_us = fields.get(at).and_then(|f| parse_epoch_ms(f));
     let text = |field: Option<&&str>| field.map(|f| f.trim().to_string()).filter(|f| !f.is_empty());
     draft.version = text(fields.get(at + 2));
     let title = text(fields.get(at + 1)).or_else(|| text(fields.get(1)));
@@ -310,35 +317,37 @@ fn run(draft: &mut Draft, fields: &[&str]) -> Option<()> {
 
 /// Reads the fields of a request: `REQUEST`, in old versions the scenario and the user, then
 /// groups, name, start, end, status, message.
-fn request(draft: &mut Draft, fields: &[&str]) -> Option<()> {
-    let is = |i: usize, what: &str| fields.get(i) == Some(&what);
+fn parse_request_record(draft: &mut RunDraft, fields: &[&str]) -> Option<()> {
+    let is = |i: usize, needle: &str| fields.get(i) == Some(&needle);
     let at = (4..10_usize).find(|i| {
-        let timed =
-            |back: usize| i.checked_sub(back).and_then(|i| time_of(fields.get(i)?)).is_some();
+        let timed = |back: usize| {
+            i.checked_sub(back).and_then(|i| parse_epoch_ms(fields.get(i)?)).is_some()
+        };
         (is(*i, "OK") || is(*i, "KO")) && timed(1) && timed(2)
     })?;
     let field = |back: usize| at.checked_sub(back).and_then(|i| fields.get(i)).copied();
     // Old versions write four times: start and end of the request, and of the answer.
-    let four = field(3).and_then(time_of).is_some() && field(4).and_then(time_of).is_some();
+    let four =
+        field(3).and_then(parse_epoch_ms).is_some() && field(4).and_then(parse_epoch_ms).is_some();
     let before = if four { 4 } else { 2 };
-    let (began, ended) = (time_of(field(before)?)?, time_of(field(1)?)?);
+    let (began, ended) = (parse_epoch_ms(field(before)?)?, parse_epoch_ms(field(1)?)?);
     let took_ms = u32::try_from(ended.checked_sub(began)? / 1_000).ok()?;
     let name = field(before + 1)?;
     let groups = if at > before + 2 { field(before + 2)? } else { "" };
-    let op = &operation(groups.split(','), name);
+    let op = &operation_name(groups.split(','), name);
     let message = fields.get(at + 1).map_or("", |m| m.trim());
-    Answered { op, began_us: began, took_ms, ok: is(at, "OK") }.book(draft, message);
+    LoggedRequest { op, began_us: began, took_ms, ok: is(at, "OK") }.add_to_draft(draft, message);
     Some(())
 }
 
 /// The operation of a request: its groups and its name. A request may have no name.
-pub(super) fn operation<'a>(groups: impl Iterator<Item = &'a str>, name: &'a str) -> String {
-    let name = if name.trim().is_empty() { UNNAMED } else { name };
+pub(super) fn operation_name<'a>(groups: impl Iterator<Item = &'a str>, name: &'a str) -> String {
+    let name = if name.trim().is_empty() { UNNAMED_OPERATION } else { name };
     groups.filter(|group| !group.is_empty()).chain([name]).collect::<Vec<_>>().join(" / ")
 }
 
 /// One request in a log.
-pub(super) struct Answered<'a> {
+pub(super) struct LoggedRequest<'a> {
     /// Its groups and its name.
     pub(super) op: &'a str,
     /// Start, µs since 1970.
@@ -347,23 +356,23 @@ pub(super) struct Answered<'a> {
     pub(super) ok: bool,
 }
 
-impl Answered<'_> {
+impl LoggedRequest<'_> {
     /// Adds it to a draft. `message`: Gatling's text about a failure.
-    pub(super) fn book(&self, draft: &mut Draft, message: &str) {
+    pub(super) fn add_to_draft(&self, draft: &mut RunDraft, message: &str) {
         // `status.find.in(200,201), found 404`
         let found = message.rsplit_once("found ").and_then(|(_, n)| n.get(..3)?.parse().ok());
         let status = found.filter(|n| (100..600).contains(n)).unwrap_or_default();
-        draft.sample(&Sample {
+        draft.add_sample(&RequestSample {
             op: self.op,
-            kind: kind(self.op),
+            kind: kind_from_request_name(self.op),
             url: "",
             began_us: Some(self.began_us),
-            latency_us: from_ms(f64::from(self.took_ms)),
+            latency_us: millis_to_micros(f64::from(self.took_ms)),
             outcome: match status {
-                _ if self.ok => Outcome::Ok,
+                _ if self.ok => RequestOutcome::Ok,
                 // A check of the answer failed, so there was an answer.
-                0 if message.contains(".find") => Outcome::Rejected,
-                _ => failure_of(status, message),
+                0 if message.contains(".find") => RequestOutcome::Rejected,
+                _ => classify_failure(status, message),
             },
             redirected: false,
             client: None,
@@ -378,35 +387,38 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_can_not_be_read_is_refused_with_what_to_do() {
+    fn rejects_stats_script_with_advice() {
         let script = b"var stats = {\n type: \"GROUP\", \"numberOfRequests\": {";
         let mut message = String::new();
-        crate::open("x", std::io::Cursor::new(script), &mut |_| true, &mut |found| {
+        crate::import_file("x", std::io::Cursor::new(script), &mut |_| true, &mut |found| {
             message = found.item.unwrap_err().to_string();
         });
         assert!(message.contains("a script") && message.contains("simulation.log"), "{message}");
     }
 
     #[test]
-    fn requests_without_a_name_are_requests() {
+    fn unnamed_requests_get_default_name() {
         let log = "RUN\tshop.Basket\tbasket\t1793613600120\t \t3.9.5\n\
             REQUEST\t\t\t1793613600320\t1793613600327\tOK\t \n\
             REQUEST\tPay\t\t1793613600330\t1793613600350\tOK\t \n\
             REQUEST\t\tGET a\t1793613600355\t1793613600361\tOK\t \n";
-        let draft = read_log(&mut Input::new("x", log.as_bytes()).unwrap()).unwrap().remove(0);
+        let draft =
+            parse_text_log(&mut ImportInput::new("x", log.as_bytes()).unwrap()).unwrap().remove(0);
         assert_eq!(draft.warnings(), Vec::<String>::new());
-        let run = draft.finish("x").unwrap();
+        let run = draft.into_run_file("x").unwrap();
         let issued: Vec<_> = run.totals.iter().map(|(op, c)| (op.as_str(), c.issued)).collect();
         assert_eq!(issued, [("GET a", 1), ("Pay / request", 1), ("request", 1)]);
 
-        let three = r#"{"total": 3, "ok": 3, "ko": 0}"#;
-        let stats = format!(r#""numberOfRequests": {three}, "percentiles1": {three}"#);
+        let values = r#"{"total": 3, "ok": 3, "ko": 0}"#;
+        let stats = format!(r#""numberOfRequests": {values}, "percentiles1": {values}"#);
         let text = format!(
             r#"{{"type": "GROUP", "stats": {{{stats}}}, "contents":
             {{"a": {{"type": "REQUEST", "stats": {{{stats}}}}}}}}}"#
         );
-        let draft = read_stats(&mut Input::new("x", text.as_bytes()).unwrap()).unwrap().remove(0);
-        let run = draft.finish("x").unwrap();
+        let draft = parse_stats_json(&mut ImportInput::new("x", text.as_bytes()).unwrap())
+            .unwrap()
+            .remove(0);
+        let run = draft.into_run_file("x").unwrap();
         assert_eq!(
             (run.totals["request"].issued, run.given[1].op.as_deref()),
             (3, Some("request"))
@@ -414,7 +426,7 @@ mod tests {
     }
 
     #[test]
-    fn the_log_of_2_0_has_its_kind_in_third_place() {
+    fn parses_version_2_0_log_with_record_type_in_third_field() {
         let log = "shop.Basket\tbasket\tRUN\t1448309155252\t \t2.0\n\
             B\t1-0\tUSER\tSTART\t1448309155266\t0\n\
             B\t1-0\tREQUEST\t\tGET a\t1448309155292\t1448309155293\t1448309155604\t1448309155604\tOK\t \n\
@@ -422,17 +434,18 @@ mod tests {
             status.find.is(201), but actually found 500\n\
             B\t1-0\tREQUEST\t\tGET a\t1448309155692\t1448309155693\t1448309155704\t1448309155704\tKO\t\
             jsonPath($.x).find.exists, found nothing\n";
-        assert!(is_log(log.as_bytes()));
-        let draft = read_log(&mut Input::new("x", log.as_bytes()).unwrap()).unwrap().remove(0);
-        let run = draft.finish("x").unwrap();
+        assert!(is_text_log(log.as_bytes()));
+        let draft =
+            parse_text_log(&mut ImportInput::new("x", log.as_bytes()).unwrap()).unwrap().remove(0);
+        let run = draft.into_run_file("x").unwrap();
         assert_eq!(run.totals["GET a"].rejected, 1);
         assert_eq!(run.totals["Pay / POST b"].unavailable, 1);
         assert_eq!(run.latency.iter().map(|l| l.max_us).max(), Some(331_000));
     }
 
     #[test]
-    fn counts_are_numbers_or_texts() {
-        let count_of = |text: &str| counted(&serde_json::from_str(text).unwrap());
+    fn parses_counts_from_numbers_and_strings() {
+        let count_of = |text: &str| parse_count(&serde_json::from_str(text).unwrap());
         assert_eq!(
             (count_of("388"), count_of("\"   32,682\""), count_of("\"-\"")),
             (Some(388), Some(32_682), None)

@@ -14,27 +14,27 @@
 use std::collections::HashMap;
 use std::io::{BufRead, ErrorKind, Read};
 
-use super::gatling::{Answered, about, operation, time};
-use super::{Importer, Layout};
-use crate::draft::Draft;
+use super::gatling::{LoggedRequest, epoch_ms_to_us, gatling_source_info, operation_name};
+use super::{Importer, RecordLayout};
+use crate::draft::RunDraft;
 use crate::error::ImportError;
-use crate::input::{Input, failed};
-use fwit_run::source::Carries;
+use crate::input::{ImportInput, convert_io_error};
+use fwit_run::source::LatencyDetail;
 
-pub const LOG: Importer = Importer {
+pub const BINARY_LOG_IMPORTER: Importer = Importer {
     tool: "Gatling",
-    form: "binary simulation.log",
-    layout: Layout::Whole,
-    recognizes: is_log,
-    read,
+    format: "binary simulation.log",
+    layout: RecordLayout::Whole,
+    recognizes: is_binary_log,
+    read: parse_binary_log,
 };
 
 /// Longest text, bytes.
-const TEXT_MAX: u32 = 16 * 1024 * 1024;
+const MAX_STRING_BYTES: u32 = 16 * 1024 * 1024;
 /// Most nested groups, scenarios or assertions.
-const LIST_MAX: u32 = 100_000;
+const MAX_LIST_LENGTH: u32 = 100_000;
 
-fn is_log(head: &[u8]) -> bool {
+fn is_binary_log(head: &[u8]) -> bool {
     // The record's kind, which is 0, the length of the version, and the version.
     let length = head.get(1..5).and_then(|b| <[u8; 4]>::try_from(b).ok()).map(u32::from_be_bytes);
     let digit = head.get(5).is_some_and(u8::is_ascii_digit);
@@ -42,60 +42,64 @@ fn is_log(head: &[u8]) -> bool {
 }
 
 /// Why a record was not read.
-enum Stop {
+enum RecordError {
     /// The file ends in it.
-    CutOff,
+    Truncated,
     /// It is not a valid record.
-    Wrong(String),
+    Invalid(String),
     /// Reading failed.
-    Failed(std::io::Error),
+    Io(std::io::Error),
 }
 
-impl From<std::io::Error> for Stop {
-    fn from(error: std::io::Error) -> Stop {
-        if error.kind() == ErrorKind::UnexpectedEof { Stop::CutOff } else { Stop::Failed(error) }
+impl From<std::io::Error> for RecordError {
+    fn from(error: std::io::Error) -> RecordError {
+        if error.kind() == ErrorKind::UnexpectedEof {
+            RecordError::Truncated
+        } else {
+            RecordError::Io(error)
+        }
     }
 }
 
-struct Records<R> {
-    from: R,
+struct RecordReader<R> {
+    inner: R,
     /// Texts by their numbers.
-    known: HashMap<i32, String>,
+    cached_strings: HashMap<i32, String>,
 }
 
-impl<R: BufRead> Records<R> {
-    fn bytes<const N: usize>(&mut self) -> Result<[u8; N], Stop> {
+impl<R: BufRead> RecordReader<R> {
+    fn read_array<const N: usize>(&mut self) -> Result<[u8; N], RecordError> {
         let mut bytes = [0; N];
-        self.from.read_exact(&mut bytes)?;
+        self.inner.read_exact(&mut bytes)?;
         Ok(bytes)
     }
 
-    fn int(&mut self) -> Result<i32, Stop> {
-        self.bytes().map(i32::from_be_bytes)
+    fn read_i32(&mut self) -> Result<i32, RecordError> {
+        self.read_array().map(i32::from_be_bytes)
     }
 
-    fn is_true(&mut self) -> Result<bool, Stop> {
-        Ok(self.bytes::<1>()? != [0])
+    fn read_bool(&mut self) -> Result<bool, RecordError> {
+        Ok(self.read_array::<1>()? != [0])
     }
 
     /// A length or a count, which must not exceed `most`.
-    fn size(&mut self, most: u32) -> Result<u32, Stop> {
-        let size = self.int()?;
-        let fits = u32::try_from(size).ok().filter(|size| *size <= most);
-        fits.ok_or_else(|| Stop::Wrong(format!("a length of {size}")))
+    fn read_length(&mut self, max: u32) -> Result<u32, RecordError> {
+        let size = self.read_i32()?;
+        let fits = u32::try_from(size).ok().filter(|size| *size <= max);
+        fits.ok_or_else(|| RecordError::Invalid(format!("a length of {size}")))
     }
 
-    fn text(&mut self) -> Result<String, Stop> {
-        let length = self.size(TEXT_MAX)?;
+    fn read_string(&mut self) -> Result<String, RecordError> {
+        let length = self.read_length(MAX_STRING_BYTES)?;
         if length == 0 {
             return Ok(String::new());
         }
         let mut bytes = Vec::new();
-        let read = (&mut self.from).take(u64::from(length)).read_to_end(&mut bytes)?;
+        let read = (&mut self.inner).take(u64::from(length)).read_to_end(&mut bytes)?;
         if read < length as usize {
-            return Err(Stop::CutOff);
+            return Err(RecordError::Truncated);
         }
-        let text = match self.bytes::<1>()? {
+        let text = match self.read_array::<1>()? {
             [0] => bytes.iter().copied().map(char::from).collect(),
             // In the byte order of the machine that wrote the log: x86 and ARM are little-endian.
             [1] => {
@@ -103,136 +107,145 @@ impl<R: BufRead> Records<R> {
                     bytes.chunks_exact(2).map(|pair| u16::from(pair[0]) | u16::from(pair[1]) << 8);
                 String::from_utf16_lossy(&units.collect::<Vec<_>>())
             }
-            [other] => return Err(Stop::Wrong(format!("a text in the unknown encoding {other}"))),
+            [other] => {
+                return Err(RecordError::Invalid(format!("a text in the unknown encoding {other}")));
+            }
         };
         Ok(text.replace(['\n', '\r', '\t'], " "))
     }
 
     /// A text that is written once, and later referred to by its number.
-    fn named_text(&mut self) -> Result<String, Stop> {
-        let number = self.int()?;
+    fn read_cached_string(&mut self) -> Result<String, RecordError> {
+        let number = self.read_i32()?;
         if number > 0 {
-            let text = self.text()?;
-            self.known.insert(number, text.clone());
+            let text = self.read_string()?;
+            self.cached_strings.insert(number, text.clone());
             return Ok(text);
         }
-        let known = number.checked_neg().and_then(|number| self.known.get(&number));
+        let known = number.checked_neg().and_then(|number| self.cached_strings.get(&number));
         known
             .cloned()
-            .ok_or_else(|| Stop::Wrong(format!("a text with the unknown number {number}")))
+            .ok_or_else(|| RecordError::Invalid(format!("a text with the unknown number {number}")))
     }
 
-    fn path(&mut self) -> Result<Vec<String>, Stop> {
-        (0..self.size(LIST_MAX)?).map(|_| self.named_text()).collect()
+    fn read_group_path(&mut self) -> Result<Vec<String>, RecordError> {
+        (0..self.read_length(MAX_LIST_LENGTH)?).map(|_| self.read_cached_string()).collect()
     }
 }
 
 /// What is known of the run apart from its requests.
 #[derive(Default)]
-struct Run {
+struct RunState {
     /// ms since 1970.
-    start: i64,
-    users: u32,
-    most: u32,
+    start_ms: i64,
+    active_users: u32,
+    peak_users: u32,
 }
 
-fn begin<R: BufRead>(records: &mut Records<R>, draft: &mut Draft) -> Result<Run, Stop> {
-    records.bytes::<1>()?;
-    draft.version = Some(records.text()?);
-    let class = records.text()?;
-    let start = i64::from_be_bytes(records.bytes()?);
-    let description = records.text()?;
+fn read_run_header<R: BufRead>(
+    records: &mut RecordReader<R>,
+    draft: &mut RunDraft,
+) -> Result<RunState, RecordError> {
+    records.read_array::<1>()?;
+    draft.version = Some(records.read_string()?);
+    let class = records.read_string()?;
+    let start = i64::from_be_bytes(records.read_array()?);
+    let description = records.read_string()?;
     let name = if description.trim().is_empty() { &class } else { &description };
     draft.name = format!("Gatling: {}", name.trim());
-    draft.started_us = time(start);
+    draft.started_us = epoch_ms_to_us(start);
     if draft.started_us.is_none() {
-        return Err(Stop::Wrong(format!("a start at {start}")));
+        return Err(RecordError::Invalid(format!("a start at {start}")));
     }
-    for _ in 0..records.size(LIST_MAX)? {
-        records.text()?;
+    for _ in 0..records.read_length(MAX_LIST_LENGTH)? {
+        records.read_string()?;
     }
-    for _ in 0..records.size(LIST_MAX)? {
-        let length = u64::from(records.size(TEXT_MAX)?);
-        std::io::copy(&mut (&mut records.from).take(length), &mut std::io::sink())?;
+    for _ in 0..records.read_length(MAX_LIST_LENGTH)? {
+        let length = u64::from(records.read_length(MAX_STRING_BYTES)?);
+        std::io::copy(&mut (&mut records.inner).take(length), &mut std::io::sink())?;
     }
-    Ok(Run { start, ..Run::default() })
+    Ok(RunState { start_ms: start, ..RunState::default() })
 }
 
 /// Reads a record. Returns `false` at the end of the file.
-fn record<R: BufRead>(
-    records: &mut Records<R>,
-    run: &mut Run,
-    draft: &mut Draft,
-) -> Result<bool, Stop> {
-    if records.from.fill_buf()?.is_empty() {
+fn read_record<R: BufRead>(
+    records: &mut RecordReader<R>,
+    run: &mut RunState,
+    draft: &mut RunDraft,
+) -> Result<bool, RecordError> {
+    if records.inner.fill_buf()?.is_empty() {
         return Ok(false);
     }
-    match records.bytes::<1>()? {
+    match records.read_array::<1>()? {
         [1] => {
-            let (groups, name) = (records.path()?, records.named_text()?);
-            let op = &operation(groups.iter().map(String::as_str), &name);
-            let (began, ended) = (records.int()?, records.int()?);
-            let (ok, message) = (records.is_true()?, records.named_text()?);
+            let (groups, name) = (records.read_group_path()?, records.read_cached_string()?);
+            let op = &operation_name(groups.iter().map(String::as_str), &name);
+            let (began, ended) = (records.read_i32()?, records.read_i32()?);
+            let (ok, message) = (records.read_bool()?, records.read_cached_string()?);
             // A request that was never sent, only received, has no valid end.
             if let Ok(took_ms) = u32::try_from(i64::from(ended) - i64::from(began)) {
-                let began_us = (run.start + i64::from(began)) * 1_000;
-                let answered = Answered { op, began_us, took_ms, ok };
-                answered.book(draft, message.trim());
+                let began_us = (run.start_ms + i64::from(began)) * 1_000;
+                let request = LoggedRequest { op, began_us, took_ms, ok };
+                request.add_to_draft(draft, message.trim());
             }
         }
         [2] => {
-            records.int()?;
-            run.users = if records.is_true()? {
-                run.users.saturating_add(1)
+            records.read_i32()?;
+            run.active_users = if records.read_bool()? {
+                run.active_users.saturating_add(1)
             } else {
-                run.users.saturating_sub(1)
+                run.active_users.saturating_sub(1)
             };
-            run.most = run.most.max(run.users);
-            records.int()?;
+            run.peak_users = run.peak_users.max(run.active_users);
+            records.read_i32()?;
         }
         [3] => {
-            records.path()?;
-            records.bytes::<13>()?;
+            records.read_group_path()?;
+            records.read_array::<13>()?;
         }
         [4] => {
-            records.named_text()?;
-            records.int()?;
+            records.read_cached_string()?;
+            records.read_i32()?;
         }
-        [other] => return Err(Stop::Wrong(format!("a record of the unknown kind {other}"))),
+        [other] => {
+            return Err(RecordError::Invalid(format!("a record of the unknown kind {other}")));
+        }
     }
     Ok(true)
 }
 
-fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
-    let form = "Gatling simulation.log";
-    let mut draft = Draft::new(about("simulation.log", Carries::Samples));
-    let mut records = Records { from: input.reader(), known: HashMap::new() };
-    let mut run = begin(&mut records, &mut draft).map_err(|stop| match stop {
-        Stop::CutOff => ImportError::broken(form, "its beginning", "it is cut off"),
-        Stop::Wrong(what) => ImportError::broken(form, "its beginning", format!("it has {what}")),
-        Stop::Failed(error) => failed(&error),
+fn parse_binary_log(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
+    let format = "Gatling simulation.log";
+    let mut draft = RunDraft::new(gatling_source_info("simulation.log", LatencyDetail::Samples));
+    let mut records = RecordReader { inner: input.reader_mut(), cached_strings: HashMap::new() };
+    let mut run = read_run_header(&mut records, &mut draft).map_err(|stop| match stop {
+        RecordError::Truncated => ImportError::malformed(format, "its beginning", "it is cut off"),
+        RecordError::Invalid(reason) => {
+            ImportError::malformed(format, "its beginning", format!("it has {reason}"))
+        }
+        RecordError::Io(error) => convert_io_error(&error),
     })?;
     let mut count = 1_u64;
     loop {
         count += 1;
-        match record(&mut records, &mut run, &mut draft) {
+        match read_record(&mut records, &mut run, &mut draft) {
             Ok(true) => {}
             Ok(false) => break,
-            Err(Stop::CutOff) => {
+            Err(RecordError::Truncated) => {
                 draft.warn("The file is cut off: what it has until then was read.");
                 break;
             }
-            Err(Stop::Wrong(what)) => {
-                return Err(ImportError::broken(
-                    form,
+            Err(RecordError::Invalid(reason)) => {
+                return Err(ImportError::malformed(
+                    format,
                     format!("record {count}"),
-                    format!("it has {what}"),
+                    format!("it has {reason}"),
                 ));
             }
-            Err(Stop::Failed(error)) => return Err(failed(&error)),
+            Err(RecordError::Io(error)) => return Err(convert_io_error(&error)),
         }
     }
-    draft.clients_planned = (run.most > 0).then_some(run.most);
+    draft.clients_planned = (run.peak_users > 0).then_some(run.peak_users);
     Ok(vec![draft])
 }
 
@@ -243,22 +256,22 @@ mod tests {
 
     /// Writes a log like Gatling.
     #[derive(Default)]
-    struct Log(Vec<u8>, Vec<String>);
+    struct LogBuilder(Vec<u8>, Vec<String>);
 
-    impl Log {
-        fn int(&mut self, n: i32) -> &mut Log {
+    impl LogBuilder {
+        fn write_i32(&mut self, n: i32) -> &mut LogBuilder {
             self.0.extend(n.to_be_bytes());
             self
         }
 
-        fn text(&mut self, text: &str) -> &mut Log {
+        fn write_string(&mut self, text: &str) -> &mut LogBuilder {
             let latin = text.chars().all(|c| u32::from(c) < 256);
             let bytes: Vec<u8> = if latin {
                 text.chars().map(|c| u32::from(c) as u8).collect()
             } else {
                 text.encode_utf16().flat_map(u16::to_le_bytes).collect()
             };
-            self.int(bytes.len() as i32);
+            self.write_i32(bytes.len() as i32);
             if !bytes.is_empty() {
                 self.0.extend(bytes);
                 self.0.push(u8::from(!latin));
@@ -266,65 +279,89 @@ mod tests {
             self
         }
 
-        fn named(&mut self, text: &str) -> &mut Log {
+        fn write_cached_string(&mut self, text: &str) -> &mut LogBuilder {
             if let Some(i) = self.1.iter().position(|known| known == text) {
-                return self.int(-(i as i32 + 1));
+                return self.write_i32(-(i as i32 + 1));
             }
             self.1.push(text.into());
-            self.int(self.1.len() as i32).text(text)
+            self.write_i32(self.1.len() as i32).write_string(text)
         }
 
-        fn begin(&mut self) -> &mut Log {
+        fn write_run_header(&mut self) -> &mut LogBuilder {
             self.0.push(0);
-            self.text("3.14.9").text("shop.Basket");
+            self.write_string("3.14.9").write_string("shop.Basket");
             self.0.extend(1_766_350_000_000_i64.to_be_bytes());
-            self.text("").int(1).text("buyers").int(1).int(3);
+            self.write_string("").write_i32(1).write_string("buyers").write_i32(1).write_i32(3);
             self.0.extend([9, 9, 9]);
             self
         }
 
-        fn request(&mut self, groups: &[&str], name: &str, at: [i32; 2], why: &str) -> &mut Log {
+        fn write_request(
+            &mut self,
+            groups: &[&str],
+            name: &str,
+            at: [i32; 2],
+            error: &str,
+        ) -> &mut LogBuilder {
             self.0.push(1);
-            self.int(groups.len() as i32);
+            self.write_i32(groups.len() as i32);
             for group in groups {
-                self.named(group);
+                self.write_cached_string(group);
             }
-            self.named(name).int(at[0]).int(at[1]);
-            self.0.push(u8::from(why.is_empty()));
-            self.named(why)
+            self.write_cached_string(name).write_i32(at[0]).write_i32(at[1]);
+            self.0.push(u8::from(error.is_empty()));
+            self.write_cached_string(error)
         }
 
-        fn user(&mut self, comes: bool) -> &mut Log {
+        fn write_user_event(&mut self, is_start: bool) -> &mut LogBuilder {
             self.0.push(2);
-            self.int(0).0.push(u8::from(comes));
-            self.int(5)
+            self.write_i32(0).0.push(u8::from(is_start));
+            self.write_i32(5)
         }
     }
 
-    fn sample() -> Log {
-        let mut log = Log::default();
-        log.begin().user(true).user(true);
-        log.request(&[], "GET café", [10, 35], "").request(&["Päy", "買"], "POST b", [20, 620], "");
-        log.request(&[], "GET café", [40, 90], "status.find.in(200), found 503");
+    fn sample_log() -> LogBuilder {
+        let mut log = LogBuilder::default();
+        log.write_run_header().write_user_event(true).write_user_event(true);
+        log.write_request(&[], "GET café", [10, 35], "").write_request(
+            &["Päy", "買"],
+            "POST b",
+            [20, 620],
+            "",
+        );
+        log.write_request(&[], "GET café", [40, 90], "status.find.in(200), found 503");
         log.0.push(3);
-        log.int(1).named("Päy").int(10).int(900).int(800).0.push(1);
+        log.write_i32(1)
+            .write_cached_string("Päy")
+            .write_i32(10)
+            .write_i32(900)
+            .write_i32(800)
+            .0
+            .push(1);
         log.0.push(4);
-        log.named("no such attribute").int(7).user(false).user(false);
-        log.request(&[], "GET café", [700, i32::MIN], "");
+        log.write_cached_string("no such attribute")
+            .write_i32(7)
+            .write_user_event(false)
+            .write_user_event(false);
+        log.write_request(&[], "GET café", [700, i32::MIN], "");
         log
     }
 
-    fn open(bytes: &[u8]) -> Result<Vec<Draft>, ImportError> {
-        read(&mut Input::new("simulation.log", bytes).unwrap())
+    fn parse_log_bytes(bytes: &[u8]) -> Result<Vec<RunDraft>, ImportError> {
+        parse_binary_log(&mut ImportInput::new("simulation.log", bytes).unwrap())
     }
 
     #[test]
     fn requests_users_and_failures_are_read() {
-        let log = sample().0;
-        assert!(is_log(&log) && !is_log(b"\0\0\0\0\x01x") && !is_log(b"PK\x03\x04"));
-        let draft = open(&log).unwrap().remove(0);
+        let log = sample_log().0;
+        assert!(
+            is_binary_log(&log)
+                && !is_binary_log(b"\0\0\0\0\x01x")
+                && !is_binary_log(b"PK\x03\x04")
+        );
+        let draft = parse_log_bytes(&log).unwrap().remove(0);
         assert_eq!((draft.version.as_deref(), draft.clients_planned), (Some("3.14.9"), Some(2)));
-        let run = draft.finish("x").unwrap();
+        let run = draft.into_run_file("x").unwrap();
         assert_eq!((run.name.as_str(), run.totals.len()), ("Gatling: shop.Basket", 2));
         let shop = &run.totals["GET café"];
         assert_eq!((shop.issued, shop.ok, shop.unavailable), (2, 1, 1));
@@ -333,12 +370,21 @@ mod tests {
     }
 
     #[test]
-    fn damage_is_named_with_its_place() {
-        let log = sample().0;
+    fn errors_name_the_malformed_record() {
+        let log = sample_log().0;
         // The log is read up to its last whole record.
-        let draft = open(&log[..log.len() - 2]).unwrap().remove(0);
-        assert!(draft.finish("x").unwrap().source.unwrap().warnings.join(" ").contains("cut off"));
-        let message = |bytes: &[u8]| open(bytes).map(|_| ()).unwrap_err().to_string();
+        let draft = parse_log_bytes(&log[..log.len() - 2]).unwrap().remove(0);
+        assert!(
+            draft
+                .into_run_file("x")
+                .unwrap()
+                .source
+                .unwrap()
+                .warnings
+                .join(" ")
+                .contains("cut off")
+        );
+        let message = |bytes: &[u8]| parse_log_bytes(bytes).map(|_| ()).unwrap_err().to_string();
         assert!(message(&log[..30]).contains("beginning"));
         let mut wrong = log;
         wrong.push(77);
@@ -348,12 +394,12 @@ mod tests {
 
     proptest! {
         #[test]
-        fn no_bytes_make_it_panic(bytes in proptest::collection::vec(any::<u8>(), 0..200), at in 0..400_usize) {
-            let mut log = sample().0;
+        fn never_panics_on_arbitrary_bytes(bytes in proptest::collection::vec(any::<u8>(), 0..200), at in 0..400_usize) {
+            let mut log = sample_log().0;
             let at = at.min(log.len());
             log.splice(at.., bytes);
-            if let Ok(drafts) = open(&log) {
-                drafts.into_iter().for_each(|draft| drop(draft.finish("x")));
+            if let Ok(drafts) = parse_log_bytes(&log) {
+                drafts.into_iter().for_each(|draft| drop(draft.into_run_file("x")));
             }
         }
     }

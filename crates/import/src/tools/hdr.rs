@@ -13,21 +13,21 @@ use flate2::read::ZlibDecoder;
 
 /// The high bits of all cookies, and for each version the low byte of the cookie outside and inside
 /// the compressed data. In V0 and V1, the high nibble of that byte is the size of a count.
-const FAMILY: u32 = 0x1c84_9300;
-const V0: (u32, u32) = (0x09, 0x08);
-const V1: (u32, u32) = (0x02, 0x01);
-const V2: (u32, u32) = (0x04, 0x03);
+const COOKIE_BASE: u32 = 0x1c84_9300;
+const V0_COOKIES: (u32, u32) = (0x09, 0x08);
+const V1_COOKIES: (u32, u32) = (0x02, 0x01);
+const V2_COOKIES: (u32, u32) = (0x04, 0x03);
 /// Largest decompressed size, bytes. A histogram of four digits and any value, with counts of eight
 /// bytes, has 8 MB.
-const PLAIN_MAX: u64 = 16 * 1024 * 1024;
+const MAX_DECOMPRESSED_BYTES: u64 = 16 * 1024 * 1024;
 /// Most buckets. A histogram of three digits and any value has about 50,000.
-const BUCKETS_MAX: usize = 1_000_000;
+const MAX_BUCKETS: usize = 1_000_000;
 /// Largest accepted count.
-const COUNT_MAX: u64 = 1 << 53;
+const MAX_COUNT: u64 = 1 << 53;
 
 /// One bucket: the values that the histogram can't distinguish, and their count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Bucket {
+pub(super) struct HdrBucket {
     /// Smallest value.
     pub low: u64,
     /// Largest value.
@@ -36,58 +36,65 @@ pub(super) struct Bucket {
 }
 
 /// The buckets that are not empty, in rising order.
-pub(super) fn decode(text: &str) -> Result<Vec<Bucket>, String> {
+pub(super) fn decode_histogram(text: &str) -> Result<Vec<HdrBucket>, String> {
     let bytes = STANDARD.decode(text.trim()).map_err(|e| format!("its base64 is broken ({e})"))?;
-    let outer = word(&bytes, 0).unwrap_or_default();
-    let family = |cookie: u32| cookie & 0xffff_ff00 == FAMILY;
-    let version = [V0, V1, V2].into_iter().find(|v| family(outer) && outer & 0x0f == v.0);
+    let outer = be_u32_at(&bytes, 0).unwrap_or_default();
+    let family = |cookie: u32| cookie & 0xffff_ff00 == COOKIE_BASE;
+    let version = [V0_COOKIES, V1_COOKIES, V2_COOKIES]
+        .into_iter()
+        .find(|v| family(outer) && outer & 0x0f == v.0);
     let Some(version) = version else {
         return Err("it does not start like an HdrHistogram V0, V1 or V2 (deflate)".into());
     };
     let mut plain = Vec::new();
     ZlibDecoder::new(bytes.get(8..).unwrap_or_default())
-        .take(PLAIN_MAX + 1)
+        .take(MAX_DECOMPRESSED_BYTES + 1)
         .read_to_end(&mut plain)
         .map_err(|e| format!("it can't be inflated ({e})"))?;
-    if plain.len() as u64 > PLAIN_MAX {
+    if plain.len() as u64 > MAX_DECOMPRESSED_BYTES {
         return Err("it unfolds to more than 16 MB".into());
     }
-    let inner = word(&plain, 0).unwrap_or_default();
+    let inner = be_u32_at(&plain, 0).unwrap_or_default();
     if !family(inner) || inner & 0x0f != version.1 {
         return Err("what is inside is of another version".into());
     }
-    let (header, digits, lowest) = if version == V0 { (32, 4, 8) } else { (40, 12, 16) };
-    let digits = word(&plain, digits).filter(|d| *d <= 5).ok_or("its digits are not 0 to 5")?;
-    let lowest = long(&plain, lowest).filter(|n| *n > 0).ok_or("its lowest value is 0")?;
+    let (header, digits, lowest) = if version == V0_COOKIES { (32, 4, 8) } else { (40, 12, 16) };
+    let digits =
+        be_u32_at(&plain, digits).filter(|d| *d <= 5).ok_or("its digits are not 0 to 5")?;
+    let lowest = be_u64_at(&plain, lowest).filter(|n| *n > 0).ok_or("its lowest value is 0")?;
     // hdr-histogram-js writes 1 here, and an integer 1 where other libraries write a ratio.
-    let script = long(&plain, 32) == Some(1) && word(&plain, 8) == Some(1);
-    if version != V0 && !script && word(&plain, 8) != Some(0) {
+    let is_from_js_library = be_u64_at(&plain, 32) == Some(1) && be_u32_at(&plain, 8) == Some(1);
+    if version != V0_COOKIES && !is_from_js_library && be_u32_at(&plain, 8) != Some(0) {
         return Err("its buckets are shifted".into());
     }
     let mut counts = plain.get(header..).ok_or("its header is cut off")?;
-    if version != V0 {
-        let length = word(&plain, 4).unwrap_or_default() as usize;
+    if version != V0_COOKIES {
+        let length = be_u32_at(&plain, 4).unwrap_or_default() as usize;
         counts = counts.get(..length).ok_or("its counts are cut off")?;
     }
-    let mut places = Places::new(digits, lowest);
-    if version == V2 {
-        packed(counts, &mut places)?;
+    let mut collector = BucketCollector::new(digits, lowest);
+    if version == V2_COOKIES {
+        read_varint_counts(counts, &mut collector)?;
     } else {
-        words(counts, (inner >> 4 & 0x0e) as usize, &mut places)?;
+        read_fixed_size_counts(counts, (inner >> 4 & 0x0e) as usize, &mut collector)?;
     }
-    Ok(places.found)
+    Ok(collector.buckets)
 }
 
-fn word(bytes: &[u8], at: usize) -> Option<u32> {
+fn be_u32_at(bytes: &[u8], at: usize) -> Option<u32> {
     bytes.get(at..at + 4)?.try_into().ok().map(u32::from_be_bytes)
 }
 
-fn long(bytes: &[u8], at: usize) -> Option<u64> {
+fn be_u64_at(bytes: &[u8], at: usize) -> Option<u64> {
     bytes.get(at..at + 8)?.try_into().ok().map(u64::from_be_bytes)
 }
 
 /// Reads the counts of V0 and V1: signed, with a fixed size.
-fn words(bytes: &[u8], size: usize, places: &mut Places) -> Result<(), String> {
+fn read_fixed_size_counts(
+    bytes: &[u8],
+    size: usize,
+    collector: &mut BucketCollector,
+) -> Result<(), String> {
     if !matches!(size, 2 | 4 | 8) {
         return Err(format!("its counts have {size} bytes"));
     }
@@ -95,14 +102,14 @@ fn words(bytes: &[u8], size: usize, places: &mut Places) -> Result<(), String> {
         if word.first().is_some_and(|b| *b >= 0x80) {
             return Err("it has a negative count".into());
         }
-        places.count(word.iter().fold(0, |n, b| n << 8 | u64::from(*b)))?;
+        collector.push_count(word.iter().fold(0, |n, b| n << 8 | u64::from(*b)))?;
     }
     Ok(())
 }
 
 /// Reads the counts of V2: LEB128 with ZigZag, at most nine bytes, of which the last has eight
 /// bits. A negative number is a number of empty buckets.
-fn packed(bytes: &[u8], places: &mut Places) -> Result<(), String> {
+fn read_varint_counts(bytes: &[u8], collector: &mut BucketCollector) -> Result<(), String> {
     let mut bytes = bytes.iter();
     while let Some(first) = bytes.next() {
         let mut n = u64::from(first & 0x7f);
@@ -117,33 +124,33 @@ fn packed(bytes: &[u8], places: &mut Places) -> Result<(), String> {
         }
         let n = (n >> 1) as i64 ^ -((n & 1) as i64);
         match u64::try_from(n) {
-            Ok(count) => places.count(count)?,
-            Err(_) => places.skip(n.unsigned_abs()),
+            Ok(count) => collector.push_count(count)?,
+            Err(_) => collector.skip_empty_buckets(n.unsigned_abs()),
         }
     }
     Ok(())
 }
 
 /// The position of the next count among the buckets.
-struct Places {
+struct BucketCollector {
     index: u64,
     half: u64,
     unit: u32,
     sum: u64,
-    found: Vec<Bucket>,
+    buckets: Vec<HdrBucket>,
 }
 
-impl Places {
-    fn new(digits: u32, lowest: u64) -> Places {
+impl BucketCollector {
+    fn new(digits: u32, lowest: u64) -> BucketCollector {
         let half = (2 * 10_u64.pow(digits)).next_power_of_two() / 2;
-        Places { index: 0, half, unit: lowest.ilog2(), sum: 0, found: Vec::new() }
+        BucketCollector { index: 0, half, unit: lowest.ilog2(), sum: 0, buckets: Vec::new() }
     }
 
-    fn skip(&mut self, n: u64) {
+    fn skip_empty_buckets(&mut self, n: u64) {
         self.index = self.index.saturating_add(n);
     }
 
-    fn count(&mut self, count: u64) -> Result<(), String> {
+    fn push_count(&mut self, count: u64) -> Result<(), String> {
         let (group, within) = (self.index / self.half, self.index % self.half);
         self.index = self.index.saturating_add(1);
         if count == 0 {
@@ -156,14 +163,14 @@ impl Places {
             return Err("it has a value beyond all numbers".into());
         }
         self.sum = self.sum.saturating_add(count);
-        if self.sum > COUNT_MAX {
+        if self.sum > MAX_COUNT {
             return Err("it counts more than anything that was counted".into());
         }
-        if self.found.len() >= BUCKETS_MAX {
-            return Err(format!("it has more than {BUCKETS_MAX} values"));
+        if self.buckets.len() >= MAX_BUCKETS {
+            return Err(format!("it has more than {MAX_BUCKETS} values"));
         }
         let low = first << shift;
-        self.found.push(Bucket { low, high: low + ((1 << shift) - 1), count });
+        self.buckets.push(HdrBucket { low, high: low + ((1 << shift) - 1), count });
         Ok(())
     }
 }
@@ -178,7 +185,7 @@ mod tests {
 
     use super::*;
 
-    fn pack(cookie: u32, plain: &[u8]) -> String {
+    fn compress_and_encode(cookie: u32, plain: &[u8]) -> String {
         let mut z = flate2::write::ZlibEncoder::new(Vec::new(), flate2::Compression::fast());
         z.write_all(plain).unwrap();
         let packed = z.finish().unwrap();
@@ -186,8 +193,8 @@ mod tests {
         STANDARD.encode([&cookie.to_be_bytes()[..], &length, &packed].concat())
     }
 
-    fn v1(digits: u32, lowest: u64, size: u32, counts: &[u8]) -> String {
-        let mut plain = (FAMILY | size << 4 | 1).to_be_bytes().to_vec();
+    fn encode_v1_histogram(digits: u32, lowest: u64, size: u32, counts: &[u8]) -> String {
+        let mut plain = (COOKIE_BASE | size << 4 | 1).to_be_bytes().to_vec();
         plain.extend((counts.len() as u32).to_be_bytes());
         plain.extend(0_u32.to_be_bytes());
         plain.extend(digits.to_be_bytes());
@@ -195,7 +202,7 @@ mod tests {
         plain.extend(3_600_000_000_u64.to_be_bytes());
         plain.extend(1_f64.to_be_bytes());
         plain.extend(counts);
-        pack(FAMILY | size << 4 | 2, &plain)
+        compress_and_encode(COOKIE_BASE | size << 4 | 2, &plain)
     }
 
     proptest! {
@@ -211,7 +218,7 @@ mod tests {
             let mut bytes = Vec::new();
             V2DeflateSerializer::new().serialize(&h, &mut bytes).unwrap();
             let decoded: Vec<(u64, u64)> =
-                decode(&STANDARD.encode(bytes)).unwrap().iter().map(|b| (b.high, b.count)).collect();
+                decode_histogram(&STANDARD.encode(bytes)).unwrap().iter().map(|b| (b.high, b.count)).collect();
             let library: Vec<(u64, u64)> = h
                 .iter_recorded()
                 .map(|v| (h.highest_equivalent(v.value_iterated_to()), v.count_at_value()))
@@ -220,35 +227,57 @@ mod tests {
         }
 
         #[test]
-        fn damage_is_an_error_or_a_histogram(plain in proptest::collection::vec(any::<u8>(), 0..200), version in 0..3_usize) {
-            let (outer, inner) = [V0, V1, V2][version];
-            let with_header = [&(FAMILY | 0x80 | inner).to_be_bytes()[..], &plain].concat();
-            let _ = decode(&pack(FAMILY | 0x80 | outer, &with_header));
-            let _ = decode(&pack(FAMILY | 0x80 | outer, &plain));
+        fn never_panics_on_corrupt_data(plain in proptest::collection::vec(any::<u8>(), 0..200), version in 0..3_usize) {
+            let (outer, inner) = [V0_COOKIES, V1_COOKIES, V2_COOKIES][version];
+            let with_header = [&(COOKIE_BASE | 0x80 | inner).to_be_bytes()[..], &plain].concat();
+            let _ = decode_histogram(&compress_and_encode(COOKIE_BASE | 0x80 | outer, &with_header));
+            let _ = decode_histogram(&compress_and_encode(COOKIE_BASE | 0x80 | outer, &plain));
         }
     }
 
     #[test]
-    fn older_forms_have_counts_of_a_fixed_size() {
+    fn decodes_and_validates_v1_fixed_size_counts() {
         let counts = [0_u16, 3, 1].map(u16::to_be_bytes).concat();
-        let found = decode(&v1(2, 1, 2, &counts)).unwrap();
+        let found = decode_histogram(&encode_v1_histogram(2, 1, 2, &counts)).unwrap();
         assert_eq!(
             found,
-            [Bucket { low: 1, high: 1, count: 3 }, Bucket { low: 2, high: 2, count: 1 }]
+            [HdrBucket { low: 1, high: 1, count: 3 }, HdrBucket { low: 2, high: 2, count: 1 }]
         );
-        assert!(decode(&v1(2, 1, 2, &[0xff, 0xff])).unwrap_err().contains("negative"));
-        assert!(decode(&v1(2, 1, 4, &u32::MAX.to_be_bytes())).unwrap_err().contains("negative"));
-        assert!(decode(&v1(2, 0, 2, &counts)).unwrap_err().contains("lowest"));
-        assert!(decode(&v1(9, 1, 2, &counts)).unwrap_err().contains("digits"));
+        assert!(
+            decode_histogram(&encode_v1_histogram(2, 1, 2, &[0xff, 0xff]))
+                .unwrap_err()
+                .contains("negative")
+        );
+        assert!(
+            decode_histogram(&encode_v1_histogram(2, 1, 4, &u32::MAX.to_be_bytes()))
+                .unwrap_err()
+                .contains("negative")
+        );
+        assert!(
+            decode_histogram(&encode_v1_histogram(2, 0, 2, &counts))
+                .unwrap_err()
+                .contains("lowest")
+        );
+        assert!(
+            decode_histogram(&encode_v1_histogram(9, 1, 2, &counts))
+                .unwrap_err()
+                .contains("digits")
+        );
         let far = [&[0; 8 * 128 * 70][..], &1_u64.to_be_bytes()].concat();
-        assert!(decode(&v1(2, 1, 8, &far)).unwrap_err().contains("beyond"));
+        assert!(
+            decode_histogram(&encode_v1_histogram(2, 1, 8, &far)).unwrap_err().contains("beyond")
+        );
         let many = [(1_u64 << 52).to_be_bytes(); 3].concat();
-        assert!(decode(&v1(2, 1, 8, &many)).unwrap_err().contains("more than"));
+        assert!(
+            decode_histogram(&encode_v1_histogram(2, 1, 8, &many))
+                .unwrap_err()
+                .contains("more than")
+        );
     }
 
     #[test]
-    fn a_bomb_is_refused() {
-        let text = pack(FAMILY | 0x14, &vec![0; 64 * 1024 * 1024]);
-        assert!(decode(&text).unwrap_err().contains("16 MB"));
+    fn rejects_decompression_bomb() {
+        let text = compress_and_encode(COOKIE_BASE | 0x14, &vec![0; 64 * 1024 * 1024]);
+        assert!(decode_histogram(&text).unwrap_err().contains("16 MB"));
     }
 }

@@ -6,46 +6,56 @@
 //! Clock: offsets are seconds from the start of the test to the start of the request.
 //! Loses: failed requests (hey does not list them), digits below 0.1 ms, the address.
 
-use fwit_run::source::{Carries, Correction};
+use fwit_run::source::{LatencyDetail, OmissionCorrection};
 
-use super::answers::{self, Names};
-use super::skipped::Skipped;
-use super::{Importer, Layout, first_line_has};
-use crate::draft::{About, Draft};
+use super::answers::{self, ResponseColumns};
+use super::skipped::SkippedRows;
+use super::{Importer, RecordLayout, header_has_columns};
+use crate::draft::{RunDraft, SourceInfo};
 use crate::error::ImportError;
-use crate::input::Input;
+use crate::input::ImportInput;
 
 /// The importer.
-pub const CSV: Importer =
-    Importer { tool: "hey", form: "CSV", layout: Layout::Table, recognizes, read };
+pub const CSV_IMPORTER: Importer = Importer {
+    tool: "hey",
+    format: "CSV",
+    layout: RecordLayout::Table,
+    recognizes: is_hey_csv,
+    read: parse_hey_csv,
+};
 
-const FORM: &str = "hey CSV";
+const FORMAT_NAME: &str = "hey CSV";
 
-fn recognizes(head: &[u8]) -> bool {
-    first_line_has(head, &["response-time", "DNS+dialup", "status-code"])
+fn is_hey_csv(head: &[u8]) -> bool {
+    header_has_columns(head, &["response-time", "DNS+dialup", "status-code"])
 }
 
-fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
-    let mut draft = Draft::new(About {
+fn parse_hey_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
+    let mut draft = RunDraft::new(SourceInfo {
         tool: "hey",
-        form: "CSV",
+        format: "CSV",
         unit: "s, four decimals",
-        carries: Carries::Samples,
-        corrected: Correction::Uncorrected,
+        carries: LatencyDetail::Samples,
+        corrected: OmissionCorrection::Uncorrected,
         latency: "from the start of a request, connecting included, to the last byte of its answer; \
                   answered requests only",
     });
-    let names = Names { began: "offset", took: "response-time", status: "status-code" };
-    let mut skipped = Skipped::default();
-    let left_out = |_: &mut Draft, line| skipped.line(line);
-    let Some(read) = answers::read(input, &mut draft, &names, left_out)? else {
-        return Err(ImportError::at_line(FORM, 1, "there is no column “status-code”"));
+    let names =
+        ResponseColumns { began: "offset", latency: "response-time", status: "status-code" };
+    let mut skipped = SkippedRows::default();
+    let on_skipped = |_: &mut RunDraft, line| skipped.record_line(line);
+    let Some(stats) = answers::parse_response_rows(input, &mut draft, &names, on_skipped)? else {
+        return Err(ImportError::malformed_at_line(
+            FORMAT_NAME,
+            1,
+            "there is no column “status-code”",
+        ));
     };
-    skipped.tell(&mut draft, "it has no time or no status");
-    if read.cut_off {
+    skipped.add_warnings(&mut draft, "it has no time or no status");
+    if stats.is_truncated {
         draft.warn("The file is cut off in its last line.");
     }
-    if read.rows >= 1_000_000 {
+    if stats.rows >= 1_000_000 {
         draft.warn("hey lists a million requests at most: there may have been more.");
     }
     draft.warn("hey does not list requests that failed without an answer: they are not counted.");

@@ -9,58 +9,67 @@
 //! Clock: none. The file does not have the unit, see [`unit_of`], nor what its latencies measure.
 //! Loses: values between two rows (they are spread evenly), failures, times, addresses.
 
-use fwit_model::protocol::Kind;
-use fwit_quantities::sample::Outcome;
-use fwit_run::source::{Carries, Correction};
+use fwit_model::protocol::OperationKind;
+use fwit_quantities::sample::RequestOutcome;
+use fwit_run::source::{LatencyDetail, OmissionCorrection};
 
-use super::skipped::Skipped;
-use super::wrk::is_wrk;
-use super::{Importer, Layout, RUNS_ENOUGH};
-use crate::draft::{About, Draft, Place};
+use super::skipped::SkippedRows;
+use super::wrk::is_wrk_output;
+use super::{Importer, MAX_RUNS_TO_PARSE, RecordLayout};
+use crate::draft::{OpNodeIndex, RunDraft, SourceInfo};
 use crate::error::ImportError;
-use crate::input::Input;
-use crate::reading::Reading;
-use crate::units::{LONGEST_US, MICROSECONDS, MILLISECONDS, NANOSECONDS, SECONDS, Unit, micros};
+use crate::input::ImportInput;
+use crate::reading::Interpretation;
+use crate::units::{
+    MAX_LATENCY_US, MICROSECONDS, MILLISECONDS, NANOSECONDS, SECONDS, TimeUnit, to_micros,
+};
 
 /// The importer.
-pub const TEXT: Importer =
-    Importer { tool: "HdrHistogram", form: "percentiles", layout: Layout::Whole, recognizes, read };
+pub const PERCENTILES_IMPORTER: Importer = Importer {
+    tool: "HdrHistogram",
+    format: "percentiles",
+    layout: RecordLayout::Whole,
+    recognizes: is_percentile_distribution,
+    read: parse_percentile_tables,
+};
 
-const FORM: &str = "HdrHistogram percentiles";
-const HEADER: [&str; 4] = ["Value", "Percentile", "TotalCount", "1/(1-Percentile)"];
+const FORMAT_NAME: &str = "HdrHistogram percentiles";
+const HEADER_COLUMNS: [&str; 4] = ["Value", "Percentile", "TotalCount", "1/(1-Percentile)"];
 /// Most rows that are kept: real files have some hundred.
-const ROWS_MAX: usize = 100_000;
+const MAX_ROWS: usize = 100_000;
 /// Largest accepted count.
-const COUNT_MAX: u64 = 1 << 53;
+const MAX_COUNT: u64 = 1 << 53;
 /// Number of steps over which the values between two rows are spread.
-const SPREAD: u64 = 16;
+const INTERPOLATION_STEPS: u64 = 16;
 /// Ten minutes, ms. If the longest latency is above, the unit must be smaller than ms.
-const LONG_MS: f64 = 600_000.0;
+const MAX_PLAUSIBLE_LATENCY_MS: f64 = 600_000.0;
 
-fn recognizes(head: &[u8]) -> bool {
+fn is_percentile_distribution(head: &[u8]) -> bool {
     let text = String::from_utf8_lossy(head);
-    !is_wrk(head) && text.lines().take(60).any(is_header)
+    !is_wrk_output(head) && text.lines().take(60).any(is_percentile_header)
 }
 
 /// Whether a line is the header above the columns. vegeta (`-type=hdrplot`) adds the unit.
-pub(super) fn is_header(line: &str) -> bool {
-    cells(line).map(|cell| if cell == "Value(ms)" { "Value" } else { cell }).eq(HEADER)
+pub(super) fn is_percentile_header(line: &str) -> bool {
+    split_cells(line)
+        .map(|cell| if cell == "Value(ms)" { "Value" } else { cell })
+        .eq(HEADER_COLUMNS)
 }
 
 /// The cells of a line. In columns of text, a comma is a decimal sign.
-fn cells(line: &str) -> impl Iterator<Item = &str> {
+fn split_cells(line: &str) -> impl Iterator<Item = &str> {
     let has_columns = line.split_whitespace().count() > 2;
     let between = move |c: char| c.is_whitespace() || (c == ',' && !has_columns);
     line.split(between).map(|cell| cell.trim_matches(['"', ','])).filter(|cell| !cell.is_empty())
 }
 
-fn decimal(text: &str) -> Option<f64> {
+fn parse_decimal(text: &str) -> Option<f64> {
     text.parse().ok().or_else(|| text.replace(',', ".").parse().ok())
 }
 
 /// One row.
 #[derive(Clone, Debug)]
-struct Step {
+struct PercentileRow {
     value: f64,
     percentile: f64,
     /// Number of values since the row before.
@@ -69,40 +78,40 @@ struct Step {
 
 /// One table of percentiles, in its own unit.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Spectrum {
-    rows: Vec<Step>,
+pub(super) struct PercentileTable {
+    rows: Vec<PercentileRow>,
     total: u64,
     /// Whether the table has its last row.
-    whole: bool,
-    whole_numbers: bool,
+    is_complete: bool,
+    has_only_integers: bool,
     mean: Option<f64>,
     max: Option<f64>,
     footer_total: Option<f64>,
-    skipped: Skipped,
+    skipped: SkippedRows,
 }
 
-impl Spectrum {
+impl PercentileTable {
     pub(super) fn is_empty(&self) -> bool {
         self.rows.is_empty()
     }
 
     /// Number of requests.
-    pub(super) fn total(&self) -> u64 {
+    pub(super) fn total_count(&self) -> u64 {
         self.total
     }
 
     /// Reads a row, or a line of the footer. Returns `false` if it is neither.
-    pub(super) fn line(&mut self, line: &str, number: u64) -> bool {
+    pub(super) fn parse_line(&mut self, line: &str, line_number: u64) -> bool {
         if let Some(footer) = line.trim().strip_prefix("#[") {
-            self.footer(footer.trim_end_matches(']'));
+            self.parse_footer(footer.trim_end_matches(']'));
             return true;
         }
-        let mut cells = cells(line);
-        let mut number_of = || cells.next().map(decimal);
+        let mut cells = split_cells(line);
+        let mut number_of = || cells.next().map(parse_decimal);
         let (Some(Some(value)), Some(Some(percentile))) = (number_of(), number_of()) else {
             return false;
         };
-        let total = cells.next().and_then(|text| text.parse().ok()).filter(|n| *n <= COUNT_MAX);
+        let total = cells.next().and_then(|text| text.parse().ok()).filter(|n| *n <= MAX_COUNT);
         // Only the last row may lack its fourth column. Any other row without it may be cut off in
         // its third column.
         let complete = cells.next().is_some() || percentile >= 1.0;
@@ -114,21 +123,21 @@ impl Spectrum {
                     && value >= last
                     && (0.0..=1.0).contains(&percentile)
                     && total >= self.total
-                    && self.rows.len() < ROWS_MAX =>
+                    && self.rows.len() < MAX_ROWS =>
             {
-                self.whole_numbers =
-                    value.fract() == 0.0 && (self.whole_numbers || self.rows.is_empty());
-                self.rows.push(Step { value, percentile, n: total - self.total });
+                self.has_only_integers =
+                    value.fract() == 0.0 && (self.has_only_integers || self.rows.is_empty());
+                self.rows.push(PercentileRow { value, percentile, n: total - self.total });
                 self.total = total;
-                self.whole = percentile >= 1.0;
+                self.is_complete = percentile >= 1.0;
             }
-            _ => self.skipped.line(number),
+            _ => self.skipped.record_line(line_number),
         }
         true
     }
 
     /// Adds a percentile (0 to 1) that is known from elsewhere, if it lies between two rows.
-    pub(super) fn add(&mut self, percentile: f64, value: f64) {
+    pub(super) fn insert_percentile(&mut self, percentile: f64, value: f64) {
         let rank = (percentile * self.total as f64).ceil() as u64;
         let Some(at) = self.rows.iter().position(|row| row.percentile >= percentile) else {
             return;
@@ -138,16 +147,16 @@ impl Spectrum {
         let Some(next) = self.rows.get_mut(at) else { return };
         if (before + 1..before + next.n).contains(&rank) && (from..=next.value).contains(&value) {
             next.n -= rank - before;
-            self.rows.insert(at, Step { value, percentile, n: rank - before });
+            self.rows.insert(at, PercentileRow { value, percentile, n: rank - before });
         }
     }
 
-    fn footer(&mut self, text: &str) {
+    fn parse_footer(&mut self, text: &str) {
         // `Mean = 1,5, StdDeviation = 0,2`
         let separator = if text.contains(", ") { ", " } else { "," };
         for part in text.split(separator) {
             let Some((name, value)) = part.split_once('=') else { continue };
-            let value = decimal(value.trim()).filter(|v| v.is_finite() && *v >= 0.0);
+            let value = parse_decimal(value.trim()).filter(|v| v.is_finite() && *v >= 0.0);
             match name.trim() {
                 "Mean" => self.mean = value,
                 "Max" => self.max = value,
@@ -158,34 +167,40 @@ impl Spectrum {
     }
 
     /// Adds its latencies to a place. `unit_us`: the unit in µs.
-    pub(super) fn fill(&self, draft: &mut Draft, place: Place, unit_us: f64) {
-        let (mut beyond, mut before, mut counted) = (0, None, 0);
-        let mut add = |value: f64, n: u64| match micros(value, unit_us) {
-            Some(us) if n > 0 => draft.latency(place, us, n),
+    pub(super) fn add_to_draft(&self, draft: &mut RunDraft, op_node: OpNodeIndex, unit_us: f64) {
+        let (mut out_of_range, mut before, mut counted) = (0, None, 0);
+        let mut add = |value: f64, n: u64| match to_micros(value, unit_us) {
+            Some(us) if n > 0 => draft.add_latencies(op_node, us, n),
             Some(_) => {}
-            None => beyond += n,
+            None => out_of_range += n,
         };
-        for Step { value, percentile, n } in &self.rows {
+        for PercentileRow { value, percentile, n } in &self.rows {
             // All values from this rank on equal the row's value. Those of lower rank are spread
             // evenly.
             let rank = (percentile * self.total as f64).ceil() as u64;
             let spread = rank.saturating_sub(counted + 1).min(n.saturating_sub(1));
             counted += n;
             let from = before.replace(*value).unwrap_or(*value);
-            let parts = SPREAD.min(spread);
+            let parts = INTERPOLATION_STEPS.min(spread);
             for i in 0..parts {
                 let share = spread / parts + u64::from(i < spread % parts);
                 add(from + (value - from) * ((i + 1) as f64 / (parts + 1) as f64), share);
             }
             add(*value, n - spread);
         }
-        if beyond > 0 {
-            draft.warn(format!("{beyond} latencies are longer than a week: they were left out."));
+        if out_of_range > 0 {
+            draft.warn(format!(
+                "{out_of_range} latencies are longer than a week: they were left out."
+            ));
         }
-        let mean = self.mean.map(|mean| mean * unit_us).filter(|us| *us <= LONGEST_US);
-        draft.exact(place, mean, self.max.and_then(|max| micros(max, unit_us)));
-        self.skipped.tell(draft, "it is no row of percentiles, or it does not rise");
-        if !self.whole {
+        let mean = self.mean.map(|mean| mean * unit_us).filter(|us| *us <= MAX_LATENCY_US);
+        draft.set_exact_mean_and_max(
+            op_node,
+            mean,
+            self.max.and_then(|max| to_micros(max, unit_us)),
+        );
+        self.skipped.add_warnings(draft, "it is no row of percentiles, or it does not rise");
+        if !self.is_complete {
             draft.warn("It is cut off before its last percentile: the slowest are missing.");
         } else if self.footer_total.is_some_and(|total| (total - self.total as f64).abs() > 0.5) {
             draft.warn("Its rows and its footer differ in how many were counted.");
@@ -195,26 +210,29 @@ impl Spectrum {
 
 /// The unit of a table, and the reason for the choice. `stated`: the unit that a text in the file
 /// names.
-fn unit_of(spectrum: &Spectrum, stated: Option<Unit>) -> (Unit, String) {
-    let largest = spectrum.rows.last().map_or(0.0, |row| row.value);
+fn infer_unit(table: &PercentileTable, stated: Option<TimeUnit>) -> (TimeUnit, String) {
+    let largest = table.rows.last().map_or(0.0, |row| row.value);
     if let Some(unit) = stated {
         return (unit, format!("Values were taken as {}, as a text in the file says.", unit.0));
     }
     let smaller = match largest {
-        _ if !spectrum.whole_numbers || largest <= LONG_MS => None,
-        _ if largest <= LONG_MS * 1e3 => Some(MICROSECONDS),
+        _ if !table.has_only_integers || largest <= MAX_PLAUSIBLE_LATENCY_MS => None,
+        _ if largest <= MAX_PLAUSIBLE_LATENCY_MS * 1e3 => Some(MICROSECONDS),
         _ => Some(NANOSECONDS),
     };
     if let Some(unit) = smaller {
-        let why = "otherwise one would be longer than ten minutes";
-        return (unit, format!("The file does not say its unit: {} was assumed, {why}.", unit.0));
+        let reason = "otherwise one would be longer than ten minutes";
+        return (
+            unit,
+            format!("The file does not say its unit: {} was assumed, {reason}.", unit.0),
+        );
     }
-    let why = if spectrum.whole_numbers { ", though all values are whole" } else { "" };
-    (MILLISECONDS, format!("The file does not say its unit: ms was assumed{why}."))
+    let reason = if table.has_only_integers { ", though all values are whole" } else { "" };
+    (MILLISECONDS, format!("The file does not say its unit: ms was assumed{reason}."))
 }
 
 /// The unit that a line of text names. A unit after a number (`60 seconds`) belongs to that number.
-pub(super) fn named(line: &str) -> Option<Unit> {
+pub(super) fn find_unit_in_text(line: &str) -> Option<TimeUnit> {
     let mut after_number = false;
     line.split(|c: char| !c.is_alphanumeric()).find_map(|word| {
         let unit = match word.to_lowercase().as_str() {
@@ -230,57 +248,61 @@ pub(super) fn named(line: &str) -> Option<Unit> {
     })
 }
 
-fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
+fn parse_percentile_tables(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
     let mut drafts = Vec::new();
-    let (mut spectrum, mut stated) = (None::<Spectrum>, None);
-    let chosen = input.readings().unit();
+    let (mut table, mut stated) = (None::<PercentileTable>, None);
+    let chosen = input.overrides().time_unit();
     loop {
-        let number = input.line_number() + 1;
-        let Some(line) = input.line()? else { break };
-        if is_header(&line) {
-            let before = spectrum.replace(Spectrum::default());
-            drafts.extend(before.and_then(|block| draft(&block, stated, chosen)));
-            stated = named(&line).or(stated);
-            if drafts.len() >= RUNS_ENOUGH {
+        let line_number = input.line_number() + 1;
+        let Some(line) = input.next_line()? else { break };
+        if is_percentile_header(&line) {
+            let before = table.replace(PercentileTable::default());
+            drafts.extend(before.and_then(|block| build_draft(&block, stated, chosen)));
+            stated = find_unit_in_text(&line).or(stated);
+            if drafts.len() >= MAX_RUNS_TO_PARSE {
                 return Ok(drafts);
             }
-        } else if !spectrum.as_mut().is_some_and(|block| block.line(&line, number)) {
-            stated = named(&line).or(stated);
+        } else if !table.as_mut().is_some_and(|block| block.parse_line(&line, line_number)) {
+            stated = find_unit_in_text(&line).or(stated);
         }
     }
-    drafts.extend(spectrum.and_then(|block| draft(&block, stated, chosen)));
+    drafts.extend(table.and_then(|block| build_draft(&block, stated, chosen)));
     if drafts.is_empty() {
-        return Err(ImportError::empty(FORM, "it has no row of percentiles"));
+        return Err(ImportError::no_requests(FORMAT_NAME, "it has no row of percentiles"));
     }
     Ok(drafts)
 }
 
-fn draft(spectrum: &Spectrum, stated: Option<Unit>, chosen: Option<Unit>) -> Option<Draft> {
-    if spectrum.is_empty() {
+fn build_draft(
+    table: &PercentileTable,
+    stated: Option<TimeUnit>,
+    chosen: Option<TimeUnit>,
+) -> Option<RunDraft> {
+    if table.is_empty() {
         return None;
     }
-    let (unit, why) = match chosen.filter(|_| stated.is_none()) {
-        Some(unit) => (unit, super::chosen(unit)),
-        None => unit_of(spectrum, stated),
+    let (unit, reason) = match chosen.filter(|_| stated.is_none()) {
+        Some(unit) => (unit, super::chosen_unit_warning(unit)),
+        None => infer_unit(table, stated),
     };
-    let mut draft = Draft::new(About {
+    let mut draft = RunDraft::new(SourceInfo {
         tool: "HdrHistogram",
-        form: "percentiles",
+        format: "percentiles",
         unit: unit.0,
-        carries: Carries::Histogram,
-        corrected: Correction::Unknown,
+        carries: LatencyDetail::Histogram,
+        corrected: OmissionCorrection::Unknown,
         latency: "whatever was recorded: the file does not say what",
     });
-    let place = draft.place("request", Kind::Read, "");
-    draft.count(place, Outcome::Ok, spectrum.total());
-    draft.warn(why);
+    let op_node = draft.op_node_index("request", OperationKind::Read, "");
+    draft.add_requests(op_node, RequestOutcome::Ok, table.total_count());
+    draft.warn(reason);
     if stated.is_none() {
-        draft.readings = Reading::Times(unit).others();
+        draft.alternatives = Interpretation::TimeUnit(unit).alternatives();
     }
     draft.warn("The file does not say which requests failed: all count as successful.");
     draft.warn("The file does not say how long it took: there is no rate.");
     draft.warn("Values between two of its percentiles are not known: they are spread evenly.");
-    spectrum.fill(&mut draft, place, unit.1);
+    table.add_to_draft(&mut draft, op_node, unit.1);
     Some(draft)
 }
 
@@ -288,13 +310,13 @@ fn draft(spectrum: &Spectrum, stated: Option<Unit>, chosen: Option<Unit>) -> Opt
 mod tests {
     use super::*;
 
-    fn opened(text: &str) -> Vec<Draft> {
-        assert!(recognizes(text.as_bytes()));
-        read(&mut Input::new("x", text.as_bytes()).unwrap()).unwrap()
+    fn parse_drafts(text: &str) -> Vec<RunDraft> {
+        assert!(is_percentile_distribution(text.as_bytes()));
+        parse_percentile_tables(&mut ImportInput::new("x", text.as_bytes()).unwrap()).unwrap()
     }
 
-    fn table(rows: &[(f64, f64, u64)]) -> String {
-        let mut text = HEADER.join(" ") + "\n\n";
+    fn format_percentile_table(rows: &[(f64, f64, u64)]) -> String {
+        let mut text = HEADER_COLUMNS.join(" ") + "\n\n";
         for (value, p, total) in rows {
             text += &format!("{value:12.3} {p:.12} {total:10} {:14.2}\n", 1.0 / (1.0 - p));
         }
@@ -302,10 +324,11 @@ mod tests {
     }
 
     #[test]
-    fn a_unit_is_taken_from_a_text_or_from_what_can_not_be() {
-        let small = table(&[(1.9, 0.0, 1), (9.8, 0.5, 5), (90.0, 1.0, 10)]);
-        let whole = table(&[(1900.0, 0.0, 1), (9800.0, 0.5, 5), (900_000.0, 1.0, 10)]);
-        let large = table(&[(1e6, 0.0, 1), (9e6, 0.5, 5), (9e8, 1.0, 10)]);
+    fn infers_unit_from_text_or_magnitude() {
+        let small = format_percentile_table(&[(1.9, 0.0, 1), (9.8, 0.5, 5), (90.0, 1.0, 10)]);
+        let whole =
+            format_percentile_table(&[(1900.0, 0.0, 1), (9800.0, 0.5, 5), (900_000.0, 1.0, 10)]);
+        let large = format_percentile_table(&[(1e6, 0.0, 1), (9e6, 0.5, 5), (9e8, 1.0, 10)]);
         for (text, unit) in [
             (small.clone(), "ms"),
             (format!("# latency (us)\n{small}"), "µs"),
@@ -314,48 +337,50 @@ mod tests {
             (whole, "µs"),
             (large, "ns"),
         ] {
-            let drafts = opened(&text);
-            assert_eq!(drafts[0].about.unit, unit);
+            let drafts = parse_drafts(&text);
+            assert_eq!(drafts[0].source_info.unit, unit);
             assert!(drafts[0].warnings().iter().any(|w| w.contains(unit)));
         }
     }
 
     #[test]
-    fn rows_that_fall_or_are_cut_off_are_left_out() {
-        let mut text = table(&[(1.9, 0.0, 1), (-5.0, 0.2, 3), (9.8, 0.5, 5), (9.9, 0.6, 4)]);
+    fn skips_decreasing_and_truncated_rows() {
+        let mut text =
+            format_percentile_table(&[(1.9, 0.0, 1), (-5.0, 0.2, 3), (9.8, 0.5, 5), (9.9, 0.6, 4)]);
         text += "       90.1 0.75000000 1";
-        let draft = opened(&text).remove(0);
+        let draft = parse_drafts(&text).remove(0);
         let warnings = draft.warnings().join("\n");
         assert!(warnings.contains("3 lines were left out, the first of them line 4"), "{warnings}");
         assert!(warnings.contains("cut off"), "{warnings}");
-        let run = draft.finish("x").unwrap();
+        let run = draft.into_run_file("x").unwrap();
         assert_eq!((run.totals["request"].issued, run.latency[0].count), (5, 5));
     }
 
     #[test]
-    fn each_percentile_of_the_file_has_its_value() {
+    fn preserves_listed_percentiles() {
         let rows = [(1.0, 0.25, 3_000), (2.0, 0.5, 8_000), (3.0, 0.9, 9_800), (20.0, 1.0, 10_000)];
-        let run = opened(&table(&rows)).remove(0).finish("x").unwrap();
-        let times = run.latency[0].hist.histogram();
+        let run =
+            parse_drafts(&format_percentile_table(&rows)).remove(0).into_run_file("x").unwrap();
+        let times = run.latency[0].hist.to_histogram();
         let at = [0.5, 0.9, 1.0].map(|p| (times.value_at_quantile(p) as f64 / 1e3).round());
         assert_eq!(at, [2.0, 3.0, 20.0]);
     }
 
     #[test]
-    fn a_comma_may_be_the_decimal_sign() {
-        let text = table(&[(1.9, 0.0, 1), (9.8, 0.5, 5), (90.5, 1.0, 10)]);
+    fn accepts_decimal_commas() {
+        let text = format_percentile_table(&[(1.9, 0.0, 1), (9.8, 0.5, 5), (90.5, 1.0, 10)]);
         let text = text + "#[Mean    =       10.500, StdDeviation   =        0.567]\n";
         let german = |text: String| text.replace('.', ",");
         let [run, other] = [text.clone(), german(text)].map(|text| {
-            let run = opened(&text).remove(0).finish("x").unwrap();
+            let run = parse_drafts(&text).remove(0).into_run_file("x").unwrap();
             (run.latency[0].mean_us, run.latency[0].max_us, run.totals["request"].issued)
         });
         assert_eq!(run, other);
     }
 
     #[test]
-    fn several_in_a_file_are_several_runs() {
-        let run = table(&[(1.9, 0.0, 1), (9.8, 1.0, 5)]);
-        assert_eq!(opened(&format!("{run}\n{run}{run}")).len(), 3);
+    fn each_table_becomes_a_run() {
+        let run = format_percentile_table(&[(1.9, 0.0, 1), (9.8, 1.0, 5)]);
+        assert_eq!(parse_drafts(&format!("{run}\n{run}{run}")).len(), 3);
     }
 }

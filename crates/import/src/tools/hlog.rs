@@ -12,47 +12,52 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use fwit_model::protocol::Kind;
-use fwit_quantities::sample::Outcome;
-use fwit_run::source::{Carries, Correction};
+use fwit_model::protocol::OperationKind;
+use fwit_quantities::sample::RequestOutcome;
+use fwit_run::source::{LatencyDetail, OmissionCorrection};
 
-use super::hdr::{self, Bucket};
-use super::hgrm::named;
-use super::skipped::Skipped;
-use super::{Importer, Layout};
-use crate::draft::{About, Draft, Place};
+use super::hdr::{self, HdrBucket};
+use super::hgrm::find_unit_in_text;
+use super::skipped::SkippedRows;
+use super::{Importer, RecordLayout};
+use crate::draft::{OpNodeIndex, RunDraft, SourceInfo};
 use crate::error::ImportError;
-use crate::input::Input;
-use crate::reading::Reading;
-use crate::units::{LONGEST_US, micros, unix_s};
+use crate::input::ImportInput;
+use crate::reading::Interpretation;
+use crate::units::{MAX_LATENCY_US, epoch_secs_to_micros, to_micros};
 
 /// The importer.
-pub const LOG: Importer =
-    Importer { tool: "HdrHistogram", form: "log", layout: Layout::Whole, recognizes, read };
+pub const LOG_IMPORTER: Importer = Importer {
+    tool: "HdrHistogram",
+    format: "log",
+    layout: RecordLayout::Whole,
+    recognizes: is_histogram_log,
+    read: parse_histogram_log,
+};
 
-const FORM: &str = "HdrHistogram log";
+const FORMAT_NAME: &str = "HdrHistogram log";
 const YEAR_S: f64 = 365.0 * 86_400.0;
 /// Longest interval that is spread over its seconds, s.
-const SPREAD_MAX: f64 = 60.0;
+const MAX_SPREAD_INTERVAL_S: f64 = 60.0;
 /// Most runs of one log: each may have many large histograms.
-const RUNS_MAX: usize = 20;
+const MAX_RUNS_PER_LOG: usize = 20;
 /// If the longest latency is below, ns, the unit must be larger than ns.
-const FAST_NS: u64 = 100_000;
+const MIN_PLAUSIBLE_LATENCY_NS: u64 = 100_000;
 /// Largest accepted count.
-const COUNT_MAX: u64 = 1 << 53;
+const MAX_COUNT: u64 = 1 << 53;
 
-fn recognizes(head: &[u8]) -> bool {
+fn is_histogram_log(head: &[u8]) -> bool {
     let text = String::from_utf8_lossy(head);
     let log = |line: &str| {
         line.starts_with("#[Histogram log format version")
             || line.starts_with("\"StartTimestamp\",\"")
-            || interval(line).is_some_and(|i| i.histogram.starts_with("HIST"))
+            || parse_interval_line(line).is_some_and(|i| i.histogram.starts_with("HIST"))
     };
     text.lines().take(60).any(log)
 }
 
 /// A line of the log.
-struct Interval<'l> {
+struct IntervalLine<'l> {
     tag: &'l str,
     start_s: f64,
     length_s: f64,
@@ -60,37 +65,37 @@ struct Interval<'l> {
     histogram: &'l str,
 }
 
-fn interval(line: &str) -> Option<Interval<'_>> {
+fn parse_interval_line(line: &str) -> Option<IntervalLine<'_>> {
     let (tag, rest) = match line.strip_prefix("Tag=") {
         Some(tagged) => tagged.split_once(',')?,
         None => ("", line),
     };
     let mut cells = rest.splitn(4, ',').map(str::trim);
-    let mut number = || cells.next()?.parse().ok().filter(|n: &f64| n.is_finite());
-    let (start_s, length_s, max) = (number()?, number()?, number()?);
-    Some(Interval { tag, start_s, length_s, max, histogram: cells.next()? })
+    let mut line_number = || cells.next()?.parse().ok().filter(|n: &f64| n.is_finite());
+    let (start_s, length_s, max) = (line_number()?, line_number()?, line_number()?);
+    Some(IntervalLine { tag, start_s, length_s, max, histogram: cells.next()? })
 }
 
 /// A time in a comment: `#[StartTime: 1441812279.474 (seconds since epoch), …]`.
-fn time(line: &str, name: &str) -> Option<f64> {
+fn parse_time_comment(line: &str, name: &str) -> Option<f64> {
     let rest = line.strip_prefix("#[")?.strip_prefix(name)?.trim_start_matches([':', ' ']);
     let end = rest.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(rest.len());
-    rest.get(..end)?.parse().ok().filter(|s| unix_s(*s).is_some())
+    rest.get(..end)?.parse().ok().filter(|s| epoch_secs_to_micros(*s).is_some())
 }
 
 /// The operation of a whole log, which YCSB writes above it: `#[Logging for: READ]`.
-fn logged(line: &str) -> Option<&str> {
+fn ycsb_operation_name(line: &str) -> Option<&str> {
     line.strip_prefix("#[Logging for: ")?.strip_suffix(']')
 }
 
 /// The unit of the values: its name, its length in µs, and a text about it. If no comment names it,
 /// the column with the largest value does: it is in ms by default, so that its ratio to the
 /// histogram's largest value shows the unit. Tools that record µs may leave that ratio as it is.
-fn unit_of(head: &[u8]) -> (&'static str, f64, String) {
+fn infer_unit(head: &[u8]) -> (&'static str, f64, String) {
     let text = String::from_utf8_lossy(head);
     let comments =
         || text.lines().filter(|line| line.starts_with('#') && !line.contains("since epoch"));
-    if comments().any(|line| logged(line).is_some()) {
+    if comments().any(|line| ycsb_operation_name(line).is_some()) {
         return (
             "µs",
             1.0,
@@ -99,13 +104,15 @@ fn unit_of(head: &[u8]) -> (&'static str, f64, String) {
     }
     // `#[TimeUnit: MICROSECONDS]`
     let mut units = comments().filter(|line| line.to_lowercase().contains("unit"));
-    if let Some((unit, us)) = units.find_map(named) {
+    if let Some((unit, us)) = units.find_map(find_unit_in_text) {
         return (unit, us, format!("Values were taken as {unit}, as a comment in the file says."));
     }
     let mut largest = (0.0, 0);
     for line in text.lines().filter(|line| !line.starts_with('#')).take(200) {
-        let Some(line) = interval(line).filter(|i| i.max > largest.0) else { continue };
-        if let Some(bucket) = hdr::decode(line.histogram).ok().and_then(|b| b.last().copied()) {
+        let Some(line) = parse_interval_line(line).filter(|i| i.max > largest.0) else { continue };
+        if let Some(bucket) =
+            hdr::decode_histogram(line.histogram).ok().and_then(|b| b.last().copied())
+        {
             largest = (line.max, bucket.high);
         }
     }
@@ -115,9 +122,13 @@ fn unit_of(head: &[u8]) -> (&'static str, f64, String) {
     }
     // Some writers truncate the column to an integer.
     let (unit, us, column) = match (value as f64 / column).log10() {
-        4.5..7.5 if value < FAST_NS => {
-            let why = "otherwise all requests would have taken less than 0.1 ms";
-            return ("µs", 1.0, format!("The file does not say its unit: µs was assumed, {why}."));
+        4.5..7.5 if value < MIN_PLAUSIBLE_LATENCY_NS => {
+            let reason = "otherwise all requests would have taken less than 0.1 ms";
+            return (
+                "µs",
+                1.0,
+                format!("The file does not say its unit: µs was assumed, {reason}."),
+            );
         }
         digits if digits < 1.5 => ("ms", 1e3, "ms, as its column of largest values"),
         digits if digits < 4.5 => ("µs", 1.0, "µs, with its column of largest values in ms"),
@@ -129,7 +140,7 @@ fn unit_of(head: &[u8]) -> (&'static str, f64, String) {
 
 /// Which time of a request a tag stands for.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Part {
+enum LatencyKind {
     /// From sending to the answer.
     Service,
     Wait,
@@ -138,90 +149,91 @@ enum Part {
 }
 
 /// Splits `GET-st`, `get.servicetime` or `Intended-GET` into the operation and its time.
-fn part(tag: &str) -> (&str, Part) {
+fn split_tag(tag: &str) -> (&str, LatencyKind) {
     // YCSB's name for the response time; the service time has no name.
     if let Some(op) = tag.strip_prefix("Intended-") {
-        return (op, Part::Response);
+        return (op, LatencyKind::Response);
     }
     let (op, name) = tag.rsplit_once(['-', '.', '_', ' ', ':', '/']).unwrap_or(("", tag));
     let part = match name.to_ascii_lowercase().as_str() {
-        "st" | "svc" | "service" | "servicetime" => Part::Service,
-        "wt" | "wait" | "waittime" => Part::Wait,
-        "rt" | "resp" | "response" | "responsetime" => Part::Response,
+        "st" | "svc" | "service" | "servicetime" => LatencyKind::Service,
+        "wt" | "wait" | "waittime" => LatencyKind::Wait,
+        "rt" | "resp" | "response" | "responsetime" => LatencyKind::Response,
         // `get_service_time`
-        "time" if !op.is_empty() => return part(op),
-        _ => return (tag, Part::Service),
+        "time" if !op.is_empty() => return split_tag(op),
+        _ => return (tag, LatencyKind::Service),
     };
     (op, part)
 }
 
 /// The operations of which the log has each request several times: by service time, wait, and
 /// response time, which is the sum of both.
-fn several_times(head: &[u8]) -> BTreeSet<String> {
+fn ops_with_several_latency_kinds(head: &[u8]) -> BTreeSet<String> {
     let text = String::from_utf8_lossy(head);
     let tags = text.lines().filter_map(|line| line.strip_prefix("Tag=")?.split(',').next());
-    let parts: Vec<(&str, Part)> = tags.map(part).collect();
-    let other = |op: &str| parts.iter().any(|(name, part)| *name == op && *part != Part::Response);
-    let responses = parts.iter().filter(|(op, part)| *part == Part::Response && other(op));
+    let parts: Vec<(&str, LatencyKind)> = tags.map(split_tag).collect();
+    let other =
+        |op: &str| parts.iter().any(|(name, part)| *name == op && *part != LatencyKind::Response);
+    let responses = parts.iter().filter(|(op, part)| *part == LatencyKind::Response && other(op));
     responses.map(|(op, _)| (*op).to_string()).collect()
 }
 
 /// Sums over the intervals of one operation.
 #[derive(Default)]
-struct Sums {
+struct LatencyTotals {
     sum_us: f64,
     count: u64,
     max_us: u64,
 }
 
 /// One run of a log, as far as it was read.
-struct Run {
-    draft: Draft,
+struct LogRun {
+    draft: RunDraft,
     unit_us: f64,
-    sums: BTreeMap<Place, Sums>,
+    sums: BTreeMap<OpNodeIndex, LatencyTotals>,
     count: u64,
     span_us: Option<(i64, i64)>,
-    skipped: Skipped,
+    skipped: SkippedRows,
 }
 
-impl Run {
-    fn new(unit: &(&'static str, f64, String)) -> Run {
-        let mut draft = Draft::new(About {
+impl LogRun {
+    fn new(unit: &(&'static str, f64, String)) -> LogRun {
+        let mut draft = RunDraft::new(SourceInfo {
             tool: "HdrHistogram",
-            form: "log",
+            format: "log",
             unit: unit.0,
-            carries: Carries::Histogram,
-            corrected: Correction::Unknown,
+            carries: LatencyDetail::Histogram,
+            corrected: OmissionCorrection::Unknown,
             latency: "whatever was recorded: the file does not say what",
         });
         draft.warn(unit.2.clone());
-        draft.readings = Reading::Times((unit.0, unit.1)).others();
+        draft.alternatives = Interpretation::TimeUnit((unit.0, unit.1)).alternatives();
         draft.warn("The file does not say which requests failed: all count as successful.");
-        Run {
+        LogRun {
             draft,
             unit_us: unit.1,
             sums: BTreeMap::new(),
             count: 0,
             span_us: None,
-            skipped: Skipped::default(),
+            skipped: SkippedRows::default(),
         }
     }
 
     /// Adds an interval. `began_us`: µs since 1970.
-    fn interval(&mut self, tag: &str, began_us: i64, length_s: f64, buckets: &[Bucket]) {
+    fn add_interval(&mut self, tag: &str, began_us: i64, length_s: f64, buckets: &[HdrBucket]) {
         let ended_us = began_us.saturating_add((length_s * 1e6) as i64);
         let span = self.span_us.get_or_insert((began_us, ended_us));
         *span = (span.0.min(began_us), span.1.max(ended_us));
-        self.draft.spans(began_us, ended_us);
-        let op = (if tag.is_empty() { "request" } else { tag }, kind(tag));
-        let place = self.draft.place(op.0, op.1, "");
+        self.draft.extend_time_range(began_us, ended_us);
+        let op = (if tag.is_empty() { "request" } else { tag }, kind_from_tag(tag));
+        let op_node = self.draft.op_node_index(op.0, op.1, "");
         let seconds = length_s.round().max(1.0);
-        if seconds > SPREAD_MAX {
+        if seconds > MAX_SPREAD_INTERVAL_S {
             self.draft.warn(
                 "Intervals longer than a minute are not in the charts over time, only in the sums.",
             );
         }
-        let parts = if seconds > SPREAD_MAX { 0 } else { seconds as u64 };
+        let parts = if seconds > MAX_SPREAD_INTERVAL_S { 0 } else { seconds as u64 };
         // Uses the middle of each part, so that intervals that start slightly off a full second
         // stay in their second.
         let part_us = |i: u64| {
@@ -229,16 +241,16 @@ impl Run {
             began_us.saturating_add(at as i64)
         };
         let mut first = 0;
-        let mut answers = vec![0; parts as usize];
+        let mut successes = vec![0; parts as usize];
         for bucket in buckets {
-            let Some(high) = micros(bucket.high as f64, self.unit_us) else {
+            let Some(high) = to_micros(bucket.high as f64, self.unit_us) else {
                 self.draft.warn("Values longer than a week were left out.");
                 continue;
             };
             let n = bucket.count;
-            self.draft.count(place, Outcome::Ok, n);
-            self.draft.latency(place, high, n);
-            let sums = self.sums.entry(place).or_default();
+            self.draft.add_requests(op_node, RequestOutcome::Ok, n);
+            self.draft.add_latencies(op_node, high, n);
+            let sums = self.sums.entry(op_node).or_default();
             sums.sum_us += (bucket.low as f64 + bucket.high as f64) / 2.0 * self.unit_us * n as f64;
             sums.count += n;
             sums.max_us = sums.max_us.max(high);
@@ -247,49 +259,50 @@ impl Run {
             for i in 0..parts.min(n) {
                 let at = (first + i) % parts;
                 let share = n / parts + u64::from(i < n % parts);
-                if let Some(sum) = answers.get_mut(at as usize) {
+                if let Some(sum) = successes.get_mut(at as usize) {
                     *sum += share;
                 }
-                let small = u32::try_from(share).unwrap_or(u32::MAX);
-                self.draft.second_latency(part_us(at), op, high, small);
+                let saturated = u32::try_from(share).unwrap_or(u32::MAX);
+                self.draft.add_second_latencies(part_us(at), op, high, saturated);
             }
             first = if parts == 0 { 0 } else { (first + n % parts) % parts };
         }
-        for (i, n) in (0..).zip(answers) {
-            self.draft.second_sums(part_us(i), op, n, 0, None);
+        for (i, n) in (0..).zip(successes) {
+            self.draft.add_second_counts(part_us(i), op, n, 0, None);
         }
     }
 
-    fn finish(mut self) -> Option<Draft> {
+    fn into_draft(mut self) -> Option<RunDraft> {
         let (began_us, ended_us) = self.span_us?;
         self.draft.duration_s = Some(ended_us.saturating_sub(began_us) as f64 / 1e6);
-        for (place, sums) in self.sums {
+        for (op_node, sums) in self.sums {
             // Computes means like the library: from the middle of each bucket.
             let mean = sums.sum_us / sums.count as f64;
-            let mean = (sums.count > 0 && mean <= LONGEST_US).then_some(mean);
-            self.draft.exact(place, mean, Some(sums.max_us));
+            let mean = (sums.count > 0 && mean <= MAX_LATENCY_US).then_some(mean);
+            self.draft.set_exact_mean_and_max(op_node, mean, Some(sums.max_us));
         }
-        self.skipped.tell(&mut self.draft, "it is no interval, or its histogram is damaged");
+        self.skipped
+            .add_warnings(&mut self.draft, "it is no interval, or its histogram is damaged");
         Some(self.draft)
     }
 }
 
 /// Whether an operation reads or writes, from words in its tag.
-fn kind(tag: &str) -> Kind {
+fn kind_from_tag(tag: &str) -> OperationKind {
     let tag = tag.to_ascii_lowercase();
     let writes = ["set", "put", "post", "patch", "write", "insert", "update", "delete"];
-    if writes.iter().any(|w| tag.contains(w)) { Kind::Write } else { Kind::Read }
+    if writes.iter().any(|w| tag.contains(w)) { OperationKind::Write } else { OperationKind::Read }
 }
 
-fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
-    let chosen = input.readings().unit();
+fn parse_histogram_log(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
+    let chosen = input.overrides().time_unit();
     let unit = match chosen {
-        Some(unit) => (unit.0, unit.1, super::chosen(unit)),
-        None => unit_of(input.head()),
+        Some(unit) => (unit.0, unit.1, super::chosen_unit_warning(unit)),
+        None => infer_unit(input.head()),
     };
-    let several = several_times(input.head());
+    let several = ops_with_several_latency_kinds(input.head());
     let mut drafts = Vec::new();
-    let mut run = Run::new(&unit);
+    let mut run = LogRun::new(&unit);
     if !several.is_empty() {
         run.draft.warn(
             "It has each request several times. The latencies are response times; service times \
@@ -298,16 +311,16 @@ fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
     }
     let (mut start_s, mut base_s) = (None, None);
     let mut op = String::new();
-    let (mut broken, mut last_broken) = (None, false);
+    let (mut first_error, mut last_line_failed) = (None, false);
     loop {
-        let number = input.line_number() + 1;
-        let Some(line) = input.line()? else { break };
-        if let Some(time) = time(&line, "StartTime") {
+        let line_number = input.line_number() + 1;
+        let Some(line) = input.next_line()? else { break };
+        if let Some(time) = parse_time_comment(&line, "StartTime") {
             if run.span_us.is_some() && start_s != Some(time) {
                 // The same file has the start of another log.
-                drafts.extend(std::mem::replace(&mut run, Run::new(&unit)).finish());
+                drafts.extend(std::mem::replace(&mut run, LogRun::new(&unit)).into_draft());
                 base_s = None;
-                if drafts.len() >= RUNS_MAX {
+                if drafts.len() >= MAX_RUNS_PER_LOG {
                     break;
                 }
             }
@@ -315,51 +328,54 @@ fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
             continue;
         }
         if line.starts_with('#') {
-            base_s = time(&line, "BaseTime").or(base_s);
-            if let Some(name) = logged(&line) {
-                op = part(name).0.to_string();
+            base_s = parse_time_comment(&line, "BaseTime").or(base_s);
+            if let Some(name) = ycsb_operation_name(&line) {
+                op = split_tag(name).0.to_string();
             }
             continue;
         }
         if line.trim().is_empty() || line.starts_with('"') {
             continue;
         }
-        let mut found = interval(&line).ok_or("it is no interval".to_string());
+        let mut found = parse_interval_line(&line).ok_or("it is no interval".to_string());
         if let Ok(interval) = &mut found {
-            match part(interval.tag) {
+            match split_tag(interval.tag) {
                 (op, _) if !several.contains(op) => {}
-                (op, Part::Response) => interval.tag = op,
+                (op, LatencyKind::Response) => interval.tag = op,
                 _ => continue,
             }
         }
-        let found = found.and_then(|i| hdr::decode(i.histogram).map(|buckets| (i, buckets)));
-        let placed = found.and_then(|(i, buckets)| {
+        let found =
+            found.and_then(|i| hdr::decode_histogram(i.histogram).map(|buckets| (i, buckets)));
+        let added = found.and_then(|(i, buckets)| {
             let start = *start_s.get_or_insert(i.start_s);
             let early = i.start_s < start - YEAR_S;
             let base = *base_s.get_or_insert(if early { start } else { 0.0 });
-            let began = unix_s(i.start_s + base).ok_or("its time can't be")?;
+            let began = epoch_secs_to_micros(i.start_s + base).ok_or("its time can't be")?;
             if !(0.0..=YEAR_S).contains(&i.length_s) {
                 return Err("its length can't be".to_string());
             }
             let counted = buckets.iter().fold(run.count, |n, b| n.saturating_add(b.count));
-            run.count = Some(counted).filter(|n| *n <= COUNT_MAX).ok_or("its counts can't be")?;
+            run.count = Some(counted).filter(|n| *n <= MAX_COUNT).ok_or("its counts can't be")?;
             let tag = if i.tag.is_empty() { &op } else { i.tag };
-            run.interval(tag, began, i.length_s, &buckets);
+            run.add_interval(tag, began, i.length_s, &buckets);
             Ok(())
         });
-        last_broken = placed.is_err();
-        if let Err(what) = placed {
-            run.skipped.line(number);
-            broken.get_or_insert((number, what));
+        last_line_failed = added.is_err();
+        if let Err(reason) = added {
+            run.skipped.record_line(line_number);
+            first_error.get_or_insert((line_number, reason));
         }
     }
-    if last_broken && run.span_us.is_some() {
+    if last_line_failed && run.span_us.is_some() {
         run.draft.warn("It ends within an interval: it may be cut off.");
     }
-    drafts.extend(run.finish());
-    match (drafts.is_empty(), broken) {
-        (true, Some((line, what))) => Err(ImportError::at_line(FORM, line, what)),
-        (true, None) => Err(ImportError::empty(FORM, "it has no interval")),
+    drafts.extend(run.into_draft());
+    match (drafts.is_empty(), first_error) {
+        (true, Some((line, reason))) => {
+            Err(ImportError::malformed_at_line(FORMAT_NAME, line, reason))
+        }
+        (true, None) => Err(ImportError::no_requests(FORMAT_NAME, "it has no interval")),
         (false, _) => Ok(drafts),
     }
 }
@@ -369,19 +385,24 @@ mod tests {
     use super::*;
 
     #[test]
-    fn times_are_found_in_comments() {
+    fn parses_time_comments() {
         let line = "#[StartTime: 1441812279.474 (seconds since epoch), Wed Sep 09]";
-        assert_eq!(time(line, "StartTime"), Some(1_441_812_279.474));
-        assert_eq!(time(line, "BaseTime"), None);
-        assert_eq!(time("#[BaseTime: 0.000 (seconds since epoch)]", "BaseTime"), Some(0.0));
-        assert_eq!(time("#[StartTime: soon]", "StartTime"), None);
+        assert_eq!(parse_time_comment(line, "StartTime"), Some(1_441_812_279.474));
+        assert_eq!(parse_time_comment(line, "BaseTime"), None);
+        assert_eq!(
+            parse_time_comment("#[BaseTime: 0.000 (seconds since epoch)]", "BaseTime"),
+            Some(0.0)
+        );
+        assert_eq!(parse_time_comment("#[StartTime: soon]", "StartTime"), None);
     }
 
     #[test]
     fn each_request_counts_once() {
         let head = |tags: &[&str]| {
             let lines = tags.iter().map(|tag| format!("Tag={tag},0.5,1.0,2.7,HISTx\n"));
-            several_times(lines.collect::<String>().as_bytes()).into_iter().collect::<Vec<_>>()
+            ops_with_several_latency_kinds(lines.collect::<String>().as_bytes())
+                .into_iter()
+                .collect::<Vec<_>>()
         };
         for tags in [
             ["get-st", "get-wt", "get-rt"],
@@ -396,39 +417,40 @@ mod tests {
     }
 
     #[test]
-    fn a_line_has_a_tag_or_none() {
-        let line = interval("Tag=A b,0.5,1.0,2.769,HISTx").unwrap();
+    fn parses_tagged_and_rejects_malformed_lines() {
+        let line = parse_interval_line("Tag=A b,0.5,1.0,2.769,HISTx").unwrap();
         assert_eq!(
             (line.tag, line.start_s, line.length_s, line.histogram),
             ("A b", 0.5, 1.0, "HISTx")
         );
-        assert!(interval("0.5,1.0,NaN,HISTx").is_none());
-        assert!(interval("Tag=A").is_none());
+        assert!(parse_interval_line("0.5,1.0,NaN,HISTx").is_none());
+        assert!(parse_interval_line("Tag=A").is_none());
     }
 
     /// A log that starts again in the same file, with times since its start, an interval of three
     /// seconds, and a damaged line.
     #[test]
-    fn a_log_begun_anew_is_another_run() {
-        let interval = format!("0.0,3.0,0.0,{}\n", ten_values(1_000_000));
+    fn restarted_log_becomes_another_run() {
+        let interval = format!("0.0,3.0,0.0,{}\n", encoded_sample_histogram(1_000_000));
         let text = format!(
             "#[StartTime: 1441812279.5 (seconds since epoch), x]\n{interval}3.0,3.0,0.0,HIST\n\
              #[StartTime: 1441812400.5 (seconds since epoch), x]\n{interval}"
         );
-        let drafts = read(&mut Input::new("x", text.as_bytes()).unwrap()).unwrap();
+        let drafts =
+            parse_histogram_log(&mut ImportInput::new("x", text.as_bytes()).unwrap()).unwrap();
         assert_eq!(drafts.len(), 2);
         let warnings = drafts[0].warnings().join("\n");
         assert!(warnings.contains("Line 3 was left out"), "{warnings}");
-        let run = drafts.into_iter().next().unwrap().finish("x").unwrap();
+        let run = drafts.into_iter().next().unwrap().into_run_file("x").unwrap();
         assert_eq!(run.started_at, "2015-09-09T15:24:39.500Z");
         assert_eq!(run.totals["request"].issued, 10);
-        let answers: Vec<u32> =
+        let successes: Vec<u32> =
             run.series.seconds.iter().map(|s| s.ops["request"].answers).collect();
-        assert_eq!(answers, [4, 3, 3]);
+        assert_eq!(successes, [4, 3, 3]);
     }
 
     #[test]
-    fn logs_in_microseconds_are_read_as_such() {
+    fn detects_microsecond_logs() {
         let log = |above: &str, unit: u64| {
             // Such tools leave the column at a millionth of the value.
             let max = 5.0 * unit as f64 / 1e6;
@@ -436,10 +458,12 @@ mod tests {
                 "{above}#[Histogram log format version 1.3]\n\
                  #[StartTime: 1441812279.500 (seconds since epoch), x]\n\
                  0.000,1.000,{max:.3},{}\n",
-                ten_values(unit)
+                encoded_sample_histogram(unit)
             );
-            let draft = read(&mut Input::new("x", text.as_bytes()).unwrap()).unwrap().remove(0);
-            let run = draft.finish("x").unwrap();
+            let draft = parse_histogram_log(&mut ImportInput::new("x", text.as_bytes()).unwrap())
+                .unwrap()
+                .remove(0);
+            let run = draft.into_run_file("x").unwrap();
             let op = run.totals.keys().next().unwrap().clone();
             (op, run.latency[0].max_us)
         };
@@ -460,7 +484,7 @@ mod tests {
     }
 
     /// Ten values: two each of 1 to 5 of these.
-    fn ten_values(unit: u64) -> String {
+    fn encoded_sample_histogram(unit: u64) -> String {
         use base64::Engine as _;
         use hdrhistogram::serialization::{Serializer, V2DeflateSerializer};
         let mut h = hdrhistogram::Histogram::<u64>::new(3).unwrap();

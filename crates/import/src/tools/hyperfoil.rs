@@ -9,29 +9,34 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use fwit_model::protocol::Kind;
-use fwit_quantities::sample::Outcome;
+use fwit_model::protocol::OperationKind;
+use fwit_quantities::sample::RequestOutcome;
 use fwit_report::run::view::ThresholdResult;
-use fwit_run::source::{Carries, Correction};
+use fwit_run::source::{LatencyDetail, OmissionCorrection};
 use serde::Deserialize;
 
-use super::{Importer, Layout};
-use crate::draft::{About, Draft, Place};
-use crate::error::{ImportError, clip};
-use crate::input::Input;
-use crate::units::from_ns;
+use super::{Importer, RecordLayout};
+use crate::draft::{OpNodeIndex, RunDraft, SourceInfo};
+use crate::error::{ImportError, truncate_to_line};
+use crate::input::ImportInput;
+use crate::units::nanos_to_micros;
 
 /// The importer.
-pub const ALL_JSON: Importer =
-    Importer { tool: "Hyperfoil", form: "all.json", layout: Layout::Whole, recognizes, read };
+pub const ALL_JSON_IMPORTER: Importer = Importer {
+    tool: "Hyperfoil",
+    format: "all.json",
+    layout: RecordLayout::Whole,
+    recognizes: is_hyperfoil_json,
+    read: parse_hyperfoil_json,
+};
 
-const FORM: &str = "Hyperfoil all.json";
+const FORMAT_NAME: &str = "Hyperfoil all.json";
 /// Number of parts into which a step of the histogram is divided.
-const SLICES: u64 = 20;
+const SLICES_PER_BUCKET: u64 = 20;
 /// Largest accepted number of requests.
-const COUNT_MAX: i64 = 1_000_000_000_000;
+const MAX_COUNT: i64 = 1_000_000_000_000;
 
-fn recognizes(head: &[u8]) -> bool {
+fn is_hyperfoil_json(head: &[u8]) -> bool {
     let schema = b"hyperfoil.io/run-schema/";
     let object = head.trim_ascii_start().first() == Some(&b'{');
     object && head.windows(schema.len()).any(|w| w == schema)
@@ -39,16 +44,16 @@ fn recognizes(head: &[u8]) -> bool {
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
-struct File {
-    info: Info,
+struct HyperfoilReport {
+    info: RunInfo,
     version: Option<String>,
-    failures: Vec<Failure>,
-    stats: Vec<Entry>,
+    failures: Vec<SlaFailure>,
+    stats: Vec<PhaseMetricStats>,
 }
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
-struct Info {
+struct RunInfo {
     benchmark: String,
     cancelled: bool,
 }
@@ -56,7 +61,7 @@ struct Info {
 /// An SLA that was not met.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
-struct Failure {
+struct SlaFailure {
     phase: Option<String>,
     metric: Option<String>,
     message: Option<String>,
@@ -64,33 +69,33 @@ struct Failure {
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-struct Entry {
+struct PhaseMetricStats {
     phase: String,
     metric: String,
     is_warmup: bool,
-    total: Total,
-    histogram: Histogram,
-    series: Vec<Summary>,
+    total: MetricTotal,
+    histogram: PercentileHistogram,
+    series: Vec<StatsSummary>,
 }
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-struct Total {
+struct MetricTotal {
     start: i64,
     end: i64,
-    summary: Summary,
+    summary: StatsSummary,
     max_sessions: i64,
 }
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
-struct Histogram {
-    percentiles: Vec<Bucket>,
+struct PercentileHistogram {
+    percentiles: Vec<PercentileBucket>,
 }
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
-struct Bucket {
+struct PercentileBucket {
     from: f64,
     to: f64,
     percentile: f64,
@@ -99,7 +104,7 @@ struct Bucket {
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-struct Summary {
+struct StatsSummary {
     start_time: i64,
     mean_response_time: f64,
     percentile_response_time: BTreeMap<String, f64>,
@@ -114,26 +119,26 @@ struct Summary {
     internal_errors: i64,
     /// Counts by status, where old versions write them.
     #[serde(flatten)]
-    statuses: Statuses,
-    extensions: Extensions,
+    statuses: ErrorStatusCounts,
+    extensions: SummaryExtensions,
 }
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
-struct Extensions {
-    http: Statuses,
+struct SummaryExtensions {
+    http: ErrorStatusCounts,
 }
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
-struct Statuses {
+struct ErrorStatusCounts {
     status_4xx: i64,
     status_5xx: i64,
 }
 
 /// Requests by outcome.
 #[derive(Debug, Default)]
-struct Counts {
+struct OutcomeCounts {
     ok: u64,
     rejected: u64,
     unavailable: u64,
@@ -142,18 +147,18 @@ struct Counts {
     aborted: u64,
 }
 
-impl Counts {
-    fn errors(&self) -> u64 {
+impl OutcomeCounts {
+    fn error_count(&self) -> u64 {
         self.rejected + self.unavailable + self.network + self.timeout
     }
 }
 
-impl Summary {
+impl StatsSummary {
     /// `None` if a count is out of range.
-    fn counts(&self) -> Option<Counts> {
-        let n = |n: i64| (0..=COUNT_MAX).contains(&n).then_some(n as u64);
+    fn outcome_counts(&self) -> Option<OutcomeCounts> {
+        let n = |n: i64| (0..=MAX_COUNT).contains(&n).then_some(n as u64);
         let (requests, responses) = (n(self.request_count)?, n(self.response_count)?);
-        let status = |field: fn(&Statuses) -> i64| {
+        let status = |field: fn(&ErrorStatusCounts) -> i64| {
             n(field(&self.statuses))?.checked_add(n(field(&self.extensions.http))?)
         };
         // A response may be invalid because of its status, or because of a check of its content.
@@ -164,7 +169,7 @@ impl Summary {
         let network = n(self.connection_errors)?.checked_add(n(self.internal_errors)?)?;
         let timeout = n(self.request_timeouts)?;
         let ended = responses + network + timeout;
-        Some(Counts {
+        Some(OutcomeCounts {
             ok: responses - invalid,
             rejected,
             unavailable,
@@ -174,28 +179,28 @@ impl Summary {
         })
     }
 
-    fn percentile(&self, name: &str) -> Option<u64> {
-        self.percentile_response_time.get(name).and_then(|ns| from_ns(*ns))
+    fn percentile_us(&self, name: &str) -> Option<u64> {
+        self.percentile_response_time.get(name).and_then(|ns| nanos_to_micros(*ns))
     }
 }
 
 /// Converts ms since 1970 to µs.
-fn time(ms: i64) -> Option<i64> {
+fn epoch_ms_to_us(ms: i64) -> Option<i64> {
     (1..7_300_000_000_000).contains(&ms).then(|| ms * 1_000)
 }
 
-fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
-    let text = input.text()?;
-    let file: File = serde_json::from_str(&text).map_err(|e| {
-        let place = format!("line {}, column {}", e.line(), e.column());
-        ImportError::broken(FORM, place, e.to_string())
+fn parse_hyperfoil_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
+    let text = input.read_remaining_text()?;
+    let file: HyperfoilReport = serde_json::from_str(&text).map_err(|e| {
+        let location = format!("line {}, column {}", e.line(), e.column());
+        ImportError::malformed(FORMAT_NAME, location, e.to_string())
     })?;
-    let mut draft = Draft::new(About {
+    let mut draft = RunDraft::new(SourceInfo {
         tool: "Hyperfoil",
-        form: "all.json",
+        format: "all.json",
         unit: "ns",
-        carries: Carries::Histogram,
-        corrected: Correction::Uncorrected,
+        carries: LatencyDetail::Histogram,
+        corrected: OmissionCorrection::Uncorrected,
         latency: "from the sending of a request to the end of its answer, the wait for a \
                   connection not included; answered requests only",
     });
@@ -218,8 +223,8 @@ fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
         };
         add_metric(&mut draft, entry, &op, measured.len() == 1);
     }
-    let starts = measured.iter().filter_map(|e| time(e.total.start));
-    let ends = measured.iter().filter_map(|e| time(e.total.end));
+    let starts = measured.iter().filter_map(|e| epoch_ms_to_us(e.total.start));
+    let ends = measured.iter().filter_map(|e| epoch_ms_to_us(e.total.end));
     if let (Some(start), Some(end)) = (starts.min(), ends.max()) {
         draft.started_us = Some(start);
         draft.duration_s = Some((end - start) as f64 / 1e6);
@@ -230,9 +235,9 @@ fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
         let names: Vec<&str> =
             [&failure.phase, &failure.metric].into_iter().flatten().map(String::as_str).collect();
         draft.thresholds.push(ThresholdResult {
-            text: clip(&format!("SLA of {}", names.join(", "))),
+            text: truncate_to_line(&format!("SLA of {}", names.join(", "))),
             value: None,
-            words: clip(failure.message.as_deref().unwrap_or("not met")),
+            value_text: truncate_to_line(failure.message.as_deref().unwrap_or("not met")),
             pass: Some(false),
             stopped: false,
         });
@@ -240,37 +245,44 @@ fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
     Ok(vec![draft])
 }
 
-fn add_metric(draft: &mut Draft, entry: &Entry, op: &str, alone: bool) {
+fn add_metric(draft: &mut RunDraft, entry: &PhaseMetricStats, op: &str, is_only_metric: bool) {
     let summary = &entry.total.summary;
-    let Some(counts) = summary.counts() else {
+    let Some(counts) = summary.outcome_counts() else {
         draft.warn("Metrics whose counts can't be right were left out.");
         return;
     };
-    let place = draft.place(op, Kind::Read, "");
-    draft.count(place, Outcome::Ok, counts.ok);
-    draft.count(place, Outcome::Aborted, counts.aborted);
+    let op_node = draft.op_node_index(op, OperationKind::Read, "");
+    draft.add_requests(op_node, RequestOutcome::Ok, counts.ok);
+    draft.add_requests(op_node, RequestOutcome::Aborted, counts.aborted);
     for (outcome, text, n) in [
-        (Outcome::Rejected, "4xx, or invalid by a check", counts.rejected),
-        (Outcome::Unavailable, "5xx", counts.unavailable),
-        (Outcome::Network, "connection or internal error", counts.network),
-        (Outcome::Timeout, "timeout", counts.timeout),
+        (RequestOutcome::Rejected, "4xx, or invalid by a check", counts.rejected),
+        (RequestOutcome::Unavailable, "5xx", counts.unavailable),
+        (RequestOutcome::Network, "connection or internal error", counts.network),
+        (RequestOutcome::Timeout, "timeout", counts.timeout),
     ] {
         if n > 0 {
-            draft.count(place, outcome, n);
-            draft.errors(place, outcome, text, n, None);
+            draft.add_requests(op_node, outcome, n);
+            draft.add_errors(op_node, outcome, text, n, None);
         }
     }
-    latencies(draft, place, entry);
+    add_histogram_latencies(draft, op_node, entry);
     for second in &entry.series {
-        let (Some(at), Some(counts)) = (time(second.start_time), second.counts()) else {
+        let (Some(at), Some(counts)) = (epoch_ms_to_us(second.start_time), second.outcome_counts())
+        else {
             draft.warn("Seconds without a time or with impossible counts were left out.");
             continue;
         };
-        draft.second_sums(at, (op, Kind::Read), counts.ok, counts.errors(), None);
+        draft.add_second_counts(
+            at,
+            (op, OperationKind::Read),
+            counts.ok,
+            counts.error_count(),
+            None,
+        );
         if let (true, Some(p50), Some(p99)) =
-            (alone, second.percentile("50.0"), second.percentile("99.0"))
+            (is_only_metric, second.percentile_us("50.0"), second.percentile_us("99.0"))
         {
-            draft.second_percentiles(at, p50, p99);
+            draft.set_second_percentiles(at, p50, p99);
         }
     }
 }
@@ -278,11 +290,12 @@ fn add_metric(draft: &mut Draft, entry: &Entry, op: &str, alone: bool) {
 /// Adds the requests of each step of the histogram: one at its upper end, the others spread evenly
 /// below it. How far down they reach follows from the mean. So the mean, and percentiles at the
 /// ends of steps, equal those in the file.
-fn latencies(draft: &mut Draft, place: Place, entry: &Entry) {
+fn add_histogram_latencies(draft: &mut RunDraft, op_node: OpNodeIndex, entry: &PhaseMetricStats) {
     let mut steps = Vec::new();
     for bucket in entry.histogram.percentiles.iter().filter(|b| b.count != 0) {
-        let count = (1..=COUNT_MAX).contains(&bucket.count).then_some(bucket.count as u64);
-        let (Some(to), Some(from), Some(count)) = (from_ns(bucket.to), from_ns(bucket.from), count)
+        let count = (1..=MAX_COUNT).contains(&bucket.count).then_some(bucket.count as u64);
+        let (Some(to), Some(from), Some(count)) =
+            (nanos_to_micros(bucket.to), nanos_to_micros(bucket.from), count)
         else {
             draft.warn("Steps of a histogram that can't be right were left out.");
             continue;
@@ -292,27 +305,27 @@ fn latencies(draft: &mut Draft, place: Place, entry: &Entry) {
         steps.push((to, width, count));
     }
     let sum = |value: fn(&(u64, u64, u64)) -> f64| steps.iter().map(value).sum::<f64>();
-    let timed = sum(|(_, _, count)| *count as f64);
+    let latency_count = sum(|(_, _, count)| *count as f64);
     let upper = sum(|(to, _, count)| *to as f64 * *count as f64);
-    let most = sum(|(_, width, count)| *width as f64 * (*count - 1) as f64 / 2.0);
+    let max_reduction = sum(|(_, width, count)| *width as f64 * (*count - 1) as f64 / 2.0);
     let mean_ns = Some(entry.total.summary.mean_response_time).filter(|ns| *ns > 0.0);
-    let sum_us = mean_ns.and_then(from_ns).map(|us| us as f64 * timed);
-    let deep = match sum_us {
-        Some(sum_us) if most > 0.0 => ((upper - sum_us) / most).clamp(0.0, 1.0),
+    let sum_us = mean_ns.and_then(nanos_to_micros).map(|us| us as f64 * latency_count);
+    let depth = match sum_us {
+        Some(sum_us) if max_reduction > 0.0 => ((upper - sum_us) / max_reduction).clamp(0.0, 1.0),
         _ => 1.0,
     };
-    let before = *draft.sum_us(place);
+    let before = *draft.latency_sum_us_mut(op_node);
     for (to, width, count) in steps {
         let rest = count - 1;
-        let slices = rest.min(SLICES);
-        draft.latency(place, to, 1);
+        let slices = rest.min(SLICES_PER_BUCKET);
+        draft.add_latencies(op_node, to, 1);
         for slice in 0..slices {
             let share = rest / slices + u64::from(slice < rest % slices);
-            let down = width as f64 * deep * (slice as f64 + 0.5) / slices as f64;
-            draft.latency(place, to.saturating_sub(down as u64), share);
+            let down = width as f64 * depth * (slice as f64 + 0.5) / slices as f64;
+            draft.add_latencies(op_node, to.saturating_sub(down as u64), share);
         }
     }
     if let Some(sum_us) = sum_us {
-        *draft.sum_us(place) = before + sum_us;
+        *draft.latency_sum_us_mut(op_node) = before + sum_us;
     }
 }

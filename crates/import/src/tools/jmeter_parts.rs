@@ -8,10 +8,10 @@
 use std::collections::HashSet;
 
 /// Most names that are remembered.
-const NAMES_MAX: usize = 10_000;
+const MAX_LABELS: usize = 10_000;
 
 /// A sample at the beginning of the file.
-pub(super) struct Early {
+pub(super) struct HeadSample {
     pub(super) thread: String,
     pub(super) label: String,
     /// `timeStamp`, µs; `None` if it is not exact.
@@ -26,75 +26,79 @@ pub(super) struct Early {
 
 /// Whether a sample is a part of another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Part {
+pub(super) enum SubSampleStatus {
     Yes,
     No,
     /// It is if it lies within another, or if the times are unknown.
-    IfWithin,
+    IfWithinParent,
 }
 
 /// The names of samples, and what those with a number are.
-pub(super) struct Parts {
-    names: HashSet<String>,
-    numbered: Part,
+pub(super) struct SubSampleDetector {
+    labels: HashSet<String>,
+    numbered: SubSampleStatus,
 }
 
-impl Default for Parts {
-    fn default() -> Parts {
-        Parts { names: HashSet::new(), numbered: Part::IfWithin }
+impl Default for SubSampleDetector {
+    fn default() -> SubSampleDetector {
+        SubSampleDetector { labels: HashSet::new(), numbered: SubSampleStatus::IfWithinParent }
     }
 }
 
-impl Parts {
+impl SubSampleDetector {
     /// `step_us`: the precision of the times.
-    pub(super) fn of(early: &[Early], step_us: i64) -> Parts {
-        let mut parts = Parts::default();
-        early.iter().for_each(|sample| parts.see(&sample.label));
+    pub(super) fn from_head_samples(
+        head_samples: &[HeadSample],
+        step_us: i64,
+    ) -> SubSampleDetector {
+        let mut detector = SubSampleDetector::default();
+        head_samples.iter().for_each(|sample| detector.record_label(&sample.label));
         let (mut inside, mut outside) = (0, 0);
-        for (sample, at) in early.iter().filter_map(|sample| Some((sample, sample.at_us?))) {
-            let mut around = early.iter().filter(|other| {
-                other.thread == sample.thread && wholes(&sample.label).any(|l| l == other.label)
+        for (sample, at) in head_samples.iter().filter_map(|sample| Some((sample, sample.at_us?))) {
+            let mut parents = head_samples.iter().filter(|other| {
+                other.thread == sample.thread
+                    && parent_labels(&sample.label).any(|l| l == other.label)
             });
-            if parts.part(&sample.label) == Part::No {
+            if detector.classify_label(&sample.label) == SubSampleStatus::No {
                 continue;
             }
-            let within = around.any(|other| {
+            let within = parents.any(|other| {
                 let Some(other_at) = other.at_us else { return false };
                 // `timeStamp` is the start or the end, depending on JMeter's settings.
                 let late = at - other_at;
-                let room = other.took_us - sample.took_us + 2 * step_us;
-                (0..=room).contains(&late) || (0..=room).contains(&-late)
+                let slack_us = other.took_us - sample.took_us + 2 * step_us;
+                (0..=slack_us).contains(&late) || (0..=slack_us).contains(&-late)
             });
             if within { inside += 1 } else { outside += 1 }
         }
-        parts.numbered = match (inside, outside) {
-            (0, 0) => Part::IfWithin,
-            _ if outside > inside => Part::No,
-            _ => Part::Yes,
+        detector.numbered = match (inside, outside) {
+            (0, 0) => SubSampleStatus::IfWithinParent,
+            _ if outside > inside => SubSampleStatus::No,
+            _ => SubSampleStatus::Yes,
         };
-        parts
+        detector
     }
 
     /// Remembers the name of a sample.
-    pub(super) fn see(&mut self, label: &str) {
-        if self.names.len() < NAMES_MAX && !self.names.contains(label) {
-            self.names.insert(label.to_string());
+    pub(super) fn record_label(&mut self, label: &str) {
+        if self.labels.len() < MAX_LABELS && !self.labels.contains(label) {
+            self.labels.insert(label.to_string());
         }
     }
 
     /// Whether samples with this name are parts of others.
-    pub(super) fn part(&self, label: &str) -> Part {
-        let numbered = wholes(label).any(|whole| self.names.contains(whole));
-        if numbered { self.numbered } else { Part::No }
+    pub(super) fn classify_label(&self, label: &str) -> SubSampleStatus {
+        let numbered = parent_labels(label).any(|parent| self.labels.contains(parent));
+        if numbered { self.numbered } else { SubSampleStatus::No }
     }
 }
 
 /// `Login-0` and `Login` for `Login-0-1`.
-fn wholes(label: &str) -> impl Iterator<Item = &str> {
+fn parent_labels(label: &str) -> impl Iterator<Item = &str> {
     std::iter::successors(Some(label), |label| {
-        let (whole, number) = label.rsplit_once('-')?;
+        let (parent, number) = label.rsplit_once('-')?;
         let numbered = !number.is_empty() && number.bytes().all(|b| b.is_ascii_digit());
-        numbered.then_some(whole)
+        numbered.then_some(parent)
     })
     .skip(1)
 }
@@ -103,8 +107,8 @@ fn wholes(label: &str) -> impl Iterator<Item = &str> {
 mod tests {
     use super::*;
 
-    fn early(rows: &[(&str, &str, i64, i64)]) -> Vec<Early> {
-        let sample = |&(thread, label, at, took): &(&str, &str, i64, i64)| Early {
+    fn build_head_samples(rows: &[(&str, &str, i64, i64)]) -> Vec<HeadSample> {
+        let sample = |&(thread, label, at, took): &(&str, &str, i64, i64)| HeadSample {
             thread: thread.into(),
             label: label.into(),
             at_us: (at >= 0).then_some(at * 1_000),
@@ -117,21 +121,32 @@ mod tests {
     }
 
     #[test]
-    fn names_decide_unless_times_show_otherwise() {
+    fn labels_decide_unless_timestamps_contradict() {
         let login = [("1", "Login", 0, 300), ("1", "Login-0", 0, 100), ("1", "Login-1", 100, 200)];
         let ends = login.map(|(thread, label, at, took)| (thread, label, at + took, took));
         let mut sorted = login;
         sorted.reverse();
         let rounded = login.map(|(thread, label, _, took)| (thread, label, -1, took));
-        for (rows, part) in
-            [(login, Part::Yes), (ends, Part::Yes), (sorted, Part::Yes), (rounded, Part::IfWithin)]
-        {
-            let parts = Parts::of(&early(&rows), 1_000);
+        for (rows, part) in [
+            (login, SubSampleStatus::Yes),
+            (ends, SubSampleStatus::Yes),
+            (sorted, SubSampleStatus::Yes),
+            (rounded, SubSampleStatus::IfWithinParent),
+        ] {
+            let detector = SubSampleDetector::from_head_samples(&build_head_samples(&rows), 1_000);
             let names = ["Login", "Login-0", "Login-0-2", "GET-1", "Login-x"];
-            let found = names.map(|name| parts.part(name));
-            assert_eq!(found, [Part::No, part, part, Part::No, Part::No], "{rows:?}");
+            let found = names.map(|name| detector.classify_label(name));
+            assert_eq!(
+                found,
+                [SubSampleStatus::No, part, part, SubSampleStatus::No, SubSampleStatus::No],
+                "{rows:?}"
+            );
         }
         let steps = [("1", "Step", 0, 30), ("1", "Step-1", 40, 100), ("1", "Step-2", 150, 10)];
-        assert_eq!(Parts::of(&early(&steps), 1_000).part("Step-1"), Part::No);
+        assert_eq!(
+            SubSampleDetector::from_head_samples(&build_head_samples(&steps), 1_000)
+                .classify_label("Step-1"),
+            SubSampleStatus::No
+        );
     }
 }

@@ -8,98 +8,109 @@
 
 use std::collections::{HashMap, HashSet};
 
-use super::jmeter::Row;
-use super::jmeter_parts::Early;
+use super::jmeter::JtlSample;
+use super::jmeter_parts::HeadSample;
 
-const MESSAGE: &str = "Number of samples in transaction";
+const TRANSACTION_MESSAGE_PREFIX: &str = "Number of samples in transaction";
 
 /// What is known of the transactions of a file.
 #[derive(Default)]
-pub(super) struct Transactions {
+pub(super) struct TransactionDetector {
     /// Their labels, if the file lacks the messages that show them.
     labels: HashSet<String>,
     /// Whether the file has their samples, by label.
-    have_samples: HashMap<String, bool>,
+    has_samples_by_label: HashMap<String, bool>,
 }
 
 /// Whether a row is a transaction, without regard to others. If the file lacks the message, the
 /// type is empty and the address `null`.
-pub(super) fn is_transaction(row: &Row) -> bool {
-    row.message.starts_with(MESSAGE)
-        || (row.message.is_empty() && row.data.is_empty() && row.url == "null")
+pub(super) fn has_transaction_marker(row: &JtlSample) -> bool {
+    row.message.starts_with(TRANSACTION_MESSAGE_PREFIX)
+        || (row.message.is_empty() && row.data_type.is_empty() && row.url == "null")
 }
 
 /// Number of samples of a transaction, if its message says it.
-pub(super) fn samples(row: &Row) -> Option<usize> {
-    let rest = row.message.strip_prefix(MESSAGE)?.trim_start_matches([' ', ':']);
+pub(super) fn transaction_sample_count(row: &JtlSample) -> Option<usize> {
+    let rest = row.message.strip_prefix(TRANSACTION_MESSAGE_PREFIX)?.trim_start_matches([' ', ':']);
     rest.split(',').next()?.trim().parse().ok()
 }
 
-impl Transactions {
+impl TransactionDetector {
     /// `bytes`: those of each row, 0 if unknown.
-    pub(super) fn by_bytes(rows: &[Row], bytes: &[u64]) -> Transactions {
-        Transactions { labels: sums(rows, bytes), have_samples: HashMap::new() }
+    pub(super) fn from_byte_counts(rows: &[JtlSample], bytes: &[u64]) -> TransactionDetector {
+        TransactionDetector {
+            labels: labels_with_summed_bytes(rows, bytes),
+            has_samples_by_label: HashMap::new(),
+        }
     }
 
-    pub(super) fn is_one(&self, row: &Row) -> bool {
-        is_transaction(row) || self.labels.contains(&row.label)
+    pub(super) fn is_transaction(&self, row: &JtlSample) -> bool {
+        has_transaction_marker(row) || self.labels.contains(&row.label)
     }
 
     /// Whether the file has the samples of transactions with this label; `None` if that is not
     /// known.
-    pub(super) fn have_samples(&self, label: &str) -> Option<bool> {
-        self.have_samples.get(label).copied()
+    pub(super) fn has_samples_in_file(&self, label: &str) -> Option<bool> {
+        self.has_samples_by_label.get(label).copied()
     }
 
     /// Finds out which transactions have their samples in the file, in whatever order. `step_us`:
     /// the precision of the times.
-    pub(super) fn find_samples(&mut self, early: &[Early], step_us: i64) {
-        let mut threads: HashMap<&str, Vec<&Early>> = HashMap::new();
-        for row in early.iter().filter(|row| row.at_us.is_some()) {
+    pub(super) fn detect_samples_in_file(
+        &mut self,
+        head_samples: &[HeadSample],
+        resolution_us: i64,
+    ) {
+        let mut threads: HashMap<&str, Vec<&HeadSample>> = HashMap::new();
+        for row in head_samples.iter().filter(|row| row.at_us.is_some()) {
             threads.entry(&row.thread).or_default().push(row);
         }
         let mut counts: HashMap<&str, (usize, usize)> = HashMap::new();
         for rows in threads.into_values() {
-            let spans = spans(rows, step_us);
+            let spans = sorted_spans(rows, resolution_us);
             for (i, span) in spans.iter().enumerate().filter(|(_, span)| span.row.is_transaction) {
                 let (with, all) = counts.entry(&span.row.label).or_default();
-                *with += usize::from(has_sum(span, &spans, step_us) || has_inside(i, span, &spans));
+                *with += usize::from(
+                    matches_sum_of_requests(span, &spans, resolution_us)
+                        || contains_other_row(i, span, &spans),
+                );
                 *all += 1;
             }
         }
         // Without the pauses, the times show only some of the samples.
         let have = counts.into_iter().map(|(label, (with, all))| (label.into(), with * 10 >= all));
-        self.have_samples = have.collect();
+        self.has_samples_by_label = have.collect();
     }
 }
 
 /// When a row of a thread began and ended, µs.
-struct Span<'r> {
+struct SampleSpan<'r> {
     from: i64,
     to: i64,
-    row: &'r Early,
+    row: &'r HeadSample,
 }
 
 /// The rows of a thread, sorted by their start. `timeStamp` is the start or the end, depending on
 /// JMeter's settings: with the right one, requests don't overlap.
-fn spans(mut rows: Vec<&Early>, step_us: i64) -> Vec<Span<'_>> {
+fn sorted_spans(mut rows: Vec<&HeadSample>, resolution_us: i64) -> Vec<SampleSpan<'_>> {
     rows.sort_by_key(|row| row.at_us);
-    let requests: Vec<&Early> = rows.iter().copied().filter(|row| !row.is_transaction).collect();
-    let (as_starts, as_ends) = match overlaps(&requests, step_us) {
-        (0, 0) => overlaps(&rows, step_us),
-        shown => shown,
+    let requests: Vec<&HeadSample> =
+        rows.iter().copied().filter(|row| !row.is_transaction).collect();
+    let (as_starts, as_ends) = match count_overlaps(&requests, resolution_us) {
+        (0, 0) => count_overlaps(&rows, resolution_us),
+        counts => counts,
     };
-    let span = |row: &'_ Early| {
+    let span = |row: &'_ HeadSample| {
         let length = row.took_us.saturating_add(row.idle_us);
         let at = row.at_us.unwrap_or_default();
         let from = if as_starts > as_ends { at.saturating_sub(length) } else { at };
         (from, from.saturating_add(length))
     };
-    let mut spans: Vec<Span<'_>> = rows
+    let mut spans: Vec<SampleSpan<'_>> = rows
         .into_iter()
         .map(|row| {
             let (from, to) = span(row);
-            Span { from, to, row }
+            SampleSpan { from, to, row }
         })
         .collect();
     spans.sort_by_key(|span| span.from);
@@ -107,42 +118,52 @@ fn spans(mut rows: Vec<&Early>, step_us: i64) -> Vec<Span<'_>> {
 }
 
 /// Number of rows that overlap if their times are starts, and if they are ends.
-fn overlaps(rows: &[&Early], step_us: i64) -> (usize, usize) {
+fn count_overlaps(rows: &[&HeadSample], resolution_us: i64) -> (usize, usize) {
     rows.windows(2).fold((0, 0), |(as_starts, as_ends), pair| {
         let [before, after] = [pair[0], pair[1]].map(|row| row.at_us.unwrap_or_default());
-        let room = after.saturating_sub(before).saturating_add(2 * step_us);
-        let is_over = |row: &Early| usize::from(room < row.took_us);
+        let gap_us = after.saturating_sub(before).saturating_add(2 * resolution_us);
+        let is_over = |row: &HeadSample| usize::from(gap_us < row.took_us);
         (as_starts + is_over(pair[0]), as_ends + is_over(pair[1]))
     })
 }
 
 /// Whether a transaction took as long as the requests after its start together.
-fn has_sum(transaction: &Span<'_>, spans: &[Span<'_>], step_us: i64) -> bool {
+fn matches_sum_of_requests(
+    transaction: &SampleSpan<'_>,
+    spans: &[SampleSpan<'_>],
+    resolution_us: i64,
+) -> bool {
     let count = transaction.row.samples;
-    let from = transaction.from.saturating_sub(step_us);
+    let from = transaction.from.saturating_sub(resolution_us);
     let requests = spans.iter().filter(|span| !span.row.is_transaction && span.from >= from);
     let took: Vec<i64> = requests.take(count).map(|span| span.row.took_us).collect();
     let sum = took.iter().fold(0, |sum: i64, us| sum.saturating_add(*us));
-    let room = step_us.saturating_mul(took.len() as i64 + 1);
-    count > 0 && took.len() == count && sum.abs_diff(transaction.row.took_us) <= room.unsigned_abs()
+    let tolerance_us = resolution_us.saturating_mul(took.len() as i64 + 1);
+    count > 0
+        && took.len() == count
+        && sum.abs_diff(transaction.row.took_us) <= tolerance_us.unsigned_abs()
 }
 
 /// Whether a row lies in a transaction. Of two transactions with the same times, the one that was
 /// written first lies in the other.
-fn has_inside(at: usize, outer: &Span<'_>, spans: &[Span<'_>]) -> bool {
+fn contains_other_row(
+    outer_index: usize,
+    outer: &SampleSpan<'_>,
+    spans: &[SampleSpan<'_>],
+) -> bool {
     spans.iter().enumerate().any(|(i, inner)| {
         let is_within = outer.from <= inner.from && inner.from < outer.to && inner.to <= outer.to;
         let is_same = (inner.from, inner.to) == (outer.from, outer.to);
-        i != at && is_within && (i < at || !is_same || !inner.row.is_transaction)
+        i != outer_index && is_within && (i < outer_index || !is_same || !inner.row.is_transaction)
     })
 }
 
 /// Labels of rows that always have as many bytes as the two or more rows of their thread before
 /// them have together. `bytes`: those of each row, 0 if unknown.
-fn sums(rows: &[Row], bytes: &[u64]) -> HashSet<String> {
+fn labels_with_summed_bytes(rows: &[JtlSample], bytes: &[u64]) -> HashSet<String> {
     let mut found: HashMap<&str, bool> = HashMap::new();
     let mut threads: HashMap<&str, Vec<u64>> = HashMap::new();
-    for row in rows.iter().filter(|row| row.message.is_empty() && row.data.is_empty()) {
+    for row in rows.iter().filter(|row| row.message.is_empty() && row.data_type.is_empty()) {
         found.entry(&row.label).or_insert(true);
     }
     for (row, &bytes) in rows.iter().zip(bytes) {

@@ -15,61 +15,65 @@
 use std::borrow::Cow;
 use std::collections::HashSet;
 
-use fwit_quantities::sample::Outcome;
+use fwit_quantities::sample::RequestOutcome;
 use fwit_report::run::view::ThresholdResult;
-use fwit_run::source::{Carries, Correction};
+use fwit_run::source::{LatencyDetail, OmissionCorrection};
 use serde::Deserialize;
 
-use super::{Importer, Layout, RUNS_ENOUGH, clock, column, first_line_has, k6_script};
-use crate::draft::{About, Draft, Sample, failure_of, kind_of, outcome_of};
+use super::{
+    Importer, MAX_RUNS_TO_PARSE, RecordLayout, clock, find_column, header_has_columns, k6_script,
+};
+use crate::draft::{
+    RequestSample, RunDraft, SourceInfo, classify_failure, kind_from_method, outcome_from_status,
+};
 use crate::error::ImportError;
-use crate::input::Input;
-use crate::rows::{Rows, Skipped, short};
-use crate::table::same_name;
-use crate::units::{from_ms, rfc3339};
+use crate::input::ImportInput;
+use crate::rows::{CsvRowReader, SkippedLineCounter, truncate_name};
+use crate::table::is_same_column_name;
+use crate::units::{millis_to_micros, parse_rfc3339};
 
 /// The JSON lines.
-pub const JSON: Importer = Importer {
+pub const JSON_IMPORTER: Importer = Importer {
     tool: "k6",
-    form: "JSON lines",
-    layout: Layout::Lines,
-    recognizes: |head| is_lines(head),
-    read: read_json,
+    format: "JSON lines",
+    layout: RecordLayout::JsonLines,
+    recognizes: |head| is_k6_json_lines(head),
+    read: parse_k6_json_lines,
 };
-pub const CSV: Importer = Importer {
+pub const CSV_IMPORTER: Importer = Importer {
     tool: "k6",
-    form: "CSV",
-    layout: Layout::Table,
-    recognizes: |head| first_line_has(head, &["metric_name", "timestamp", "metric_value"]),
-    read: read_csv,
+    format: "CSV",
+    layout: RecordLayout::Table,
+    recognizes: |head| header_has_columns(head, &["metric_name", "timestamp", "metric_value"]),
+    read: parse_k6_csv,
 };
 
 /// The warning for points without the tags `status`, `expected_response` and `error`.
-const UNJUDGED: &str = "It does not say which requests failed: all count as successful. Keep k6's tags \
+const NO_STATUS_WARNING: &str = "It does not say which requests failed: all count as successful. Keep k6's tags \
                         “status” and “expected_response”.";
 
 /// Most names of metrics that are kept. A name that is declared again starts the next run.
-const NAMES_MAX: usize = 1_000;
+const MAX_METRIC_NAMES: usize = 1_000;
 
 /// Whether the first line declares a metric, or is a point.
-pub(super) fn is_lines(head: &[u8]) -> bool {
+pub(super) fn is_k6_json_lines(head: &[u8]) -> bool {
     let line = head.split(|b| *b == b'\n').next().unwrap_or_default();
     // Scripts may write spaces between names and values.
     let line: Vec<u8> = line.iter().copied().filter(|b| *b != b' ').collect();
-    let has = |what: &[u8]| line.windows(what.len()).any(|w| w == what);
+    let has = |needle: &[u8]| line.windows(needle.len()).any(|w| w == needle);
     line.starts_with(b"{")
         && has(b"\"metric\":\"")
         && has(b"\"data\":{")
         && (has(b"\"type\":\"Point\"") || has(b"\"type\":\"Metric\""))
 }
 
-fn draft(form: &'static str) -> Draft {
-    Draft::new(About {
+fn new_k6_draft(format: &'static str) -> RunDraft {
+    RunDraft::new(SourceInfo {
         tool: "k6",
-        form,
+        format,
         unit: "ms",
-        carries: Carries::Samples,
-        corrected: Correction::Uncorrected,
+        carries: LatencyDetail::Samples,
+        corrected: OmissionCorrection::Uncorrected,
         latency: "http_req_duration: sending, waiting and receiving, without connecting; failed \
                   requests too, 0 where none was sent",
     })
@@ -77,7 +81,7 @@ fn draft(form: &'static str) -> Draft {
 
 /// A point of the metric that has one point per request.
 #[derive(Debug, Default)]
-struct Point<'a> {
+struct RequestPoint<'a> {
     method: &'a str,
     name: &'a str,
     url: &'a str,
@@ -89,16 +93,16 @@ struct Point<'a> {
     ms: f64,
 }
 
-impl Point<'_> {
+impl RequestPoint<'_> {
     /// Whether a tag says if the request failed.
-    fn is_judged(&self) -> bool {
+    fn has_outcome_tag(&self) -> bool {
         [self.status, self.expected, self.error].iter().any(|tag| !tag.is_empty())
     }
 }
 
 /// A request of which the tags do not say whether it failed. The next point of `http_req_failed`
 /// does.
-struct Held {
+struct PendingRequest {
     method: String,
     name: String,
     url: String,
@@ -108,27 +112,28 @@ struct Held {
 }
 
 /// Adds a request. Returns `false` if its numbers are not valid.
-fn add(draft: &mut Draft, point: &Point<'_>) -> bool {
-    let (Some(latency_us), Some(ended_us)) = (from_ms(point.ms), point.ended_us) else {
+fn add_request_to_draft(draft: &mut RunDraft, point: &RequestPoint<'_>) -> bool {
+    let (Some(latency_us), Some(ended_us)) = (millis_to_micros(point.ms), point.ended_us) else {
         return false;
     };
     let status = point.status.parse().unwrap_or_default();
     let redirected = (300..400).contains(&status);
-    let outcome = match (point.expected, outcome_of(status)) {
-        _ if !point.is_judged() => Outcome::Ok,
-        ("true", _) if status == 404 => Outcome::NotFound,
-        ("true", _) => Outcome::Ok,
+    let outcome = match (point.expected, outcome_from_status(status)) {
+        _ if !point.has_outcome_tag() => RequestOutcome::Ok,
+        ("true", _) if status == 404 => RequestOutcome::NotFound,
+        ("true", _) => RequestOutcome::Ok,
         // Only `http_req_failed` says so.
-        ("false", _) if status == 0 && point.error.is_empty() => Outcome::Rejected,
-        ("false", _) => failure_of(status, point.error),
-        (_, Outcome::Network) => failure_of(status, point.error),
+        ("false", _) if status == 0 && point.error.is_empty() => RequestOutcome::Rejected,
+        ("false", _) => classify_failure(status, point.error),
+        (_, RequestOutcome::Network) => classify_failure(status, point.error),
         (_, other) => other,
     };
-    let name = short(if point.name.is_empty() { point.url } else { point.name });
-    let vu = (!point.vu.is_empty() && point.vu != "0").then(|| format!("VU {}", short(point.vu)));
-    draft.sample(&Sample {
-        op: &operation(short(point.method), name),
-        kind: kind_of(point.method),
+    let name = truncate_name(if point.name.is_empty() { point.url } else { point.name });
+    let vu = (!point.vu.is_empty() && point.vu != "0")
+        .then(|| format!("VU {}", truncate_name(point.vu)));
+    draft.add_sample(&RequestSample {
+        op: &operation_name(truncate_name(point.method), name),
+        kind: kind_from_method(point.method),
         // The tag `url` repeats the name if the script set one.
         url: if point.url.contains("://") { point.url } else { "" },
         began_us: Some(ended_us.saturating_sub_unsigned(latency_us)),
@@ -139,8 +144,8 @@ fn add(draft: &mut Draft, point: &Point<'_>) -> bool {
         status,
         error: point.error,
     });
-    if !point.is_judged() {
-        draft.warn(UNJUDGED);
+    if !point.has_outcome_tag() {
+        draft.warn(NO_STATUS_WARNING);
     }
     if redirected {
         draft.warn(
@@ -153,7 +158,7 @@ fn add(draft: &mut Draft, point: &Point<'_>) -> bool {
 
 /// The operation's name, such as `GET /kv`. If the request's name is an address, only its path is
 /// used.
-fn operation<'a>(method: &str, name: &'a str) -> Cow<'a, str> {
+fn operation_name<'a>(method: &str, name: &'a str) -> Cow<'a, str> {
     let path = match name.find("://").and_then(|at| name.get(at + 3..)) {
         None => name,
         Some(rest) => {
@@ -166,11 +171,17 @@ fn operation<'a>(method: &str, name: &'a str) -> Cow<'a, str> {
 }
 
 /// Handles points that are not requests: users, dropped iterations, other protocols.
-fn other(draft: &mut Draft, metric: &str, ended_us: Option<i64>, value: f64, dropped: &mut f64) {
+fn add_non_request_point(
+    draft: &mut RunDraft,
+    metric: &str,
+    ended_us: Option<i64>,
+    value: f64,
+    dropped: &mut f64,
+) {
     match metric {
         "vus" => {
             if let Some(at) = ended_us {
-                draft.users(at, value);
+                draft.set_users_at_time(at, value);
             }
         }
         "vus_max" if (0.0..=1e9).contains(&value) => {
@@ -185,7 +196,7 @@ fn other(draft: &mut Draft, metric: &str, ended_us: Option<i64>, value: f64, dro
 }
 
 /// Warns if k6 dropped iterations.
-pub(super) fn dropped(draft: &mut Draft, iterations: f64) {
+pub(super) fn warn_about_dropped_iterations(draft: &mut RunDraft, iterations: f64) {
     if iterations >= 1.0 {
         draft.warn(format!(
             "k6 dropped {iterations:.0} iterations: it did not keep the rate that it was asked for."
@@ -194,35 +205,42 @@ pub(super) fn dropped(draft: &mut Draft, iterations: f64) {
 }
 
 /// The runs that were read, and the current one.
-struct Runs {
-    done: Vec<Draft>,
-    now: Draft,
-    dropped: f64,
+struct K6RunCollector {
+    finished: Vec<RunDraft>,
+    current: RunDraft,
+    dropped_iterations: f64,
     /// The latest time in the current run.
     last_us: Option<i64>,
-    held: Option<Held>,
-    form: &'static str,
+    pending: Option<PendingRequest>,
+    format: &'static str,
 }
 
-impl Runs {
-    fn new(form: &'static str) -> Runs {
-        Runs { done: Vec::new(), now: draft(form), dropped: 0.0, last_us: None, held: None, form }
+impl K6RunCollector {
+    fn new(format: &'static str) -> K6RunCollector {
+        K6RunCollector {
+            finished: Vec::new(),
+            current: new_k6_draft(format),
+            dropped_iterations: 0.0,
+            last_us: None,
+            pending: None,
+            format,
+        }
     }
 
     /// Adds a request. Returns `false` if its numbers are not valid.
-    fn add(&mut self, point: &Point<'_>) -> bool {
-        if point.is_judged() {
-            return add(&mut self.now, point);
+    fn add_request(&mut self, point: &RequestPoint<'_>) -> bool {
+        if point.has_outcome_tag() {
+            return add_request_to_draft(&mut self.current, point);
         }
-        self.judge("");
-        if from_ms(point.ms).is_none() || point.ended_us.is_none() {
+        self.resolve_pending_request("");
+        if millis_to_micros(point.ms).is_none() || point.ended_us.is_none() {
             return false;
         }
-        self.held = Some(Held {
-            method: short(point.method).into(),
-            name: short(point.name).into(),
-            url: short(point.url).into(),
-            vu: short(point.vu).into(),
+        self.pending = Some(PendingRequest {
+            method: truncate_name(point.method).into(),
+            name: truncate_name(point.name).into(),
+            url: truncate_name(point.url).into(),
+            vu: truncate_name(point.vu).into(),
             ended_us: point.ended_us,
             ms: point.ms,
         });
@@ -231,78 +249,90 @@ impl Runs {
 
     /// Adds the request that is held. `expected`: whether its response was expected, `true` or
     /// `false`; empty if that is not known.
-    fn judge(&mut self, expected: &str) {
-        if let Some(Held { method, name, url, vu, ended_us, ms }) = self.held.take() {
+    fn resolve_pending_request(&mut self, expected: &str) {
+        if let Some(PendingRequest { method, name, url, vu, ended_us, ms }) = self.pending.take() {
             let (method, name, url, vu) = (&*method, &*name, &*url, &*vu);
-            let point = Point { method, name, url, vu, ended_us, ms, expected, ..Point::default() };
-            add(&mut self.now, &point);
+            let point = RequestPoint {
+                method,
+                name,
+                url,
+                vu,
+                ended_us,
+                ms,
+                expected,
+                ..RequestPoint::default()
+            };
+            add_request_to_draft(&mut self.current, &point);
         }
     }
 
     /// A point of `http_req_failed`.
-    fn failed(&mut self, value: f64) {
-        self.judge(if value > 0.0 { "false" } else { "true" });
+    fn add_failed_point(&mut self, value: f64) {
+        self.resolve_pending_request(if value > 0.0 { "false" } else { "true" });
     }
 
     /// Begins the next run. Returns `false` if there are too many.
-    fn next(&mut self) -> bool {
-        self.end_one();
-        self.done.len() < RUNS_ENOUGH
+    fn start_next_run(&mut self) -> bool {
+        self.finish_current_run();
+        self.finished.len() < MAX_RUNS_TO_PARSE
     }
 
-    fn end_one(&mut self) {
-        self.judge("");
-        dropped(&mut self.now, self.dropped);
-        self.dropped = 0.0;
-        k6_script::end(&mut self.now, self.last_us.take());
-        let finished = std::mem::replace(&mut self.now, draft(self.form));
+    fn finish_current_run(&mut self) {
+        self.resolve_pending_request("");
+        warn_about_dropped_iterations(&mut self.current, self.dropped_iterations);
+        self.dropped_iterations = 0.0;
+        k6_script::finish_script_run(&mut self.current, self.last_us.take());
+        let finished = std::mem::replace(&mut self.current, new_k6_draft(self.format));
         if !finished.is_empty() {
-            self.done.push(finished);
+            self.finished.push(finished);
         }
     }
 
-    fn end(mut self, form: &str) -> Result<Vec<Draft>, ImportError> {
-        self.end_one();
-        if self.done.is_empty() {
-            return Err(ImportError::empty(form, "it has no points of “http_req_duration”"));
+    fn into_drafts(mut self, format: &str) -> Result<Vec<RunDraft>, ImportError> {
+        self.finish_current_run();
+        if self.finished.is_empty() {
+            return Err(ImportError::no_requests(
+                format,
+                "it has no points of “http_req_duration”",
+            ));
         }
-        Ok(self.done)
+        Ok(self.finished)
     }
 }
 
 #[derive(Deserialize)]
-struct Line<'a> {
+struct JsonLine<'a> {
     #[serde(rename = "type", borrow)]
     kind: Cow<'a, str>,
     #[serde(borrow)]
     metric: Cow<'a, str>,
     #[serde(borrow)]
-    data: Data<'a>,
+    data: LineData<'a>,
 }
 
 #[derive(Deserialize)]
-struct Data<'a> {
+struct LineData<'a> {
     #[serde(borrow, default)]
     time: Cow<'a, str>,
     value: Option<f64>,
     #[serde(borrow, default)]
-    tags: Option<Tags<'a>>,
+    tags: Option<PointTags<'a>>,
     #[serde(borrow, default)]
-    metadata: Option<Metadata<'a>>,
-    thresholds: Option<Vec<Threshold>>,
+    metadata: Option<PointMetadata<'a>>,
+    thresholds: Option<Vec<ThresholdDeclaration>>,
 }
 
 /// A threshold: its text, or an object that contains it.
 #[derive(Deserialize)]
 #[serde(untagged)]
-enum Threshold {
+enum ThresholdDeclaration {
     Text(String),
     Long { threshold: String },
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct Tags<'a> {
+struct PointTags<'a> {
     #[serde(borrow)]
     method: Cow<'a, str>,
     #[serde(borrow)]
@@ -334,15 +364,15 @@ struct Tags<'a> {
     fwit_hop: Cow<'a, str>,
 }
 
-impl Tags<'_> {
-    fn script(&self) -> k6_script::Tags<'_> {
-        k6_script::Tags {
+impl PointTags<'_> {
+    fn to_script_tags(&self) -> k6_script::ScriptTags<'_> {
+        k6_script::ScriptTags {
             op: &self.op,
             outcome: &self.outcome,
             node: &self.node,
             phase: &self.phase,
             redirected: &self.redirected,
-            why: &self.why,
+            error_message: &self.why,
             hop: &self.fwit_hop,
         }
     }
@@ -350,7 +380,7 @@ impl Tags<'_> {
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct Metadata<'a> {
+struct PointMetadata<'a> {
     #[serde(borrow)]
     vu: Cow<'a, str>,
     /// Only in results of a script exported by fwit.
@@ -358,74 +388,87 @@ struct Metadata<'a> {
     plan: Cow<'a, str>,
 }
 
-fn read_json(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
-    let mut runs = Runs::new("JSON lines");
+fn parse_k6_json_lines(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
+    let mut runs = K6RunCollector::new("JSON lines");
     let mut declared = HashSet::new();
-    let (mut broken, mut impossible) = (Skipped::default(), Skipped::default());
-    let mut number = 0;
-    while let Some(text) = input.line()? {
-        number += 1;
+    let (mut malformed, mut invalid) =
+        (SkippedLineCounter::default(), SkippedLineCounter::default());
+    let mut line_number = 0;
+    while let Some(text) = input.next_line()? {
+        line_number += 1;
         if text.trim().is_empty() {
             continue;
         }
-        let Ok(line) = serde_json::from_str::<Line<'_>>(&text) else {
-            broken.skip(number);
+        let Ok(line) = serde_json::from_str::<JsonLine<'_>>(&text) else {
+            malformed.record_line(line_number);
             continue;
         };
         if line.kind == "Metric" {
             if declared.contains(&*line.metric) {
                 // k6 declares each metric once per run.
                 declared.clear();
-                if !runs.next() {
+                if !runs.start_next_run() {
                     break;
                 }
             }
-            if declared.len() < NAMES_MAX {
+            if declared.len() < MAX_METRIC_NAMES {
                 declared.insert(line.metric.to_string());
             }
             let expressions = line.data.thresholds.unwrap_or_default();
-            runs.now.thresholds.extend(expressions.iter().take(20).map(|expression| {
-                let (Threshold::Text(expression) | Threshold::Long { threshold: expression }) =
-                    expression;
+            runs.current.thresholds.extend(expressions.iter().take(20).map(|expression| {
+                let (ThresholdDeclaration::Text(expression)
+                | ThresholdDeclaration::Long { threshold: expression }) = expression;
                 ThresholdResult {
-                    text: crate::error::clip(&format!("{} {expression}", line.metric)),
+                    text: crate::error::truncate_to_line(&format!("{} {expression}", line.metric)),
                     value: None,
-                    words: "this file does not say".into(),
+                    value_text: "this file does not say".into(),
                     pass: None,
                     stopped: false,
                 }
             }));
             continue;
         }
-        let (ended_us, value) = (rfc3339(&line.data.time), line.data.value.unwrap_or(f64::NAN));
+        let (ended_us, value) =
+            (parse_rfc3339(&line.data.time), line.data.value.unwrap_or(f64::NAN));
         runs.last_us = runs.last_us.max(ended_us);
         let (tags, metadata) =
             (line.data.tags.unwrap_or_default(), line.data.metadata.unwrap_or_default());
         if line.metric == "fwit_run" {
-            k6_script::begin(&mut runs.now, &metadata.plan, ended_us);
+            k6_script::start_script_run(&mut runs.current, &metadata.plan, ended_us);
             continue;
         }
-        if k6_script::is_own(&line.metric) {
+        if k6_script::is_script_metric(&line.metric) {
             let point = (&*line.metric, value, ended_us);
-            if !k6_script::point(&mut runs.now, point, &tags.script(), &metadata.vu) {
-                impossible.skip(number);
+            if !k6_script::add_script_point(
+                &mut runs.current,
+                point,
+                &tags.to_script_tags(),
+                &metadata.vu,
+            ) {
+                invalid.record_line(line_number);
             }
             continue;
         }
         if line.metric == "http_req_failed" {
-            runs.failed(value);
+            runs.add_failed_point(value);
             continue;
         }
         if line.metric != "http_req_duration" {
-            other(&mut runs.now, &line.metric, ended_us, value, &mut runs.dropped);
+            add_non_request_point(
+                &mut runs.current,
+                &line.metric,
+                ended_us,
+                value,
+                &mut runs.dropped_iterations,
+            );
             continue;
         }
         if !tags.fwit_hop.is_empty() {
-            k6_script::hop(&mut runs.now, &tags.script());
+            k6_script::count_hop(&mut runs.current, &tags.to_script_tags());
             continue;
         }
         let vu = Some(metadata.vu).filter(|vu| !vu.is_empty());
-        let point = Point {
+        let point = RequestPoint {
             method: &tags.method,
             name: &tags.name,
             url: &tags.url,
@@ -436,59 +479,66 @@ fn read_json(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
             ended_us,
             ms: value,
         };
-        if !runs.add(&point) {
-            impossible.skip(number);
+        if !runs.add_request(&point) {
+            invalid.record_line(line_number);
         }
     }
-    if broken.cut_off(number) {
-        runs.now.warn("The file is cut off in its last line: the run may be longer.");
+    if malformed.take_truncated_last_line(line_number) {
+        runs.current.warn("The file is cut off in its last line: the run may be longer.");
     }
-    broken.tell(&mut runs.now, "Lines that are not k6's JSON", "line");
-    impossible.tell(&mut runs.now, "Requests without a possible time", "line");
-    runs.end("k6 JSON lines")
+    malformed.add_warning(&mut runs.current, "Lines that are not k6's JSON", "line");
+    invalid.add_warning(&mut runs.current, "Requests without a possible time", "line");
+    runs.into_drafts("k6 JSON lines")
 }
 
-fn read_csv(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
-    const FORM: &str = "k6 CSV";
-    let mut rows = Rows::new(input.reader(), b',');
-    let mut runs = Runs::new("CSV");
-    if !rows.advance()? {
-        return Err(ImportError::at_line(FORM, 1, "there is no first row"));
+fn parse_k6_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
+    const FORMAT_NAME: &str = "k6 CSV";
+    let mut rows = CsvRowReader::new(input.reader_mut(), b',');
+    let mut runs = K6RunCollector::new("CSV");
+    if !rows.next_row()? {
+        return Err(ImportError::malformed_at_line(FORMAT_NAME, 1, "there is no first row"));
     }
-    let mut header = rows.names();
-    let mut columns = Columns::new(&header);
-    let (mut narrow, mut impossible) = (Skipped::default(), Skipped::default());
+    let mut header = rows.all_cells();
+    let mut columns = CsvColumnIndexes::new(&header);
+    let (mut short_rows, mut invalid) =
+        (SkippedLineCounter::default(), SkippedLineCounter::default());
     let mut last = 1;
-    while rows.advance()? {
-        last = rows.line();
-        let [metric, time, value] = columns.first.map(|at| rows.text(at));
-        if same_name(&metric, "metric_name") {
-            header = rows.names();
-            columns = Columns::new(&header);
-            if !runs.next() {
+    while rows.next_row()? {
+        last = rows.line_number();
+        let [metric, time, value] = columns.common.map(|at| rows.cell_text(at));
+        if is_same_column_name(&metric, "metric_name") {
+            header = rows.all_cells();
+            columns = CsvColumnIndexes::new(&header);
+            if !runs.start_next_run() {
                 break;
             }
             continue;
         }
-        if rows.columns() < header.len() {
-            narrow.skip(last);
+        if rows.column_count() < header.len() {
+            short_rows.record_line(last);
             continue;
         }
-        let (ended_us, whole) = moment(&time);
+        let (ended_us, is_whole_seconds) = parse_csv_timestamp(&time);
         let value = value.parse().unwrap_or(f64::NAN);
         if metric == "http_req_failed" {
-            runs.failed(value);
+            runs.add_failed_point(value);
             continue;
         }
         if metric != "http_req_duration" {
-            other(&mut runs.now, &metric, ended_us, value, &mut runs.dropped);
+            add_non_request_point(
+                &mut runs.current,
+                &metric,
+                ended_us,
+                value,
+                &mut runs.dropped_iterations,
+            );
             continue;
         }
         let [method, name, url, status, error, expected, vu, extra, metadata] =
-            columns.at.map(|at| rows.text(at));
+            columns.request_tags.map(|at| rows.cell_text(at));
         let tagged = [&metadata, &extra].into_iter().flat_map(|list| list.split('&'));
         let tagged = tagged.filter_map(|pair| pair.strip_prefix("vu=")).next();
-        let point = Point {
+        let point = RequestPoint {
             method: &method,
             name: &name,
             url: &url,
@@ -499,33 +549,33 @@ fn read_csv(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
             ended_us,
             ms: value,
         };
-        if !runs.add(&point) {
-            impossible.skip(last);
-        } else if whole {
-            runs.now.warn(
+        if !runs.add_request(&point) {
+            invalid.record_line(last);
+        } else if is_whole_seconds {
+            runs.current.warn(
                 "Its times are whole seconds: the run's length and rate are only so exact, and \
                  k6's own differ.",
             );
         }
     }
-    if narrow.cut_off(last) {
-        runs.now.warn("The file is cut off in its last row: the run may be longer.");
+    if short_rows.take_truncated_last_line(last) {
+        runs.current.warn("The file is cut off in its last row: the run may be longer.");
     }
-    narrow.tell(&mut runs.now, "Rows with too few columns", "line");
-    impossible.tell(&mut runs.now, "Requests without a possible time", "line");
-    runs.end(FORM)
+    short_rows.add_warning(&mut runs.current, "Rows with too few columns", "line");
+    invalid.add_warning(&mut runs.current, "Requests without a possible time", "line");
+    runs.into_drafts(FORMAT_NAME)
 }
 
 /// Positions of the columns that are used.
-struct Columns {
+struct CsvColumnIndexes {
     /// Metric, time, value.
-    first: [Option<usize>; 3],
+    common: [Option<usize>; 3],
     /// Columns that only requests fill.
-    at: [Option<usize>; 9],
+    request_tags: [Option<usize>; 9],
 }
 
-impl Columns {
-    fn new(header: &[String]) -> Columns {
+impl CsvColumnIndexes {
+    fn new(header: &[String]) -> CsvColumnIndexes {
         let names = [
             "method",
             "name",
@@ -537,20 +587,20 @@ impl Columns {
             "extra_tags",
             "metadata",
         ];
-        let column = |name| column(header, name);
-        Columns {
-            first: ["metric_name", "timestamp", "metric_value"].map(column),
-            at: names.map(column),
+        let column = |name| find_column(header, name);
+        CsvColumnIndexes {
+            common: ["metric_name", "timestamp", "metric_value"].map(column),
+            request_tags: names.map(column),
         }
     }
 }
 
 /// A time in µs since 1970, and whether it has whole seconds only. Depending on `timeFormat`, it
 /// is in seconds, milli-, micro- or nanoseconds since 1970, or RFC 3339.
-fn moment(text: &str) -> (Option<i64>, bool) {
+fn parse_csv_timestamp(text: &str) -> (Option<i64>, bool) {
     let Ok(number) = text.parse::<i64>() else {
-        let local = || clock::read(text, None).and_then(|(at, _)| at);
-        return (rfc3339(text).or_else(local), false);
+        let local = || clock::parse_timestamp(text, None).and_then(|(at, _)| at);
+        return (parse_rfc3339(text).or_else(local), false);
     };
     match number {
         ..0 => (None, false),
@@ -566,31 +616,32 @@ mod tests {
     use super::*;
 
     #[test]
-    fn moments_are_told_apart_by_their_size() {
+    fn infers_timestamp_unit_from_magnitude() {
         let us = 1_795_814_721_000_000;
-        assert_eq!(moment("1795814721"), (Some(us), true));
-        assert_eq!(moment("1795814721000"), (Some(us), false));
-        assert_eq!(moment("1795814721000000"), (Some(us), false));
-        assert_eq!(moment("1795814721000000000"), (Some(us), false));
-        assert_eq!(moment("2026-11-27T21:25:21Z"), (Some(us), false));
-        assert_eq!((moment("-1").0, moment("soon").0), (None, None));
+        assert_eq!(parse_csv_timestamp("1795814721"), (Some(us), true));
+        assert_eq!(parse_csv_timestamp("1795814721000"), (Some(us), false));
+        assert_eq!(parse_csv_timestamp("1795814721000000"), (Some(us), false));
+        assert_eq!(parse_csv_timestamp("1795814721000000000"), (Some(us), false));
+        assert_eq!(parse_csv_timestamp("2026-11-27T21:25:21Z"), (Some(us), false));
+        assert_eq!((parse_csv_timestamp("-1").0, parse_csv_timestamp("soon").0), (None, None));
     }
 
     #[test]
-    fn an_address_becomes_its_path() {
-        assert_eq!(operation("GET", "http://u:p@h:1/kv/a?token=x#y"), "GET /kv/a");
-        assert_eq!(operation("GET", "http://h:1"), "GET /");
-        assert_eq!(operation("POST", "set a key"), "POST set a key");
-        assert_eq!(operation("", ""), "/");
+    fn names_operation_by_url_path() {
+        assert_eq!(operation_name("GET", "http://u:p@h:1/kv/a?token=x#y"), "GET /kv/a");
+        assert_eq!(operation_name("GET", "http://h:1"), "GET /");
+        assert_eq!(operation_name("POST", "set a key"), "POST set a key");
+        assert_eq!(operation_name("", ""), "/");
     }
 
     #[test]
-    fn a_second_declaration_is_the_next_run() {
+    fn repeated_metric_declaration_starts_next_run() {
         let run = "{\"type\":\"Metric\",\"metric\":\"http_req_duration\",\"data\":{}}\n\
                    {\"type\":\"Point\",\"metric\":\"http_req_duration\",\"data\":{\"time\":\
                    \"2026-11-27T21:25:21Z\",\"value\":5,\"tags\":{\"status\":\"200\"}}}\n";
         let text = run.repeat(3) + "{\"type\":\"Poi";
-        let drafts = read_json(&mut Input::new("x", text.as_bytes()).unwrap()).unwrap();
+        let drafts =
+            parse_k6_json_lines(&mut ImportInput::new("x", text.as_bytes()).unwrap()).unwrap();
         assert_eq!(drafts.len(), 3);
         assert!(drafts.last().unwrap().warnings().iter().any(|w| w.contains("cut off")));
     }

@@ -18,31 +18,36 @@
 use std::collections::BTreeMap;
 
 use fwit_report::run::view::ThresholdResult;
-use fwit_run::source::{Carries, Correction, GivenFile};
+use fwit_run::source::{LatencyDetail, OmissionCorrection, ReportedSummary};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::k6_metric::{COUNT_MAX, Metric, Metrics, given};
-use super::{Importer, Layout, k6_points, k6_script, kind_by_name};
-use crate::draft::{About, Draft, failure_of};
+use super::k6_metric::{K6Metric, K6MetricMap, MAX_COUNT, trend_to_summary};
+use super::{Importer, RecordLayout, k6_points, k6_script, kind_from_op_name};
+use crate::draft::{RunDraft, SourceInfo, classify_failure};
 use crate::error::ImportError;
-use crate::input::Input;
-use crate::units::rfc3339;
+use crate::input::ImportInput;
+use crate::units::parse_rfc3339;
 
 /// The importer.
-pub const SUMMARY: Importer =
-    Importer { tool: "k6", form: "summary", layout: Layout::Whole, recognizes, read };
+pub const SUMMARY_IMPORTER: Importer = Importer {
+    tool: "k6",
+    format: "summary",
+    layout: RecordLayout::Whole,
+    recognizes: is_k6_summary,
+    read: parse_k6_summary,
+};
 
-const FORM: &str = "k6 summary";
+const FORMAT_NAME: &str = "k6 summary";
 /// Largest summary, bytes: one with thousands of metrics has 2 MB.
-const SUMMARY_MAX: usize = 32 * 1024 * 1024;
+const MAX_SUMMARY_BYTES: usize = 32 * 1024 * 1024;
 /// Most thresholds that are kept.
-const THRESHOLDS_MAX: usize = 200;
+const MAX_THRESHOLDS: usize = 200;
 
-fn recognizes(head: &[u8]) -> bool {
-    let has = |what: &str| head.windows(what.len()).any(|w| w == what.as_bytes());
+fn is_k6_summary(head: &[u8]) -> bool {
+    let has = |needle: &str| head.windows(needle.len()).any(|w| w == needle.as_bytes());
     head.trim_ascii_start().starts_with(b"{")
-        && !k6_points::is_lines(head.trim_ascii_start())
+        && !k6_points::is_k6_json_lines(head.trim_ascii_start())
         && (has("\"testRunDurationMs\"")
             || has("\"k6Version\"")
             || has("\"k6_version\"")
@@ -51,41 +56,41 @@ fn recognizes(head: &[u8]) -> bool {
 }
 
 #[derive(Deserialize)]
-struct Document {
+struct K6Summary {
     #[serde(default)]
     metrics: Option<BTreeMap<String, Value>>,
-    state: Option<State>,
-    results: Option<Results>,
-    config: Option<Config>,
-    metadata: Option<Metadata>,
+    state: Option<TestRunState>,
+    results: Option<SummaryResults>,
+    config: Option<SummaryConfig>,
+    metadata: Option<SummaryMetadata>,
     /// Only in results of a script exported by fwit.
-    fwit: Option<k6_script::ScriptData>,
+    fwit: Option<k6_script::ScriptSummaryData>,
 }
 
 #[derive(Deserialize)]
-struct State {
+struct TestRunState {
     #[serde(rename = "testRunDurationMs")]
     duration_ms: Option<f64>,
 }
 
 #[derive(Deserialize)]
-struct Results {
+struct SummaryResults {
     metrics: Option<Vec<Value>>,
-    checks: Option<Checks>,
+    checks: Option<CheckMetrics>,
 }
 
 #[derive(Deserialize)]
-struct Checks {
+struct CheckMetrics {
     metrics: Option<Vec<Value>>,
 }
 
 #[derive(Deserialize)]
-struct Config {
+struct SummaryConfig {
     duration: Option<f64>,
 }
 
 #[derive(Deserialize)]
-struct Metadata {
+struct SummaryMetadata {
     // k6 1.7 writes the names with `_`.
     #[serde(rename = "generatedAt", alias = "generated_at")]
     generated_at: Option<String>,
@@ -93,75 +98,85 @@ struct Metadata {
     version: Option<String>,
 }
 
-fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
-    let text = input.text()?;
-    if text.len() > SUMMARY_MAX {
-        let what = format!("a k6 summary of more than {} MB", SUMMARY_MAX / 1024 / 1024);
-        return Err(ImportError::TooLarge(what));
+fn parse_k6_summary(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
+    let text = input.read_remaining_text()?;
+    if text.len() > MAX_SUMMARY_BYTES {
+        let reason = format!("a k6 summary of more than {} MB", MAX_SUMMARY_BYTES / 1024 / 1024);
+        return Err(ImportError::TooLarge(reason));
     }
-    let document: Document = serde_json::from_str(&text).map_err(|e| {
-        let place = format!("line {}, column {}", e.line(), e.column());
-        ImportError::broken(FORM, place, e.to_string())
+    let document: K6Summary = serde_json::from_str(&text).map_err(|e| {
+        let location = format!("line {}, column {}", e.line(), e.column());
+        ImportError::malformed(FORMAT_NAME, location, e.to_string())
     })?;
-    let mut metrics: Metrics = BTreeMap::new();
+    let mut metrics: K6MetricMap = BTreeMap::new();
     for (name, value) in document.metrics.iter().flatten() {
-        metrics.insert(name.clone(), Metric::new(value));
+        metrics.insert(name.clone(), K6Metric::from_json(value));
     }
     let mut checks = Vec::new();
     if let Some(results) = document.results {
         checks = results.checks.and_then(|c| c.metrics).unwrap_or_default();
         for value in results.metrics.unwrap_or_default() {
             if let Some(name) = value.get("name").and_then(Value::as_str) {
-                metrics.insert(name.to_string(), Metric::new(&value));
+                metrics.insert(name.to_string(), K6Metric::from_json(&value));
             }
         }
     }
-    let Some(total) = metrics.get("http_reqs").and_then(|m| m.count(&["count"])) else {
-        return Err(ImportError::empty(FORM, "it has no “http_reqs”; only HTTP requests are read"));
+    let Some(total) = metrics.get("http_reqs").and_then(|m| m.first_count(&["count"])) else {
+        return Err(ImportError::no_requests(
+            FORMAT_NAME,
+            "it has no “http_reqs”; only HTTP requests are read",
+        ));
     };
-    let mut draft = Draft::new(About {
+    let mut draft = RunDraft::new(SourceInfo {
         tool: "k6",
-        form: "summary",
+        format: "summary",
         unit: "ms",
-        carries: Carries::Percentiles,
-        corrected: Correction::Uncorrected,
+        carries: LatencyDetail::Percentiles,
+        corrected: OmissionCorrection::Uncorrected,
         latency: "http_req_duration: sending, waiting and receiving, without connecting; failed \
                   requests too, 0 where none was sent",
     });
-    draft.duration_s = duration_s(document.state, document.config, &metrics);
+    draft.duration_s = run_duration_s(document.state, document.config, &metrics);
     if let Some(metadata) = document.metadata {
         draft.version = metadata.version;
-        let end = metadata.generated_at.as_deref().and_then(rfc3339);
+        let end = metadata.generated_at.as_deref().and_then(parse_rfc3339);
         let length_us = (draft.duration_s.unwrap_or_default().clamp(0.0, 1e9) * 1e6) as i64;
         draft.started_us = end.map(|end| end.saturating_sub(length_us));
     }
-    let users = metrics.get("vus_max").and_then(|m| m.get(&["max", "value"]));
+    let users = metrics.get("vus_max").and_then(|m| m.first_value(&["max", "value"]));
     draft.clients_planned = users.filter(|n| (0.0..=1e9).contains(n)).map(|n| n as u32);
     match document.fwit {
-        Some(data) => k6_script::read_summary(&mut draft, &metrics, data),
-        None => requests(&mut draft, &metrics, total),
+        Some(data) => k6_script::add_script_summary(&mut draft, &metrics, data),
+        None => add_request_metrics(&mut draft, &metrics, total),
     }
-    thresholds(&mut draft, &metrics);
-    checks_fact(&mut draft, &metrics, &checks);
-    let dropped = metrics.get("dropped_iterations").and_then(|m| m.get(&["count"]));
-    k6_points::dropped(&mut draft, dropped.filter(|n| *n < COUNT_MAX).unwrap_or_default());
+    add_thresholds(&mut draft, &metrics);
+    add_checks_entry(&mut draft, &metrics, &checks);
+    let dropped = metrics.get("dropped_iterations").and_then(|m| m.first_value(&["count"]));
+    k6_points::warn_about_dropped_iterations(
+        &mut draft,
+        dropped.filter(|n| *n < MAX_COUNT).unwrap_or_default(),
+    );
     Ok(vec![draft])
 }
 
 /// The run's duration, s: from the file, or computed from the number and the rate of requests.
-fn duration_s(state: Option<State>, config: Option<Config>, metrics: &Metrics) -> Option<f64> {
+fn run_duration_s(
+    state: Option<TestRunState>,
+    config: Option<SummaryConfig>,
+    metrics: &K6MetricMap,
+) -> Option<f64> {
     let reported_s = state.and_then(|s| s.duration_ms).map(|ms| ms / 1e3);
     let reported_s = reported_s.or_else(|| config.and_then(|c| c.duration));
     let by_rate = || {
         let requests = metrics.get("http_reqs")?;
-        let rate = requests.get(&["rate"]).filter(|rate| *rate > 0.0)?;
-        Some(requests.get(&["count"])? / rate)
+        let rate = requests.first_value(&["rate"]).filter(|rate| *rate > 0.0)?;
+        Some(requests.first_value(&["count"])? / rate)
     };
     reported_s.filter(|s| s.is_finite() && *s > 0.0).or_else(by_rate)
 }
 
 /// Adds counts and latencies: of all requests, and of each name for which k6 has submetrics.
-fn requests(draft: &mut Draft, metrics: &Metrics, total: u64) {
+fn add_request_metrics(draft: &mut RunDraft, metrics: &K6MetricMap, total: u64) {
     let metric_of = |name: &str, tag: &str| {
         metrics.get(&format!("{name}{tag}")).or_else(|| {
             // Some shapes have a space after the colon.
@@ -170,10 +185,10 @@ fn requests(draft: &mut Draft, metrics: &Metrics, total: u64) {
     };
     let failed_of = |tag: &str, count: u64| -> Option<u64> {
         let metric = metric_of("http_req_failed", tag)?;
-        let share = || metric.get(&["rate", "value"]).map(|share| share * count as f64);
-        let known = metric.count(&["passes", "matches"]);
+        let share = || metric.first_value(&["rate", "value"]).map(|share| share * count as f64);
+        let known = metric.first_count(&["passes", "matches"]);
         let by_share =
-            || share().filter(|n| (0.0..=COUNT_MAX).contains(n)).map(|n| n.round() as u64);
+            || share().filter(|n| (0.0..=MAX_COUNT).contains(n)).map(|n| n.round() as u64);
         known.or_else(by_share).map(|n| n.min(count))
     };
     let failed = failed_of("", total);
@@ -181,18 +196,22 @@ fn requests(draft: &mut Draft, metrics: &Metrics, total: u64) {
         draft.warn("It does not say how many requests failed: none is counted as failed.");
     }
     let (mut rest, mut rest_failed) = (total, failed.unwrap_or_default().min(total));
-    let (mut named, mut left_out) = (false, Vec::new());
-    let by = key(metrics, total);
-    for (tag, metric) in submetrics(metrics, "http_reqs").take(crate::draft::OPS_MAX) {
-        let Some((key, value)) = tag_of(tag).filter(|(key, _)| Some(*key) == by) else { continue };
-        let Some(count) = metric.count(&["count"]) else { continue };
-        let op = crate::error::clip(&match key {
+    let (mut named, mut skipped_tags) = (false, Vec::new());
+    let grouping_key = choose_grouping_tag(metrics, total);
+    for (tag, metric) in submetrics(metrics, "http_reqs").take(crate::draft::MAX_OPERATIONS) {
+        let Some((key, value)) =
+            parse_single_tag(tag).filter(|(key, _)| Some(*key) == grouping_key)
+        else {
+            continue;
+        };
+        let Some(count) = metric.first_count(&["count"]) else { continue };
+        let op = crate::error::truncate_to_line(&match key {
             "name" => value.to_string(),
             key => format!("{key}:{value}"),
         });
         let none_failed = (failed == Some(0)).then_some(0);
         let Some(bad) = failed_of(tag, count).or(none_failed) else {
-            left_out.push(tag);
+            skipped_tags.push(tag);
             continue;
         };
         let left = rest.checked_sub(count).zip(rest_failed.checked_sub(bad));
@@ -201,36 +220,44 @@ fn requests(draft: &mut Draft, metrics: &Metrics, total: u64) {
         };
         (rest, rest_failed) = (after, after_failed);
         named = true;
-        add(draft, &op, count, bad);
+        add_request_counts(draft, &op, count, bad);
         if let Some(trend) = metric_of("http_req_duration", tag) {
-            let given = given(draft, trend, Some(op), count);
-            draft.given.push(given);
+            let summary = trend_to_summary(draft, trend, Some(op), count);
+            draft.reported_summaries.push(summary);
         }
     }
     let timed = submetrics(metrics, "http_req_duration").map(|(tag, _)| tag);
     // k6 adds the tag `expected_response` itself.
-    let other = |key: &str| Some(key) != by && key != "expected_response";
-    left_out.extend(timed.filter(|tag| tag_of(tag).is_some_and(|(key, _)| other(key))));
-    if let Some(first) = left_out.first() {
+    let other = |key: &str| Some(key) != grouping_key && key != "expected_response";
+    skipped_tags
+        .extend(timed.filter(|tag| parse_single_tag(tag).is_some_and(|(key, _)| other(key))));
+    if let Some(first) = skipped_tags.first() {
         draft.warn(format!(
             "Tags that were left out: {}, the first is {first}: the numbers of requests are missing. \
              k6 writes them where the script has thresholds on http_reqs{first} and \
              http_req_failed{first}.",
-            left_out.len()
+            skipped_tags.len()
         ));
     }
     if rest > 0 {
-        add(draft, if named { "other requests" } else { "request" }, rest, rest_failed);
+        add_request_counts(
+            draft,
+            if named { "other requests" } else { "request" },
+            rest,
+            rest_failed,
+        );
     }
     let Some(trend) = metrics.get("http_req_duration") else {
         draft.warn("It has no “http_req_duration”: latencies are not known.");
         return;
     };
-    let whole = given(draft, trend, None, total);
+    let whole = trend_to_summary(draft, trend, None, total);
     if !named {
-        draft.given.push(GivenFile { op: Some("request".into()), ..whole.clone() });
+        draft
+            .reported_summaries
+            .push(ReportedSummary { op: Some("request".into()), ..whole.clone() });
     }
-    draft.given.push(whole);
+    draft.reported_summaries.push(whole);
     if failed.is_some_and(|n| n > 0) {
         draft.warn(
             "It does not say why requests failed (refused, timed out, a bad status): all failures \
@@ -240,21 +267,25 @@ fn requests(draft: &mut Draft, metrics: &Metrics, total: u64) {
     draft.warn("k6 counts each hop of a redirect as a request of its own.");
 }
 
-fn add(draft: &mut Draft, op: &str, count: u64, failed: u64) {
-    let place = draft.place(op, kind_by_name(op), "");
-    draft.count(place, fwit_quantities::sample::Outcome::Ok, count.saturating_sub(failed));
+fn add_request_counts(draft: &mut RunDraft, op: &str, count: u64, failed: u64) {
+    let op_node = draft.op_node_index(op, kind_from_op_name(op), "");
+    draft.add_requests(
+        op_node,
+        fwit_quantities::sample::RequestOutcome::Ok,
+        count.saturating_sub(failed),
+    );
     if failed > 0 {
-        let why = failure_of(0, "");
-        draft.count(place, why, failed);
-        draft.errors(place, why, "failed; k6's summary does not say why", failed, None);
+        let outcome = classify_failure(0, "");
+        draft.add_requests(op_node, outcome, failed);
+        draft.add_errors(op_node, outcome, "failed; k6's summary does not say why", failed, None);
     }
 }
 
 /// The submetrics of a metric, by their tags: `{name:get}`.
 fn submetrics<'m>(
-    metrics: &'m Metrics,
+    metrics: &'m K6MetricMap,
     parent: &'m str,
-) -> impl Iterator<Item = (&'m str, &'m Metric)> {
+) -> impl Iterator<Item = (&'m str, &'m K6Metric)> {
     let from = metrics.range(format!("{parent}{{")..);
     from.map_while(move |(name, metric)| {
         Some((name.strip_prefix(parent).filter(|tag| tag.starts_with('{'))?, metric))
@@ -263,10 +294,12 @@ fn submetrics<'m>(
 
 /// The tag by which requests are separated into operations: `name`, otherwise the tag whose
 /// submetrics cover the most requests without counting any twice.
-fn key(metrics: &Metrics, total: u64) -> Option<&str> {
+fn choose_grouping_tag(metrics: &K6MetricMap, total: u64) -> Option<&str> {
     let mut sums: BTreeMap<&str, u64> = BTreeMap::new();
     for (tag, metric) in submetrics(metrics, "http_reqs") {
-        if let (Some((key, _)), Some(count)) = (tag_of(tag), metric.count(&["count"])) {
+        if let (Some((key, _)), Some(count)) =
+            (parse_single_tag(tag), metric.first_count(&["count"]))
+        {
             let sum = sums.entry(key).or_default();
             *sum = sum.saturating_add(count);
         }
@@ -276,7 +309,7 @@ fn key(metrics: &Metrics, total: u64) -> Option<&str> {
 }
 
 /// Splits `{name:get}` into `name` and `get`. `None` if there are several tags.
-fn tag_of(tag: &str) -> Option<(&str, &str)> {
+fn parse_single_tag(tag: &str) -> Option<(&str, &str)> {
     let inner = tag.strip_prefix('{')?.strip_suffix('}')?.trim();
     let (key, value) = inner.split_once(':')?;
     let (key, value) = (key.trim(), value.trim().trim_matches('"'));
@@ -284,16 +317,16 @@ fn tag_of(tag: &str) -> Option<(&str, &str)> {
     (is_single && !key.is_empty()).then_some((key, value))
 }
 
-fn thresholds(draft: &mut Draft, metrics: &Metrics) {
+fn add_thresholds(draft: &mut RunDraft, metrics: &K6MetricMap) {
     for (name, metric) in metrics {
         for (expression, pass) in &metric.thresholds {
-            if draft.thresholds.len() >= THRESHOLDS_MAX {
-                draft.warn(format!("It has more than {THRESHOLDS_MAX} thresholds."));
+            if draft.thresholds.len() >= MAX_THRESHOLDS {
+                draft.warn(format!("It has more than {MAX_THRESHOLDS} thresholds."));
                 return;
             }
-            let value = value_of(metric, expression);
+            let value = threshold_observed_value(metric, expression);
             let time = metric.values.contains_key("avg");
-            let words = match (value, *pass) {
+            let value_text = match (value, *pass) {
                 (Some((_, ms)), _) if time => format!("{ms:.2} ms"),
                 (Some(("rate", share)), _) if !metric.values.contains_key("count") => {
                     format!("{:.2} %", share * 100.0)
@@ -305,9 +338,9 @@ fn thresholds(draft: &mut Draft, metrics: &Metrics) {
                 (None, None) => "this file does not say".to_string(),
             };
             draft.thresholds.push(ThresholdResult {
-                text: crate::error::clip(&format!("{name} {expression}")),
+                text: crate::error::truncate_to_line(&format!("{name} {expression}")),
                 value: value.map(|(_, value)| value),
-                words,
+                value_text,
                 pass: *pass,
                 stopped: false,
             });
@@ -316,28 +349,28 @@ fn thresholds(draft: &mut Draft, metrics: &Metrics) {
 }
 
 /// The value that an expression (`p(95)<500`) compares, and its name.
-fn value_of<'a>(metric: &Metric, expression: &'a str) -> Option<(&'a str, f64)> {
+fn threshold_observed_value<'a>(metric: &K6Metric, expression: &'a str) -> Option<(&'a str, f64)> {
     let name = expression.split(['<', '>', '=', '!']).next()?.trim();
     let value = match name {
         // The older shape calls a rate's value `value`.
-        "rate" => metric.get(&["rate", "value"]),
-        _ => metric.get(&[name]),
+        "rate" => metric.first_value(&["rate", "value"]),
+        _ => metric.first_value(&[name]),
     };
     value.filter(|v| v.is_finite()).map(|v| (name, v))
 }
 
-fn checks_fact(draft: &mut Draft, metrics: &Metrics, machine: &[Value]) {
+fn add_checks_entry(draft: &mut RunDraft, metrics: &K6MetricMap, machine: &[Value]) {
     let count = |name: &str| {
         let of_name = machine.iter().find(|m| m.get("name").and_then(Value::as_str) == Some(name));
-        Metric::new(of_name?).count(&["count", "matches"])
+        K6Metric::from_json(of_name?).first_count(&["count", "matches"])
     };
     let listed = metrics.get("checks").and_then(|checks| {
-        let good = checks.count(&["passes"])?;
-        Some((good, good.saturating_add(checks.count(&["fails"])?)))
+        let good = checks.first_count(&["passes"])?;
+        Some((good, good.saturating_add(checks.first_count(&["fails"])?)))
     });
     let machine = || Some((count("checks_succeeded")?, count("checks_total")?));
     if let Some((good, all)) = listed.or_else(machine) {
-        draft.facts.push(("checks".into(), format!("{good} of {all} succeeded")));
+        draft.environment.push(("checks".into(), format!("{good} of {all} succeeded")));
     }
 }
 
@@ -345,12 +378,12 @@ fn checks_fact(draft: &mut Draft, metrics: &Metrics, machine: &[Value]) {
 mod tests {
     use super::*;
 
-    fn opened(text: &str) -> Draft {
-        read(&mut Input::new("x", text.as_bytes()).unwrap()).unwrap().remove(0)
+    fn parse_first_draft(text: &str) -> RunDraft {
+        parse_k6_summary(&mut ImportInput::new("x", text.as_bytes()).unwrap()).unwrap().remove(0)
     }
 
     #[test]
-    fn true_means_crossed_in_the_older_shape_alone() {
+    fn true_threshold_means_crossed_only_in_old_layout() {
         let text = |value: &str| {
             format!(
                 r#"{{"metrics":{{"http_reqs":{{"count":2,"rate":1}},"http_req_duration":{{"avg":1,
@@ -360,14 +393,14 @@ mod tests {
         for (value, pass) in
             [("true", false), ("false", true), (r#"{"ok":true}"#, true), (r#"{"ok":false}"#, false)]
         {
-            let draft = opened(&text(value));
+            let draft = parse_first_draft(&text(value));
             let found = &draft.thresholds[0];
             assert_eq!((found.pass, found.value), (Some(pass), Some(9.0)), "{value}");
         }
     }
 
     #[test]
-    fn tags_of_ones_own_tell_requests_apart() {
+    fn custom_tags_separate_operations() {
         let text = |more: &str| {
             format!(
                 r#"{{"metrics":{{"http_reqs":{{"count":300,"rate":10}},"http_reqs{{gateway:fast}}":
@@ -379,24 +412,24 @@ mod tests {
             )
         };
         // The file does not show which operation's requests failed.
-        let whole = opened(&text(""));
+        let whole = parse_first_draft(&text(""));
         let warnings = whole.warnings().join(" ");
         assert!(
             warnings.contains("Tags that were left out: 3, the first is {gateway:fast}"),
             "{warnings}"
         );
-        assert_eq!(whole.finish("x").unwrap().totals.len(), 1);
+        assert_eq!(whole.into_run_file("x").unwrap().totals.len(), 1);
         let failed = r#""http_req_failed{gateway:fast}":{"passes":1,"fails":199},
             "http_req_failed{gateway:slow}":{"passes":2,"fails":98},"#;
-        let run = opened(&text(failed)).finish("x").unwrap();
+        let run = parse_first_draft(&text(failed)).into_run_file("x").unwrap();
         assert_eq!(run.totals["gateway:fast"].issued, 200);
         assert_eq!(run.totals["gateway:slow"].outcomes().iter().sum::<u64>(), 100);
         let slow = run.given.iter().find(|g| g.op.as_deref() == Some("gateway:slow")).unwrap();
-        assert_eq!(slow.at(0.95), Some(150_000));
+        assert_eq!(slow.percentile_us(0.95), Some(150_000));
     }
 
     #[test]
-    fn names_of_the_machine_readable_summary_have_two_spellings() {
+    fn accepts_camel_and_snake_case_metadata() {
         let text = |end: &str, version: &str| {
             format!(
                 r#"{{"version": "1.0.0", "metadata": {{"{end}": "2026-05-19T13:30:31Z", "{version}":
@@ -407,21 +440,21 @@ mod tests {
         };
         for (end, version) in [("generatedAt", "k6Version"), ("generated_at", "k6_version")] {
             let text = text(end, version);
-            assert!(recognizes(text.as_bytes()));
-            let draft = opened(&text);
+            assert!(is_k6_summary(text.as_bytes()));
+            let draft = parse_first_draft(&text);
             assert_eq!(draft.version.as_deref(), Some("1.7.1"));
-            let run = draft.finish("x").unwrap();
+            let run = draft.into_run_file("x").unwrap();
             assert_eq!(run.started_at, "2026-05-19T13:29:31.000Z");
             assert_eq!((run.totals["request"].issued, run.totals["request"].ok), (42, 40));
         }
     }
 
     #[test]
-    fn setup_data_goes_nowhere() {
+    fn setup_data_is_not_copied_to_run_file() {
         let text = r#"{"setup_data":{"token":"hush"},"options":{"hush":1},"metrics":{"http_reqs":
             {"count":2,"rate":1},"http_req_failed":{"value":0.5}}}"#;
-        let run = opened(text).finish("x").unwrap();
-        assert!(!fwit_model::json::write(&run).contains("hush"));
+        let run = parse_first_draft(text).into_run_file("x").unwrap();
+        assert!(!fwit_model::json::to_compact_string(&run).contains("hush"));
         assert_eq!(run.window.measured_s, 2.0);
     }
 }

@@ -11,38 +11,43 @@
 
 use std::collections::BTreeMap;
 
-use fwit_model::protocol::Kind;
-use fwit_quantities::sample::Outcome;
-use fwit_run::source::{Carries, Correction};
+use fwit_model::protocol::OperationKind;
+use fwit_quantities::sample::RequestOutcome;
+use fwit_run::source::{LatencyDetail, OmissionCorrection};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::{Importer, Layout};
-use crate::draft::{About, Draft, Place, failure_of, kind_of};
+use super::{Importer, RecordLayout};
+use crate::draft::{OpNodeIndex, RunDraft, SourceInfo, classify_failure, kind_from_method};
 use crate::error::ImportError;
-use crate::input::Input;
-use crate::units::{LONGEST_US, from_ms, unix_s};
+use crate::input::ImportInput;
+use crate::units::{MAX_LATENCY_US, epoch_secs_to_micros, millis_to_micros};
 
 /// The importer.
-pub const JSON: Importer =
-    Importer { tool: "Locust", form: "JSON", layout: Layout::Whole, recognizes, read };
+pub const JSON_IMPORTER: Importer = Importer {
+    tool: "Locust",
+    format: "JSON",
+    layout: RecordLayout::Whole,
+    recognizes: is_locust_json,
+    read: parse_locust_json,
+};
 
 /// What Locust measures as latency.
-pub(super) const LATENCY: &str = "from the start of a request to the end of its answer, ms rounded to two \
+pub(super) const LATENCY_DESCRIPTION: &str = "from the start of a request to the end of its answer, ms rounded to two \
                                   digits from 100 ms on; failed requests too";
 /// The warning for files without the reasons of failures.
-pub(super) const WHY: &str =
+pub(super) const NO_FAILURE_REASONS_WARNING: &str =
     "The file does not say why requests failed: they count as network errors.";
 /// The text of failures without a reason.
-pub(super) const UNKNOWN: &str = "failed, says Locust";
+pub(super) const UNEXPLAINED_FAILURE_MESSAGE: &str = "failed, says Locust";
 /// Largest accepted count.
-pub(super) const COUNT_MAX: u64 = 1 << 39;
+pub(super) const MAX_COUNT: u64 = 1 << 39;
 
-const FORM: &str = "Locust JSON";
+const FORMAT_NAME: &str = "Locust JSON";
 /// Most entries that are read; the rest are left out.
-const ENTRIES_MAX: usize = 10_000;
+const MAX_ENTRIES: usize = 10_000;
 
-fn recognizes(head: &[u8]) -> bool {
+fn is_locust_json(head: &[u8]) -> bool {
     let text = String::from_utf8_lossy(head);
     let named = ["\"num_requests\"", "\"num_failures\"", "\"total_response_time\""];
     text.trim_start().starts_with('[') && named.iter().all(|name| text.contains(name))
@@ -50,7 +55,7 @@ fn recognizes(head: &[u8]) -> bool {
 
 /// The requests with one name.
 #[derive(Deserialize)]
-struct Entry {
+struct LocustStatsEntry {
     #[serde(default)]
     name: String,
     #[serde(default)]
@@ -77,130 +82,144 @@ struct Entry {
     num_fail_per_sec: BTreeMap<String, Value>,
 }
 
-fn count(value: &Value) -> Option<u64> {
-    value.as_u64().filter(|n| *n <= COUNT_MAX)
+fn parse_count(value: &Value) -> Option<u64> {
+    value.as_u64().filter(|n| *n <= MAX_COUNT)
 }
 
 /// The name of a request as in Locust's tables: `GET /kv`.
 pub(super) fn op_name(method: &str, name: &str) -> String {
-    crate::error::clip(format!("{} {}", method.trim(), name.trim()).trim())
+    crate::error::truncate_to_line(format!("{} {}", method.trim(), name.trim()).trim())
 }
 
 /// Counts the requests of a name, some of which failed.
-pub(super) fn counted(draft: &mut Draft, place: Place, requests: u64, failures: u64) {
-    draft.count(place, Outcome::Ok, requests.saturating_sub(failures));
+pub(super) fn add_request_counts(
+    draft: &mut RunDraft,
+    op_node: OpNodeIndex,
+    requests: u64,
+    failures: u64,
+) {
+    draft.add_requests(op_node, RequestOutcome::Ok, requests.saturating_sub(failures));
     if failures > 0 {
-        let outcome = failure_of(0, "");
-        draft.count(place, outcome, failures);
-        draft.errors(place, outcome, UNKNOWN, failures, None);
-        draft.warn(WHY);
+        let outcome = classify_failure(0, "");
+        draft.add_requests(op_node, outcome, failures);
+        draft.add_errors(op_node, outcome, UNEXPLAINED_FAILURE_MESSAGE, failures, None);
+        draft.warn(NO_FAILURE_REASONS_WARNING);
     }
 }
 
-fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
-    let text = input.text()?;
+fn parse_locust_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
+    let text = input.read_remaining_text()?;
     // Locust prints its log around the list.
     let list = text.match_indices('[').find(|(at, _)| {
         text.get(at + 1..).is_some_and(|rest| rest.trim_start().starts_with(['{', ']']))
     });
     let (before, text) = text.split_at(list.map_or(0, |(at, _)| at));
-    let mut lists = serde_json::Deserializer::from_str(text).into_iter::<Vec<Entry>>();
+    let mut lists = serde_json::Deserializer::from_str(text).into_iter::<Vec<LocustStatsEntry>>();
     let entries = lists.next().unwrap_or_else(|| Ok(Vec::new())).map_err(|error| {
-        let what = error.to_string();
-        let what = what.split(" at line ").next().unwrap_or(&what).to_string();
+        let reason = error.to_string();
+        let reason = reason.split(" at line ").next().unwrap_or(&reason).to_string();
         let line = before.matches('\n').count() + error.line();
-        let place = format!("line {line}, column {}", error.column());
-        ImportError::broken(FORM, place, what)
+        let op_node = format!("line {line}, column {}", error.column());
+        ImportError::malformed(FORMAT_NAME, op_node, reason)
     })?;
-    let mut draft = Draft::new(About {
+    let mut draft = RunDraft::new(SourceInfo {
         tool: "Locust",
-        form: "JSON",
+        format: "JSON",
         unit: "ms, two digits from 100 ms on",
-        carries: Carries::Histogram,
-        corrected: Correction::Uncorrected,
-        latency: LATENCY,
+        carries: LatencyDetail::Histogram,
+        corrected: OmissionCorrection::Uncorrected,
+        latency: LATENCY_DESCRIPTION,
     });
     if matches!(lists.next(), Some(Ok(_))) {
         draft.warn(
             "The file has another run, which was left out: save each run in a file of its own.",
         );
     }
-    if entries.len() > ENTRIES_MAX {
-        draft.warn(format!("It has more than {ENTRIES_MAX} names: the first of them were read."));
+    if entries.len() > MAX_ENTRIES {
+        draft.warn(format!("It has more than {MAX_ENTRIES} names: the first of them were read."));
     }
-    let entries = entries.get(..ENTRIES_MAX).unwrap_or(&entries);
-    let moment = |value: &Value| value.as_f64().and_then(unix_s).filter(|us| *us > 0);
-    let began = entries.iter().filter_map(|e| moment(&e.start_time)).min();
-    let ended = entries.iter().filter_map(|e| moment(&e.last_request_timestamp)).max();
+    let entries = entries.get(..MAX_ENTRIES).unwrap_or(&entries);
+    let parse_time =
+        |value: &Value| value.as_f64().and_then(epoch_secs_to_micros).filter(|us| *us > 0);
+    let began = entries.iter().filter_map(|e| parse_time(&e.start_time)).min();
+    let ended = entries.iter().filter_map(|e| parse_time(&e.last_request_timestamp)).max();
     let span = began.zip(ended).filter(|(began, ended)| began <= ended);
     if let Some((began, ended)) = span {
         // Locust counts by full seconds of the clock.
-        draft.spans(began - began.rem_euclid(1_000_000), ended);
+        draft.extend_time_range(began - began.rem_euclid(1_000_000), ended);
         draft.started_us = Some(began);
         draft.duration_s = Some((ended - began) as f64 / 1e6);
     }
-    let mut means = BTreeMap::<Place, (f64, u64)>::new();
+    let mut means = BTreeMap::<OpNodeIndex, (f64, u64)>::new();
     for entry in entries {
         add_entry(&mut draft, entry, span, &mut means);
     }
-    for (place, (mean_us, max_us)) in means {
-        draft.exact(place, Some(mean_us), Some(max_us));
+    for (op_node, (mean_us, max_us)) in means {
+        draft.set_exact_mean_and_max(op_node, Some(mean_us), Some(max_us));
     }
     Ok(vec![draft])
 }
 
 fn add_entry(
-    draft: &mut Draft,
-    entry: &Entry,
+    draft: &mut RunDraft,
+    entry: &LocustStatsEntry,
     span: Option<(i64, i64)>,
-    means: &mut BTreeMap<Place, (f64, u64)>,
+    means: &mut BTreeMap<OpNodeIndex, (f64, u64)>,
 ) {
     let method = entry.method.as_deref().unwrap_or_default();
-    let (name, kind) = (op_name(method, &entry.name), kind_of(method));
-    let counts = count(&entry.num_requests).zip(count(&entry.num_failures));
+    let (name, kind) = (op_name(method, &entry.name), kind_from_method(method));
+    let counts = parse_count(&entry.num_requests).zip(parse_count(&entry.num_failures));
     let Some((requests, failures)) = counts else {
         draft.warn(format!("“{name}” was left out: its counts can't be."));
         return;
     };
-    let place = draft.place(&name, kind, "");
-    counted(draft, place, requests, failures);
-    let mut timed = 0_u64;
+    let op_node = draft.op_node_index(&name, kind, "");
+    add_request_counts(draft, op_node, requests, failures);
+    let mut latency_count = 0_u64;
     for (ms, n) in &entry.response_times {
-        let us = ms.parse().ok().and_then(from_ms);
-        let (Some(us), Some(n)) = (us, count(n)) else {
+        let us = ms.parse().ok().and_then(millis_to_micros);
+        let (Some(us), Some(n)) = (us, parse_count(n)) else {
             draft.warn("Response times that can't be were left out.");
             continue;
         };
-        draft.latency(place, us, n);
-        timed = n.saturating_add(timed);
+        draft.add_latencies(op_node, us, n);
+        latency_count = n.saturating_add(latency_count);
     }
-    let untimed = count(&entry.num_none_requests).unwrap_or_default();
-    if timed.saturating_add(untimed) != requests {
-        draft.warn(format!("“{name}” has {requests} requests, but {timed} response times."));
+    let untimed = parse_count(&entry.num_none_requests).unwrap_or_default();
+    if latency_count.saturating_add(untimed) != requests {
+        draft
+            .warn(format!("“{name}” has {requests} requests, but {latency_count} response times."));
     }
     let sum_us = entry.total_response_time.as_f64().map(|ms| ms * 1e3);
-    let max_us = entry.max_response_time.as_f64().and_then(from_ms);
-    let mean_us = sum_us.map(|sum| sum / timed as f64).filter(|us| (0.0..=LONGEST_US).contains(us));
+    let max_us = entry.max_response_time.as_f64().and_then(millis_to_micros);
+    let mean_us = sum_us
+        .map(|sum| sum / latency_count as f64)
+        .filter(|us| (0.0..=MAX_LATENCY_US).contains(us));
     // If several names are one operation, the mean and the maximum come from the rounded times.
-    let alone = draft.timed_at(place) == timed;
+    let alone = draft.latency_count_for(op_node) == latency_count;
     match (mean_us, max_us) {
-        (Some(mean), Some(max)) if alone => drop(means.insert(place, (mean, max))),
-        _ => drop(means.remove(&place)),
+        (Some(mean), Some(max)) if alone => drop(means.insert(op_node, (mean, max))),
+        _ => drop(means.remove(&op_node)),
     }
-    seconds(draft, (&name, kind), entry, span);
+    add_per_second_counts(draft, (&name, kind), entry, span);
 }
 
 /// Adds requests by second. Seconds outside the run's time are invalid and left out.
-fn seconds(draft: &mut Draft, op: (&str, Kind), entry: &Entry, span: Option<(i64, i64)>) {
+fn add_per_second_counts(
+    draft: &mut RunDraft,
+    op: (&str, OperationKind),
+    entry: &LocustStatsEntry,
+    span: Option<(i64, i64)>,
+) {
     let within = |at: &i64| span.is_none_or(|(from, to)| from - 1_000_000 < *at && *at <= to);
-    let at = |second: &str| second.parse().ok().and_then(unix_s).filter(within);
+    let at = |second: &str| second.parse().ok().and_then(epoch_secs_to_micros).filter(within);
     for (second, n) in &entry.num_reqs_per_sec {
-        let failed = entry.num_fail_per_sec.get(second).and_then(count).unwrap_or_default();
-        let (Some(at), Some(n)) = (at(second), count(n)) else {
+        let failed = entry.num_fail_per_sec.get(second).and_then(parse_count).unwrap_or_default();
+        let (Some(at), Some(n)) = (at(second), parse_count(n)) else {
             draft.warn("Seconds that can't be were left out.");
             continue;
         };
-        draft.second_sums(at, op, n.saturating_sub(failed), failed, None);
+        draft.add_second_counts(at, op, n.saturating_sub(failed), failed, None);
     }
 }
 
@@ -208,19 +227,19 @@ fn seconds(draft: &mut Draft, op: (&str, Kind), entry: &Entry, span: Option<(i64
 mod tests {
     use super::*;
 
-    fn opened(text: &str) -> Result<Vec<Draft>, ImportError> {
-        assert!(recognizes(text.as_bytes()));
-        read(&mut Input::new("x", text.as_bytes()).unwrap())
+    fn parse_drafts(text: &str) -> Result<Vec<RunDraft>, ImportError> {
+        assert!(is_locust_json(text.as_bytes()));
+        parse_locust_json(&mut ImportInput::new("x", text.as_bytes()).unwrap())
     }
 
     #[test]
-    fn numbers_that_can_not_be_are_left_out() {
+    fn skips_invalid_numbers() {
         let text = r#"[{"name": "/a", "method": "GET", "num_requests": 3, "num_failures": 0,
             "total_response_time": -5, "response_times": {"7": 2, "-1": 1, "NaN": 1, "8": -4},
             "start_time": 1795814788.3, "last_request_timestamp": 1795814789.2,
             "num_reqs_per_sec": {"1795814788": 3, "x": 1, "1": 1}}, {"name": "/b", "num_requests": -1,
             "num_failures": 0, "total_response_time": 1}]"#;
-        let draft = opened(text).unwrap().remove(0);
+        let draft = parse_drafts(text).unwrap().remove(0);
         let warnings = draft.warnings().join("\n");
         for part in [
             "3 times",
@@ -230,14 +249,16 @@ mod tests {
         ] {
             assert!(warnings.contains(part), "{part}: {warnings}");
         }
-        let run = draft.finish("x").unwrap();
+        let run = draft.into_run_file("x").unwrap();
         assert_eq!((run.totals["GET /a"].issued, run.latency[0].mean_us), (3, 7000.0));
     }
 
     #[test]
-    fn a_file_that_is_cut_off_is_broken_at_a_place() {
+    fn truncated_file_error_has_location() {
         let text = "[\n{\"num_requests\": 1, \"num_failures\": 0, \"total_response_time\": 1";
-        let Err(ImportError::Broken { place, .. }) = opened(text) else { panic!("not broken") };
-        assert!(place.starts_with("line 2, column"), "{place}");
+        let Err(ImportError::Malformed { location, .. }) = parse_drafts(text) else {
+            panic!("not broken")
+        };
+        assert!(location.starts_with("line 2, column"), "{location}");
     }
 }

@@ -14,79 +14,90 @@
 
 use std::collections::BTreeMap;
 
-use fwit_model::protocol::Kind;
-use fwit_run::source::{Carries, Correction};
+use fwit_model::protocol::OperationKind;
+use fwit_run::source::{LatencyDetail, OmissionCorrection};
 
-use super::locust::{COUNT_MAX, LATENCY, WHY, counted, op_name};
-use super::locust_history::{ALL, Figures, History, OF_TEN_SECONDS};
-use super::locust_totals::{Total, Totals};
-use super::skipped::Skipped;
-use super::{Importer, Layout, clock, csv_error, first_line_has};
-use crate::draft::{About, Draft, OPS_MAX, kind_of};
+use super::locust::{
+    LATENCY_DESCRIPTION, MAX_COUNT, NO_FAILURE_REASONS_WARNING, add_request_counts, op_name,
+};
+use super::locust_history::{
+    AGGREGATE_NAME, HistorySeries, LocustRowStats, TEN_SECOND_WINDOW_WARNING,
+};
+use super::locust_totals::{StatsRow, StatsTable};
+use super::skipped::SkippedRows;
+use super::{Importer, RecordLayout, clock, csv_error, header_has_columns};
+use crate::draft::{MAX_OPERATIONS, RunDraft, SourceInfo, kind_from_method};
 use crate::error::ImportError;
-use crate::input::Input;
-use crate::rows::Rows;
-use crate::table::same_name;
-use crate::units::{from_ms, unix_s};
+use crate::input::ImportInput;
+use crate::rows::CsvRowReader;
+use crate::table::is_same_column_name;
+use crate::units::{epoch_secs_to_micros, millis_to_micros};
 
 /// The importer of totals.
-pub const STATS: Importer = Importer {
+pub const STATS_IMPORTER: Importer = Importer {
     tool: "Locust",
-    form: "stats CSV",
-    layout: Layout::Table,
-    recognizes: is_stats,
-    read: read_stats,
+    format: "stats CSV",
+    layout: RecordLayout::Table,
+    recognizes: is_stats_csv,
+    read: parse_stats_csv,
 };
 /// The importer of the history.
-pub const HISTORY: Importer = Importer {
+pub const HISTORY_IMPORTER: Importer = Importer {
     tool: "Locust",
-    form: "history CSV",
-    layout: Layout::Table,
-    recognizes: is_history,
-    read: read_history,
+    format: "history CSV",
+    layout: RecordLayout::Table,
+    recognizes: is_history_csv,
+    read: parse_history_csv,
 };
 /// The warning for every file with percentiles.
-const PERCENTILES_ONLY: &str =
+const PERCENTILES_ONLY_WARNING: &str =
     "It has percentiles only: Locust's --json-file has the latencies themselves.";
 /// The warning for a full history.
-const MEDIAN_ONLY: &str = "Of the whole run it has the median only.";
+const MEDIAN_ONLY_WARNING: &str = "Of the whole run it has the median only.";
 /// The warning for a short history.
-const SHORT: &str = "It was written without --csv-full-history: it has no single names, and no \
+const SHORT_HISTORY_WARNING: &str = "It was written without --csv-full-history: it has no single names, and no \
                      percentiles by second.";
 /// The warning for a short history of versions up to 1, which has percentiles by second.
-const NO_NAMES: &str = "It was written without --csv-full-history: it has no single names.";
+const NO_NAMES_WARNING: &str = "It was written without --csv-full-history: it has no single names.";
 /// Warnings that these files always have. Other files of the same run may have what is missing.
-pub(super) const USUAL: [&str; 7] =
-    [PERCENTILES_ONLY, MEDIAN_ONLY, SHORT, NO_NAMES, NO_TIME, OF_TEN_SECONDS, WHY];
+pub(super) const ROUTINE_WARNINGS: [&str; 7] = [
+    PERCENTILES_ONLY_WARNING,
+    MEDIAN_ONLY_WARNING,
+    SHORT_HISTORY_WARNING,
+    NO_NAMES_WARNING,
+    NO_START_TIME_WARNING,
+    TEN_SECOND_WINDOW_WARNING,
+    NO_FAILURE_REASONS_WARNING,
+];
 /// The warning for a table of totals.
-pub(super) const NO_TIME: &str =
+pub(super) const NO_START_TIME_WARNING: &str =
     "It does not say when the run was; how long it took follows from its rate.";
 
 /// The name of the row that sums up all names, in old versions.
-pub(super) const TOTAL: &str = "Total";
+pub(super) const LEGACY_AGGREGATE_NAME: &str = "Total";
 /// Names that are counted separately while reading.
-pub(super) const NAMES_MAX: usize = 5_000;
+pub(super) const MAX_NAMES: usize = 5_000;
 
-fn has(head: &[u8], name: &str, old: &str) -> bool {
-    [name, old].iter().any(|name| first_line_has(head, &[name]))
+fn has_either_column(head: &[u8], name: &str, old: &str) -> bool {
+    [name, old].iter().any(|name| header_has_columns(head, &[name]))
 }
 
-fn is_stats(head: &[u8]) -> bool {
-    first_line_has(head, &["Name"])
-        && !first_line_has(head, &["Timestamp"])
-        && has(head, "Type", "Method")
-        && has(head, "Request Count", "# requests")
-        && has(head, "Failure Count", "# failures")
+fn is_stats_csv(head: &[u8]) -> bool {
+    header_has_columns(head, &["Name"])
+        && !header_has_columns(head, &["Timestamp"])
+        && has_either_column(head, "Type", "Method")
+        && has_either_column(head, "Request Count", "# requests")
+        && has_either_column(head, "Failure Count", "# failures")
 }
 
 /// Up to version 0.14, a history has the columns of the totals, and a time.
-fn is_history(head: &[u8]) -> bool {
-    first_line_has(head, &["Timestamp", "Type", "Name"])
-        && has(head, "Total Request Count", "# requests")
+fn is_history_csv(head: &[u8]) -> bool {
+    header_has_columns(head, &["Timestamp", "Type", "Name"])
+        && has_either_column(head, "Total Request Count", "# requests")
 }
 
 /// Positions of the columns.
-struct Columns {
+struct LocustColumnIndexes {
     timestamp: Option<usize>,
     users: Option<usize>,
     method: usize,
@@ -102,14 +113,16 @@ struct Columns {
     width: usize,
 }
 
-impl Columns {
-    fn new(header: &csv::StringRecord, form: &str) -> Result<Columns, ImportError> {
+impl LocustColumnIndexes {
+    fn new(header: &csv::StringRecord, format: &str) -> Result<LocustColumnIndexes, ImportError> {
         let column = |names: &[&str]| {
-            header.iter().position(|title| names.iter().any(|name| same_name(title, name)))
+            header
+                .iter()
+                .position(|title| names.iter().any(|name| is_same_column_name(title, name)))
         };
         let needed = |names: &[&str]| {
-            let what = format!("there is no column “{}”", names.first().unwrap_or(&""));
-            column(names).ok_or_else(|| ImportError::at_line(form, 1, what))
+            let reason = format!("there is no column “{}”", names.first().unwrap_or(&""));
+            column(names).ok_or_else(|| ImportError::malformed_at_line(format, 1, reason))
         };
         let percent = |(at, name): (usize, &str)| {
             let p: f64 = name.trim().strip_suffix('%')?.parse().ok()?;
@@ -119,7 +132,7 @@ impl Columns {
             header.iter().enumerate().filter_map(percent).take(100).collect();
         percentiles.sort_by(|a, b| a.0.total_cmp(&b.0));
         percentiles.dedup_by(|a, b| a.0 == b.0);
-        Ok(Columns {
+        Ok(LocustColumnIndexes {
             timestamp: column(&["Timestamp"]),
             users: column(&["User Count"]),
             method: needed(&["Type", "Method"])?,
@@ -143,44 +156,49 @@ impl Columns {
         })
     }
 
-    fn number(row: &csv::StringRecord, at: Option<usize>) -> Option<f64> {
+    fn parse_number_cell(row: &csv::StringRecord, at: Option<usize>) -> Option<f64> {
         row.get(at?)?.trim().parse().ok().filter(|n: &f64| n.is_finite() && *n >= 0.0)
     }
 
-    fn count(row: &csv::StringRecord, at: usize) -> Option<u64> {
-        row.get(at)?.trim().parse().ok().filter(|n| *n <= COUNT_MAX)
+    fn parse_count_cell(row: &csv::StringRecord, at: usize) -> Option<u64> {
+        row.get(at)?.trim().parse().ok().filter(|n| *n <= MAX_COUNT)
     }
 
     /// Name and kind of a row. `None` for the row that sums up all names: it has no method.
-    fn op(&self, row: &csv::StringRecord) -> Option<(String, Kind)> {
-        let [method, name] = self.names(row);
-        (!method.is_empty()).then(|| (op_name(method, name), kind_of(method)))
+    fn row_operation(&self, row: &csv::StringRecord) -> Option<(String, OperationKind)> {
+        let [method, name] = self.method_and_name(row);
+        (!method.is_empty()).then(|| (op_name(method, name), kind_from_method(method)))
     }
 
     /// Method and name of a row.
-    fn names<'r>(&self, row: &'r csv::StringRecord) -> [&'r str; 2] {
+    fn method_and_name<'r>(&self, row: &'r csv::StringRecord) -> [&'r str; 2] {
         let [method, name] =
             [self.method, self.name].map(|at| row.get(at).unwrap_or_default().trim());
         // Old versions write this for “no method”.
         [if method == "None" { "" } else { method }, name]
     }
 
-    fn figures(&self, row: &csv::StringRecord) -> Option<Figures> {
-        Some(Figures {
-            requests: Columns::count(row, self.requests)?,
-            failures: Columns::count(row, self.failures)?,
-            mean_us: Columns::number(row, self.mean).and_then(from_ms).map(|us| us as f64),
-            max_us: Columns::number(row, self.max).and_then(from_ms),
-            median_us: Columns::number(row, self.median).and_then(from_ms),
-            percentiles: self.percentiles(row),
+    fn parse_row_stats(&self, row: &csv::StringRecord) -> Option<LocustRowStats> {
+        Some(LocustRowStats {
+            requests: LocustColumnIndexes::parse_count_cell(row, self.requests)?,
+            failures: LocustColumnIndexes::parse_count_cell(row, self.failures)?,
+            mean_us: LocustColumnIndexes::parse_number_cell(row, self.mean)
+                .and_then(millis_to_micros)
+                .map(|us| us as f64),
+            max_us: LocustColumnIndexes::parse_number_cell(row, self.max)
+                .and_then(millis_to_micros),
+            median_us: LocustColumnIndexes::parse_number_cell(row, self.median)
+                .and_then(millis_to_micros),
+            percentiles: self.parse_percentiles(row),
         })
     }
 
     /// The percentiles of a row, up to the first that falls.
-    fn percentiles(&self, row: &csv::StringRecord) -> Vec<(f64, u64)> {
+    fn parse_percentiles(&self, row: &csv::StringRecord) -> Vec<(f64, u64)> {
         let mut list: Vec<(f64, u64)> = Vec::new();
         for (p, at) in &self.percentiles {
-            let us = Columns::number(row, Some(*at)).and_then(from_ms);
+            let us =
+                LocustColumnIndexes::parse_number_cell(row, Some(*at)).and_then(millis_to_micros);
             if let Some(us) = us.filter(|us| list.last().is_none_or(|last| last.1 <= *us)) {
                 list.push((*p, us));
             }
@@ -190,129 +208,136 @@ impl Columns {
 }
 
 /// Reads the rows of a CSV file. Invalid ones go to `skipped`.
-fn rows(
-    input: &mut Input<'_>,
-    form: &str,
-    skipped: &mut Skipped,
-    mut each: impl FnMut(&Columns, &csv::StringRecord) -> bool,
+fn for_each_row(
+    input: &mut ImportInput<'_>,
+    format: &str,
+    skipped: &mut SkippedRows,
+    mut each: impl FnMut(&LocustColumnIndexes, &csv::StringRecord) -> bool,
 ) -> Result<bool, ImportError> {
-    let mut csv = csv::ReaderBuilder::new().flexible(true).from_reader(input.reader());
-    let header = csv.headers().map_err(|e| csv_error(form, &e))?.clone();
-    let columns = Columns::new(&header, form)?;
+    let mut csv = csv::ReaderBuilder::new().flexible(true).from_reader(input.reader_mut());
+    let header = csv.headers().map_err(|e| csv_error(format, &e))?.clone();
+    let columns = LocustColumnIndexes::new(&header, format)?;
     let mut row = csv::StringRecord::new();
-    let mut short = false;
-    let mut more = None;
+    let mut is_truncated = false;
+    let mut next_run_line = None;
     loop {
         match csv.read_record(&mut row) {
             Ok(true) => {}
             Ok(false) => break,
             Err(error) if matches!(error.kind(), csv::ErrorKind::Utf8 { .. }) => {
-                skipped.line(error.position().map_or(1, csv::Position::line));
+                skipped.record_line(error.position().map_or(1, csv::Position::line));
                 continue;
             }
-            Err(error) => return Err(csv_error(form, &error)),
+            Err(error) => return Err(csv_error(format, &error)),
         }
         if row == header {
-            more = row.position().map(csv::Position::line);
+            next_run_line = row.position().map(csv::Position::line);
             break;
         }
-        short = row.len() < columns.width;
-        if short || !each(&columns, &row) {
-            skipped.line(row.position().map_or(1, csv::Position::line));
+        is_truncated = row.len() < columns.width;
+        if is_truncated || !each(&columns, &row) {
+            skipped.record_line(row.position().map_or(1, csv::Position::line));
         }
     }
-    skipped.run_in = more;
-    Ok(short)
+    skipped.next_run_line = next_run_line;
+    Ok(is_truncated)
 }
 
-pub(super) fn about(form: &'static str) -> Draft {
-    let mut draft = Draft::new(About {
+pub(super) fn new_locust_csv_draft(format: &'static str) -> RunDraft {
+    let mut draft = RunDraft::new(SourceInfo {
         tool: "Locust",
-        form,
+        format,
         unit: "ms, two digits from 100 ms on",
-        carries: Carries::Percentiles,
-        corrected: Correction::Uncorrected,
-        latency: LATENCY,
+        carries: LatencyDetail::Percentiles,
+        corrected: OmissionCorrection::Uncorrected,
+        latency: LATENCY_DESCRIPTION,
     });
-    draft.warn(PERCENTILES_ONLY);
+    draft.warn(PERCENTILES_ONLY_WARNING);
     draft
 }
 
-const NO_ROW: &str = "it lacks columns, or its counts can't be";
+const INVALID_ROW_REASON: &str = "it lacks columns, or its counts can't be";
 
 /// Adds counts and percentiles: of each name, and of all together.
-fn fill(draft: &mut Draft, by_op: Vec<(String, Kind, Figures)>, all: Option<Figures>) {
+fn add_totals_to_draft(
+    draft: &mut RunDraft,
+    by_op: Vec<(String, OperationKind, LocustRowStats)>,
+    all: Option<LocustRowStats>,
+) {
     let sum = by_op.iter().fold(0_u64, |sum, (_, _, f)| sum.saturating_add(f.requests));
     match &all {
         Some(all) if !by_op.is_empty() && sum != all.requests => draft.warn(format!(
-            "Its names have {sum} requests together, its row “{ALL}” has {}.",
+            "Its names have {sum} requests together, its row “{AGGREGATE_NAME}” has {}.",
             all.requests
         )),
-        None => draft.warn(format!("It has no row “{ALL}”: it may be cut off.")),
+        None => draft.warn(format!("It has no row “{AGGREGATE_NAME}”: it may be cut off.")),
         Some(_) => {}
     }
     if let (Some(all), true) = (&all, by_op.is_empty()) {
-        let place = draft.place(ALL, Kind::Read, "");
-        counted(draft, place, all.requests, all.failures);
-        draft.given.push(all.clone().given(Some(ALL.into())));
+        let op_node = draft.op_node_index(AGGREGATE_NAME, OperationKind::Read, "");
+        add_request_counts(draft, op_node, all.requests, all.failures);
+        draft.reported_summaries.push(all.clone().into_summary(Some(AGGREGATE_NAME.into())));
     }
-    for (i, (op, kind, figures)) in by_op.into_iter().enumerate() {
-        let place = draft.place(&op, kind, "");
-        counted(draft, place, figures.requests, figures.failures);
+    for (i, (op, kind, stats)) in by_op.into_iter().enumerate() {
+        let op_node = draft.op_node_index(&op, kind, "");
+        add_request_counts(draft, op_node, stats.requests, stats.failures);
         // Names beyond the limit become one operation, which has no percentiles, because they can't
         // be added.
-        if i < OPS_MAX {
-            draft.given.push(figures.given(Some(op)));
+        if i < MAX_OPERATIONS {
+            draft.reported_summaries.push(stats.into_summary(Some(op)));
         }
     }
-    draft.given.extend(all.map(|all| all.given(None)));
+    draft.reported_summaries.extend(all.map(|all| all.into_summary(None)));
 }
 
-fn read_stats(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
-    let mut draft = about("stats CSV");
-    let mut totals = Totals::default();
-    let mut skipped = Skipped::default();
-    let mut many = false;
-    let short = rows(input, "Locust stats CSV", &mut skipped, |columns, row| {
-        let Some(figures) = columns.figures(row) else { return false };
-        let [method, name] = columns.names(row);
-        let rate = Columns::number(row, columns.rate).filter(|rate| *rate > 0.0);
-        many |= !totals.add(Total { method: method.into(), name: name.into(), rate, figures });
+fn parse_stats_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
+    let mut draft = new_locust_csv_draft("stats CSV");
+    let mut totals = StatsTable::default();
+    let mut skipped = SkippedRows::default();
+    let mut has_too_many = false;
+    let is_truncated = for_each_row(input, "Locust stats CSV", &mut skipped, |columns, row| {
+        let Some(stats) = columns.parse_row_stats(row) else { return false };
+        let [method, name] = columns.method_and_name(row);
+        let rate =
+            LocustColumnIndexes::parse_number_cell(row, columns.rate).filter(|rate| *rate > 0.0);
+        has_too_many |=
+            !totals.add_row(StatsRow { method: method.into(), name: name.into(), rate, stats });
         true
     })?;
-    if many {
-        draft.warn(format!("It has more than {NAMES_MAX} names: the rest were left out."));
+    if has_too_many {
+        draft.warn(format!("It has more than {MAX_NAMES} names: the rest were left out."));
     }
-    let (by_op, all) = totals.split(&mut draft);
+    let (by_op, all) = totals.into_operations_and_aggregate(&mut draft);
     let rate = all.as_ref().and_then(|all| all.rate);
-    let all = all.map(|all| all.figures);
-    skipped.tell(&mut draft, NO_ROW);
-    if short {
+    let all = all.map(|all| all.stats);
+    skipped.add_warnings(&mut draft, INVALID_ROW_REASON);
+    if is_truncated {
         draft.warn("It ends within a row: it is cut off.");
     }
     draft.duration_s = rate.zip(all.as_ref()).map(|(rate, all)| all.requests as f64 / rate);
-    draft.warn(NO_TIME);
-    fill(&mut draft, by_op, all);
+    draft.warn(NO_START_TIME_WARNING);
+    add_totals_to_draft(&mut draft, by_op, all);
     Ok(vec![draft])
 }
 
 /// The history of one name, as far as it was read.
-struct Name {
-    kind: Kind,
-    figures: Figures,
+struct OperationHistory {
+    kind: OperationKind,
+    stats: LocustRowStats,
 }
 
 /// Whether the first rows are the newest, after a spreadsheet sorted them.
-fn is_backwards(head: &[u8]) -> bool {
-    let mut rows = Rows::new(head, b',');
+fn is_newest_first(head: &[u8]) -> bool {
+    let mut rows = CsvRowReader::new(head, b',');
     let mut times = Vec::new();
     let mut column = None;
-    while rows.advance().unwrap_or(false) {
+    while rows.next_row().unwrap_or(false) {
         if column.is_none() {
-            column = rows.names().iter().position(|name| same_name(name, "Timestamp"));
+            column =
+                rows.all_cells().iter().position(|name| is_same_column_name(name, "Timestamp"));
             continue;
         }
-        times.extend(time(&rows.text(column)));
+        times.extend(parse_row_timestamp(&rows.cell_text(column)));
     }
     let falls = times.windows(2).filter(|pair| pair[1] < pair[0]).count();
     let rises = times.windows(2).filter(|pair| pair[1] > pair[0]).count();
@@ -320,79 +345,80 @@ fn is_backwards(head: &[u8]) -> bool {
 }
 
 /// A row's time, µs since 1970.
-fn time(text: &str) -> Option<i64> {
-    let date = || clock::read(text, None).and_then(|(at, _)| at);
-    text.parse().ok().and_then(unix_s).or_else(date)
+fn parse_row_timestamp(text: &str) -> Option<i64> {
+    let date = || clock::parse_timestamp(text, None).and_then(|(at, _)| at);
+    text.parse().ok().and_then(epoch_secs_to_micros).or_else(date)
 }
 
 /// The same table with its rows in the other order.
-fn turned(text: &str) -> String {
+fn reverse_rows(text: &str) -> String {
     let (header, rows) = text.split_once('\n').unwrap_or((text, ""));
     let mut lines = vec![header];
     lines.extend(rows.lines().rev().filter(|line| !line.is_empty()));
     lines.join("\n") + "\n"
 }
 
-fn read_history(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
-    if is_backwards(input.head()) {
-        let text = turned(&input.text()?);
-        return history(&mut Input::new(input.name(), text.as_bytes())?);
+fn parse_history_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
+    if is_newest_first(input.head()) {
+        let text = reverse_rows(&input.read_remaining_text()?);
+        return parse_chronological_history(&mut ImportInput::new(input.name(), text.as_bytes())?);
     }
-    history(input)
+    parse_chronological_history(input)
 }
 
-fn history(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
-    let mut draft = about("history CSV");
-    let mut skipped = Skipped::default();
-    let mut names = BTreeMap::<String, Name>::new();
-    let mut all = None::<Figures>;
-    let mut seconds = History::default();
-    let short = rows(input, "Locust history CSV", &mut skipped, |columns, row| {
-        let at = columns.timestamp.and_then(|at| time(row.get(at)?.trim()));
-        let (Some(at), Some(figures)) = (at, columns.figures(row)) else { return false };
-        let users = Columns::number(row, columns.users);
-        match columns.op(row) {
+fn parse_chronological_history(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
+    let mut draft = new_locust_csv_draft("history CSV");
+    let mut skipped = SkippedRows::default();
+    let mut names = BTreeMap::<String, OperationHistory>::new();
+    let mut all = None::<LocustRowStats>;
+    let mut seconds = HistorySeries::default();
+    let is_truncated = for_each_row(input, "Locust history CSV", &mut skipped, |columns, row| {
+        let at = columns.timestamp.and_then(|at| parse_row_timestamp(row.get(at)?.trim()));
+        let (Some(at), Some(stats)) = (at, columns.parse_row_stats(row)) else { return false };
+        let users = LocustColumnIndexes::parse_number_cell(row, columns.users);
+        match columns.row_operation(row) {
             None => {
-                let before = all.replace(figures.clone()).unwrap_or_default();
-                seconds.all(&mut draft, at, users, (&before, &figures));
+                let before = all.replace(stats.clone()).unwrap_or_default();
+                seconds.add_aggregate_row(&mut draft, at, users, (&before, &stats));
             }
-            Some((op, _)) if names.len() >= NAMES_MAX && !names.contains_key(&op) => {
+            Some((op, _)) if names.len() >= MAX_NAMES && !names.contains_key(&op) => {
                 draft.warn("It has too many names: the rest were left out.");
             }
             Some((op, kind)) => {
-                seconds.full = true;
-                let name =
-                    names.entry(op.clone()).or_insert(Name { kind, figures: Figures::default() });
-                let before = std::mem::replace(&mut name.figures, figures);
-                seconds.name(&mut draft, at, (&op, kind), (&before, &name.figures));
+                seconds.is_full_history = true;
+                let name = names
+                    .entry(op.clone())
+                    .or_insert(OperationHistory { kind, stats: LocustRowStats::default() });
+                let before = std::mem::replace(&mut name.stats, stats);
+                seconds.add_operation_row(&mut draft, at, (&op, kind), (&before, &name.stats));
             }
         }
         true
     })?;
-    skipped.tell(&mut draft, NO_ROW);
-    if short {
+    skipped.add_warnings(&mut draft, INVALID_ROW_REASON);
+    if is_truncated {
         draft.warn("It ends within a row: it is cut off.");
     }
-    let (full, recent) = (seconds.full, seconds.is_recent());
-    seconds.finish(&mut draft);
-    let last = |mut figures: Figures| {
+    let (full, recent) = (seconds.is_full_history, seconds.has_windowed_percentiles());
+    seconds.write_to_draft(&mut draft);
+    let last = |mut stats: LocustRowStats| {
         if recent {
             // The other percentiles are those of the last ten seconds.
-            figures.percentiles = figures.median_us.map(|us| (0.5, us)).into_iter().collect();
+            stats.percentiles = stats.median_us.map(|us| (0.5, us)).into_iter().collect();
         }
-        figures
+        stats
     };
-    let by_op = names.into_iter().map(|(op, name)| (op, name.kind, last(name.figures))).collect();
+    let by_op = names.into_iter().map(|(op, name)| (op, name.kind, last(name.stats))).collect();
     if recent {
-        draft.warn(OF_TEN_SECONDS);
-        draft.warn(MEDIAN_ONLY);
+        draft.warn(TEN_SECOND_WINDOW_WARNING);
+        draft.warn(MEDIAN_ONLY_WARNING);
     }
     match (full, recent) {
         (true, _) => {}
-        (false, true) => draft.warn(NO_NAMES),
-        (false, false) => draft.warn(SHORT),
+        (false, true) => draft.warn(NO_NAMES_WARNING),
+        (false, false) => draft.warn(SHORT_HISTORY_WARNING),
     }
-    fill(&mut draft, by_op, all.map(last));
+    add_totals_to_draft(&mut draft, by_op, all.map(last));
     Ok(vec![draft])
 }
 

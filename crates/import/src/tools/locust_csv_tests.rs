@@ -7,17 +7,17 @@ const HEADER: &str = "\"Timestamp\",\"User Count\",\"Type\",\"Name\",\"Requests/
     \"Total Median Response Time\",\"Total Average Response Time\",\"Total Min Response Time\",\
     \"Total Max Response Time\",\"Total Average Content Size\"";
 
-fn history(rows: &[&str]) -> Draft {
+fn parse_history_rows(rows: &[&str]) -> RunDraft {
     let text = format!("{HEADER}\n{}", rows.join("\n"));
-    assert!(is_history(text.as_bytes()) && !is_stats(text.as_bytes()));
-    read_history(&mut Input::new("x", text.as_bytes()).unwrap()).unwrap().remove(0)
+    assert!(is_history_csv(text.as_bytes()) && !is_stats_csv(text.as_bytes()));
+    parse_history_csv(&mut ImportInput::new("x", text.as_bytes()).unwrap()).unwrap().remove(0)
 }
 
 /// One row per second, percentiles of the whole run so far, counts that were reset, and a row that
 /// is cut off.
 #[test]
-fn what_a_row_has_more_is_its_second() {
-    let draft = history(&[
+fn row_differences_become_per_second_counts() {
+    let draft = parse_history_rows(&[
         "\"1795814788\",\"0\",\"\",\"Aggregated\",0,0,N/A,N/A,N/A,0,0,0,0,0,0,0",
         "1795814789,5,,Aggregated,0,0,6,7,9,10,1,6,7.5,1,9,0",
         "1795814790,5,,Aggregated,0,0,6,7,9,30,1,6,7.5,1,9,0",
@@ -29,28 +29,31 @@ fn what_a_row_has_more_is_its_second() {
     for part in ["set them back", "2 lines were left out, the first of them line 6", "cut off"] {
         assert!(warnings.contains(part), "{part}: {warnings}");
     }
-    let run = draft.finish("x").unwrap();
+    let run = draft.into_run_file("x").unwrap();
     let seconds: Vec<_> = run
         .series
         .seconds
         .iter()
-        .map(|s| (s.t_s, s.ops[ALL].answers, s.ops[ALL].errors, s.given_us))
+        .map(|s| (s.t_s, s.ops[AGGREGATE_NAME].answers, s.ops[AGGREGATE_NAME].errors, s.given_us))
         .collect();
     assert_eq!(seconds, [(0, 9, 1, None), (1, 20, 0, None), (2, 4, 0, None)]);
-    assert_eq!((run.totals[ALL].issued, run.started_at), (4, "2026-11-27T21:26:28.000Z".into()));
+    assert_eq!(
+        (run.totals[AGGREGATE_NAME].issued, run.started_at),
+        (4, "2026-11-27T21:26:28.000Z".into())
+    );
     assert_eq!(run.given[0].percentiles, [(0.5, 6_000), (0.99, 8_000), (1.0, 9_000)]);
 }
 
 /// With names listed separately, percentiles are those of the last ten seconds.
 #[test]
 fn a_full_history_has_percentiles_by_second() {
-    let draft = history(&[
+    let draft = parse_history_rows(&[
         "1795814789,5,GET,/a,0,0,0,0,0,10,0,6,7.5,1,9,0",
         "1795814789,5,,Aggregated,0,0,0,0,0,10,0,6,7.5,1,9,0",
         "1795814790,7,GET,/a,0,0,7,8,9,30,0,5,7.5,1,9,0",
         "1795814790,7,,Aggregated,0,0,7,8,9,30,0,5,7.5,1,9,0",
     ]);
-    let run = draft.finish("x").unwrap();
+    let run = draft.into_run_file("x").unwrap();
     let given: Vec<_> = run.series.seconds.iter().map(|s| s.given_us).collect();
     assert_eq!(given, [None, Some([7_000, 8_000])]);
     assert_eq!((run.series.seconds[1].in_flight, run.concurrency.clients), (7.0, 7));
@@ -61,7 +64,7 @@ fn a_full_history_has_percentiles_by_second() {
 /// Up to version 0.14, a history has the columns of the totals. Its percentiles are those of the
 /// last ten seconds.
 #[test]
-fn an_old_history_is_no_table_of_totals() {
+fn old_history_is_not_mistaken_for_stats() {
     let text = "\"Type\",\"Name\",\"Timestamp\",\"# requests\",\"# failures\",\"Requests/s\",\
         \"Requests Failed/s\",\"Median response time\",\"Average response time\",\
         \"Min response time\",\"Max response time\",\"Average Content Size\",\"50%\",\"99%\",\"99.999\",\
@@ -69,31 +72,34 @@ fn an_old_history_is_no_table_of_totals() {
         \"None\",\"Aggregated\",\"1571200000\",10,1,5.00,0.50,6,7,1,90.00,3.00,6,90,90,90\n\
         \"None\",\"Aggregated\",\"1571200001\",30,1,5.00,0.50,7,8,1,90.00,3.00,7,20,20,20\n\
         \"None\",\"Aggregated\",\"1571200002\",60,2,5.00,0.50,8,9,1,90.00,3.00,9,30,30,30\n";
-    assert!(is_history(text.as_bytes()) && !is_stats(text.as_bytes()));
-    let draft = read_history(&mut Input::new("x", text.as_bytes()).unwrap()).unwrap().remove(0);
-    let run = draft.finish("x").unwrap();
-    assert_eq!((run.totals[ALL].issued, run.totals[ALL].ok), (60, 58));
-    let answers: Vec<u32> = run.series.seconds.iter().map(|s| s.ops[ALL].answers).collect();
+    assert!(is_history_csv(text.as_bytes()) && !is_stats_csv(text.as_bytes()));
+    let draft =
+        parse_history_csv(&mut ImportInput::new("x", text.as_bytes()).unwrap()).unwrap().remove(0);
+    let run = draft.into_run_file("x").unwrap();
+    assert_eq!((run.totals[AGGREGATE_NAME].issued, run.totals[AGGREGATE_NAME].ok), (60, 58));
+    let answers: Vec<u32> =
+        run.series.seconds.iter().map(|s| s.ops[AGGREGATE_NAME].answers).collect();
     assert_eq!(answers, [9, 20, 29]);
     assert_eq!(run.series.seconds[1].given_us, Some([7_000, 20_000]));
     assert_eq!(run.given[0].percentiles, [(0.5, 8_000)]);
 }
 
 /// Requests by operation, and the number of all, of a table with these rows.
-fn totals(rows: &[&str]) -> (Vec<(String, u64)>, u64) {
+fn request_counts_from_stats_rows(rows: &[&str]) -> (Vec<(String, u64)>, u64) {
     let header = "Type,Name,Request Count,Failure Count,Requests/s,50%,100%\n";
     let text = format!("{header}{}\n", rows.join("\n"));
-    assert!(is_stats(text.as_bytes()));
-    let draft = read_stats(&mut Input::new("x", text.as_bytes()).unwrap()).unwrap().remove(0);
-    let run = draft.finish("x").unwrap();
+    assert!(is_stats_csv(text.as_bytes()));
+    let draft =
+        parse_stats_csv(&mut ImportInput::new("x", text.as_bytes()).unwrap()).unwrap().remove(0);
+    let run = draft.into_run_file("x").unwrap();
     let issued = run.totals.iter().map(|(op, counts)| (op.clone(), counts.issued)).collect();
     (issued, run.given.iter().find(|given| given.op.is_none()).map_or(0, |given| given.count))
 }
 
 #[test]
-fn sums_that_somebody_added_are_no_requests() {
+fn ignores_manually_added_sum_rows() {
     let [a, b, all] = ["GET,/a,70,0,7,5,9", "POST,/b,30,3,3,8,20", ",Aggregated,100,3,10,6,20"];
-    let wanted = (vec![("GET /a".to_string(), 70), ("POST /b".to_string(), 30)], 100);
+    let expected = (vec![("GET /a".to_string(), 70), ("POST /b".to_string(), 30)], 100);
     for rows in [
         &[a, b, all][..],
         &[a, b, all, ",Total,200,6,20,19,49"],
@@ -106,34 +112,35 @@ fn sums_that_somebody_added_are_no_requests() {
         &[a, b, ",Gesamt,100,3,10,6,20"],
         &[a, b, "Gesamt,,100,3,10,6,20"],
     ] {
-        assert_eq!(totals(rows), wanted, "{rows:?}");
+        assert_eq!(request_counts_from_stats_rows(rows), expected, "{rows:?}");
     }
 }
 
 /// Two names with as many requests each are no sums of each other.
 #[test]
-fn equal_rows_are_requests() {
+fn equal_rows_are_not_mistaken_for_sums() {
     let rows = ["GET,/a,50,0,5,5,9", "GET,/b,50,0,5,5,9", ",Aggregated,100,0,10,5,9"];
-    assert_eq!(totals(&rows).0.len(), 2);
-    assert_eq!(totals(&rows[..2]).0.len(), 2);
+    assert_eq!(request_counts_from_stats_rows(&rows).0.len(), 2);
+    assert_eq!(request_counts_from_stats_rows(&rows[..2]).0.len(), 2);
 }
 
 #[test]
-fn old_tables_count_failures_apart() {
+fn old_versions_exclude_failures_from_request_count() {
     let text = "\"Method\",\"Name\",\"# requests\",\"# failures\",\"Median response time\",\
         \"Average response time\",\"Min response time\",\"Max response time\",\
         \"Average Content Size\",\"Requests/s\"\n\"GET\",\"/\",51,2,4,3,2,6,12274,0.89\n\
         \"GET\",\"/none\",0,56,0,0,0,0,0,0.00\n\"None\",\"Total\",51,58,3,3,2,6,6389,1.89\n";
-    let draft = read_stats(&mut Input::new("x", text.as_bytes()).unwrap()).unwrap().remove(0);
-    let run = draft.finish("x").unwrap();
+    let draft =
+        parse_stats_csv(&mut ImportInput::new("x", text.as_bytes()).unwrap()).unwrap().remove(0);
+    let run = draft.into_run_file("x").unwrap();
     assert_eq!((run.totals["GET /"].ok, run.totals["GET /"].issued), (51, 53));
     assert_eq!((run.totals["GET /none"].ok, run.totals["GET /none"].issued), (0, 56));
 }
 
 #[test]
-fn the_sum_of_a_history_may_be_translated() {
+fn accepts_translated_aggregate_row_in_history() {
     let row = |name: &str| format!("1795814789,5,{name},0,0,0,0,0,10,0,6,7.5,1,9,0");
     let rows = [row("GET,/a"), row(",Gesamt")];
-    let run = history(&rows.each_ref().map(String::as_str)).finish("x").unwrap();
+    let run = parse_history_rows(&rows.each_ref().map(String::as_str)).into_run_file("x").unwrap();
     assert_eq!(run.totals.values().map(|counts| counts.issued).sum::<u64>(), 10);
 }

@@ -3,91 +3,95 @@
 //!
 //! Tests: tests/together.rs, over the files of a real run.
 
-use super::locust::{UNKNOWN, WHY};
-use super::locust_csv::{NO_TIME, STATS};
-use super::locust_failures::{FAILURES, refused};
-use super::locust_history::OF_TEN_SECONDS;
+use super::locust::{NO_FAILURE_REASONS_WARNING, UNEXPLAINED_FAILURE_MESSAGE};
+use super::locust_csv::{NO_START_TIME_WARNING, STATS_IMPORTER};
+use super::locust_failures::{FAILURES_IMPORTER, missing_main_file_error};
+use super::locust_history::TEN_SECOND_WINDOW_WARNING;
 use super::{locust, locust_csv};
-use crate::draft::Draft;
+use crate::draft::RunDraft;
 use crate::error::ImportError;
-use crate::finish::stem;
+use crate::finish::file_stem;
 use fwit_report::run::view::ErrorGroup;
 
 /// The tool whose files belong together.
-pub(crate) const TOOL: &str = locust::JSON.tool;
+pub(crate) const LOCUST_TOOL_NAME: &str = locust::JSON_IMPORTER.tool;
 
 /// Drafts, with the names of their files.
-type Parts = Vec<(String, Draft)>;
+type NamedDrafts = Vec<(String, RunDraft)>;
 
 /// Joins the files of one run. A file whose counts do not fit remains a run of its own.
-pub(crate) fn join(run: &str, mut parts: Parts) -> Vec<(String, Result<Draft, ImportError>)> {
-    let mut take = |form: &str| {
-        let at = parts.iter().position(|(_, draft)| draft.about.form == form)?;
+pub(crate) fn join_run_files(
+    run: &str,
+    mut parts: NamedDrafts,
+) -> Vec<(String, Result<RunDraft, ImportError>)> {
+    let mut take = |format: &str| {
+        let at = parts.iter().position(|(_, draft)| draft.source_info.format == format)?;
         Some(parts.remove(at))
     };
-    let forms = [locust::JSON.form, STATS.form, locust_csv::HISTORY.form];
-    let mut of_run = forms.map(&mut take).into_iter().flatten();
+    let formats =
+        [locust::JSON_IMPORTER.format, STATS_IMPORTER.format, locust_csv::HISTORY_IMPORTER.format];
+    let mut of_run = formats.map(&mut take).into_iter().flatten();
     let Some((name, mut first)) = of_run.next() else {
-        return parts.into_iter().map(|(file, _)| (file, Err(refused()))).collect();
+        return parts.into_iter().map(|(file, _)| (file, Err(missing_main_file_error()))).collect();
     };
     let mut names = vec![name];
-    let mut apart = Vec::new();
+    let mut separate = Vec::new();
     for (file, other) in of_run {
-        if !is_of(&other, &first) {
-            apart.push((file, Ok(other)));
+        if !is_same_run(&other, &first) {
+            separate.push((file, Ok(other)));
             continue;
         }
-        if other.about.form == locust_csv::HISTORY.form {
-            add_seconds(&mut first, &other);
+        if other.source_info.format == locust_csv::HISTORY_IMPORTER.format {
+            merge_history(&mut first, &other);
         }
         let warnings = other.warnings();
-        warnings.iter().filter(|text| !is_usual(text)).for_each(|text| first.warn(text));
-        first.readings.extend(other.readings);
+        warnings.iter().filter(|text| !is_routine_warning(text)).for_each(|text| first.warn(text));
+        first.alternatives.extend(other.alternatives);
         names.push(file);
     }
     for (file, other) in parts {
-        if other.about.form != FAILURES.form {
-            apart.push((file, Ok(other)));
+        if other.source_info.format != FAILURES_IMPORTER.format {
+            separate.push((file, Ok(other)));
         } else if !other.errors.is_empty() {
-            explain(&mut first, &other);
+            merge_failure_reasons(&mut first, &other);
             names.push(file);
         }
     }
     if names.len() > 1 {
-        first.name = format!("Locust: {}", stem(run));
+        first.name = format!("Locust: {}", file_stem(run));
     }
-    apart.insert(0, (names.join(", "), Ok(first)));
-    apart
+    separate.insert(0, (names.join(", "), Ok(first)));
+    separate
 }
 
 /// Whether every file of this kind has this warning.
-fn is_usual(warning: &str) -> bool {
-    locust_csv::USUAL.iter().any(|usual| warning.starts_with(usual))
+fn is_routine_warning(warning: &str) -> bool {
+    locust_csv::ROUTINE_WARNINGS.iter().any(|usual| warning.starts_with(usual))
 }
 
 /// Whether two files count the same requests. Locust writes CSV files once per second, so the last
 /// requests may be missing there.
-fn is_of(csv: &Draft, run: &Draft) -> bool {
-    let [all, some] = [run, csv].map(|draft| draft.requests() as f64);
+fn is_same_run(csv: &RunDraft, run: &RunDraft) -> bool {
+    let [all, some] = [run, csv].map(|draft| draft.request_count() as f64);
     let seconds = run.duration_s.unwrap_or(1.0).max(1.0);
     (all - some).abs() <= 2.0 * all / seconds + 0.05 * all
 }
 
-fn add_seconds(run: &mut Draft, history: &Draft) {
+fn merge_history(run: &mut RunDraft, history: &RunDraft) {
     let Some(base_us) = history.base_us else { return };
-    let counts = run.seconds.is_empty();
-    if counts {
+    let needs_counts = run.seconds.is_empty();
+    if needs_counts {
         run.started_us = history.started_us;
         // The history has whole seconds only.
         run.duration_s = run.duration_s.or(history.duration_s);
-        run.retract(NO_TIME);
+        run.remove_warning(NO_START_TIME_WARNING);
     }
     let mut has_percentiles = false;
     for (at, second) in &history.seconds {
         let began_us = base_us.saturating_add(at.saturating_mul(1_000_000));
-        for (op, sums) in second.ops.iter().filter(|_| counts) {
+        for (op, sums) in second.ops.iter().filter(|_| needs_counts) {
             if let Some((name, kind)) = history.ops.get(*op) {
-                run.second_sums(
+                run.add_second_counts(
                     began_us,
                     (name, *kind),
                     sums.answers.into(),
@@ -96,43 +100,46 @@ fn add_seconds(run: &mut Draft, history: &Draft) {
                 );
             }
         }
-        if !run.seconds.contains_key(&run.second_of(began_us)) {
+        if !run.seconds.contains_key(&run.second_index(began_us)) {
             continue;
         }
-        run.second_users(began_us, second.in_flight.map(f64::from));
-        if let Some([p50, p99]) = second.given_us {
-            run.second_percentiles(began_us, p50.into(), p99.into());
+        run.set_second_users(began_us, second.in_flight.map(f64::from));
+        if let Some([p50, p99]) = second.reported_us {
+            run.set_second_percentiles(began_us, p50.into(), p99.into());
             has_percentiles = true;
         }
     }
     run.clients_planned = history.clients_planned;
     if has_percentiles {
-        run.warn(OF_TEN_SECONDS);
+        run.warn(TEN_SECOND_WINDOW_WARNING);
     }
 }
 
 /// Replaces failures of unknown reason by those with a reason.
-fn explain(run: &mut Draft, failures: &Draft) {
+fn merge_failure_reasons(run: &mut RunDraft, failures: &RunDraft) {
     for (group, span) in &failures.errors {
         let known = run.ops.iter().find(|(name, _)| *name == group.op).map(|op| op.1);
-        let unknown =
-            run.errors.iter_mut().find(|(error, _)| is_unknown(error) && error.op == group.op);
+        let unknown = run
+            .errors
+            .iter_mut()
+            .find(|(error, _)| is_unexplained_failure(error) && error.op == group.op);
         let (Some(kind), Some((unknown, _))) = (known, unknown) else { continue };
         let n = group.count.min(unknown.count);
         unknown.count -= n;
-        let was = unknown.outcome;
-        let place = run.place(&group.op, kind, "");
-        let counts = run.counts(place);
+        let previous_outcome = unknown.outcome;
+        let op_node = run.op_node_index(&group.op, kind, "");
+        let counts = run.counts_mut(op_node);
         counts.issued = counts.issued.saturating_sub(n);
-        counts.outcomes[was.index()] = counts.outcomes[was.index()].saturating_sub(n);
-        run.count(place, group.outcome, n);
+        counts.outcomes[previous_outcome.index()] =
+            counts.outcomes[previous_outcome.index()].saturating_sub(n);
+        run.add_requests(op_node, group.outcome, n);
         // If the run has no start, times can't be converted to its clock.
         let span = Some((span[0], span[1])).filter(|s| *s != (0, 0) && run.base_us.is_some());
-        run.errors(place, group.outcome, &group.text, n, span);
+        run.add_errors(op_node, group.outcome, &group.text, n, span);
     }
     run.errors.retain(|(error, _)| error.count > 0);
-    run.retract(WHY);
-    let unknown = run.errors.iter().filter(|(error, _)| is_unknown(error));
+    run.remove_warning(NO_FAILURE_REASONS_WARNING);
+    let unknown = run.errors.iter().filter(|(error, _)| is_unexplained_failure(error));
     let left = unknown.fold(0_u64, |sum, (error, _)| sum.saturating_add(error.count));
     if left > 0 {
         run.warn(format!(
@@ -141,6 +148,6 @@ fn explain(run: &mut Draft, failures: &Draft) {
     }
 }
 
-fn is_unknown(group: &ErrorGroup) -> bool {
-    group.text == UNKNOWN
+fn is_unexplained_failure(group: &ErrorGroup) -> bool {
+    group.text == UNEXPLAINED_FAILURE_MESSAGE
 }

@@ -4,21 +4,21 @@
 
 use std::collections::BTreeMap;
 
-use fwit_model::protocol::Kind;
-use fwit_run::source::GivenFile;
+use fwit_model::protocol::OperationKind;
+use fwit_run::source::ReportedSummary;
 
-use crate::draft::{Draft, SECONDS_MAX};
+use crate::draft::{MAX_SERIES_SECONDS, RunDraft};
 
 /// The name in the row that sums up all names.
-pub(super) const ALL: &str = "Aggregated";
+pub(super) const AGGREGATE_NAME: &str = "Aggregated";
 
 /// A note on the percentiles of a full history.
-pub(super) const OF_TEN_SECONDS: &str =
+pub(super) const TEN_SECOND_WINDOW_WARNING: &str =
     "Percentiles by second are those of the ten seconds before.";
 
 /// A row's figures.
 #[derive(Clone, Default)]
-pub(super) struct Figures {
+pub(super) struct LocustRowStats {
     pub(super) requests: u64,
     pub(super) failures: u64,
     pub(super) mean_us: Option<f64>,
@@ -27,12 +27,12 @@ pub(super) struct Figures {
     pub(super) percentiles: Vec<(f64, u64)>,
 }
 
-impl Figures {
-    pub(super) fn given(mut self, op: Option<String>) -> GivenFile {
+impl LocustRowStats {
+    pub(super) fn into_summary(mut self, op: Option<String>) -> ReportedSummary {
         if let (true, Some(median)) = (self.percentiles.is_empty(), self.median_us) {
             self.percentiles.push((0.5, median));
         }
-        GivenFile {
+        ReportedSummary {
             op,
             node: None,
             count: self.requests,
@@ -46,45 +46,45 @@ impl Figures {
 /// Seconds of a history. The difference between a row and the one before is counted in the second
 /// that ends at the row's time.
 #[derive(Default)]
-pub(super) struct History {
-    pub(super) full: bool,
+pub(super) struct HistorySeries {
+    pub(super) is_full_history: bool,
     /// Whether a row's longest time is below the maximum of the run so far.
-    falls: bool,
+    has_windowed_max: bool,
     from_us: Option<i64>,
     to_us: i64,
     /// Sums of all names by second, used if the file has no separate names.
-    all: BTreeMap<i64, (u64, u64)>,
+    aggregate_counts: BTreeMap<i64, (u64, u64)>,
     users: BTreeMap<i64, f64>,
-    most_users: f64,
+    peak_users: f64,
     percentiles: BTreeMap<i64, (u64, u64)>,
 }
 
-impl History {
-    pub(super) fn all(
+impl HistorySeries {
+    pub(super) fn add_aggregate_row(
         &mut self,
-        draft: &mut Draft,
+        draft: &mut RunDraft,
         at: i64,
         users: Option<f64>,
-        (before, now): (&Figures, &Figures),
+        (before, now): (&LocustRowStats, &LocustRowStats),
     ) {
         let longest = now.percentiles.iter().find(|(p, _)| *p >= 1.0).map(|(_, us)| *us);
         // Times from 100 ms on have two digits.
         let is_below = |(longest, max): (u64, u64)| longest < max - max / 10;
-        self.falls |= now.requests > 0 && longest.zip(now.max_us).is_some_and(is_below);
-        let second = self.second(at, now.requests > 0);
+        self.has_windowed_max |= now.requests > 0 && longest.zip(now.max_us).is_some_and(is_below);
+        let second = self.row_second_start_us(at, now.requests > 0);
         if now.requests < before.requests {
             draft
                 .warn("Its counts fall: Locust set them back, and what was before is not counted.");
         }
-        if self.all.len() as i64 >= SECONDS_MAX {
+        if self.aggregate_counts.len() as i64 >= MAX_SERIES_SECONDS {
             return;
         }
-        let sums = self.all.entry(second).or_default();
-        sums.0 = sums.0.saturating_add(more(before.requests, now.requests));
-        sums.1 = sums.1.saturating_add(more(before.failures, now.failures));
+        let sums = self.aggregate_counts.entry(second).or_default();
+        sums.0 = sums.0.saturating_add(counter_increase(before.requests, now.requests));
+        sums.1 = sums.1.saturating_add(counter_increase(before.failures, now.failures));
         if let Some(users) = users.filter(|users| *users <= 1e9) {
             self.users.insert(second, users);
-            self.most_users = self.most_users.max(users);
+            self.peak_users = self.peak_users.max(users);
         }
         let at = |p: f64| now.percentiles.iter().find(|(known, _)| (known - p).abs() < 1e-9);
         if let (Some((_, p50)), Some((_, p99))) = (at(0.5), at(0.99))
@@ -94,24 +94,24 @@ impl History {
         }
     }
 
-    pub(super) fn name(
+    pub(super) fn add_operation_row(
         &mut self,
-        draft: &mut Draft,
+        draft: &mut RunDraft,
         at: i64,
-        op: (&str, Kind),
-        (before, now): (&Figures, &Figures),
+        op: (&str, OperationKind),
+        (before, now): (&LocustRowStats, &LocustRowStats),
     ) {
-        let second = self.second(at, now.requests > 0);
-        let failures = more(before.failures, now.failures);
-        let requests = more(before.requests, now.requests);
-        draft.second_sums(second, op, requests.saturating_sub(failures), failures, None);
+        let second = self.row_second_start_us(at, now.requests > 0);
+        let failures = counter_increase(before.failures, now.failures);
+        let requests = counter_increase(before.requests, now.requests);
+        draft.add_second_counts(second, op, requests.saturating_sub(failures), failures, None);
     }
 
     /// The second that a row belongs to.
-    fn second(&mut self, at: i64, counts: bool) -> i64 {
+    fn row_second_start_us(&mut self, at: i64, has_requests: bool) -> i64 {
         let second = at - 1_000_000;
         // If the first row has no requests, its time is the start of the run.
-        let from = if counts { second } else { at };
+        let from = if has_requests { second } else { at };
         let known = self.from_us.get_or_insert(from);
         *known = (*known).min(from);
         self.to_us = self.to_us.max(at);
@@ -120,33 +120,39 @@ impl History {
 
     /// Whether percentiles are those of the last ten seconds, not of the run so far. In a short
     /// history, that depends on Locust's version.
-    pub(super) fn is_recent(&self) -> bool {
-        self.full || self.falls
+    pub(super) fn has_windowed_percentiles(&self) -> bool {
+        self.is_full_history || self.has_windowed_max
     }
 
-    pub(super) fn finish(self, draft: &mut Draft) {
-        let is_recent = self.is_recent();
+    pub(super) fn write_to_draft(self, draft: &mut RunDraft) {
+        let is_recent = self.has_windowed_percentiles();
         let Some(from) = self.from_us else { return };
-        for (second, (requests, failures)) in &self.all {
-            let answers = requests.saturating_sub(*failures);
+        for (second, (requests, failures)) in &self.aggregate_counts {
+            let successes = requests.saturating_sub(*failures);
             let users = self.users.get(second).copied();
-            match self.full {
-                true => draft.second_users(*second, users),
-                false => draft.second_sums(*second, (ALL, Kind::Read), answers, *failures, users),
+            match self.is_full_history {
+                true => draft.set_second_users(*second, users),
+                false => draft.add_second_counts(
+                    *second,
+                    (AGGREGATE_NAME, OperationKind::Read),
+                    successes,
+                    *failures,
+                    users,
+                ),
             }
         }
         if is_recent {
             for (second, (p50, p99)) in &self.percentiles {
-                draft.second_percentiles(*second, *p50, *p99);
+                draft.set_second_percentiles(*second, *p50, *p99);
             }
         }
-        draft.clients_planned = (self.most_users > 0.0).then_some(self.most_users as u32);
+        draft.clients_planned = (self.peak_users > 0.0).then_some(self.peak_users as u32);
         draft.started_us = Some(from);
         draft.duration_s = Some(self.to_us.saturating_sub(from) as f64 / 1e6);
     }
 }
 
 /// The increase since the row before. If the count fell, it was reset, and all of it is new.
-fn more(before: u64, now: u64) -> u64 {
+fn counter_increase(before: u64, now: u64) -> u64 {
     now.checked_sub(before).unwrap_or(now)
 }

@@ -3,90 +3,91 @@
 //!
 //! Invariant: a request counts once, whatever the sums are called and wherever they are.
 
-use fwit_model::protocol::Kind;
+use fwit_model::protocol::OperationKind;
 
 use super::locust::op_name;
-use super::locust_csv::{NAMES_MAX, TOTAL};
-use super::locust_history::{ALL, Figures};
-use crate::draft::{Draft, kind_of};
-use crate::table::same_name;
+use super::locust_csv::{LEGACY_AGGREGATE_NAME, MAX_NAMES};
+use super::locust_history::{AGGREGATE_NAME, LocustRowStats};
+use crate::draft::{RunDraft, kind_from_method};
+use crate::table::is_same_column_name;
 
 /// A row.
-pub(super) struct Total {
+pub(super) struct StatsRow {
     /// Empty for a sum.
     pub(super) method: String,
     pub(super) name: String,
     pub(super) rate: Option<f64>,
-    pub(super) figures: Figures,
+    pub(super) stats: LocustRowStats,
 }
 
 /// The rows, as far as they were read.
 #[derive(Default)]
-pub(super) struct Totals {
-    names: Vec<Total>,
+pub(super) struct StatsTable {
+    names: Vec<StatsRow>,
     /// Rows without a method.
-    sums: Vec<Total>,
+    sums: Vec<StatsRow>,
 }
 
-impl Totals {
+impl StatsTable {
     /// Adds a row. Returns `false` if there are too many.
-    pub(super) fn add(&mut self, row: Total) -> bool {
+    pub(super) fn add_row(&mut self, row: StatsRow) -> bool {
         let rows = if row.method.is_empty() { &mut self.sums } else { &mut self.names };
-        let has_room = rows.len() < NAMES_MAX;
-        if has_room {
+        let has_capacity = rows.len() < MAX_NAMES;
+        if has_capacity {
             rows.push(row);
         }
-        has_room
+        has_capacity
     }
 
     /// The rows of single names, and the one that sums them up.
-    pub(super) fn split(
+    pub(super) fn into_operations_and_aggregate(
         mut self,
-        draft: &mut Draft,
-    ) -> (Vec<(String, Kind, Figures)>, Option<Total>) {
-        self.count_failures();
-        let sum = |rows: &[Total]| {
-            rows.iter().fold(0, |n: u64, row| n.saturating_add(row.figures.requests))
+        draft: &mut RunDraft,
+    ) -> (Vec<(String, OperationKind, LocustRowStats)>, Option<StatsRow>) {
+        self.include_failures_in_legacy_counts();
+        let sum = |rows: &[StatsRow]| {
+            rows.iter().fold(0, |n: u64, row| n.saturating_add(row.stats.requests))
         };
         let requests = sum(&self.names);
-        let named = |all| self.sums.iter().position(|row| same_name(&row.name, all));
+        let named = |all| self.sums.iter().position(|row| is_same_column_name(&row.name, all));
         // Somebody may have translated its name, or put it into the column of methods.
-        let equal = || self.sums.iter().position(|row| row.figures.requests == requests);
-        let total_at = named(ALL).or_else(|| named(TOTAL)).or_else(equal);
-        let moved = |row: &Total| row.name.is_empty() && 2 * row.figures.requests == requests;
+        let equal = || self.sums.iter().position(|row| row.stats.requests == requests);
+        let total_at =
+            named(AGGREGATE_NAME).or_else(|| named(LEGACY_AGGREGATE_NAME)).or_else(equal);
+        let moved = |row: &StatsRow| row.name.is_empty() && 2 * row.stats.requests == requests;
         let all = match total_at {
             Some(at) => Some(self.sums.remove(at)),
             None => self.names.iter().position(moved).map(|at| self.names.remove(at)),
         };
-        let mut left_out: Vec<Total> = self.sums;
-        if let Some(all @ 1..) = all.as_ref().map(|all| all.figures.requests) {
+        let mut dropped: Vec<StatsRow> = self.sums;
+        if let Some(all @ 1..) = all.as_ref().map(|all| all.stats.requests) {
             // If the names have more requests than there were, one of them is a sum.
             loop {
                 let over = sum(&self.names).saturating_sub(all);
                 let is_sum =
-                    |row: &Total| row.figures.requests >= all || row.figures.requests == over;
+                    |row: &StatsRow| row.stats.requests >= all || row.stats.requests == over;
                 let at = self.names.iter().rposition(is_sum).filter(|_| over > 0);
                 let Some(at) = at else { break };
-                left_out.push(self.names.remove(at));
+                dropped.push(self.names.remove(at));
             }
         }
-        if let Some(first) = left_out.first() {
+        if let Some(first) = dropped.first() {
             let name = op_name(&first.method, &first.name);
             draft.warn(format!("Rows that sum up others were left out, such as “{name}”."));
         }
         let names = self.names.into_iter();
-        let by_op =
-            names.map(|row| (op_name(&row.method, &row.name), kind_of(&row.method), row.figures));
+        let by_op = names
+            .map(|row| (op_name(&row.method, &row.name), kind_from_method(&row.method), row.stats));
         (by_op.collect(), all)
     }
 
     /// Up to version 0.12, Locust's requests are those that succeeded. If a row has more failures
     /// than requests, the file is of such a version.
-    fn count_failures(&mut self) {
+    fn include_failures_in_legacy_counts(&mut self) {
         let rows = || self.names.iter().chain(&self.sums);
-        if rows().any(|row| row.figures.failures > row.figures.requests) {
+        if rows().any(|row| row.stats.failures > row.stats.requests) {
             for row in self.names.iter_mut().chain(&mut self.sums) {
-                row.figures.requests = row.figures.requests.saturating_add(row.figures.failures);
+                row.stats.requests = row.stats.requests.saturating_add(row.stats.failures);
             }
         }
     }

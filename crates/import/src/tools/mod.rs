@@ -41,23 +41,23 @@ mod vegeta;
 mod vegeta_report;
 mod wrk;
 
-pub use others::unknown;
+pub use others::unsupported_format_error;
 
-use fwit_model::protocol::Kind;
+use fwit_model::protocol::OperationKind;
 
-use crate::draft::Draft;
+use crate::draft::RunDraft;
 use crate::error::ImportError;
-use crate::input::Input;
-use crate::table::same_name;
-use crate::units::Unit;
+use crate::input::ImportInput;
+use crate::table::is_same_column_name;
+use crate::units::TimeUnit;
 
 /// How the records of a file are separated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Layout {
+pub enum RecordLayout {
     /// Rows of a table, which a spreadsheet may have saved again.
     Table,
     /// One JSON document per line.
-    Lines,
+    JsonLines,
     /// The file is one record, or has rules of its own.
     Whole,
 }
@@ -68,106 +68,106 @@ pub struct Importer {
     /// The tool's name, as shown to the user.
     pub tool: &'static str,
     /// The name of the file format.
-    pub form: &'static str,
-    pub layout: Layout,
+    pub format: &'static str,
+    pub layout: RecordLayout,
     /// Whether a file that begins like this is of this kind. It gets up to 64 KiB.
     pub recognizes: fn(&[u8]) -> bool,
     /// Reads all runs of the file.
-    pub read: fn(&mut Input<'_>) -> Result<Vec<Draft>, ImportError>,
+    pub read: fn(&mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError>,
 }
 
 impl Importer {
     /// Whether its files are tables.
     pub fn is_table(&self) -> bool {
-        self.layout == Layout::Table
+        self.layout == RecordLayout::Table
     }
 }
 
 /// The importer that recognizes a file by its beginning.
-pub fn of_head(head: &[u8]) -> Option<&'static Importer> {
-    ALL.iter().copied().find(|importer| (importer.recognizes)(head))
+pub fn detect_importer(head: &[u8]) -> Option<&'static Importer> {
+    ALL_IMPORTERS.iter().copied().find(|importer| (importer.recognizes)(head))
 }
 
 /// The importer of a file that begins below some lines of text, such as a command, and their
 /// number. JSON objects and tables among text are found elsewhere.
-pub(crate) fn below(head: &[u8]) -> Option<(usize, &'static Importer)> {
-    const LINES_MAX: usize = 12;
+pub(crate) fn detect_importer_after_preamble(head: &[u8]) -> Option<(usize, &'static Importer)> {
+    const MAX_PREAMBLE_LINES: usize = 12;
     let ends = head.iter().enumerate().filter(|(_, b)| **b == b'\n').map(|(at, _)| at + 1);
-    ends.take(LINES_MAX).enumerate().find_map(|(i, at)| {
+    ends.take(MAX_PREAMBLE_LINES).enumerate().find_map(|(i, at)| {
         let rest =
             head.get(at..).filter(|rest| rest.starts_with(b"[") || rest.starts_with(b"<"))?;
-        of_head(rest).map(|importer| (i + 1, importer))
+        detect_importer(rest).map(|importer| (i + 1, importer))
     })
 }
 
 /// Most runs that are opened from one file.
-pub(crate) const RUNS_MAX: usize = 200;
+pub(crate) const MAX_RUNS_PER_FILE: usize = 200;
 
 /// All importers. The first that recognizes a file reads it.
-pub const ALL: &[&Importer] = &[
-    &fwit_t::LOG,
-    &hey::CSV,
-    &k6_summary::SUMMARY,
-    &k6_points::JSON,
-    &k6_points::CSV,
-    &jmeter::CSV,
-    &jmeter_xml::XML,
-    &autocannon::JSON,
-    &oha::JSON,
-    &oha::CSV,
-    &vegeta::LINES,
-    &vegeta::CSV,
-    &vegeta_report::REPORT,
-    &vegeta::GOB,
-    &artillery::REPORT,
-    &fortio::JSON,
-    &hgrm::TEXT,
-    &hlog::LOG,
-    &wrk::OUTPUT,
-    &locust::JSON,
-    &locust_csv::STATS,
-    &locust_csv::HISTORY,
-    &locust_failures::FAILURES,
-    &gatling::STATS,
-    &gatling::LOG,
-    &gatling_binary::LOG,
-    &gatling::OTHERS,
-    &hyperfoil::ALL_JSON,
+pub const ALL_IMPORTERS: &[&Importer] = &[
+    &fwit_t::LOG_IMPORTER,
+    &hey::CSV_IMPORTER,
+    &k6_summary::SUMMARY_IMPORTER,
+    &k6_points::JSON_IMPORTER,
+    &k6_points::CSV_IMPORTER,
+    &jmeter::CSV_IMPORTER,
+    &jmeter_xml::XML_IMPORTER,
+    &autocannon::JSON_IMPORTER,
+    &oha::JSON_IMPORTER,
+    &oha::CSV_IMPORTER,
+    &vegeta::JSON_LINES_IMPORTER,
+    &vegeta::CSV_IMPORTER,
+    &vegeta_report::REPORT_IMPORTER,
+    &vegeta::GOB_IMPORTER,
+    &artillery::REPORT_IMPORTER,
+    &fortio::JSON_IMPORTER,
+    &hgrm::PERCENTILES_IMPORTER,
+    &hlog::LOG_IMPORTER,
+    &wrk::OUTPUT_IMPORTER,
+    &locust::JSON_IMPORTER,
+    &locust_csv::STATS_IMPORTER,
+    &locust_csv::HISTORY_IMPORTER,
+    &locust_failures::FAILURES_IMPORTER,
+    &gatling::STATS_IMPORTER,
+    &gatling::TEXT_LOG_IMPORTER,
+    &gatling_binary::BINARY_LOG_IMPORTER,
+    &gatling::UNSUPPORTED_IMPORTER,
+    &hyperfoil::ALL_JSON_IMPORTER,
 ];
 
 /// Number of runs after which a reader may stop: one more than are opened.
-const RUNS_ENOUGH: usize = RUNS_MAX + 1;
+const MAX_RUNS_TO_PARSE: usize = MAX_RUNS_PER_FILE + 1;
 
 /// Whether the first line names all of these columns.
-fn first_line_has(head: &[u8], names: &[&str]) -> bool {
+fn header_has_columns(head: &[u8], names: &[&str]) -> bool {
     let line = head.split(|b| *b == b'\n').next().unwrap_or_default();
     let Ok(line) = std::str::from_utf8(line) else { return false };
-    names.iter().all(|name| line.split(',').any(|column| same_name(column, name)))
+    names.iter().all(|name| line.split(',').any(|column| is_same_column_name(column, name)))
 }
 
 /// The position of a column in a header, whatever its capitals, spaces and signs.
-fn column(header: &[String], name: &str) -> Option<usize> {
-    header.iter().position(|title| same_name(title, name))
+fn find_column(header: &[String], name: &str) -> Option<usize> {
+    header.iter().position(|title| is_same_column_name(title, name))
 }
 
 /// The warning about a unit that the user chose.
-fn chosen((unit, _): Unit) -> String {
+fn chosen_unit_warning((unit, _): TimeUnit) -> String {
     format!("Times were read as {unit}, as you chose: the file does not say their unit.")
 }
 
 /// An error of the CSV parser, with its line.
-fn csv_error(form: &str, error: &csv::Error) -> ImportError {
+fn csv_error(format: &str, error: &csv::Error) -> ImportError {
     if let csv::ErrorKind::Io(io) = error.kind() {
-        return crate::input::failed(io);
+        return crate::input::convert_io_error(io);
     }
     let line = error.position().map_or(1, csv::Position::line);
-    ImportError::at_line(form, line, error.to_string())
+    ImportError::malformed_at_line(format, line, error.to_string())
 }
 
 /// The kind of an operation of which only the name is known: a read, unless its name begins with a
 /// method that writes.
-fn kind_by_name(name: &str) -> Kind {
+fn kind_from_op_name(name: &str) -> OperationKind {
     let first = name.split(|c: char| !c.is_ascii_alphabetic()).next().unwrap_or_default();
     let writes = ["POST", "PUT", "PATCH", "DELETE"].iter().any(|m| first.eq_ignore_ascii_case(m));
-    if writes { Kind::Write } else { Kind::Read }
+    if writes { OperationKind::Write } else { OperationKind::Read }
 }

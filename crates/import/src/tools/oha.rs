@@ -11,59 +11,62 @@
 
 use std::collections::BTreeMap;
 
-use fwit_model::protocol::Kind;
-use fwit_quantities::sample::Outcome;
-use fwit_run::source::{Carries, Correction};
+use fwit_model::protocol::OperationKind;
+use fwit_quantities::sample::RequestOutcome;
+use fwit_run::source::{LatencyDetail, OmissionCorrection};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::answers::{self, Names};
-use super::figures::{self, ENTRIES_MAX, Given};
-use super::{Importer, Layout, first_line_has};
-use crate::draft::{About, Draft};
+use super::answers::{self, ResponseColumns};
+use super::figures::{self, MAX_LIST_ENTRIES, ReportedLatency};
+use super::{Importer, RecordLayout, header_has_columns};
+use crate::draft::{RunDraft, SourceInfo};
 use crate::error::ImportError;
-use crate::input::Input;
+use crate::input::ImportInput;
 
 /// The importer of the JSON.
-pub const JSON: Importer = Importer {
+pub const JSON_IMPORTER: Importer = Importer {
     tool: "oha",
-    form: "JSON",
-    layout: Layout::Whole,
-    recognizes: recognizes_json,
-    read: read_json,
+    format: "JSON",
+    layout: RecordLayout::Whole,
+    recognizes: is_oha_json,
+    read: parse_oha_json,
 };
 /// The importer of the CSV.
-pub const CSV: Importer = Importer {
+pub const CSV_IMPORTER: Importer = Importer {
     tool: "oha",
-    form: "CSV",
-    layout: Layout::Table,
-    recognizes: recognizes_csv,
-    read: read_csv,
+    format: "CSV",
+    layout: RecordLayout::Table,
+    recognizes: is_oha_csv,
+    read: parse_oha_csv,
 };
 
 /// oha's text for a request that was in flight at the end of the run.
-const CUT_OFF: &str = "aborted due to deadline";
+const DEADLINE_ERROR_MESSAGE: &str = "aborted due to deadline";
 
-fn about(form: &'static str, carries: Carries) -> About {
-    About {
+fn oha_source_info(format: &'static str, carries: LatencyDetail) -> SourceInfo {
+    SourceInfo {
         tool: "oha",
-        form,
+        format,
         unit: "s",
         carries,
-        corrected: Correction::Unknown,
+        corrected: OmissionCorrection::Unknown,
         latency: "from the start of a request, connecting included (with --latency-correction: from \
                   when it was due), to the last byte of its answer; answers of any status",
     }
 }
 
-fn recognizes_json(head: &[u8]) -> bool {
-    figures::has_all(head, &["\"summary\"", "\"responseTimeHistogram\"", "\"latencyPercentiles\""])
+fn is_oha_json(head: &[u8]) -> bool {
+    figures::is_json_object_containing(
+        head,
+        &["\"summary\"", "\"responseTimeHistogram\"", "\"latencyPercentiles\""],
+    )
 }
 
 #[derive(Deserialize)]
-struct File {
+struct OhaReport {
     #[serde(default)]
-    summary: Summary,
+    summary: OhaSummary,
     #[serde(default, rename = "latencyPercentiles")]
     percentiles: BTreeMap<String, Value>,
     #[serde(default, rename = "statusCodeDistribution")]
@@ -74,67 +77,69 @@ struct File {
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct Summary {
+struct OhaSummary {
     total: Value,
     slowest: Value,
     fastest: Value,
     average: Value,
 }
 
-fn read_json(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
-    let file: File = figures::document("oha JSON", &input.text()?)?;
-    let mut draft = Draft::new(about("JSON", Carries::Percentiles));
-    draft.duration_s = figures::length(&file.summary.total, 1.0);
-    let place = draft.place("request", Kind::Read, "");
-    figures::statuses(&mut draft, place, &file.statuses);
-    let answered = file.statuses.values().take(ENTRIES_MAX).filter_map(figures::count).sum();
-    for (text, n) in file.errors.iter().take(ENTRIES_MAX) {
-        let Some(n) = figures::count(n) else {
+fn parse_oha_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
+    let file: OhaReport = figures::parse_json_document("oha JSON", &input.read_remaining_text()?)?;
+    let mut draft = RunDraft::new(oha_source_info("JSON", LatencyDetail::Percentiles));
+    draft.duration_s = figures::parse_duration_s(&file.summary.total, 1.0);
+    let op_node = draft.op_node_index("request", OperationKind::Read, "");
+    figures::add_status_counts(&mut draft, op_node, &file.statuses);
+    let responses =
+        file.statuses.values().take(MAX_LIST_ENTRIES).filter_map(figures::parse_count).sum();
+    for (text, n) in file.errors.iter().take(MAX_LIST_ENTRIES) {
+        let Some(n) = figures::parse_count(n) else {
             draft.warn("Errors without a count were left out.");
             continue;
         };
-        if text == CUT_OFF {
-            draft.count(place, Outcome::Aborted, n);
+        if text == DEADLINE_ERROR_MESSAGE {
+            draft.add_requests(op_node, RequestOutcome::Aborted, n);
         } else {
-            figures::failures(&mut draft, place, text, n);
+            figures::add_transport_failures(&mut draft, op_node, text, n);
         }
     }
     let named = |(key, value): (&String, &Value)| {
         let p = key.strip_prefix('p')?.parse().ok()?;
-        Some((p, figures::time(value, 1e6)?))
+        Some((p, figures::parse_rounded_latency_us(value, 1e6)?))
     };
-    let fastest = figures::time(&file.summary.fastest, 1e6).map(|us| (0.0, us));
-    let given = Given {
-        count: answered,
-        mean_us: figures::exact(&file.summary.average, 1e6),
-        max_us: figures::time(&file.summary.slowest, 1e6),
-        percent: fastest.into_iter().chain(file.percentiles.iter().filter_map(named)).collect(),
-        ..Given::default()
+    let fastest = figures::parse_rounded_latency_us(&file.summary.fastest, 1e6).map(|us| (0.0, us));
+    let reported = ReportedLatency {
+        count: responses,
+        mean_us: figures::parse_latency_us(&file.summary.average, 1e6),
+        max_us: figures::parse_rounded_latency_us(&file.summary.slowest, 1e6),
+        percentiles: fastest.into_iter().chain(file.percentiles.iter().filter_map(named)).collect(),
+        ..ReportedLatency::default()
     };
-    given.only(&mut draft, place);
+    reported.add_for_sole_operation(&mut draft, op_node);
     draft.warn("oha's JSON does not say which address was asked, nor when.");
     Ok(vec![draft])
 }
 
-fn recognizes_csv(head: &[u8]) -> bool {
-    first_line_has(head, &["request-start", "request-duration", "status"])
+fn is_oha_csv(head: &[u8]) -> bool {
+    header_has_columns(head, &["request-start", "request-duration", "status"])
 }
 
-fn read_csv(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
-    let mut draft = Draft::new(about("CSV", Carries::Samples));
-    let names = Names { began: "request-start", took: "request-duration", status: "status" };
+fn parse_oha_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
+    let mut draft = RunDraft::new(oha_source_info("CSV", LatencyDetail::Samples));
+    let names =
+        ResponseColumns { began: "request-start", latency: "request-duration", status: "status" };
     let mut first_bad = None;
-    let left_out = |draft: &mut Draft, line| {
+    let on_skipped = |draft: &mut RunDraft, line| {
         let first = *first_bad.get_or_insert(line);
         draft.warn(format!(
             "Rows without a duration or a status were left out, the first in line {first}."
         ));
     };
-    let Some(read) = answers::read(input, &mut draft, &names, left_out)? else {
-        let what = "there is no column “request-duration” or “status”";
-        return Err(ImportError::at_line("oha CSV", 1, what));
+    let Some(stats) = answers::parse_response_rows(input, &mut draft, &names, on_skipped)? else {
+        let reason = "there is no column “request-duration” or “status”";
+        return Err(ImportError::malformed_at_line("oha CSV", 1, reason));
     };
-    if read.cut_off {
+    if stats.is_truncated {
         draft.warn("The file is cut off in its last line.");
     }
     draft.warn("oha does not list requests that failed without an answer: they are not counted.");

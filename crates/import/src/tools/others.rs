@@ -1,19 +1,19 @@
 //! Files that are recognized but can't be read, and which file to open, or to request from the
 //! tool, instead.
 
-use super::ALL;
-use crate::error::{ImportError, clip};
+use super::ALL_IMPORTERS;
+use crate::error::{ImportError, truncate_to_line};
 
-const EXPORTED: &str =
+const FWIT_EXPORT_ADVICE: &str =
     "This is a table that fwit exported. Open the run's own file, which “Save JSON” writes.";
 
-const OF_SIEGE: &str = "This is a result of siege, which fwit does not read. Files of oha and hey are \
+const SIEGE_ADVICE: &str = "This is a result of siege, which fwit does not read. Files of oha and hey are \
                         read.";
-const OF_H2LOAD: &str = "This is what h2load prints, which fwit does not read. Files of oha are read; it \
+const H2LOAD_ADVICE: &str = "This is what h2load prints, which fwit does not read. Files of oha are read; it \
                          has --http2.";
 
 /// Texts at the beginning of a file, and what the user should do.
-const KNOWN: &[(&[&str], &str)] = &[
+const ADVICE_BY_SIGNATURE: &[(&[&str], &str)] = &[
     (
         &["Requests      [total"],
         "This is what vegeta prints. Save it as JSON: vegeta report -type=json.",
@@ -51,15 +51,15 @@ const KNOWN: &[(&[&str], &str)] = &[
         "This is what ab -g writes, which fwit does not read. hey and oha take the same options -n \
          and -c, and their files are read.",
     ),
-    (&["\"transaction_rate\"", "\"longest_transaction\""], OF_SIEGE),
-    (&["Transactions:", "Availability:", "Longest transaction:"], OF_SIEGE),
-    (&["Date & Time,", "Trans,", "Elap Time,"], OF_SIEGE),
+    (&["\"transaction_rate\"", "\"longest_transaction\""], SIEGE_ADVICE),
+    (&["Transactions:", "Availability:", "Longest transaction:"], SIEGE_ADVICE),
+    (&["Date & Time,", "Trans,", "Elap Time,"], SIEGE_ADVICE),
     (
         &["httperf ", "Reply rate [replies/s]"],
         "This is what httperf prints, which fwit does not read. vegeta and oha keep a rate too, and \
          their files are read.",
     ),
-    (&["time for request:", "time for connect:", "req/s"], OF_H2LOAD),
+    (&["time for request:", "time for connect:", "req/s"], H2LOAD_ADVICE),
     (
         &["Target URL:", "Max requests:", "Effective rps:"],
         "This is what loadtest prints, which fwit does not read. Run autocannon with -j.",
@@ -130,9 +130,9 @@ const KNOWN: &[(&[&str], &str)] = &[
         &["Bucket", "#", "%", "Histogram"],
         "This is what vegeta prints. Save it as JSON: vegeta report -type=json.",
     ),
-    (&["# TYPE fwit_"], EXPORTED),
-    (&["run_id,started_at,scope,operation"], EXPORTED),
-    (&["second,time_utc,phase,scope,operation"], EXPORTED),
+    (&["# TYPE fwit_"], FWIT_EXPORT_ADVICE),
+    (&["run_id,started_at,scope,operation"], FWIT_EXPORT_ADVICE),
+    (&["second,time_utc,phase,scope,operation"], FWIT_EXPORT_ADVICE),
     (
         &["Label,# Proben"],
         "This is a report of JMeter, with sums only. Open the .jtl file that it was made of.",
@@ -171,25 +171,25 @@ const KNOWN: &[(&[&str], &str)] = &[
 ];
 
 /// The error for a file that no importer reads.
-pub fn unknown(head: &[u8]) -> ImportError {
+pub fn unsupported_format_error(head: &[u8]) -> ImportError {
     let text = String::from_utf8_lossy(head);
     let lower = text.to_lowercase();
     let has = |parts: &[&str]| parts.iter().all(|part| lower.contains(&part.to_lowercase()));
-    if let Some((_, what)) = KNOWN.iter().find(|(parts, _)| has(parts)) {
-        return ImportError::Refused((*what).into());
+    if let Some((_, advice)) = ADVICE_BY_SIGNATURE.iter().find(|(parts, _)| has(parts)) {
+        return ImportError::Unsupported((*advice).into());
     }
     // A time in ns since 1970, as a spreadsheet saves it.
     if text.split([',', ';', '\t']).next().is_some_and(|cell| cell.trim().ends_with("E+18")) {
-        return ImportError::Refused(
+        return ImportError::Unsupported(
             "A spreadsheet has rounded its times. Open the file that the tool wrote.".into(),
         );
     }
-    let mut tools: Vec<&str> = ALL.iter().map(|i| i.tool).collect();
+    let mut tools: Vec<&str> = ALL_IMPORTERS.iter().map(|i| i.tool).collect();
     tools.dedup();
     let start: String = text.chars().take(60).collect();
-    ImportError::Unknown(format!(
+    ImportError::UnknownFormat(format!(
         "it begins with “{}”. Known are runs, experiments and plans of fwit, and files of {}",
-        clip(&start),
+        truncate_to_line(&start),
         tools.join(", ")
     ))
 }
@@ -199,8 +199,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_a_tool_prints_gets_the_option_that_writes_a_file() {
-        for (text, what) in [
+    fn terminal_output_error_suggests_export_option() {
+        for (text, advice) in [
             ("Requests      [total, rate, throughput]         200, 20.10, 18.02", "-type=json"),
             ("\nSummary:\n  Total:\t2.0312 secs\n  Slowest:\t0.0412 secs", "-o csv"),
             (
@@ -210,9 +210,9 @@ mod tests {
             ("Label,# Samples,Average,Median,90% Line,Error %,Throughput", ".jtl"),
             ("second,time_utc,phase,scope,operation,answers", "Save JSON"),
         ] {
-            let message = unknown(text.as_bytes()).to_string();
-            assert!(message.contains(what), "{text}: {message}");
+            let message = unsupported_format_error(text.as_bytes()).to_string();
+            assert!(message.contains(advice), "{text}: {message}");
         }
-        assert!(unknown(b"hello").to_string().contains("“hello”"));
+        assert!(unsupported_format_error(b"hello").to_string().contains("“hello”"));
     }
 }

@@ -1,9 +1,9 @@
 //! Rows that were left out: their number, and the line of the first.
 
-use crate::draft::Draft;
+use crate::draft::RunDraft;
 
 /// Warns that the file has another run, which begins in this line and was left out.
-pub(super) fn another_run(draft: &mut Draft, line: u64) {
+pub(super) fn warn_about_ignored_run(draft: &mut RunDraft, line: u64) {
     draft.warn(format!(
         "Another run begins in line {line}. It was left out: save each run in a file of its own."
     ));
@@ -11,16 +11,16 @@ pub(super) fn another_run(draft: &mut Draft, line: u64) {
 
 /// Rows that were left out for one reason.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Skipped {
+pub(super) struct SkippedRows {
     count: u64,
     first: u64,
     /// The line in which another run begins.
-    pub(super) run_in: Option<u64>,
+    pub(super) next_run_line: Option<u64>,
 }
 
-impl Skipped {
+impl SkippedRows {
     /// Counts the row in this line as left out.
-    pub(super) fn line(&mut self, line: u64) {
+    pub(super) fn record_line(&mut self, line: u64) {
         if self.count == 0 {
             self.first = line;
         }
@@ -28,15 +28,15 @@ impl Skipped {
     }
 
     /// Adds a warning if there are any. `why`: the end of its sentence.
-    pub(super) fn tell(&self, draft: &mut Draft, why: &str) {
-        if let Some(line) = self.run_in {
-            another_run(draft, line);
+    pub(super) fn add_warnings(&self, draft: &mut RunDraft, reason: &str) {
+        if let Some(line) = self.next_run_line {
+            warn_about_ignored_run(draft, line);
         }
         match self.count {
             0 => {}
-            1 => draft.warn(format!("Line {} was left out: {why}.", self.first)),
+            1 => draft.warn(format!("Line {} was left out: {reason}.", self.first)),
             n => draft.warn(format!(
-                "{n} lines were left out, the first of them line {}: {why}.",
+                "{n} lines were left out, the first of them line {}: {reason}.",
                 self.first
             )),
         }

@@ -9,30 +9,35 @@
 
 use std::collections::BTreeMap;
 
-use fwit_model::protocol::Kind;
-use fwit_run::source::Carries;
+use fwit_model::protocol::OperationKind;
+use fwit_run::source::LatencyDetail;
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::figures::{self, ENTRIES_MAX, Given};
-use super::{Importer, Layout};
-use crate::draft::Draft;
-use crate::error::{ImportError, clip};
-use crate::input::Input;
-use crate::units::rfc3339;
+use super::figures::{self, MAX_LIST_ENTRIES, ReportedLatency};
+use super::{Importer, RecordLayout};
+use crate::draft::RunDraft;
+use crate::error::{ImportError, truncate_to_line};
+use crate::input::ImportInput;
+use crate::units::parse_rfc3339;
 
 /// The importer.
-pub const REPORT: Importer =
-    Importer { tool: "vegeta", form: "report", layout: Layout::Whole, recognizes, read };
+pub const REPORT_IMPORTER: Importer = Importer {
+    tool: "vegeta",
+    format: "report",
+    layout: RecordLayout::Whole,
+    recognizes: is_vegeta_report,
+    read: parse_vegeta_report,
+};
 
-fn recognizes(head: &[u8]) -> bool {
+fn is_vegeta_report(head: &[u8]) -> bool {
     let keys = ["\"latencies\"", "\"bytes_in\"", "\"bytes_out\"", "\"status_codes\""];
-    figures::has_all(head, &keys)
+    figures::is_json_object_containing(head, &keys)
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct File {
+struct VegetaReport {
     latencies: BTreeMap<String, Value>,
     buckets: Option<BTreeMap<String, Value>>,
     earliest: Value,
@@ -43,18 +48,20 @@ struct File {
     errors: Option<Vec<Value>>,
 }
 
-fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
-    let file: File = figures::document("vegeta report", &input.text()?)?;
-    let mut draft = Draft::new(super::vegeta::about("report", Carries::Percentiles));
-    let attack_s = figures::length(&file.duration, 1e-9);
-    let wait_s = figures::length(&file.wait, 1e-9).unwrap_or_default();
+fn parse_vegeta_report(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
+    let file: VegetaReport =
+        figures::parse_json_document("vegeta report", &input.read_remaining_text()?)?;
+    let mut draft =
+        RunDraft::new(super::vegeta::vegeta_source_info("report", LatencyDetail::Percentiles));
+    let attack_s = figures::parse_duration_s(&file.duration, 1e-9);
+    let wait_s = figures::parse_duration_s(&file.wait, 1e-9).unwrap_or_default();
     draft.duration_s = attack_s.map(|s| s + wait_s).or((wait_s > 0.0).then_some(wait_s));
-    draft.started_us = file.earliest.as_str().and_then(rfc3339).filter(|us| *us > 0);
-    let place = draft.place("request", Kind::Read, "");
-    figures::statuses(&mut draft, place, &file.status_codes);
+    draft.started_us = file.earliest.as_str().and_then(parse_rfc3339).filter(|us| *us > 0);
+    let op_node = draft.op_node_index("request", OperationKind::Read, "");
+    figures::add_status_counts(&mut draft, op_node, &file.status_codes);
     let counted: u64 =
-        file.status_codes.values().take(ENTRIES_MAX).filter_map(figures::count).sum();
-    let requests = figures::count(&file.requests).unwrap_or(counted);
+        file.status_codes.values().take(MAX_LIST_ENTRIES).filter_map(figures::parse_count).sum();
+    let requests = figures::parse_count(&file.requests).unwrap_or(counted);
     if requests != counted {
         draft.warn("The statuses do not add up to the requests.");
     }
@@ -63,7 +70,7 @@ fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
         .iter()
         .filter_map(Value::as_str)
         .take(3)
-        .map(|e| clip(super::vegeta::reason(e)))
+        .map(|e| truncate_to_line(super::vegeta::strip_url_from_error(e)))
         .collect();
     if !texts.is_empty() {
         draft.warn(format!(
@@ -75,28 +82,30 @@ fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
     let value_of = |key: &str| file.latencies.get(key);
     let named = |(key, value): (&String, &Value)| {
         let p = key.strip_suffix("th")?.parse().ok()?;
-        Some((p, figures::time(value, 1e-3)?))
+        Some((p, figures::parse_rounded_latency_us(value, 1e-3)?))
     };
-    let lowest = value_of("min").and_then(|v| figures::time(v, 1e-3)).map(|us| (0.0, us));
-    let given = Given {
+    let lowest = value_of("min")
+        .and_then(|v| figures::parse_rounded_latency_us(v, 1e-3))
+        .map(|us| (0.0, us));
+    let reported = ReportedLatency {
         count: requests,
-        mean_us: value_of("mean").and_then(|v| figures::exact(v, 1e-3)),
-        max_us: value_of("max").and_then(|v| figures::time(v, 1e-3)),
-        percent: lowest.into_iter().chain(file.latencies.iter().filter_map(named)).collect(),
-        more: edges(file.buckets.as_ref()),
+        mean_us: value_of("mean").and_then(|v| figures::parse_latency_us(v, 1e-3)),
+        max_us: value_of("max").and_then(|v| figures::parse_rounded_latency_us(v, 1e-3)),
+        percentiles: lowest.into_iter().chain(file.latencies.iter().filter_map(named)).collect(),
+        histogram_points: bucket_edges_to_percentiles(file.buckets.as_ref()),
     };
-    given.only(&mut draft, place);
+    reported.add_for_sole_operation(&mut draft, op_node);
     draft.warn("vegeta's report does not say which addresses were asked.");
     Ok(vec![draft])
 }
 
 /// The boundaries of its buckets: percentage of faster requests, and latency.
-fn edges(buckets: Option<&BTreeMap<String, Value>>) -> Vec<(f64, u64)> {
+fn bucket_edges_to_percentiles(buckets: Option<&BTreeMap<String, Value>>) -> Vec<(f64, u64)> {
     let bucket = |(key, n): (&String, &Value)| {
-        let edge = figures::time(&Value::String(key.clone()), 1e-3)?;
-        Some((edge, figures::count(n)?))
+        let edge = figures::parse_rounded_latency_us(&Value::String(key.clone()), 1e-3)?;
+        Some((edge, figures::parse_count(n)?))
     };
-    let some = buckets.into_iter().flatten().take(ENTRIES_MAX);
+    let some = buckets.into_iter().flatten().take(MAX_LIST_ENTRIES);
     let mut list: Vec<(u64, u64)> = some.filter_map(bucket).collect();
     list.sort_unstable();
     let all: u64 = list.iter().map(|(_, n)| n).sum();

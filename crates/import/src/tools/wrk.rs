@@ -11,218 +11,240 @@
 //! Loses: when the run was, values by second, the statuses of failed requests, whether requests
 //! read or wrote.
 
-use fwit_model::protocol::Kind;
-use fwit_quantities::sample::Outcome;
-use fwit_run::source::{Carries, Correction, GivenFile};
+use fwit_model::protocol::OperationKind;
+use fwit_quantities::sample::RequestOutcome;
+use fwit_run::source::{LatencyDetail, OmissionCorrection, ReportedSummary};
 
-use super::hgrm::{Spectrum, is_header};
-use super::{Importer, Layout, RUNS_ENOUGH};
-use crate::draft::{About, Draft, Place};
+use super::hgrm::{PercentileTable, is_percentile_header};
+use super::{Importer, MAX_RUNS_TO_PARSE, RecordLayout};
+use crate::draft::{OpNodeIndex, RunDraft, SourceInfo};
 use crate::error::ImportError;
-use crate::input::Input;
-use crate::units::{LONGEST_US, go_duration, micros};
+use crate::input::ImportInput;
+use crate::units::{MAX_LATENCY_US, parse_go_duration_us, to_micros};
 
 /// The importer.
-pub const OUTPUT: Importer =
-    Importer { tool: "wrk", form: "output", layout: Layout::Whole, recognizes: is_wrk, read };
+pub const OUTPUT_IMPORTER: Importer = Importer {
+    tool: "wrk",
+    format: "output",
+    layout: RecordLayout::Whole,
+    recognizes: is_wrk_output,
+    read: parse_wrk_output,
+};
 
-const FORM: &str = "wrk output";
+const FORMAT_NAME: &str = "wrk output";
 /// After ten seconds, wrk2 calibrates and throws away what it has measured. Runs that are shorter
 /// than this don't get there, s.
-const CALIBRATED_S: f64 = 10.5;
+const MIN_CALIBRATED_DURATION_S: f64 = 10.5;
 /// Largest accepted count.
-const COUNT_MAX: u64 = 1 << 50;
+const MAX_COUNT: u64 = 1 << 50;
 
 /// Latencies, measured either from when requests were due, or from when they were sent.
 #[derive(Debug, Default)]
-struct Block {
+struct LatencyDistribution {
     percentiles: Vec<(f64, u64)>,
-    spectrum: Spectrum,
+    spectrum: PercentileTable,
 }
 
-impl Block {
+impl LatencyDistribution {
     /// The spectrum, with the percentiles that are printed above it.
-    fn whole(&self) -> Spectrum {
+    fn merged_spectrum(&self) -> PercentileTable {
         let mut spectrum = self.spectrum.clone();
-        self.percentiles.iter().for_each(|(p, us)| spectrum.add(*p, *us as f64 / 1e3));
+        self.percentiles
+            .iter()
+            .for_each(|(p, us)| spectrum.insert_percentile(*p, *us as f64 / 1e3));
         spectrum
     }
 }
 
 /// The output of one test.
 #[derive(Debug, Default)]
-struct Test {
+struct WrkTestOutput {
     url: String,
     connections: Option<(u32, u32)>,
     /// Whether it is output of wrk2.
-    second: bool,
+    is_wrk2: bool,
     /// Whether the current block has uncorrected latencies.
-    unadjusted: bool,
+    in_uncorrected_block: bool,
     in_spectrum: bool,
     mean_us: Option<f64>,
     max_us: Option<u64>,
-    main: Block,
-    sent: Block,
+    main: LatencyDistribution,
+    uncorrected: LatencyDistribution,
     requests: Option<u64>,
     duration_s: Option<f64>,
     /// Numbers of errors: connect, read, write, timeout.
-    socket: [u64; 4],
-    status: u64,
-    whole: bool,
+    socket_errors: [u64; 4],
+    status_errors: u64,
+    is_complete: bool,
 }
 
-impl Test {
-    fn block(&mut self) -> &mut Block {
-        if self.unadjusted { &mut self.sent } else { &mut self.main }
+impl WrkTestOutput {
+    fn current_distribution_mut(&mut self) -> &mut LatencyDistribution {
+        if self.in_uncorrected_block { &mut self.uncorrected } else { &mut self.main }
     }
 
-    fn line(&mut self, line: &str, number: u64) {
+    fn parse_line(&mut self, line: &str, line_number: u64) {
         let text = line.trim();
-        if is_header(text) {
+        if is_percentile_header(text) {
             self.in_spectrum = true;
         } else if text.starts_with("---") {
             self.in_spectrum = false;
-        } else if self.in_spectrum && self.block().spectrum.line(text, number) {
-        } else if let Some(found) = connections(text) {
+        } else if self.in_spectrum
+            && self.current_distribution_mut().spectrum.parse_line(text, line_number)
+        {
+        } else if let Some(found) = parse_threads_and_connections(text) {
             self.connections = Some(found);
         } else if text.starts_with("Latency Distribution") {
-            self.second |= text.contains("HdrHistogram");
-            self.unadjusted = text.contains("Uncorrected");
+            self.is_wrk2 |= text.contains("HdrHistogram");
+            self.in_uncorrected_block = text.contains("Uncorrected");
             self.in_spectrum = false;
         } else if text.starts_with("Thread calibration") {
-            self.second = true;
+            self.is_wrk2 = true;
         } else if let Some(rate) = text.strip_prefix("Req/Sec ") {
             // Without a calibration, wrk2 has no rates to average.
-            self.second |= rate.split_whitespace().any(|word| word.trim_matches('-') == "nan");
+            self.is_wrk2 |= rate.split_whitespace().any(|word| word.trim_matches('-') == "nan");
         } else if let Some(figures) = text.strip_prefix("Latency ") {
-            let mut figures = figures.split_whitespace().map(go_duration);
-            self.mean_us = figures.next().flatten().filter(|us| *us <= LONGEST_US);
-            self.max_us = figures.nth(1).flatten().and_then(|us| micros(us, 1.0));
-        } else if let Some((p, value)) = percentile(text) {
-            let list = &mut self.block().percentiles;
+            let mut figures = figures.split_whitespace().map(parse_go_duration_us);
+            self.mean_us = figures.next().flatten().filter(|us| *us <= MAX_LATENCY_US);
+            self.max_us = figures.nth(1).flatten().and_then(|us| to_micros(us, 1.0));
+        } else if let Some((p, value)) = parse_percentile_row(text) {
+            let list = &mut self.current_distribution_mut().percentiles;
             if list.len() < 100 && list.last().is_none_or(|last| last.0 < p && last.1 <= value) {
                 list.push((p, value));
             }
         } else if let Some((requests, rest)) = text.split_once(" requests in ") {
-            let time = rest.split(',').next().and_then(go_duration);
+            let time = rest.split(',').next().and_then(parse_go_duration_us);
             self.duration_s = time.map(|us| us / 1e6);
-            self.requests = count(requests);
+            self.requests = parse_count(requests);
         } else if let Some(list) = text.strip_prefix("Socket errors: ") {
             let names = ["connect", "read", "write", "timeout"];
-            for (slot, name) in self.socket.iter_mut().zip(names) {
-                let number = list.split(", ").find_map(|part| part.strip_prefix(name));
-                *slot = number.and_then(|n| count(n.trim())).unwrap_or_default();
+            for (counter, name) in self.socket_errors.iter_mut().zip(names) {
+                let line_number = list.split(", ").find_map(|part| part.strip_prefix(name));
+                *counter = line_number.and_then(|n| parse_count(n.trim())).unwrap_or_default();
             }
         } else if let Some(n) = text.strip_prefix("Non-2xx or 3xx responses: ") {
-            self.status = count(n.trim()).unwrap_or_default();
+            self.status_errors = parse_count(n.trim()).unwrap_or_default();
         } else if text.starts_with("Requests/sec:") {
-            self.whole = true;
+            self.is_complete = true;
         }
     }
 
-    fn drafts(&self) -> Vec<Draft> {
-        if self.second && !self.sent.spectrum.is_empty() {
-            let mut sent = self.draft(&self.sent, Correction::Uncorrected);
-            sent.name = format!("wrk2, uncorrected: {}", address(&self.url));
-            return vec![self.draft(&self.main, Correction::Corrected), sent];
+    fn to_drafts(&self) -> Vec<RunDraft> {
+        if self.is_wrk2 && !self.uncorrected.spectrum.is_empty() {
+            let mut sent = self.build_draft(&self.uncorrected, OmissionCorrection::Uncorrected);
+            sent.name = format!("wrk2, uncorrected: {}", redacted_url(&self.url));
+            return vec![self.build_draft(&self.main, OmissionCorrection::Corrected), sent];
         }
-        let corrected = if self.second { Correction::Corrected } else { Correction::Unknown };
-        vec![self.draft(&self.main, corrected)]
+        let corrected =
+            if self.is_wrk2 { OmissionCorrection::Corrected } else { OmissionCorrection::Unknown };
+        vec![self.build_draft(&self.main, corrected)]
     }
 
-    fn draft(&self, block: &Block, corrected: Correction) -> Draft {
+    fn build_draft(&self, block: &LatencyDistribution, corrected: OmissionCorrection) -> RunDraft {
         let carries = match block {
-            Block { spectrum, .. } if !spectrum.is_empty() => Carries::Histogram,
-            Block { percentiles, .. } if !percentiles.is_empty() => Carries::Percentiles,
-            Block { .. } => Carries::Means,
+            LatencyDistribution { spectrum, .. } if !spectrum.is_empty() => {
+                LatencyDetail::Histogram
+            }
+            LatencyDistribution { percentiles, .. } if !percentiles.is_empty() => {
+                LatencyDetail::Percentiles
+            }
+            LatencyDistribution { .. } => LatencyDetail::Means,
         };
         let latency = match corrected {
-            Correction::Corrected if self.duration_s.is_some_and(|s| s < CALIBRATED_S) => {
+            OmissionCorrection::Corrected
+                if self.duration_s.is_some_and(|s| s < MIN_CALIBRATED_DURATION_S) =>
+            {
                 "from when a request was due to its whole answer; answered requests"
             }
-            Correction::Corrected => {
+            OmissionCorrection::Corrected => {
                 "from when a request was due to its whole answer; answered requests after the \
                  first ten seconds, in which wrk2 calibrates"
             }
-            Correction::Uncorrected => {
+            OmissionCorrection::Uncorrected => {
                 "from when a request was sent to its whole answer; answered requests after the \
                  first ten seconds, in which wrk2 calibrates"
             }
-            Correction::Unknown => {
+            OmissionCorrection::Unknown => {
                 "from when a request was sent to its whole answer, if that came in time; wrk adds \
                  what it believes was omitted"
             }
         };
-        let form = if self.second { "wrk2 output" } else { "output" };
+        let format = if self.is_wrk2 { "wrk2 output" } else { "output" };
         let unit =
-            if carries == Carries::Histogram { "ms" } else { "two decimals of µs, ms or s" };
-        let mut draft = Draft::new(About { tool: "wrk", form, unit, carries, corrected, latency });
+            if carries == LatencyDetail::Histogram { "ms" } else { "two decimals of µs, ms or s" };
+        let mut draft =
+            RunDraft::new(SourceInfo { tool: "wrk", format, unit, carries, corrected, latency });
         draft.duration_s = self.duration_s;
         if let Some((threads, connections)) = self.connections {
             draft.clients_planned = Some(connections);
-            draft.facts.push(("threads".into(), threads.to_string()));
+            draft.environment.push(("threads".into(), threads.to_string()));
         }
-        let op = crate::error::clip(path(&self.url));
-        let place = draft.place(&op, Kind::Read, &self.url);
-        let timed = self.count(&mut draft, place, &block.spectrum);
-        if carries == Carries::Histogram {
-            block.whole().fill(&mut draft, place, 1e3);
+        let op = crate::error::truncate_to_line(url_path(&self.url));
+        let op_node = draft.op_node_index(&op, OperationKind::Read, &self.url);
+        let latency_count = self.add_request_counts(&mut draft, op_node, &block.spectrum);
+        if carries == LatencyDetail::Histogram {
+            block.merged_spectrum().add_to_draft(&mut draft, op_node, 1e3);
         } else {
-            let given = GivenFile {
+            let summary = ReportedSummary {
                 op: None,
                 node: None,
-                count: timed,
+                count: latency_count,
                 mean_us: self.mean_us,
                 max_us: self.max_us,
                 percentiles: block.percentiles.clone(),
             };
-            draft.given.push(GivenFile { op: Some(op), ..given.clone() });
-            draft.given.push(given);
+            draft.reported_summaries.push(ReportedSummary { op: Some(op), ..summary.clone() });
+            draft.reported_summaries.push(summary);
         }
-        if corrected == Correction::Unknown {
+        if corrected == OmissionCorrection::Unknown {
             draft.warn(
                 "wrk 4 adds latencies to its figures that it believes were omitted while answers \
                  were slow; the file does not say which version it was.",
             );
         }
-        if carries == Carries::Means {
+        if carries == LatencyDetail::Means {
             draft.warn("wrk ran without --latency: there are no percentiles.");
         }
-        if !self.whole {
+        if !self.is_complete {
             draft.warn("It is cut off before “Requests/sec”: figures are missing.");
         }
         draft
     }
 
     /// Counts requests. Returns how many of them the latencies are of.
-    fn count(&self, draft: &mut Draft, place: Place, spectrum: &Spectrum) -> u64 {
-        let all = self.requests.unwrap_or(spectrum.total());
+    fn add_request_counts(
+        &self,
+        draft: &mut RunDraft,
+        op_node: OpNodeIndex,
+        spectrum: &PercentileTable,
+    ) -> u64 {
+        let all = self.requests.unwrap_or(spectrum.total_count());
         if self.requests.is_none() && all > 0 {
             draft.warn("It does not say how many requests there were: those with a latency count.");
         }
-        let [connect, read, write, timeout] = self.socket;
+        let [connect, read, write, timeout] = self.socket_errors;
         // wrk's requests include answers that came too late. wrk2 instead checks every two seconds,
         // and counts how often a connection had waited too long.
-        let failed = self.status.min(all);
-        let late = if self.second { 0 } else { timeout.min(all - failed) };
-        draft.count(place, Outcome::Ok, all - failed - late);
+        let failed = self.status_errors.min(all);
+        let late = if self.is_wrk2 { 0 } else { timeout.min(all - failed) };
+        draft.add_requests(op_node, RequestOutcome::Ok, all - failed - late);
         for (outcome, n, text) in [
-            (Outcome::Rejected, failed, "answers other than 2xx and 3xx"),
-            (Outcome::Network, connect, "connecting failed"),
-            (Outcome::Network, read, "reading failed"),
-            (Outcome::Network, write, "writing failed"),
-            (Outcome::Timeout, timeout, "timeout"),
+            (RequestOutcome::Rejected, failed, "answers other than 2xx and 3xx"),
+            (RequestOutcome::Network, connect, "connecting failed"),
+            (RequestOutcome::Network, read, "reading failed"),
+            (RequestOutcome::Network, write, "writing failed"),
+            (RequestOutcome::Timeout, timeout, "timeout"),
         ] {
             if n > 0 {
-                draft.count(place, outcome, n);
-                draft.errors(place, outcome, text, n, None);
+                draft.add_requests(op_node, outcome, n);
+                draft.add_errors(op_node, outcome, text, n, None);
             }
         }
         if failed > 0 {
             draft
                 .warn("wrk does not say which status failed requests had: they count as rejected.");
         }
-        if self.second && timeout > 0 {
+        if self.is_wrk2 && timeout > 0 {
             draft.warn(
                 "wrk2 counts a timeout every two seconds that a connection waits too long: one \
                  request may be several.",
@@ -233,91 +255,92 @@ impl Test {
 }
 
 /// Whether a file that begins like this is output of wrk.
-pub(super) fn is_wrk(head: &[u8]) -> bool {
+pub(super) fn is_wrk_output(head: &[u8]) -> bool {
     let text = String::from_utf8_lossy(head);
     let mut lines = text.lines();
-    let has_title = lines.any(|line| title(line).is_some());
+    let has_title = lines.any(|line| url_from_title_line(line).is_some());
     let next = lines.find(|line| !line.trim().is_empty());
-    has_title && next.is_some_and(|next| connections(next).is_some())
+    has_title && next.is_some_and(|next| parse_threads_and_connections(next).is_some())
 }
 
 /// Whether a line is a command of wrk2: `wrk2 …`, or `wrk` with a rate (`-R1000`, `--rate 1000`),
 /// which wrk does not have.
-fn runs_wrk2(line: &str) -> bool {
-    let mut words = line.split_whitespace();
-    let program = words.find_map(|word| {
+fn is_wrk2_command(line: &str) -> bool {
+    let mut args = line.split_whitespace();
+    let program = args.find_map(|word| {
         let name = word.rsplit('/').next().filter(|name| matches!(*name, "wrk" | "wrk2"));
         name.filter(|_| !word.contains("://"))
     });
     let is_rate = |word: &str| word.starts_with("-R") || word.starts_with("--rate");
-    program
-        .is_some_and(|name| words.clone().any(is_rate) || (name == "wrk2" && words.any(is_option)))
+    program.is_some_and(|name| {
+        args.clone().any(is_rate) || (name == "wrk2" && args.any(is_command_line_option))
+    })
 }
 
-fn is_option(word: &str) -> bool {
+fn is_command_line_option(word: &str) -> bool {
     word.starts_with('-')
 }
 
 /// The address in `Running 30s test @ http://…`.
-fn title(line: &str) -> Option<&str> {
+fn url_from_title_line(line: &str) -> Option<&str> {
     let (time, url) = line.split_once("Running ")?.1.split_once(" test @ ")?;
     (!time.contains(' ')).then(|| url.trim())
 }
 
 /// Threads and connections in `12 threads and 400 connections`.
-fn connections(line: &str) -> Option<(u32, u32)> {
+fn parse_threads_and_connections(line: &str) -> Option<(u32, u32)> {
     let (threads, rest) = line.trim().split_once(" threads and ")?;
     Some((threads.parse().ok()?, rest.strip_suffix(" connections")?.parse().ok()?))
 }
 
 /// Reads a row such as `99% 5.80ms` or `99.900% 5.80ms`.
-fn percentile(text: &str) -> Option<(f64, u64)> {
+fn parse_percentile_row(text: &str) -> Option<(f64, u64)> {
     let mut cells = text.split_whitespace();
     let percent: f64 = cells.next()?.strip_suffix('%')?.parse().ok()?;
-    let us = go_duration(cells.next()?).and_then(|us| micros(us, 1.0))?;
+    let us = parse_go_duration_us(cells.next()?).and_then(|us| to_micros(us, 1.0))?;
     let fits = (0.0..=100.0).contains(&percent) && cells.next().is_none();
     fits.then_some((percent / 100.0, us))
 }
 
-fn count(text: &str) -> Option<u64> {
-    text.parse().ok().filter(|n| *n <= COUNT_MAX)
+fn parse_count(text: &str) -> Option<u64> {
+    text.parse().ok().filter(|n| *n <= MAX_COUNT)
 }
 
 /// The path of an address, without its query, which may contain secrets.
-fn path(url: &str) -> &str {
+fn url_path(url: &str) -> &str {
     let after = url.split_once("://").map_or(url, |(_, rest)| rest);
     let path = after.find('/').and_then(|at| after.get(at..)).unwrap_or("/");
     path.split(['?', '#']).next().unwrap_or(path)
 }
 
 /// An address without user name, password and query.
-fn address(url: &str) -> String {
-    format!("{}{}", crate::draft::origin(url), path(url))
+fn redacted_url(url: &str) -> String {
+    format!("{}{}", crate::draft::url_origin(url), url_path(url))
 }
 
-fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
+fn parse_wrk_output(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
     let mut drafts = Vec::new();
-    let mut test = None::<Test>;
+    let mut test = None::<WrkTestOutput>;
     // Whether the command above the next test is wrk2's.
-    let mut second = false;
-    while drafts.len() < RUNS_ENOUGH {
-        let number = input.line_number() + 1;
-        let Some(line) = input.line()? else { break };
+    let mut is_wrk2 = false;
+    while drafts.len() < MAX_RUNS_TO_PARSE {
+        let line_number = input.line_number() + 1;
+        let Some(line) = input.next_line()? else { break };
         // Copied text may have other spaces.
         let line = line.replace('\u{a0}', " ");
-        if let Some(url) = title(&line) {
-            let second = std::mem::take(&mut second);
-            let next = Test { url: url.to_string(), second, ..Test::default() };
-            drafts.extend(test.replace(next).iter().flat_map(Test::drafts));
+        if let Some(url) = url_from_title_line(&line) {
+            let is_wrk2 = std::mem::take(&mut is_wrk2);
+            let next = WrkTestOutput { url: url.to_string(), is_wrk2, ..WrkTestOutput::default() };
+            drafts.extend(test.replace(next).iter().flat_map(WrkTestOutput::to_drafts));
         } else if line.contains("wrk") {
-            second = runs_wrk2(&line);
+            is_wrk2 = is_wrk2_command(&line);
         } else if let Some(test) = &mut test {
-            test.line(&line, number);
+            test.parse_line(&line, line_number);
         }
     }
-    drafts.extend(test.iter().flat_map(Test::drafts));
+    drafts.extend(test.iter().flat_map(WrkTestOutput::to_drafts));
     if drafts.is_empty() {
-        return Err(ImportError::empty(FORM, "it has no test"));
+        return Err(ImportError::no_requests(FORMAT_NAME, "it has no test"));
     }
     Ok(drafts)
 }
@@ -326,13 +349,13 @@ fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
 mod tests {
     use super::*;
 
-    fn opened(text: &str) -> Vec<Draft> {
-        assert!(is_wrk(text.as_bytes()), "{text}");
-        read(&mut Input::new("x", text.as_bytes()).unwrap()).unwrap()
+    fn parse_drafts(text: &str) -> Vec<RunDraft> {
+        assert!(is_wrk_output(text.as_bytes()), "{text}");
+        parse_wrk_output(&mut ImportInput::new("x", text.as_bytes()).unwrap()).unwrap()
     }
 
     #[test]
-    fn short_runs_of_wrk2_are_known_by_their_rate() {
+    fn detects_short_wrk2_runs_by_rate() {
         let output = |command: &str, rates: &str| {
             format!(
                 "{command}\nRunning 10s test @ http://h:1\n  4 threads and 50 connections\n  \
@@ -342,7 +365,7 @@ mod tests {
             )
         };
         let rates = "1.00k   231.13     1.71k    89.47%";
-        for (command, rates, form) in [
+        for (command, rates, format) in [
             ("$ ./wrk -t4 -c50 -d10s -R1000 http://h:1", rates, "wrk2 output"),
             ("wrk2 -t4 -c50 http://h:1", rates, "wrk2 output"),
             ("wrk --rate 1000 http://h:1", rates, "wrk2 output"),
@@ -351,16 +374,17 @@ mod tests {
             ("wrk -t4 -c50 -d10s http://h:1", rates, "output"),
             ("Unlike wrk2, this has no rate:", rates, "output"),
         ] {
-            let drafts =
-                opened(&(output(command, rates) + &output("wrk http://h:1", "1.00k 2.00 3.00 4%")));
-            let forms: Vec<_> = drafts.iter().map(|draft| draft.about.form).collect();
-            assert_eq!(forms, [form, "output"], "{command}");
+            let drafts = parse_drafts(
+                &(output(command, rates) + &output("wrk http://h:1", "1.00k 2.00 3.00 4%")),
+            );
+            let formats: Vec<_> = drafts.iter().map(|draft| draft.source_info.format).collect();
+            assert_eq!(formats, [format, "output"], "{command}");
         }
     }
 
     /// wrk2 prints the percentile 99 %, which lies between two rows of its spectrum.
     #[test]
-    fn printed_percentiles_are_those_of_the_run() {
+    fn preserves_printed_percentiles() {
         let text = "Running 30s test @ http://h:1\n  2 threads and 100 connections\n  \
             Latency Distribution (HdrHistogram - Recorded Latency)\n 50.000%    8.61ms\n \
             99.000%    1.27s\n100.000%    1.42s\n  Detailed Percentile spectrum:\n       \
@@ -374,25 +398,25 @@ mod tests {
             #[Max     =     1415.168, Total count    =        40000]\n\
             ----------------------------------------------------------\n  \
             60055 requests in 30.00s, 19.88MB read\nRequests/sec:   2001.70\n";
-        let run = opened(text).remove(0).finish("x").unwrap();
-        let times = run.latency[0].hist.histogram();
+        let run = parse_drafts(text).remove(0).into_run_file("x").unwrap();
+        let times = run.latency[0].hist.to_histogram();
         let at = [0.5, 0.99].map(|p| (times.value_at_quantile(p) as f64 / 1e4).round() * 10.0);
         assert_eq!((at, run.latency[0].count), ([10.0, 1270.0], 40_000));
     }
 
     #[test]
-    fn secrets_of_an_address_are_not_kept() {
+    fn removes_credentials_and_query_from_url() {
         let text = "Running 1s test @ http://me:pw@h:1/a?token=x\n  1 threads and 1 connections\n  \
                     2 requests in 1.00s, 1KB read\nRequests/sec:  2.00\n";
-        let run = opened(text).remove(0).finish("x").unwrap();
-        let json = fwit_model::json::write(&run);
+        let run = parse_drafts(text).remove(0).into_run_file("x").unwrap();
+        let json = fwit_model::json::to_compact_string(&run);
         assert!(!json.contains("pw") && !json.contains("token"), "{json}");
         assert_eq!(run.totals["/a"].issued, 2);
         assert!(run.nodes[0].url.ends_with("h:1"));
     }
 
     #[test]
-    fn several_tests_are_several_runs_and_the_cut_off_one_says_so() {
+    fn splits_tests_into_runs_and_warns_about_truncated_one() {
         let output = |n: u32| {
             format!(
                 "$ wrk …\nRunning 2s test @ http://h:1\n  1 threads and 1 connections\n  Thread Stats\n    \
@@ -401,12 +425,12 @@ mod tests {
             )
         };
         let text = output(4) + &output(5);
-        let drafts = opened(&text[..text.len() - 30]);
+        let drafts = parse_drafts(&text[..text.len() - 30]);
         assert_eq!(drafts.len(), 2);
         assert!(!drafts[0].warnings().join(" ").contains("cut off"));
         assert!(drafts[1].warnings().join(" ").contains("cut off"));
-        assert_eq!(drafts[0].given[0].max_us, Some(12_920));
+        assert_eq!(drafts[0].reported_summaries[0].max_us, Some(12_920));
         // autocannon's output begins in the same way.
-        assert!(!is_wrk(b"Running 10s test @ http://h:1\n10 connections\n"));
+        assert!(!is_wrk_output(b"Running 10s test @ http://h:1\n10 connections\n"));
     }
 }

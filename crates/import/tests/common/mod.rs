@@ -9,8 +9,8 @@
 use std::io::{Cursor, Write};
 use std::path::PathBuf;
 
-use fwit_import::{Found, Item, open};
-use fwit_report::run::view::Row;
+use fwit_import::{ImportEntry, ImportedItem, import_file};
+use fwit_report::run::view::StatsRow;
 use fwit_run::wire::RunFile;
 use serde::Deserialize;
 
@@ -20,14 +20,14 @@ pub struct Fixture {
     pub name: String,
     pub path: PathBuf,
     pub bytes: Vec<u8>,
-    pub truth: Option<Vec<Truth>>,
+    pub expected: Option<Vec<ExpectedFigures>>,
     pub golden: Option<String>,
 }
 
 /// Figures that the tool itself printed. `null` or missing: the tool does not print it.
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, default)]
-pub struct Truth {
+pub struct ExpectedFigures {
     /// Requests, failed ones too.
     pub requests: Option<u64>,
     /// Failed requests, as the tool counts them.
@@ -51,23 +51,23 @@ pub struct Truth {
     pub from: String,
 }
 
-impl Truth {
+impl ExpectedFigures {
     /// Compares a run with these figures.
-    pub fn check(&self, what: &str, run: &RunFile) {
-        let view = fwit_report::run::summary::view(run);
+    pub fn assert_matches_run(&self, context: &str, run: &RunFile) {
+        let view = fwit_report::run::summary::build_run_view(run);
         let total = &view.total;
         let within = self.within.unwrap_or(0.002);
-        let near = |name: &str, wanted: Option<f64>, found: f64| {
-            let Some(wanted) = wanted else { return };
-            let off = (found - wanted).abs();
+        let near = |name: &str, expected: Option<f64>, found: f64| {
+            let Some(expected) = expected else { return };
+            let off = (found - expected).abs();
             assert!(
-                off <= within * wanted.abs() + 1e-9,
-                "{what}: {name} is {found}, the tool says {wanted}"
+                off <= within * expected.abs() + 1e-9,
+                "{context}: {name} is {found}, the tool says {expected}"
             );
         };
-        let same = |name: &str, wanted: Option<u64>, found: u64| {
-            if let Some(wanted) = wanted {
-                assert_eq!(found, wanted, "{what}: {name}");
+        let same = |name: &str, expected: Option<u64>, found: u64| {
+            if let Some(expected) = expected {
+                assert_eq!(found, expected, "{context}: {name}");
             }
         };
         same("requests", self.requests, total.issued);
@@ -78,18 +78,18 @@ impl Truth {
         near("mean", self.mean_ms, total.cluster.mean_us / 1e3);
         near("max", self.max_ms, total.cluster.max_us as f64 / 1e3);
         let at = [self.p50_ms, self.p90_ms, self.p95_ms, self.p99_ms, self.p999_ms];
-        for (i, wanted) in at.into_iter().enumerate() {
-            near(&format!("percentile {i}"), wanted, total.cluster.at_us[i] as f64 / 1e3);
+        for (i, expected) in at.into_iter().enumerate() {
+            near(&format!("percentile {i}"), expected, total.cluster.at_us[i] as f64 / 1e3);
         }
-        for (op, wanted) in &self.ops {
+        for (op, expected) in &self.ops {
             let row = view.by_op.iter().find(|r| r.op.as_deref() == Some(op));
-            let row = row.unwrap_or_else(|| panic!("{what}: no operation “{op}”"));
-            assert_eq!(row.issued, *wanted, "{what}: {op}");
+            let row = row.unwrap_or_else(|| panic!("{context}: no operation “{op}”"));
+            assert_eq!(row.issued, *expected, "{context}: {op}");
         }
     }
 }
 
-pub fn fixtures() -> Vec<Fixture> {
+pub fn load_fixtures() -> Vec<Fixture> {
     let root = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures");
     let only = std::env::var("ONLY").unwrap_or_default();
     let mut found = Vec::new();
@@ -108,7 +108,7 @@ pub fn fixtures() -> Vec<Fixture> {
                 .map(|text| serde_json::from_str(&text).unwrap_or_else(|e| panic!("{name}: {e}")));
             let golden = read(".golden");
             let bytes = std::fs::read(&path).unwrap();
-            found.push(Fixture { folder, name, bytes, truth, golden, path });
+            found.push(Fixture { folder, name, bytes, expected: truth, golden, path });
         }
     }
     found.sort_by(|a, b| (&a.folder, &a.name).cmp(&(&b.folder, &b.name)));
@@ -116,34 +116,34 @@ pub fn fixtures() -> Vec<Fixture> {
 }
 
 /// What is in a file.
-pub fn imported(name: &str, bytes: &[u8]) -> Vec<Found> {
+pub fn import_bytes(name: &str, bytes: &[u8]) -> Vec<ImportEntry> {
     let mut found = Vec::new();
-    open(name, Cursor::new(bytes), &mut |_| true, &mut |f| found.push(f));
+    import_file(name, Cursor::new(bytes), &mut |_| true, &mut |f| found.push(f));
     found
 }
 
 /// Returns the item if it is a run, or panics.
-pub fn run(found: Found) -> RunFile {
+pub fn expect_run(found: ImportEntry) -> RunFile {
     match found.item {
-        Ok(Item::Run(run)) => *run,
+        Ok(ImportedItem::Run(run)) => *run,
         other => panic!("{}: {other:?}", found.name),
     }
 }
 
 /// A fixture's runs.
-pub fn runs(fixture: &Fixture) -> Vec<RunFile> {
-    imported(&fixture.name, &fixture.bytes).into_iter().map(run).collect()
+pub fn import_fixture_runs(fixture: &Fixture) -> Vec<RunFile> {
+    import_bytes(&fixture.name, &fixture.bytes).into_iter().map(expect_run).collect()
 }
 
-fn row(name: &str, row: &Row) -> String {
+fn format_summary_row(name: &str, row: &StatsRow) -> String {
     let s = &row.cluster;
     let ms = |has: bool, us: f64| if has { format!("{:.3}", us / 1e3) } else { "-".into() };
-    let at: Vec<String> = (0..5).map(|i| ms(s.has(i), s.at_us[i] as f64)).collect();
+    let at: Vec<String> = (0..5).map(|i| ms(s.has_percentile(i), s.at_us[i] as f64)).collect();
     format!(
         "  {name}: {} requests, {} answers, {} errors, {} redirected, {:.3}/s; {} timed, ms: mean {}, {} (p50 p90 \
          p95 p99 p99.9), max {}\n",
         row.issued,
-        row.answers(),
+        row.successes(),
         row.errors(),
         row.redirected,
         row.rate_per_s,
@@ -155,8 +155,8 @@ fn row(name: &str, row: &Row) -> String {
 }
 
 /// A short summary of a run.
-pub fn golden(run: &RunFile) -> String {
-    let view = fwit_report::run::summary::view(run);
+pub fn format_golden_summary(run: &RunFile) -> String {
+    let view = fwit_report::run::summary::build_run_view(run);
     let source = run.source.as_ref().unwrap();
     let mut out = format!(
         "{} {} {}, {:?}, {:?}, times in {}\n  “{}” from {} for {:.3} s, {} entities planned, {} seen, {} seconds\n",
@@ -173,12 +173,12 @@ pub fn golden(run: &RunFile) -> String {
         run.clients.len(),
         run.series.seconds.len(),
     );
-    out += &row("all", &view.total);
+    out += &format_summary_row("all", &view.total);
     for r in view.by_op.iter().take(12) {
-        out += &row(r.op.as_deref().unwrap_or_default(), r);
+        out += &format_summary_row(r.op.as_deref().unwrap_or_default(), r);
     }
     for r in view.by_node.iter().take(6) {
-        out += &row(&format!("node {}", r.node.as_deref().unwrap_or_default()), r);
+        out += &format_summary_row(&format!("node {}", r.node.as_deref().unwrap_or_default()), r);
     }
     for e in run.errors.iter().take(6) {
         out += &format!("  error: {} × {} {:?} “{}”\n", e.count, e.op, e.outcome, e.text);
@@ -195,13 +195,13 @@ pub fn golden(run: &RunFile) -> String {
     out
 }
 
-pub fn gzip(bytes: &[u8]) -> Vec<u8> {
+pub fn gzip_bytes(bytes: &[u8]) -> Vec<u8> {
     let mut z = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
     z.write_all(bytes).unwrap();
     z.finish().unwrap()
 }
 
-pub fn zip(bytes: &[u8]) -> Vec<u8> {
+pub fn wrap_in_zip(bytes: &[u8]) -> Vec<u8> {
     let mut zip = zip::ZipWriter::new(Cursor::new(Vec::new()));
     zip.start_file("runs/x", zip::write::SimpleFileOptions::default()).unwrap();
     zip.write_all(bytes).unwrap();
@@ -209,19 +209,19 @@ pub fn zip(bytes: &[u8]) -> Vec<u8> {
 }
 
 /// Number of damaged copies per fixture. `cargo xtask prove damaged-files` makes more.
-pub fn rounds() -> u32 {
+pub fn fuzz_rounds() -> u32 {
     std::env::var("FWIT_FUZZ_ROUNDS").ok().and_then(|n| n.parse().ok()).unwrap_or(12)
 }
 
 /// Random numbers from a seed (xorshift64*), so that the damage is the same each time.
-pub struct Random(u64);
+pub struct Fuzzer(u64);
 
-impl Random {
-    pub fn new(seed: u64) -> Random {
-        Random(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1)
+impl Fuzzer {
+    pub fn new(seed: u64) -> Fuzzer {
+        Fuzzer(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1)
     }
 
-    pub fn below(&mut self, n: usize) -> usize {
+    pub fn next_below(&mut self, n: usize) -> usize {
         self.0 ^= self.0 >> 12;
         self.0 ^= self.0 << 25;
         self.0 ^= self.0 >> 27;
@@ -229,18 +229,18 @@ impl Random {
     }
 
     /// A damaged copy.
-    pub fn damage(&mut self, bytes: &[u8]) -> Vec<u8> {
+    pub fn corrupt(&mut self, bytes: &[u8]) -> Vec<u8> {
         let mut out = bytes.to_vec();
-        for _ in 0..=self.below(4) {
-            let at = self.below(out.len());
-            match self.below(6) {
+        for _ in 0..=self.next_below(4) {
+            let at = self.next_below(out.len());
+            match self.next_below(6) {
                 0 => out.iter_mut().skip(at).take(1).for_each(|b| *b ^= 1 << (at % 8)),
-                1 => out = self.number(&out),
-                2 => out = self.lines(&out),
+                1 => out = self.replace_random_number(&out),
+                2 => out = self.mutate_lines(&out),
                 3 => out.truncate(at),
                 4 => out.splice(at..at, *b"\xff\x00\"").for_each(drop),
                 _ => {
-                    let end = (at + self.below(200)).min(out.len());
+                    let end = (at + self.next_below(200)).min(out.len());
                     out.drain(at..end);
                 }
             }
@@ -249,8 +249,8 @@ impl Random {
     }
 
     /// Replaces a number by another.
-    fn number(&mut self, bytes: &[u8]) -> Vec<u8> {
-        const NUMBERS: [&str; 10] = [
+    fn replace_random_number(&mut self, bytes: &[u8]) -> Vec<u8> {
+        const EXTREME_NUMBERS: [&str; 10] = [
             "-1",
             "0",
             "1e308",
@@ -262,24 +262,24 @@ impl Random {
             "1e-320",
             "99999999999999999999999999",
         ];
-        let from = self.below(bytes.len());
+        let from = self.next_below(bytes.len());
         let digit = |b: &u8| b.is_ascii_digit();
         let Some(at) = bytes.iter().skip(from).position(digit).map(|at| from + at) else {
             return bytes.to_vec();
         };
         let end = at + bytes[at..].iter().take_while(|b| digit(b) || **b == b'.').count();
-        let new = NUMBERS[self.below(NUMBERS.len())].as_bytes();
+        let new = EXTREME_NUMBERS[self.next_below(EXTREME_NUMBERS.len())].as_bytes();
         [&bytes[..at], new, &bytes[end..]].concat()
     }
 
     /// Doubles, swaps or removes lines.
-    fn lines(&mut self, bytes: &[u8]) -> Vec<u8> {
+    fn mutate_lines(&mut self, bytes: &[u8]) -> Vec<u8> {
         let mut lines: Vec<&[u8]> = bytes.split_inclusive(|b| *b == b'\n').collect();
         if lines.is_empty() {
             return Vec::new();
         }
-        let (a, b) = (self.below(lines.len()), self.below(lines.len()));
-        match self.below(3) {
+        let (a, b) = (self.next_below(lines.len()), self.next_below(lines.len()));
+        match self.next_below(3) {
             0 => lines.swap(a, b),
             1 => lines.insert(a, lines[b]),
             _ => {

@@ -47,27 +47,31 @@ impl BaseUrl {
             );
         }
         let (host, port) = split_port(authority)?;
-        let host = read_host(host)?;
-        let port = port.map_or(Ok(default_port(secure)), read_port)?;
-        Ok(BaseUrl { secure, host, port, path: read_path(path)? })
+        let host = parse_host(host)?;
+        let port = port.map_or(Ok(default_port(secure)), parse_port)?;
+        Ok(BaseUrl { secure, host, port, path: parse_base_path(path)? })
     }
 
     /// The base URL of the node that answered a request: the answer's URL (after redirects) without
     /// the request's path at its end. Queries are ignored, because a redirect may drop them. `None`
     /// if the URL does not end with that path.
-    pub fn before(answered: &str, request_path: &str) -> Result<Option<BaseUrl>, String> {
-        let base = without_query(answered).strip_suffix(without_query(request_path));
+    pub fn from_response_url(
+        response_url: &str,
+        request_path: &str,
+    ) -> Result<Option<BaseUrl>, String> {
+        let base = without_query(response_url).strip_suffix(without_query(request_path));
         base.map(BaseUrl::parse).transpose()
     }
 
     /// Whether it equals `base`, or has the same origin and a path below that of `base`.
     pub fn is_under(&self, base: &BaseUrl) -> bool {
         let rest = self.path.strip_prefix(base.path.as_str());
-        self.root() == base.root() && rest.is_some_and(|r| r.is_empty() || r.starts_with('/'))
+        self.without_path() == base.without_path()
+            && rest.is_some_and(|r| r.is_empty() || r.starts_with('/'))
     }
 
     /// The same origin without a base path.
-    pub fn root(&self) -> BaseUrl {
+    pub fn without_path(&self) -> BaseUrl {
         BaseUrl { path: String::new(), ..self.clone() }
     }
 
@@ -111,7 +115,7 @@ impl BaseUrl {
     }
 
     /// Replaces `127.0.0.1` and `[::1]` by `localhost`.
-    pub fn on_localhost(&self) -> BaseUrl {
+    pub fn with_localhost_name(&self) -> BaseUrl {
         if matches!(self.host.as_str(), "127.0.0.1" | "[::1]") {
             self.with_host("localhost")
         } else {
@@ -125,7 +129,7 @@ impl BaseUrl {
     }
 
     /// The URL with the scheme `ws` or `wss`.
-    pub fn websocket(&self) -> String {
+    pub fn to_websocket_url(&self) -> String {
         self.to_string().replacen("http", "ws", 1)
     }
 }
@@ -158,7 +162,7 @@ fn split_port(authority: &str) -> Result<(&str, Option<&str>), String> {
     }
 }
 
-fn read_port(text: &str) -> Result<u16, String> {
+fn parse_port(text: &str) -> Result<u16, String> {
     // Rust's parser accepts a sign, which is not allowed here.
     let digits = text.bytes().all(|b| b.is_ascii_digit());
     text.parse().ok().filter(|port| digits && *port > 0).ok_or_else(|| {
@@ -167,19 +171,19 @@ fn read_port(text: &str) -> Result<u16, String> {
 }
 
 /// A host as browsers write it, without the dot that may end a fully qualified name.
-fn read_host(host: &str) -> Result<String, String> {
-    let wrong = || format!("has the host “{host}”, which is not a host name or address");
+fn parse_host(host: &str) -> Result<String, String> {
+    let invalid_host = || format!("has the host “{host}”, which is not a host name or address");
     if let Some(v6) = host.strip_prefix('[') {
         let address = v6.strip_suffix(']').and_then(|v6| v6.parse::<Ipv6Addr>().ok());
-        return address.map(|a| format!("[{}]", v6_text(a))).ok_or_else(wrong);
+        return address.map(|a| format!("[{}]", format_ipv6(a))).ok_or_else(invalid_host);
     }
     let name = host.strip_suffix('.').unwrap_or(host).to_ascii_lowercase();
     if name.is_empty() {
         return Err("has no host: write an address such as http://127.0.0.1:7101".into());
     }
-    let good = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'-' | b'_');
-    if name.len() > 253 || name.split('.').any(|l| l.is_empty() || !l.bytes().all(good)) {
-        return Err(wrong());
+    let is_allowed = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'-' | b'_');
+    if name.len() > 253 || name.split('.').any(|l| l.is_empty() || !l.bytes().all(is_allowed)) {
+        return Err(invalid_host());
     }
     if ends_in_number(&name) && name.parse::<Ipv4Addr>().is_err() {
         return Err(format!(
@@ -190,7 +194,7 @@ fn read_host(host: &str) -> Result<String, String> {
     Ok(name)
 }
 
-fn v6_text(address: Ipv6Addr) -> String {
+fn format_ipv6(address: Ipv6Addr) -> String {
     if address.to_ipv4_mapped().is_some() {
         // Rust prints the end of such an address like IPv4, browsers don't.
         let [.., high, low] = address.segments();
@@ -210,13 +214,13 @@ fn ends_in_number(name: &str) -> bool {
 
 /// Checks that a base path has only characters that browsers send unchanged. Removes slashes at its
 /// end.
-fn read_path(path: &str) -> Result<String, String> {
+fn parse_base_path(path: &str) -> Result<String, String> {
     let path = path.trim_end_matches('/');
     if path.chars().any(|c| c.is_whitespace() || c.is_control()) {
         return Err("has white space in its path".into());
     }
-    let good = |c: char| c.is_ascii_alphanumeric() || "/-._~!$&'()*+,;=:@%".contains(c);
-    if let Some(c) = path.chars().find(|c| !good(*c)) {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "/-._~!$&'()*+,;=:@%".contains(c);
+    if let Some(c) = path.chars().find(|c| !is_allowed(*c)) {
         let encoded = encode_query(c.encode_utf8(&mut [0; 4]));
         return Err(format!("has “{c}” in its path: write “{encoded}” for it"));
     }
@@ -266,7 +270,7 @@ mod tests {
     }
 
     #[test]
-    fn wrong_addresses_say_what_is_wrong() {
+    fn invalid_addresses_have_specific_errors() {
         for (text, word) in [
             ("", "empty"),
             ("ftp://a", "scheme"),
@@ -305,7 +309,7 @@ mod tests {
     }
 
     #[test]
-    fn loopback_names() {
+    fn recognizes_loopback_hosts() {
         let loopback = |t: &str| BaseUrl::parse(t).unwrap().is_loopback();
         assert!(
             loopback("http://127.0.0.2:1")
@@ -316,9 +320,9 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_tells_its_nodes_base() {
+    fn derives_base_url_from_response_url() {
         let base = |url: &str, path: &str| {
-            BaseUrl::before(url, path).map(|base| base.map(|base| base.to_string()))
+            BaseUrl::from_response_url(url, path).map(|base| base.map(|base| base.to_string()))
         };
         for (url, path, expected) in [
             ("http://l:1/db/set", "/db/set", Some("http://l:1")),
@@ -337,7 +341,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_is_under_another_by_whole_parts_of_its_path() {
+    fn is_under_compares_whole_path_segments() {
         let under =
             |a: &str, b: &str| BaseUrl::parse(a).unwrap().is_under(&BaseUrl::parse(b).unwrap());
         assert!(under("http://a/x/y", "http://a/x") && under("http://a/x", "http://a"));
@@ -348,8 +352,8 @@ mod tests {
     }
 
     #[test]
-    fn websocket_form() {
-        assert_eq!(BaseUrl::parse("http://a:1/b").unwrap().websocket(), "ws://a:1/b");
-        assert_eq!(BaseUrl::parse("https://a").unwrap().websocket(), "wss://a");
+    fn converts_to_websocket_url() {
+        assert_eq!(BaseUrl::parse("http://a:1/b").unwrap().to_websocket_url(), "ws://a:1/b");
+        assert_eq!(BaseUrl::parse("https://a").unwrap().to_websocket_url(), "wss://a");
     }
 }

@@ -1,11 +1,11 @@
 //! The texts in the plan's form. They are checked together, so that all invalid fields can be
 //! marked at once.
 
-use super::fields::{CLOSED, OPEN, PlanField, plan_field, single_values};
-use super::wire::{self, ClusterFile, LoadFile, NodeFile, PlanFile, StageFile};
-use super::{Plan, Problem, SimCluster, sim_index, stages, validate};
+use super::fields::{CLOSED_MODEL, OPEN_MODEL, PlanField, find_plan_field, scalar_fields};
+use super::wire::{self, ClusterSection, LoadSection, NodeEntry, PlanFile, StageEntry};
+use super::{Plan, SimCluster, ValidationProblem, sim_node_index, stages, validate_plan};
 use crate::protocol::file::ProtocolFile;
-use crate::protocol::{CUSTOM, Protocol, SIMULATED, built_in};
+use crate::protocol::{CUSTOM_PROTOCOL, Protocol, SIMULATED_PROTOCOL, built_in_protocol};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -51,13 +51,13 @@ pub struct NodeDraft {
 impl PlanDraft {
     /// The form for a plan.
     pub fn from_plan(plan: &Plan) -> PlanDraft {
-        let file = wire::to_file(plan);
+        let file = wire::to_plan_file(plan);
         let values = serde_json::to_value(&file).unwrap_or_default();
         // A simulated cluster determines its nodes. They are only listed if the plan uses some of
         // them.
-        let follow =
-            plan.cluster.sim.as_ref().is_some_and(|sim| sim.addresses() == plan.cluster.nodes);
-        let nodes = if follow { Vec::new() } else { file.cluster.nodes };
+        let nodes_are_implied =
+            plan.cluster.sim.as_ref().is_some_and(|sim| sim.to_plan_nodes() == plan.cluster.nodes);
+        let nodes = if nodes_are_implied { Vec::new() } else { file.cluster.nodes };
         PlanDraft {
             name: file.name,
             protocol: file.cluster.protocol,
@@ -70,16 +70,21 @@ impl PlanDraft {
                 })
                 .collect(),
             trusted_origins: file.cluster.trusted_origins.join("\n"),
-            sim: file.cluster.sim.as_ref().map(sim_text).unwrap_or_default(),
-            custom: file.cluster.custom.as_ref().map(crate::json::pretty).unwrap_or_default(),
+            sim: file.cluster.sim.as_ref().map(sim_cluster_to_json).unwrap_or_default(),
+            custom: file
+                .cluster
+                .custom
+                .as_ref()
+                .map(crate::json::to_pretty_string)
+                .unwrap_or_default(),
             mix: plan.mix.iter().map(|(op, weight)| (op.clone(), weight.to_string())).collect(),
-            stages: stages::to_text(&plan.load.stages),
+            stages: stages::format_stages(&plan.load.stages),
             thresholds: file.thresholds.join("\n"),
             chaos: file.chaos.as_deref().unwrap_or_default().join("\n"),
-            texts: single_texts()
+            texts: text_map_fields()
                 .map(|field| {
-                    let value = values.pointer(&pointer(&field.path));
-                    let text = value.map_or_else(|| field.default.into(), value_text);
+                    let value = values.pointer(&to_json_pointer(&field.path));
+                    let text = value.map_or_else(|| field.default.into(), value_to_form_text);
                     (field.path.to_string(), text)
                 })
                 .collect(),
@@ -90,27 +95,28 @@ impl PlanDraft {
     ///
     /// # Errors
     /// All problems: first texts that are not numbers, then numbers that are not valid.
-    pub fn plan(&self) -> Result<Plan, Vec<Problem>> {
+    pub fn to_plan(&self) -> Result<Plan, Vec<ValidationProblem>> {
         let mut problems = Vec::new();
-        let file = self.file(&mut problems);
-        let unread: Vec<String> = problems.iter().map(|p: &Problem| p.field.clone()).collect();
-        match validate(&file) {
+        let file = self.to_plan_file(&mut problems);
+        let unparsed_fields: Vec<String> =
+            problems.iter().map(|p: &ValidationProblem| p.field.clone()).collect();
+        match validate_plan(&file) {
             Ok(plan) => {
                 // A page runs no commands.
-                problems.extend(plan.impossible_faults(|_| None));
+                problems.extend(plan.unsupported_fault_problems(|_| None));
                 if problems.is_empty() { Ok(plan) } else { Err(problems) }
             }
             Err(more) => {
                 // A field that could not be parsed has a replacement value in the file. Problems of
                 // that value are not reported.
-                problems.extend(more.into_iter().filter(|p| !unread.contains(&p.field)));
+                problems.extend(more.into_iter().filter(|p| !unparsed_fields.contains(&p.field)));
                 Err(problems)
             }
         }
     }
 
     /// The text of a field, as shown in the form.
-    pub fn text(&self, path: &str) -> Option<String> {
+    pub fn field_text(&self, path: &str) -> Option<String> {
         if path == "cluster.nodes" {
             let node = |node: &NodeDraft| match node.name.as_str() {
                 "" => node.url.clone(),
@@ -127,55 +133,57 @@ impl PlanDraft {
     }
 
     /// Changes the text of a field that has a single value.
-    pub fn set(&mut self, path: &str, text: impl Into<String>) {
-        let place = match path.strip_prefix("mix.") {
+    pub fn set_field_text(&mut self, path: &str, text: impl Into<String>) {
+        let slot = match path.strip_prefix("mix.") {
             Some(op) => self.mix.iter_mut().find(|(name, _)| name == op).map(|(_, weight)| weight),
             None if path == "name" => Some(&mut self.name),
             None => self.texts.get_mut(path),
         };
-        if let Some(place) = place {
-            *place = text.into();
+        if let Some(slot) = slot {
+            *slot = text.into();
         }
     }
 
     /// Whether the load has the open model.
-    pub fn is_open(&self) -> bool {
-        self.model() == OPEN
+    pub fn is_open_model(&self) -> bool {
+        self.load_model() == OPEN_MODEL
     }
 
     /// The load model.
-    pub fn model(&self) -> &str {
-        self.texts.get("load.model").map_or(CLOSED, String::as_str)
+    pub fn load_model(&self) -> &str {
+        self.texts.get("load.model").map_or(CLOSED_MODEL, String::as_str)
     }
 
     /// Whether a switch is on.
-    pub fn is_on(&self, path: &str) -> bool {
+    pub fn is_switch_on(&self, path: &str) -> bool {
         self.texts.get(path).is_some_and(|text| text == "true")
     }
 
     /// Whether it describes a simulated cluster.
     pub fn is_simulated(&self) -> bool {
-        self.protocol == SIMULATED
+        self.protocol == SIMULATED_PROTOCOL
     }
 
     /// The protocol that it refers to, if that is valid.
-    pub fn protocol(&self) -> Option<Arc<Protocol>> {
-        if self.protocol == CUSTOM {
-            return crate::protocol::read(CUSTOM, &self.custom).ok().map(Arc::new);
+    pub fn resolve_protocol(&self) -> Option<Arc<Protocol>> {
+        if self.protocol == CUSTOM_PROTOCOL {
+            return crate::protocol::parse_protocol(CUSTOM_PROTOCOL, &self.custom)
+                .ok()
+                .map(Arc::new);
         }
-        built_in(&self.protocol)
+        built_in_protocol(&self.protocol)
     }
 
     /// Adjusts the mix to the protocol's operations. Operations that remain keep their weights, as
     /// does one that is being renamed. New ones get the weight 1. If the protocol is invalid,
     /// nothing changes.
-    pub fn follow_protocol(&mut self) {
-        let Some(protocol) = self.protocol() else { return };
+    pub fn sync_mix_with_protocol(&mut self) {
+        let Some(protocol) = self.resolve_protocol() else { return };
         let old = std::mem::take(&mut self.mix);
         let same_count = old.len() == protocol.operations().len();
-        let weight = |(place, name): (usize, &str)| {
+        let weight = |(index, name): (usize, &str)| {
             let known = old.iter().find(|(other, _)| other == name);
-            let known = known.or_else(|| old.get(place).filter(|_| same_count));
+            let known = known.or_else(|| old.get(index).filter(|_| same_count));
             known.map_or_else(|| "1".to_string(), |(_, weight)| weight.clone())
         };
         let names = protocol.operations().iter().map(|o| o.name.as_str()).enumerate();
@@ -184,44 +192,53 @@ impl PlanDraft {
 
     /// Like [`PlanDraft::follow_protocol`], after the user has chosen another protocol. Also
     /// removes the subscribers if the protocol has no events.
-    pub fn take_protocol(&mut self) {
-        self.follow_protocol();
-        if self.protocol().is_some_and(|protocol| !protocol.has_events()) {
-            self.set("subscribers", "0");
+    pub fn apply_protocol_change(&mut self) {
+        self.sync_mix_with_protocol();
+        if self.resolve_protocol().is_some_and(|protocol| !protocol.has_events()) {
+            self.set_field_text("subscribers", "0");
         }
     }
 
-    fn file(&self, problems: &mut Vec<Problem>) -> PlanFile {
+    fn to_plan_file(&self, problems: &mut Vec<ValidationProblem>) -> PlanFile {
         let simulated = self.is_simulated();
-        let mut read = Reader { problems };
+        let mut parser = DraftFieldParser { problems };
         let nodes = self
             .nodes
             .iter()
             // The draft keeps the addresses of a real cluster until that is selected again.
-            .filter(|n| !simulated || sim_index(&n.url).is_some())
-            .map(|n| NodeFile {
+            .filter(|n| !simulated || sim_node_index(&n.url).is_some())
+            .map(|n| NodeEntry {
                 name: n.name.clone(),
                 url: n.url.clone(),
-                extra_addresses: words(&n.extra_addresses),
+                extra_addresses: split_on_whitespace(&n.extra_addresses),
             });
         let weights = self.mix.iter().map(|(op, weight)| {
-            let value = read.value(&format!("mix.{op}"), weight).and_then(|value| value.as_u64());
+            let value =
+                parser.parse_field(&format!("mix.{op}"), weight).and_then(|value| value.as_u64());
             (op.clone(), value.and_then(|weight| u32::try_from(weight).ok()).unwrap_or(1))
         });
         let mix = weights.collect();
         let file = PlanFile {
             name: self.name.clone(),
-            cluster: ClusterFile {
+            cluster: ClusterSection {
                 protocol: self.protocol.clone(),
                 nodes: nodes.collect(),
                 traceparent: false,
-                trusted_origins: if simulated { Vec::new() } else { words(&self.trusted_origins) },
-                sim: if simulated { read.sim(&self.sim) } else { None },
-                custom: if self.protocol == CUSTOM { read.custom(&self.custom) } else { None },
+                trusted_origins: if simulated {
+                    Vec::new()
+                } else {
+                    split_on_whitespace(&self.trusted_origins)
+                },
+                sim: if simulated { parser.parse_sim_cluster(&self.sim) } else { None },
+                custom: if self.protocol == CUSTOM_PROTOCOL {
+                    parser.parse_custom_protocol(&self.custom)
+                } else {
+                    None
+                },
             },
-            load: LoadFile {
-                stages: read.stages(&self.stages, self.is_open()),
-                ..LoadFile::default()
+            load: LoadSection {
+                stages: parser.parse_stages(&self.stages, self.is_open_model()),
+                ..LoadSection::default()
             },
             mix,
             chaos: (!self.chaos.trim().is_empty())
@@ -230,9 +247,9 @@ impl PlanDraft {
             ..PlanFile::default()
         };
         let mut values = serde_json::to_value(&file).unwrap_or_default();
-        for field in single_texts().filter(|field| field.is_of(self.model())) {
+        for field in text_map_fields().filter(|field| field.applies_to_model(self.load_model())) {
             let text = self.texts.get(&*field.path).map_or(field.default, String::as_str);
-            if let Some(value) = read.value(&field.path, text) {
+            if let Some(value) = parser.parse_field(&field.path, text) {
                 let (section, name) = field.path.rsplit_once('.').unwrap_or(("", &field.path));
                 let section =
                     if section.is_empty() { Some(&mut values) } else { values.get_mut(section) };
@@ -242,23 +259,23 @@ impl PlanDraft {
             }
         }
         serde_json::from_value(values).unwrap_or_else(|error| {
-            problems.push(Problem::new("", error.to_string()));
+            problems.push(ValidationProblem::new("", error.to_string()));
             file
         })
     }
 }
 
 /// The fields whose texts are in [`PlanDraft::texts`].
-fn single_texts() -> impl Iterator<Item = &'static PlanField> {
-    single_values().filter(|field| field.path != "name")
+fn text_map_fields() -> impl Iterator<Item = &'static PlanField> {
+    scalar_fields().filter(|field| field.path != "name")
 }
 
-fn pointer(path: &str) -> String {
+fn to_json_pointer(path: &str) -> String {
     format!("/{}", path.replace('.', "/"))
 }
 
 /// A value of a plan file as text.
-fn value_text(value: &Value) -> String {
+fn value_to_form_text(value: &Value) -> String {
     match value {
         Value::String(text) => text.clone(),
         // 10.0 is written as 10.
@@ -267,7 +284,7 @@ fn value_text(value: &Value) -> String {
     }
 }
 
-fn words(text: &str) -> Vec<String> {
+fn split_on_whitespace(text: &str) -> Vec<String> {
     text.split_whitespace().map(ToString::to_string).collect()
 }
 
@@ -288,7 +305,7 @@ struct StoredDraft {
     texts: BTreeMap<String, String>,
     /// The fields of earlier versions, each by a name of its own.
     #[serde(flatten)]
-    earlier: BTreeMap<String, Value>,
+    legacy_fields: BTreeMap<String, Value>,
 }
 
 impl From<StoredDraft> for PlanDraft {
@@ -296,12 +313,13 @@ impl From<StoredDraft> for PlanDraft {
         let earlier = |field: &PlanField| {
             let name = match &*field.path {
                 "load.model" => {
-                    let open = stored.earlier.get("open")? == &Value::Bool(true);
-                    return Some(if open { OPEN } else { CLOSED }.to_string());
+                    let open = stored.legacy_fields.get("open")? == &Value::Bool(true);
+                    return Some(if open { OPEN_MODEL } else { CLOSED_MODEL }.to_string());
                 }
                 "load.failover" => {
                     return Some(
-                        (stored.earlier.get("no_failover")? == &Value::Bool(false)).to_string(),
+                        (stored.legacy_fields.get("no_failover")? == &Value::Bool(false))
+                            .to_string(),
                     );
                 }
                 "keys.space" => "key_space",
@@ -309,14 +327,14 @@ impl From<StoredDraft> for PlanDraft {
                 "keys.first" => "first_key",
                 path => path.rsplit('.').next()?,
             };
-            stored.earlier.get(name).map(value_text)
+            stored.legacy_fields.get(name).map(value_to_form_text)
         };
         let text = |field: &PlanField| {
             let known = stored.texts.get(&*field.path).cloned().or_else(|| earlier(field));
             (field.path.to_string(), known.unwrap_or_else(|| field.default.into()))
         };
         PlanDraft {
-            texts: single_texts().map(text).collect(),
+            texts: text_map_fields().map(text).collect(),
             name: stored.name,
             protocol: stored.dialect,
             nodes: stored.nodes,
@@ -332,49 +350,51 @@ impl From<StoredDraft> for PlanDraft {
 }
 
 /// A simulated cluster's parameters, as text for the form.
-pub fn sim_text(sim: &SimCluster) -> String {
-    crate::json::pretty(sim)
+pub fn sim_cluster_to_json(sim: &SimCluster) -> String {
+    crate::json::to_pretty_string(sim)
 }
 
-struct Reader<'a> {
-    problems: &'a mut Vec<Problem>,
+struct DraftFieldParser<'a> {
+    problems: &'a mut Vec<ValidationProblem>,
 }
 
-impl Reader<'_> {
+impl DraftFieldParser<'_> {
     /// The value of a field in the plan file.
-    fn value(&mut self, path: &str, text: &str) -> Option<Value> {
-        let read = plan_field(path)?.read(text);
-        read.map_err(|message| self.problems.push(Problem::new(path, message))).ok()
+    fn parse_field(&mut self, path: &str, text: &str) -> Option<Value> {
+        let read = find_plan_field(path)?.parse_value(text);
+        read.map_err(|message| self.problems.push(ValidationProblem::new(path, message))).ok()
     }
 
-    fn stages(&mut self, text: &str, open: bool) -> Vec<StageFile> {
-        match stages::parse(text) {
-            Ok(list) => list.iter().map(|s| StageFile::new(s, open)).collect(),
+    fn parse_stages(&mut self, text: &str, open: bool) -> Vec<StageEntry> {
+        match stages::parse_stages(text) {
+            Ok(list) => list.iter().map(|s| StageEntry::from_stage(s, open)).collect(),
             Err(message) => {
-                self.problems.push(Problem::new("load.stages", message));
+                self.problems.push(ValidationProblem::new("load.stages", message));
                 Vec::new()
             }
         }
     }
 
-    fn sim(&mut self, text: &str) -> Option<SimCluster> {
+    fn parse_sim_cluster(&mut self, text: &str) -> Option<SimCluster> {
         if text.trim().is_empty() {
             return None;
         }
-        match crate::json::read(text.as_bytes()) {
+        match crate::json::parse_json(text.as_bytes()) {
             Ok(sim) => Some(sim),
             Err(e) => {
-                self.problems.push(Problem::new("cluster.sim", format!("can't be read: {e}")));
+                self.problems
+                    .push(ValidationProblem::new("cluster.sim", format!("can't be read: {e}")));
                 None
             }
         }
     }
 
-    fn custom(&mut self, text: &str) -> Option<ProtocolFile> {
-        match crate::json::read_file(text.as_bytes()) {
+    fn parse_custom_protocol(&mut self, text: &str) -> Option<ProtocolFile> {
+        match crate::json::parse_object(text.as_bytes()) {
             Ok(custom) => Some(custom),
             Err(e) => {
-                self.problems.push(Problem::new("cluster.custom", format!("can't be read: {e}")));
+                self.problems
+                    .push(ValidationProblem::new("cluster.custom", format!("can't be read: {e}")));
                 None
             }
         }
@@ -383,32 +403,32 @@ impl Reader<'_> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::{PRESETS, preset};
+    use super::super::{PLAN_PRESETS, preset_plan};
     use super::*;
 
     #[test]
     fn durations_have_units() {
-        let mut draft = PlanDraft::from_plan(&preset("quick").unwrap());
+        let mut draft = PlanDraft::from_plan(&preset_plan("quick").unwrap());
         for (text, seconds) in [("90", 90.0), ("2m", 120.0), ("1,5 min", 90.0), (" 45s ", 45.0)] {
-            draft.set("load.duration_s", text);
-            assert_eq!(draft.plan().unwrap().load.duration.as_secs(), seconds, "{text}");
+            draft.set_field_text("load.duration_s", text);
+            assert_eq!(draft.to_plan().unwrap().load.duration.as_secs(), seconds, "{text}");
         }
-        draft.set("load.duration_s", "soon");
-        assert!(draft.plan().unwrap_err()[0].message.contains("not a number"));
+        draft.set_field_text("load.duration_s", "soon");
+        assert!(draft.to_plan().unwrap_err()[0].message.contains("not a number"));
     }
 
     #[test]
-    fn the_form_gives_back_the_plan_it_was_filled_with() {
-        for p in PRESETS {
-            let plan = preset(p.name).unwrap();
-            assert_eq!(PlanDraft::from_plan(&plan).plan(), Ok(plan));
+    fn plan_round_trips_through_draft() {
+        for p in PLAN_PRESETS {
+            let plan = preset_plan(p.name).unwrap();
+            assert_eq!(PlanDraft::from_plan(&plan).to_plan(), Ok(plan));
         }
     }
 
     #[test]
-    fn a_draft_of_an_earlier_version_keeps_what_was_typed() {
-        let mut draft = PlanDraft::from_plan(&preset("quick").unwrap());
-        draft.set("load.model", OPEN);
+    fn legacy_draft_keeps_its_values() {
+        let mut draft = PlanDraft::from_plan(&preset_plan("quick").unwrap());
+        draft.set_field_text("load.model", OPEN_MODEL);
         for (path, text) in [
             ("load.entities", "7"),
             ("load.rate_per_s", "33"),
@@ -416,53 +436,53 @@ mod tests {
             ("verify", "true"),
             ("load.failover", "false"),
         ] {
-            draft.set(path, text);
+            draft.set_field_text(path, text);
         }
         let mut stored = serde_json::to_value(&draft).unwrap();
         let earlier = serde_json::json!({
             "open": true, "entities": "7", "rate_per_s": "33", "key_space": "9", "verify": true,
-            "no_failover": true, "seed": draft.text("seed"), "subscribers": draft.text("subscribers"),
-            "duration_s": draft.text("load.duration_s"), "warmup_s": draft.text("load.warmup_s"),
+            "no_failover": true, "seed": draft.field_text("seed"), "subscribers": draft.field_text("subscribers"),
+            "duration_s": draft.field_text("load.duration_s"), "warmup_s": draft.field_text("load.warmup_s"),
         });
         let fields = stored.as_object_mut().unwrap();
         fields.remove("texts");
         fields.extend(earlier.as_object().unwrap().clone());
-        assert_eq!(crate::json::read::<PlanDraft>(stored.to_string().as_bytes()), Ok(draft));
+        assert_eq!(crate::json::parse_json::<PlanDraft>(stored.to_string().as_bytes()), Ok(draft));
     }
 
     #[test]
-    fn text_that_is_no_number_and_numbers_out_of_range_are_reported_together() {
-        let mut draft = PlanDraft::from_plan(&preset("quick").unwrap());
-        draft.set("load.entities", "many");
-        draft.set("load.duration_s", "0");
-        draft.set("load.think_ms", "1,5");
-        let fields: Vec<_> = draft.plan().unwrap_err().into_iter().map(|p| p.field).collect();
+    fn reports_parse_and_range_errors_together() {
+        let mut draft = PlanDraft::from_plan(&preset_plan("quick").unwrap());
+        draft.set_field_text("load.entities", "many");
+        draft.set_field_text("load.duration_s", "0");
+        draft.set_field_text("load.think_ms", "1,5");
+        let fields: Vec<_> = draft.to_plan().unwrap_err().into_iter().map(|p| p.field).collect();
         assert_eq!(fields, ["load.entities", "load.duration_s"]);
     }
 
     #[test]
-    fn a_changed_protocol_keeps_the_weights_of_what_stays() {
-        let mut draft = PlanDraft::from_plan(&preset("quick").unwrap());
+    fn protocol_change_keeps_weights_of_remaining_operations() {
+        let mut draft = PlanDraft::from_plan(&preset_plan("quick").unwrap());
         draft.mix[1].1 = "7".into();
         draft.protocol = "etcd".into();
-        draft.take_protocol();
-        let weight = |draft: &PlanDraft, op: &str| draft.text(&format!("mix.{op}"));
+        draft.apply_protocol_change();
+        let weight = |draft: &PlanDraft, op: &str| draft.field_text(&format!("mix.{op}"));
         assert_eq!((weight(&draft, "get").as_deref(), draft.mix.len()), (Some("7"), 7));
-        assert!(draft.plan().is_ok() && draft.text("subscribers").as_deref() == Some("2"));
+        assert!(draft.to_plan().is_ok() && draft.field_text("subscribers").as_deref() == Some("2"));
         // An operation keeps its weight while its name is edited.
-        let mut file = built_in("consul").unwrap().file().clone();
-        draft.protocol = CUSTOM.into();
-        draft.custom = crate::json::write(&file);
-        draft.take_protocol();
-        assert_eq!(draft.text("subscribers").as_deref(), Some("0"), "it has no events");
-        draft.set("mix.set", "9");
+        let mut file = built_in_protocol("consul").unwrap().source_file().clone();
+        draft.protocol = CUSTOM_PROTOCOL.into();
+        draft.custom = crate::json::to_compact_string(&file);
+        draft.apply_protocol_change();
+        assert_eq!(draft.field_text("subscribers").as_deref(), Some("0"), "it has no events");
+        draft.set_field_text("mix.set", "9");
         file.operations[0].name = "set_it".into();
-        draft.custom = crate::json::write(&file);
-        draft.follow_protocol();
+        draft.custom = crate::json::to_compact_string(&file);
+        draft.sync_mix_with_protocol();
         assert_eq!(weight(&draft, "set_it").as_deref(), Some("9"));
         draft.custom = "{".into();
-        draft.follow_protocol();
+        draft.sync_mix_with_protocol();
         assert_eq!(weight(&draft, "set_it").as_deref(), Some("9"));
-        assert_eq!(draft.plan().unwrap_err()[0].field, "cluster.custom");
+        assert_eq!(draft.to_plan().unwrap_err()[0].field, "cluster.custom");
     }
 }

@@ -8,36 +8,36 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::fields::{CLOSED, default_number};
+use super::fields::{CLOSED_MODEL, numeric_field_default};
 use super::sim::SimCluster;
 use super::threshold;
 use crate::protocol::file::ProtocolFile;
 
 /// The newest version of the plan's file form.
-pub const VERSION: u32 = 2;
+pub const PLAN_FORMAT_VERSION: u32 = 2;
 
 /// A plan in its file form, see docs/plan.md.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct PlanFile {
     /// Always `fwit-plan`.
-    #[serde(default = "format_name")]
+    #[serde(default = "plan_format_name")]
     pub format: String,
     /// Version of the form.
-    #[serde(default = "version")]
+    #[serde(default = "default_version")]
     pub version: u32,
     #[serde(default)]
     pub name: String,
     #[serde(default = "default_seed")]
     pub seed: u64,
-    pub cluster: ClusterFile,
+    pub cluster: ClusterSection,
     #[serde(default)]
-    pub load: LoadFile,
+    pub load: LoadSection,
     /// If left out, all operations of the protocol have the same weight.
     #[serde(default)]
     pub mix: BTreeMap<String, u32>,
     #[serde(default)]
-    pub keys: Keys,
+    pub keys: KeyConfig,
     #[serde(default)]
     pub disable_leader_stickiness: bool,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -57,15 +57,17 @@ impl PlanFile {
     /// The lowest version of the format that has everything in this plan. Version 2 adds the
     /// threshold `events.lost`.
     pub fn required_version(&self) -> u32 {
-        let is_about_events =
-            |text: &String| threshold::parse(text, &[]).is_ok_and(|t| t.metric.is_about_events());
+        let is_about_events = |text: &String| {
+            threshold::parse_threshold(text, &[]).is_ok_and(|t| t.metric.is_event_metric())
+        };
         if self.thresholds.iter().any(is_about_events) { 2 } else { 1 }
     }
 
     /// The same plan with every omitted field set to its default, so that equal plans compare
     /// equal. A plan that this release can't run is returned as it is.
     pub fn with_defaults(&self) -> PlanFile {
-        super::validate(self).map_or_else(|_| self.clone(), |plan| super::wire::to_file(&plan))
+        super::validate_plan(self)
+            .map_or_else(|_| self.clone(), |plan| super::wire::to_plan_file(&plan))
     }
 }
 
@@ -73,14 +75,14 @@ impl Default for PlanFile {
     /// A plan without nodes.
     fn default() -> PlanFile {
         PlanFile {
-            format: format_name(),
-            version: version(),
+            format: plan_format_name(),
+            version: default_version(),
             name: String::new(),
             seed: default_seed(),
-            cluster: ClusterFile::default(),
-            load: LoadFile::default(),
+            cluster: ClusterSection::default(),
+            load: LoadSection::default(),
             mix: BTreeMap::new(),
-            keys: Keys::default(),
+            keys: KeyConfig::default(),
             disable_leader_stickiness: false,
             send_to_leader: false,
             subscribers: 0,
@@ -94,12 +96,12 @@ impl Default for PlanFile {
 /// `cluster` of a plan file.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct ClusterFile {
+pub struct ClusterSection {
     #[serde(rename = "dialect")]
     pub protocol: String,
     /// May only be empty if `sim` defines the nodes.
     #[serde(default)]
-    pub nodes: Vec<NodeFile>,
+    pub nodes: Vec<NodeEntry>,
     /// Origins besides the nodes' own to which an API key may be sent.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub trusted_origins: Vec<String>,
@@ -117,7 +119,7 @@ pub struct ClusterFile {
 /// An entry of `cluster.nodes`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct NodeFile {
+pub struct NodeEntry {
     #[serde(default)]
     pub name: String,
     pub url: String,
@@ -129,7 +131,7 @@ pub struct NodeFile {
 /// `load` of a plan file.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
-pub struct LoadFile {
+pub struct LoadSection {
     /// `closed` or `open`.
     pub model: String,
     #[serde(rename = "entities")]
@@ -153,13 +155,13 @@ pub struct LoadFile {
     pub duration_s: f64,
     pub timeout_ms: f64,
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub stages: Vec<StageFile>,
+    pub stages: Vec<StageEntry>,
 }
 
 /// An entry of `load.stages`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct StageFile {
+pub struct StageEntry {
     pub duration_s: f64,
     /// Closed model: number of clients at the end of the stage.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -169,24 +171,24 @@ pub struct StageFile {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rate_per_s: Option<f64>,
     /// `linear` or `step`.
-    #[serde(default = "linear")]
+    #[serde(default = "default_ramp")]
     pub ramp: String,
 }
 
-impl Default for LoadFile {
+impl Default for LoadSection {
     fn default() -> Self {
-        LoadFile {
-            model: CLOSED.into(),
-            clients: default_number("load.entities") as u32,
+        LoadSection {
+            model: CLOSED_MODEL.into(),
+            clients: numeric_field_default("load.entities") as u32,
             think_ms: None,
             think_jitter_ms: None,
             rate_per_s: None,
             arrivals: None,
             queue_max: None,
             failover: None,
-            warmup_s: default_number("load.warmup_s"),
-            duration_s: default_number("load.duration_s"),
-            timeout_ms: default_number("load.timeout_ms"),
+            warmup_s: numeric_field_default("load.warmup_s"),
+            duration_s: numeric_field_default("load.duration_s"),
+            timeout_ms: numeric_field_default("load.timeout_ms"),
             stages: Vec::new(),
         }
     }
@@ -195,7 +197,7 @@ impl Default for LoadFile {
 /// Keys and values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
-pub struct Keys {
+pub struct KeyConfig {
     /// Number of distinct keys: `stress-key-0` and up.
     pub space: u32,
     /// Number of the first key. It is not 0 if several browsers share a plan that checks its
@@ -208,10 +210,10 @@ pub struct Keys {
     pub value_bytes: u32,
 }
 
-impl Default for Keys {
+impl Default for KeyConfig {
     fn default() -> Self {
-        let whole = |path| default_number(path) as u32;
-        Keys {
+        let whole = |path| numeric_field_default(path) as u32;
+        KeyConfig {
             space: whole("keys.space"),
             first: 0,
             known: whole("keys.known"),
@@ -220,13 +222,13 @@ impl Default for Keys {
     }
 }
 
-pub(super) fn format_name() -> String {
+pub(super) fn plan_format_name() -> String {
     "fwit-plan".into()
 }
-fn linear() -> String {
+fn default_ramp() -> String {
     "linear".into()
 }
-fn version() -> u32 {
+fn default_version() -> u32 {
     1
 }
 fn is_zero(n: &u32) -> bool {

@@ -1,58 +1,58 @@
 //! The parts of a plan that are lines of text: thresholds, and actions during the load.
 
 use super::file::PlanFile;
-use super::problem::Problems;
-use super::{Chaos, Node, Threshold, chaos, threshold};
+use super::problem::ProblemCollector;
+use super::{ChaosRule, NodeConfig, Threshold, chaos, threshold};
 use crate::protocol::Protocol;
 
 /// Most lines of each kind.
-const LINES_MAX: usize = 50;
+const MAX_LINES: usize = 50;
 
-pub(super) fn thresholds(
+pub(super) fn parse_thresholds(
     texts: &[String],
     protocol: Option<&Protocol>,
-    found: &mut Problems,
+    problems: &mut ProblemCollector,
 ) -> Vec<Threshold> {
     // Without the protocol's operations, the lines can't be checked.
     let Some(protocol) = protocol else { return Vec::new() };
     let ops: Vec<&str> = protocol.operations().iter().map(|op| op.name.as_str()).collect();
-    if texts.len() > LINES_MAX {
-        found.add("thresholds", format!("{} thresholds are too many: up to 50", texts.len()));
+    if texts.len() > MAX_LINES {
+        problems.add("thresholds", format!("{} thresholds are too many: up to 50", texts.len()));
     }
     let mut list = Vec::new();
     for (i, text) in texts.iter().enumerate().filter(|(_, text)| !text.trim().is_empty()) {
-        match threshold::parse(text, &ops) {
+        match threshold::parse_threshold(text, &ops) {
             Ok(threshold) => list.push(threshold),
-            Err(error) => found.add(&format!("thresholds.{i}"), error.to_string()),
+            Err(error) => problems.add(&format!("thresholds.{i}"), error.to_string()),
         }
     }
     list
 }
 
-pub(super) fn chaos(
+pub(super) fn parse_chaos_rules(
     file: &PlanFile,
     protocol: Option<&Protocol>,
-    nodes: &[Node],
-    found: &mut Problems,
-) -> Vec<Chaos> {
+    nodes: &[NodeConfig],
+    problems: &mut ProblemCollector,
+) -> Vec<ChaosRule> {
     let texts = file.chaos.as_deref().unwrap_or_default();
     let Some(protocol) = protocol else { return Vec::new() };
-    if texts.len() > LINES_MAX {
-        found.add("chaos", format!("{} lines are too many: up to 50", texts.len()));
+    if texts.len() > MAX_LINES {
+        problems.add("chaos", format!("{} lines are too many: up to 50", texts.len()));
     }
     let names: Vec<String> = nodes.iter().map(|node| node.name.clone()).collect();
     let mut list = Vec::new();
     for (i, text) in texts.iter().enumerate().filter(|(_, text)| !text.trim().is_empty()) {
-        match chaos::parse(text, protocol, &names) {
+        match chaos::parse_chaos_rule(text, protocol, &names) {
             Ok(line) => {
-                let removes = matches!(line.action, chaos::Action::RemoveClient(_));
+                let removes = matches!(line.action, chaos::ChaosAction::RemoveClient(_));
                 if removes && file.load.model == "open" {
                     let text = "an open load has a rate, and no client to remove";
-                    found.add(&format!("chaos.{i}"), text);
+                    problems.add(&format!("chaos.{i}"), text);
                 }
                 list.push(line);
             }
-            Err(error) => found.add(&format!("chaos.{i}"), error),
+            Err(error) => problems.add(&format!("chaos.{i}"), error),
         }
     }
     list

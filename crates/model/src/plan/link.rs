@@ -1,51 +1,56 @@
 //! A plan as text for a URL: its JSON, compressed.
 
-use super::{Plan, Problem, wire};
-use crate::packed::{pack, unpack};
-use crate::secret::without_secrets;
+use super::{Plan, ValidationProblem, wire};
+use crate::packed::{compress_for_url, decompress_from_url};
+use crate::secret::redact_secrets_in_json;
 
 /// Largest size of a link's plan after decompression, bytes.
-const LINK_MAX: usize = 256 * 1024;
+const MAX_DECOMPRESSED_BYTES: usize = 256 * 1024;
 
 /// The value of a `plan=` parameter. Secrets in the headers of a plan's own protocol are removed.
-pub fn to_link(plan: &Plan) -> String {
-    pack(&without_secrets(&crate::json::write(&wire::to_file(plan))))
+pub fn encode_plan_link(plan: &Plan) -> String {
+    compress_for_url(&redact_secrets_in_json(&crate::json::to_compact_string(&wire::to_plan_file(
+        plan,
+    ))))
 }
 
 /// Reads a plan from the value of a `plan=` parameter.
 ///
 /// # Errors
 /// What is wrong with the link, or all problems of the plan in it.
-pub fn from_link(text: &str) -> Result<Plan, Vec<Problem>> {
-    let json = unpack(text, LINK_MAX).map_err(|why| {
-        vec![Problem::new("", format!("The plan in this link can't be read: {why}."))]
+pub fn decode_plan_link(text: &str) -> Result<Plan, Vec<ValidationProblem>> {
+    let json = decompress_from_url(text, MAX_DECOMPRESSED_BYTES).map_err(|error| {
+        vec![ValidationProblem::new("", format!("The plan in this link can't be read: {error}."))]
     })?;
-    wire::read(&json)
+    wire::parse_plan(&json)
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::preset;
+    use super::super::preset_plan;
     use super::*;
 
     #[test]
-    fn a_link_gives_the_same_plan() {
-        let plan = preset("quick").unwrap();
-        let link = to_link(&plan);
+    fn plan_round_trips_through_link() {
+        let plan = preset_plan("quick").unwrap();
+        let link = encode_plan_link(&plan);
         assert!(
             link.len() < 1_000
                 && link.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-' || b == b'_')
         );
-        assert_eq!(from_link(&format!("{}\r\n{}).", &link[..70], &link[70..])), Ok(plan.clone()));
-        assert_eq!(from_link(&link), Ok(plan));
+        assert_eq!(
+            decode_plan_link(&format!("{}\r\n{}).", &link[..70], &link[70..])),
+            Ok(plan.clone())
+        );
+        assert_eq!(decode_plan_link(&link), Ok(plan));
     }
 
     #[test]
     fn broken_links_are_errors() {
-        let link = to_link(&preset("quick").unwrap());
+        let link = encode_plan_link(&preset_plan("quick").unwrap());
         for cut in 0..link.len() {
-            assert!(from_link(&link[..cut]).is_err(), "cut at {cut}");
+            assert!(decode_plan_link(&link[..cut]).is_err(), "cut at {cut}");
         }
-        assert!(from_link("%%%").is_err());
+        assert!(decode_plan_link("%%%").is_err());
     }
 }

@@ -26,24 +26,26 @@ mod validate;
 pub mod wire;
 
 pub use address::BaseUrl;
-pub use address_list::addresses;
-pub use chaos::Chaos;
-pub use draft::{NodeDraft, PlanDraft, sim_text};
+pub use address_list::parse_address_list;
+pub use chaos::ChaosRule;
+pub use draft::{NodeDraft, PlanDraft, sim_cluster_to_json};
 pub use fields::{
-    CLOSED, FieldKind, KEYS, LOAD, MODEL, NODES, OPEN, PlanField, plan_field, plan_fields, section,
+    CLOSED_MODEL, NODES_FIELD, OPEN_MODEL, PlanField, PlanFieldKind, SECTION_KEYS, SECTION_LOAD,
+    SECTION_LOAD_MODEL, comparable_plan_fields, fields_in_section, find_plan_field,
 };
-pub use file::Keys;
-pub use link::{from_link, to_link};
-pub use nodes::NODES_MAX;
-pub use presets::{PRESETS, Preset, default_nodes, preset};
-pub use problem::Problem;
+pub use file::KeyConfig;
+pub use link::{decode_plan_link, encode_plan_link};
+pub use nodes::MAX_NODES;
+pub use presets::{PLAN_PRESETS, PlanPreset, default_nodes, preset_plan};
+pub use problem::ValidationProblem;
 pub use sim::{
-    Delay, Drift, Events, Link, Outage, RateLimit, Reads, SIM_PRESETS, Service, Shape, SimCluster,
-    SimNode, SimPreset, Writes, sim_index, sim_preset, sim_url,
+    DistributionShape, FollowerReadMode, FollowerWriteMode, SIM_PRESETS, ServiceTime,
+    ServiceTimeDrift, SimCluster, SimDelay, SimEventDelivery, SimNode, SimNodeLink, SimOutage,
+    SimPreset, SimRateLimit, preset_sim_cluster, sim_node_index, sim_node_url,
 };
-pub use stages::{Ramp, Stage};
+pub use stages::{LoadStage, StageRamp};
 pub use threshold::Threshold;
-pub use validate::validate;
+pub use validate::validate_plan;
 
 use std::sync::Arc;
 
@@ -61,13 +63,13 @@ pub struct Plan {
     /// The seed of all random numbers in the run.
     pub seed: u64,
     /// The nodes and how to talk to them.
-    pub cluster: Cluster,
+    pub cluster: ClusterConfig,
     /// How much load, for how long.
-    pub load: Load,
+    pub load: LoadConfig,
     /// Weight of each operation, in the protocol's order; at least one is above zero.
     pub mix: Vec<(String, u32)>,
     /// Keys and values.
-    pub keys: Keys,
+    pub keys: KeyConfig,
     /// Clients keep sending requests to their own node, and follow each redirect, instead of going
     /// to the leader directly.
     pub disable_leader_stickiness: bool,
@@ -81,7 +83,7 @@ pub struct Plan {
     /// Conditions that the run must meet: `get.service.p95 < 50ms`.
     pub thresholds: Vec<Threshold>,
     /// Actions during the load: `at 60s: pause leader for 5s`.
-    pub chaos: Vec<Chaos>,
+    pub chaos: Vec<ChaosRule>,
 }
 
 impl Plan {
@@ -94,11 +96,11 @@ impl Plan {
 
 /// The cluster under test.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Cluster {
+pub struct ClusterConfig {
     /// The protocol its nodes speak.
     pub protocol: Arc<Protocol>,
     /// Its nodes: at least one, with distinct names and addresses.
-    pub nodes: Vec<Node>,
+    pub nodes: Vec<NodeConfig>,
     /// Origins besides the nodes' own to which an API key may be sent, such as those of possible
     /// leaders.
     pub trusted_origins: Vec<BaseUrl>,
@@ -111,7 +113,7 @@ pub struct Cluster {
 
 /// One member of the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Node {
+pub struct NodeConfig {
     /// Name in tables.
     pub name: String,
     /// Its base URL.
@@ -121,7 +123,7 @@ pub struct Node {
     pub extra_addresses: Vec<BaseUrl>,
 }
 
-impl Node {
+impl NodeConfig {
     /// All addresses to send requests to: the extra addresses if there are any, otherwise the
     /// node's own.
     pub fn address_urls(&self) -> impl Iterator<Item = &BaseUrl> {
@@ -131,13 +133,13 @@ impl Node {
 }
 
 /// The default of [`Load::queue_max`]. A full queue takes about 100 MB.
-pub const QUEUE_MAX: u32 = 100_000;
+pub const DEFAULT_QUEUE_CAPACITY: u32 = 100_000;
 
 /// How much load, for how long.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Load {
+pub struct LoadConfig {
     /// Closed or open.
-    pub model: Model,
+    pub model: LoadModel,
     /// Number of simulated clients. If a closed load has stages, it is that of the highest stage.
     /// In the open model, arrivals are assigned to the clients in turn.
     pub clients: u32,
@@ -155,29 +157,29 @@ pub struct Load {
     pub failover: bool,
     /// How the number of clients, or the rate, changes during warm-up and measured window together.
     /// Empty if it is constant.
-    pub stages: Vec<Stage>,
+    pub stages: Vec<LoadStage>,
 }
 
-impl Load {
+impl LoadConfig {
     /// Warm-up and measured window together.
-    pub fn total(&self) -> Micros {
+    pub fn total_duration(&self) -> Micros {
         self.warmup + self.duration
     }
 
     /// The planned number of clients (closed model) or of arrivals per second (open model) at a
     /// moment after the start.
-    pub fn target(&self, at: Micros) -> f64 {
+    pub fn target_level_at(&self, at: Micros) -> f64 {
         match self.model {
-            _ if !self.stages.is_empty() => stages::level(&self.stages, at),
-            Model::Closed { .. } => f64::from(self.clients),
-            Model::Open { rate_per_s, .. } => rate_per_s,
+            _ if !self.stages.is_empty() => stages::level_at(&self.stages, at),
+            LoadModel::Closed { .. } => f64::from(self.clients),
+            LoadModel::Open { rate_per_s, .. } => rate_per_s,
         }
     }
 }
 
 /// What determines when the next request is due.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Model {
+pub enum LoadModel {
     /// The clients: each sends its next request a think time after the last answer.
     Closed {
         /// Shortest think time.
@@ -191,13 +193,13 @@ pub enum Model {
         /// Arrivals per second, over all nodes.
         rate_per_s: f64,
         /// How the arrivals are spaced.
-        arrivals: Arrivals,
+        arrivals: ArrivalDistribution,
     },
 }
 
 /// The spacing of open arrivals.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Arrivals {
+pub enum ArrivalDistribution {
     /// Independent arrivals: exponential gaps.
     Poisson,
     /// Equal gaps.

@@ -1,50 +1,50 @@
 //! Names for plans without a name. They describe what is run.
 
-use super::presets::PRESET_NAME;
-use super::{Model, Plan, SIM_PRESETS, SimCluster, Stage, sim_preset};
+use super::presets::PRESET_PLAN_NAME;
+use super::{LoadModel, LoadStage, Plan, SIM_PRESETS, SimCluster, preset_sim_cluster};
 
 /// The name of a simulation that is not a preset.
-pub const OWN_SCENARIO: &str = "own simulation";
+pub const CUSTOM_SCENARIO_NAME: &str = "own simulation";
 
 /// The parts of an automatic name.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NameParts {
+pub struct PlanNameParts {
     /// Scenario of a simulated cluster; `None` for a real one.
     pub scenario: Option<String>,
     /// Number of clients or rate: `50 clients`, `200/s`.
-    pub who: String,
+    pub load_label: String,
     /// Whether leader stickiness is on.
     pub sticky: bool,
     /// Number of nodes.
     pub nodes: usize,
 }
 
-impl NameParts {
+impl PlanNameParts {
     /// The parts of a plan's name.
-    pub fn of(plan: &Plan) -> NameParts {
+    pub fn from_plan(plan: &Plan) -> PlanNameParts {
         let load = &plan.load;
         let level = match load.model {
-            Model::Closed { .. } => load.clients.to_string(),
-            Model::Open { rate_per_s, .. } => rate_per_s.to_string(),
+            LoadModel::Closed { .. } => load.clients.to_string(),
+            LoadModel::Open { rate_per_s, .. } => rate_per_s.to_string(),
         };
-        let open = matches!(load.model, Model::Open { .. });
-        NameParts {
-            scenario: plan.cluster.sim.as_ref().map(scenario),
-            who: who(open, &level, &load.stages),
+        let open = matches!(load.model, LoadModel::Open { .. });
+        PlanNameParts {
+            scenario: plan.cluster.sim.as_ref().map(scenario_name),
+            load_label: format_load_label(open, &level, &load.stages),
             sticky: !plan.disable_leader_stickiness,
             nodes: plan.cluster.nodes.len(),
         }
     }
 
     /// The name: `three regions, 50 clients, sticky`, `200/s, not sticky, 3 nodes`.
-    pub fn name(&self) -> String {
-        self.join(true)
+    pub fn full_name(&self) -> String {
+        self.format_name(true)
     }
 
     /// The name. `with_sticky`: whether stickiness is part of it.
-    pub fn join(&self, with_sticky: bool) -> String {
+    pub fn format_name(&self, with_sticky: bool) -> String {
         let mut parts = Vec::from_iter(self.scenario.clone());
-        parts.push(self.who.clone());
+        parts.push(self.load_label.clone());
         if with_sticky {
             parts.push(if self.sticky { "sticky" } else { "not sticky" }.into());
         }
@@ -56,7 +56,7 @@ impl NameParts {
 }
 
 /// The number of clients, or of requests per second; with stages, the largest one.
-pub fn who(open: bool, level: &str, stages: &[Stage]) -> String {
+pub fn format_load_label(open: bool, level: &str, stages: &[LoadStage]) -> String {
     let highest = stages.iter().map(|stage| stage.target).fold(0.0, f64::max).to_string();
     let (at_most, level) =
         if stages.is_empty() { ("", level) } else { ("up to ", highest.as_str()) };
@@ -68,28 +68,28 @@ pub fn who(open: bool, level: &str, stages: &[Stage]) -> String {
 }
 
 /// The simulated scenario: a preset's name, or [`OWN_SCENARIO`].
-pub fn scenario(sim: &SimCluster) -> String {
+pub fn scenario_name(sim: &SimCluster) -> String {
     SIM_PRESETS
         .iter()
-        .find(|p| sim_preset(p.name).as_ref() == Some(sim))
-        .map_or_else(|| OWN_SCENARIO.into(), |p| p.name.into())
+        .find(|p| preset_sim_cluster(p.name).as_ref() == Some(sim))
+        .map_or_else(|| CUSTOM_SCENARIO_NAME.into(), |p| p.name.into())
 }
 
 /// Whether the user has not chosen a name: it is empty, or that of an unchanged preset.
-pub fn is_default(name: &str) -> bool {
-    name.trim().is_empty() || with_clients(name) == PRESET_NAME
+pub fn is_default_name(name: &str) -> bool {
+    name.trim().is_empty() || upgrade_legacy_name(name) == PRESET_PLAN_NAME
 }
 
 /// Replaces “entities” by “clients” in names that earlier versions of fwit made.
-pub fn with_clients(name: &str) -> String {
+pub fn upgrade_legacy_name(name: &str) -> String {
     name.replace("entities", "clients").replace("entity", "client")
 }
 
 impl Plan {
     /// The plan, with an automatic name if the user has not chosen one.
-    pub fn named(mut self) -> Plan {
-        if is_default(&self.name) {
-            self.name = NameParts::of(&self).name();
+    pub fn with_generated_name(mut self) -> Plan {
+        if is_default_name(&self.name) {
+            self.name = PlanNameParts::from_plan(&self).full_name();
         }
         self
     }
@@ -98,32 +98,33 @@ impl Plan {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::plan::{Arrivals, preset, stages};
+    use crate::plan::{ArrivalDistribution, preset_plan, stages};
 
     #[test]
-    fn a_name_nobody_chose_says_what_is_run() {
-        let mut plan = preset("quick").unwrap();
-        assert_eq!(plan.clone().named().name, "50 clients, sticky, 3 nodes");
+    fn generated_name_describes_the_load() {
+        let mut plan = preset_plan("quick").unwrap();
+        assert_eq!(plan.clone().with_generated_name().name, "50 clients, sticky, 3 nodes");
         plan.disable_leader_stickiness = true;
         plan.load.clients = 1;
         plan.cluster.nodes.truncate(1);
-        assert_eq!(plan.clone().named().name, "1 client, not sticky, 1 node");
-        plan.load.model = Model::Open { rate_per_s: 200.0, arrivals: Arrivals::Poisson };
+        assert_eq!(plan.clone().with_generated_name().name, "1 client, not sticky, 1 node");
+        plan.load.model =
+            LoadModel::Open { rate_per_s: 200.0, arrivals: ArrivalDistribution::Poisson };
         plan.name = " ".into();
-        assert_eq!(plan.clone().named().name, "200/s, not sticky, 1 node");
-        plan.load.stages = stages::parse("0→50 in 5s, 350 for 10s, 350→0 in 5s").unwrap();
-        assert_eq!(plan.clone().named().name, "up to 350/s, not sticky, 1 node");
+        assert_eq!(plan.clone().with_generated_name().name, "200/s, not sticky, 1 node");
+        plan.load.stages = stages::parse_stages("0→50 in 5s, 350 for 10s, 350→0 in 5s").unwrap();
+        assert_eq!(plan.clone().with_generated_name().name, "up to 350/s, not sticky, 1 node");
         plan.name = "before the change".into();
-        assert_eq!(plan.named().name, "before the change");
+        assert_eq!(plan.with_generated_name().name, "before the change");
     }
 
     #[test]
     fn a_simulated_plan_keeps_the_name_of_its_scenario() {
-        let mut plan = preset("three regions").unwrap();
-        assert_eq!(plan.clone().named().name, "three regions, 50 clients, sticky");
+        let mut plan = preset_plan("three regions").unwrap();
+        assert_eq!(plan.clone().with_generated_name().name, "three regions, 50 clients, sticky");
         if let Some(sim) = &mut plan.cluster.sim {
             sim.drift.per_minute = 1.01;
         }
-        assert_eq!(plan.named().name, "own simulation, 50 clients, sticky");
+        assert_eq!(plan.with_generated_name().name, "own simulation, 50 clients, sticky");
     }
 }

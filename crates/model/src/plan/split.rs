@@ -6,17 +6,17 @@
 //!
 //! Tests: beside the code, and in crates/runner/tests/merge/.
 
-use super::problem::NAME_MAX;
-use super::{Arrivals, Model, Plan, Stage};
+use super::problem::MAX_NAME_CHARS;
+use super::{ArrivalDistribution, LoadModel, LoadStage, Plan};
 
 /// Seeds have at most this many bits: JavaScript has exact integers up to there.
 const SEED_BITS: u32 = 53;
 /// Position of a part's number in its seed. It is above the seeds that users usually choose.
-const PART_BIT: u32 = 33;
+const PART_INDEX_SHIFT: u32 = 33;
 
 /// The result of [`split`].
 #[derive(Clone, Debug, PartialEq)]
-pub struct Split {
+pub struct PlanSplit {
     /// A valid plan for each browser, in order.
     pub parts: Vec<Plan>,
     /// How the parts differ from the plan run by one browser: one sentence each, for users.
@@ -25,22 +25,22 @@ pub struct Split {
 
 /// Why a plan can't be split for this number of browsers.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum SplitError {
+pub enum PlanSplitError {
     /// There are no browsers.
     #[error("A plan needs at least one browser.")]
     NoBrowser,
     /// Some browsers would have nothing to do.
     #[error(
-        "{browsers} browsers can't share {has} {what}: each needs at least one. Use {has} browsers \
-         at most, or give the plan more {what}."
+        "{browsers} browsers can't share {available} {resource}: each needs at least one. Use {available} browsers \
+         at most, or give the plan more {resource}."
     )]
-    TooMany {
+    TooManyBrowsers {
         /// Number of browsers.
         browsers: u32,
         /// What the plan has too little of: `entities`, `requests a second`, `keys`.
-        what: &'static str,
+        resource: &'static str,
         /// How much of it the plan has.
-        has: u32,
+        available: u32,
     },
 }
 
@@ -52,53 +52,57 @@ pub enum SplitError {
 ///
 /// # Errors
 /// A browser would have no clients, less than one request per second, or no keys.
-pub fn split(plan: &Plan, browsers: u32) -> Result<Split, SplitError> {
-    let enough = |what: &'static str, has: u32| {
-        if has < browsers { Err(SplitError::TooMany { browsers, what, has }) } else { Ok(()) }
+pub fn split_plan(plan: &Plan, browsers: u32) -> Result<PlanSplit, PlanSplitError> {
+    let require_enough = |resource: &'static str, available: u32| {
+        if available < browsers {
+            Err(PlanSplitError::TooManyBrowsers { browsers, resource, available })
+        } else {
+            Ok(())
+        }
     };
     match browsers {
-        0 => return Err(SplitError::NoBrowser),
-        1 => return Ok(Split { parts: vec![plan.clone()], notes: Vec::new() }),
+        0 => return Err(PlanSplitError::NoBrowser),
+        1 => return Ok(PlanSplit { parts: vec![plan.clone()], notes: Vec::new() }),
         _ => {}
     }
-    enough("clients", plan.load.clients)?;
-    if let Model::Open { rate_per_s, .. } = plan.load.model {
-        enough("requests a second", rate_per_s as u32)?;
+    require_enough("clients", plan.load.clients)?;
+    if let LoadModel::Open { rate_per_s, .. } = plan.load.model {
+        require_enough("requests a second", rate_per_s as u32)?;
     }
     if plan.verify {
-        enough("keys", plan.keys.space)?;
+        require_enough("keys", plan.keys.space)?;
     }
-    let parts = (0..browsers).map(|number| part(plan, number, browsers)).collect();
-    Ok(Split { parts, notes: notes(plan) })
+    let parts = (0..browsers).map(|part_index| build_part(plan, part_index, browsers)).collect();
+    Ok(PlanSplit { parts, notes: describe_split_caveats(plan) })
 }
 
-fn part(plan: &Plan, number: u32, parts: u32) -> Plan {
+fn build_part(plan: &Plan, part_index: u32, parts: u32) -> Plan {
     let mut part = plan.clone();
-    let tail = format!(", browser {} of {parts}", number + 1);
+    let tail = format!(", browser {} of {parts}", part_index + 1);
     part.name =
-        plan.name.chars().take(NAME_MAX - tail.chars().count()).chain(tail.chars()).collect();
-    part.seed = (plan.seed ^ (u64::from(number) << PART_BIT)) & ((1 << SEED_BITS) - 1);
-    part.load.clients = share(plan.load.clients, number, parts);
-    if let Model::Open { rate_per_s, .. } = &mut part.load.model {
-        *rate_per_s = share_of_level(*rate_per_s, number, parts);
-        part.load.queue_max = share(plan.load.queue_max, number, parts).max(1);
+        plan.name.chars().take(MAX_NAME_CHARS - tail.chars().count()).chain(tail.chars()).collect();
+    part.seed = (plan.seed ^ (u64::from(part_index) << PART_INDEX_SHIFT)) & ((1 << SEED_BITS) - 1);
+    part.load.clients = even_share(plan.load.clients, part_index, parts);
+    if let LoadModel::Open { rate_per_s, .. } = &mut part.load.model {
+        *rate_per_s = share_of_load_level(*rate_per_s, part_index, parts);
+        part.load.queue_max = even_share(plan.load.queue_max, part_index, parts).max(1);
     }
-    for Stage { target, .. } in &mut part.load.stages {
-        *target = share_of_level(*target, number, parts);
+    for LoadStage { target, .. } in &mut part.load.stages {
+        *target = share_of_load_level(*target, part_index, parts);
     }
-    part.subscribers = share(plan.subscribers, number, parts);
+    part.subscribers = even_share(plan.subscribers, part_index, parts);
     if part.subscribers > 0 {
         // Subscribers are assigned to nodes in turn. Each part continues where the one before
         // ended.
-        let first =
-            before(plan.subscribers, number, parts) as usize % plan.cluster.nodes.len().max(1);
+        let first = sum_of_earlier_shares(plan.subscribers, part_index, parts) as usize
+            % plan.cluster.nodes.len().max(1);
         part.cluster.nodes.rotate_left(first);
     }
     if plan.verify {
-        part.keys.space = share(plan.keys.space, number, parts);
-        part.keys.first += before(plan.keys.space, number, parts);
+        part.keys.space = even_share(plan.keys.space, part_index, parts);
+        part.keys.first += sum_of_earlier_shares(plan.keys.space, part_index, parts);
     }
-    if number > 0 {
+    if part_index > 0 {
         part.chaos.clear();
     }
     part.thresholds.clear();
@@ -106,23 +110,23 @@ fn part(plan: &Plan, number: u32, parts: u32) -> Plan {
 }
 
 /// A part's share of a number. If it can't be divided evenly, the first parts get one more.
-fn share(whole: u32, number: u32, parts: u32) -> u32 {
-    whole / parts + u32::from(number < whole % parts)
+fn even_share(total: u32, part_index: u32, parts: u32) -> u32 {
+    total / parts + u32::from(part_index < total % parts)
 }
 
 /// The sum of the shares of all parts before this one.
-fn before(whole: u32, number: u32, parts: u32) -> u32 {
-    whole / parts * number + number.min(whole % parts)
+fn sum_of_earlier_shares(total: u32, part_index: u32, parts: u32) -> u32 {
+    total / parts * part_index + part_index.min(total % parts)
 }
 
 /// A part's share of a level, in whole clients or arrivals per second. The first part also gets the
 /// fraction. The sum of all parts is exactly the level.
-fn share_of_level(level: f64, number: u32, parts: u32) -> f64 {
-    let rest = if number == 0 { level.fract() } else { 0.0 };
-    f64::from(share(level as u32, number, parts)) + rest
+fn share_of_load_level(level: f64, part_index: u32, parts: u32) -> f64 {
+    let rest = if part_index == 0 { level.fract() } else { 0.0 };
+    f64::from(even_share(level as u32, part_index, parts)) + rest
 }
 
-fn notes(plan: &Plan) -> Vec<String> {
+fn describe_split_caveats(plan: &Plan) -> Vec<String> {
     let mut notes = Vec::new();
     for threshold in plan.thresholds.iter().filter(|threshold| threshold.abort) {
         notes.push(format!(
@@ -141,7 +145,7 @@ fn notes(plan: &Plan) -> Vec<String> {
                 .into(),
         );
     }
-    if matches!(plan.load.model, Model::Open { arrivals: Arrivals::Constant, .. }) {
+    if matches!(plan.load.model, LoadModel::Open { arrivals: ArrivalDistribution::Constant, .. }) {
         notes.push(
             "Gaps are equal within a browser: the browsers' requests may be due at the same time."
                 .into(),
@@ -157,26 +161,29 @@ fn notes(plan: &Plan) -> Vec<String> {
 mod tests {
     use proptest::prelude::*;
 
-    use super::super::{chaos, preset, stages, threshold, validate, wire};
+    use super::super::{chaos, preset_plan, stages, threshold, validate_plan, wire};
     use super::*;
 
     /// A plan that has some of everything that is divided.
-    fn plan(clients: u32, rate: Option<f64>, subscribers: u32, keys: u32) -> Plan {
-        let mut plan = preset("quick").unwrap();
+    fn plan_to_split(clients: u32, rate: Option<f64>, subscribers: u32, keys: u32) -> Plan {
+        let mut plan = preset_plan("quick").unwrap();
         (plan.load.clients, plan.subscribers, plan.keys.space) = (clients, subscribers, keys);
         plan.verify = true;
         if let Some(rate_per_s) = rate {
-            plan.load.model = Model::Open { rate_per_s, arrivals: Arrivals::Constant };
+            plan.load.model =
+                LoadModel::Open { rate_per_s, arrivals: ArrivalDistribution::Constant };
         }
-        plan.thresholds = vec![threshold::parse("abort: errors < 5%", &["get"]).unwrap()];
-        plan.chaos =
-            vec![chaos::parse("at 5s: pause n1", &plan.cluster.protocol, &["n1".into()]).unwrap()];
+        plan.thresholds = vec![threshold::parse_threshold("abort: errors < 5%", &["get"]).unwrap()];
+        plan.chaos = vec![
+            chaos::parse_chaos_rule("at 5s: pause n1", &plan.cluster.protocol, &["n1".into()])
+                .unwrap(),
+        ];
         plan
     }
 
     proptest! {
         #[test]
-        fn the_parts_are_the_plan(
+        fn parts_sum_to_the_whole_plan(
             browsers in 1..200_u32,
             (clients, keys) in (200..10_000_u32, 200..1_000_000_u32),
             rate in proptest::option::of(200.0..100_000.0_f64),
@@ -184,19 +191,19 @@ mod tests {
             level in 200.0..9_000.0_f64,
             seed in any::<u64>(),
         ) {
-            let mut plan = plan(clients, rate, subscribers, keys);
+            let mut plan = plan_to_split(clients, rate, subscribers, keys);
             plan.seed = seed;
-            let Split { parts, .. } = split(&plan, browsers).unwrap();
+            let PlanSplit { parts, .. } = split_plan(&plan, browsers).unwrap();
             prop_assert_eq!(parts.len(), browsers as usize);
             prop_assert_eq!(parts.iter().map(|p| p.load.clients).sum::<u32>(), clients);
             prop_assert_eq!(parts.iter().map(|p| p.subscribers).sum::<u32>(), subscribers);
             if rate.is_some() {
                 prop_assert_eq!(parts.iter().map(|p| p.load.queue_max).sum::<u32>(), plan.load.queue_max);
             }
-            let target = |plan: &Plan| plan.load.target(fwit_quantities::units::Micros(0));
+            let target = |plan: &Plan| plan.load.target_level_at(fwit_quantities::units::Micros(0));
             // The sum must be exact.
             prop_assert_eq!(parts.iter().map(target).sum::<f64>(), target(&plan));
-            let shares: Vec<f64> = (0..browsers).map(|n| share_of_level(level, n, browsers)).collect();
+            let shares: Vec<f64> = (0..browsers).map(|n| share_of_load_level(level, n, browsers)).collect();
             prop_assert_eq!(shares.iter().sum::<f64>(), level);
             // The parts' ranges of keys must follow one another without gaps.
             let mut next = 0;
@@ -210,15 +217,15 @@ mod tests {
             seeds.dedup();
             prop_assert_eq!(seeds.len(), browsers as usize);
             for part in parts {
-                prop_assert_eq!(validate(&wire::to_file(&part)), Ok(part));
+                prop_assert_eq!(validate_plan(&wire::to_plan_file(&part)), Ok(part));
             }
         }
     }
 
     #[test]
-    fn what_is_done_once_is_done_by_one() {
-        let plan = plan(50, Some(100.0), 5, 1_000);
-        let Split { parts, notes } = split(&plan, 3).unwrap();
+    fn only_the_first_part_injects_faults() {
+        let plan = plan_to_split(50, Some(100.0), 5, 1_000);
+        let PlanSplit { parts, notes } = split_plan(&plan, 3).unwrap();
         assert_eq!(parts.iter().map(|p| p.chaos.len()).collect::<Vec<_>>(), [1, 0, 0]);
         assert!(parts.iter().all(|p| p.thresholds.is_empty()));
         assert_eq!(parts[2].name, "50 clients, sticky, browser 3 of 3");
@@ -227,32 +234,34 @@ mod tests {
         let first = |part: &Plan| part.cluster.nodes[0].name.clone();
         assert_eq!(parts.iter().map(first).collect::<Vec<_>>(), ["n1", "n3", "n2"]);
         assert!(notes[0].contains("“abort: errors < 5%” does not end the run early"), "{notes:?}");
-        assert_eq!(split(&plan, 1).unwrap().parts, [plan]);
+        assert_eq!(split_plan(&plan, 1).unwrap().parts, [plan]);
     }
 
     #[test]
-    fn stages_are_shared_where_they_are_low_too() {
-        let mut plan = plan(50, None, 0, 1_000);
-        plan.load.stages = stages::parse("0→50 in 20s, 2 for 2s").unwrap();
-        let parts = split(&plan, 3).unwrap().parts;
-        let levels = |part: &Plan| stages::to_text(&part.load.stages);
+    fn splits_stages_with_fewer_clients_than_browsers() {
+        let mut plan = plan_to_split(50, None, 0, 1_000);
+        plan.load.stages = stages::parse_stages("0→50 in 20s, 2 for 2s").unwrap();
+        let parts = split_plan(&plan, 3).unwrap().parts;
+        let levels = |part: &Plan| stages::format_stages(&part.load.stages);
         assert_eq!(levels(&parts[0]), "0→17 in 20s, 1 for 2s");
         assert_eq!(levels(&parts[2]), "0→16 in 20s, 0 for 2s");
         for part in parts {
-            assert_eq!(validate(&wire::to_file(&part)), Ok(part));
+            assert_eq!(validate_plan(&wire::to_plan_file(&part)), Ok(part));
         }
     }
 
     #[test]
-    fn more_browsers_than_work_are_refused_with_words() {
-        let message = |plan: &Plan, browsers| split(plan, browsers).unwrap_err().to_string();
-        let text = message(&plan(4, None, 0, 9), 5);
+    fn rejects_more_browsers_than_work() {
+        let message = |plan: &Plan, browsers| split_plan(plan, browsers).unwrap_err().to_string();
+        let text = message(&plan_to_split(4, None, 0, 9), 5);
         assert!(text.starts_with("5 browsers can't share 4 clients"), "{text}");
-        assert!(message(&plan(50, Some(7.5), 0, 90), 8).contains("share 7 requests a second"));
-        assert!(message(&plan(50, None, 0, 9), 10).contains("9 keys"));
-        assert!(message(&plan(50, None, 0, 9), 0).contains("at least one"));
-        let mut unchecked = plan(50, None, 0, 9);
+        assert!(
+            message(&plan_to_split(50, Some(7.5), 0, 90), 8).contains("share 7 requests a second")
+        );
+        assert!(message(&plan_to_split(50, None, 0, 9), 10).contains("9 keys"));
+        assert!(message(&plan_to_split(50, None, 0, 9), 0).contains("at least one"));
+        let mut unchecked = plan_to_split(50, None, 0, 9);
         unchecked.verify = false;
-        assert_eq!(split(&unchecked, 10).unwrap().parts[9].keys, unchecked.keys);
+        assert_eq!(split_plan(&unchecked, 10).unwrap().parts[9].keys, unchecked.keys);
     }
 }

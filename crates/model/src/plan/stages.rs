@@ -7,16 +7,16 @@
 
 use std::fmt;
 
-use super::file::LoadFile;
-use super::problem::Problems;
-use fwit_quantities::units::{Micros, decimal};
+use super::file::LoadSection;
+use super::problem::ProblemCollector;
+use fwit_quantities::units::{Micros, parse_decimal};
 
 /// Most stages of a plan.
-const STAGES_MAX: usize = 100;
+const MAX_STAGES: usize = 100;
 
 /// How a stage reaches its target.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Ramp {
+pub enum StageRamp {
     /// Linearly over its duration.
     Linear,
     /// Immediately.
@@ -25,20 +25,20 @@ pub enum Ramp {
 
 /// One stage of a load.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Stage {
+pub struct LoadStage {
     /// How long it lasts.
     pub duration: Micros,
     /// Clients, or arrivals per second, at its end.
     pub target: f64,
     /// How it reaches the target.
-    pub ramp: Ramp,
+    pub ramp: StageRamp,
 }
 
 /// Stages with the level at which each starts: `(start µs, from, stage)`.
-fn walk(stages: &[Stage]) -> impl Iterator<Item = (Micros, f64, &Stage)> {
+fn stages_with_start(stages: &[LoadStage]) -> impl Iterator<Item = (Micros, f64, &LoadStage)> {
     let (mut at, mut level) = (Micros::ZERO, 0.0);
     stages.iter().map(move |stage| {
-        let from = if stage.ramp == Ramp::Step { stage.target } else { level };
+        let from = if stage.ramp == StageRamp::Step { stage.target } else { level };
         let here = (at, from, stage);
         at += stage.duration;
         level = stage.target;
@@ -47,28 +47,28 @@ fn walk(stages: &[Stage]) -> impl Iterator<Item = (Micros, f64, &Stage)> {
 }
 
 /// The level at a moment after the start. After the last stage, it is that stage's target.
-pub fn level(stages: &[Stage], at: Micros) -> f64 {
-    let mut now = 0.0;
-    for (start, from, stage) in walk(stages) {
+pub fn level_at(stages: &[LoadStage], at: Micros) -> f64 {
+    let mut current_level = 0.0;
+    for (start, from, stage) in stages_with_start(stages) {
         if at < start {
             break;
         }
         let share = (at.since(start).0 as f64 / stage.duration.0.max(1) as f64).min(1.0);
-        now = from + (stage.target - from) * share;
+        current_level = from + (stage.target - from) * share;
     }
-    now
+    current_level
 }
 
 /// Duration of all stages.
-pub fn total(stages: &[Stage]) -> Micros {
+pub fn total_duration(stages: &[LoadStage]) -> Micros {
     stages.iter().fold(Micros::ZERO, |sum, s| sum + s.duration)
 }
 
 /// When the `count`-th arrival is due, seconds after the start, for stages of rates. `count` may
 /// have a fraction. This is the inverse of the rate's integral. `None` if there are fewer arrivals.
-pub fn due_s(stages: &[Stage], count: f64) -> Option<f64> {
+pub fn arrival_time_s(stages: &[LoadStage], count: f64) -> Option<f64> {
     let mut left = count;
-    for (start, from, stage) in walk(stages) {
+    for (start, from, stage) in stages_with_start(stages) {
         let length = stage.duration.as_secs();
         let area = (from + stage.target) / 2.0 * length;
         if left <= area && length > 0.0 && area > 0.0 {
@@ -85,27 +85,29 @@ pub fn due_s(stages: &[Stage], count: f64) -> Option<f64> {
 
 /// Parses `0→50 in 30s, 50 for 2m`. Parts are separated by commas, semicolons or line breaks.
 /// `in` is a ramp; `for` is a step to a constant level.
-pub fn parse(text: &str) -> Result<Vec<Stage>, String> {
-    let mut stages: Vec<Stage> = Vec::new();
+pub fn parse_stages(text: &str) -> Result<Vec<LoadStage>, String> {
+    let mut stages: Vec<LoadStage> = Vec::new();
     let parts = text.split([',', ';', '\n']).map(str::trim).filter(|p| !p.is_empty());
     for part in parts {
-        let bad = |what: &str| format!("“{part}”: {what}");
-        let words = part.replace("->", "→");
-        let (levels, duration, ramp) = if let Some((a, b)) = words.split_once(" in ") {
-            (a, b, Ramp::Linear)
-        } else if let Some((a, b)) = words.split_once(" for ") {
-            (a, b, Ramp::Step)
+        let bad = |message: &str| format!("“{part}”: {message}");
+        let normalized = part.replace("->", "→");
+        let (levels, duration, ramp) = if let Some((a, b)) = normalized.split_once(" in ") {
+            (a, b, StageRamp::Linear)
+        } else if let Some((a, b)) = normalized.split_once(" for ") {
+            (a, b, StageRamp::Step)
         } else {
             return Err(bad("write a ramp as “0→50 in 30s” or a level as “50 for 2m”"));
         };
         let before = stages.last().map_or(0.0, |s| s.target);
         let number = |text: &str| {
-            let n = decimal(text.trim().trim_end_matches("/s"));
+            let n = parse_decimal(text.trim().trim_end_matches("/s"));
             n.filter(|n| *n >= 0.0).ok_or_else(|| bad("its level is not a number from 0 up"))
         };
         let target = match levels.split_once('→') {
             None => number(levels)?,
-            Some(_) if ramp == Ramp::Step => return Err(bad("a level that is held has no arrow")),
+            Some(_) if ramp == StageRamp::Step => {
+                return Err(bad("a level that is held has no arrow"));
+            }
             Some((from, to)) => {
                 if number(from)? != before {
                     let text = format!(
@@ -117,35 +119,35 @@ pub fn parse(text: &str) -> Result<Vec<Stage>, String> {
                 number(to)?
             }
         };
-        let duration = seconds(duration.trim())
+        let duration = parse_seconds(duration.trim())
             .ok_or_else(|| bad("its length is not a time such as 30s, 2m or 1h"))?;
-        stages.push(Stage { duration: Micros::from_secs(duration), target, ramp });
+        stages.push(LoadStage { duration: Micros::from_secs(duration), target, ramp });
     }
     Ok(stages)
 }
 
-pub(super) fn seconds(text: &str) -> Option<f64> {
+pub(super) fn parse_seconds(text: &str) -> Option<f64> {
     let units = [("ms", 1e-3), ("min", 60.0), ("s", 1.0), ("m", 60.0), ("h", 3_600.0), ("", 1.0)];
     let (number, factor) =
         units.iter().find_map(|(unit, factor)| Some((text.strip_suffix(unit)?, factor)))?;
-    decimal(number).filter(|n| (0.0..=1e9).contains(n)).map(|n| n * factor)
+    parse_decimal(number).filter(|n| (0.0..=1e9).contains(n)).map(|n| n * factor)
 }
 
 /// Stages in the notation that [`parse`] reads.
-pub fn to_text(stages: &[Stage]) -> String {
-    let part = |(_, from, stage): (Micros, f64, &Stage)| {
-        let length = Length(stage.duration);
+pub fn format_stages(stages: &[LoadStage]) -> String {
+    let part = |(_, from, stage): (Micros, f64, &LoadStage)| {
+        let length = StageDurationDisplay(stage.duration);
         match stage.ramp {
-            Ramp::Linear => format!("{from}→{} in {length}", stage.target),
-            Ramp::Step => format!("{} for {length}", stage.target),
+            StageRamp::Linear => format!("{from}→{} in {length}", stage.target),
+            StageRamp::Step => format!("{} for {length}", stage.target),
         }
     };
-    walk(stages).map(part).collect::<Vec<_>>().join(", ")
+    stages_with_start(stages).map(part).collect::<Vec<_>>().join(", ")
 }
 
-struct Length(Micros);
+struct StageDurationDisplay(Micros);
 
-impl fmt::Display for Length {
+impl fmt::Display for StageDurationDisplay {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let us = self.0.0;
         if us >= 60_000_000 && us.is_multiple_of(60_000_000) {
@@ -157,55 +159,58 @@ impl fmt::Display for Length {
 }
 
 /// Checks the stages of a plan file. Problems refer to `load.stages`, and have the stage's number.
-pub(super) fn validate(file: &LoadFile, found: &mut Problems) -> Vec<Stage> {
+pub(super) fn validate_stages(
+    file: &LoadSection,
+    problems: &mut ProblemCollector,
+) -> Vec<LoadStage> {
     let open = file.model == "open";
     let mut stages = Vec::new();
-    let mut wrong = |text: String| found.add("load.stages", text);
-    if file.stages.len() > STAGES_MAX {
-        wrong(format!("{} stages are too many: up to {STAGES_MAX}", file.stages.len()));
+    let mut report = |text: String| problems.add("load.stages", text);
+    if file.stages.len() > MAX_STAGES {
+        report(format!("{} stages are too many: up to {MAX_STAGES}", file.stages.len()));
     }
-    let most = if open { 100_000.0 } else { 10_000.0 };
+    let max_level = if open { 100_000.0 } else { 10_000.0 };
     for (i, stage) in file.stages.iter().enumerate() {
         let n = i + 1;
-        let (given, other, name) = if open {
+        let (provided, other, name) = if open {
             (stage.rate_per_s, stage.clients, "rate_per_s")
         } else {
             (stage.clients, stage.rate_per_s, "entities")
         };
-        if given.is_none() || other.is_some() {
-            wrong(format!("stage {n}: give “{name}”, and only that, in this load model"));
+        if provided.is_none() || other.is_some() {
+            report(format!("stage {n}: give “{name}”, and only that, in this load model"));
         }
-        let target = given.unwrap_or_default();
-        if !(0.0..=most).contains(&target) || (!open && target.fract() != 0.0) {
+        let target = provided.unwrap_or_default();
+        if !(0.0..=max_level).contains(&target) || (!open && target.fract() != 0.0) {
             let whole = if open { "a number" } else { "a whole number" };
-            wrong(format!(
-                "stage {n}: its level {target} is out of range: {whole} from 0 to {most}"
+            report(format!(
+                "stage {n}: its level {target} is out of range: {whole} from 0 to {max_level}"
             ));
         }
         if !(0.0..=86_400.0).contains(&stage.duration_s) {
-            wrong(format!("stage {n}: {} s is out of range: from 0 to 86400 s", stage.duration_s));
+            report(format!("stage {n}: {} s is out of range: from 0 to 86400 s", stage.duration_s));
         }
         let ramp = match stage.ramp.as_str() {
-            "linear" => Ramp::Linear,
-            "step" => Ramp::Step,
+            "linear" => StageRamp::Linear,
+            "step" => StageRamp::Step,
             other => {
-                wrong(format!("stage {n}: “{other}” is not known; choose linear or step"));
-                Ramp::Linear
+                report(format!("stage {n}: “{other}” is not known; choose linear or step"));
+                StageRamp::Linear
             }
         };
-        stages.push(Stage { duration: Micros::from_secs(stage.duration_s), target, ramp });
+        stages.push(LoadStage { duration: Micros::from_secs(stage.duration_s), target, ramp });
     }
     if !stages.is_empty() {
-        let total = total(&stages).as_secs();
+        let total = total_duration(&stages).as_secs();
         if !(file.warmup_s + 1.0..=86_400.0).contains(&total) {
-            wrong(format!(
+            report(format!(
                 "all together take {total} s: at least the warm-up ({} s) and one second more, at \
                  most a day",
                 file.warmup_s
             ));
         }
         if stages.iter().all(|s| s.target <= 0.0) {
-            wrong("no stage has any load".into());
+            report("no stage has any load".into());
         }
     }
     stages
@@ -217,15 +222,15 @@ mod tests {
 
     use super::*;
 
-    fn parsed(text: &str) -> Vec<Stage> {
-        parse(text).unwrap()
+    fn parse_or_panic(text: &str) -> Vec<LoadStage> {
+        parse_stages(text).unwrap()
     }
 
     #[test]
     fn levels_ramp_step_and_hold() {
-        let s = parsed("0→50 in 30s, 50 for 2m\n20 for 10, 0 in 10s");
-        assert_eq!(total(&s), Micros(170_000_000));
-        for (at, wanted) in [
+        let s = parse_or_panic("0→50 in 30s, 50 for 2m\n20 for 10, 0 in 10s");
+        assert_eq!(total_duration(&s), Micros(170_000_000));
+        for (at, expected) in [
             (0.0, 0.0),
             (15.0, 25.0),
             (30.0, 50.0),
@@ -234,14 +239,14 @@ mod tests {
             (165.0, 10.0),
             (999.0, 0.0),
         ] {
-            assert!((level(&s, Micros::from_secs(at)) - wanted).abs() < 1e-9, "{at}");
+            assert!((level_at(&s, Micros::from_secs(at)) - expected).abs() < 1e-9, "{at}");
         }
-        assert_eq!(to_text(&s), "0→50 in 30s, 50 for 2m, 20 for 10s, 20→0 in 10s");
-        assert_eq!(level(&parsed("10 for 0s, 10→20 in 10s"), Micros(5_000_000)), 15.0);
+        assert_eq!(format_stages(&s), "0→50 in 30s, 50 for 2m, 20 for 10s, 20→0 in 10s");
+        assert_eq!(level_at(&parse_or_panic("10 for 0s, 10→20 in 10s"), Micros(5_000_000)), 15.0);
     }
 
     #[test]
-    fn what_can_t_be_read_is_named() {
+    fn parse_errors_name_the_invalid_part() {
         for (text, part) in [
             ("50", "“50”"),
             ("0→5 in 3s, x for 2m", "“x for 2m”"),
@@ -250,49 +255,53 @@ mod tests {
             ("-1 for 2s", "not a number"),
             ("0→5 for 2s", "no arrow"),
         ] {
-            assert!(parse(text).unwrap_err().contains(part), "{text}: {:?}", parse(text));
+            assert!(
+                parse_stages(text).unwrap_err().contains(part),
+                "{text}: {:?}",
+                parse_stages(text)
+            );
         }
-        assert_eq!(parse(" \n, "), Ok(Vec::new()));
+        assert_eq!(parse_stages(" \n, "), Ok(Vec::new()));
     }
 
     #[test]
-    fn arrivals_of_a_ramp_come_at_the_root() {
+    fn ramp_arrival_times_follow_a_square_root() {
         // From 0 to 10 per second in 10 s: 50 arrivals, the n-th of them at sqrt(2 n).
-        let s = parsed("0→10 in 10s, 10 for 1s");
+        let s = parse_or_panic("0→10 in 10s, 10 for 1s");
         for n in [1.0, 8.0, 50.0] {
-            assert!((due_s(&s, n).unwrap() - libm::sqrt(2.0 * n)).abs() < 1e-9);
+            assert!((arrival_time_s(&s, n).unwrap() - libm::sqrt(2.0 * n)).abs() < 1e-9);
         }
-        assert!((due_s(&s, 55.0).unwrap() - 10.5).abs() < 1e-9);
-        assert_eq!(due_s(&s, 60.5), None);
+        assert!((arrival_time_s(&s, 55.0).unwrap() - 10.5).abs() < 1e-9);
+        assert_eq!(arrival_time_s(&s, 60.5), None);
     }
 
     proptest! {
         /// The integral of the level up to the due time must be the count.
         #[test]
-        fn due_is_the_inverse_of_the_integral(
+        fn arrival_time_inverts_the_rate_integral(
             parts in proptest::collection::vec((0..20_000_000_u64, 0..500_u32, any::<bool>()), 1..6), share in 0.0..1.0_f64,
         ) {
-            let stages: Vec<Stage> = parts
+            let stages: Vec<LoadStage> = parts
                 .iter()
-                .map(|(us, target, step)| Stage {
+                .map(|(us, target, step)| LoadStage {
                     duration: Micros(*us),
                     target: f64::from(*target),
-                    ramp: if *step { Ramp::Step } else { Ramp::Linear },
+                    ramp: if *step { StageRamp::Step } else { StageRamp::Linear },
                 })
                 .collect();
-            let whole: f64 = walk(&stages).map(|(_, from, s)| (from + s.target) / 2.0 * s.duration.as_secs()).sum();
+            let whole: f64 = stages_with_start(&stages).map(|(_, from, s)| (from + s.target) / 2.0 * s.duration.as_secs()).sum();
             let count = whole * share;
             if count > 1e-6 {
-                let due = due_s(&stages, count).unwrap();
+                let due = arrival_time_s(&stages, count).unwrap();
                 let mut area = 0.0;
-                for (start, from, s) in walk(&stages) {
+                for (start, from, s) in stages_with_start(&stages) {
                     let t = (due - start.as_secs()).clamp(0.0, s.duration.as_secs());
                     let to = from + (s.target - from) * t / s.duration.as_secs().max(1e-9);
                     area += (from + to) / 2.0 * t;
                 }
                 prop_assert!((area - count).abs() < 1e-6 * whole.max(1.0), "{area} {count}");
             }
-            prop_assert_eq!(parse(&to_text(&stages)), Ok(stages));
+            prop_assert_eq!(parse_stages(&format_stages(&stages)), Ok(stages));
         }
     }
 }

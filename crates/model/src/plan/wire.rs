@@ -4,18 +4,21 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 
-use super::file::format_name;
+use super::file::plan_format_name;
 pub use super::file::*;
-use super::{Arrivals, BaseUrl, Model, Plan, Problem, QUEUE_MAX, Ramp, Stage, validate};
-use crate::protocol::CUSTOM;
+use super::{
+    ArrivalDistribution, BaseUrl, DEFAULT_QUEUE_CAPACITY, LoadModel, LoadStage, Plan, StageRamp,
+    ValidationProblem, validate_plan,
+};
+use crate::protocol::CUSTOM_PROTOCOL;
 
 /// Parses a plan.
 ///
 /// # Errors
 /// All problems, each with the field's path in the file.
-pub fn read(json: &str) -> Result<Plan, Vec<Problem>> {
-    let problem = |field: &str, message: String| vec![Problem::new(field, message)];
-    let head: Head = crate::json::read_file(json.as_bytes())
+pub fn parse_plan(json: &str) -> Result<Plan, Vec<ValidationProblem>> {
+    let problem = |field: &str, message: String| vec![ValidationProblem::new(field, message)];
+    let head: FormatHeader = crate::json::parse_object(json.as_bytes())
         .map_err(|e| problem("", format!("This is not JSON: {e}.")))?;
     let format = head.format.as_ref().map_or("fwit-plan", |f| f.as_str().unwrap_or("?"));
     if format != "fwit-plan" {
@@ -23,58 +26,60 @@ pub fn read(json: &str) -> Result<Plan, Vec<Problem>> {
     }
     match head.version.as_ref().map(|v| (v.as_u64(), v)) {
         Some((None | Some(0), v)) => {
-            let text = crate::json::write(v);
+            let text = crate::json::to_compact_string(v);
             return Err(problem(
                 "version",
-                format!("{text} is not a version: this fwit reads versions 1 to {VERSION}."),
+                format!(
+                    "{text} is not a version: this fwit reads versions 1 to {PLAN_FORMAT_VERSION}."
+                ),
             ));
         }
-        Some((Some(v), _)) if v > u64::from(VERSION) => {
+        Some((Some(v), _)) if v > u64::from(PLAN_FORMAT_VERSION) => {
             let text = format!(
-                "This plan has version {v}; this fwit reads up to {VERSION}. Use a newer fwit."
+                "This plan has version {v}; this fwit reads up to {PLAN_FORMAT_VERSION}. Use a newer fwit."
             );
             return Err(problem("version", text));
         }
         _ => {}
     }
-    let file: PlanFile = crate::json::read(json.as_bytes())
+    let file: PlanFile = crate::json::parse_json(json.as_bytes())
         .map_err(|e| problem("", format!("The plan does not fit: {e}.")))?;
-    validate(&file)
+    validate_plan(&file)
 }
 
 /// The fields that every file of fwit has.
 #[derive(Deserialize)]
-struct Head {
+struct FormatHeader {
     format: Option<serde_json::Value>,
     version: Option<serde_json::Value>,
 }
 
 /// The plan in its file form.
-pub fn to_file(plan: &Plan) -> PlanFile {
+pub fn to_plan_file(plan: &Plan) -> PlanFile {
     let (model, think, jitter, rate, arrivals) = match plan.load.model {
-        Model::Closed { think, jitter } => {
+        LoadModel::Closed { think, jitter } => {
             ("closed", Some(think.as_millis()), Some(jitter.as_millis()), None, None)
         }
-        Model::Open { rate_per_s, arrivals } => {
+        LoadModel::Open { rate_per_s, arrivals } => {
             let name = match arrivals {
-                Arrivals::Poisson => "poisson",
-                Arrivals::Constant => "constant",
+                ArrivalDistribution::Poisson => "poisson",
+                ArrivalDistribution::Constant => "constant",
             };
             ("open", None, None, Some(rate_per_s), Some(name.to_string()))
         }
     };
     let file = PlanFile {
-        format: format_name(),
-        version: VERSION,
+        format: plan_format_name(),
+        version: PLAN_FORMAT_VERSION,
         name: plan.name.clone(),
         seed: plan.seed,
-        cluster: ClusterFile {
+        cluster: ClusterSection {
             protocol: plan.cluster.protocol.name().into(),
             nodes: plan
                 .cluster
                 .nodes
                 .iter()
-                .map(|n| NodeFile {
+                .map(|n| NodeEntry {
                     name: n.name.clone(),
                     url: n.url.to_string(),
                     extra_addresses: n.extra_addresses.iter().map(ToString::to_string).collect(),
@@ -83,10 +88,10 @@ pub fn to_file(plan: &Plan) -> PlanFile {
             trusted_origins: plan.cluster.trusted_origins.iter().map(BaseUrl::origin).collect(),
             traceparent: plan.cluster.traceparent,
             sim: plan.cluster.sim.clone(),
-            custom: (plan.cluster.protocol.name() == CUSTOM)
-                .then(|| plan.cluster.protocol.file().clone()),
+            custom: (plan.cluster.protocol.name() == CUSTOM_PROTOCOL)
+                .then(|| plan.cluster.protocol.source_file().clone()),
         },
-        load: LoadFile {
+        load: LoadSection {
             model: model.into(),
             clients: plan.load.clients,
             think_ms: think,
@@ -97,9 +102,14 @@ pub fn to_file(plan: &Plan) -> PlanFile {
             duration_s: plan.load.duration.as_secs(),
             timeout_ms: plan.load.timeout.as_millis(),
             queue_max: Some(plan.load.queue_max)
-                .filter(|queue| model == "open" && *queue != QUEUE_MAX),
+                .filter(|queue| model == "open" && *queue != DEFAULT_QUEUE_CAPACITY),
             failover: Some(plan.load.failover),
-            stages: plan.load.stages.iter().map(|s| StageFile::new(s, model == "open")).collect(),
+            stages: plan
+                .load
+                .stages
+                .iter()
+                .map(|s| StageEntry::from_stage(s, model == "open"))
+                .collect(),
         },
         mix: BTreeMap::from_iter(plan.mix.iter().cloned()),
         keys: plan.keys,
@@ -115,19 +125,19 @@ pub fn to_file(plan: &Plan) -> PlanFile {
 }
 
 /// The plan as indented JSON text.
-pub fn to_json(plan: &Plan) -> String {
+pub fn plan_to_json(plan: &Plan) -> String {
     // Strings, numbers and lists can always be serialized.
-    crate::json::pretty(&to_file(plan))
+    crate::json::to_pretty_string(&to_plan_file(plan))
 }
 
-impl StageFile {
+impl StageEntry {
     /// A stage in its file form.
-    pub fn new(stage: &Stage, open: bool) -> StageFile {
-        StageFile {
+    pub fn from_stage(stage: &LoadStage, open: bool) -> StageEntry {
+        StageEntry {
             duration_s: stage.duration.as_secs(),
             clients: (!open).then_some(stage.target),
             rate_per_s: open.then_some(stage.target),
-            ramp: if stage.ramp == Ramp::Linear { "linear" } else { "step" }.into(),
+            ramp: if stage.ramp == StageRamp::Linear { "linear" } else { "step" }.into(),
         }
     }
 }

@@ -6,21 +6,21 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::Value;
 
-use super::file::{ConditionFile, Decode, ExtractFile, RuleFile};
-use fwit_quantities::sample::Outcome;
+use super::file::{BodyConditionSpec, ResponseRuleSpec, ValueEncoding, ValueExtractorSpec};
+use fwit_quantities::sample::RequestOutcome;
 
 /// A JSON pointer (RFC 6901), as `serde_json` follows it. A step `*` matches all items of a list.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Pointer(String);
+pub struct JsonPointer(String);
 
-impl Pointer {
+impl JsonPointer {
     /// Parses a pointer, which is empty (the whole document) or begins with `/`.
     ///
     /// # Errors
     /// The pointer is invalid. The error is a full sentence.
-    pub fn parse(text: &str) -> Result<Pointer, String> {
+    pub fn parse(text: &str) -> Result<JsonPointer, String> {
         if text.is_empty() || text.starts_with('/') {
-            Ok(Pointer(text.to_string()))
+            Ok(JsonPointer(text.to_string()))
         } else {
             Err(format!("“{text}” is no JSON pointer: write /a/b/0"))
         }
@@ -46,10 +46,10 @@ impl Pointer {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-enum Test {
+enum ConditionTest {
     Present(bool),
     Is(Value),
-    SameAs(Pointer),
+    SameAs(JsonPointer),
     StartsWith(String),
     Contains(String),
     /// Whether the body is empty.
@@ -58,28 +58,28 @@ enum Test {
 
 /// A condition on a body.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Condition {
+pub struct BodyCondition {
     /// The value that is tested. `None`: the whole text.
-    pointer: Option<Pointer>,
-    test: Test,
+    pointer: Option<JsonPointer>,
+    test: ConditionTest,
 }
 
 /// A body, with its JSON after the first use.
 #[derive(Debug)]
-pub struct Body<'a> {
+pub struct ResponseBody<'a> {
     bytes: u64,
     text: Option<&'a str>,
     json: Option<Option<Value>>,
 }
 
-impl<'a> Body<'a> {
+impl<'a> ResponseBody<'a> {
     /// `bytes`: the body's size; `text`: the body's text, if it was read.
-    pub fn new(bytes: u64, text: Option<&'a str>) -> Body<'a> {
-        Body { bytes, text, json: None }
+    pub fn new(bytes: u64, text: Option<&'a str>) -> ResponseBody<'a> {
+        ResponseBody { bytes, text, json: None }
     }
 
     /// The body's text, if it was read.
-    pub fn read(&self) -> Option<&'a str> {
+    pub fn text(&self) -> Option<&'a str> {
         self.text
     }
 
@@ -87,69 +87,69 @@ impl<'a> Body<'a> {
     pub fn json(&mut self) -> Option<&Value> {
         let text = self.text;
         self.json
-            .get_or_insert_with(|| text.and_then(|t| crate::json::read(t.as_bytes()).ok()))
+            .get_or_insert_with(|| text.and_then(|t| crate::json::parse_json(t.as_bytes()).ok()))
             .as_ref()
     }
 }
 
-impl Condition {
+impl BodyCondition {
     /// Compiles a condition from its file form.
     ///
     /// # Errors
     /// It does not have exactly one test, or a pointer is invalid. The error is a full sentence.
-    pub fn compile(file: &ConditionFile) -> Result<Condition, String> {
-        let pointer = file.pointer.as_deref().map(Pointer::parse).transpose()?;
+    pub fn compile(file: &BodyConditionSpec) -> Result<BodyCondition, String> {
+        let pointer = file.pointer.as_deref().map(JsonPointer::parse).transpose()?;
         let mut tests = Vec::new();
-        tests.extend(file.present.map(Test::Present));
-        tests.extend(file.is.clone().map(Test::Is));
+        tests.extend(file.present.map(ConditionTest::Present));
+        tests.extend(file.is.clone().map(ConditionTest::Is));
         if let Some(other) = &file.same_as {
-            tests.push(Test::SameAs(Pointer::parse(other)?));
+            tests.push(ConditionTest::SameAs(JsonPointer::parse(other)?));
         }
-        tests.extend(file.starts_with.clone().map(Test::StartsWith));
-        tests.extend(file.contains.clone().map(Test::Contains));
-        tests.extend(file.empty.map(Test::Empty));
+        tests.extend(file.starts_with.clone().map(ConditionTest::StartsWith));
+        tests.extend(file.contains.clone().map(ConditionTest::Contains));
+        tests.extend(file.empty.map(ConditionTest::Empty));
         let (Some(test), true) = (tests.pop(), tests.is_empty()) else {
             return Err(
                 "needs one test: present, is, same_as, starts_with, contains or empty".into()
             );
         };
         match (&pointer, &test) {
-            (Some(_), Test::Empty(_)) => {
+            (Some(_), ConditionTest::Empty(_)) => {
                 Err("“empty” looks at the whole body: leave out the pointer".into())
             }
-            (None, Test::Present(_) | Test::SameAs(_)) => {
+            (None, ConditionTest::Present(_) | ConditionTest::SameAs(_)) => {
                 Err("“present” and “same_as” need a pointer".into())
             }
-            _ => Ok(Condition { pointer, test }),
+            _ => Ok(BodyCondition { pointer, test }),
         }
     }
 
     /// Whether the condition needs the body's text.
     pub fn needs_text(&self) -> bool {
-        !matches!(self.test, Test::Empty(_))
+        !matches!(self.test, ConditionTest::Empty(_))
     }
 
     /// Whether the condition is met. If the body is not JSON, no condition with a pointer is met.
-    pub fn holds(&self, body: &mut Body) -> bool {
+    pub fn matches(&self, body: &mut ResponseBody) -> bool {
         match &self.pointer {
             None => match (&self.test, body.text) {
-                (Test::Empty(empty), _) => (body.bytes == 0) == *empty,
-                (Test::Is(value), Some(text)) => value.as_str() == Some(text.trim_end()),
-                (Test::StartsWith(start), Some(text)) => text.starts_with(start.as_str()),
-                (Test::Contains(part), Some(text)) => text.contains(part.as_str()),
+                (ConditionTest::Empty(empty), _) => (body.bytes == 0) == *empty,
+                (ConditionTest::Is(value), Some(text)) => value.as_str() == Some(text.trim_end()),
+                (ConditionTest::StartsWith(start), Some(text)) => text.starts_with(start.as_str()),
+                (ConditionTest::Contains(part), Some(text)) => text.contains(part.as_str()),
                 _ => false,
             },
             Some(pointer) => body.json().is_some_and(|json| {
                 let found = pointer.find(json);
                 match (&self.test, found) {
-                    (Test::Present(present), found) => found.is_some() == *present,
-                    (Test::Is(Value::Null), None) => true,
-                    (Test::Is(value), Some(found)) => value == found,
-                    (Test::SameAs(other), Some(found)) => other.find(json) == Some(found),
-                    (Test::StartsWith(start), Some(found)) => {
+                    (ConditionTest::Present(present), found) => found.is_some() == *present,
+                    (ConditionTest::Is(Value::Null), None) => true,
+                    (ConditionTest::Is(value), Some(found)) => value == found,
+                    (ConditionTest::SameAs(other), Some(found)) => other.find(json) == Some(found),
+                    (ConditionTest::StartsWith(start), Some(found)) => {
                         found.as_str().is_some_and(|text| text.starts_with(start.as_str()))
                     }
-                    (Test::Contains(part), Some(found)) => {
+                    (ConditionTest::Contains(part), Some(found)) => {
                         found.as_str().is_some_and(|text| text.contains(part.as_str()))
                     }
                     _ => false,
@@ -159,24 +159,26 @@ impl Condition {
     }
 
     /// Like [`Condition::holds`], but `None` if there is no value at the pointer.
-    pub fn holds_if_present(&self, body: &mut Body) -> Option<bool> {
-        if let (Some(pointer), false) = (&self.pointer, matches!(self.test, Test::Present(_))) {
+    pub fn matches_if_present(&self, body: &mut ResponseBody) -> Option<bool> {
+        if let (Some(pointer), false) =
+            (&self.pointer, matches!(self.test, ConditionTest::Present(_)))
+        {
             let found = pointer.find(body.json()?)?;
             if found.as_str() == Some("") {
                 return None;
             }
         }
-        Some(self.holds(body))
+        Some(self.matches(body))
     }
 }
 
 /// Ranges of statuses, both ends included.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Statuses(Vec<(u16, u16)>);
+struct StatusRanges(Vec<(u16, u16)>);
 
-impl Statuses {
-    fn parse(text: Option<&str>) -> Result<Statuses, String> {
-        let Some(text) = text else { return Ok(Statuses(vec![(100, 999)])) };
+impl StatusRanges {
+    fn parse(text: Option<&str>) -> Result<StatusRanges, String> {
+        let Some(text) = text else { return Ok(StatusRanges(vec![(100, 999)])) };
         let number = |text: &str| {
             text.trim().parse::<u16>().ok().filter(|status| (100..=599).contains(status))
         };
@@ -191,105 +193,113 @@ impl Statuses {
             }
         };
         let ranges: Option<Vec<(u16, u16)>> = text.split(',').map(range).collect();
-        ranges.map(Statuses).ok_or_else(|| {
+        ranges.map(StatusRanges).ok_or_else(|| {
             format!("“{text}” names no statuses: write 200, 2xx, 500-503, or several with commas")
         })
     }
 
-    fn contain(&self, status: u16) -> bool {
+    fn contains(&self, status: u16) -> bool {
         self.0.iter().any(|(from, to)| (*from..=*to).contains(&status))
     }
 }
 
 /// A rule: gives its class to answers that match it.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Rule {
-    statuses: Statuses,
-    when: Option<Condition>,
-    class: Outcome,
+pub struct ResponseRule {
+    statuses: StatusRanges,
+    when: Option<BodyCondition>,
+    class: RequestOutcome,
 }
 
 /// Classes that a rule may give: the outcomes of answers.
-pub const CLASSES: [Outcome; 7] = [
-    Outcome::Ok,
-    Outcome::NotFound,
-    Outcome::Conflict,
-    Outcome::NotLeader,
-    Outcome::RateLimited,
-    Outcome::Rejected,
-    Outcome::Unavailable,
+pub const RULE_OUTCOMES: [RequestOutcome; 7] = [
+    RequestOutcome::Ok,
+    RequestOutcome::NotFound,
+    RequestOutcome::Conflict,
+    RequestOutcome::NotLeader,
+    RequestOutcome::RateLimited,
+    RequestOutcome::Rejected,
+    RequestOutcome::Unavailable,
 ];
 
-impl Rule {
+impl ResponseRule {
     /// Compiles a rule from its file form.
-    pub fn compile(file: &RuleFile) -> Result<Rule, (&'static str, String)> {
-        let statuses = Statuses::parse(file.status.as_deref()).map_err(|e| ("status", e))?;
+    pub fn compile(file: &ResponseRuleSpec) -> Result<ResponseRule, (&'static str, String)> {
+        let statuses = StatusRanges::parse(file.status.as_deref()).map_err(|e| ("status", e))?;
         let when =
-            file.when.as_ref().map(Condition::compile).transpose().map_err(|e| ("when", e))?;
-        let class = CLASSES.into_iter().find(|c| c.name() == file.class).ok_or_else(|| {
-            let known: Vec<&str> = CLASSES.iter().map(|c| c.name()).collect();
-            ("class", format!("“{}” is no class: choose {}", file.class, known.join(", ")))
-        })?;
-        Ok(Rule { statuses, when, class })
+            file.when.as_ref().map(BodyCondition::compile).transpose().map_err(|e| ("when", e))?;
+        let class =
+            RULE_OUTCOMES.into_iter().find(|c| c.name() == file.class).ok_or_else(|| {
+                let known: Vec<&str> = RULE_OUTCOMES.iter().map(|c| c.name()).collect();
+                ("class", format!("“{}” is no class: choose {}", file.class, known.join(", ")))
+            })?;
+        Ok(ResponseRule { statuses, when, class })
     }
 
     /// Whether the rule needs the body's text for answers with this status.
-    pub fn wants_text(&self, status: u16) -> bool {
-        self.statuses.contain(status) && self.when.as_ref().is_some_and(Condition::needs_text)
+    pub fn needs_body_text(&self, status: u16) -> bool {
+        self.statuses.contains(status) && self.when.as_ref().is_some_and(BodyCondition::needs_text)
     }
 
     /// The class, if the answer matches the rule.
-    pub fn judge(&self, status: u16, body: &mut Body) -> Option<Outcome> {
-        (self.statuses.contain(status) && self.when.as_ref().is_none_or(|when| when.holds(body)))
+    pub fn classify(&self, status: u16, body: &mut ResponseBody) -> Option<RequestOutcome> {
+        (self.statuses.contains(status) && self.when.as_ref().is_none_or(|when| when.matches(body)))
             .then_some(self.class)
     }
 }
 
 /// Where a value is in a body, and how it is encoded there.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Extract {
-    pointer: Pointer,
-    decode: Decode,
+pub struct ValueExtractor {
+    pointer: JsonPointer,
+    decode: ValueEncoding,
 }
 
-impl Extract {
+impl ValueExtractor {
     /// Compiles it from its file form.
     ///
     /// # Errors
     /// The pointer is invalid. The error is a full sentence.
-    pub fn compile(file: &ExtractFile) -> Result<Extract, String> {
-        Ok(Extract { pointer: Pointer::parse(&file.pointer)?, decode: file.decode })
+    pub fn compile(file: &ValueExtractorSpec) -> Result<ValueExtractor, String> {
+        Ok(ValueExtractor { pointer: JsonPointer::parse(&file.pointer)?, decode: file.decode })
     }
 
     /// The value at a pointer, without any encoding.
     ///
     /// # Errors
     /// The pointer is invalid. The error is a full sentence.
-    pub fn plain(pointer: &str) -> Result<Extract, String> {
-        Ok(Extract { pointer: Pointer::parse(pointer)?, decode: Decode::Plain })
+    pub fn from_pointer(pointer: &str) -> Result<ValueExtractor, String> {
+        Ok(ValueExtractor { pointer: JsonPointer::parse(pointer)?, decode: ValueEncoding::Plain })
     }
 
     /// Where a text has this value: it is the whole text, or a string in its JSON, plain or in
     /// Base64.
-    pub fn locate(value: &str, text: &str) -> Option<Extract> {
-        let at = |pointer: String, decode| Some(Extract { pointer: Pointer(pointer), decode });
+    pub fn infer_from_example(value: &str, text: &str) -> Option<ValueExtractor> {
+        let extractor = |pointer: String, decode| {
+            Some(ValueExtractor { pointer: JsonPointer(pointer), decode })
+        };
         let encoded = STANDARD.encode(value);
         if text == value {
-            return at(String::new(), Decode::Plain);
+            return extractor(String::new(), ValueEncoding::Plain);
         }
         if text == encoded {
-            return at(String::new(), Decode::Base64);
+            return extractor(String::new(), ValueEncoding::Base64);
         }
-        let json: Value = crate::json::read(text.as_bytes()).ok()?;
-        let mut open = vec![(String::new(), &json)];
-        while let Some((path, json)) = open.pop() {
+        let json: Value = crate::json::parse_json(text.as_bytes()).ok()?;
+        let mut pending = vec![(String::new(), &json)];
+        while let Some((path, json)) = pending.pop() {
             match json {
-                Value::String(found) if found == value => return at(path, Decode::Plain),
-                Value::String(found) if *found == encoded => return at(path, Decode::Base64),
-                Value::Array(list) => {
-                    open.extend(list.iter().enumerate().map(|(i, v)| (format!("{path}/{i}"), v)));
+                Value::String(found) if found == value => {
+                    return extractor(path, ValueEncoding::Plain);
                 }
-                Value::Object(map) => open.extend(map.iter().map(|(key, v)| {
+                Value::String(found) if *found == encoded => {
+                    return extractor(path, ValueEncoding::Base64);
+                }
+                Value::Array(list) => {
+                    pending
+                        .extend(list.iter().enumerate().map(|(i, v)| (format!("{path}/{i}"), v)));
+                }
+                Value::Object(map) => pending.extend(map.iter().map(|(key, v)| {
                     (format!("{path}/{}", key.replace('~', "~0").replace('/', "~1")), v)
                 })),
                 _ => {}
@@ -299,46 +309,50 @@ impl Extract {
     }
 
     /// The value in a body's text.
-    pub fn value_in(&self, text: &str) -> Option<String> {
-        self.text(&mut Body::new(text.len() as u64, Some(text)))
+    pub fn extract_from_text(&self, text: &str) -> Option<String> {
+        self.extract(&mut ResponseBody::new(text.len() as u64, Some(text)))
     }
 
     /// Whether the value is the unchanged body: then every answer has one.
     pub fn is_whole_body(&self) -> bool {
-        self.pointer.0.is_empty() && self.decode == Decode::Plain
+        self.pointer.0.is_empty() && self.decode == ValueEncoding::Plain
     }
 
     /// The decoded text of the value. With an empty pointer, that of the whole body.
-    pub fn text(&self, body: &mut Body) -> Option<String> {
+    pub fn extract(&self, body: &mut ResponseBody) -> Option<String> {
         if self.pointer.0.is_empty() {
-            return self.decoded(body.text?);
+            return self.decode_text(body.text?);
         }
         let found = body.json()?;
         let found = self.pointer.find(found)?;
-        self.of_value(found)
+        self.decode_json_value(found)
     }
 
     /// The decoded texts of all values at the pointer.
-    pub fn texts(&self, body: &mut Body) -> Vec<String> {
+    pub fn extract_all(&self, body: &mut ResponseBody) -> Vec<String> {
         if self.pointer.0.is_empty() {
-            return self.text(body).into_iter().collect();
+            return self.extract(body).into_iter().collect();
         }
         let Some(json) = body.json() else { return Vec::new() };
-        self.pointer.find_all(json).into_iter().filter_map(|found| self.of_value(found)).collect()
+        self.pointer
+            .find_all(json)
+            .into_iter()
+            .filter_map(|found| self.decode_json_value(found))
+            .collect()
     }
 
-    fn of_value(&self, found: &Value) -> Option<String> {
+    fn decode_json_value(&self, found: &Value) -> Option<String> {
         match found {
-            Value::String(text) => self.decoded(text),
+            Value::String(text) => self.decode_text(text),
             // JSON that is not a string is never encoded.
-            other => Some(crate::json::write(other)),
+            other => Some(crate::json::to_compact_string(other)),
         }
     }
 
-    fn decoded(&self, text: &str) -> Option<String> {
+    fn decode_text(&self, text: &str) -> Option<String> {
         match self.decode {
-            Decode::Plain => Some(text.to_string()),
-            Decode::Base64 => String::from_utf8(STANDARD.decode(text).ok()?).ok(),
+            ValueEncoding::Plain => Some(text.to_string()),
+            ValueEncoding::Base64 => String::from_utf8(STANDARD.decode(text).ok()?).ok(),
         }
     }
 }
@@ -348,13 +362,15 @@ mod tests {
     use super::*;
     use serde_json::json;
 
-    fn holds(condition: Value, text: &str) -> bool {
-        let file: ConditionFile = serde_json::from_value(condition).unwrap();
-        Condition::compile(&file).unwrap().holds(&mut Body::new(text.len() as u64, Some(text)))
+    fn condition_matches(condition: Value, text: &str) -> bool {
+        let file: BodyConditionSpec = serde_json::from_value(condition).unwrap();
+        BodyCondition::compile(&file)
+            .unwrap()
+            .matches(&mut ResponseBody::new(text.len() as u64, Some(text)))
     }
 
     #[test]
-    fn conditions_look_at_texts_and_at_json() {
+    fn conditions_match_text_and_json() {
         let body = r#"{"a":[null,"READONLY You"],"id":"7","leader":"7","n":1}"#;
         for (condition, expected) in [
             (json!({ "pointer": "/a/1", "starts_with": "READONLY" }), true),
@@ -368,33 +384,33 @@ mod tests {
             (json!({ "contains": "\"n\":1" }), true),
             (json!({ "empty": true }), false),
         ] {
-            assert_eq!(holds(condition.clone(), body), expected, "{condition}");
+            assert_eq!(condition_matches(condition.clone(), body), expected, "{condition}");
         }
-        assert!(holds(json!({ "is": "true" }), "true\n"));
-        assert!(!holds(json!({ "pointer": "/a", "present": false }), "no JSON"));
-        assert!(holds(json!({ "empty": true }), ""));
+        assert!(condition_matches(json!({ "is": "true" }), "true\n"));
+        assert!(!condition_matches(json!({ "pointer": "/a", "present": false }), "no JSON"));
+        assert!(condition_matches(json!({ "empty": true }), ""));
     }
 
     #[test]
-    fn a_condition_has_one_test() {
-        for (condition, what) in [
+    fn rejects_malformed_conditions() {
+        for (condition, expected) in [
             (json!({}), "one test"),
             (json!({ "empty": true, "contains": "x" }), "one test"),
             (json!({ "present": true }), "need a pointer"),
             (json!({ "pointer": "/a", "empty": true }), "whole body"),
             (json!({ "pointer": "a", "present": true }), "no JSON pointer"),
         ] {
-            let file: ConditionFile = serde_json::from_value(condition).unwrap();
-            let error = Condition::compile(&file).unwrap_err();
-            assert!(error.contains(what), "{error}");
+            let file: BodyConditionSpec = serde_json::from_value(condition).unwrap();
+            let error = BodyCondition::compile(&file).unwrap_err();
+            assert!(error.contains(expected), "{error}");
         }
     }
 
     #[test]
-    fn statuses_are_numbers_hundreds_and_ranges() {
-        let read = |text| Statuses::parse(Some(text));
+    fn parses_status_codes_classes_and_ranges() {
+        let read = |text| StatusRanges::parse(Some(text));
         let some = read("200, 404,5xx,421-423").unwrap();
-        let fit: Vec<u16> = (100..600).filter(|s| some.contain(*s)).collect();
+        let fit: Vec<u16> = (100..600).filter(|s| some.contains(*s)).collect();
         assert_eq!((fit.len(), &fit[..5]), (105, &[200, 404, 421, 422, 423][..]));
         for wrong in ["", "abc", "20", "6xx", "300-200", "99999", "xx"] {
             assert!(read(wrong).is_err(), "{wrong}");
@@ -402,19 +418,27 @@ mod tests {
     }
 
     #[test]
-    fn what_is_extracted_is_decoded() {
-        let extract =
-            |pointer: &str, decode| Extract { pointer: Pointer::parse(pointer).unwrap(), decode };
+    fn decodes_extracted_values() {
+        let extract = |pointer: &str, decode| ValueExtractor {
+            pointer: JsonPointer::parse(pointer).unwrap(),
+            decode,
+        };
         let text = r#"{"kvs":[{"value":"YmFy","n":3},{"value":"!"}],"v":{"a":1}}"#;
-        let mut body = Body::new(0, Some(text));
-        assert_eq!(extract("/kvs/0/value", Decode::Base64).text(&mut body).unwrap(), "bar");
-        assert_eq!(extract("/kvs/1/value", Decode::Base64).text(&mut body), None);
-        assert_eq!(extract("/kvs/0/n", Decode::Plain).text(&mut body).unwrap(), "3");
-        assert_eq!(extract("/v", Decode::Plain).text(&mut body).unwrap(), r#"{"a":1}"#);
-        assert_eq!(extract("/kvs/*/value", Decode::Plain).texts(&mut body), ["YmFy", "!"]);
-        assert_eq!(extract("/kvs/*/value", Decode::Base64).texts(&mut body), ["bar"]);
-        assert_eq!(extract("/v/*", Decode::Plain).texts(&mut body), [""; 0]);
-        let mut raw = Body::new(3, Some("abc"));
-        assert_eq!(extract("", Decode::Plain).text(&mut raw).unwrap(), "abc");
+        let mut body = ResponseBody::new(0, Some(text));
+        assert_eq!(
+            extract("/kvs/0/value", ValueEncoding::Base64).extract(&mut body).unwrap(),
+            "bar"
+        );
+        assert_eq!(extract("/kvs/1/value", ValueEncoding::Base64).extract(&mut body), None);
+        assert_eq!(extract("/kvs/0/n", ValueEncoding::Plain).extract(&mut body).unwrap(), "3");
+        assert_eq!(extract("/v", ValueEncoding::Plain).extract(&mut body).unwrap(), r#"{"a":1}"#);
+        assert_eq!(
+            extract("/kvs/*/value", ValueEncoding::Plain).extract_all(&mut body),
+            ["YmFy", "!"]
+        );
+        assert_eq!(extract("/kvs/*/value", ValueEncoding::Base64).extract_all(&mut body), ["bar"]);
+        assert_eq!(extract("/v/*", ValueEncoding::Plain).extract_all(&mut body), [""; 0]);
+        let mut raw = ResponseBody::new(3, Some("abc"));
+        assert_eq!(extract("", ValueEncoding::Plain).extract(&mut raw).unwrap(), "abc");
     }
 }

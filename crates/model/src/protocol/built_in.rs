@@ -2,18 +2,18 @@
 
 use std::sync::{Arc, OnceLock};
 
-use super::{Protocol, SIMULATED, read};
+use super::{Protocol, SIMULATED_PROTOCOL, parse_protocol};
 
-macro_rules! files {
+macro_rules! embed_protocol_files {
     ($($name:literal),+) => {
         /// Names of the built-in protocols, in the order of the form.
-        pub const BUILT_IN: &[&str] = &[$($name),+];
+        pub const BUILT_IN_PROTOCOLS: &[&str] = &[$($name),+];
         static FILES: &[(&str, &str)] =
             &[$(($name, include_str!(concat!("files/", $name, ".json")))),+];
     };
 }
 
-files!(
+embed_protocol_files!(
     "insi",
     "etcd",
     "redis-webdis",
@@ -35,16 +35,16 @@ files!(
 
 /// The built-in protocol with this name, or that of the simulated cluster. It is compiled on first
 /// use.
-pub fn built_in(name: &str) -> Option<Arc<Protocol>> {
+pub fn built_in_protocol(name: &str) -> Option<Arc<Protocol>> {
     static COMPILED: [OnceLock<Option<Arc<Protocol>>>; FILES.len() + 1] =
         [const { OnceLock::new() }; FILES.len() + 1];
-    let (place, text) = if name == SIMULATED {
+    let (index, text) = if name == SIMULATED_PROTOCOL {
         (FILES.len(), FILES.first()?.1)
     } else {
-        let place = FILES.iter().position(|(known, _)| *known == name)?;
-        (place, FILES.get(place)?.1)
+        let index = FILES.iter().position(|(known, _)| *known == name)?;
+        (index, FILES.get(index)?.1)
     };
-    COMPILED.get(place)?.get_or_init(|| read(name, text).ok().map(Arc::new)).clone()
+    COMPILED.get(index)?.get_or_init(|| parse_protocol(name, text).ok().map(Arc::new)).clone()
 }
 
 #[cfg(test)]

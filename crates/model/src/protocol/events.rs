@@ -1,131 +1,155 @@
 //! Receives a protocol's events: how to listen, and how to resume after an interruption.
 
-use super::answers::{Body, Extract};
-use super::template::{Filling, Template};
-use super::words::{HeaderSet, Published, Stream, StreamKind};
+use super::answers::{ResponseBody, ValueExtractor};
+use super::template::{TemplateValues, TextTemplate};
+use super::words::{EventStreamKind, EventSubscription, HeaderSet, PublishedEvent};
 
 /// How to listen to events.
 #[derive(Clone, Debug)]
-pub(super) struct Events {
-    pub(super) kind: StreamKind,
+pub(super) struct EventStreamConfig {
+    pub(super) kind: EventStreamKind,
     pub(super) headers: HeaderSet,
-    pub(super) path: Template,
-    pub(super) path_with_key: Template,
-    pub(super) send: Template,
-    pub(super) event: Extract,
-    pub(super) resume: Option<Resume>,
+    pub(super) path: TextTemplate,
+    pub(super) path_with_key: TextTemplate,
+    pub(super) send: TextTemplate,
+    pub(super) event: ValueExtractor,
+    pub(super) resume: Option<ResumeConfig>,
 }
 
 /// How to resume listening.
 #[derive(Clone, Debug)]
-pub(super) struct Resume {
+pub(super) struct ResumeConfig {
     /// Where messages have the position. `None` if the stream has it outside its messages.
-    pub(super) position: Option<Extract>,
+    pub(super) position: Option<ValueExtractor>,
     pub(super) header: String,
-    pub(super) begins: Option<Extract>,
-    pub(super) send: Option<Template>,
-    pub(super) path: Option<Template>,
+    pub(super) initial_position: Option<ValueExtractor>,
+    pub(super) send: Option<TextTemplate>,
+    pub(super) path: Option<TextTemplate>,
 }
 
 /// The position up to which an event stream was received: a whole number, or any text from a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Position(String);
+pub struct StreamPosition(String);
 
-impl Position {
+impl StreamPosition {
     /// Returns `None` if the text is empty, or can't be sent in a header.
-    pub fn new(text: &str) -> Option<Position> {
-        let fits = |c: char| !c.is_control() && u32::from(c) <= 0xff;
-        (!text.is_empty() && text.chars().all(fits)).then(|| Position(text.to_string()))
+    pub fn new(text: &str) -> Option<StreamPosition> {
+        let is_header_char = |c: char| !c.is_control() && u32::from(c) <= 0xff;
+        (!text.is_empty() && text.chars().all(is_header_char))
+            .then(|| StreamPosition(text.to_string()))
     }
 
-    fn number(&self) -> Option<u64> {
+    fn as_number(&self) -> Option<u64> {
         self.0.parse().ok()
     }
 
     /// The position after this one, if it is a whole number. Otherwise empty.
-    fn next(&self) -> String {
-        self.number().map(|n| n.saturating_add(1).to_string()).unwrap_or_default()
+    fn successor_text(&self) -> String {
+        self.as_number().map(|n| n.saturating_add(1).to_string()).unwrap_or_default()
     }
 }
 
-impl Events {
+impl EventStreamConfig {
     /// The position from which to resume after this message, if the protocol has positions. If
     /// positions are whole numbers, the highest one seen is used. With long polling the last one is
     /// used, because a node may start counting again.
-    pub(super) fn position(&self, before: Option<Position>, message: &str) -> Option<Position> {
-        let Some(resume) = &self.resume else { return before };
-        let Some(position) = &resume.position else { return before };
-        let body = &mut Body::new(message.len() as u64, Some(message));
-        let positions: Vec<Position> =
-            position.texts(body).iter().filter_map(|text| Position::new(text)).collect();
-        let begins = |body: &mut Body| Position::new(&resume.begins.as_ref()?.text(body)?);
-        let newest = |a: Position, b: Position| match (a.number(), b.number()) {
+    pub(super) fn next_resume_position(
+        &self,
+        previous: Option<StreamPosition>,
+        message: &str,
+    ) -> Option<StreamPosition> {
+        let Some(resume) = &self.resume else { return previous };
+        let Some(position) = &resume.position else { return previous };
+        let body = &mut ResponseBody::new(message.len() as u64, Some(message));
+        let positions: Vec<StreamPosition> = position
+            .extract_all(body)
+            .iter()
+            .filter_map(|text| StreamPosition::new(text))
+            .collect();
+        let begins = |body: &mut ResponseBody| {
+            StreamPosition::new(&resume.initial_position.as_ref()?.extract(body)?)
+        };
+        let newest = |a: StreamPosition, b: StreamPosition| match (a.as_number(), b.as_number()) {
             (Some(old), Some(new)) if new < old => a,
             _ => b,
         };
         let last = positions.into_iter().reduce(newest);
-        match (before, last) {
-            (Some(before), Some(last)) if self.kind != StreamKind::Poll => {
-                Some(newest(before, last))
+        match (previous, last) {
+            (Some(previous), Some(last)) if self.kind != EventStreamKind::Poll => {
+                Some(newest(previous, last))
             }
             (_, Some(last)) => Some(last),
-            (Some(before), None) => Some(before),
+            (Some(previous), None) => Some(previous),
             (None, None) => begins(body),
         }
     }
 
     /// Whether the stream has positions outside its messages.
-    pub(super) fn told_beside(&self) -> bool {
+    pub(super) fn has_out_of_band_position(&self) -> bool {
         self.resume.as_ref().is_some_and(|resume| resume.position.is_none())
     }
 
     /// How to listen to a topic's events from a position on.
-    pub(super) fn stream_after(&self, topic: &str, key: Option<&str>, at: &Position) -> Stream {
-        let mut stream = self.stream(topic, key);
+    pub(super) fn resumed_subscription(
+        &self,
+        topic: &str,
+        key: Option<&str>,
+        position: &StreamPosition,
+    ) -> EventSubscription {
+        let mut stream = self.subscription(topic, key);
         let Some(resume) = self.resume.as_ref() else { return stream };
-        let next = at.next();
-        let filling = Filling {
+        let next = position.successor_text();
+        let values = TemplateValues {
             key: topic,
             version: &next,
-            position: &at.0,
+            position: &position.0,
             api_key: key.unwrap_or_default(),
-            ..Filling::default()
+            ..TemplateValues::default()
         };
         if let Some(path) = &resume.path {
-            stream.path = self.with_key(path, &filling, key);
-        } else if self.kind == StreamKind::Sse {
-            stream.last_event_id.clone_from(&at.0);
+            stream.path = self.render_path_with_api_key(path, &values, key);
+        } else if self.kind == EventStreamKind::Sse {
+            stream.last_event_id.clone_from(&position.0);
         }
         if let Some(send) = &resume.send {
-            stream.send = send.fill(&filling).into_owned();
+            stream.send = send.render(&values).into_owned();
         }
         stream
     }
 
     /// How to listen to a topic's events.
-    pub(super) fn stream(&self, topic: &str, key: Option<&str>) -> Stream {
-        let filling =
-            Filling { key: topic, api_key: key.unwrap_or_default(), ..Filling::default() };
-        Stream {
+    pub(super) fn subscription(&self, topic: &str, key: Option<&str>) -> EventSubscription {
+        let values = TemplateValues {
+            key: topic,
+            api_key: key.unwrap_or_default(),
+            ..TemplateValues::default()
+        };
+        EventSubscription {
             kind: self.kind,
-            path: self.with_key(&self.path, &filling, key),
+            path: self.render_path_with_api_key(&self.path, &values, key),
             headers: self.headers.clone(),
-            send: self.send.fill(&filling).into_owned(),
+            send: self.send.render(&values).into_owned(),
             position_header: self.resume.as_ref().map(|r| r.header.clone()).unwrap_or_default(),
             last_event_id: String::new(),
         }
     }
 
     /// The events sent by fwit in a message of the stream.
-    pub(super) fn published(&self, message: &str) -> Vec<Published> {
-        let texts = self.event.texts(&mut Body::new(message.len() as u64, Some(message)));
-        texts.iter().filter_map(|text| crate::json::read(text.as_bytes()).ok()).collect()
+    pub(super) fn extract_published_events(&self, message: &str) -> Vec<PublishedEvent> {
+        let texts =
+            self.event.extract_all(&mut ResponseBody::new(message.len() as u64, Some(message)));
+        texts.iter().filter_map(|text| crate::json::parse_json(text.as_bytes()).ok()).collect()
     }
 
-    fn with_key(&self, path: &Template, filling: &Filling, key: Option<&str>) -> String {
-        let mut path = path.fill(filling).into_owned();
+    fn render_path_with_api_key(
+        &self,
+        path: &TextTemplate,
+        values: &TemplateValues,
+        key: Option<&str>,
+    ) -> String {
+        let mut path = path.render(values).into_owned();
         if key.is_some() {
-            path.push_str(&self.path_with_key.fill(filling));
+            path.push_str(&self.path_with_key.render(values));
         }
         path
     }

@@ -7,20 +7,20 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::words::{Kind, Method, Pool, StreamKind};
+use super::words::{EventStreamKind, HttpMethod, KeyPool, OperationKind};
 
 /// The newest version of the form.
-pub const VERSION: u32 = 1;
+pub const PROTOCOL_FORMAT_VERSION: u32 = 1;
 
 /// A protocol as its file has it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ProtocolFile {
     /// Always `fwit-dialect`.
-    #[serde(default = "format_name")]
+    #[serde(default = "protocol_format_name")]
     pub format: String,
     /// Version of the form.
-    #[serde(default = "version")]
+    #[serde(default = "default_version")]
     pub version: u32,
     /// Its name, as shown to users.
     pub title: String,
@@ -34,39 +34,39 @@ pub struct ProtocolFile {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub headers: BTreeMap<String, String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub auth: Option<AuthFile>,
+    pub auth: Option<AuthSpec>,
     /// A query parameter that the nodes ignore.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub spare_parameter: Option<String>,
-    pub operations: Vec<OperationFile>,
+    pub operations: Vec<OperationSpec>,
     /// Rules that apply to all operations, after their own.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub answers: Vec<RuleFile>,
+    pub answers: Vec<ResponseRuleSpec>,
     /// Where an answer of the class `not_leader` has the leader's address.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub hint: Option<HintFile>,
+    pub hint: Option<LeaderHintSpec>,
     /// The header with the request's ID in an answer; `X-Request-Id` if left out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub request_id: Option<String>,
     /// How to find the leader; left out if the protocol has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub leader: Option<LeaderFile>,
+    pub leader: Option<LeaderDiscoverySpec>,
     /// How to listen to events.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub events: Option<EventsFile>,
+    pub events: Option<EventStreamSpec>,
     /// Where nodes report their metrics.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub vitals: Option<VitalsFile>,
+    pub vitals: Option<ServerMetricsSpec>,
     /// Faults that can be caused at a node, to see how the cluster reacts.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub faults: Vec<FaultFile>,
+    pub faults: Vec<FaultSpec>,
 }
 
 /// A Prometheus endpoint, and the names of its metrics. Names that are left out are those of
 /// Prometheus's own process collector.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct VitalsFile {
+pub struct ServerMetricsSpec {
     /// Path and query.
     pub path: String,
     /// A counter of CPU seconds.
@@ -86,7 +86,7 @@ pub struct VitalsFile {
 /// A fault that can be caused.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct FaultFile {
+pub struct FaultSpec {
     pub name: String,
     /// The request goes to the current leader.
     #[serde(default, skip_serializing_if = "is_false")]
@@ -95,16 +95,16 @@ pub struct FaultFile {
     #[serde(default, skip_serializing_if = "is_false")]
     pub unanswered: bool,
     /// Sent to the node. `${target}` is the ID of another node.
-    pub request: RequestFile,
+    pub request: RequestSpec,
     /// Undoes the fault.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub undo: Option<RequestFile>,
+    pub undo: Option<RequestSpec>,
 }
 
 /// How the API key is sent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct AuthFile {
+pub struct AuthSpec {
     /// Name of the header.
     pub header: String,
     /// Text before the key: `Bearer `.
@@ -117,19 +117,19 @@ pub struct AuthFile {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct OperationFile {
+pub struct OperationSpec {
     pub name: String,
-    pub kind: Kind,
-    pub key: KeyFile,
+    pub kind: OperationKind,
+    pub key: KeySelectionSpec,
     /// The pool of keys that it uses.
-    #[serde(default = "values", skip_serializing_if = "is_values")]
-    pub pool: Pool,
-    pub request: RequestFile,
+    #[serde(default = "default_pool", skip_serializing_if = "is_default_pool")]
+    pub pool: KeyPool,
+    pub request: RequestSpec,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub answers: Vec<RuleFile>,
+    pub answers: Vec<ResponseRuleSpec>,
     /// Where a successful answer has the value.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub value: Option<ExtractFile>,
+    pub value: Option<ValueExtractorSpec>,
     /// Whether a read returns the newest value at every node.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub linearizable: bool,
@@ -141,7 +141,7 @@ pub struct OperationFile {
 /// The key that an operation uses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum KeyFile {
+pub enum KeySelectionSpec {
     Any,
     Known,
     Forget,
@@ -152,8 +152,8 @@ pub enum KeyFile {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct RequestFile {
-    pub method: Method,
+pub struct RequestSpec {
+    pub method: HttpMethod,
     /// Path and query.
     pub path: String,
     /// A text, or JSON, which is sent as text.
@@ -169,13 +169,13 @@ pub struct RequestFile {
 /// A rule: gives its class to answers that match it. The first rule that matches is used.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct RuleFile {
+pub struct ResponseRuleSpec {
     /// `200`, `2xx`, `500-503`, several with commas; left out for all statuses.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub status: Option<String>,
     /// A condition that the body must meet.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub when: Option<ConditionFile>,
+    pub when: Option<BodyConditionSpec>,
     /// The class: `ok`, `not_found`, `conflict`, …
     pub class: String,
 }
@@ -183,7 +183,7 @@ pub struct RuleFile {
 /// A condition on a body: on its whole text, or on the value at a pointer in its JSON.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
-pub struct ConditionFile {
+pub struct BodyConditionSpec {
     /// A JSON pointer (RFC 6901).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pointer: Option<String>,
@@ -207,19 +207,19 @@ pub struct ConditionFile {
 /// Where a value is in an answer.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct ExtractFile {
+pub struct ValueExtractorSpec {
     /// A JSON pointer; empty for the body's whole text.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub pointer: String,
     /// How the value is encoded.
-    #[serde(default, skip_serializing_if = "is_plain")]
-    pub decode: Decode,
+    #[serde(default, skip_serializing_if = "is_plain_encoding")]
+    pub decode: ValueEncoding,
 }
 
 /// How a text is encoded in an answer.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Decode {
+pub enum ValueEncoding {
     /// Not encoded. JSON that is not a string is returned as JSON text.
     #[default]
     Plain,
@@ -229,7 +229,7 @@ pub enum Decode {
 /// Where an answer has the leader's address: in one of the two.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct HintFile {
+pub struct LeaderHintSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pointer: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -239,18 +239,18 @@ pub struct HintFile {
 /// How a node reports the leader.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct LeaderFile {
+pub struct LeaderDiscoverySpec {
     /// The request for a node's status.
-    pub request: RequestFile,
+    pub request: RequestSpec,
     /// A condition that only answers of this system meet.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub recognized: Option<ConditionFile>,
+    pub recognized: Option<BodyConditionSpec>,
     /// A pointer to the node's own name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name_at: Option<String>,
     /// A condition that the answer of the leader meets.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub leads: Option<ConditionFile>,
+    pub leads: Option<BodyConditionSpec>,
     /// A pointer to the leader's URL.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub url_at: Option<String>,
@@ -265,14 +265,14 @@ pub struct LeaderFile {
     pub term_at: Option<String>,
     /// A request that followers redirect to the leader, and that changes nothing.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub redirected: Option<RequestFile>,
+    pub redirected: Option<RequestSpec>,
 }
 
 /// How to listen to events.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct EventsFile {
-    pub stream: StreamKind,
+pub struct EventStreamSpec {
+    pub stream: EventStreamKind,
     /// Path and query; `${key}` is the topic.
     pub path: String,
     /// Added to the path if there is an API key, because a WebSocket can't send it in a header.
@@ -282,17 +282,17 @@ pub struct EventsFile {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub send: Option<Value>,
     /// Where a message has the event's JSON. `*` in the pointer matches all items of a list.
-    pub event: ExtractFile,
+    pub event: ValueExtractorSpec,
     /// How to get missed events after an interruption.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub resume: Option<ResumeFile>,
+    pub resume: Option<StreamResumeSpec>,
 }
 
 /// How to resume listening after an interruption. `${position}` is the last position seen, and
 /// `${version}` the one after it, if positions are whole numbers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct ResumeFile {
+pub struct StreamResumeSpec {
     /// A pointer to the positions of the events in a message. Left out if the stream has them
     /// outside its messages: server-sent events in their `id`, long polling in `position_header`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -312,22 +312,22 @@ pub struct ResumeFile {
     pub path: Option<String>,
 }
 
-pub(super) fn format_name() -> String {
+pub(super) fn protocol_format_name() -> String {
     "fwit-dialect".into()
 }
-fn version() -> u32 {
-    VERSION
+fn default_version() -> u32 {
+    PROTOCOL_FORMAT_VERSION
 }
-fn values() -> Pool {
-    Pool::Values
-}
-#[allow(clippy::trivially_copy_pass_by_ref, reason = "as serde calls it")]
-fn is_values(pool: &Pool) -> bool {
-    *pool == Pool::Values
+fn default_pool() -> KeyPool {
+    KeyPool::Values
 }
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "as serde calls it")]
-fn is_plain(decode: &Decode) -> bool {
-    *decode == Decode::Plain
+fn is_default_pool(pool: &KeyPool) -> bool {
+    *pool == KeyPool::Values
+}
+#[allow(clippy::trivially_copy_pass_by_ref, reason = "as serde calls it")]
+fn is_plain_encoding(decode: &ValueEncoding) -> bool {
+    *decode == ValueEncoding::Plain
 }
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "as serde calls it")]
 fn is_false(flag: &bool) -> bool {

@@ -2,7 +2,7 @@
 
 /// Headers that a browser does not let pages set (Fetch standard: forbidden request-headers), in
 /// addition to those that begin with `proxy-` and `sec-`.
-const FORBIDDEN: [&str; 21] = [
+const FORBIDDEN_HEADERS: [&str; 21] = [
     "accept-charset",
     "accept-encoding",
     "access-control-request-headers",
@@ -27,26 +27,26 @@ const FORBIDDEN: [&str; 21] = [
 ];
 
 /// Whether a browser forbids pages to set this header. `name` is in lower case.
-pub fn is_forbidden(name: &str) -> bool {
-    FORBIDDEN.contains(&name) || name.starts_with("proxy-") || name.starts_with("sec-")
+pub fn is_forbidden_header(name: &str) -> bool {
+    FORBIDDEN_HEADERS.contains(&name) || name.starts_with("proxy-") || name.starts_with("sec-")
 }
 
 /// The problems of a header, one sentence each: whether it is valid in HTTP, and whether a browser
 /// lets a page set it.
 pub fn header_problems(name: &str, value: &str) -> Vec<String> {
-    let mut found = Vec::new();
+    let mut problems = Vec::new();
     let token = |b: u8| b.is_ascii_alphanumeric() || b"!#$%&'*+-.^_`|~".contains(&b);
     if name.is_empty() || !name.bytes().all(token) {
-        found.push(format!("“{name}” is no name of a header"));
+        problems.push(format!("“{name}” is no name of a header"));
     }
     if value.chars().any(|c| c.is_control() || u32::from(c) > 0xff) {
-        found.push("holds what a header can't: a line break, or a letter beyond Latin-1".into());
+        problems.push("holds what a header can't: a line break, or a letter beyond Latin-1".into());
     }
     let lower = name.to_ascii_lowercase();
-    if is_forbidden(&lower) {
-        found.push(format!("a browser lets no page set “{name}”"));
+    if is_forbidden_header(&lower) {
+        problems.push(format!("a browser lets no page set “{name}”"));
     }
-    found
+    problems
 }
 
 #[cfg(test)]
@@ -54,7 +54,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn headers_that_can_not_be_sent_are_named() {
+    fn reports_invalid_and_forbidden_headers() {
         assert_eq!(header_problems("X-Consul-Token", "a b"), [""; 0]);
         for (name, value, expected) in [
             ("", "a", "no name"),

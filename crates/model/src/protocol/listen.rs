@@ -1,60 +1,71 @@
 //! Compiles how to listen to a protocol's events.
 
-use super::answers::{Extract, Pointer};
-use super::compile::Compiler;
-use super::events::{Events, Resume};
-use super::file::{Decode, EventsFile, ExtractFile, ResumeFile};
-use super::template::{Encoder, Template, Variable};
-use super::words::StreamKind;
+use super::answers::{JsonPointer, ValueExtractor};
+use super::compile::ProtocolCompiler;
+use super::events::{EventStreamConfig, ResumeConfig};
+use super::file::{EventStreamSpec, StreamResumeSpec, ValueEncoding, ValueExtractorSpec};
+use super::template::{PlaceholderEncoding, TemplateVariable, TextTemplate};
+use super::words::EventStreamKind;
 
-impl Compiler {
-    pub(super) fn events(&mut self, file: &EventsFile) -> Option<Events> {
-        let path = self.path("events.path", &file.path);
-        let with_key = Template::parse(&file.path_with_key, Encoder::Url);
-        let path_with_key = self.take("events.path_with_key", with_key);
-        let (send, _) = self.body("events.send", file.send.as_ref());
-        if file.stream == StreamKind::Sse && file.send.is_some() {
-            self.add("events.send", "server-sent events are asked for by GET: leave it out");
+impl ProtocolCompiler {
+    pub(super) fn compile_event_stream(
+        &mut self,
+        file: &EventStreamSpec,
+    ) -> Option<EventStreamConfig> {
+        let path = self.compile_path("events.path", &file.path);
+        let with_key = TextTemplate::parse(&file.path_with_key, PlaceholderEncoding::Url);
+        let path_with_key = self.ok_or_report("events.path_with_key", with_key);
+        let (send, _) = self.compile_body("events.send", file.send.as_ref());
+        if file.stream == EventStreamKind::Sse && file.send.is_some() {
+            self.add_problem(
+                "events.send",
+                "server-sent events are asked for by GET: leave it out",
+            );
         }
-        let pointer = self.take("events.event.pointer", Pointer::parse(&file.event.pointer));
+        let pointer =
+            self.ok_or_report("events.event.pointer", JsonPointer::parse(&file.event.pointer));
         let headers = self.common_headers();
-        let resume = file.resume.as_ref().map(|resume| self.resume(file, resume));
-        Some(Events {
+        let resume = file.resume.as_ref().map(|resume| self.compile_resume(file, resume));
+        Some(EventStreamConfig {
             resume,
             kind: file.stream,
             headers,
             path: path?,
             path_with_key: path_with_key?,
             send: send?,
-            event: pointer.and_then(|_| Extract::compile(&file.event).ok())?,
+            event: pointer.and_then(|_| ValueExtractor::compile(&file.event).ok())?,
         })
     }
 
-    fn resume(&mut self, file: &EventsFile, resume: &ResumeFile) -> Resume {
+    fn compile_resume(
+        &mut self,
+        file: &EventStreamSpec,
+        resume: &StreamResumeSpec,
+    ) -> ResumeConfig {
         let kind = file.stream;
-        let poll = kind == StreamKind::Poll;
+        let poll = kind == EventStreamKind::Poll;
         if resume.send.is_some() && file.send.is_none() {
-            self.add("events.resume.send", "is sent instead of “send”: write that too");
+            self.add_problem("events.resume.send", "is sent instead of “send”: write that too");
         }
-        if resume.send.is_none() && resume.path.is_none() && kind != StreamKind::Sse {
+        if resume.send.is_none() && resume.path.is_none() && kind != EventStreamKind::Sse {
             let text = "needs a “path” or a “send” that says where to go on";
-            self.add("events.resume", text);
+            self.add_problem("events.resume", text);
         }
         match (&resume.position_at, &resume.position_header) {
-            (None, None) if kind != StreamKind::Sse => {
+            (None, None) if kind != EventStreamKind::Sse => {
                 let more = if poll { " or “position_header”" } else { "" };
                 let text = format!("needs “position_at”{more}: where an event's position is");
-                self.add("events.resume", text);
+                self.add_problem("events.resume", text);
             }
             (Some(_), Some(_)) => {
-                self.add(
+                self.add_problem(
                     "events.resume.position_header",
                     "can't be used with “position_at”: choose one",
                 );
             }
             (None, Some(_)) if !poll => {
                 let text = "is of a “poll” only: other streams send no headers with each event";
-                self.add("events.resume.position_header", text);
+                self.add_problem("events.resume.position_header", text);
             }
             _ => {}
         }
@@ -64,92 +75,105 @@ impl Compiler {
         }
         // As with events, `*` matches all items of a list.
         let position = resume.position_at.as_ref().and_then(|at| {
-            let extract = ExtractFile { pointer: at.clone(), decode: Decode::Plain };
-            self.take("events.resume.position_at", Extract::compile(&extract))
+            let extract = ValueExtractorSpec { pointer: at.clone(), decode: ValueEncoding::Plain };
+            self.ok_or_report("events.resume.position_at", ValueExtractor::compile(&extract))
         });
-        let begins = self.at_pointer("events.resume.begins_at", resume.begins_at.as_ref());
+        let begins =
+            self.compile_pointer_extractor("events.resume.begins_at", resume.begins_at.as_ref());
         let send = resume.send.as_ref();
-        let send = send.and_then(|send| self.body("events.resume.send", Some(send)).0);
+        let send = send.and_then(|send| self.compile_body("events.resume.send", Some(send)).0);
         let path = resume.path.as_ref();
-        let path = path.and_then(|path| self.path("events.resume.path", path));
-        Resume { position, header, begins, send, path }
+        let path = path.and_then(|path| self.compile_path("events.resume.path", path));
+        ResumeConfig { position, header, initial_position: begins, send, path }
     }
 
     /// Only `events.resume` may use `${position}`.
-    pub(super) fn check_position(&mut self, at: &str, template: &Template) {
-        if template.uses(Variable::Position) && !at.starts_with("events.resume.") {
-            self.add(at, "${position} is for “resume” of events only");
+    pub(super) fn check_position_placeholder(&mut self, field_path: &str, template: &TextTemplate) {
+        if template.uses_variable(TemplateVariable::Position)
+            && !field_path.starts_with("events.resume.")
+        {
+            self.add_problem(field_path, "${position} is for “resume” of events only");
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::{Position, Protocol, read};
+    use super::super::{Protocol, StreamPosition, parse_protocol};
     use serde_json::{Value, json};
 
-    fn protocol(events: &Value) -> Result<Protocol, Vec<String>> {
+    fn protocol_with_events(events: &Value) -> Result<Protocol, Vec<String>> {
         let file = json!({
             "title": "x",
             "operations": [{ "name": "say", "kind": "publish", "key": "topic",
                 "request": { "method": "POST", "path": "/say/${key}", "body": "${value}" } }],
             "events": events,
         });
-        read("custom", &file.to_string()).map_err(|list| {
+        parse_protocol("custom", &file.to_string()).map_err(|list| {
             list.into_iter().map(|(field, text)| format!("{field}: {text}")).collect()
         })
     }
 
-    fn at(text: &str) -> Position {
-        Position::new(text).unwrap()
+    fn stream_position(text: &str) -> StreamPosition {
+        StreamPosition::new(text).unwrap()
     }
 
     #[test]
-    fn server_sent_events_go_on_after_their_last_id() {
+    fn server_sent_events_resume_after_last_id() {
         let events = json!({ "stream": "sse", "path": "/hear/${key}", "event": { "pointer": "" },
             "resume": {} });
-        let protocol = protocol(&events).unwrap();
+        let protocol = protocol_with_events(&events).unwrap();
         // The stream has positions outside its messages, so a message has none.
-        assert_eq!(protocol.position(Some(at("7-1")), "{\"id\":9}"), Some(at("7-1")));
-        let after = protocol.stream_after("t", None, &at("7-1")).unwrap();
+        assert_eq!(
+            protocol.next_resume_position(Some(stream_position("7-1")), "{\"id\":9}"),
+            Some(stream_position("7-1"))
+        );
+        let after = protocol.resumed_subscription("t", None, &stream_position("7-1")).unwrap();
         assert_eq!((after.path.as_str(), after.last_event_id.as_str()), ("/hear/t", "7-1"));
-        assert_eq!(protocol.stream("t", None).unwrap().last_event_id, "");
-        assert!(Position::new("").is_none() && Position::new("a\nb").is_none());
+        assert_eq!(protocol.subscription("t", None).unwrap().last_event_id, "");
+        assert!(StreamPosition::new("").is_none() && StreamPosition::new("a\nb").is_none());
     }
 
     #[test]
-    fn a_poll_goes_on_where_the_last_answer_was() {
+    fn long_poll_resumes_from_last_response() {
         let events = json!({ "stream": "poll", "path": "/hear/${key}", "path_with_key": "&k=${api_key}",
             "event": { "pointer": "/items/*" },
             "resume": { "position_at": "/index",
                 "path": "/hear/${key}?index=${position}&from=${version}" } });
-        let protocol = protocol(&events).unwrap();
-        let position_after =
-            |before: Option<&str>, message| protocol.position(before.map(at), message);
-        assert_eq!(position_after(None, r#"{"index": 12, "items": []}"#), Some(at("12")));
+        let protocol = protocol_with_events(&events).unwrap();
+        let position_after = |before: Option<&str>, message| {
+            protocol.next_resume_position(before.map(stream_position), message)
+        };
+        assert_eq!(
+            position_after(None, r#"{"index": 12, "items": []}"#),
+            Some(stream_position("12"))
+        );
         // If a node starts counting again, its position is used.
-        assert_eq!(position_after(Some("12"), r#"{"index": 3}"#), Some(at("3")));
-        assert_eq!(position_after(Some("12"), "no JSON"), Some(at("12")));
-        let after = protocol.stream_after("t", Some("s3"), &at("12")).unwrap();
+        assert_eq!(position_after(Some("12"), r#"{"index": 3}"#), Some(stream_position("3")));
+        assert_eq!(position_after(Some("12"), "no JSON"), Some(stream_position("12")));
+        let after = protocol.resumed_subscription("t", Some("s3"), &stream_position("12")).unwrap();
         assert_eq!(after.path, "/hear/t?index=12&from=13&k=s3");
         assert!(after.send.is_empty() && after.last_event_id.is_empty());
     }
 
     #[test]
-    fn a_header_may_tell_the_position() {
+    fn position_may_come_from_a_header() {
         let events = json!({ "stream": "poll", "path": "/v1/kv/${key}", "event": { "pointer": "/0" },
             "resume": { "position_header": "X-Consul-Index", "path": "/v1/kv/${key}?index=${position}" } });
-        let protocol = protocol(&events).unwrap();
-        assert_eq!(protocol.stream("t", None).unwrap().position_header, "X-Consul-Index");
-        assert_eq!(protocol.stream_after("t", None, &at("5")).unwrap().path, "/v1/kv/t?index=5");
+        let protocol = protocol_with_events(&events).unwrap();
+        assert_eq!(protocol.subscription("t", None).unwrap().position_header, "X-Consul-Index");
+        assert_eq!(
+            protocol.resumed_subscription("t", None, &stream_position("5")).unwrap().path,
+            "/v1/kv/t?index=5"
+        );
     }
 
     #[test]
-    fn what_can_not_go_on_is_named() {
+    fn reports_invalid_resume_settings() {
         let with = |kind: &str, resume: Value| {
             let events = json!({ "stream": kind, "path": "/hear?at=${key}",
                 "event": { "pointer": "" }, "resume": resume });
-            protocol(&events).unwrap_err().join("; ")
+            protocol_with_events(&events).unwrap_err().join("; ")
         };
         for (kind, resume, expected) in [
             ("poll", json!({ "position_at": "/i" }), "needs a “path” or a “send”"),
@@ -169,7 +193,7 @@ mod tests {
         }
         let events = json!({ "stream": "poll", "path": "/a?at=${position}",
             "event": { "pointer": "" } });
-        let found = protocol(&events).unwrap_err().join("; ");
+        let found = protocol_with_events(&events).unwrap_err().join("; ");
         assert!(found.contains("events.path: ${position} is for “resume”"), "{found}");
     }
 }

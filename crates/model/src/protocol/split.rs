@@ -1,16 +1,16 @@
 //! Splits an event stream, which arrives in pieces, into messages: JSON values one after another,
 //! server-sent events, or one answer of a long poll.
 
-use super::words::StreamKind;
+use super::words::EventStreamKind;
 
 /// Longest message, bytes.
-const MESSAGE_MAX: usize = 1 << 20;
+const MAX_MESSAGE_BYTES: usize = 1 << 20;
 /// Longest answer of a long poll, bytes: it has all events since the last one.
-const ANSWER_MAX: usize = 16 << 20;
+const MAX_POLL_RESPONSE_BYTES: usize = 16 << 20;
 
 /// A part of a stream's text.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Part {
+pub enum SplitterOutput {
     Message(String),
     /// The stream's position so far: the `id` of server-sent events.
     Position(String),
@@ -18,44 +18,52 @@ pub enum Part {
 
 /// Joins pieces to messages.
 #[derive(Debug)]
-pub struct Splitter {
-    kind: StreamKind,
-    rest: String,
+pub struct StreamSplitter {
+    kind: EventStreamKind,
+    buffer: String,
     /// An answer of a long poll was too long.
     too_long: bool,
     /// JSON: bytes of `rest` that were examined.
-    seen: usize,
+    scanned_bytes: usize,
     depth: u32,
-    in_text: bool,
+    in_string: bool,
     escaped: bool,
 }
 
-impl Splitter {
-    pub fn new(kind: StreamKind) -> Splitter {
-        Splitter {
+impl StreamSplitter {
+    pub fn new(kind: EventStreamKind) -> StreamSplitter {
+        StreamSplitter {
             kind,
-            rest: String::new(),
+            buffer: String::new(),
             too_long: false,
-            seen: 0,
+            scanned_bytes: 0,
             depth: 0,
-            in_text: false,
+            in_string: false,
             escaped: false,
         }
     }
 
     /// Adds a piece, and returns the messages that it completes. If a message gets too long, it is
     /// dropped, and the text after it is read as a new one.
-    pub fn push(&mut self, piece: &str) -> Vec<Part> {
-        self.rest.push_str(piece);
+    pub fn push_chunk(&mut self, chunk: &str) -> Vec<SplitterOutput> {
+        self.buffer.push_str(chunk);
         let messages = match self.kind {
-            StreamKind::Json => self.values().into_iter().map(Part::Message).collect(),
-            StreamKind::Sse => self.events(),
-            StreamKind::Websocket => vec![Part::Message(std::mem::take(&mut self.rest))],
-            StreamKind::Poll => Vec::new(),
+            EventStreamKind::Json => {
+                self.take_json_values().into_iter().map(SplitterOutput::Message).collect()
+            }
+            EventStreamKind::Sse => self.take_server_sent_events(),
+            EventStreamKind::Websocket => {
+                vec![SplitterOutput::Message(std::mem::take(&mut self.buffer))]
+            }
+            EventStreamKind::Poll => Vec::new(),
         };
-        let most = if self.kind == StreamKind::Poll { ANSWER_MAX } else { MESSAGE_MAX };
-        if self.rest.len() > most {
-            *self = Splitter { too_long: true, ..Splitter::new(self.kind) };
+        let max_bytes = if self.kind == EventStreamKind::Poll {
+            MAX_POLL_RESPONSE_BYTES
+        } else {
+            MAX_MESSAGE_BYTES
+        };
+        if self.buffer.len() > max_bytes {
+            *self = StreamSplitter { too_long: true, ..StreamSplitter::new(self.kind) };
         }
         messages
     }
@@ -64,30 +72,30 @@ impl Splitter {
     ///
     /// # Errors
     /// It was too long. The error is the end of a sentence.
-    pub fn end(&mut self) -> Result<Option<String>, String> {
-        if self.kind == StreamKind::Poll && self.too_long {
-            return Err(format!("an answer is longer than {} MiB", ANSWER_MAX >> 20));
+    pub fn finish_response(&mut self) -> Result<Option<String>, String> {
+        if self.kind == EventStreamKind::Poll && self.too_long {
+            return Err(format!("an answer is longer than {} MiB", MAX_POLL_RESPONSE_BYTES >> 20));
         }
-        let whole = self.kind == StreamKind::Poll && !self.rest.is_empty();
-        Ok(whole.then(|| std::mem::take(&mut self.rest)))
+        let whole = self.kind == EventStreamKind::Poll && !self.buffer.is_empty();
+        Ok(whole.then(|| std::mem::take(&mut self.buffer)))
     }
 
     /// Takes complete JSON objects and lists. Text between them is ignored.
-    fn values(&mut self) -> Vec<String> {
+    fn take_json_values(&mut self) -> Vec<String> {
         let mut messages = Vec::new();
         let mut start = 0;
-        for (at, byte) in self.rest.bytes().enumerate().skip(self.seen) {
-            if self.in_text {
+        for (at, byte) in self.buffer.bytes().enumerate().skip(self.scanned_bytes) {
+            if self.in_string {
                 match byte {
                     _ if self.escaped => self.escaped = false,
                     b'\\' => self.escaped = true,
-                    b'"' => self.in_text = false,
+                    b'"' => self.in_string = false,
                     _ => {}
                 }
                 continue;
             }
             match byte {
-                b'"' if self.depth > 0 => self.in_text = true,
+                b'"' if self.depth > 0 => self.in_string = true,
                 b'{' | b'[' => {
                     if self.depth == 0 {
                         start = at;
@@ -97,7 +105,7 @@ impl Splitter {
                 b'}' | b']' if self.depth > 0 => {
                     self.depth -= 1;
                     if self.depth == 0 {
-                        messages.extend(self.rest.get(start..=at).map(ToString::to_string));
+                        messages.extend(self.buffer.get(start..=at).map(ToString::to_string));
                         start = at + 1;
                     }
                 }
@@ -106,28 +114,28 @@ impl Splitter {
             }
         }
         // Between values, `start` may be within a character.
-        while !self.rest.is_char_boundary(start) {
+        while !self.buffer.is_char_boundary(start) {
             start += 1;
         }
-        self.rest.drain(..start);
-        self.seen = self.rest.len();
+        self.buffer.drain(..start);
+        self.scanned_bytes = self.buffer.len();
         messages
     }
 
     /// Events end with an empty line; the `data` lines are the message (HTML standard, 9.2).
-    fn events(&mut self) -> Vec<Part> {
+    fn take_server_sent_events(&mut self) -> Vec<SplitterOutput> {
         let (mut messages, mut data, mut id) = (Vec::new(), Vec::new(), None);
         // Start of the current event, and of the current line.
         let (mut start, mut line) = (0, 0);
-        while let Some(length) = self.rest[line..].find(['\n', '\r']) {
+        while let Some(length) = self.buffer[line..].find(['\n', '\r']) {
             let end = line + length;
-            let next = match self.rest.as_bytes().get(end..) {
+            let next = match self.buffer.as_bytes().get(end..) {
                 Some([b'\r', b'\n', ..]) => end + 2,
                 // A line feed may follow in the next piece.
                 Some([b'\r']) => break,
                 _ => end + 1,
             };
-            let text = &self.rest[line..end];
+            let text = &self.buffer[line..end];
             if let Some(more) = text.strip_prefix("data:") {
                 data.push(more.strip_prefix(' ').unwrap_or(more));
             }
@@ -136,16 +144,16 @@ impl Splitter {
             }
             if text.is_empty() {
                 if !data.is_empty() {
-                    messages.push(Part::Message(data.join("\n")));
+                    messages.push(SplitterOutput::Message(data.join("\n")));
                     data.clear();
                 }
-                messages.extend(id.take().map(|id| Part::Position(id.to_string())));
+                messages.extend(id.take().map(|id| SplitterOutput::Position(id.to_string())));
                 start = next;
             }
             line = next;
         }
         drop(data);
-        self.rest.drain(..start);
+        self.buffer.drain(..start);
         messages
     }
 }
@@ -155,63 +163,66 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    fn split(kind: StreamKind, pieces: &[&str]) -> Vec<String> {
-        let mut splitter = Splitter::new(kind);
-        let parts = pieces.iter().flat_map(|piece| splitter.push(piece)).collect::<Vec<_>>();
+    fn split_chunks(kind: EventStreamKind, pieces: &[&str]) -> Vec<String> {
+        let mut splitter = StreamSplitter::new(kind);
+        let parts = pieces.iter().flat_map(|chunk| splitter.push_chunk(chunk)).collect::<Vec<_>>();
         let text = |part| match part {
-            Part::Message(text) => text,
-            Part::Position(id) => format!("at {id}"),
+            SplitterOutput::Message(text) => text,
+            SplitterOutput::Position(id) => format!("at {id}"),
         };
-        parts.into_iter().map(text).chain(splitter.end().unwrap()).collect()
+        parts.into_iter().map(text).chain(splitter.finish_response().unwrap()).collect()
     }
 
     #[test]
-    fn values_stand_with_and_without_lines_between_them() {
+    fn splits_json_values_with_or_without_newlines() {
         let pieces = ["{\"a\":\"}\\\"{\"}\n{\"b\":", "[1,{}]}[2]", " é, {\"c\"", ":\"é\"}"];
         let expected = ["{\"a\":\"}\\\"{\"}", "{\"b\":[1,{}]}", "[2]", "{\"c\":\"é\"}"];
-        assert_eq!(split(StreamKind::Json, &pieces), expected);
+        assert_eq!(split_chunks(EventStreamKind::Json, &pieces), expected);
     }
 
     #[test]
-    fn server_sent_events_are_their_data() {
+    fn extracts_data_and_id_of_server_sent_events() {
         let pieces = [": hi\n\nid: 1\nda", "ta: a\ndata:b\n\nevent: x\r\ndata: c\r\n\r\n"];
-        assert_eq!(split(StreamKind::Sse, &pieces), ["a\nb", "at 1", "c"]);
+        assert_eq!(split_chunks(EventStreamKind::Sse, &pieces), ["a\nb", "at 1", "c"]);
         // An event without data still sets the position.
-        assert_eq!(split(StreamKind::Sse, &["id: 7-1\n\nid:8\n"]), ["at 7-1"]);
+        assert_eq!(split_chunks(EventStreamKind::Sse, &["id: 7-1\n\nid:8\n"]), ["at 7-1"]);
     }
 
     #[test]
-    fn an_answer_of_a_long_poll_is_one_message() {
-        assert_eq!(split(StreamKind::Poll, &["{\"a\":", "1}\n"]), ["{\"a\":1}\n"]);
-        assert!(split(StreamKind::Poll, &[""]).is_empty());
+    fn long_poll_response_is_one_message() {
+        assert_eq!(split_chunks(EventStreamKind::Poll, &["{\"a\":", "1}\n"]), ["{\"a\":1}\n"]);
+        assert!(split_chunks(EventStreamKind::Poll, &[""]).is_empty());
         // A message that is too long ends the stream with an error: otherwise its events would be
         // lost unnoticed.
-        let mut splitter = Splitter::new(StreamKind::Poll);
-        splitter.push(&"a".repeat(ANSWER_MAX));
-        splitter.push("b");
-        assert!(splitter.rest.is_empty() && splitter.end().unwrap_err().contains("16 MiB"));
+        let mut splitter = StreamSplitter::new(EventStreamKind::Poll);
+        splitter.push_chunk(&"a".repeat(MAX_POLL_RESPONSE_BYTES));
+        splitter.push_chunk("b");
+        assert!(
+            splitter.buffer.is_empty()
+                && splitter.finish_response().unwrap_err().contains("16 MiB")
+        );
     }
 
     #[test]
-    fn an_endless_message_fills_no_memory() {
-        let mut splitter = Splitter::new(StreamKind::Json);
-        splitter.push("{");
+    fn buffer_stays_bounded_for_endless_message() {
+        let mut splitter = StreamSplitter::new(EventStreamKind::Json);
+        splitter.push_chunk("{");
         for _ in 0..200 {
-            assert!(splitter.push(&"a".repeat(10_000)).is_empty());
-            assert!(splitter.rest.len() <= MESSAGE_MAX + 10_000);
+            assert!(splitter.push_chunk(&"a".repeat(10_000)).is_empty());
+            assert!(splitter.buffer.len() <= MAX_MESSAGE_BYTES + 10_000);
         }
-        let mut events = Splitter::new(StreamKind::Sse);
-        events.push(&"b".repeat(MESSAGE_MAX + 1));
-        assert!(events.rest.is_empty());
+        let mut events = StreamSplitter::new(EventStreamKind::Sse);
+        events.push_chunk(&"b".repeat(MAX_MESSAGE_BYTES + 1));
+        assert!(events.buffer.is_empty());
     }
 
     proptest! {
         #[test]
-        fn pieces_may_be_cut_anywhere(text in "[{}\\[\\]\"\\\\a\n: é]{0,60}", cut in 0_usize..60) {
-            for kind in [StreamKind::Json, StreamKind::Sse, StreamKind::Poll] {
+        fn result_is_independent_of_chunk_boundaries(text in "[{}\\[\\]\"\\\\a\n: é]{0,60}", cut in 0_usize..60) {
+            for kind in [EventStreamKind::Json, EventStreamKind::Sse, EventStreamKind::Poll] {
                 let at = (0..=cut.min(text.len())).rev().find(|at| text.is_char_boundary(*at));
                 let (a, b) = text.split_at(at.unwrap_or_default());
-                prop_assert_eq!(split(kind, &[a, b]), split(kind, &[&text]));
+                prop_assert_eq!(split_chunks(kind, &[a, b]), split_chunks(kind, &[&text]));
             }
         }
     }

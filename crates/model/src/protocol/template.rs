@@ -10,7 +10,7 @@ use base64::engine::general_purpose::STANDARD;
 
 /// What is inserted at a place.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Variable {
+pub enum TemplateVariable {
     /// The key; for events, the topic.
     Key,
     /// The value; for events, their JSON text.
@@ -27,7 +27,7 @@ pub enum Variable {
 
 /// How an inserted value is encoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Encoder {
+pub enum PlaceholderEncoding {
     /// Not encoded.
     Raw,
     /// Percent-encoded: all but RFC 3986's unreserved characters.
@@ -48,7 +48,7 @@ pub enum Encoder {
 
 /// The values to insert.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Filling<'a> {
+pub struct TemplateValues<'a> {
     pub key: &'a str,
     pub value: &'a str,
     pub version: &'a str,
@@ -57,114 +57,119 @@ pub struct Filling<'a> {
     pub target: &'a str,
 }
 
-impl Filling<'_> {
-    fn text_of(&self, variable: Variable) -> &str {
+impl TemplateValues<'_> {
+    fn value_of(&self, variable: TemplateVariable) -> &str {
         match variable {
-            Variable::Key => self.key,
-            Variable::Value => self.value,
-            Variable::Version => self.version,
-            Variable::Position => self.position,
-            Variable::ApiKey => self.api_key,
-            Variable::Target => self.target,
+            TemplateVariable::Key => self.key,
+            TemplateVariable::Value => self.value,
+            TemplateVariable::Version => self.version,
+            TemplateVariable::Position => self.position,
+            TemplateVariable::ApiKey => self.api_key,
+            TemplateVariable::Target => self.target,
         }
     }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Piece {
+enum TemplateSegment {
     Text(String),
-    Place(Variable, Encoder),
+    Placeholder(TemplateVariable, PlaceholderEncoding),
 }
 
 /// A text with places to fill.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Template {
-    pieces: Vec<Piece>,
+pub struct TextTemplate {
+    segments: Vec<TemplateSegment>,
     /// Length of its texts, bytes.
-    length: usize,
+    literal_length: usize,
 }
 
-impl Template {
+impl TextTemplate {
     /// Parses a template. `default` is the encoder for places that have none (`${key}`).
     ///
     /// # Errors
     /// A place is not closed, or has an unknown name. The error is a full sentence.
-    pub fn parse(text: &str, default: Encoder) -> Result<Template, String> {
-        let mut template = Template::default();
+    pub fn parse(text: &str, default: PlaceholderEncoding) -> Result<TextTemplate, String> {
+        let mut template = TextTemplate::default();
         let mut rest = text;
         while let Some((before, after)) = rest.split_once("${") {
-            let Some((place, after)) = after.split_once('}') else {
+            let Some((placeholder, after)) = after.split_once('}') else {
                 let start: String = after.chars().take(20).collect();
                 return Err(format!("“${{{start}” is not closed: write ${{key}}"));
             };
             template.push_text(before);
-            let (name, encoder) = match place.split_once('|') {
-                Some((name, encoder)) => (name.trim(), read_encoder(encoder.trim())?),
-                None => (place.trim(), default),
+            let (name, encoder) = match placeholder.split_once('|') {
+                Some((name, encoder)) => (name.trim(), parse_encoding(encoder.trim())?),
+                None => (placeholder.trim(), default),
             };
             rest = after;
             if name == "$" {
                 template.push_text("$");
                 continue;
             }
-            template.pieces.push(Piece::Place(read_variable(name)?, encoder));
+            template.segments.push(TemplateSegment::Placeholder(parse_variable(name)?, encoder));
         }
         template.push_text(rest);
         Ok(template)
     }
 
     fn push_text(&mut self, text: &str) {
-        self.length += text.len();
-        match self.pieces.last_mut() {
+        self.literal_length += text.len();
+        match self.segments.last_mut() {
             _ if text.is_empty() => {}
-            Some(Piece::Text(before)) => before.push_str(text),
-            _ => self.pieces.push(Piece::Text(text.to_string())),
+            Some(TemplateSegment::Text(before)) => before.push_str(text),
+            _ => self.segments.push(TemplateSegment::Text(text.to_string())),
         }
     }
 
     /// The texts between its places.
-    pub fn texts(&self) -> impl Iterator<Item = &str> {
-        self.pieces.iter().filter_map(|piece| match piece {
-            Piece::Text(text) => Some(text.as_str()),
-            Piece::Place(..) => None,
+    pub fn literal_segments(&self) -> impl Iterator<Item = &str> {
+        self.segments.iter().filter_map(|segment| match segment {
+            TemplateSegment::Text(text) => Some(text.as_str()),
+            TemplateSegment::Placeholder(..) => None,
         })
     }
 
     /// Its text, if it has no places.
-    pub fn literal(&self) -> Option<&str> {
-        match self.pieces.as_slice() {
+    pub fn as_literal(&self) -> Option<&str> {
+        match self.segments.as_slice() {
             [] => Some(""),
-            [Piece::Text(text)] => Some(text),
+            [TemplateSegment::Text(text)] => Some(text),
             _ => None,
         }
     }
 
     /// Whether it has a place for this variable.
-    pub fn uses(&self, variable: Variable) -> bool {
-        self.pieces.iter().any(|piece| matches!(piece, Piece::Place(v, _) if *v == variable))
+    pub fn uses_variable(&self, variable: TemplateVariable) -> bool {
+        self.segments
+            .iter()
+            .any(|segment| matches!(segment, TemplateSegment::Placeholder(v, _) if *v == variable))
     }
 
     /// Whether it has any place.
-    pub fn has_places(&self) -> bool {
-        self.pieces.iter().any(|piece| matches!(piece, Piece::Place(..)))
+    pub fn has_placeholders(&self) -> bool {
+        self.segments.iter().any(|segment| matches!(segment, TemplateSegment::Placeholder(..)))
     }
 
     /// The text with its places filled. Without places, nothing is copied.
-    pub fn fill(&self, filling: &Filling) -> Cow<'_, str> {
-        if let Some(text) = self.literal() {
+    pub fn render(&self, values: &TemplateValues) -> Cow<'_, str> {
+        if let Some(text) = self.as_literal() {
             return Cow::Borrowed(text);
         }
-        let places = self.pieces.iter().map(|piece| match piece {
-            Piece::Text(_) => 0,
-            Piece::Place(variable, Encoder::Base64) => filling.text_of(*variable).len() * 4 / 3 + 4,
-            Piece::Place(variable, _) => filling.text_of(*variable).len(),
+        let placeholder_lengths = self.segments.iter().map(|segment| match segment {
+            TemplateSegment::Text(_) => 0,
+            TemplateSegment::Placeholder(variable, PlaceholderEncoding::Base64) => {
+                values.value_of(*variable).len() * 4 / 3 + 4
+            }
+            TemplateSegment::Placeholder(variable, _) => values.value_of(*variable).len(),
         });
-        let mut out = String::with_capacity(self.length + places.sum::<usize>());
-        for piece in &self.pieces {
-            match piece {
-                Piece::Text(text) => out.push_str(text),
-                Piece::Place(variable, encoder) => {
-                    encode(filling.text_of(*variable), *encoder, &mut out);
+        let mut out =
+            String::with_capacity(self.literal_length + placeholder_lengths.sum::<usize>());
+        for segment in &self.segments {
+            match segment {
+                TemplateSegment::Text(text) => out.push_str(text),
+                TemplateSegment::Placeholder(variable, encoder) => {
+                    append_encoded(values.value_of(*variable), *encoder, &mut out);
                 }
             }
         }
@@ -172,14 +177,14 @@ impl Template {
     }
 }
 
-fn read_variable(name: &str) -> Result<Variable, String> {
+fn parse_variable(name: &str) -> Result<TemplateVariable, String> {
     Ok(match name {
-        "key" => Variable::Key,
-        "value" => Variable::Value,
-        "version" => Variable::Version,
-        "position" => Variable::Position,
-        "api_key" => Variable::ApiKey,
-        "target" => Variable::Target,
+        "key" => TemplateVariable::Key,
+        "value" => TemplateVariable::Value,
+        "version" => TemplateVariable::Version,
+        "position" => TemplateVariable::Position,
+        "api_key" => TemplateVariable::ApiKey,
+        "target" => TemplateVariable::Target,
         _ => {
             return Err(format!(
                 "“{name}” is not known: a place is key, value, version, (in an event stream's \
@@ -189,16 +194,16 @@ fn read_variable(name: &str) -> Result<Variable, String> {
     })
 }
 
-fn read_encoder(name: &str) -> Result<Encoder, String> {
+fn parse_encoding(name: &str) -> Result<PlaceholderEncoding, String> {
     Ok(match name {
-        "raw" => Encoder::Raw,
-        "url" => Encoder::Url,
-        "url_strict" => Encoder::UrlStrict,
-        "form" => Encoder::Form,
-        "json" => Encoder::Json,
-        "base64" => Encoder::Base64,
-        "sql" => Encoder::Sql,
-        "number" => Encoder::Number,
+        "raw" => PlaceholderEncoding::Raw,
+        "url" => PlaceholderEncoding::Url,
+        "url_strict" => PlaceholderEncoding::UrlStrict,
+        "form" => PlaceholderEncoding::Form,
+        "json" => PlaceholderEncoding::Json,
+        "base64" => PlaceholderEncoding::Base64,
+        "sql" => PlaceholderEncoding::Sql,
+        "number" => PlaceholderEncoding::Number,
         _ => {
             return Err(format!(
                 "“{name}” is no encoder: choose raw, url, url_strict, form, json, \
@@ -208,35 +213,35 @@ fn read_encoder(name: &str) -> Result<Encoder, String> {
     })
 }
 
-fn encode(text: &str, encoder: Encoder, out: &mut String) {
+fn append_encoded(text: &str, encoder: PlaceholderEncoding, out: &mut String) {
     match encoder {
-        Encoder::Raw => out.push_str(text),
-        Encoder::Url => percent(text, b"-._~", out),
-        Encoder::UrlStrict => percent(text, b"-_", out),
-        Encoder::Form => {
+        PlaceholderEncoding::Raw => out.push_str(text),
+        PlaceholderEncoding::Url => append_percent_encoded(text, b"-._~", out),
+        PlaceholderEncoding::UrlStrict => append_percent_encoded(text, b"-_", out),
+        PlaceholderEncoding::Form => {
             for (i, word) in text.split(' ').enumerate() {
                 if i > 0 {
                     out.push('+');
                 }
-                percent(word, b"-._*", out);
+                append_percent_encoded(word, b"-._*", out);
             }
         }
-        Encoder::Json => {
+        PlaceholderEncoding::Json => {
             // Keys and values are letters and digits, so nearly all texts need no escapes.
             if text.bytes().all(|b| b >= b' ' && b != b'"' && b != b'\\') {
                 out.push_str(text);
             } else {
-                let json = crate::json::write(text);
+                let json = crate::json::to_compact_string(text);
                 out.push_str(json.get(1..json.len() - 1).unwrap_or_default());
             }
         }
-        Encoder::Base64 => STANDARD.encode_string(text, out),
-        Encoder::Number => {
+        PlaceholderEncoding::Base64 => STANDARD.encode_string(text, out),
+        PlaceholderEncoding::Number => {
             let digits = text.trim_end_matches(|c: char| c.is_ascii_digit()).len();
             let digits = text.get(digits..).unwrap_or_default().trim_start_matches('0');
             out.push_str(if digits.is_empty() { "0" } else { digits });
         }
-        Encoder::Sql => {
+        PlaceholderEncoding::Sql => {
             for (i, part) in text.split('\'').enumerate() {
                 if i > 0 {
                     out.push_str("''");
@@ -248,7 +253,7 @@ fn encode(text: &str, encoder: Encoder, out: &mut String) {
 }
 
 /// Percent-encodes all bytes except letters, digits and those in `plain`.
-fn percent(text: &str, plain: &[u8], out: &mut String) {
+fn append_percent_encoded(text: &str, plain: &[u8], out: &mut String) {
     for byte in text.bytes() {
         if byte.is_ascii_alphanumeric() || plain.contains(&byte) {
             out.push(char::from(byte));
@@ -261,21 +266,21 @@ fn percent(text: &str, plain: &[u8], out: &mut String) {
 }
 
 /// Whether a URL parser leaves this character unchanged in a path or a query (WHATWG URL).
-pub fn is_of_urls(c: char) -> bool {
+pub fn is_url_safe_char(c: char) -> bool {
     c.is_ascii_graphic() && !"\"#<>\\^`{|}".contains(c)
 }
 
 /// Percent-encodes a query value (RFC 3986: all but the unreserved characters).
 pub fn encode_query(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
-    percent(text, b"-._~", &mut out);
+    append_percent_encoded(text, b"-._~", &mut out);
     out
 }
 
 /// Encodes a field of a form: a space is `+`.
 pub(super) fn encode_form(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
-    encode(text, Encoder::Form, &mut out);
+    append_encoded(text, PlaceholderEncoding::Form, &mut out);
     out
 }
 
@@ -283,13 +288,16 @@ pub(super) fn encode_form(text: &str) -> String {
 mod tests {
     use super::*;
 
-    fn fill(template: &str, key: &str) -> String {
-        let filling = Filling { key, ..Filling::default() };
-        Template::parse(template, Encoder::Raw).unwrap().fill(&filling).into_owned()
+    fn render_with_key(template: &str, key: &str) -> String {
+        let values = TemplateValues { key, ..TemplateValues::default() };
+        TextTemplate::parse(template, PlaceholderEncoding::Raw)
+            .unwrap()
+            .render(&values)
+            .into_owned()
     }
 
     #[test]
-    fn places_are_encoded() {
+    fn placeholders_are_encoded() {
         let key = "a b.c'd\"é/";
         for (encoder, text) in [
             ("raw", key),
@@ -301,26 +309,29 @@ mod tests {
             ("sql", "a b.c''d\"é/"),
             ("number", "0"),
         ] {
-            assert_eq!(fill(&format!("<${{key|{encoder}}}>"), key), format!("<{text}>"));
+            assert_eq!(render_with_key(&format!("<${{key|{encoder}}}>"), key), format!("<{text}>"));
         }
-        assert_eq!(fill("/items/${key|number}", "stress-key-0480"), "/items/480");
-        assert_eq!(fill("{\"a\": 1} $ {key} ${ key }", "k"), "{\"a\": 1} $ {key} k");
+        assert_eq!(render_with_key("/items/${key|number}", "stress-key-0480"), "/items/480");
+        assert_eq!(render_with_key("{\"a\": 1} $ {key} ${ key }", "k"), "{\"a\": 1} $ {key} k");
         assert_eq!(encode_query("a-b_c.d~é &"), "a-b_c.d~%C3%A9%20%26");
     }
 
     #[test]
-    fn what_is_no_template_says_why() {
-        let error = |text| Template::parse(text, Encoder::Raw).unwrap_err();
+    fn invalid_templates_have_specific_errors() {
+        let error = |text| TextTemplate::parse(text, PlaceholderEncoding::Raw).unwrap_err();
         assert!(error("a ${key").contains("not closed"));
         assert!(error("${kee}").contains("“kee” is not known"));
         assert!(error("${key|b64}").contains("“b64” is no encoder"));
     }
 
     #[test]
-    fn a_template_without_places_is_its_text() {
-        let read = |text| Template::parse(text, Encoder::Raw).unwrap();
-        assert_eq!((read("").literal(), read("/a").literal()), (Some(""), Some("/a")));
-        assert_eq!(read("Dear ${$}{name}").literal(), Some("Dear ${name}"));
-        assert!(read("${value}").literal().is_none() && read("${value}").uses(Variable::Value));
+    fn template_without_placeholders_is_literal() {
+        let read = |text| TextTemplate::parse(text, PlaceholderEncoding::Raw).unwrap();
+        assert_eq!((read("").as_literal(), read("/a").as_literal()), (Some(""), Some("/a")));
+        assert_eq!(read("Dear ${$}{name}").as_literal(), Some("Dear ${name}"));
+        assert!(
+            read("${value}").as_literal().is_none()
+                && read("${value}").uses_variable(TemplateVariable::Value)
+        );
     }
 }

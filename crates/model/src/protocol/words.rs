@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 /// Whether an operation reads or writes. Comparisons group by it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Kind {
+pub enum OperationKind {
     /// Changes nothing; a follower may answer it.
     Read,
     /// Goes through the leader.
@@ -19,15 +19,15 @@ pub enum Kind {
 
 /// Which key an operation uses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum KeyUse {
+pub enum KeySelection {
     /// Any key of the key space; added to the pool after a success.
-    Any(Pool),
+    Any(KeyPool),
     /// A key of the pool, or any key of the key space if the pool is empty.
-    Known(Pool),
+    Known(KeyPool),
     /// Like `Known`, and removes the key from the pool.
-    Forget(Pool),
+    Forget(KeyPool),
     /// A key that this run has never used; added to the pool after a success.
-    Fresh(Pool),
+    Fresh(KeyPool),
     /// A counter's key.
     Counter,
     /// The run's events topic.
@@ -37,7 +37,7 @@ pub enum KeyUse {
 /// The pool in which a client remembers the keys that it wrote.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Pool {
+pub enum KeyPool {
     /// Keys are not remembered.
     None,
     /// Keys of values.
@@ -49,7 +49,7 @@ pub enum Pool {
 /// An HTTP method. The worker's `fetch.js` lists them in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
-pub enum Method {
+pub enum HttpMethod {
     Get,
     Post,
     Put,
@@ -58,26 +58,32 @@ pub enum Method {
     Head,
 }
 
-impl Method {
+impl HttpMethod {
     /// All methods.
-    pub const ALL: [Method; 6] =
-        [Method::Get, Method::Post, Method::Put, Method::Delete, Method::Patch, Method::Head];
+    pub const ALL: [HttpMethod; 6] = [
+        HttpMethod::Get,
+        HttpMethod::Post,
+        HttpMethod::Put,
+        HttpMethod::Delete,
+        HttpMethod::Patch,
+        HttpMethod::Head,
+    ];
 
     /// As HTTP writes it.
     pub fn name(self) -> &'static str {
         match self {
-            Method::Get => "GET",
-            Method::Post => "POST",
-            Method::Put => "PUT",
-            Method::Delete => "DELETE",
-            Method::Patch => "PATCH",
-            Method::Head => "HEAD",
+            HttpMethod::Get => "GET",
+            HttpMethod::Post => "POST",
+            HttpMethod::Put => "PUT",
+            HttpMethod::Delete => "DELETE",
+            HttpMethod::Patch => "PATCH",
+            HttpMethod::Head => "HEAD",
         }
     }
 
     /// Whether its requests have a body.
     pub fn has_body(self) -> bool {
-        !matches!(self, Method::Get | Method::Head)
+        !matches!(self, HttpMethod::Get | HttpMethod::Head)
     }
 }
 
@@ -117,8 +123,8 @@ impl HeaderSet {
 
 /// The request for an operation, without the node that it goes to.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Request<'a> {
-    pub method: Method,
+pub struct ProtocolRequest<'a> {
+    pub method: HttpMethod,
     /// Path and query, relative to the node's base URL.
     pub path: Cow<'a, str>,
     /// Body text, empty for none.
@@ -128,23 +134,30 @@ pub struct Request<'a> {
     pub safe: bool,
 }
 
-impl<'a> Request<'a> {
+impl<'a> ProtocolRequest<'a> {
     /// A GET request without a body or headers.
-    pub fn get(path: impl Into<Cow<'a, str>>) -> Request<'a> {
+    pub fn get(path: impl Into<Cow<'a, str>>) -> ProtocolRequest<'a> {
         let body = Cow::Borrowed("");
-        Request { method: Method::Get, path: path.into(), body, headers: &NO_HEADERS, safe: true }
+        ProtocolRequest {
+            method: HttpMethod::Get,
+            path: path.into(),
+            body,
+            headers: &NO_HEADERS,
+            safe: true,
+        }
     }
 
     /// Whether a browser sends this request to another origin without a CORS preflight, if no other
     /// header is added (Fetch standard).
-    pub fn is_simple(&self) -> bool {
-        matches!(self.method, Method::Get | Method::Post | Method::Head) && self.headers.simple
+    pub fn is_cors_simple(&self) -> bool {
+        matches!(self.method, HttpMethod::Get | HttpMethod::Post | HttpMethod::Head)
+            && self.headers.simple
     }
 }
 
 /// The values that an operation uses.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Choice<'a> {
+pub struct OperationArgs<'a> {
     /// The key, the counter or the topic.
     pub key: &'a str,
     /// The value; for events, their JSON text.
@@ -155,7 +168,7 @@ pub struct Choice<'a> {
 
 /// The parts of an answer that a protocol needs.
 #[derive(Clone, Copy, Debug)]
-pub struct Answer<'a> {
+pub struct ProtocolResponse<'a> {
     /// HTTP status.
     pub status: u16,
     /// Bytes of the body.
@@ -166,7 +179,7 @@ pub struct Answer<'a> {
 
 /// The content of an event: `{"run": …, "publisher": …, "seq": …, "sent_us": …}`.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-pub struct Published {
+pub struct PublishedEvent {
     /// The run's id.
     pub run: String,
     /// The client that sent it.
@@ -183,7 +196,7 @@ pub struct NodeStatus {
     /// Its own name.
     pub name: Option<String>,
     /// Whether it leads; `None` if it does not report this.
-    pub leads: Option<bool>,
+    pub is_leader: Option<bool>,
     /// The leader's URL, if reported.
     pub leader_url: Option<String>,
     /// An address of the leader with another port, if reported. Only its host is used.
@@ -197,7 +210,7 @@ pub struct NodeStatus {
 /// How events are transferred.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum StreamKind {
+pub enum EventStreamKind {
     /// A WebSocket, with one event per message.
     Websocket,
     /// A body of JSON values one after another (ndjson).
@@ -211,9 +224,9 @@ pub enum StreamKind {
 
 /// How to listen to the events of a topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Stream {
+pub struct EventSubscription {
     /// How events are transferred.
-    pub kind: StreamKind,
+    pub kind: EventStreamKind,
     /// Path and query, relative to the node's base URL.
     pub path: String,
     /// Headers of all requests. A WebSocket sends none.
@@ -229,9 +242,9 @@ pub struct Stream {
 
 /// A set of HTTP statuses.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct StatusSet([u64; 10]);
+pub struct HttpStatusSet([u64; 10]);
 
-impl StatusSet {
+impl HttpStatusSet {
     /// Adds a status, which must be below 640.
     pub fn insert(&mut self, status: u16) {
         if let Some(word) = self.0.get_mut(usize::from(status / 64)) {
@@ -250,25 +263,25 @@ mod tests {
     use super::*;
 
     #[test]
-    fn requests_that_need_no_leave_are_known() {
+    fn detects_requests_that_need_no_preflight() {
         let with = |name: &str, value: &str| HeaderSet::new(1, vec![(name.into(), value.into())]);
         let simple = |method, headers: &HeaderSet| {
-            Request { method, headers, ..Request::get("/") }.is_simple()
+            ProtocolRequest { method, headers, ..ProtocolRequest::get("/") }.is_cors_simple()
         };
-        assert!(Request::get("/").is_simple());
-        assert!(simple(Method::Post, &with("Content-Type", "text/plain; charset=UTF-8")));
-        assert!(simple(Method::Head, &with("accept", "a/b")));
+        assert!(ProtocolRequest::get("/").is_cors_simple());
+        assert!(simple(HttpMethod::Post, &with("Content-Type", "text/plain; charset=UTF-8")));
+        assert!(simple(HttpMethod::Head, &with("accept", "a/b")));
         for headers in [with("content-type", "application/json"), with("X-A", "b")] {
-            assert!(!simple(Method::Post, &headers), "{headers:?}");
+            assert!(!simple(HttpMethod::Post, &headers), "{headers:?}");
         }
-        for method in [Method::Put, Method::Delete, Method::Patch] {
+        for method in [HttpMethod::Put, HttpMethod::Delete, HttpMethod::Patch] {
             assert!(!simple(method, &HeaderSet::new(0, Vec::new())));
         }
     }
 
     #[test]
-    fn a_set_holds_what_was_put_in() {
-        let mut set = StatusSet::default();
+    fn status_set_contains_inserted_statuses() {
+        let mut set = HttpStatusSet::default();
         for status in [200, 599, 9_999] {
             set.insert(status);
         }

@@ -2,36 +2,53 @@
 
 use std::sync::Arc;
 
-use fwit_engine::environment::{Call, NoAnswer, Reply, Transport as _};
-use fwit_model::plan::{BaseUrl, Plan, preset};
-use fwit_model::protocol::Request;
+use fwit_engine::environment::{
+    Transport as _, TransportError, TransportRequest, TransportResponse,
+};
+use fwit_model::plan::{BaseUrl, Plan, preset_plan};
+use fwit_model::protocol::ProtocolRequest;
 use fwit_native::clock::NativeClock;
-use fwit_native::transport::{NativeTransport, Network};
+use fwit_native::transport::{NativeTransport, NativeTransportConfig};
 use rustls::ClientConfig;
 
-pub fn transport(node: &str, key: Option<&str>, threads: usize) -> NativeTransport {
-    transport_with(node, key, threads, None)
+pub fn single_node_transport(node: &str, key: Option<&str>, threads: usize) -> NativeTransport {
+    single_node_transport_with_tls(node, key, threads, None)
 }
 
-pub fn transport_with(
+pub fn single_node_transport_with_tls(
     node: &str,
     key: Option<&str>,
     threads: usize,
     tls: Option<Arc<ClientConfig>>,
 ) -> NativeTransport {
-    let Plan { mut cluster, .. } = preset("quick").unwrap();
+    let Plan { mut cluster, .. } = preset_plan("quick").unwrap();
     cluster.nodes.truncate(1);
     cluster.nodes[0].url = BaseUrl::parse(node).unwrap();
     let clock = NativeClock::start();
-    let network = Network { clock, tls, connections: None, files: None, threads, faults: None };
+    let network = NativeTransportConfig {
+        clock,
+        tls,
+        max_connections_per_address: None,
+        max_total_connections: None,
+        threads,
+        fault_injector: None,
+    };
     NativeTransport::new(&cluster, &network, key)
 }
 
-pub async fn send(
+pub async fn send_request(
     transport: &NativeTransport,
     base: &str,
-    request: &Request<'_>,
+    request: &ProtocolRequest<'_>,
     follow: bool,
-) -> Result<Reply, NoAnswer> {
-    transport.send(&Call { address: 0, base, request, wants_text: &|_| true, follow }).await
+) -> Result<TransportResponse, TransportError> {
+    transport
+        .send(&TransportRequest {
+            address: 0,
+            base,
+            request,
+            wants_text: &|_| true,
+            follow_redirects: follow,
+        })
+        .await
 }

@@ -1,21 +1,24 @@
 //! The document of an experiment.
 
 use fwit_report::checks::{Check, CheckKind, CheckStatus};
-use fwit_report::experiment::view::{ComparisonFile, ExperimentView, MetricFile};
-use fwit_report::run::view::Ended;
+use fwit_report::experiment::view::{ExperimentView, MetricComparison, VariantComparison};
+use fwit_report::run::view::RunEndReason;
 
-use super::table::row;
+use super::table::table_row;
 use super::{
-    Block, Cell, Control, Document, Link, Style, Table, Tone, groups, hint, lead, note, notes,
-    number, picture, pictures, plan_text, section, text, words,
+    Block, ChartSync, ColorTone, Document, DocumentTable, PageControl, TableCell, TextStyle,
+    chart_block, charts_block, combined_note_block, groups, hint_block, lead, new_section,
+    note_block, number_column, plan_json_block, text_block, text_column,
 };
-use crate::experiment::{self as shown, change, interval, p_value, value};
-use crate::figure::{counted, percent};
-use crate::parts::{self, PartsBar};
-use crate::view_state::Tab;
+use crate::experiment::{
+    self as shown, format_metric_value, format_p_value, format_ratio_change, format_ratio_interval,
+};
+use crate::figure::{format_count, format_percent};
+use crate::parts::{self, LatencyBreakdownBar};
+use crate::view_state::ResultTab;
 use crate::{charts, checks, method, sentence};
 
-pub fn document(view: &ExperimentView) -> Document {
+pub fn experiment_document(view: &ExperimentView) -> Document {
     let mut facts = vec![
         format!("{} of {} pairs count", view.pairs_used, view.pairs),
         if view.is_benchmark {
@@ -25,171 +28,236 @@ pub fn document(view: &ExperimentView) -> Document {
         },
     ];
     facts.extend(view.is_simulated().then(|| "simulated".into()));
-    facts.extend(view.ended.filter(|e| *e != Ended::Completed).map(|e| sentence::ended(e).into()));
-    let each = |blocks: fn(&ComparisonFile) -> Vec<Block>| {
-        let named = view.comparisons.iter().map(|c| (pair(c), blocks(c)));
-        vec![Block::Choice("Variants", named.collect())]
+    facts.extend(
+        view.ended
+            .filter(|e| *e != RunEndReason::Completed)
+            .map(|e| sentence::end_reason_label(e).into()),
+    );
+    let per_comparison = |blocks: fn(&VariantComparison) -> Vec<Block>| {
+        let named = view.comparisons.iter().map(|c| (comparison_label(c), blocks(c)));
+        vec![Block::Alternatives("Variants", named.collect())]
     };
     let sections = vec![
-        section(Tab::Charts, "distribution", "Distribution", vec![curves(view)]),
-        section(Tab::Charts, "parts", "Where the time goes", vec![time_parts(view)]),
-        section(Tab::Clients, "camps", "Latency groups", clients(view)).method(method::GROUPS),
-        section(Tab::Statistics, "tests", "Tests", each(tests)).method(method::RANDOMIZATION),
-        section(Tab::Statistics, "control", "Each variant against itself", each(control))
-            .method(method::CONTROL),
-        section(Tab::Statistics, "further", "Further metrics", each(further)),
-        section(Tab::Statistics, "drift", "Drift of the first variant", vec![drift(view)])
-            .method(method::DRIFT),
-        section(Tab::Details, "excluded", "Excluded periods", excluded(view)),
-        section(Tab::Details, "plan", "Set-up", details(view)),
+        new_section(
+            ResultTab::Charts,
+            "distribution",
+            "Distribution",
+            vec![percentile_charts_block(view)],
+        ),
+        new_section(
+            ResultTab::Charts,
+            "parts",
+            "Where the time goes",
+            vec![latency_breakdown_block(view)],
+        ),
+        new_section(ResultTab::Clients, "camps", "Latency groups", latency_group_blocks(view))
+            .with_method(method::GROUPS),
+        new_section(ResultTab::Statistics, "tests", "Tests", per_comparison(primary_test_blocks))
+            .with_method(method::RANDOMIZATION),
+        new_section(
+            ResultTab::Statistics,
+            "control",
+            "Each variant against itself",
+            per_comparison(aa_control_blocks),
+        )
+        .with_method(method::CONTROL),
+        new_section(
+            ResultTab::Statistics,
+            "further",
+            "Further metrics",
+            per_comparison(exploratory_metric_blocks),
+        ),
+        new_section(
+            ResultTab::Statistics,
+            "drift",
+            "Drift of the first variant",
+            vec![drift_block(view)],
+        )
+        .with_method(method::DRIFT),
+        new_section(
+            ResultTab::Details,
+            "excluded",
+            "Excluded periods",
+            excluded_period_blocks(view),
+        ),
+        new_section(ResultTab::Details, "plan", "Set-up", setup_blocks(view)),
     ];
-    Document::new(&view.name, facts, &view.started_at, first_screen(view)).with(sections)
+    Document::new(&view.name, facts, &view.started_at, lead_blocks(view)).with_sections(sections)
 }
 
-fn pair(c: &ComparisonFile) -> String {
+fn comparison_label(c: &VariantComparison) -> String {
     format!("{} against {}", c.b, c.a)
 }
 
-fn first_screen(view: &ExperimentView) -> Vec<Block> {
+fn lead_blocks(view: &ExperimentView) -> Vec<Block> {
     let mut blocks = Vec::new();
     if view.periods.is_empty() && view.ended.is_none() {
-        blocks.push(text("It did not run yet: `fwit experiment FILE` runs it."));
+        blocks.push(text_block("It did not run yet: `fwit experiment FILE` runs it."));
     }
-    let problem = checks::headline(&view.checks);
-    let style = if problem.is_some() { Style::Lead } else { Style::Answer };
-    blocks.extend(problem.map(|line| Block::Text(Style::Answer, line)));
+    let problem = checks::failed_check_headline(&view.checks);
+    let style = if problem.is_some() { TextStyle::Lead } else { TextStyle::Verdict };
+    blocks.extend(problem.map(|line| Block::Text(TextStyle::Verdict, line)));
     for c in &view.comparisons {
-        blocks.push(Block::Text(style, shown::answer(view, c).into()));
-        blocks.extend(shown::in_this_mix(view, c).map(|(_, mix)| Block::Text(Style::Lead, mix)));
-        blocks.extend(notes(Tone::Warn, &c.warnings));
-        blocks.extend(effects(c));
+        blocks.push(Block::Text(style, shown::comparison_verdict(view, c).into()));
+        blocks.extend(
+            shown::describe_mean_latency_for_mix(view, c)
+                .map(|(_, mix)| Block::Text(TextStyle::Lead, mix)),
+        );
+        blocks.extend(combined_note_block(ColorTone::Warn, &c.warnings));
+        blocks.extend(effect_blocks(c));
     }
     // If only comparisons have something to say, the tables above are enough.
     let is_notable = |check: &Check| match check.kind {
-        CheckKind::Comparison => view.is_benchmark && check.is_problem(),
-        CheckKind::BenchmarkNumbers => check.is_problem(),
-        kind => !kind.is_default() || check.status != CheckStatus::Passed,
+        CheckKind::Comparison => view.is_benchmark && check.is_failed_or_unchecked(),
+        CheckKind::BenchmarkNumbers => check.is_failed_or_unchecked(),
+        kind => !kind.applies_to_every_run() || check.status != CheckStatus::Passed,
     };
     if view.checks.iter().any(is_notable) {
-        blocks.extend(lead::check_list(&view.checks));
+        blocks.extend(lead::check_list_note(&view.checks));
     }
-    blocks.extend(view.notes.iter().map(|line| note(Tone::Plain, line, Vec::new())));
-    blocks.extend((!view.is_benchmark).then_some(Block::Control(Control::MorePairs)));
-    blocks.push(periods(view));
+    blocks.extend(view.notes.iter().map(|line| note_block(ColorTone::Plain, line, Vec::new())));
+    blocks.extend((!view.is_benchmark).then_some(Block::Control(PageControl::MorePairs)));
+    blocks.push(period_charts_block(view));
     blocks
 }
 
 /// The table that supports the answer, and the pairs that open metrics need.
-fn effects(c: &ComparisonFile) -> Vec<Block> {
+fn effect_blocks(c: &VariantComparison) -> Vec<Block> {
     let rows = c.primaries.iter().map(|m| {
-        let cell = |v: f64, colour| Cell {
+        let cell = |v: f64, colour| TableCell {
             bar: Some((v / m.a.max(m.b).max(f64::MIN_POSITIVE), colour)),
-            ..value(m.unit, v).into()
+            ..format_metric_value(m.unit, v).into()
         };
-        row![&m.name, cell(m.a, 0), cell(m.b, 1), metric_change(m), metric_interval(m), verdict(m)]
+        table_row![
+            &m.name,
+            cell(m.a, 0),
+            cell(m.b, 1),
+            format_metric_change(m),
+            format_metric_interval(m),
+            verdict_cell(m)
+        ]
     });
     let heads = vec![
-        words("metric"),
-        number(&c.a),
-        number(&c.b),
-        number("change"),
-        number("95 % interval").spare(1),
-        words("verdict"),
+        text_column("metric"),
+        number_column(&c.a),
+        number_column(&c.b),
+        number_column("change"),
+        number_column("95 % interval").with_hide_priority(1),
+        text_column("verdict"),
     ];
-    let table = Table::new(pair(c), heads, rows.collect()).block();
+    let table = DocumentTable::new(comparison_label(c), heads, rows.collect()).into_block();
     [table]
         .into_iter()
         .chain(
             c.primaries
                 .iter()
                 .filter(|m| !m.verdict.is_difference())
-                .filter_map(shown::more_pairs)
-                .map(hint),
+                .filter_map(shown::more_pairs_hint)
+                .map(hint_block),
         )
         .collect()
 }
 
-fn metric_change(m: &MetricFile) -> String {
-    m.difference.map_or_else(|| change(m.ratio), |d| m.unit.format_signed(d.mean))
+fn format_metric_change(m: &MetricComparison) -> String {
+    m.difference.map_or_else(|| format_ratio_change(m.ratio), |d| m.unit.format_signed(d.mean))
 }
 
-fn metric_interval(m: &MetricFile) -> String {
-    m.difference.map_or_else(|| interval(m.ci95), |d| d.format_interval(m.unit))
+fn format_metric_interval(m: &MetricComparison) -> String {
+    m.difference.map_or_else(|| format_ratio_interval(m.ci95), |d| d.format_interval(m.unit))
 }
 
-fn verdict(m: &MetricFile) -> Cell {
-    Cell { why: Some(m.text.clone()), ..Cell::toned(shown::verdict(m), shown::tone(m)) }
+fn verdict_cell(m: &MetricComparison) -> TableCell {
+    TableCell {
+        tooltip: Some(m.text.clone()),
+        ..TableCell::with_tone(shown::verdict_label(m), shown::verdict_tone(m))
+    }
 }
 
 /// One metric in every period. The metric with the largest proven difference comes first.
-pub fn periods(view: &ExperimentView) -> Block {
-    let proven =
+pub fn period_charts_block(view: &ExperimentView) -> Block {
+    let significant =
         view.comparisons.iter().flat_map(|c| &c.primaries).filter(|m| m.verdict.is_difference());
-    let largest = proven.max_by(|a, b| a.ratio.ln().abs().total_cmp(&b.ratio.ln().abs()));
+    let largest = significant.max_by(|a, b| a.ratio.ln().abs().total_cmp(&b.ratio.ln().abs()));
     let option = |(i, (name, _)): (usize, &(String, _))| {
-        let charts = view.comparisons.iter().map(|c| shown::paired(view, c, i));
-        (name.clone(), vec![pictures(280.0, Link::None, charts.collect())])
+        let charts = view.comparisons.iter().map(|c| shown::paired_periods_chart(view, c, i));
+        (name.clone(), vec![charts_block(280.0, ChartSync::None, charts.collect())])
     };
     let options = view.metrics.iter().enumerate().map(option);
     let (first, others): (Vec<_>, Vec<_>) =
         options.partition(|(name, _)| largest.is_some_and(|m| m.name == *name));
-    Block::Choice("Metric", [first, others].concat())
+    Block::Alternatives("Metric", [first, others].concat())
 }
 
 /// `corrected`: whether p-values are corrected for the number of rows.
-fn statistics(label: String, names: [&str; 2], metrics: &[MetricFile], corrected: bool) -> Block {
-    let by =
-        |text: String, method: method::Method| Cell { why: Some(method.title()), ..text.into() };
+fn statistics_table(
+    label: String,
+    names: [&str; 2],
+    metrics: &[MetricComparison],
+    corrected: bool,
+) -> Block {
+    let with_method = |text: String, method: method::StatisticalMethod| TableCell {
+        tooltip: Some(method.tooltip_text()),
+        ..text.into()
+    };
     let rows = metrics.iter().map(|m| {
         let p = match corrected {
             _ if !m.p_valid => "no longer valid".into(),
-            true => by(p_value(m.p_corrected), method::WESTFALL_YOUNG),
-            false => by(p_value(m.p), method::RANDOMIZATION),
+            true => with_method(format_p_value(m.p_corrected), method::WESTFALL_YOUNG),
+            false => with_method(format_p_value(m.p), method::RANDOMIZATION),
         };
-        let equivalence = m.p_equivalence.filter(|_| m.p_valid).map_or("–".into(), p_value);
-        row![
+        let equivalence = m.p_equivalence.filter(|_| m.p_valid).map_or("–".into(), format_p_value);
+        table_row![
             &m.name,
-            value(m.unit, m.a),
-            value(m.unit, m.b),
-            metric_change(m),
-            metric_interval(m),
+            format_metric_value(m.unit, m.a),
+            format_metric_value(m.unit, m.b),
+            format_metric_change(m),
+            format_metric_interval(m),
             p,
-            by(shown::e_value(m.e), method::E_VALUES),
-            by(format!("±{} ({equivalence})", percent(m.margin)), method::TOST),
-            verdict(m),
+            with_method(shown::format_e_value(m.e), method::E_VALUES),
+            with_method(format!("±{} ({equivalence})", format_percent(m.margin)), method::TOST),
+            verdict_cell(m),
         ]
     });
-    let mut heads = vec![words("metric"), number(names[0]), number(names[1])];
+    let mut heads = vec![text_column("metric"), number_column(names[0]), number_column(names[1])];
     heads.extend(
-        ["change", "95 % interval", "p", "e-value", "margin (p of equivalence)"].map(number),
+        ["change", "95 % interval", "p", "e-value", "margin (p of equivalence)"].map(number_column),
     );
-    heads.push(words("verdict"));
-    Table::new(label, heads, rows.collect()).block()
+    heads.push(text_column("verdict"));
+    DocumentTable::new(label, heads, rows.collect()).into_block()
 }
 
-fn tests(c: &ComparisonFile) -> Vec<Block> {
+fn primary_test_blocks(c: &VariantComparison) -> Vec<Block> {
     vec![
-        statistics(format!("Primary metrics, {}", pair(c)), [&c.a, &c.b], &c.primaries, true),
-        pictures(420.0, Link::None, vec![shown::intervals(c), shown::shift(c)]),
-        hint(if c.shift.is_empty() {
+        statistics_table(
+            format!("Primary metrics, {}", comparison_label(c)),
+            [&c.a, &c.b],
+            &c.primaries,
+            true,
+        ),
+        charts_block(
+            420.0,
+            ChartSync::None,
+            vec![shown::confidence_interval_chart(c), shown::shift_function_chart(c)],
+        ),
+        hint_block(if c.shift.is_empty() {
             String::new()
         } else {
-            format!("In the shift function, {}", shown::bands(c))
+            format!("In the shift function, {}", shown::describe_confidence_bands(c))
         }),
     ]
 }
 
-fn control(c: &ComparisonFile) -> Vec<Block> {
+fn aa_control_blocks(c: &VariantComparison) -> Vec<Block> {
     if c.control.is_empty() {
         return Vec::new();
     }
     vec![
-        hint(
+        hint_block(
             "Neighbouring periods of one variant, analyzed in the same way. A difference here \
               shows how much the cluster varies by itself.",
         ),
-        statistics(
-            format!("A-A control, {}", pair(c)),
+        statistics_table(
+            format!("A-A control, {}", comparison_label(c)),
             ["one half", "the other half"],
             &c.control,
             true,
@@ -197,64 +265,74 @@ fn control(c: &ComparisonFile) -> Vec<Block> {
     ]
 }
 
-fn further(c: &ComparisonFile) -> Vec<Block> {
+fn exploratory_metric_blocks(c: &VariantComparison) -> Vec<Block> {
     if c.exploratory.is_empty() {
         return Vec::new();
     }
     vec![
-        hint(
+        hint_block(
             "These tests are not corrected for their number: one in twenty reports a difference by chance.",
         ),
-        statistics(format!("Further metrics, {}", pair(c)), [&c.a, &c.b], &c.exploratory, false),
+        statistics_table(
+            format!("Further metrics, {}", comparison_label(c)),
+            [&c.a, &c.b],
+            &c.exploratory,
+            false,
+        ),
     ]
 }
 
-fn drift(view: &ExperimentView) -> Block {
+fn drift_block(view: &ExperimentView) -> Block {
     let facts = view.drift.iter().map(|drift| {
-        let size = drift.drifts.then(|| format!("{} per minute", change(1.0 + drift.per_minute)));
+        let size = drift
+            .drifts
+            .then(|| format!("{} per minute", format_ratio_change(1.0 + drift.per_minute)));
         (drift.name.clone(), size.unwrap_or_else(|| "none".into()))
     });
     Block::Facts(facts.collect())
 }
 
-fn curves(view: &ExperimentView) -> Block {
+fn percentile_charts_block(view: &ExperimentView) -> Block {
     let mut options: Vec<(String, Vec<Block>)> = Vec::new();
     for curve in &view.curves {
-        if options.iter().all(|(name, _)| *name != curve.of) {
-            options.push((curve.of.clone(), vec![picture(340.0, shown::curves(view, &curve.of))]));
+        if options.iter().all(|(name, _)| *name != curve.group) {
+            options.push((
+                curve.group.clone(),
+                vec![chart_block(340.0, shown::variant_percentile_chart(view, &curve.group))],
+            ));
         }
     }
-    Block::Choice("Operations", options)
+    Block::Alternatives("Operations", options)
 }
 
 /// One bar for each variant, and one for each of its operations.
-fn time_parts(view: &ExperimentView) -> Block {
+fn latency_breakdown_block(view: &ExperimentView) -> Block {
     let runs = || view.variants.iter().filter_map(|v| Some((v.name.clone(), v.run.as_ref()?)));
-    let mut bars = parts::run_bars(runs());
+    let mut bars = parts::run_breakdown_bars(runs());
     for (name, run) in runs() {
         let rows = run.by_op.iter().filter_map(|row| Some((row.op.as_ref()?, row.parts?)));
-        bars.extend(
-            rows.map(|(op, p)| PartsBar::new(format!("{name}, {op}"), &p, run.has_browser())),
-        );
+        bars.extend(rows.map(|(op, p)| {
+            LatencyBreakdownBar::new(format!("{name}, {op}"), &p, run.has_browser())
+        }));
     }
-    Block::Parts(bars)
+    Block::LatencyBreakdown(bars)
 }
 
-fn clients(view: &ExperimentView) -> Vec<Block> {
+fn latency_group_blocks(view: &ExperimentView) -> Vec<Block> {
     let mut blocks = Vec::new();
     for (name, run) in view.variants.iter().filter_map(|v| Some((&v.name, v.run.as_ref()?))) {
-        blocks.extend(groups::named(name, run));
-        blocks.push(picture(420.0, charts::latency_groups(run)));
+        blocks.extend(groups::group_blocks_with_heading(name, run));
+        blocks.push(chart_block(420.0, charts::client_strip_chart(run)));
     }
     blocks
 }
 
 /// Periods of incomplete pairs, and those that an earlier version of fwit has excluded.
-fn excluded(view: &ExperimentView) -> Vec<Block> {
+fn excluded_period_blocks(view: &ExperimentView) -> Vec<Block> {
     let rows = view.periods.iter().filter_map(|p| {
         let variant = &view.variants.get(p.variant as usize)?.name;
-        let at = crate::happened::at(p.started_s);
-        Some(row![
+        let at = crate::happened::format_elapsed(p.started_s);
+        Some(table_row![
             (p.pair + 1).to_string(),
             p.attempt.to_string(),
             variant,
@@ -262,12 +340,15 @@ fn excluded(view: &ExperimentView) -> Vec<Block> {
             p.excluded.as_ref()?
         ])
     });
-    let heads = ["pair", "try", "variant", "at", "why"].map(words);
-    let table = Table::new("Excluded periods, one by one", heads.into(), rows.collect());
-    vec![Block::Fold(counted(table.rows.len() as u64, "period"), vec![table.block()])]
+    let heads = ["pair", "try", "variant", "at", "why"].map(text_column);
+    let table = DocumentTable::new("Excluded periods, one by one", heads.into(), rows.collect());
+    vec![Block::Collapsible(
+        format_count(table.rows.len() as u64, "period"),
+        vec![table.into_block()],
+    )]
 }
 
-fn details(view: &ExperimentView) -> Vec<Block> {
+fn setup_blocks(view: &ExperimentView) -> Vec<Block> {
     if view.is_benchmark {
         return vec![Block::Facts(view.environment.clone())];
     }
@@ -282,5 +363,5 @@ fn details(view: &ExperimentView) -> Vec<Block> {
     let settle = ("not measured".into(), format!("the first {} s of each period", view.settle_s));
     let facts = variants.chain([("id".into(), view.id.clone()), settle]);
     let facts = facts.chain(view.calibration.iter().chain(&view.environment).cloned());
-    vec![Block::Facts(facts.collect()), plan_text(&view.plan)]
+    vec![Block::Facts(facts.collect()), plan_json_block(&view.plan)]
 }

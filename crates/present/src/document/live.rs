@@ -1,74 +1,112 @@
 //! The document of a run in progress.
 
-use fwit_report::run::view::{Live, Measure, Phase, Second};
+use fwit_report::run::view::{LiveRunPhase, LiveSnapshot, Measure, SecondView};
 
 use super::{
-    Block, Control, Document, Link, Style, Tone, hint, lead, note, pictures, requests, run,
-    section, text,
+    Block, ChartSync, ColorTone, Document, PageControl, TextStyle, charts_block, hint_block, lead,
+    new_section, note_block, requests, run, text_block,
 };
-use crate::charts::{self, Marks};
-use crate::figure::counted;
-use crate::view_state::Tab;
+use crate::charts::{self, TimelineMarks};
+use crate::figure::format_count;
+use crate::view_state::ResultTab;
 use crate::{capacity, errors, happened};
 
 /// The most events that are listed, the latest first.
-const EVENTS_MAX: usize = 20;
+const MAX_LISTED_EVENTS: usize = 20;
 /// From this throughput on, a second without answers is an outage.
-const EXPECTED_PER_S: f64 = 10.0;
+const OUTAGE_MIN_RATE_PER_S: f64 = 10.0;
 
 /// `seconds` are all seconds so far, `total_s` is the planned length with the warm-up. Only the
 /// charts of the open tab are made, because drawing takes CPU time from the load.
-pub fn document(live: &Live, seconds: &[Second], total_s: f64, open: Tab) -> Document {
-    let marks = Marks::of(live);
-    let search = live.capacity.as_ref().map(|found| capacity::progress(found, live.wanted));
+pub fn live_document(
+    live: &LiveSnapshot,
+    seconds: &[SecondView],
+    total_s: f64,
+    open_tab: ResultTab,
+) -> Document {
+    let marks = TimelineMarks::from_run(live);
+    let search = live
+        .capacity
+        .as_ref()
+        .map(|found| capacity::search_progress_message(found, live.target_load));
     // The chart comes before blocks that may appear later, so that it never moves.
     let mut blocks = vec![
-        Block::Text(Style::Answer, search.unwrap_or_default()),
-        tiles(live, seconds.last()),
-        pictures(320.0, Link::Time, vec![charts::live(seconds, marks, total_s)]),
-        Block::Control(Control::Load),
+        Block::Text(TextStyle::Verdict, search.unwrap_or_default()),
+        live_metric_tiles(live, seconds.last()),
+        charts_block(
+            320.0,
+            ChartSync::Time,
+            vec![charts::live_latency_chart(seconds, marks, total_s)],
+        ),
+        Block::Control(PageControl::Load),
     ];
-    if matches!(live.phase, Phase::Measuring | Phase::Draining) {
-        blocks.extend(lead::verdicts(live));
+    if matches!(live.phase, LiveRunPhase::Measuring | LiveRunPhase::Draining) {
+        blocks.extend(lead::status_notes(live));
     } else {
-        blocks.extend(live.headlines.iter().map(|line| note(Tone::Bad, line, Vec::new())));
-        blocks.push(note(Tone::Plain, "The warm-up is not part of the result.", Vec::new()));
+        blocks
+            .extend(live.headlines.iter().map(|line| note_block(ColorTone::Bad, line, Vec::new())));
+        blocks.push(note_block(
+            ColorTone::Plain,
+            "The warm-up is not part of the result.",
+            Vec::new(),
+        ));
     }
-    blocks.extend(lead::nodes(live, (live.elapsed_us as f64) < 1e3 * live.plan.load.timeout_ms));
-    let table = |by, rows| requests::latencies(live, &[by], rows, Measure::Cluster).block();
+    blocks.extend(lead::node_status_blocks(
+        live,
+        (live.elapsed_us as f64) < 1e3 * live.plan.load.timeout_ms,
+    ));
+    let table =
+        |by, rows| requests::latency_table(live, &[by], rows, Measure::Cluster).into_block();
     let mut nodes = vec![table("node", &live.by_node)];
-    let stuck = live.latched.iter().filter(|(_, n)| *n > 0 && live.is_sticky());
-    nodes.extend(stuck.map(|(node, n)| hint(format!("Clients that stick to {node}: {n}."))));
+    let sticky_clients = live.latched.iter().filter(|(_, n)| *n > 0 && live.is_sticky());
+    nodes.extend(
+        sticky_clients.map(|(node, n)| hint_block(format!("Clients that stick to {node}: {n}."))),
+    );
     let errors = match live.errors.iter().collect::<Vec<_>>() {
-        groups if groups.is_empty() => hint("None so far."),
-        groups => requests::messages(&groups),
+        groups if groups.is_empty() => hint_block("None so far."),
+        groups => requests::error_messages_table(&groups),
     };
-    let mut charts = vec![hint("One point per second.")];
-    if matches!(open, Tab::Charts | Tab::All) {
-        let list = [charts::throughput, charts::concurrency, errors::by_kind];
-        charts.push(pictures(220.0, Link::Time, list.map(|chart| chart(seconds, marks)).into()));
+    let mut charts = vec![hint_block("One point per second.")];
+    if matches!(open_tab, ResultTab::Charts | ResultTab::All) {
+        let list =
+            [charts::throughput_chart, charts::concurrency_chart, errors::errors_by_kind_chart];
+        charts.push(charts_block(
+            220.0,
+            ChartSync::Time,
+            list.map(|chart| chart(seconds, marks)).into(),
+        ));
     }
-    Document::new(&live.name, Vec::new(), "", blocks).with(vec![
-        section(Tab::Operations, "operations", "Operations", vec![table("operation", &live.by_op)]),
-        section(Tab::Operations, "parts", "Where the time goes", run::time_parts(live)),
-        section(Tab::Nodes, "nodes", "Nodes", nodes),
-        section(Tab::Errors, "errors", "Errors", vec![errors]),
-        section(Tab::Events, "events", "Leader and events", events(live)),
-        section(Tab::Charts, "time", "By second", charts),
+    Document::new(&live.name, Vec::new(), "", blocks).with_sections(vec![
+        new_section(
+            ResultTab::Operations,
+            "operations",
+            "Operations",
+            vec![table("operation", &live.by_op)],
+        ),
+        new_section(
+            ResultTab::Operations,
+            "parts",
+            "Where the time goes",
+            run::latency_breakdown_blocks(live),
+        ),
+        new_section(ResultTab::Nodes, "nodes", "Nodes", nodes),
+        new_section(ResultTab::Errors, "errors", "Errors", vec![errors]),
+        new_section(ResultTab::Events, "events", "Leader and events", event_blocks(live)),
+        new_section(ResultTab::Charts, "time", "By second", charts),
     ])
 }
 
 /// The main numbers are of the whole time so far. Only the last second shows an outage at once.
-fn tiles(live: &Live, last: Option<&Second>) -> Block {
-    let mut block = lead::tiles(live);
+fn live_metric_tiles(live: &LiveSnapshot, last: Option<&SecondView>) -> Block {
+    let mut block = lead::key_metric_tiles(live);
     if let (Block::Tiles(tiles), Some(last)) =
-        (&mut block, last.filter(|_| live.phase != Phase::Draining))
+        (&mut block, last.filter(|_| live.phase != LiveRunPhase::Draining))
         && let Some(throughput) = tiles.first_mut()
     {
-        let open = u64::from(live.in_flight + live.waiting);
-        if last.answers == 0 && open > 0 && live.total.rate_per_s >= EXPECTED_PER_S {
-            throughput.note = format!("now none: {} open", counted(open, "request"));
-            throughput.tone = Tone::Bad;
+        let pending = u64::from(live.in_flight + live.waiting);
+        if last.answers == 0 && pending > 0 && live.total.rate_per_s >= OUTAGE_MIN_RATE_PER_S {
+            throughput.note = format!("now none: {} open", format_count(pending, "request"));
+            throughput.tone = ColorTone::Bad;
         } else {
             throughput.note += &format!(", now {}/s", last.answers);
         }
@@ -76,12 +114,13 @@ fn tiles(live: &Live, last: Option<&Second>) -> Block {
     block
 }
 
-fn events(live: &Live) -> Vec<Block> {
-    let leaders = live.leadership.iter().flat_map(happened::leadership).map(text);
-    let latest = live.timeline.iter().rev().take(EVENTS_MAX);
-    let latest = latest.map(|event| (happened::at(event.at_s), event.words.clone()));
-    let received = format!("Subscribers received {}.", counted(live.events_received, "event"));
-    leaders.chain([Block::Facts(latest.collect()), hint(received)]).collect()
+fn event_blocks(live: &LiveSnapshot) -> Vec<Block> {
+    let leaders = live.leadership.iter().flat_map(happened::describe_leadership).map(text_block);
+    let latest = live.timeline.iter().rev().take(MAX_LISTED_EVENTS);
+    let latest =
+        latest.map(|event| (happened::format_elapsed(event.at_s), event.description.clone()));
+    let received = format!("Subscribers received {}.", format_count(live.events_received, "event"));
+    leaders.chain([Block::Facts(latest.collect()), hint_block(received)]).collect()
 }
 
 #[cfg(test)]
@@ -89,12 +128,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_outage_shows_in_its_first_second() {
-        let view = fwit_report::run::sample::sample("a", 1.0);
-        let live =
-            Live { view, phase: Phase::Measuring, in_flight: 6, waiting: 44, ..Live::default() };
+    fn shows_outage_in_its_first_second() {
+        let view = fwit_report::run::sample::sample_run_view("a", 1.0);
+        let live = LiveSnapshot {
+            view,
+            phase: LiveRunPhase::Measuring,
+            in_flight: 6,
+            waiting: 44,
+            ..LiveSnapshot::default()
+        };
         let throughput = |answers| {
-            tiles(&live, Some(&Second { answers, ..Second::default() })).as_list()[0].1.clone()
+            live_metric_tiles(&live, Some(&SecondView { answers, ..SecondView::default() }))
+                .to_label_value_pairs()[0]
+                .1
+                .clone()
         };
         assert!(throughput(90).ends_with("now 90/s)"), "{}", throughput(90));
         assert!(throughput(0).ends_with("(now none: 50 requests open)"), "{}", throughput(0));

@@ -19,12 +19,12 @@ mod table;
 use fwit_chart::figure::ChartError;
 pub use fwit_report::checks::CheckStatus;
 
-pub use self::table::{Cell, Head, Table, number, words};
-use crate::charts::Drawn;
-use crate::method::Method;
-use crate::nodes::NodeLine;
-use crate::parts::PartsBar;
-use crate::view_state::Tab;
+pub use self::table::{ColumnHeader, DocumentTable, TableCell, number_column, text_column};
+use crate::charts::OptionalChart;
+use crate::method::StatisticalMethod;
+use crate::nodes::NodeStatusRow;
+use crate::parts::LatencyBreakdownBar;
+use crate::view_state::ResultTab;
 
 #[derive(Debug)]
 pub struct Document {
@@ -47,7 +47,7 @@ impl Document {
     }
 
     fn new(title: &str, facts: Vec<String>, started_at: &str, lead: Vec<Block>) -> Document {
-        let has_start = !started_at.is_empty() && crate::source::has_time(started_at);
+        let has_start = !started_at.is_empty() && crate::source::has_start_time(started_at);
         Document {
             title: if title.is_empty() { "Without a name" } else { title }.into(),
             facts,
@@ -58,7 +58,7 @@ impl Document {
     }
 
     /// Adds the sections that have something to show.
-    fn with(mut self, sections: Vec<Section>) -> Document {
+    fn with_sections(mut self, sections: Vec<Section>) -> Document {
         self.sections = sections;
         self.sections.retain(|section| !section.blocks.iter().all(Block::is_empty));
         self
@@ -69,9 +69,9 @@ impl Document {
 pub struct Section {
     /// Its anchor in a report. People link to it, so it never changes.
     pub id: &'static str,
-    pub tab: Tab,
+    pub tab: ResultTab,
     pub heading: &'static str,
-    pub method: Option<Method>,
+    pub method: Option<StatisticalMethod>,
     /// Whether Markdown and the terminal show it.
     pub is_brief: bool,
     /// Whether it shows the whole run although a part is selected.
@@ -79,55 +79,60 @@ pub struct Section {
     pub blocks: Vec<Block>,
 }
 
-fn section(tab: Tab, id: &'static str, heading: &'static str, blocks: Vec<Block>) -> Section {
+fn new_section(
+    tab: ResultTab,
+    id: &'static str,
+    heading: &'static str,
+    blocks: Vec<Block>,
+) -> Section {
     Section { id, tab, heading, method: None, is_brief: false, ignores_selection: false, blocks }
 }
 
 impl Section {
-    fn brief(self, is_brief: bool) -> Section {
+    fn with_brief(self, is_brief: bool) -> Section {
         Section { is_brief, ..self }
     }
 
-    fn whole_run(self) -> Section {
+    fn ignoring_selection(self) -> Section {
         Section { ignores_selection: true, ..self }
     }
 
-    fn method(self, method: Method) -> Section {
+    fn with_method(self, method: StatisticalMethod) -> Section {
         Section { method: Some(method), ..self }
     }
 }
 
 #[derive(Clone, Debug)]
 pub enum Block {
-    Text(Style, String),
+    Text(TextStyle, String),
     /// An item of a list of checks.
     Check(CheckStatus, String),
-    Note(Note),
-    Tiles(Vec<Tile>),
-    Nodes(Vec<NodeLine>),
-    Table(Table),
+    Note(StatusNote),
+    Tiles(Vec<MetricTile>),
+    Nodes(Vec<NodeStatusRow>),
+    Table(DocumentTable),
     /// Labels and their texts.
     Facts(Vec<(String, String)>),
-    Parts(Vec<PartsBar>),
+    LatencyBreakdown(Vec<LatencyBreakdownBar>),
     /// Charts, side by side where there is room.
-    Charts(Vec<Picture>),
+    Charts(Vec<ChartPanel>),
     /// Blocks that the reader can expand. Markdown and the terminal omit them.
-    Fold(String, Vec<Block>),
+    Collapsible(String, Vec<Block>),
     /// Named alternatives. The page has a menu with this label, the report folds all but the first,
     /// and Markdown and the terminal show the first.
-    Choice(&'static str, Vec<(String, Vec<Block>)>),
+    Alternatives(&'static str, Vec<(String, Vec<Block>)>),
     /// The place of something that only the page can do.
-    Control(Control),
+    Control(PageControl),
 }
 
 impl Block {
     /// Tiles, nodes and facts as names and texts, for writers without a layout.
-    pub fn as_list(&self) -> Vec<(String, String)> {
-        let tile = |tile: &Tile| {
+    pub fn to_label_value_pairs(&self) -> Vec<(String, String)> {
+        let tile = |tile: &MetricTile| {
             let value = format!("{} {}", tile.value, tile.unit).replace(" /", "/");
             (tile.name.into(), format!("{} ({})", value.trim_end(), tile.note))
         };
-        let node = |node: &NodeLine| {
+        let node = |node: &NodeStatusRow| {
             let parts = [node.role, &node.state, &node.requests]
                 .into_iter()
                 .filter(|part| !part.is_empty());
@@ -147,31 +152,33 @@ impl Block {
             Block::Nodes(lines) => lines.is_empty(),
             Block::Table(table) => table.rows.is_empty() && table.total.is_none(),
             Block::Facts(facts) => facts.is_empty(),
-            Block::Parts(bars) => bars.is_empty(),
+            Block::LatencyBreakdown(bars) => bars.is_empty(),
             Block::Charts(pictures) => pictures.is_empty(),
-            Block::Fold(_, blocks) => blocks.iter().all(Block::is_empty),
-            Block::Choice(_, options) => options.iter().flat_map(|o| &o.1).all(Block::is_empty),
+            Block::Collapsible(_, blocks) => blocks.iter().all(Block::is_empty),
+            Block::Alternatives(_, options) => {
+                options.iter().flat_map(|o| &o.1).all(Block::is_empty)
+            }
             Block::Check(..) | Block::Note(_) | Block::Tiles(_) | Block::Control(_) => false,
         }
     }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Style {
+pub enum TextStyle {
     /// The sentence to act on.
-    Answer,
+    Verdict,
     /// The sentence that supports an answer.
     Lead,
     Heading,
     Plain,
     Hint,
-    Wrong,
+    Error,
     Code,
 }
 
 /// The meaning of a colour. The words next to it say the same.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Tone {
+pub enum ColorTone {
     #[default]
     Plain,
     Faint,
@@ -180,59 +187,59 @@ pub enum Tone {
     Bad,
 }
 
-impl Tone {
+impl ColorTone {
     /// Its name in style sheets.
-    pub fn name(self) -> &'static str {
+    pub fn css_name(self) -> &'static str {
         match self {
-            Tone::Plain => "plain",
-            Tone::Faint => "faint",
-            Tone::Good => "good",
-            Tone::Warn => "warn",
-            Tone::Bad => "bad",
+            ColorTone::Plain => "plain",
+            ColorTone::Faint => "faint",
+            ColorTone::Good => "good",
+            ColorTone::Warn => "warn",
+            ColorTone::Bad => "bad",
         }
     }
 }
 
 /// A verdict or warning in one line, with its reasons. A bad one shows its reasons at once.
 #[derive(Clone, Debug, Default)]
-pub struct Note {
-    pub tone: Tone,
+pub struct StatusNote {
+    pub tone: ColorTone,
     /// A word before the line, such as “Healthy.”
-    pub word: &'static str,
+    pub prefix: &'static str,
     pub line: String,
     pub reasons: Vec<Block>,
     /// The name of the run's health, if the note is about that.
     pub health: Option<&'static str>,
     /// Whether its reasons are shown at once, although it is not bad.
-    pub is_open: bool,
+    pub is_expanded: bool,
 }
 
-impl Note {
+impl StatusNote {
     /// Whether its reasons are visible without a click.
     pub fn shows_reasons(&self) -> bool {
-        self.is_open || self.tone == Tone::Bad
+        self.is_expanded || self.tone == ColorTone::Bad
     }
 }
 
 /// A main number.
 #[derive(Clone, Debug)]
-pub struct Tile {
+pub struct MetricTile {
     pub name: &'static str,
     pub value: String,
     pub unit: &'static str,
     pub note: String,
-    pub tone: Tone,
+    pub tone: ColorTone,
 }
 
 #[derive(Clone)]
-pub struct Picture {
-    pub chart: Result<Drawn, String>,
+pub struct ChartPanel {
+    pub chart: Result<OptionalChart, String>,
     /// Of the plot, CSS pixels.
     pub height: f64,
-    pub link: Link,
+    pub link: ChartSync,
 }
 
-impl std::fmt::Debug for Picture {
+impl std::fmt::Debug for ChartPanel {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Picture").field("height", &self.height).finish_non_exhaustive()
     }
@@ -240,7 +247,7 @@ impl std::fmt::Debug for Picture {
 
 /// What a chart shares with the rest of the page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Link {
+pub enum ChartSync {
     None,
     /// The cursor and the selected seconds.
     Time,
@@ -249,20 +256,20 @@ pub enum Link {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Control {
+pub enum PageControl {
     /// Starts “Sticky or not?”.
     NearReads,
     /// Remedies for a browser that can't keep up.
     Remedies,
     /// Other ways to read another tool's file.
-    Readings,
+    ImporterChoice,
     Selection,
     Measure,
     Clients,
     TraceViewer,
     /// Saves the contradiction with this index.
     Contradiction(usize),
-    Multiples,
+    SmallMultiples,
     MorePairs,
     /// Pairs operations that have different names in the compared runs.
     PairOperations,
@@ -270,38 +277,42 @@ pub enum Control {
     Load,
 }
 
-pub fn text(text: impl Into<String>) -> Block {
-    Block::Text(Style::Plain, text.into())
+pub fn text_block(text: impl Into<String>) -> Block {
+    Block::Text(TextStyle::Plain, text.into())
 }
 
-pub fn hint(text: impl Into<String>) -> Block {
-    Block::Text(Style::Hint, text.into())
+pub fn hint_block(text: impl Into<String>) -> Block {
+    Block::Text(TextStyle::Hint, text.into())
 }
 
-fn note(tone: Tone, line: impl Into<String>, reasons: Vec<Block>) -> Block {
-    Block::Note(Note { tone, line: line.into(), reasons, ..Note::default() })
+fn note_block(tone: ColorTone, line: impl Into<String>, reasons: Vec<Block>) -> Block {
+    Block::Note(StatusNote { tone, line: line.into(), reasons, ..StatusNote::default() })
 }
 
 /// Several warnings in one line: the first, which folds the others.
-fn notes(tone: Tone, lines: &[String]) -> Option<Block> {
+fn combined_note_block(tone: ColorTone, lines: &[String]) -> Option<Block> {
     let (first, others) = lines.split_first()?;
     let more = if others.is_empty() { String::new() } else { format!(" ({} more)", others.len()) };
-    Some(note(tone, format!("{first}{more}"), others.iter().map(text).collect()))
+    Some(note_block(tone, format!("{first}{more}"), others.iter().map(text_block).collect()))
 }
 
 /// Those of the charts that have something to draw.
-pub fn pictures(height: f64, link: Link, charts: Vec<Result<Drawn, ChartError>>) -> Block {
+pub fn charts_block(
+    height: f64,
+    link: ChartSync,
+    charts: Vec<Result<OptionalChart, ChartError>>,
+) -> Block {
     let drawn = charts.into_iter().filter(|chart| !matches!(chart, Ok(None)));
     let drawn = drawn.map(|chart| chart.map_err(|error| error.to_string()));
-    Block::Charts(drawn.map(|chart| Picture { chart, height, link }).collect())
+    Block::Charts(drawn.map(|chart| ChartPanel { chart, height, link }).collect())
 }
 
-fn picture(height: f64, chart: Result<Drawn, ChartError>) -> Block {
-    pictures(height, Link::None, vec![chart])
+fn chart_block(height: f64, chart: Result<OptionalChart, ChartError>) -> Block {
+    charts_block(height, ChartSync::None, vec![chart])
 }
 
 /// A plan as JSON, without the secrets in its headers.
-fn plan_text(plan: &fwit_model::plan::wire::PlanFile) -> Block {
-    let json = fwit_model::json::pretty(plan);
-    Block::Text(Style::Code, fwit_model::secret::without_secrets(&json).into_owned())
+fn plan_json_block(plan: &fwit_model::plan::wire::PlanFile) -> Block {
+    let json = fwit_model::json::to_pretty_string(plan);
+    Block::Text(TextStyle::Code, fwit_model::secret::redact_secrets_in_json(&json).into_owned())
 }

@@ -1,14 +1,15 @@
 //! The check that subscribers received the published events.
 
-use fwit_run::counted::{counted, thousands};
-use fwit_run::subscribers::SubscribersFile;
+use fwit_run::counted::{format_count, format_with_commas};
+use fwit_run::subscribers::SubscriberResults;
 
+use super::CheckEvaluation;
 use super::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
-use super::Evaluation;
 
-pub(super) fn delivery(events: &SubscribersFile) -> Evaluation {
-    let (delivered, lost) = (events.delivered(), events.lost());
-    let counts = format!("{} delivered, {} lost", thousands(delivered), thousands(lost));
+pub(super) fn evaluate_event_delivery(events: &SubscriberResults) -> CheckEvaluation {
+    let (delivered, lost) = (events.total_delivered(), events.total_lost());
+    let counts =
+        format!("{} delivered, {} lost", format_with_commas(delivered), format_with_commas(lost));
     let unconnected: Vec<_> = events.list.iter().filter(|s| !s.has_connected()).collect();
     let error = unconnected.iter().find_map(|subscriber| subscriber.trouble.as_ref());
     let error = error.map(|error| format!(" ({error})")).unwrap_or_default();
@@ -20,7 +21,7 @@ pub(super) fn delivery(events: &SubscribersFile) -> Evaluation {
     }
     let worst = events.list.iter().max_by_key(|subscriber| subscriber.overdue);
     if let Some(worst) = worst.filter(|subscriber| subscriber.overdue > Some(0)) {
-        let overdue = counted(worst.overdue.unwrap_or_default(), "event");
+        let overdue = format_count(worst.overdue.unwrap_or_default(), "event");
         let node = &worst.node;
         return (Failed, format!("{counts}; a connected subscriber at {node} never got {overdue}"));
     }

@@ -13,50 +13,53 @@ mod planned;
 mod requests;
 
 use fwit_run::checks::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
-pub use fwit_run::checks::{Check, CheckKind, CheckStatus, Waiver, verdict};
-use fwit_run::counted::counted;
+pub use fwit_run::checks::{Check, CheckKind, CheckStatus, CheckWaiver, overall_status};
+use fwit_run::counted::format_count;
 use fwit_run::faults::FaultResult;
 use fwit_run::verdict::ThresholdResult;
-use fwit_run::wire::{Ended, RunFile};
+use fwit_run::wire::{RunEndReason, RunFile};
 
 pub use self::planned::{default_check, planned_checks};
 
 /// A status, and the evidence for it.
-type Evaluation = (CheckStatus, String);
+type CheckEvaluation = (CheckStatus, String);
 
 /// The checks that were planned for this run, with their results. Failed faults come first.
-pub fn evaluate(file: &RunFile) -> Vec<Check> {
+pub fn evaluate_checks(file: &RunFile) -> Vec<Check> {
     let mut checks = if file.checks.is_empty() {
-        planned::checks_of_older_file(file)
+        planned::infer_checks_from_evidence(file)
     } else {
         file.checks.clone()
     };
     // The user may inject faults that the plan does not have, and a violation counts even if the
     // plan did not aim at it.
     let faults = file.faults.iter().map(|fault| Check::new(CheckKind::Fault, &fault.text));
-    for check in faults.chain(correctness::violated(file).map(default_check)) {
+    for check in faults.chain(correctness::violated_check_kinds(file).map(default_check)) {
         if !checks.iter().any(|known| (known.kind, &known.name) == (check.kind, &check.name)) {
             checks.push(check);
         }
     }
-    let mut checks: Vec<Check> = checks.into_iter().map(|check| evaluated(check, file)).collect();
+    let mut checks: Vec<Check> =
+        checks.into_iter().map(|check| evaluate_check(check, file)).collect();
     checks.sort_by_key(|check| !check.is_failed_fault());
     checks
 }
 
-fn evaluated(check: Check, file: &RunFile) -> Check {
+fn evaluate_check(check: Check, file: &RunFile) -> Check {
     let evaluation = match check.kind {
-        CheckKind::Fault => file.faults.iter().find(|f| f.text == check.name).map(fault),
-        CheckKind::LoadCompleted => Some(load_completed(file)),
-        CheckKind::Requests => Some(requests::error_share(file)),
-        CheckKind::Operations => Some(requests::failing_operations(file)),
-        CheckKind::ReadsReturnValues => Some(requests::reads_return_values(file)),
-        CheckKind::EventsDelivered => Some(events::delivery(&file.subscribers)),
+        CheckKind::Fault => file.faults.iter().find(|f| f.text == check.name).map(evaluate_fault),
+        CheckKind::LoadCompleted => Some(evaluate_load_completed(file)),
+        CheckKind::Requests => Some(requests::evaluate_error_share(file)),
+        CheckKind::Operations => Some(requests::evaluate_failing_operations(file)),
+        CheckKind::ReadsReturnValues => Some(requests::evaluate_reads_return_values(file)),
+        CheckKind::EventsDelivered => Some(events::evaluate_event_delivery(&file.subscribers)),
         CheckKind::Threshold => {
-            file.thresholds.iter().find(|t| t.text == check.name).map(threshold)
+            file.thresholds.iter().find(|t| t.text == check.name).map(evaluate_threshold)
         }
-        CheckKind::CapacityLimit => file.capacity.as_ref().and_then(requests::capacity_limit),
-        kind if kind.is_correctness() => correctness::evaluate(kind, file),
+        CheckKind::CapacityLimit => {
+            file.capacity.as_ref().and_then(requests::evaluate_capacity_limit)
+        }
+        kind if kind.is_correctness() => correctness::evaluate_correctness_check(kind, file),
         _ => return check,
     };
     let (status, detail) =
@@ -66,18 +69,18 @@ fn evaluated(check: Check, file: &RunFile) -> Check {
 
 /// The check of a threshold, also for a run in progress.
 pub fn threshold_check(result: &ThresholdResult) -> Check {
-    let (status, detail) = threshold(result);
+    let (status, detail) = evaluate_threshold(result);
     Check::new(CheckKind::Threshold, &result.text).with_result(status, detail)
 }
 
-fn threshold(result: &ThresholdResult) -> Evaluation {
+fn evaluate_threshold(result: &ThresholdResult) -> CheckEvaluation {
     let status = result.pass.map_or(NotChecked, |passed| if passed { Passed } else { Failed });
     let suffix = if result.stopped { "; it ended the run" } else { "" };
-    (status, format!("{}{suffix}", result.words))
+    (status, format!("{}{suffix}", result.value_text))
 }
 
 /// A fault that did not happen says nothing about the cluster, so it never counts as failed.
-fn fault(fault: &FaultResult) -> Evaluation {
+fn evaluate_fault(fault: &FaultResult) -> CheckEvaluation {
     let error = fault.error.as_ref().map(|error| format!(" ({error})")).unwrap_or_default();
     match fault {
         FaultResult { failed: 1.., injected: 0, .. } => {
@@ -91,7 +94,7 @@ fn fault(fault: &FaultResult) -> Evaluation {
             (NotChecked, format!("the fault could not be undone, and may still be active{error}"))
         }
         FaultResult { injected: 1.., .. } => {
-            (Passed, format!("injected {}", counted(fault.injected.into(), "time")))
+            (Passed, format!("injected {}", format_count(fault.injected.into(), "time")))
         }
         FaultResult { is_random: true, .. } => {
             (Inconclusive, "by chance, the fault was never injected".into())
@@ -100,16 +103,18 @@ fn fault(fault: &FaultResult) -> Evaluation {
     }
 }
 
-fn load_completed(file: &RunFile) -> Evaluation {
-    let lost = file.browsers.iter().filter(|browser| !browser.is_whole()).count();
+fn evaluate_load_completed(file: &RunFile) -> CheckEvaluation {
+    let lost = file.browsers.iter().filter(|browser| !browser.is_complete()).count();
     let is_aborted = file.thresholds.iter().any(|threshold| threshold.stopped);
     match file.ended {
         _ if lost > 0 => {
             (NotChecked, format!("{lost} of {} browsers did not finish", file.browsers.len()))
         }
-        Ended::Recovered => (NotChecked, "the page was closed or crashed during the run".into()),
-        Ended::Stopped if is_aborted => (Inconclusive, "a threshold ended it early".into()),
-        Ended::Stopped => (Inconclusive, "it was stopped early".into()),
-        Ended::Completed => (Passed, "it ran as planned".into()),
+        RunEndReason::Recovered => {
+            (NotChecked, "the page was closed or crashed during the run".into())
+        }
+        RunEndReason::Stopped if is_aborted => (Inconclusive, "a threshold ended it early".into()),
+        RunEndReason::Stopped => (Inconclusive, "it was stopped early".into()),
+        RunEndReason::Completed => (Passed, "it ran as planned".into()),
     }
 }

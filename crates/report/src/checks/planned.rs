@@ -1,26 +1,26 @@
 //! The checks that a plan's mix and protocol can exercise.
 
-use fwit_model::plan::chaos::Action;
+use fwit_model::plan::chaos::ChaosAction;
 use fwit_model::plan::{MIN_UNIQUE_VALUE_BYTES, Plan};
-use fwit_model::protocol::{KeyUse, Kind, Operation, Pool};
+use fwit_model::protocol::{KeyPool, KeySelection, Operation, OperationKind};
 use fwit_run::wire::RunFile;
 
 use super::{Check, CheckKind};
 
 /// The checks of a plan, before there is any evidence.
 pub fn planned_checks(plan: &Plan) -> Vec<Check> {
-    let faults = plan.chaos.iter().filter(|line| matches!(line.action, Action::Fault { .. }));
+    let faults = plan.chaos.iter().filter(|line| matches!(line.action, ChaosAction::Fault { .. }));
     let mut checks: Vec<Check> =
         faults.map(|line| Check::new(CheckKind::Fault, &line.text)).collect();
-    checks.extend(DEFAULT_KINDS.map(default_check));
+    checks.extend(DEFAULT_CHECK_KINDS.map(default_check));
     if plan.verify {
-        checks.extend(correctness_kinds(plan).map(default_check));
+        checks.extend(applicable_correctness_kinds(plan).map(default_check));
     }
     checks.extend(plan.thresholds.iter().map(|t| Check::new(CheckKind::Threshold, &t.text)));
     checks
 }
 
-const DEFAULT_KINDS: [CheckKind; 3] =
+const DEFAULT_CHECK_KINDS: [CheckKind; 3] =
     [CheckKind::LoadCompleted, CheckKind::Requests, CheckKind::Operations];
 
 /// A check with the name of its kind. These names are JUnit test names, so they never change.
@@ -51,30 +51,39 @@ pub fn default_check(kind: CheckKind) -> Check {
     Check::new(kind, name)
 }
 
-fn correctness_kinds(plan: &Plan) -> impl Iterator<Item = CheckKind> {
+fn applicable_correctness_kinds(plan: &Plan) -> impl Iterator<Item = CheckKind> {
     let protocol = &plan.cluster.protocol;
     let mix: Vec<&Operation> = plan.operations_in_mix().collect();
-    let stores = |pool| mix.iter().any(|op| op.stored_pool() == Some(pool));
-    let reads = |pool| mix.iter().any(|op| op.read_pool() == Some(pool));
-    let pools = [Pool::Values, Pool::Blobs];
-    let is_read_back = pools.iter().any(|p| stores(*p) && protocol.read_back_op(*p).is_some());
-    let increments = mix.iter().any(|op| op.kind == Kind::Write && op.key == KeyUse::Counter);
-    let has_fresh_reads = protocol.finds_leader() || mix.iter().any(|op| op.linearizable);
+    let stores = |pool| mix.iter().any(|op| op.written_key_pool() == Some(pool));
+    let reads = |pool| mix.iter().any(|op| op.read_key_pool() == Some(pool));
+    let pools = [KeyPool::Values, KeyPool::Blobs];
+    let is_read_back =
+        pools.iter().any(|p| stores(*p) && protocol.read_back_operation_index(*p).is_some());
+    let increments =
+        mix.iter().any(|op| op.kind == OperationKind::Write && op.key == KeySelection::Counter);
+    let has_fresh_reads =
+        protocol.supports_leader_discovery() || mix.iter().any(|op| op.linearizable);
     let has_unique_values = plan.keys.value_bytes >= MIN_UNIQUE_VALUE_BYTES;
-    let publishes = mix.iter().any(|op| op.kind == Kind::Publish);
+    let publishes = mix.iter().any(|op| op.kind == OperationKind::Publish);
     let exercised = [
-        (CheckKind::ReadsReturnValues, mix.iter().any(|op| op.kind == Kind::Read)),
+        (CheckKind::ReadsReturnValues, mix.iter().any(|op| op.kind == OperationKind::Read)),
         (CheckKind::WritesKept, is_read_back),
         (
             CheckKind::NodesAgree,
-            is_read_back && !protocol.finds_leader() && plan.cluster.nodes.len() > 1,
+            is_read_back && !protocol.supports_leader_discovery() && plan.cluster.nodes.len() > 1,
         ),
         (CheckKind::ValuesMatch, is_read_back),
         (CheckKind::ReadsAreFresh, pools.iter().any(|pool| stores(*pool) && reads(*pool))),
-        (CheckKind::Counters, increments && protocol.read_back_op(Pool::Values).is_some()),
+        (
+            CheckKind::Counters,
+            increments && protocol.read_back_operation_index(KeyPool::Values).is_some(),
+        ),
         (
             CheckKind::Linearizable,
-            stores(Pool::Values) && reads(Pool::Values) && has_fresh_reads && has_unique_values,
+            stores(KeyPool::Values)
+                && reads(KeyPool::Values)
+                && has_fresh_reads
+                && has_unique_values,
         ),
         (CheckKind::EventsDelivered, publishes && plan.subscribers > 0),
     ];
@@ -89,7 +98,7 @@ fn correctness_kinds(plan: &Plan) -> impl Iterator<Item = CheckKind> {
 
 /// The checks of a file without a list: one of an earlier release, or of another tool. Its protocol
 /// may have changed since, so the list follows from the evidence that the file has.
-pub(super) fn checks_of_older_file(file: &RunFile) -> Vec<Check> {
+pub(super) fn infer_checks_from_evidence(file: &RunFile) -> Vec<Check> {
     let has_counts = file.source.is_none() || file.totals.values().any(|counts| counts.issued > 0);
     let has_kind = |kind| {
         let mut operations = file.operations.iter().filter(|op| op.kind == kind);
@@ -97,19 +106,19 @@ pub(super) fn checks_of_older_file(file: &RunFile) -> Vec<Check> {
     };
     let verification = file.verification.as_ref();
     let verifies = file.plan.verify && file.source.is_none();
-    let has = |is_there: fn(&fwit_run::verification::Verification) -> bool| {
+    let has = |is_there: fn(&fwit_run::verification::VerificationResult) -> bool| {
         verification.is_some_and(is_there)
     };
     let has_counters = has(|v| {
         let counters = &v.counters;
         counters.right > 0 || !counters.unchecked.is_empty()
     });
-    let has_keys = has(|v| v.read_back() > 0 || v.unchecked > 0);
+    let has_keys = has(|v| v.read_back_key_count() > 0 || v.unchecked > 0);
     let kinds = [
         (CheckKind::LoadCompleted, file.source.is_none()),
         (CheckKind::Requests, has_counts && file.capacity.is_none()),
         (CheckKind::Operations, has_counts),
-        (CheckKind::ReadsReturnValues, verifies && has_kind(Kind::Read)),
+        (CheckKind::ReadsReturnValues, verifies && has_kind(OperationKind::Read)),
         (CheckKind::WritesKept, has_keys || verifies && !has_counters),
         (CheckKind::ValuesMatch, has(|v| v.present > v.not_compared)),
         (CheckKind::ReadsAreFresh, has(|v| v.reads.iter().any(|reads| reads.checked > 0))),
@@ -120,7 +129,7 @@ pub(super) fn checks_of_older_file(file: &RunFile) -> Vec<Check> {
         ),
         (
             CheckKind::EventsDelivered,
-            verifies && !file.subscribers.list.is_empty() && has_kind(Kind::Publish),
+            verifies && !file.subscribers.list.is_empty() && has_kind(OperationKind::Publish),
         ),
     ];
     let fixed = kinds.into_iter().filter(|(_, is_on)| *is_on).map(|(kind, _)| default_check(kind));

@@ -7,18 +7,21 @@ use serde_json::Value;
 
 /// Fields that variants can't change: the experiment sets them itself, or changes would make the
 /// variants incomparable.
-pub(super) const FIXED: [&str; 6] =
+pub(super) const FIXED_PLAN_PATHS: [&str; 6] =
     ["format", "version", "seed", "load.warmup_s", "load.duration_s", "verify"];
 
 /// Sets fields in a plan file's JSON. Returns a problem (path, sentence) for each path that does
 /// not exist.
-pub(super) fn apply(plan: &mut Value, changes: &BTreeMap<String, Value>) -> Vec<(String, String)> {
+pub(super) fn apply_plan_changes(
+    plan: &mut Value,
+    changes: &BTreeMap<String, Value>,
+) -> Vec<(String, String)> {
     let mut problems = Vec::new();
     for (path, value) in changes {
-        let problem = if FIXED.iter().any(|f| path == f) {
+        let problem = if FIXED_PLAN_PATHS.iter().any(|f| path == f) {
             Some("is the experiment's to set: variants can't differ in it".to_string())
         } else {
-            set(plan, path, value).err()
+            set_value_at_path(plan, path, value).err()
         };
         problems.extend(problem.map(|message| (path.clone(), message)));
     }
@@ -26,25 +29,25 @@ pub(super) fn apply(plan: &mut Value, changes: &BTreeMap<String, Value>) -> Vec<
 }
 
 /// The last name of a path may be new, because plan files may omit fields. Its parents must exist.
-fn set(plan: &mut Value, path: &str, value: &Value) -> Result<(), String> {
-    let mut at = plan;
+fn set_value_at_path(plan: &mut Value, path: &str, value: &Value) -> Result<(), String> {
+    let mut current = plan;
     let (parents, last) = path.rsplit_once('.').unwrap_or(("", path));
     for name in parents.split('.').filter(|p| !p.is_empty()) {
-        let inside = match at {
+        let child = match current {
             Value::Object(map) => map.get_mut(name),
             Value::Array(list) => name.parse::<usize>().ok().and_then(|i| list.get_mut(i)),
             _ => None,
         };
-        at = inside.ok_or_else(|| format!("there is no “{name}” in the base plan"))?;
+        current = child.ok_or_else(|| format!("there is no “{name}” in the base plan"))?;
     }
-    match at {
+    match current {
         Value::Object(map) if !last.is_empty() => {
             map.insert(last.to_string(), value.clone());
             Ok(())
         }
         Value::Array(list) => {
-            let place = last.parse::<usize>().ok().and_then(|i| list.get_mut(i));
-            *place.ok_or_else(|| format!("there is no number “{last}” in that list"))? =
+            let element = last.parse::<usize>().ok().and_then(|i| list.get_mut(i));
+            *element.ok_or_else(|| format!("there is no number “{last}” in that list"))? =
                 value.clone();
             Ok(())
         }
@@ -58,7 +61,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn paths_lead_into_objects_and_lists() {
+    fn sets_values_inside_objects_and_arrays() {
         let mut plan =
             json!({ "load": { "entities": 5 }, "cluster": { "nodes": [{ "url": "a" }] } });
         let changes = BTreeMap::from([
@@ -66,14 +69,14 @@ mod tests {
             ("cluster.nodes.0.url".to_string(), json!("b")),
             ("disable_leader_stickiness".to_string(), json!(true)),
         ]);
-        assert!(apply(&mut plan, &changes).is_empty());
+        assert!(apply_plan_changes(&mut plan, &changes).is_empty());
         assert_eq!(plan["load"]["entities"], 9);
         assert_eq!(plan["cluster"]["nodes"][0]["url"], "b");
         assert_eq!(plan["disable_leader_stickiness"], true);
     }
 
     #[test]
-    fn every_wrong_path_is_told() {
+    fn reports_every_invalid_path() {
         let mut plan = json!({ "load": { "entities": 5 }, "nodes": [1] });
         let wrong = [
             "seed",
@@ -85,7 +88,7 @@ mod tests {
             "",
         ];
         let changes = wrong.iter().map(|p| ((*p).to_string(), json!(1))).collect();
-        let problems = apply(&mut plan, &changes);
+        let problems = apply_plan_changes(&mut plan, &changes);
         assert_eq!(problems.len(), wrong.len(), "{problems:?}");
     }
 }

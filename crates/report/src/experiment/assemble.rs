@@ -2,18 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use fwit_run::RunError;
+use fwit_run::RunFileError;
 use fwit_run::checks::Check;
 use fwit_run::wire::RunFile;
-use fwit_stats::sparse::Sparse;
+use fwit_stats::sparse::SparseHistogram;
 
 use super::view::ExperimentView;
 use super::wire::{ExperimentFile, PeriodFile};
-use super::{Carried, Experiment, analyze};
+use super::{Experiment, ExperimentOutcome, analyze_experiment};
 
 /// Identifies a period.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Which {
+pub struct PeriodId {
     /// Index of the pair.
     pub pair: usize,
     /// Attempt at this pair, from 1.
@@ -24,23 +24,23 @@ pub struct Which {
 
 /// Creates a period from its run. `started_s` is its start, s since the experiment's start;
 /// `leader` are the leaders at its start and at its end.
-pub fn of_run(
-    which: Which,
+pub fn period_from_run(
+    id: PeriodId,
     started_s: f64,
     leader: [Option<String>; 2],
     mut run: RunFile,
 ) -> PeriodFile {
-    slim(&mut run);
+    strip_unused_run_data(&mut run);
     let number = |n: usize| u32::try_from(n).unwrap_or(u32::MAX);
-    let (pair, variant) = (number(which.pair), number(which.variant));
-    PeriodFile { pair, attempt: which.attempt, variant, started_s, leader, invalid: None, run }
+    let (pair, variant) = (number(id.pair), number(id.variant));
+    PeriodFile { pair, attempt: id.attempt, variant, started_s, leader, invalid: None, run }
 }
 
 /// Removes data that the analysis does not use, because an experiment's file has twenty or more
 /// runs.
-fn slim(run: &mut RunFile) {
+fn strip_unused_run_data(run: &mut RunFile) {
     for op in run.series.seconds.iter_mut().flat_map(|s| s.ops.values_mut()) {
-        op.response = Sparse::default();
+        op.response = SparseHistogram::default();
     }
     run.environment.clear();
     // Checks are evaluated over all periods of a variant.
@@ -49,7 +49,7 @@ fn slim(run: &mut RunFile) {
 
 /// Data of an experiment that only the page has.
 #[derive(Clone, Debug, Default)]
-pub struct About {
+pub struct ExperimentMetadata {
     /// The experiment's id.
     pub id: String,
     /// RFC 3339, UTC.
@@ -66,18 +66,19 @@ pub struct About {
 ///
 /// # Errors
 /// If a period can't be analyzed. This does not happen for periods that this program ran.
-pub fn finish(
+pub fn finish_experiment(
     experiment: &Experiment,
-    carried: Carried,
-    about: About,
-) -> Result<(ExperimentFile, ExperimentView), RunError> {
+    outcome: ExperimentOutcome,
+    metadata: ExperimentMetadata,
+) -> Result<(ExperimentFile, ExperimentView), RunFileError> {
     let mut file = experiment.file.clone();
-    (file.id, file.started_at, file.finished_at) = (about.id, about.started_at, about.finished_at);
-    file.environment = BTreeMap::from_iter(about.environment);
-    file.calibration = BTreeMap::from_iter(about.calibration);
+    (file.id, file.started_at, file.finished_at) =
+        (metadata.id, metadata.started_at, metadata.finished_at);
+    file.environment = BTreeMap::from_iter(metadata.environment);
+    file.calibration = BTreeMap::from_iter(metadata.calibration);
     (file.ended, file.trouble, file.periods) =
-        (Some(carried.ended), carried.trouble, carried.periods);
-    let view = analyze(&file)?;
+        (Some(outcome.ended), outcome.error, outcome.periods);
+    let view = analyze_experiment(&file)?;
     file.comparisons.clone_from(&view.comparisons);
     Ok((file, view))
 }

@@ -3,49 +3,51 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::answer::{self, Counted};
+use super::answer::{self, PairCounts};
 use super::checks::comparison_check;
-use super::compare::{basis, broken, metric_file};
-use super::stand_out::outliers;
-use super::view::{ComparisonFile, Difference, ExperimentView, MetricFile, MetricUnit, PeriodView};
+use super::compare::{build_metric_comparison, stats_error_to_run_error, verdict_basis};
+use super::stand_out::find_outliers;
+use super::view::{
+    AbsoluteDifference, ExperimentView, MetricComparison, MetricUnit, PeriodView, VariantComparison,
+};
 use super::wire::ExperimentFile;
 use crate::checks::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
 use crate::checks::{Check, CheckKind, default_check};
-use fwit_run::RunError;
+use fwit_run::RunFileError;
 use fwit_stats::design::PairOrder;
 use fwit_stats::error::StatsError;
-use fwit_stats::paired::log_ratios;
-use fwit_stats::randomization::{Comparison, Redraws};
-use fwit_stats::verdict::{Better, Metric, Variants, judge_family};
+use fwit_stats::paired::paired_log_ratios;
+use fwit_stats::randomization::{PairedComparison, RandomizationTest};
+use fwit_stats::verdict::{BetterDirection, ComparedMetric, VariantNames, evaluate_metric_family};
 
 /// The most numbers per period. Each further one makes a difference harder to prove.
-pub const NUMBERS_MAX: usize = 256;
+pub const MAX_BENCHMARK_METRICS: usize = 256;
 /// This many failed periods end an experiment. If all are B's, B is worse.
 pub const MAX_FAILED_PERIODS: u32 = 3;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Benchmark {
-    pub numbers: Vec<Number>,
+pub struct BenchmarkResults {
+    pub numbers: Vec<BenchmarkMetric>,
     /// In time order.
-    pub periods: Vec<Measurement>,
+    pub periods: Vec<BenchmarkPeriod>,
 }
 
 /// A number that the command reports.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Number {
+pub struct BenchmarkMetric {
     pub name: String,
     pub unit: MetricUnit,
     pub higher_is_better: bool,
     /// The smallest change that matters: 0.05 is 5 %.
     pub margin: f64,
     #[serde(default)]
-    pub kind: NumberKind,
+    pub kind: BenchmarkMetricKind,
 }
 
 /// What it means if a number is zero or absent.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum NumberKind {
+pub enum BenchmarkMetricKind {
     /// A time or a throughput of zero means that nothing was done.
     #[default]
     Standard,
@@ -57,7 +59,7 @@ pub enum NumberKind {
 
 /// One call of the command.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Measurement {
+pub struct BenchmarkPeriod {
     pub pair: u32,
     #[serde(rename = "arm")]
     pub variant: u32,
@@ -69,32 +71,35 @@ pub struct Measurement {
     pub failure: Option<String>,
 }
 
-impl Benchmark {
+impl BenchmarkResults {
     /// The periods of A and of B in each pair in which both have numbers.
-    fn pairs(&self, planned: u32) -> Vec<[&Measurement; 2]> {
-        let find = |place| {
-            self.periods.iter().find(|p| (p.pair, p.variant) == place && p.failure.is_none())
+    fn complete_pairs(&self, planned: u32) -> Vec<[&BenchmarkPeriod; 2]> {
+        let find = |pair_and_variant| {
+            self.periods
+                .iter()
+                .find(|p| (p.pair, p.variant) == pair_and_variant && p.failure.is_none())
         };
         (0..planned).filter_map(|pair| Some([find((pair, 0))?, find((pair, 1))?])).collect()
     }
 }
 
-impl Measurement {
-    fn value(&self, index: usize, number: &Number) -> Option<f64> {
+impl BenchmarkPeriod {
+    fn metric_value(&self, index: usize, number: &BenchmarkMetric) -> Option<f64> {
         let value = self.values.get(index).copied().flatten();
-        value.or((number.kind == NumberKind::Failures).then_some(0.0))
+        value.or((number.kind == BenchmarkMetricKind::Failures).then_some(0.0))
     }
 }
 
 /// Completes the view of an experiment without runs. Returns the checks of its periods and numbers.
-pub(super) fn complete_view(
+pub(super) fn fill_benchmark_view(
     file: &ExperimentFile,
-    benchmark: &Benchmark,
+    benchmark: &BenchmarkResults,
     view: &mut ExperimentView,
-) -> Result<Vec<Check>, RunError> {
-    let invalid = |what: &str| RunError::Broken { place: "benchmark".into(), what: what.into() };
+) -> Result<Vec<Check>, RunFileError> {
+    let invalid =
+        |what: &str| RunFileError::Corrupt { location: "benchmark".into(), message: what.into() };
     let [a, b] = file.variants.as_slice() else { return Err(invalid("it needs two variants")) };
-    if benchmark.numbers.len() > NUMBERS_MAX
+    if benchmark.numbers.len() > MAX_BENCHMARK_METRICS
         || benchmark.periods.len() > 2 * file.design.pairs as usize
     {
         return Err(invalid("it has too many numbers or periods"));
@@ -106,14 +111,15 @@ pub(super) fn complete_view(
     if values.any(|value| !(0.0..1e100).contains(value)) {
         return Err(invalid("a value is negative or too large"));
     }
-    let pairs = benchmark.pairs(file.design.pairs);
-    let comparison = compare(file, benchmark, Variants { a: &a.name, b: &b.name });
-    let (comparison, checks) = comparison.map_err(|error| broken(&error))?;
+    let pairs = benchmark.complete_pairs(file.design.pairs);
+    let comparison =
+        compare_benchmark_variants(file, benchmark, VariantNames { a: &a.name, b: &b.name });
+    let (comparison, checks) = comparison.map_err(|error| stats_error_to_run_error(&error))?;
     view.comparisons = vec![comparison];
-    view.notes = file.trouble.iter().map(|why| format!("It ended early: {why}")).collect();
+    view.notes = file.trouble.iter().map(|reason| format!("It ended early: {reason}")).collect();
     view.pairs_used = pairs.len() as u32;
     view.metrics = benchmark.numbers.iter().map(|n| (n.name.clone(), n.unit)).collect();
-    let period = |p: &Measurement| {
+    let period = |p: &BenchmarkPeriod| {
         let is_alone = pairs.iter().all(|[a, _]| a.pair != p.pair);
         PeriodView {
             pair: p.pair,
@@ -133,12 +139,12 @@ pub(super) fn complete_view(
 }
 
 /// A number that both variants have in every pair.
-struct PairedNumber {
-    metric: Metric,
+struct PairedMetric {
+    metric: ComparedMetric,
     unit: MetricUnit,
     /// Of A and of B, one per pair.
     values: [Vec<f64>; 2],
-    comparison: Comparison,
+    comparison: PairedComparison,
     /// If a value is zero, the test is on the differences divided by this, instead of log ratios.
     /// It is the larger mean, so that the margin is still a share of the number.
     scale: Option<f64>,
@@ -148,19 +154,24 @@ fn mean(values: &[f64]) -> f64 {
     values.iter().sum::<f64>() / values.len().max(1) as f64
 }
 
-impl PairedNumber {
-    fn new(number: &Number, values: [Vec<f64>; 2], redraws: &Redraws) -> Result<Self, StatsError> {
+impl PairedMetric {
+    fn new(
+        number: &BenchmarkMetric,
+        values: [Vec<f64>; 2],
+        permutations: &RandomizationTest,
+    ) -> Result<Self, StatsError> {
         let [a, b] = &values;
         let has_zero = a.contains(&0.0) || b.contains(&0.0);
         let scale = has_zero.then(|| mean(a).max(mean(b)).max(f64::MIN_POSITIVE));
         let changes = match scale {
             Some(scale) => a.iter().zip(b).map(|(a, b)| (b - a) / scale).collect(),
-            None => log_ratios(a, b)?,
+            None => paired_log_ratios(a, b)?,
         };
-        let better = if number.higher_is_better { Better::Higher } else { Better::Lower };
-        let metric = Metric { name: number.name.clone(), better, margin: number.margin };
-        let comparison = redraws.compare(changes)?;
-        Ok(PairedNumber { metric, unit: number.unit, values, comparison, scale })
+        let better =
+            if number.higher_is_better { BetterDirection::Higher } else { BetterDirection::Lower };
+        let metric = ComparedMetric { name: number.name.clone(), better, margin: number.margin };
+        let comparison = permutations.compare(changes)?;
+        Ok(PairedMetric { metric, unit: number.unit, values, comparison, scale })
     }
 
     fn is_constant(&self) -> bool {
@@ -169,11 +180,11 @@ impl PairedNumber {
 
     /// A warning for each variant that has periods much worse than its others.
     fn outlier_warnings(&self, names: [&str; 2]) -> impl Iterator<Item = String> {
-        let sign = if self.metric.better == Better::Higher { -1.0 } else { 1.0 };
+        let sign = if self.metric.better == BetterDirection::Higher { -1.0 } else { 1.0 };
         let variants = self.values.iter().zip(names).filter(|_| self.scale.is_none());
         variants.filter_map(move |(values, name)| {
             let badness: Vec<_> = values.iter().map(|v| sign * libm::log(*v)).enumerate().collect();
-            let (count, all) = (outliers(&badness).1.len(), values.len());
+            let (count, all) = (find_outliers(&badness).1.len(), values.len());
             let number = &self.metric.name;
             (count > 0).then(|| {
                 format!("In {count} of {all} periods of {name}, {number} was much worse than in its others.")
@@ -182,10 +193,15 @@ impl PairedNumber {
     }
 
     /// Converts a result of the test on scaled differences to the number's unit.
-    fn as_difference(&self, result: MetricFile, scale: f64, names: [&str; 2]) -> MetricFile {
+    fn to_absolute_difference(
+        &self,
+        result: MetricComparison,
+        scale: f64,
+        names: [&str; 2],
+    ) -> MetricComparison {
         let [a, b] = self.values.each_ref().map(|values| mean(values));
         let ci95 = result.ci95.map(|ends| ends.map(|end| libm::log(end) * scale));
-        let difference = Difference { mean: b - a, ci95 };
+        let difference = AbsoluteDifference { mean: b - a, ci95 };
         let text = format!(
             "{}: {} with {} instead of {} with {} (95 % confidence interval of the difference: {})",
             result.name,
@@ -195,7 +211,7 @@ impl PairedNumber {
             names[0],
             difference.format_interval(self.unit)
         );
-        MetricFile {
+        MetricComparison {
             a,
             b,
             ratio: if a == b { 1.0 } else { b / a },
@@ -210,12 +226,14 @@ impl PairedNumber {
 }
 
 /// Whether most periods of A have this time or throughput, and it is absent or zero in all of B's.
-fn has_vanished(number: &Number, [a, b]: &[Vec<Option<f64>>; 2]) -> bool {
-    let is_there = |value: &&Option<f64>| match number.kind {
-        NumberKind::Standard if number.unit != MetricUnit::Plain => value.is_some_and(|v| v > 0.0),
+fn is_missing_only_in_b(number: &BenchmarkMetric, [a, b]: &[Vec<Option<f64>>; 2]) -> bool {
+    let is_present = |value: &&Option<f64>| match number.kind {
+        BenchmarkMetricKind::Standard if number.unit != MetricUnit::Plain => {
+            value.is_some_and(|v| v > 0.0)
+        }
         _ => value.is_some(),
     };
-    2 * a.iter().filter(is_there).count() > a.len() && !b.iter().any(|value| is_there(&value))
+    2 * a.iter().filter(is_present).count() > a.len() && !b.iter().any(|value| is_present(&value))
 }
 
 /// The check that the command does not fail with B alone.
@@ -230,15 +248,15 @@ fn failed_periods_check(names: [&str; 2], [[a, _], [b, all]]: [[u32; 2]; 2]) -> 
 }
 
 /// The check that a difference between the builds could have shown in the numbers.
-fn numbers_check(family: &[PairedNumber]) -> Check {
+fn metrics_vary_check(family: &[PairedMetric]) -> Check {
     let names: Vec<&str> = family.iter().map(|number| number.metric.name.as_str()).collect();
     let (check, names) = (default_check(CheckKind::BenchmarkNumbers), names.join(", "));
     let advice = "Choose the number that matters with --number";
-    let mut rates = family.iter().filter(|n| n.metric.better == Better::Higher).peekable();
-    let is_zero = |rate: &PairedNumber| rate.values.iter().flatten().all(|value| *value == 0.0);
+    let mut rates = family.iter().filter(|n| n.metric.better == BetterDirection::Higher).peekable();
+    let is_zero = |rate: &PairedMetric| rate.values.iter().flatten().all(|value| *value == 0.0);
     if family.is_empty() {
         check.with_result(NotChecked, format!("no number is in all periods. {advice}"))
-    } else if family.iter().all(PairedNumber::is_constant) {
+    } else if family.iter().all(PairedMetric::is_constant) {
         check.with_result(NotChecked, format!("identical in all periods: {names}. {advice}"))
     } else if rates.peek().is_some() && rates.all(is_zero) {
         check
@@ -248,16 +266,17 @@ fn numbers_check(family: &[PairedNumber]) -> Check {
     }
 }
 
-fn compare(
+fn compare_benchmark_variants(
     file: &ExperimentFile,
-    benchmark: &Benchmark,
-    variants: Variants,
-) -> Result<(ComparisonFile, Vec<Check>), StatsError> {
-    let (pairs, names) = (benchmark.pairs(file.design.pairs), [variants.a, variants.b]);
-    let order = |[a, b]: &[&Measurement; 2]| {
+    benchmark: &BenchmarkResults,
+    variants: VariantNames,
+) -> Result<(VariantComparison, Vec<Check>), StatsError> {
+    let (pairs, names) = (benchmark.complete_pairs(file.design.pairs), [variants.a, variants.b]);
+    let order = |[a, b]: &[&BenchmarkPeriod; 2]| {
         if a.started_s < b.started_s { PairOrder::Ab } else { PairOrder::Ba }
     };
-    let redraws = Redraws::new(&pairs.iter().map(order).collect::<Vec<_>>(), file.seed);
+    let permutations =
+        RandomizationTest::new(&pairs.iter().map(order).collect::<Vec<_>>(), file.seed);
     let excluded = [0, 1].map(|variant| {
         let periods = || benchmark.periods.iter().filter(|p| p.variant == variant);
         [periods().filter(|p| p.failure.is_some()).count() as u32, periods().count() as u32]
@@ -269,9 +288,10 @@ fn compare(
     let mut checks = vec![failed_periods_check(names, excluded)];
     let mut family = Vec::new();
     for (i, number) in benchmark.numbers.iter().enumerate().filter(|_| !pairs.is_empty()) {
-        let values = [0, 1].map(|v| pairs.iter().map(|pair| pair[v].value(i, number)).collect());
+        let values =
+            [0, 1].map(|v| pairs.iter().map(|pair| pair[v].metric_value(i, number)).collect());
         let check = comparison_check(&number.name, variants.a, variants.b);
-        if has_vanished(number, &values) {
+        if is_missing_only_in_b(number, &values) {
             let detail =
                 format!("“{}” is absent or zero in every period of {}", number.name, variants.b);
             checks.push(check.with_result(Failed, detail));
@@ -284,41 +304,48 @@ fn compare(
             checks.extend(is_usual.then(|| check.with_result(NotChecked, "some periods lack it")));
             continue;
         };
-        let paired = PairedNumber::new(number, [a, b], &redraws)?;
+        let paired = PairedMetric::new(number, [a, b], &permutations)?;
         warnings.extend(paired.outlier_warnings(names));
         family.push(paired);
     }
     let each: Vec<_> = family.iter().map(|number| (&number.metric, &number.comparison)).collect();
-    let results = judge_family(&redraws, &each, basis(file), variants)?;
+    let results = evaluate_metric_family(&permutations, &each, verdict_basis(file), variants)?;
     let primaries = family.iter().zip(&results).map(|(number, result)| {
-        let PairedNumber { metric, unit, values: [a, b], comparison, scale } = number;
-        let result = metric_file(metric, *unit, [a, b], comparison, result, basis(file));
+        let PairedMetric { metric, unit, values: [a, b], comparison, scale } = number;
+        let result =
+            build_metric_comparison(metric, *unit, [a, b], comparison, result, verdict_basis(file));
         match scale {
-            Some(scale) => number.as_difference(result, *scale, names),
+            Some(scale) => number.to_absolute_difference(result, *scale, names),
             None => result,
         }
     });
     let primaries: Vec<_> = primaries.collect();
     let failure = checks.iter().find(|check| check.status == Failed).map(|c| c.detail.clone());
-    let numbers = (!pairs.is_empty() && failure.is_none()).then(|| numbers_check(&family));
-    let counted = Counted { pairs: pairs.len(), excluded, claim: super::claim_pairs(2) };
-    let answer = answer::answer(&primaries, variants, &counted);
+    let numbers = (!pairs.is_empty() && failure.is_none()).then(|| metrics_vary_check(&family));
+    let counts = PairCounts {
+        pairs: pairs.len(),
+        excluded,
+        min_pairs_for_claim: super::min_pairs_for_significance(2),
+    };
+    let summary = answer::format_headline(&primaries, variants, &counts);
     let finding = match (failure, &numbers) {
         (Some(failure), _) => format!("{} is worse: {failure}.", variants.b),
-        (_, Some(numbers)) if numbers.is_problem() => format!("Not checked: {}.", numbers.detail),
-        (_, Some(numbers)) if primaries.iter().all(|m| !m.verdict.is_difference()) => {
-            format!("{answer} Compared: {}.", numbers.detail)
+        (_, Some(numbers)) if numbers.is_failed_or_unchecked() => {
+            format!("Not checked: {}.", numbers.detail)
         }
-        _ => answer,
+        (_, Some(numbers)) if primaries.iter().all(|m| !m.verdict.is_difference()) => {
+            format!("{summary} Compared: {}.", numbers.detail)
+        }
+        _ => summary,
     };
     checks.extend(numbers);
-    let comparison = ComparisonFile {
+    let comparison = VariantComparison {
         a: variants.a.into(),
         b: variants.b.into(),
         variant: 1,
         headline: [&[finding], &warnings[..]].concat().join(" "),
         warnings,
-        orders: redraws.orders(),
+        orders: permutations.order_counts(),
         excluded,
         primaries,
         exploratory: Vec::new(),

@@ -3,32 +3,37 @@
 
 use std::collections::BTreeSet;
 
-use super::apply::apply;
-use super::metrics::PRIMARY_NAMES;
-use super::model::{Experiment, PAIRS_MAX, PILOT_PAIRS, VARIANTS_MAX, Variant};
+use super::apply::apply_plan_changes;
+use super::metrics::PRIMARY_METRIC_NAMES;
+use super::model::{Experiment, ExperimentVariant, MAX_PAIRS, MAX_VARIANTS, PILOT_PAIRS};
 use super::wire::ExperimentFile;
 use fwit_model::plan::wire::PlanFile;
-use fwit_model::plan::{Plan, Problem, validate};
+use fwit_model::plan::{Plan, ValidationProblem, validate_plan};
 use fwit_quantities::units::Micros;
-use fwit_stats::design::{PairOrder, block_orders, draw_order, pair_orders};
+use fwit_stats::design::{
+    PairOrder, balanced_block_orders, balanced_pair_orders, draw_random_order,
+};
 
 /// Longest name of an experiment or a variant, in characters.
-const NAME_MAX: usize = 200;
+const MAX_NAME_CHARS: usize = 200;
 
 impl Experiment {
     /// Creates an experiment from its file. Periods and other results in the file are ignored.
     ///
     /// # Errors
     /// All problems: those of the base plan under `base.`, those of a variant under `arms.N.`.
-    pub fn from_file(file: &ExperimentFile) -> Result<Experiment, Vec<Problem>> {
-        check(file)
+    pub fn from_file(file: &ExperimentFile) -> Result<Experiment, Vec<ValidationProblem>> {
+        validate_experiment(file)
     }
 
     /// The same experiment with additional trusted origins.
     ///
     /// # Errors
     /// For invalid addresses, the problems as from [`Experiment::from_file`].
-    pub fn trusting(&self, origins: &[String]) -> Result<Experiment, Vec<Problem>> {
+    pub fn with_trusted_origins(
+        &self,
+        origins: &[String],
+    ) -> Result<Experiment, Vec<ValidationProblem>> {
         let mut file = self.file.clone();
         for origin in origins {
             if !file.base.cluster.trusted_origins.contains(origin) {
@@ -39,23 +44,25 @@ impl Experiment {
     }
 }
 
-fn check(file: &ExperimentFile) -> Result<Experiment, Vec<Problem>> {
-    let mut found = Vec::new();
-    let mut add = |field: &str, message: String| found.push(Problem::new(field, message));
-    if file.name.chars().count() > NAME_MAX {
-        add("name", format!("is longer than {NAME_MAX} characters"));
+fn validate_experiment(file: &ExperimentFile) -> Result<Experiment, Vec<ValidationProblem>> {
+    let mut errors = Vec::new();
+    let mut add =
+        |field: &str, message: String| errors.push(ValidationProblem::new(field, message));
+    if file.name.chars().count() > MAX_NAME_CHARS {
+        add("name", format!("is longer than {MAX_NAME_CHARS} characters"));
     }
     let design = &file.design;
-    if !(PILOT_PAIRS..=PAIRS_MAX).contains(&design.pairs) {
+    if !(PILOT_PAIRS..=MAX_PAIRS).contains(&design.pairs) {
         let message = format!(
-            "{} is out of range: from {PILOT_PAIRS} (a pilot) to {PAIRS_MAX}",
+            "{} is out of range: from {PILOT_PAIRS} (a pilot) to {MAX_PAIRS}",
             design.pairs
         );
         add("design.pairs", message);
     }
     if let Some(metric) = &design.stop_when_decided {
-        if !PRIMARY_NAMES.contains(&metric.as_str()) {
-            let message = format!("“{metric}” is no primary metric: {}", PRIMARY_NAMES.join(", "));
+        if !PRIMARY_METRIC_NAMES.contains(&metric.as_str()) {
+            let message =
+                format!("“{metric}” is no primary metric: {}", PRIMARY_METRIC_NAMES.join(", "));
             add("design.stop_when_decided", message);
         } else if !design.extendable {
             let message = "needs a random order: set “extendable”";
@@ -82,92 +89,108 @@ fn check(file: &ExperimentFile) -> Result<Experiment, Vec<Problem>> {
         }
     }
     let mut names = BTreeSet::new();
-    if !(2..=VARIANTS_MAX).contains(&file.variants.len()) {
-        add("arms", format!("there are {}: from 2 to {VARIANTS_MAX}", file.variants.len()));
+    if !(2..=MAX_VARIANTS).contains(&file.variants.len()) {
+        add("arms", format!("there are {}: from 2 to {MAX_VARIANTS}", file.variants.len()));
     }
     for (i, variant) in file.variants.iter().enumerate() {
         let name = variant.name.trim();
-        if name.is_empty() || name.chars().count() > NAME_MAX {
+        if name.is_empty() || name.chars().count() > MAX_NAME_CHARS {
             add(
                 &format!("arms.{i}.name"),
-                format!("give it a name of up to {NAME_MAX} characters"),
+                format!("give it a name of up to {MAX_NAME_CHARS} characters"),
             );
         } else if !names.insert(name) {
             add(&format!("arms.{i}.name"), format!("“{name}” is the name of another variant too"));
         }
     }
-    if let Err(problems) = validate(&file.base) {
-        found.extend(
-            problems.into_iter().map(|p| Problem::new(format!("base.{}", p.field), p.message)),
+    if let Err(problems) = validate_plan(&file.base) {
+        errors.extend(
+            problems
+                .into_iter()
+                .map(|p| ValidationProblem::new(format!("base.{}", p.field), p.message)),
         );
     }
     // Otherwise each variant would repeat the problems of the base plan.
-    let variants = if found.iter().any(|p| p.field.starts_with("base.")) {
+    let variants = if errors.iter().any(|p| p.field.starts_with("base.")) {
         None
     } else {
-        variants(file, &mut found)
+        build_variants(file, &mut errors)
     };
-    let order = order(file, &mut found);
+    let order = resolve_period_order(file, &mut errors);
     match variants {
-        Some(variants) if found.is_empty() => {
-            let mut kept = file.clone();
-            kept.periods = Vec::new();
-            kept.comparisons = Vec::new();
-            kept.trouble = None;
-            kept.ended = None;
-            kept.set_required_version();
-            kept.name = kept.name.trim().to_string();
-            kept.design.order =
+        Some(variants) if errors.is_empty() => {
+            let mut setup = file.clone();
+            setup.periods = Vec::new();
+            setup.comparisons = Vec::new();
+            setup.trouble = None;
+            setup.ended = None;
+            setup.set_required_version();
+            setup.name = setup.name.trim().to_string();
+            setup.design.order =
                 order.iter().map(|row| row.iter().map(|a| *a as u32).collect()).collect();
-            Ok(Experiment { file: kept, variants, order })
+            Ok(Experiment { file: setup, variants, order })
         }
-        _ => Err(found),
+        _ => Err(errors),
     }
 }
 
-fn variants(file: &ExperimentFile, found: &mut Vec<Problem>) -> Option<Vec<Variant>> {
+fn build_variants(
+    file: &ExperimentFile,
+    errors: &mut Vec<ValidationProblem>,
+) -> Option<Vec<ExperimentVariant>> {
     let mut list = Vec::with_capacity(file.variants.len());
-    for (i, variant) in file.variants.iter().enumerate().take(VARIANTS_MAX) {
-        let mut value =
-            fwit_model::json::read(fwit_model::json::write(&file.base).as_bytes()).ok()?;
-        let wrong = apply(&mut value, &variant.changes);
-        let clean = wrong.is_empty();
-        let at = |field: &str| format!("arms.{i}.{field}");
-        found.extend(wrong.into_iter().map(|(path, message)| Problem::new(at(&path), message)));
-        let plan = match fwit_model::json::read_value::<PlanFile>(&value) {
-            Ok(plan) => validate(&plan),
-            Err(e) if clean => {
-                Err(vec![Problem::new("changes", format!("The changed plan does not fit: {e}."))])
-            }
+    for (i, variant) in file.variants.iter().enumerate().take(MAX_VARIANTS) {
+        let mut value = fwit_model::json::parse_json(
+            fwit_model::json::to_compact_string(&file.base).as_bytes(),
+        )
+        .ok()?;
+        let invalid_paths = apply_plan_changes(&mut value, &variant.changes);
+        let clean = invalid_paths.is_empty();
+        let variant_path = |field: &str| format!("arms.{i}.{field}");
+        errors.extend(
+            invalid_paths
+                .into_iter()
+                .map(|(path, message)| ValidationProblem::new(variant_path(&path), message)),
+        );
+        let plan = match fwit_model::json::from_value::<PlanFile>(&value) {
+            Ok(plan) => validate_plan(&plan),
+            Err(e) if clean => Err(vec![ValidationProblem::new(
+                "changes",
+                format!("The changed plan does not fit: {e}."),
+            )]),
             Err(_) => Err(Vec::new()),
         };
         match plan {
             Ok(plan) if !plan.load.stages.is_empty() => {
                 let message = "a period holds its load: take the stages out of the plan";
-                found.push(Problem::new(at("load.stages"), message));
+                errors.push(ValidationProblem::new(variant_path("load.stages"), message));
             }
             Ok(plan) => {
-                list.push(Variant {
+                list.push(ExperimentVariant {
                     name: variant.name.trim().to_string(),
-                    plan: timed(plan, file),
+                    plan: with_period_timing(plan, file),
                 });
             }
             Err(problems) => {
-                found.extend(problems.into_iter().map(|p| Problem::new(at(&p.field), p.message)));
+                errors.extend(
+                    problems
+                        .into_iter()
+                        .map(|p| ValidationProblem::new(variant_path(&p.field), p.message)),
+                );
             }
         }
     }
-    let simulated = |variant: &Variant| variant.plan.cluster.sim.is_some();
+    let simulated = |variant: &ExperimentVariant| variant.plan.cluster.sim.is_some();
     if let Some(i) =
         list.iter().position(|variant| Some(simulated(variant)) != list.first().map(simulated))
     {
         let message = "variants on a simulated and on a real cluster can't be compared";
-        found.push(Problem::new(format!("arms.{i}.cluster"), message));
+        errors.push(ValidationProblem::new(format!("arms.{i}.cluster"), message));
     }
     (list.len() == file.variants.len()).then_some(list)
 }
 
-fn timed(mut plan: Plan, file: &ExperimentFile) -> Plan {
+fn with_period_timing(mut plan: Plan, file: &ExperimentFile) -> Plan {
     plan.load.warmup = Micros::from_secs(file.design.settle_s);
     plan.load.duration = Micros::from_secs(file.design.period_s - file.design.settle_s);
     // Thresholds are evaluated once, over all periods of the variant.
@@ -175,17 +198,22 @@ fn timed(mut plan: Plan, file: &ExperimentFile) -> Plan {
     plan
 }
 
-fn order(file: &ExperimentFile, found: &mut Vec<Problem>) -> Vec<Vec<usize>> {
+fn resolve_period_order(
+    file: &ExperimentFile,
+    errors: &mut Vec<ValidationProblem>,
+) -> Vec<Vec<usize>> {
     let (variants, pairs) =
-        (file.variants.len().min(VARIANTS_MAX), file.design.pairs.min(PAIRS_MAX) as usize);
+        (file.variants.len().min(MAX_VARIANTS), file.design.pairs.min(MAX_PAIRS) as usize);
     if file.design.order.is_empty() {
         if file.design.extendable {
-            return (0..pairs).map(|pair| draw_order(variants, pair, 1, file.seed)).collect();
+            return (0..pairs)
+                .map(|pair| draw_random_order(variants, pair, 1, file.seed))
+                .collect();
         }
         if variants != 2 {
-            return block_orders(variants, pairs, file.seed);
+            return balanced_block_orders(variants, pairs, file.seed);
         }
-        let orders = pair_orders(pairs, file.seed);
+        let orders = balanced_pair_orders(pairs, file.seed);
         return orders
             .into_iter()
             .map(|o| if o == PairOrder::Ab { vec![0, 1] } else { vec![1, 0] })
@@ -198,42 +226,49 @@ fn order(file: &ExperimentFile, found: &mut Vec<Problem>) -> Vec<Vec<usize>> {
         let message = format!(
             "must be {pairs} lists that hold every variant's number (from 0) once, or empty"
         );
-        found.push(Problem::new("design.order", message));
+        errors.push(ValidationProblem::new("design.order", message));
     }
     file.design.order.iter().map(|row| row.iter().map(|a| *a as usize).collect()).collect()
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::model::{claim_pairs, pairs_for_claim, sticky_or_not};
+    use super::super::model::{
+        min_pairs_for_order, min_pairs_for_significance, stickiness_experiment,
+    };
     use super::super::wire::VariantFile;
     use super::*;
-    use fwit_model::plan::preset;
+    use fwit_model::plan::preset_plan;
     use serde_json::json;
 
-    fn file() -> ExperimentFile {
-        sticky_or_not(&preset("quick").unwrap())
+    fn sample_experiment_file() -> ExperimentFile {
+        stickiness_experiment(&preset_plan("quick").unwrap())
     }
 
-    fn fields(file: &ExperimentFile) -> Vec<String> {
+    fn invalid_fields(file: &ExperimentFile) -> Vec<String> {
         Experiment::from_file(file).unwrap_err().into_iter().map(|p| p.field).collect()
     }
 
     #[test]
-    fn a_question_is_ten_pairs_of_eight_seconds_by_coins_or_balanced() {
-        let random_order = Experiment::from_file(&file()).unwrap();
+    fn template_has_ten_pairs_of_8_s_in_random_or_balanced_order() {
+        let random_order = Experiment::from_file(&sample_experiment_file()).unwrap();
         assert_eq!(
             random_order.order,
-            (0..10).map(|i| random_order.order_of(i, 1)).collect::<Vec<_>>()
+            (0..10).map(|i| random_order.variant_order(i, 1)).collect::<Vec<_>>()
         );
         assert!(
-            (0..10).any(|pair| random_order.order_of(pair, 2) != random_order.order_of(pair, 1))
+            (0..10)
+                .any(|pair| random_order.variant_order(pair, 2)
+                    != random_order.variant_order(pair, 1))
         );
-        let mut file = file();
+        let mut file = sample_experiment_file();
         file.design.extendable = false;
         let experiment = Experiment::from_file(&file).unwrap();
-        assert_eq!(experiment.order_of(3, 2), experiment.order_of(3, 1));
-        assert_eq!((experiment.pairs(), experiment.period()), (10, Micros(8_000_000)));
+        assert_eq!(experiment.variant_order(3, 2), experiment.variant_order(3, 1));
+        assert_eq!(
+            (experiment.pair_count(), experiment.period_duration()),
+            (10, Micros(8_000_000))
+        );
         assert_eq!(experiment.order.iter().filter(|o| **o == [0, 1]).count(), 5);
         assert_eq!(experiment.order.iter().filter(|o| **o == [1, 0]).count(), 5);
         let plans = [0, 1].map(|variant| experiment.period_plan(variant, 3).unwrap());
@@ -248,8 +283,8 @@ mod tests {
     }
 
     #[test]
-    fn all_problems_come_at_once_each_with_its_field() {
-        let mut file = file();
+    fn reports_all_problems_with_their_fields() {
+        let mut file = sample_experiment_file();
         file.design.pairs = 1;
         file.design.stop_when_decided = Some("speed".into());
         file.design.period_s = 10.0;
@@ -259,7 +294,7 @@ mod tests {
         file.variants[1].changes.insert("load.entities".into(), json!(0));
         file.variants[0].changes.insert("load.fly".into(), json!(1));
         file.design.order = vec![vec![0, 0]];
-        let reported = fields(&file);
+        let reported = invalid_fields(&file);
         for field in [
             "design.pairs",
             "design.stop_when_decided",
@@ -273,25 +308,35 @@ mod tests {
             assert!(reported.iter().any(|f| f == field), "{field} in {reported:?}");
         }
         file.base.load.timeout_ms = -1.0;
-        assert!(fields(&file).contains(&"base.load.timeout_ms".to_string()));
+        assert!(invalid_fields(&file).contains(&"base.load.timeout_ms".to_string()));
     }
 
     #[test]
-    fn three_variants_go_by_a_latin_square() {
-        let mut file = file();
+    fn orders_three_variants_by_a_latin_square() {
+        let mut file = sample_experiment_file();
         file.variants.push(VariantFile {
             name: "more".into(),
             changes: [("load.entities".to_string(), json!(30))].into(),
         });
         (file.design.pairs, file.design.extendable) = (6, false);
         let experiment = Experiment::from_file(&file).unwrap();
-        for place in 0..3 {
+        for position in 0..3 {
             for variant in 0..3 {
-                assert_eq!(experiment.order.iter().filter(|row| row[place] == variant).count(), 2);
+                assert_eq!(
+                    experiment.order.iter().filter(|row| row[position] == variant).count(),
+                    2
+                );
             }
         }
         assert_eq!(experiment.variants[2].plan.load.clients, 30);
-        assert_eq!((claim_pairs(2), claim_pairs(3), claim_pairs(8)), (6, 9, 11));
-        assert_eq!((pairs_for_claim(2, false), pairs_for_claim(2, true)), (6, 10));
+        assert_eq!(
+            (
+                min_pairs_for_significance(2),
+                min_pairs_for_significance(3),
+                min_pairs_for_significance(8)
+            ),
+            (6, 9, 11)
+        );
+        assert_eq!((min_pairs_for_order(2, false), min_pairs_for_order(2, true)), (6, 10));
     }
 }

@@ -1,126 +1,153 @@
 //! Compares the variants pair by pair: estimates, intervals, tests, verdicts, the A-A control and
 //! the shift function.
 
-use super::answer::{self, Counted};
-use super::metrics::{GROUPS, Measured, What, exploratory, measured, primaries};
-use super::model::{claim_pairs, pairs_for_claim};
+use super::answer::{self, PairCounts};
+use super::metrics::{
+    MetricSelector, OPERATION_GROUP_NAMES, PeriodMetrics, exploratory_metrics,
+    extract_period_metrics, primary_metrics,
+};
+use super::model::{min_pairs_for_order, min_pairs_for_significance};
 use super::own_delay;
-use super::view::{ComparisonFile, MetricFile, MetricUnit, ShiftFile, VerdictName};
+use super::view::{
+    MetricComparison, MetricUnit, PercentileShift, ReportedVerdict, VariantComparison,
+};
 use super::wire::ExperimentFile;
-use fwit_quantities::sample::{Measure, TimeSources};
-use fwit_run::RunError;
-use fwit_stats::design::{PairOrder, control_pairs};
+use fwit_quantities::sample::{Measure, TimeSourceCounts};
+use fwit_run::RunFileError;
+use fwit_stats::design::{PairOrder, aa_control_pairs};
 use fwit_stats::error::StatsError;
-use fwit_stats::paired::{Interval, log_ratios};
-use fwit_stats::randomization::{Comparison, Redraws};
+use fwit_stats::paired::{LogRatioInterval, paired_log_ratios};
+use fwit_stats::randomization::{PairedComparison, RandomizationTest};
 use fwit_stats::shift::shift_function;
-use fwit_stats::verdict::{Basis, Better, Judged, Metric, Variants, Verdict, judge_family};
+use fwit_stats::verdict::{
+    BetterDirection, ComparedMetric, ComparisonVerdict, InferenceDesign, MetricVerdict,
+    VariantNames, evaluate_metric_family,
+};
 
 /// The comparisons, the periods' numbers and the included pairs.
 #[derive(Clone, Debug)]
-pub struct Compared {
+pub struct VariantComparisons {
     /// Each variant compared with the first.
-    pub comparisons: Vec<ComparisonFile>,
+    pub comparisons: Vec<VariantComparison>,
     /// The numbers of every period, in the file's order.
-    pub(super) measured: Vec<Measured>,
+    pub(super) period_metrics: Vec<PeriodMetrics>,
     /// For each included pair, the index of each variant's period in the file.
     pub(super) pairs: Vec<Vec<usize>>,
     /// Primary metrics that could not be compared, and why.
-    pub(super) missing: Vec<String>,
+    pub(super) missing_metrics: Vec<String>,
     /// For each variant, the share of answers timed by the page's clock, if these shares differ.
     /// Response times are compared then, because one clock measures them for all variants.
-    pub(super) clocks: Option<Vec<f64>>,
+    pub(super) page_clock_shares: Option<Vec<f64>>,
     /// Whether this machine was so busy that the answer says it.
-    pub(super) is_busy: bool,
+    pub(super) is_generator_overloaded: bool,
 }
 
 /// For each variant, the share of answers timed by the page's clock; `None` if the variants do not
 /// differ in it.
-fn clocks(file: &ExperimentFile) -> Option<Vec<f64>> {
+fn differing_page_clock_shares(file: &ExperimentFile) -> Option<Vec<f64>> {
     let share = |variant: usize| {
         let periods =
             file.periods.iter().filter(|p| p.variant as usize == variant && p.invalid.is_none());
-        let mut sources = TimeSources::default();
+        let mut sources = TimeSourceCounts::default();
         periods.for_each(|p| sources.merge(p.run.time_sources));
-        sources.page_share().unwrap_or_default()
+        sources.page_clock_fraction().unwrap_or_default()
     };
     let shares: Vec<f64> = (0..file.variants.len()).map(share).collect();
-    TimeSources::are_two_clocks(shares.iter().copied()).then_some(shares)
+    TimeSourceCounts::have_different_clocks(shares.iter().copied()).then_some(shares)
 }
 
 /// Compares each variant with the first.
-pub fn compare(file: &ExperimentFile) -> Result<Compared, RunError> {
-    compared(file, basis(file), false)
+pub fn compare_variants(file: &ExperimentFile) -> Result<VariantComparisons, RunFileError> {
+    compare_with_basis(file, verdict_basis(file), false)
 }
 
 /// The primary metrics of each comparison for an experiment in progress. Verdicts rest on e-values
 /// alone, which are valid at any time.
-pub fn at_any_time(file: &ExperimentFile) -> Result<Vec<ComparisonFile>, RunError> {
-    Ok(compared(file, Basis { looked: true, ..basis(file) }, true)?.comparisons)
+pub fn compare_with_e_values(
+    file: &ExperimentFile,
+) -> Result<Vec<VariantComparison>, RunFileError> {
+    Ok(compare_with_basis(
+        file,
+        InferenceDesign { is_sequential: true, ..verdict_basis(file) },
+        true,
+    )?
+    .comparisons)
 }
 
 /// If `primaries_alone` is set, control, shift function and further metrics are not computed.
-fn compared(
+fn compare_with_basis(
     file: &ExperimentFile,
-    basis: Basis,
-    primaries_alone: bool,
-) -> Result<Compared, RunError> {
-    let clocks = clocks(file);
+    basis: InferenceDesign,
+    primaries_only: bool,
+) -> Result<VariantComparisons, RunFileError> {
+    let clocks = differing_page_clock_shares(file);
     let measure = if clocks.is_some() { Measure::Response } else { Measure::Cluster };
-    let measured: Vec<Measured> = file.periods.iter().map(|p| measured(&p.run, measure)).collect();
-    let pairs = pairs(file);
-    let mut out = Compared {
+    let measured: Vec<PeriodMetrics> =
+        file.periods.iter().map(|p| extract_period_metrics(&p.run, measure)).collect();
+    let pairs = included_pairs(file);
+    let mut out = VariantComparisons {
         comparisons: Vec::new(),
-        measured,
+        period_metrics: measured,
         pairs,
-        missing: Vec::new(),
-        clocks,
-        is_busy: false,
+        missing_metrics: Vec::new(),
+        page_clock_shares: clocks,
+        is_generator_overloaded: false,
     };
     let Some(first) = file.variants.first() else { return Ok(out) };
     for variant in 1..file.variants.len() {
         let variants =
-            Variants { a: &first.name, b: file.variants.get(variant).map_or("", |a| &a.name) };
-        let redraws = Redraws::new(&out.orders(file, variant), file.seed);
+            VariantNames { a: &first.name, b: file.variants.get(variant).map_or("", |a| &a.name) };
+        let permutations = RandomizationTest::new(&out.pair_orders(file, variant), file.seed);
         // The primary metrics of this comparison are one family for the correction.
-        let mut family: Vec<Paired> = Vec::new();
-        for what in primaries() {
-            match out.paired(file, &what, variant, &redraws) {
+        let mut family: Vec<PairedRunMetric> = Vec::new();
+        for selector in primary_metrics() {
+            match out.paired_metric(file, &selector, variant, &permutations) {
                 Some(paired) => family.push(paired),
                 None if out.pairs.is_empty() => {}
                 None => {
-                    let name = what.metric(&file.margins).name;
-                    if !out.missing.contains(&name) {
-                        out.missing.push(name);
+                    let name = selector.to_metric(&file.margins).name;
+                    if !out.missing_metrics.contains(&name) {
+                        out.missing_metrics.push(name);
                     }
                 }
             }
         }
-        let mut primaries = views(&redraws, &family, basis, variants).map_err(|e| broken(&e))?;
-        let both = [out.periods(0), out.periods(variant)];
+        let mut primaries = build_family_comparisons(&permutations, &family, basis, variants)
+            .map_err(|e| stats_error_to_run_error(&e))?;
+        let both = [out.included_period_metrics(0), out.included_period_metrics(variant)];
         let both = both.each_ref().map(Vec::as_slice);
-        confirm(&mut primaries, &family, &redraws, (basis, variants, both))
-            .map_err(|e| broken(&e))?;
-        let busy = own_delay::sentence([variants.a, variants.b], both);
+        recheck_without_client_delay(
+            &mut primaries,
+            &family,
+            &permutations,
+            (basis, variants, both),
+        )
+        .map_err(|e| stats_error_to_run_error(&e))?;
+        let busy = own_delay::generator_overload_warning([variants.a, variants.b], both);
         let mut more = Vec::new();
-        let further = if primaries_alone { Vec::new() } else { exploratory(&out.measured) };
-        for what in further {
+        let further =
+            if primaries_only { Vec::new() } else { exploratory_metrics(&out.period_metrics) };
+        for selector in further {
             // Exploratory metrics are judged one by one, without a correction.
-            let paired: Vec<Paired> =
-                out.paired(file, &what, variant, &redraws).into_iter().collect();
-            more.extend(views(&redraws, &paired, basis, variants).map_err(|e| broken(&e))?);
+            let paired: Vec<PairedRunMetric> =
+                out.paired_metric(file, &selector, variant, &permutations).into_iter().collect();
+            more.extend(
+                build_family_comparisons(&permutations, &paired, basis, variants)
+                    .map_err(|e| stats_error_to_run_error(&e))?,
+            );
         }
-        let counted = counted(file, &out.pairs, variant);
+        let counts = count_pairs_and_exclusions(file, &out.pairs, variant);
         let (mut control, mut shift) = (Vec::new(), Vec::new());
-        if !primaries_alone {
-            control = out.control(file, variant).map_err(|e| broken(&e))?;
-            shift = out.shift(file, variant).map_err(|e| broken(&e))?;
+        if !primaries_only {
+            control =
+                out.aa_control_metrics(file, variant).map_err(|e| stats_error_to_run_error(&e))?;
+            shift = out.shift_functions(file, variant).map_err(|e| stats_error_to_run_error(&e))?;
         }
-        out.is_busy |= busy.is_some();
+        out.is_generator_overloaded |= busy.is_some();
         let warnings: Vec<String> =
-            busy.into_iter().chain(answer::left_out(variants, &counted)).collect();
-        let finding = [answer::answer(&primaries, variants, &counted)];
-        let comparison = ComparisonFile {
+            busy.into_iter().chain(answer::describe_excluded_periods(variants, &counts)).collect();
+        let finding = [answer::format_headline(&primaries, variants, &counts)];
+        let comparison = VariantComparison {
             a: variants.a.to_string(),
             b: variants.b.to_string(),
             variant: variant as u32,
@@ -129,8 +156,8 @@ fn compared(
             exploratory: more,
             control,
             shift,
-            orders: redraws.orders(),
-            excluded: counted.excluded,
+            orders: permutations.order_counts(),
+            excluded: counts.excluded,
             primaries,
         };
         out.comparisons.push(comparison);
@@ -140,135 +167,161 @@ fn compared(
 
 /// Repeats the test with fwit's own delay subtracted, if the delay could matter, and takes back
 /// what does not hold then.
-fn confirm(
-    primaries: &mut [MetricFile],
-    family: &[Paired],
-    redraws: &Redraws,
-    (basis, variants, [a, b]): (Basis, Variants<'_>, [&[&Measured]; 2]),
+fn recheck_without_client_delay(
+    primaries: &mut [MetricComparison],
+    family: &[PairedRunMetric],
+    permutations: &RandomizationTest,
+    (basis, variants, [a, b]): (InferenceDesign, VariantNames<'_>, [&[&PeriodMetrics]; 2]),
 ) -> Result<(), StatsError> {
-    let undelayed = |p: &Paired| {
-        [a, b].into_iter().all(|periods| p.what.is_undelayed(p.metric.margin, periods))
+    let undelayed = |p: &PairedRunMetric| {
+        [a, b]
+            .into_iter()
+            .all(|periods| p.selector.is_client_delay_negligible(p.metric.margin, periods))
     };
     if family.iter().all(undelayed) {
         return Ok(());
     }
     let mut without = Vec::with_capacity(family.len());
     for paired in family {
-        let values = |periods: &[&Measured]| -> Vec<f64> {
-            periods.iter().filter_map(|period| paired.what.without_delay(period)).collect()
+        let values = |periods: &[&PeriodMetrics]| -> Vec<f64> {
+            periods
+                .iter()
+                .filter_map(|period| paired.selector.value_without_client_delay(period))
+                .collect()
         };
         let (a, b) = (values(a), values(b));
-        let comparison = redraws.compare(log_ratios(&a, &b)?)?;
-        let (what, metric) = (paired.what.clone(), paired.metric.clone());
-        without.push(Paired { what, metric, a, b, comparison });
+        let comparison = permutations.compare(paired_log_ratios(&a, &b)?)?;
+        let (selector, metric) = (paired.selector.clone(), paired.metric.clone());
+        without.push(PairedRunMetric { selector, metric, a, b, comparison });
     }
-    let without = views(redraws, &without, basis, variants)?;
+    let without = build_family_comparisons(permutations, &without, basis, variants)?;
     for ((metric, without), paired) in primaries.iter_mut().zip(&without).zip(family) {
-        own_delay::confirm(metric, without, own_delay::delays(&paired.what, [a, b]));
+        own_delay::withdraw_unconfirmed_verdict(
+            metric,
+            without,
+            own_delay::median_client_delays(&paired.selector, [a, b]),
+        );
     }
     Ok(())
 }
 
 /// The basis of this experiment's verdicts.
-pub(super) fn basis(file: &ExperimentFile) -> Basis {
-    Basis {
+pub(super) fn verdict_basis(file: &ExperimentFile) -> InferenceDesign {
+    InferenceDesign {
         comparisons: file.variants.len().saturating_sub(1),
         random_order: file.design.extendable,
-        looked: !file.extended.is_empty() || file.design.stop_when_decided.is_some(),
-        fewest: u64::from(pairs_for_claim(file.variants.len(), file.design.extendable)),
+        is_sequential: !file.extended.is_empty() || file.design.stop_when_decided.is_some(),
+        min_pairs: u64::from(min_pairs_for_order(file.variants.len(), file.design.extendable)),
     }
 }
 
 /// The metrics of one comparison, judged together.
-fn views(
-    redraws: &Redraws,
-    family: &[Paired],
-    basis: Basis,
-    variants: Variants<'_>,
-) -> Result<Vec<MetricFile>, StatsError> {
+fn build_family_comparisons(
+    permutations: &RandomizationTest,
+    family: &[PairedRunMetric],
+    basis: InferenceDesign,
+    variants: VariantNames<'_>,
+) -> Result<Vec<MetricComparison>, StatsError> {
     let each: Vec<_> = family.iter().map(|p| (&p.metric, &p.comparison)).collect();
-    let judged = judge_family(redraws, &each, basis, variants)?;
+    let evaluated = evaluate_metric_family(permutations, &each, basis, variants)?;
     Ok(family
         .iter()
-        .zip(&judged)
-        .map(|(p, j)| MetricFile {
-            id: p.what.id(),
-            ..metric_file(&p.metric, p.what.unit(), [&p.a, &p.b], &p.comparison, j, basis)
+        .zip(&evaluated)
+        .map(|(p, j)| MetricComparison {
+            id: p.selector.id(),
+            ..build_metric_comparison(
+                &p.metric,
+                p.selector.unit(),
+                [&p.a, &p.b],
+                &p.comparison,
+                j,
+                basis,
+            )
         })
         .collect())
 }
 
 /// The number of included pairs, and of excluded periods of the first variant and of this one.
-fn counted(file: &ExperimentFile, pairs: &[Vec<usize>], variant: usize) -> Counted {
+fn count_pairs_and_exclusions(
+    file: &ExperimentFile,
+    pairs: &[Vec<usize>],
+    variant: usize,
+) -> PairCounts {
     let counts_of = |variant: usize| {
         let periods = || file.periods.iter().filter(|p| p.variant as usize == variant);
         [periods().filter(|p| p.invalid.is_some()).count() as u32, periods().count() as u32]
     };
-    Counted {
+    PairCounts {
         pairs: pairs.len(),
         excluded: [counts_of(0), counts_of(variant)],
-        claim: claim_pairs(file.variants.len()),
+        min_pairs_for_claim: min_pairs_for_significance(file.variants.len()),
     }
 }
 
-pub(super) fn broken(error: &StatsError) -> RunError {
-    RunError::Broken { place: "the comparison".into(), what: error.to_string() }
+pub(super) fn stats_error_to_run_error(error: &StatsError) -> RunFileError {
+    RunFileError::Corrupt { location: "the comparison".into(), message: error.to_string() }
 }
 
 /// The pairs without an excluded period, in time order.
-fn pairs(file: &ExperimentFile) -> Vec<Vec<usize>> {
-    let mut tries: Vec<(u32, u32)> = Vec::new();
+fn included_pairs(file: &ExperimentFile) -> Vec<Vec<usize>> {
+    let mut attempts: Vec<(u32, u32)> = Vec::new();
     for period in &file.periods {
-        if !tries.contains(&(period.pair, period.attempt)) {
-            tries.push((period.pair, period.attempt));
+        if !attempts.contains(&(period.pair, period.attempt)) {
+            attempts.push((period.pair, period.attempt));
         }
     }
-    let place = |attempt: (u32, u32), variant: usize| {
+    let period_index = |attempt: (u32, u32), variant: usize| {
         file.periods.iter().position(|p| {
             (p.pair, p.attempt) == attempt && p.variant as usize == variant && p.invalid.is_none()
         })
     };
-    tries
+    attempts
         .into_iter()
         .filter_map(|attempt| {
-            (0..file.variants.len()).map(|variant| place(attempt, variant)).collect()
+            (0..file.variants.len()).map(|variant| period_index(attempt, variant)).collect()
         })
         .collect()
 }
 
 /// One metric of two variants.
-struct Paired {
-    what: What,
-    metric: Metric,
+struct PairedRunMetric {
+    selector: MetricSelector,
+    metric: ComparedMetric,
     a: Vec<f64>,
     b: Vec<f64>,
-    comparison: Comparison,
+    comparison: PairedComparison,
 }
 
-impl Paired {
+impl PairedRunMetric {
     /// `None` if a pair lacks the metric.
     fn new(
         file: &ExperimentFile,
-        what: &What,
+        selector: &MetricSelector,
         values: impl Iterator<Item = (Option<f64>, Option<f64>)>,
-        redraws: &Redraws,
-    ) -> Option<Paired> {
+        permutations: &RandomizationTest,
+    ) -> Option<PairedRunMetric> {
         let (a, b): (Vec<f64>, Vec<f64>) =
             values.map(|(a, b)| Some((a?, b?))).collect::<Option<_>>()?;
-        let comparison = redraws.compare(log_ratios(&a, &b).ok()?).ok()?;
-        Some(Paired { what: what.clone(), metric: what.metric(&file.margins), a, b, comparison })
+        let comparison = permutations.compare(paired_log_ratios(&a, &b).ok()?).ok()?;
+        Some(PairedRunMetric {
+            selector: selector.clone(),
+            metric: selector.to_metric(&file.margins),
+            a,
+            b,
+            comparison,
+        })
     }
 }
 
-pub(super) fn metric_file(
-    metric: &Metric,
+pub(super) fn build_metric_comparison(
+    metric: &ComparedMetric,
     unit: MetricUnit,
     [a, b]: [&[f64]; 2],
-    c: &Comparison,
-    judged: &Judged,
-    basis: Basis,
-) -> MetricFile {
-    MetricFile {
+    c: &PairedComparison,
+    evaluated: &MetricVerdict,
+    basis: InferenceDesign,
+) -> MetricComparison {
+    MetricComparison {
         id: metric.name.clone(),
         name: metric.name.clone(),
         unit,
@@ -277,31 +330,31 @@ pub(super) fn metric_file(
         ratio: c.ratio(),
         difference: None,
         masked_by_delay: false,
-        ci95: judged.interval.map(ratios),
-        ci90: c.ci90.filter(|_| !basis.looked).map(ratios),
+        ci95: evaluated.interval.map(log_interval_to_ratios),
+        ci90: c.ci90.filter(|_| !basis.is_sequential).map(log_interval_to_ratios),
         p: c.p,
-        p_corrected: judged.p,
-        p_valid: !basis.looked,
-        p_equivalence: Some(judged.p_equivalence),
-        e: judged.log_e.map(libm::exp),
+        p_corrected: evaluated.p,
+        p_valid: !basis.is_sequential,
+        p_equivalence: Some(evaluated.p_equivalence),
+        e: evaluated.log_e.map(libm::exp),
         margin: metric.margin,
-        verdict: match judged.verdict {
-            Verdict::Larger => VerdictName::Different,
-            Verdict::MarginOpen => VerdictName::DifferentMarginOpen,
-            Verdict::Smaller => VerdictName::SmallerThanMargin,
-            Verdict::Equivalent => VerdictName::NoRelevantDifference,
-            Verdict::Inconclusive => VerdictName::Inconclusive,
+        verdict: match evaluated.verdict {
+            ComparisonVerdict::LargerThanMargin => ReportedVerdict::Different,
+            ComparisonVerdict::MarginUndecided => ReportedVerdict::DifferentMarginOpen,
+            ComparisonVerdict::SmallerThanMargin => ReportedVerdict::SmallerThanMargin,
+            ComparisonVerdict::Equivalent => ReportedVerdict::NoRelevantDifference,
+            ComparisonVerdict::Inconclusive => ReportedVerdict::Inconclusive,
         },
-        more_pairs: judged.plan.map(|p| p.more.pairs),
-        more_pairs_at_most: judged.plan.map(|p| p.more.at_most),
-        planned_effect: judged.plan.map(|p| p.effect),
-        text: judged.text.clone(),
+        more_pairs: evaluated.sample_size_advice.map(|p| p.additional.pairs),
+        more_pairs_at_most: evaluated.sample_size_advice.map(|p| p.additional.upper_bound),
+        planned_effect: evaluated.sample_size_advice.map(|p| p.effect),
+        text: evaluated.text.clone(),
         pairs: c.log_ratios.len() as u32,
         // The spread of a single pair is undefined.
         sd: if c.sd.is_finite() { c.sd } else { 0.0 },
         all_periods: None,
-        improves: (c.estimate > 0.0) == (metric.better == Better::Higher),
-        latency: metric.better == Better::Lower,
+        improves: (c.estimate > 0.0) == (metric.better == BetterDirection::Higher),
+        latency: metric.better == BetterDirection::Lower,
     }
 }
 
@@ -313,92 +366,119 @@ fn geometric_mean(values: &[f64]) -> f64 {
 }
 
 /// Converts an interval of log ratios to ratios.
-fn ratios(i: Interval) -> [f64; 2] {
+fn log_interval_to_ratios(i: LogRatioInterval) -> [f64; 2] {
     [libm::exp(i.low), libm::exp(i.high)]
 }
 
-impl Compared {
-    fn value(&self, what: &What, period: Option<&usize>) -> Option<f64> {
-        what.value_of(self.measured.get(*period?)?)
+impl VariantComparisons {
+    fn period_metric_value(
+        &self,
+        selector: &MetricSelector,
+        period: Option<&usize>,
+    ) -> Option<f64> {
+        selector.value_in_period(self.period_metrics.get(*period?)?)
     }
 
     /// Which variant ran first in each included pair.
-    fn orders(&self, file: &ExperimentFile, variant: usize) -> Vec<PairOrder> {
-        let at =
+    fn pair_orders(&self, file: &ExperimentFile, variant: usize) -> Vec<PairOrder> {
+        let start_time =
             |pair: &[usize], variant: usize| Some(file.periods.get(*pair.get(variant)?)?.started_s);
         let order = |pair: &Vec<usize>| {
-            if at(pair, 0) < at(pair, variant) { PairOrder::Ab } else { PairOrder::Ba }
+            if start_time(pair, 0) < start_time(pair, variant) {
+                PairOrder::Ab
+            } else {
+                PairOrder::Ba
+            }
         };
         self.pairs.iter().map(order).collect()
     }
 
-    fn paired(
+    fn paired_metric(
         &self,
         file: &ExperimentFile,
-        what: &What,
+        selector: &MetricSelector,
         variant: usize,
-        redraws: &Redraws,
-    ) -> Option<Paired> {
+        permutations: &RandomizationTest,
+    ) -> Option<PairedRunMetric> {
         let both = |pair: &Vec<usize>| {
-            (self.value(what, pair.first()), self.value(what, pair.get(variant)))
+            (
+                self.period_metric_value(selector, pair.first()),
+                self.period_metric_value(selector, pair.get(variant)),
+            )
         };
-        Paired::new(file, what, self.pairs.iter().map(both), redraws)
+        PairedRunMetric::new(file, selector, self.pairs.iter().map(both), permutations)
     }
 
     /// The numbers of a variant's counted periods.
-    fn periods(&self, variant: usize) -> Vec<&Measured> {
-        self.pairs.iter().filter_map(|pair| self.measured.get(*pair.get(variant)?)).collect()
+    fn included_period_metrics(&self, variant: usize) -> Vec<&PeriodMetrics> {
+        self.pairs.iter().filter_map(|pair| self.period_metrics.get(*pair.get(variant)?)).collect()
     }
 
     /// The A-A control: compares neighbouring periods of the same variant, for both variants. There
     /// is no true difference to find.
-    fn control(
+    fn aa_control_metrics(
         &self,
         file: &ExperimentFile,
         variant: usize,
-    ) -> Result<Vec<MetricFile>, StatsError> {
-        let mut places: Vec<(usize, usize)> = Vec::new();
+    ) -> Result<Vec<MetricComparison>, StatsError> {
+        let mut index_pairs: Vec<(usize, usize)> = Vec::new();
         for variant in [0, variant] {
             let periods: Vec<usize> =
                 self.pairs.iter().filter_map(|p| p.get(variant).copied()).collect();
-            let pairs = control_pairs(periods.len()).into_iter();
-            places.extend(pairs.filter_map(|(i, j)| Some((*periods.get(i)?, *periods.get(j)?))));
+            let pairs = aa_control_pairs(periods.len()).into_iter();
+            index_pairs
+                .extend(pairs.filter_map(|(i, j)| Some((*periods.get(i)?, *periods.get(j)?))));
         }
         let order = |(i, j): &(usize, usize)| if i < j { PairOrder::Ab } else { PairOrder::Ba };
-        let redraws = Redraws::new(&places.iter().map(order).collect::<Vec<_>>(), file.seed);
+        let permutations =
+            RandomizationTest::new(&index_pairs.iter().map(order).collect::<Vec<_>>(), file.seed);
         let mut list = Vec::new();
-        for what in primaries() {
-            let both =
-                |(i, j): &(usize, usize)| (self.value(&what, Some(i)), self.value(&what, Some(j)));
-            list.extend(Paired::new(file, &what, places.iter().map(both), &redraws));
+        for selector in primary_metrics() {
+            let both = |(i, j): &(usize, usize)| {
+                (
+                    self.period_metric_value(&selector, Some(i)),
+                    self.period_metric_value(&selector, Some(j)),
+                )
+            };
+            list.extend(PairedRunMetric::new(
+                file,
+                &selector,
+                index_pairs.iter().map(both),
+                &permutations,
+            ));
         }
-        views(&redraws, &list, Basis::PLAIN, Variants { a: "one half", b: "the other half" })
+        build_family_comparisons(
+            &permutations,
+            &list,
+            InferenceDesign::FIXED_SAMPLE,
+            VariantNames { a: "one half", b: "the other half" },
+        )
     }
 
-    fn shift(
+    fn shift_functions(
         &self,
         file: &ExperimentFile,
         variant: usize,
-    ) -> Result<Vec<(String, Vec<ShiftFile>)>, StatsError> {
+    ) -> Result<Vec<(String, Vec<PercentileShift>)>, StatsError> {
         let mut out = Vec::new();
-        for (group, name) in GROUPS.iter().enumerate() {
-            let answers_of = |place: Option<&usize>| {
-                Some(self.measured.get(*place?)?.groups.get(group)?.answers.clone())
+        for (group, name) in OPERATION_GROUP_NAMES.iter().enumerate() {
+            let latencies_of = |period_index: Option<&usize>| {
+                Some(self.period_metrics.get(*period_index?)?.groups.get(group)?.successes.clone())
             };
             let pairs: Vec<_> = self
                 .pairs
                 .iter()
-                .filter_map(|p| Some((answers_of(p.first())?, answers_of(p.get(variant))?)))
+                .filter_map(|p| Some((latencies_of(p.first())?, latencies_of(p.get(variant))?)))
                 .collect();
             let points = shift_function(&pairs, file.seed)?;
-            let views: Vec<ShiftFile> = points
+            let views: Vec<PercentileShift> = points
                 .into_iter()
-                .map(|p| ShiftFile {
+                .map(|p| PercentileShift {
                     p: p.p,
                     pairs: p.pairs as u32,
                     ratio: p.estimate.map(libm::exp),
-                    ci95: p.ci95.map(ratios),
-                    band: p.simultaneous.map(ratios),
+                    ci95: p.ci95.map(log_interval_to_ratios),
+                    band: p.simultaneous.map(log_interval_to_ratios),
                     p_corrected: Some(p.p_adjusted).filter(|p| p.is_finite()),
                 })
                 .collect();
@@ -412,84 +492,97 @@ impl Compared {
 
 #[cfg(test)]
 pub(super) mod tests {
-    use super::super::merge::tests::period;
-    use super::super::model::sticky_or_not;
+    use super::super::merge::tests::sample_period;
+    use super::super::model::stickiness_experiment;
     use super::*;
-    use fwit_model::plan::preset;
+    use fwit_model::plan::preset_plan;
 
     /// Ten pairs, the second variant `factor` times slower, with random noise in each period.
-    pub(in crate::experiment) fn experiment(factor: f64) -> ExperimentFile {
-        let mut file = sticky_or_not(&preset("quick").unwrap());
+    pub(in crate::experiment) fn experiment_with_slowdown(factor: f64) -> ExperimentFile {
+        let mut file = stickiness_experiment(&preset_plan("quick").unwrap());
         for pair in 0..10 {
             let order = if pair % 2 == 0 { [0, 1] } else { [1, 0] };
-            for (place, variant) in order.into_iter().enumerate() {
+            for (position, variant) in order.into_iter().enumerate() {
                 let slower = if variant == 1 { factor } else { 1.0 };
-                file.periods.push(period(pair, variant, 2 * pair + place as u32, slower));
+                file.periods.push(sample_period(pair, variant, 2 * pair + position as u32, slower));
             }
         }
         file
     }
 
     #[test]
-    fn a_large_difference_is_claimed_with_its_size_and_equal_throughput_is_equivalent() {
-        let compared = compare(&experiment(1.5)).unwrap();
+    fn detects_latency_difference_and_equivalent_throughput() {
+        let compared = compare_variants(&experiment_with_slowdown(1.5)).unwrap();
         let c = &compared.comparisons[0];
         let names: Vec<&str> = c.primaries.iter().map(|m| m.name.as_str()).collect();
-        assert_eq!(names, crate::experiment::PRIMARY_NAMES);
+        assert_eq!(names, crate::experiment::PRIMARY_METRIC_NAMES);
         let read = &c.primaries[1];
-        assert_eq!((read.verdict, read.pairs, read.improves), (VerdictName::Different, 10, false));
+        assert_eq!(
+            (read.verdict, read.pairs, read.improves),
+            (ReportedVerdict::Different, 10, false)
+        );
         let [low, high] = read.ci95.unwrap();
         assert!(low < 1.5 && 1.5 < high && (read.ratio - 1.5).abs() < 0.05, "{read:?}");
         assert!(read.p <= read.p_corrected && read.p_corrected < 0.05);
-        assert_eq!(c.primaries[0].verdict, VerdictName::NoRelevantDifference);
+        assert_eq!(c.primaries[0].verdict, ReportedVerdict::NoRelevantDifference);
         assert!(c.headline.starts_with("Sticky is worse: reads take "), "{}", c.headline);
         assert!(read.text.contains("sticky takes 1.5"), "{}", read.text);
         assert!(read.text.contains("as long as not sticky (95 % interval 1."), "{}", read.text);
         // Comparing a variant with itself shows no difference.
         assert_eq!(c.control.len(), 5);
-        assert!(c.control.iter().all(|m| m.verdict != VerdictName::Different), "{:?}", c.control);
+        assert!(
+            c.control.iter().all(|m| m.verdict != ReportedVerdict::Different),
+            "{:?}",
+            c.control
+        );
         assert_eq!(c.control[1].pairs, 10);
         // The shift is the same at all percentiles.
-        assert_eq!(c.shift.iter().map(|s| s.0.as_str()).collect::<Vec<_>>(), GROUPS);
+        assert_eq!(c.shift.iter().map(|s| s.0.as_str()).collect::<Vec<_>>(), OPERATION_GROUP_NAMES);
         let median = c.shift[0].1.iter().find(|p| p.p == 0.5).unwrap();
         assert!((median.ratio.unwrap() - 1.5).abs() < 0.05 && median.band.is_some());
     }
 
     #[test]
-    fn without_a_difference_none_is_claimed() {
-        let compared = compare(&experiment(1.0)).unwrap();
+    fn reports_no_difference_for_equal_variants() {
+        let compared = compare_variants(&experiment_with_slowdown(1.0)).unwrap();
         let c = &compared.comparisons[0];
-        assert!(c.primaries.iter().all(|m| m.verdict != VerdictName::Different), "{}", c.headline);
+        assert!(
+            c.primaries.iter().all(|m| m.verdict != ReportedVerdict::Different),
+            "{}",
+            c.headline
+        );
     }
 
     #[test]
-    fn only_whole_pairs_that_count_are_compared() {
-        let mut file = experiment(1.5);
+    fn compares_only_complete_valid_pairs() {
+        let mut file = experiment_with_slowdown(1.5);
         file.periods[4].invalid = Some("the leader changed".into());
-        let compared = compare(&file).unwrap();
+        let compared = compare_variants(&file).unwrap();
         assert_eq!((compared.pairs.len(), compared.comparisons[0].primaries[0].pairs), (9, 9));
         for period in &mut file.periods[4..] {
             period.invalid = Some("no".into());
         }
-        let few = compare(&file).unwrap();
+        let few = compare_variants(&file).unwrap();
         let headline = &few.comparisons[0].headline;
         let begin = "Not enough pairs for an answer: 2 count, and 6 are needed. Seen, not proven: \
                      the";
         assert!(headline.starts_with(begin) && headline.contains(". Excluded"), "{headline}");
         file.periods.clear();
-        assert!(compare(&file).unwrap().comparisons[0].headline.contains("No pair of periods"));
+        assert!(
+            compare_variants(&file).unwrap().comparisons[0].headline.contains("No pair of periods")
+        );
     }
 
     #[test]
-    fn swapping_the_variants_turns_every_ratio_round() {
-        let mut file = experiment(1.3);
-        let straight = compare(&file).unwrap().comparisons.remove(0);
+    fn swapping_variants_inverts_every_ratio() {
+        let mut file = experiment_with_slowdown(1.3);
+        let straight = compare_variants(&file).unwrap().comparisons.remove(0);
         file.variants.reverse();
         for period in &mut file.periods {
             period.variant = 1 - period.variant;
         }
-        let turned = compare(&file).unwrap().comparisons.remove(0);
-        for (s, t) in straight.primaries.iter().zip(&turned.primaries) {
+        let swapped = compare_variants(&file).unwrap().comparisons.remove(0);
+        for (s, t) in straight.primaries.iter().zip(&swapped.primaries) {
             assert!((s.ratio * t.ratio - 1.0).abs() < 1e-9);
             assert_eq!((s.p, s.verdict), (t.p, t.verdict));
         }

@@ -6,12 +6,14 @@ use serde_json::Value;
 use std::collections::BTreeMap;
 
 use super::changes;
-use super::fields::variant_names;
-use super::model::{Experiment, defaults, question_design};
-use super::wire::{DesignFile, ExperimentFile, MarginsFile, VariantFile};
-use fwit_model::plan::wire::to_file;
-use fwit_model::plan::{Model, NODES, Plan, PlanDraft, Problem, plan_field, validate};
-use fwit_quantities::units::decimal;
+use super::fields::generate_variant_names;
+use super::model::{Experiment, default_experiment_file, template_design};
+use super::wire::{ExperimentDesign, ExperimentFile, MarginsFile, VariantFile};
+use fwit_model::plan::wire::to_plan_file;
+use fwit_model::plan::{
+    LoadModel, NODES_FIELD, Plan, PlanDraft, ValidationProblem, find_plan_field, validate_plan,
+};
+use fwit_quantities::units::parse_decimal;
 
 /// The form's fields as typed. Field paths of problems are those of the experiment file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -44,11 +46,11 @@ pub struct VariantDraft {
 }
 
 /// Paths of the margins, in the order of [`ExperimentDraft::margins`].
-const MARGINS: [&str; 4] = ["throughput", "p50", "p90", "p99"];
+const MARGIN_NAMES: [&str; 4] = ["throughput", "p50", "p90", "p99"];
 
 /// A predefined question.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Template {
+pub enum ExperimentTemplate {
     /// With leader stickiness and without.
     Sticky,
     /// The plan's number of clients, and twice as many.
@@ -61,29 +63,34 @@ pub enum Template {
     Same,
 }
 
-impl Template {
-    pub const ALL: [Template; 5] =
-        [Template::Sticky, Template::Clients, Template::Think, Template::Clusters, Template::Same];
+impl ExperimentTemplate {
+    pub const ALL: [ExperimentTemplate; 5] = [
+        ExperimentTemplate::Sticky,
+        ExperimentTemplate::Clients,
+        ExperimentTemplate::Think,
+        ExperimentTemplate::Clusters,
+        ExperimentTemplate::Same,
+    ];
 
     /// Its question.
     pub fn label(self) -> &'static str {
         match self {
-            Template::Sticky => "Sticky or not?",
-            Template::Clients => "Twice the clients?",
-            Template::Think => "Think time or none?",
-            Template::Clusters => "Two clusters?",
-            Template::Same => "The same twice (A-A)",
+            ExperimentTemplate::Sticky => "Sticky or not?",
+            ExperimentTemplate::Clients => "Twice the clients?",
+            ExperimentTemplate::Think => "Think time or none?",
+            ExperimentTemplate::Clusters => "Two clusters?",
+            ExperimentTemplate::Same => "The same twice (A-A)",
         }
     }
 
     /// Whether the form contains this question about a plan.
-    pub fn asks(self, draft: &ExperimentDraft, plan: &Plan) -> bool {
+    pub fn matches_draft(self, draft: &ExperimentDraft, plan: &Plan) -> bool {
         // The user types the clusters' addresses.
-        let clusters = draft.picked.iter().any(|path| *path == NODES.path);
-        if clusters || self == Template::Clusters {
-            return clusters && self == Template::Clusters;
+        let clusters = draft.picked.iter().any(|path| *path == NODES_FIELD.path);
+        if clusters || self == ExperimentTemplate::Clusters {
+            return clusters && self == ExperimentTemplate::Clusters;
         }
-        let variants = ExperimentDraft::of(self, plan).variants;
+        let variants = ExperimentDraft::from_template(self, plan).variants;
         variants
             .iter()
             .map(|variant| &variant.changes)
@@ -91,15 +98,15 @@ impl Template {
     }
 
     /// Whether the question makes sense for a plan: the open model has no think time.
-    pub fn fits(self, base: &PlanDraft) -> bool {
+    pub fn is_applicable_to(self, base: &PlanDraft) -> bool {
         match self {
-            Template::Think => !base.is_open(),
-            Template::Clusters => !base.is_simulated(),
+            ExperimentTemplate::Think => !base.is_open_model(),
+            ExperimentTemplate::Clusters => !base.is_simulated(),
             _ => true,
         }
     }
 
-    fn variants(self, plan: &Plan) -> Vec<VariantFile> {
+    fn build_variants(self, plan: &Plan) -> Vec<VariantFile> {
         let variant = |name: String, path: &str, value: Value| VariantFile {
             name,
             changes: BTreeMap::from_iter([(path.to_string(), value)]),
@@ -107,20 +114,20 @@ impl Template {
         let clients = plan.load.clients;
         let with_clients = |n: u32| variant(format!("{n} clients"), "load.entities", n.into());
         let think = match plan.load.model {
-            Model::Closed { think, .. } => think.as_millis(),
-            Model::Open { .. } => 0.0,
+            LoadModel::Closed { think, .. } => think.as_millis(),
+            LoadModel::Open { .. } => 0.0,
         };
         match self {
-            Template::Sticky => super::sticky_or_not(plan).variants,
-            Template::Clients => {
+            ExperimentTemplate::Sticky => super::stickiness_experiment(plan).variants,
+            ExperimentTemplate::Clients => {
                 vec![with_clients(clients), with_clients(clients.saturating_mul(2))]
             }
-            Template::Think => {
+            ExperimentTemplate::Think => {
                 let mut none = variant("no think time".into(), "load.think_ms", 0.0.into());
                 none.changes.insert("load.think_jitter_ms".into(), 0.0.into());
                 vec![variant(format!("{think} ms think time"), "load.think_ms", think.into()), none]
             }
-            Template::Same | Template::Clusters => ["first", "second"]
+            ExperimentTemplate::Same | ExperimentTemplate::Clusters => ["first", "second"]
                 .map(|name| VariantFile { name: name.into(), changes: BTreeMap::new() })
                 .into(),
         }
@@ -129,15 +136,17 @@ impl Template {
 
 impl ExperimentDraft {
     /// The form for a predefined question about a plan.
-    pub fn of(template: Template, plan: &Plan) -> ExperimentDraft {
-        let mut file = defaults(plan, template.label(), template.variants(plan));
-        file.design = question_design();
+    pub fn from_template(template: ExperimentTemplate, plan: &Plan) -> ExperimentDraft {
+        let mut file =
+            default_experiment_file(plan, template.label(), template.build_variants(plan));
+        file.design = template_design();
         let mut draft = Self::from_file(&file);
-        if template == Template::Clusters {
+        if template == ExperimentTemplate::Clusters {
             // Omits the extra addresses, which only the plan's own cluster has, so that both
             // clusters get the same number of connections.
-            let nodes = PlanDraft::from_plan(plan).text(&NODES.path).unwrap_or_default();
-            (0..2).for_each(|variant| draft.set_cell(variant, &NODES.path, &nodes));
+            let nodes =
+                PlanDraft::from_plan(plan).field_text(&NODES_FIELD.path).unwrap_or_default();
+            (0..2).for_each(|variant| draft.set_cell(variant, &NODES_FIELD.path, &nodes));
         }
         draft
     }
@@ -146,7 +155,8 @@ impl ExperimentDraft {
     pub fn from_file(file: &ExperimentFile) -> ExperimentDraft {
         let m = &file.margins;
         let lines = |variant: &VariantFile| {
-            let lines = variant.changes.iter().map(|(path, value)| changes::line(path, value));
+            let lines =
+                variant.changes.iter().map(|(path, value)| changes::format_change(path, value));
             lines.collect::<Vec<_>>().join("\n")
         };
         let variants = file.variants.iter();
@@ -166,8 +176,8 @@ impl ExperimentDraft {
         };
         // Clears names that were made from the changes, so that they are made again when the
         // changes are edited.
-        if let Ok(base) = validate(&file.base) {
-            let names = draft.names(&PlanDraft::from_plan(&base));
+        if let Ok(base) = validate_plan(&file.base) {
+            let names = draft.default_variant_names(&PlanDraft::from_plan(&base));
             for (variant, name) in draft.variants.iter_mut().zip(names) {
                 if variant.name == name {
                     variant.name.clear();
@@ -178,28 +188,31 @@ impl ExperimentDraft {
     }
 
     /// Names for the variants, made from what differs between them.
-    pub fn names(&self, base: &PlanDraft) -> Vec<String> {
+    pub fn default_variant_names(&self, base: &PlanDraft) -> Vec<String> {
         let changes: Vec<&str> =
             self.variants.iter().map(|variant| variant.changes.as_str()).collect();
-        variant_names(base, &changes)
+        generate_variant_names(base, &changes)
     }
 
     /// The experiment that the form describes, with this base plan.
     ///
     /// # Errors
     /// All problems: first invalid numbers and changes, then those of the experiment.
-    pub fn experiment(&self, plan: &Plan) -> Result<Experiment, Vec<Problem>> {
+    pub fn to_experiment(&self, plan: &Plan) -> Result<Experiment, Vec<ValidationProblem>> {
         let mut problems = Vec::new();
-        let mut number = |field: String, text: &str, or: f64| {
-            let value = decimal(&text.replace(',', "."));
+        let mut number = |field: String, text: &str, fallback: f64| {
+            let value = parse_decimal(&text.replace(',', "."));
             value.unwrap_or_else(|| {
-                problems.push(Problem::new(field, format!("“{}” is not a number", text.trim())));
-                or
+                problems.push(ValidationProblem::new(
+                    field,
+                    format!("“{}” is not a number", text.trim()),
+                ));
+                fallback
             })
         };
-        let default = DesignFile::default();
+        let default = ExperimentDesign::default();
         let pairs = number("design.pairs".into(), &self.pairs, 10.0);
-        let design = DesignFile {
+        let design = ExperimentDesign {
             pairs: if pairs.fract() == 0.0 && (0.0..1e6).contains(&pairs) {
                 pairs as u32
             } else {
@@ -213,29 +226,35 @@ impl ExperimentDraft {
         };
         let mut margin = |i: usize| {
             let text = self.margins.get(i).map_or("", String::as_str);
-            number(format!("margins.{}", MARGINS.get(i).copied().unwrap_or_default()), text, 5.0)
-                / 100.0
+            number(
+                format!("margins.{}", MARGIN_NAMES.get(i).copied().unwrap_or_default()),
+                text,
+                5.0,
+            ) / 100.0
         };
         let margins =
             MarginsFile { throughput: margin(0), p50: margin(1), p90: margin(2), p99: margin(3) };
         let mut variants = Vec::with_capacity(self.variants.len());
-        let names = self.names(&PlanDraft::from_plan(plan));
+        let names = self.default_variant_names(&PlanDraft::from_plan(plan));
         for (i, (variant, name)) in self.variants.iter().zip(names).enumerate() {
-            let (changes, wrong) = read_changes(&variant.changes);
-            let at = |p: Problem| Problem::new(format!("arms.{i}.{}", p.field), p.message);
-            problems.extend(wrong.into_iter().map(at));
+            let (changes, invalid_lines) = parse_changes(&variant.changes);
+            let with_variant_path = |p: ValidationProblem| {
+                ValidationProblem::new(format!("arms.{i}.{}", p.field), p.message)
+            };
+            problems.extend(invalid_lines.into_iter().map(with_variant_path));
             let name = if variant.name.trim().is_empty() { name } else { variant.name.clone() };
             variants.push(VariantFile { name, changes });
         }
-        let mut file = defaults(plan, &self.name, variants);
-        file.base = to_file(plan);
+        let mut file = default_experiment_file(plan, &self.name, variants);
+        file.base = to_plan_file(plan);
         (file.design, file.margins) = (design, margins);
         match Experiment::from_file(&file) {
             Ok(experiment) if problems.is_empty() => Ok(experiment),
             Ok(_) => Err(problems),
             Err(more) => {
-                let unread: Vec<String> = problems.iter().map(|p| p.field.clone()).collect();
-                problems.extend(more.into_iter().filter(|p| !unread.contains(&p.field)));
+                let unparsed_fields: Vec<String> =
+                    problems.iter().map(|p| p.field.clone()).collect();
+                problems.extend(more.into_iter().filter(|p| !unparsed_fields.contains(&p.field)));
                 Err(problems)
             }
         }
@@ -243,110 +262,122 @@ impl ExperimentDraft {
 }
 
 /// A variant's changes by path, and problems for lines that are not changes.
-fn read_changes(text: &str) -> (BTreeMap<String, Value>, Vec<Problem>) {
-    let (mut read, mut problems) = (BTreeMap::new(), Vec::new());
-    for line in changes::lines(text) {
-        let Some((path, value)) = changes::split(line) else {
+fn parse_changes(text: &str) -> (BTreeMap<String, Value>, Vec<ValidationProblem>) {
+    let (mut parsed, mut problems) = (BTreeMap::new(), Vec::new());
+    for line in changes::non_empty_lines(text) {
+        let Some((path, value)) = changes::parse_change(line) else {
             let message = format!(
                 "“{line}” is not a change: write a field's path, “=” and its value, such as \
                  load.entities = 50"
             );
-            problems.push(Problem::new("changes", message));
+            problems.push(ValidationProblem::new("changes", message));
             continue;
         };
         // `null` omits a field, as in a file.
-        let value = match plan_field(path).filter(|_| value != "null") {
-            Some(field) => field.read(&changes::plain(value)),
-            None => Ok(changes::json(value)),
+        let value = match find_plan_field(path).filter(|_| value != "null") {
+            Some(field) => field.parse_value(&changes::unquote_value(value)),
+            None => Ok(changes::parse_json_or_string(value)),
         };
         match value {
             Ok(value) => {
-                read.insert(path.to_string(), value);
+                parsed.insert(path.to_string(), value);
             }
-            Err(message) => problems.push(Problem::new(path, message)),
+            Err(message) => problems.push(ValidationProblem::new(path, message)),
         }
     }
-    (read, problems)
+    (parsed, problems)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_model::plan::preset;
+    use fwit_model::plan::preset_plan;
 
-    fn fields(draft: &ExperimentDraft) -> Vec<String> {
-        let plan = preset("quick").unwrap();
-        draft.experiment(&plan).unwrap_err().into_iter().map(|p| p.field).collect()
+    fn invalid_fields(draft: &ExperimentDraft) -> Vec<String> {
+        let plan = preset_plan("quick").unwrap();
+        draft.to_experiment(&plan).unwrap_err().into_iter().map(|p| p.field).collect()
     }
 
     #[test]
     fn every_template_can_be_started() {
-        let plan = preset("quick").unwrap();
-        for template in Template::ALL {
-            let draft = ExperimentDraft::of(template, &plan);
-            let experiment = draft.experiment(&plan).unwrap();
-            assert_eq!((experiment.variants.len(), experiment.pairs()), (2, 10));
-            if template != Template::Clusters {
+        let plan = preset_plan("quick").unwrap();
+        for template in ExperimentTemplate::ALL {
+            let draft = ExperimentDraft::from_template(template, &plan);
+            let experiment = draft.to_experiment(&plan).unwrap();
+            assert_eq!((experiment.variants.len(), experiment.pair_count()), (2, 10));
+            if template != ExperimentTemplate::Clusters {
                 assert_eq!(ExperimentDraft::from_file(&experiment.file), draft);
             }
             assert!(draft.variants.iter().all(|variant| variant.name.is_empty()), "{draft:?}");
             let differ = experiment.variants[0].plan != experiment.variants[1].plan;
-            let alike = matches!(template, Template::Same | Template::Clusters);
+            let alike = matches!(template, ExperimentTemplate::Same | ExperimentTemplate::Clusters);
             assert_eq!(differ, !alike, "{template:?}");
         }
     }
 
     #[test]
-    fn every_question_that_fits_an_open_plan_can_be_started() {
-        let mut plan = preset("quick").unwrap();
-        plan.load.model =
-            Model::Open { rate_per_s: 50.0, arrivals: fwit_model::plan::Arrivals::Poisson };
+    fn every_template_applicable_to_an_open_plan_is_valid() {
+        let mut plan = preset_plan("quick").unwrap();
+        plan.load.model = LoadModel::Open {
+            rate_per_s: 50.0,
+            arrivals: fwit_model::plan::ArrivalDistribution::Poisson,
+        };
         let base = PlanDraft::from_plan(&plan);
-        for template in Template::ALL {
-            let can = ExperimentDraft::of(template, &plan).experiment(&plan).is_ok();
-            assert_eq!(template.fits(&base), can, "{template:?}");
+        for template in ExperimentTemplate::ALL {
+            let is_valid =
+                ExperimentDraft::from_template(template, &plan).to_experiment(&plan).is_ok();
+            assert_eq!(template.is_applicable_to(&base), is_valid, "{template:?}");
         }
     }
 
     #[test]
-    fn another_cluster_is_a_list_of_addresses() {
-        let plan = preset("quick").unwrap();
-        let mut draft = ExperimentDraft::of(Template::Clusters, &plan);
+    fn cluster_variant_is_given_as_a_list_of_addresses() {
+        let plan = preset_plan("quick").unwrap();
+        let mut draft = ExperimentDraft::from_template(ExperimentTemplate::Clusters, &plan);
         draft.set_cell(1, "cluster.nodes", "10.0.0.1:80, 10.0.0.2:80");
-        assert!(Template::Clusters.asks(&draft, &plan) && !Template::Same.asks(&draft, &plan));
-        let experiment = draft.experiment(&plan).unwrap();
+        assert!(
+            ExperimentTemplate::Clusters.matches_draft(&draft, &plan)
+                && !ExperimentTemplate::Same.matches_draft(&draft, &plan)
+        );
+        let experiment = draft.to_experiment(&plan).unwrap();
         let [first, other] = experiment.variants.as_slice() else { panic!() };
         assert_eq!((first.name.as_str(), other.name.as_str()), ("127.0.0.1:7101", "10.0.0.1:80"));
         assert_eq!(other.plan.cluster.nodes.len(), 2);
         // The form of a saved file gives the same experiment.
-        let again = ExperimentDraft::from_file(&experiment.file).experiment(&plan).unwrap();
+        let again = ExperimentDraft::from_file(&experiment.file).to_experiment(&plan).unwrap();
         assert_eq!(again.variants, experiment.variants);
     }
 
     #[test]
-    fn a_closed_plan_has_an_open_variant_by_its_text() {
-        let plan = preset("quick").unwrap();
-        let mut draft = ExperimentDraft::of(Template::Same, &plan);
+    fn text_changes_can_switch_a_variant_to_the_open_model() {
+        let plan = preset_plan("quick").unwrap();
+        let mut draft = ExperimentDraft::from_template(ExperimentTemplate::Same, &plan);
         draft.variants[1].changes =
             "load.model = open\nload.rate_per_s = 2,5\nload.think_ms = null\n\
             load.think_jitter_ms = null\nload.arrivals = constant"
                 .into();
-        let experiment = draft.experiment(&plan).unwrap();
+        let experiment = draft.to_experiment(&plan).unwrap();
         assert_eq!(
             experiment.variants[1].plan.load.model,
-            Model::Open { rate_per_s: 2.5, arrivals: fwit_model::plan::Arrivals::Constant }
+            LoadModel::Open {
+                rate_per_s: 2.5,
+                arrivals: fwit_model::plan::ArrivalDistribution::Constant
+            }
         );
     }
 
     #[test]
-    fn what_is_typed_is_checked_as_a_whole() {
-        let mut draft = ExperimentDraft::of(Template::Sticky, &preset("quick").unwrap());
+    fn reports_all_invalid_form_fields_at_once() {
+        let mut draft = ExperimentDraft::from_template(
+            ExperimentTemplate::Sticky,
+            &preset_plan("quick").unwrap(),
+        );
         draft.pairs = "many".into();
         draft.margins[1] = "x".into();
         draft.period_s = "1".into();
         draft.variants[0].changes = "load.entities\nload.think_ms = 5".into();
         draft.variants[1].changes = "load.model = fast".into();
-        let reported = fields(&draft);
+        let reported = invalid_fields(&draft);
         for field in [
             "design.pairs",
             "margins.p50",
@@ -359,12 +390,15 @@ mod tests {
         assert_eq!(reported.iter().filter(|f| *f == "design.pairs").count(), 1);
         draft.variants[1].changes =
             "load.entities = many\nload.timeout_ms = 0\nload.fly = 1".into();
-        let reported = fields(&draft);
+        let reported = invalid_fields(&draft);
         for field in ["arms.1.load.entities", "arms.1.changes"] {
             assert!(reported.iter().any(|f| f == field), "{field} in {reported:?}");
         }
-        draft = ExperimentDraft::of(Template::Sticky, &preset("quick").unwrap());
+        draft = ExperimentDraft::from_template(
+            ExperimentTemplate::Sticky,
+            &preset_plan("quick").unwrap(),
+        );
         draft.pairs = "7.5".into();
-        assert_eq!(fields(&draft), ["design.pairs"]);
+        assert_eq!(invalid_fields(&draft), ["design.pairs"]);
     }
 }

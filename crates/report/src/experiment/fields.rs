@@ -1,40 +1,44 @@
 //! Fields of a plan in which variants may differ, and names of variants made from their
 //! differences.
 
-use super::apply::FIXED;
+use super::apply::FIXED_PLAN_PATHS;
 use super::changes;
-use fwit_model::plan::name::who;
-use fwit_model::plan::{NODES, PlanDraft, PlanField, addresses, plan_fields};
+use fwit_model::plan::name::format_load_label;
+use fwit_model::plan::{
+    NODES_FIELD, PlanDraft, PlanField, comparable_plan_fields, parse_address_list,
+};
 
 /// The fields in which the variants of an experiment with this plan may differ, in the form's
 /// order.
-pub fn fields(base: &PlanDraft) -> Vec<PlanField> {
+pub fn changeable_plan_fields(base: &PlanDraft) -> Vec<PlanField> {
     let operations = base.mix.iter().map(|(op, _)| op.as_str());
     // A simulated cluster has no addresses to change.
-    let nodes = (!base.is_simulated()).then(|| NODES.clone());
-    plan_fields(operations)
+    let nodes = (!base.is_simulated()).then(|| NODES_FIELD.clone());
+    comparable_plan_fields(operations)
         .into_iter()
         .chain(nodes)
-        .filter(|f| f.path != "name" && !FIXED.contains(&&*f.path))
-        .filter(|f| f.is_of(base.model()))
+        .filter(|f| f.path != "name" && !FIXED_PLAN_PATHS.contains(&&*f.path))
+        .filter(|f| f.applies_to_model(base.load_model()))
         .collect()
 }
 
 /// Names of variants, made from what differs between them: `100 entities, not sticky`. If more than
 /// two fields differ, the name has only those in which a variant differs from the plan. Variants
 /// without a difference that can be named are numbered.
-pub fn variant_names(base: &PlanDraft, variants: &[&str]) -> Vec<String> {
-    const NUMBERS: [&str; 8] =
+pub fn generate_variant_names(base: &PlanDraft, variants: &[&str]) -> Vec<String> {
+    const ORDINALS: [&str; 8] =
         ["first", "second", "third", "fourth", "fifth", "sixth", "seventh", "eighth"];
     let values = |field: &PlanField| -> Vec<String> {
-        let value =
-            |variant: &&str| changes::get(variant, &field.path).or_else(|| base.text(&field.path));
+        let value = |variant: &&str| {
+            changes::get_changed_value(variant, &field.path)
+                .or_else(|| base.field_text(&field.path))
+        };
         variants
             .iter()
             .map(|variant| value(variant).unwrap_or_default().trim().to_string())
             .collect()
     };
-    let all = fields(base).into_iter();
+    let all = changeable_plan_fields(base).into_iter();
     let mut differ: Vec<(PlanField, Vec<String>)> =
         all.map(|field| (field.clone(), values(&field))).collect();
     differ.retain(|(_, values)| values.iter().any(|v| Some(v) != values.first()));
@@ -44,15 +48,18 @@ pub fn variant_names(base: &PlanDraft, variants: &[&str]) -> Vec<String> {
     }
     let mut names: Vec<String> = Vec::with_capacity(variants.len());
     for i in 0..variants.len() {
-        let is_told = |field: &PlanField, value: &String| {
-            differ.len() <= 2 || base.text(&field.path).as_ref() != Some(value)
+        let is_in_name = |field: &PlanField, value: &String| {
+            differ.len() <= 2 || base.field_text(&field.path).as_ref() != Some(value)
         };
         let parts = differ.iter().filter_map(|(field, values)| {
-            values.get(i).filter(|value| is_told(field, value)).map(|value| words(field, value))
+            values
+                .get(i)
+                .filter(|value| is_in_name(field, value))
+                .map(|value| describe_field_value(field, value))
         });
         let name = match parts.collect::<Vec<_>>().join(", ") {
             none if none.is_empty() && differ.is_empty() => {
-                NUMBERS.get(i).map_or("more", |n| n).into()
+                ORDINALS.get(i).map_or("more", |n| n).into()
             }
             none if none.is_empty() => "as in the plan".into(),
             name => name,
@@ -64,17 +71,17 @@ pub fn variant_names(base: &PlanDraft, variants: &[&str]) -> Vec<String> {
     names
 }
 
-fn words(field: &PlanField, value: &str) -> String {
+fn describe_field_value(field: &PlanField, value: &str) -> String {
     let (label, unit) = (field.label.to_lowercase(), field.unit);
     match (&*field.path, value) {
-        ("load.entities", _) => who(false, value, &[]),
-        ("load.rate_per_s", _) => who(true, value, &[]),
+        ("load.entities", _) => format_load_label(false, value, &[]),
+        ("load.rate_per_s", _) => format_load_label(true, value, &[]),
         ("disable_leader_stickiness", "true") => "not sticky".into(),
         ("disable_leader_stickiness", _) => "sticky".into(),
         ("load.think_ms", "0") => "no think time".into(),
         ("load.think_ms", _) => format!("{value} ms think time"),
         ("cluster.nodes", _) => {
-            let first = addresses(value).into_iter().next().map(|listed| listed.address);
+            let first = parse_address_list(value).into_iter().next().map(|listed| listed.address);
             let address = first.unwrap_or_else(|| value.to_string());
             address.split_once("://").map_or(address.clone(), |(_, host)| host.to_string())
         }
@@ -86,34 +93,34 @@ fn words(field: &PlanField, value: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_model::plan::preset;
+    use fwit_model::plan::preset_plan;
 
-    fn base() -> PlanDraft {
-        PlanDraft::from_plan(&preset("quick").unwrap())
+    fn quick_plan_draft() -> PlanDraft {
+        PlanDraft::from_plan(&preset_plan("quick").unwrap())
     }
 
     #[test]
-    fn fields_are_those_that_a_variant_may_change() {
+    fn lists_only_fields_that_a_variant_may_change() {
         let paths = |base: &PlanDraft| -> Vec<String> {
-            fields(base).into_iter().map(|f| f.path.into_owned()).collect()
+            changeable_plan_fields(base).into_iter().map(|f| f.path.into_owned()).collect()
         };
-        let closed = paths(&base());
+        let closed = paths(&quick_plan_draft());
         for path in ["load.entities", "disable_leader_stickiness", "load.think_ms", "mix.get"] {
             assert!(closed.iter().any(|p| p == path), "{path} in {closed:?}");
         }
         for fixed in ["name", "seed", "load.warmup_s", "load.duration_s", "load.rate_per_s"] {
             assert!(!closed.iter().any(|p| p == fixed), "{fixed} in {closed:?}");
         }
-        let mut open = base();
-        open.set("load.model", "open");
+        let mut open = quick_plan_draft();
+        open.set_field_text("load.model", "open");
         let open = paths(&open);
         assert!(open.iter().any(|p| p == "load.arrivals"), "{open:?}");
         assert!(!open.iter().any(|p| p == "load.think_ms"), "{open:?}");
     }
 
     #[test]
-    fn variants_are_called_by_what_differs() {
-        let names = |variants: &[&str]| variant_names(&base(), variants);
+    fn names_variants_after_their_differences() {
+        let names = |variants: &[&str]| generate_variant_names(&quick_plan_draft(), variants);
         assert_eq!(names(&["", "load.entities = 100"]), ["50 clients", "100 clients"]);
         let sticky = "disable_leader_stickiness = true";
         assert_eq!(names(&[sticky, ""]), ["not sticky", "sticky"]);

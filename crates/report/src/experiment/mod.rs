@@ -36,18 +36,18 @@ mod stand_out;
 pub mod view;
 pub mod wire;
 
-pub use analyze::analyze;
-pub use assemble::{About, Which, finish, of_run};
-pub use compare::{Compared, compare};
-pub use draft::{ExperimentDraft, Template, VariantDraft};
-pub use extend::{combine, extend};
-pub use fwit_stats::verdict::more;
-pub use lighter::lighter;
-pub use metrics::PRIMARY_NAMES;
+pub use analyze::analyze_experiment;
+pub use assemble::{ExperimentMetadata, PeriodId, finish_experiment, period_from_run};
+pub use compare::{VariantComparisons, compare_variants};
+pub use draft::{ExperimentDraft, ExperimentTemplate, VariantDraft};
+pub use extend::{combine_experiments, extend_experiment};
+pub use fwit_stats::verdict::more_pairs_label;
+pub use lighter::with_half_load;
+pub use metrics::PRIMARY_METRIC_NAMES;
 pub use model::{
-    Experiment, STICKINESS, VARIANTS_MAX, Variant, claim_pairs, defaults, pairs_for_claim,
-    sticky_or_not,
+    Experiment, ExperimentVariant, MAX_VARIANTS, STICKINESS_PATHS, default_experiment_file,
+    min_pairs_for_order, min_pairs_for_significance, stickiness_experiment,
 };
-pub use planned::{Earlier, Planned};
-pub use read::{ExperimentError, open, read};
-pub use sequence::{Begin, Carried, Event, in_order};
+pub use planned::{PriorExperiment, RequiredPairs};
+pub use read::{ExperimentError, open_experiment, read_experiment};
+pub use sequence::{ExperimentEvent, ExperimentOutcome, ExperimentStart, run_periods_in_order};

@@ -1,17 +1,17 @@
 //! Estimates how many pairs an experiment needs, from the spread of an earlier one on the same
 //! cluster, such as a pilot of two pairs.
 
-use super::metrics::primaries;
-use super::model::{Experiment, pairs_for_claim};
+use super::metrics::primary_metrics;
+use super::model::{Experiment, min_pairs_for_order};
 use super::view::ExperimentView;
-use fwit_model::plan::wire::ClusterFile;
-use fwit_stats::power::{PLANNED_MARGINS, pairs_needed};
-use fwit_stats::randomization::freedom;
-use fwit_stats::verdict::ALPHA;
+use fwit_model::plan::wire::ClusterSection;
+use fwit_stats::power::{PLANNED_EFFECT_IN_MARGINS, pairs_needed};
+use fwit_stats::randomization::degrees_of_freedom;
+use fwit_stats::verdict::SIGNIFICANCE_LEVEL;
 
 /// The number of pairs that one metric needs.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Planned {
+pub struct RequiredPairs {
     pub metric: String,
     /// The difference to detect, as a ratio minus 1.
     pub effect: f64,
@@ -23,20 +23,20 @@ pub struct Planned {
 /// The data of an earlier experiment that is needed to plan another one. It is small, because it
 /// stays in memory while a form is edited.
 #[derive(Clone, Debug)]
-pub struct Earlier {
+pub struct PriorExperiment {
     pub name: String,
-    cluster: ClusterFile,
+    cluster: ClusterSection,
     /// Length of a period, and of its settle time, s.
     periods_s: [f64; 2],
     /// For every comparison: metric, number of pairs, and standard deviation of their log ratios.
     spreads: Vec<(String, u32, f64)>,
 }
 
-impl Earlier {
+impl PriorExperiment {
     /// From an open experiment; `None` if its plan can't be read.
-    pub fn of(view: &ExperimentView) -> Option<Earlier> {
+    pub fn from_view(view: &ExperimentView) -> Option<PriorExperiment> {
         let metrics = view.comparisons.iter().flat_map(|c| &c.primaries).filter(|m| m.pairs >= 2);
-        Some(Earlier {
+        Some(PriorExperiment {
             name: view.name.clone(),
             cluster: view.plan.cluster.clone(),
             periods_s: [view.period_s, view.settle_s],
@@ -46,10 +46,10 @@ impl Earlier {
 
     /// Whether it used the same nodes (or simulated cluster) as this experiment, and periods of the
     /// same length. The spread depends on the length.
-    fn fits(&self, experiment: &Experiment) -> bool {
+    fn is_comparable_to(&self, experiment: &Experiment) -> bool {
         let (a, b) = (&self.cluster, &experiment.file.base.cluster);
         let design = &experiment.file.design;
-        let urls = |cluster: &ClusterFile| {
+        let urls = |cluster: &ClusterSection| {
             let mut urls: Vec<String> = cluster.nodes.iter().map(|n| n.url.clone()).collect();
             urls.sort();
             urls
@@ -63,27 +63,28 @@ impl Earlier {
     /// For each metric, the number of pairs needed to detect a difference of 1.5 margins, estimated
     /// from the spread of this earlier experiment. Empty if the cluster or the periods differ, or
     /// if the earlier one has fewer than two included pairs.
-    pub fn planned(&self, experiment: &Experiment) -> Vec<Planned> {
-        if !self.fits(experiment) {
+    pub fn estimate_required_pairs(&self, experiment: &Experiment) -> Vec<RequiredPairs> {
+        if !self.is_comparable_to(experiment) {
             return Vec::new();
         }
         let variants = experiment.variants.len();
-        let level = ALPHA / (primaries().len() * variants.saturating_sub(1).max(1)) as f64;
-        let fewest = u64::from(pairs_for_claim(variants, experiment.file.design.extendable));
-        let mut list: Vec<Planned> = Vec::new();
-        for what in primaries() {
-            let metric = what.metric(&experiment.file.margins);
-            let effect = PLANNED_MARGINS * metric.log_margin();
+        let level = SIGNIFICANCE_LEVEL
+            / (primary_metrics().len() * variants.saturating_sub(1).max(1)) as f64;
+        let fewest = u64::from(min_pairs_for_order(variants, experiment.file.design.extendable));
+        let mut list: Vec<RequiredPairs> = Vec::new();
+        for selector in primary_metrics() {
+            let metric = selector.to_metric(&experiment.file.margins);
+            let effect = PLANNED_EFFECT_IN_MARGINS * metric.log_margin();
             let spreads = self.spreads.iter().filter(|(name, ..)| *name == metric.name);
             let needed = spreads.filter_map(|(_, pairs, sd)| {
-                pairs_needed(*sd, freedom(*pairs as usize), effect, level, fewest).ok()
+                pairs_needed(*sd, degrees_of_freedom(*pairs as usize), effect, level, fewest).ok()
             });
             // If there are several comparisons, the one that needs the most pairs is used.
-            list.extend(needed.max_by_key(|n| n.pairs).map(|n| Planned {
+            list.extend(needed.max_by_key(|n| n.pairs).map(|n| RequiredPairs {
                 metric: metric.name.clone(),
                 effect: libm::expm1(effect),
                 pairs: n.pairs,
-                at_most: n.at_most,
+                at_most: n.upper_bound,
             }));
         }
         list
@@ -92,34 +93,36 @@ impl Earlier {
 
 #[cfg(test)]
 mod tests {
-    use super::super::analyze;
-    use super::super::compare::tests::experiment;
+    use super::super::analyze_experiment;
+    use super::super::compare::tests::experiment_with_slowdown;
     use super::super::wire::ExperimentFile;
     use super::*;
 
-    fn planned(earlier: &ExperimentFile, next: &Experiment) -> Vec<Planned> {
-        Earlier::of(&analyze(earlier).unwrap()).unwrap().planned(next)
+    fn estimate_from_prior(earlier: &ExperimentFile, next: &Experiment) -> Vec<RequiredPairs> {
+        PriorExperiment::from_view(&analyze_experiment(earlier).unwrap())
+            .unwrap()
+            .estimate_required_pairs(next)
     }
 
     #[test]
-    fn an_earlier_experiment_tells_how_many_pairs_it_takes() {
-        let mut earlier = experiment(1.2);
-        let next = Experiment::from_file(&experiment(1.0)).unwrap();
-        let list = planned(&earlier, &next);
+    fn estimates_required_pairs_from_a_prior_experiment() {
+        let mut earlier = experiment_with_slowdown(1.2);
+        let next = Experiment::from_file(&experiment_with_slowdown(1.0)).unwrap();
+        let list = estimate_from_prior(&earlier, &next);
         assert_eq!(list.len(), 5);
         assert!(list.iter().all(|p| p.pairs >= 6 && p.at_most >= p.pairs), "{list:?}");
         assert!((list[1].effect - 0.076).abs() < 0.001, "{list:?}");
         // A pilot of two pairs gives the same estimate with more uncertainty.
         earlier.periods.truncate(4);
         earlier.design.pairs = 2;
-        let pilot = planned(&earlier, &next);
+        let pilot = estimate_from_prior(&earlier, &next);
         assert_eq!(pilot.len(), 5);
         assert!(pilot.iter().any(|p| p.at_most > p.pairs), "{pilot:?}");
         // An experiment on another cluster, or with periods of another length, can't be used.
         let mut elsewhere = earlier.clone();
         elsewhere.base.cluster.nodes[0].url = "http://127.0.0.1:9".into();
-        assert!(planned(&elsewhere, &next).is_empty());
+        assert!(estimate_from_prior(&elsewhere, &next).is_empty());
         earlier.design.period_s = 5.0;
-        assert!(planned(&earlier, &next).is_empty());
+        assert!(estimate_from_prior(&earlier, &next).is_empty());
     }
 }

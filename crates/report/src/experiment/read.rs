@@ -4,16 +4,16 @@
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::model::{Experiment, PAIRS_MAX, VARIANTS_MAX};
+use super::model::{Experiment, MAX_PAIRS, MAX_VARIANTS};
 use super::view::ExperimentView;
-use super::wire::{ExperimentFile, VERSION};
-use fwit_model::plan::Problem;
+use super::wire::{EXPERIMENT_FORMAT_VERSION, ExperimentFile};
+use fwit_model::plan::ValidationProblem;
 use fwit_run::plausible;
-use fwit_run::upgrade;
-use fwit_run::{FILE_MAX, RunError, unpacked};
+use fwit_run::upgrade_run;
+use fwit_run::{MAX_RUN_FILE_BYTES, RunFileError, decompress_and_decode};
 
 /// Earlier versions repeated up to this many pairs with an excluded period.
-const REPEATS_MAX: u32 = PAIRS_MAX / 2;
+const MAX_REPEATED_PAIRS: u32 = MAX_PAIRS / 2;
 
 /// Why a file can't be opened as an experiment.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -33,114 +33,125 @@ pub enum ExperimentError {
         known: u32,
     },
     /// It is larger than anything fwit writes.
-    #[error("This file is too large: more than {} MB unpacked.", FILE_MAX / 1024 / 1024)]
+    #[error("This file is too large: more than {} MB unpacked.", MAX_RUN_FILE_BYTES / 1024 / 1024)]
     TooLarge,
     /// It is a damaged experiment.
-    #[error("This experiment is damaged at {place}: {what}.")]
+    #[error("This experiment is damaged at {location}: {reason}.")]
     Broken {
         /// Where.
-        place: String,
-        what: String,
+        location: String,
+        reason: String,
     },
     /// It can't be run.
-    #[error("{}", list(.0))]
-    Invalid(Vec<Problem>),
+    #[error("{}", format_problems(.0))]
+    Invalid(Vec<ValidationProblem>),
 }
 
-impl From<RunError> for ExperimentError {
-    fn from(error: RunError) -> Self {
+impl From<RunFileError> for ExperimentError {
+    fn from(error: RunFileError) -> Self {
         match error {
-            RunError::TooLarge => ExperimentError::TooLarge,
-            RunError::Broken { place, what } => ExperimentError::Broken { place, what },
-            other => {
-                ExperimentError::Broken { place: "a run in it".into(), what: other.to_string() }
+            RunFileError::TooLarge => ExperimentError::TooLarge,
+            RunFileError::Corrupt { location, message: reason } => {
+                ExperimentError::Broken { location, reason }
             }
+            other => ExperimentError::Broken {
+                location: "a run in it".into(),
+                reason: other.to_string(),
+            },
         }
     }
 }
 
-fn list(problems: &[Problem]) -> String {
+fn format_problems(problems: &[ValidationProblem]) -> String {
     problems.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")
 }
 
 /// Fields that all of fwit's files have.
 #[derive(Deserialize)]
-struct Head {
+struct FileHeader {
     format: Option<Value>,
     version: Option<Value>,
 }
 
 /// Reads an experiment file, with or without results; gzip is unpacked.
-pub fn read(bytes: &[u8]) -> Result<(ExperimentFile, Experiment), ExperimentError> {
-    checked(bytes, |file| match file.benchmark {
-        Some(_) => {
-            Err(vec![Problem::new("benchmark", "only `fwit ab --load` can run this experiment")])
-        }
+pub fn read_experiment(bytes: &[u8]) -> Result<(ExperimentFile, Experiment), ExperimentError> {
+    parse_and_validate(bytes, |file| match file.benchmark {
+        Some(_) => Err(vec![ValidationProblem::new(
+            "benchmark",
+            "only `fwit ab --load` can run this experiment",
+        )]),
         None => Experiment::from_file(file),
     })
 }
 
 /// As `Experiment::from_file`, but experiments that were already run can be opened even if load to
 /// their nodes' addresses is no longer allowed.
-fn from_carried_out(file: &ExperimentFile) -> Result<Experiment, Vec<Problem>> {
+fn experiment_for_viewing(file: &ExperimentFile) -> Result<Experiment, Vec<ValidationProblem>> {
     let read = Experiment::from_file(file);
-    let of_nodes = |problem: &Problem| problem.field.starts_with("base.cluster.nodes");
+    let is_about_nodes =
+        |problem: &ValidationProblem| problem.field.starts_with("base.cluster.nodes");
     match read {
-        Err(problems) if !file.periods.is_empty() && problems.iter().all(of_nodes) => {
-            let mut elsewhere = file.clone();
-            for (i, node) in elsewhere.base.cluster.nodes.iter_mut().enumerate() {
+        Err(problems) if !file.periods.is_empty() && problems.iter().all(is_about_nodes) => {
+            let mut with_placeholder_nodes = file.clone();
+            for (i, node) in with_placeholder_nodes.base.cluster.nodes.iter_mut().enumerate() {
                 node.url = format!("http://node-{i}.invalid");
                 node.extra_addresses.clear();
             }
-            Experiment::from_file(&elsewhere).map_err(|_| problems)
+            Experiment::from_file(&with_placeholder_nodes).map_err(|_| problems)
         }
         read => read,
     }
 }
 
-fn checked(
+fn parse_and_validate(
     bytes: &[u8],
-    experiment_of: impl Fn(&ExperimentFile) -> Result<Experiment, Vec<Problem>>,
+    build_experiment: impl Fn(&ExperimentFile) -> Result<Experiment, Vec<ValidationProblem>>,
 ) -> Result<(ExperimentFile, Experiment), ExperimentError> {
-    let mut file = read_json(&unpacked(bytes)?)?;
+    let mut file = parse_experiment_json(&decompress_and_decode(bytes)?)?;
     // Version 3 adds fields. Their defaults are right for older files: orders are balanced, and no
     // pairs were added.
     file.set_required_version();
     fwit_run::moment::convert_to_utc(&mut file.started_at);
     fwit_run::moment::convert_to_utc(&mut file.finished_at);
-    let experiment = experiment_of(&file).map_err(ExperimentError::Invalid)?;
-    let broken = |place: String, what: &str| ExperimentError::Broken { place, what: what.into() };
-    if file.periods.len() > (PAIRS_MAX + REPEATS_MAX) as usize * VARIANTS_MAX {
+    let experiment = build_experiment(&file).map_err(ExperimentError::Invalid)?;
+    let broken = |location: String, reason: &str| ExperimentError::Broken {
+        location,
+        reason: reason.into(),
+    };
+    if file.periods.len() > (MAX_PAIRS + MAX_REPEATED_PAIRS) as usize * MAX_VARIANTS {
         return Err(broken("periods".into(), "there are more than any experiment has"));
     }
-    if let Some(problem) = file.labels.problem() {
+    if let Some(problem) = file.labels.limit_violation() {
         return Err(broken("labels".into(), problem.trim_end_matches('.')));
     }
     let mut last = f64::NEG_INFINITY;
     for (i, period) in file.periods.iter().enumerate() {
-        let place = || format!("periods[{i}]");
+        let location = || format!("periods[{i}]");
         if period.variant as usize >= file.variants.len() || period.pair >= file.design.pairs {
-            return Err(broken(place(), "this experiment has no such variant or pair"));
+            return Err(broken(location(), "this experiment has no such variant or pair"));
         }
         if !period.started_s.is_finite() || period.started_s <= last {
-            return Err(broken(place(), "it does not start after the one before"));
+            return Err(broken(location(), "it does not start after the one before"));
         }
         last = period.started_s;
-        if period.run.format != "fwit-run" || period.run.version > fwit_run::wire::VERSION {
-            return Err(broken(place(), "its run has a version that this fwit does not know"));
+        if period.run.format != "fwit-run"
+            || period.run.version > fwit_run::wire::RUN_FORMAT_VERSION
+        {
+            return Err(broken(location(), "its run has a version that this fwit does not know"));
         }
     }
     for (i, period) in file.periods.iter_mut().enumerate() {
-        upgrade(&mut period.run);
-        plausible::check(&period.run)
-            .map_err(|wrong| broken(format!("periods[{i}].run.{}", wrong.place), &wrong.what))?;
+        upgrade_run(&mut period.run);
+        plausible::validate_run(&period.run).map_err(|error| {
+            broken(format!("periods[{i}].run.{}", error.location), &error.message)
+        })?;
     }
     Ok((file, experiment))
 }
 
-fn read_json(bytes: &[u8]) -> Result<ExperimentFile, ExperimentError> {
+fn parse_experiment_json(bytes: &[u8]) -> Result<ExperimentFile, ExperimentError> {
     let clip = |text: String| text.chars().take(200).collect::<String>();
-    let head: Head = fwit_model::json::read_file(bytes)
+    let head: FileHeader = fwit_model::json::parse_object(bytes)
         .map_err(|e| ExperimentError::NotAnExperiment(format!("it is not valid JSON: {e}")))?;
     match head.format.as_ref().map(|f| f.as_str().unwrap_or("?")) {
         Some("fwit-experiment") => {}
@@ -153,42 +164,42 @@ fn read_json(bytes: &[u8]) -> Result<ExperimentFile, ExperimentError> {
         None => return Err(ExperimentError::NotAnExperiment("it has no “format”".into())),
     }
     match head.version.as_ref().map(Value::as_u64) {
-        Some(Some(v)) if v > u64::from(VERSION) => {
-            return Err(ExperimentError::TooNew { found: v, known: VERSION });
+        Some(Some(v)) if v > u64::from(EXPERIMENT_FORMAT_VERSION) => {
+            return Err(ExperimentError::TooNew { found: v, known: EXPERIMENT_FORMAT_VERSION });
         }
         None | Some(Some(1..)) => {}
         _ => {
             return Err(ExperimentError::Broken {
-                place: "version".into(),
-                what: "it is not a version".into(),
+                location: "version".into(),
+                reason: "it is not a version".into(),
             });
         }
     }
-    fwit_model::json::read(bytes)
-        .map_err(|e| ExperimentError::Broken { place: e.place, what: clip(e.what) })
+    fwit_model::json::parse_json(bytes)
+        .map_err(|e| ExperimentError::Broken { location: e.location, reason: clip(e.message) })
 }
 
 /// Reads an experiment file and computes its view.
-pub fn open(bytes: &[u8]) -> Result<(ExperimentFile, ExperimentView), ExperimentError> {
-    let (mut file, _) = checked(bytes, from_carried_out)?;
-    let view = super::analyze(&file)?;
+pub fn open_experiment(bytes: &[u8]) -> Result<(ExperimentFile, ExperimentView), ExperimentError> {
+    let (mut file, _) = parse_and_validate(bytes, experiment_for_viewing)?;
+    let view = super::analyze_experiment(&file)?;
     file.comparisons.clone_from(&view.comparisons);
     Ok((file, view))
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::compare::tests::experiment;
+    use super::super::compare::tests::experiment_with_slowdown;
     use super::*;
 
     #[test]
-    fn what_is_written_opens_again() {
-        let file = experiment(1.1);
+    fn experiment_file_round_trips() {
+        let file = experiment_with_slowdown(1.1);
         let json = serde_json::to_vec(&file).unwrap();
-        let (mut again, view) = open(&json).unwrap();
+        let (mut again, view) = open_experiment(&json).unwrap();
         assert!(again.comparisons == view.comparisons && view.comparisons.len() == 1);
         let written = serde_json::to_vec(&again).unwrap();
-        assert!(serde_json::to_vec(&open(&written).unwrap().0).unwrap() == written);
+        assert!(serde_json::to_vec(&open_experiment(&written).unwrap().0).unwrap() == written);
         again.comparisons.clear();
         assert!(again == file);
         // The file has twenty runs with two operations.
@@ -196,14 +207,14 @@ mod tests {
     }
 
     #[test]
-    fn hostile_files_give_errors() {
-        let json = serde_json::to_string(&experiment(1.0)).unwrap();
+    fn rejects_malformed_files() {
+        let json = serde_json::to_string(&experiment_with_slowdown(1.0)).unwrap();
         for cut in (0..json.len()).step_by(json.len() / 40) {
-            assert!(read(&json.as_bytes()[..cut]).is_err());
+            assert!(read_experiment(&json.as_bytes()[..cut]).is_err());
         }
         let change = |from: &str, to: &str| {
             assert!(json.contains(from), "{from}");
-            read(json.replacen(from, to, 1).as_bytes()).unwrap_err()
+            read_experiment(json.replacen(from, to, 1).as_bytes()).unwrap_err()
         };
         assert!(matches!(
             change("\"version\":3", "\"version\":9"),
@@ -220,9 +231,9 @@ mod tests {
             ExperimentError::Broken { .. }
         ));
         assert!(matches!(change("\"id\":\"\"", "\"idd\":\"\""), ExperimentError::Broken { .. }));
-        let mut broken = experiment(1.0);
-        broken.periods[3].run.latency[0].hist = fwit_run::latencies::Latencies::default();
-        let error = open(&serde_json::to_vec(&broken).unwrap()).unwrap_err();
+        let mut broken = experiment_with_slowdown(1.0);
+        broken.periods[3].run.latency[0].hist = fwit_run::latencies::EncodedHistogram::default();
+        let error = open_experiment(&serde_json::to_vec(&broken).unwrap()).unwrap_err();
         assert!(matches!(error, ExperimentError::Broken { .. }), "{error:?}");
     }
 }

@@ -1,10 +1,10 @@
 //! An example metric for tests, also for those of other crates (feature `sample`).
 
-use super::view::{MetricFile, MetricUnit, VerdictName};
+use super::view::{MetricComparison, MetricUnit, ReportedVerdict};
 
 /// A latency that is 1 ms for A, and `ratio` times as long for B.
-pub fn metric(name: &str, ratio: f64, verdict: VerdictName) -> MetricFile {
-    MetricFile {
+pub fn sample_latency_metric(name: &str, ratio: f64, verdict: ReportedVerdict) -> MetricComparison {
+    MetricComparison {
         id: name.replace(' ', "."),
         difference: None,
         masked_by_delay: false,

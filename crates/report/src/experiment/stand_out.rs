@@ -2,32 +2,39 @@
 //! one. The estimates are robust, so a variant that stalls in two of ten periods would otherwise
 //! not be noticed.
 
-use super::compare::Compared;
-use super::metrics::{What, primaries};
+use super::compare::VariantComparisons;
+use super::metrics::{MetricSelector, primary_metrics};
 use super::wire::ExperimentFile;
 use fwit_quantities::units::Micros;
-use fwit_stats::error::mean_variance;
+use fwit_stats::error::mean_and_variance;
 
 /// A period stands out if its value is worse than the variant's median by more than this many
 /// standard deviations (estimated from the median absolute deviation) …
-const DEVIATIONS: f64 = 5.0;
+const MIN_OUTLIER_DEVIATIONS: f64 = 5.0;
 /// … and by at least this factor.
-const FACTOR: f64 = 1.5;
+const MIN_OUTLIER_FACTOR: f64 = 1.5;
 /// Fewest periods of a variant with each predecessor, to compare them.
-const FOLLOWERS_MIN: usize = 4;
+const MIN_PERIODS_PER_PREDECESSOR: usize = 4;
 /// A period changes the next one if t is at least this. For ten periods, chance does that in about
 /// one of 500 comparisons.
-const T_MIN: f64 = 4.0;
+const MIN_CARRYOVER_T_STATISTIC: f64 = 4.0;
 
 /// The logarithms of a metric in the counted periods of a variant, each with its place in the file.
 /// Higher is worse.
-fn badness(compared: &Compared, what: &What, variant: usize) -> Vec<(usize, f64)> {
-    let places = compared.pairs.iter().filter_map(|pair| pair.get(variant).copied());
-    let sign = if *what == What::Throughput { -1.0 } else { 1.0 };
-    let value = |place: usize| {
-        Some((place, sign * libm::log(what.value_of(compared.measured.get(place)?)?)))
+fn signed_log_values(
+    compared: &VariantComparisons,
+    selector: &MetricSelector,
+    variant: usize,
+) -> Vec<(usize, f64)> {
+    let indexes = compared.pairs.iter().filter_map(|pair| pair.get(variant).copied());
+    let sign = if *selector == MetricSelector::Throughput { -1.0 } else { 1.0 };
+    let value = |index: usize| {
+        Some((
+            index,
+            sign * libm::log(selector.value_in_period(compared.period_metrics.get(index)?)?),
+        ))
     };
-    places.filter_map(value).collect()
+    indexes.filter_map(value).collect()
 }
 
 /// The middle value (of an even number the upper one), or 0 without values.
@@ -37,33 +44,36 @@ pub(super) fn median(mut values: Vec<f64>) -> f64 {
 }
 
 /// The median of some values of [`badness`], and those that are much worse.
-pub(super) fn outliers(values: &[(usize, f64)]) -> (f64, Vec<(usize, f64)>) {
+pub(super) fn find_outliers(values: &[(usize, f64)]) -> (f64, Vec<(usize, f64)>) {
     let center = median(values.iter().map(|(_, v)| *v).collect());
     let spread = 1.4826 * median(values.iter().map(|(_, v)| (v - center).abs()).collect());
-    let least = center + (DEVIATIONS * spread).max(libm::log(FACTOR));
-    (center, values.iter().copied().filter(|(_, value)| *value > least).collect())
+    let limit = center + (MIN_OUTLIER_DEVIATIONS * spread).max(libm::log(MIN_OUTLIER_FACTOR));
+    (center, values.iter().copied().filter(|(_, value)| *value > limit).collect())
 }
 
 /// For each variant with such periods, a sentence about those that were much worse than the others.
-pub(super) fn periods(file: &ExperimentFile, compared: &Compared) -> Vec<String> {
-    let sentence = |variant: usize| {
+pub(super) fn outlier_period_notes(
+    file: &ExperimentFile,
+    compared: &VariantComparisons,
+) -> Vec<String> {
+    let variant_note = |variant: usize| {
         let mut found: Vec<(usize, String)> = Vec::new();
         let mut all = 0;
-        for what in primaries() {
-            let values = badness(compared, &what, variant);
+        for selector in primary_metrics() {
+            let values = signed_log_values(compared, &selector, variant);
             all = all.max(values.len());
-            let (center, worse) = outliers(&values);
-            for (place, value) in worse {
-                if found.iter().all(|(known, _)| *known != place) {
-                    found.push((place, described(&what, value, center)));
+            let (center, worse) = find_outliers(&values);
+            for (index, value) in worse {
+                if found.iter().all(|(known, _)| *known != index) {
+                    found.push((index, describe_outlier(&selector, value, center)));
                 }
             }
         }
-        found.sort_by_key(|(place, _)| *place);
+        found.sort_by_key(|(index, _)| *index);
         let pairs: Vec<String> = found
             .iter()
-            .filter_map(|(place, words)| {
-                Some(format!("pair {} ({words})", file.periods.get(*place)?.pair + 1))
+            .filter_map(|(index, description)| {
+                Some(format!("pair {} ({description})", file.periods.get(*index)?.pair + 1))
             })
             .collect();
         let name = &file.variants.get(variant)?.name;
@@ -75,30 +85,35 @@ pub(super) fn periods(file: &ExperimentFile, compared: &Compared) -> Vec<String>
             )
         })
     };
-    (0..file.variants.len()).filter_map(sentence).collect()
+    (0..file.variants.len()).filter_map(variant_note).collect()
 }
 
 /// "read p50 300 ms instead of 41.0 ms".
-fn described(what: &What, value: f64, center: f64) -> String {
-    let name = what.metric(&super::wire::MarginsFile::default()).name;
-    let [value, center] = [value, center].map(|log| match what {
-        What::Throughput => format!("{}/s", fwit_quantities::units::three_digits(libm::exp(-log))),
+fn describe_outlier(selector: &MetricSelector, value: f64, center: f64) -> String {
+    let name = selector.to_metric(&super::wire::MarginsFile::default()).name;
+    let [value, center] = [value, center].map(|log| match selector {
+        MetricSelector::Throughput => {
+            format!("{}/s", fwit_quantities::units::format_three_digits(libm::exp(-log)))
+        }
         _ => Micros(libm::exp(log) as u64).to_string(),
     });
     format!("{name} {value} instead of {center}")
 }
 
 /// A note if periods after one variant are slower than periods after another, whatever they run.
-pub(super) fn effect_on_next(file: &ExperimentFile, compared: &Compared) -> Option<String> {
+pub(super) fn carryover_effect_note(
+    file: &ExperimentFile,
+    compared: &VariantComparisons,
+) -> Option<String> {
     // Each counted period, with the variant of the period before it.
-    let before = |place: usize| Some(file.periods.get(place.checked_sub(1)?)?.variant as usize);
-    for what in primaries() {
+    let before = |index: usize| Some(file.periods.get(index.checked_sub(1)?)?.variant as usize);
+    for selector in primary_metrics() {
         for variant in 1..file.variants.len() {
             let mut after: [Vec<f64>; 2] = Default::default();
             for follower in [0, variant] {
-                let values = badness(compared, &what, follower);
+                let values = signed_log_values(compared, &selector, follower);
                 let groups = [0, variant].map(|first| -> Vec<f64> {
-                    let follows = values.iter().filter(|(place, _)| before(*place) == Some(first));
+                    let follows = values.iter().filter(|(index, _)| before(*index) == Some(first));
                     follows.map(|(_, value)| *value).collect()
                 });
                 let center = median(values.iter().map(|(_, v)| *v).collect());
@@ -106,11 +121,15 @@ pub(super) fn effect_on_next(file: &ExperimentFile, compared: &Compared) -> Opti
                     all.extend(group.into_iter().map(|value| value - center));
                 }
             }
-            let [(a, var_a), (b, var_b)] = after.each_ref().map(|v| mean_variance(v));
+            let [(a, var_a), (b, var_b)] = after.each_ref().map(|v| mean_and_variance(v));
             let error = (var_a / after[0].len() as f64 + var_b / after[1].len() as f64).sqrt();
-            let margin = what.metric(&file.margins).log_margin();
-            let enough = after.iter().all(|group| group.len() >= FOLLOWERS_MIN);
-            if enough && error > 0.0 && (b - a).abs() > T_MIN * error && (b - a).abs() > margin {
+            let margin = selector.to_metric(&file.margins).log_margin();
+            let enough = after.iter().all(|group| group.len() >= MIN_PERIODS_PER_PREDECESSOR);
+            if enough
+                && error > 0.0
+                && (b - a).abs() > MIN_CARRYOVER_T_STATISTIC * error
+                && (b - a).abs() > margin
+            {
                 let name =
                     |variant: usize| file.variants.get(variant).map_or("", |variant| &variant.name);
                 let (slow, fast) =
@@ -119,7 +138,7 @@ pub(super) fn effect_on_next(file: &ExperimentFile, compared: &Compared) -> Opti
                     "Periods after “{slow}” are worse than periods after “{fast}” ({}): “{slow}” seems \
                      to slow down the period that follows it. Use a longer settle time, or for \
                      `fwit ab`, --one-at-a-time.",
-                    what.metric(&file.margins).name
+                    selector.to_metric(&file.margins).name
                 ));
             }
         }

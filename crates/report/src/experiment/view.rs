@@ -9,28 +9,31 @@
 use fwit_model::plan::wire::PlanFile;
 use serde::{Deserialize, Serialize};
 
-use crate::run::view::{Ended, RunView};
+use crate::run::view::{RunEndReason, RunView};
 use fwit_run::checks::Check;
-use fwit_run::labels::Labels;
+use fwit_run::labels::UserLabels;
 
-pub use super::wire::{ComparisonFile, Difference, MetricFile, MetricUnit, ShiftFile, VerdictName};
+pub use super::wire::{
+    AbsoluteDifference, MetricComparison, MetricUnit, PercentileShift, ReportedVerdict,
+    VariantComparison,
+};
 
 /// The verdict on a metric while the experiment is in progress, from its e-value.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SafeClaim {
+pub struct InterimVerdict {
     pub metric: String,
     /// Index of the variant that is compared with the first.
     #[serde(rename = "arm")]
     pub variant: u32,
     /// The verdict, from e-values.
-    pub verdict: VerdictName,
+    pub verdict: ReportedVerdict,
     /// The verdict as a sentence, without a full stop.
     pub words: String,
 }
 
 /// The progress of an experiment.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Progress {
+pub struct ExperimentProgress {
     /// Index of the current pair, from 0.
     pub pair: u32,
     /// Pairs planned.
@@ -43,9 +46,10 @@ pub struct Progress {
     /// Periods in all.
     pub planned: u32,
     /// Finished pairs.
-    pub good: u32,
+    #[serde(rename = "good")]
+    pub finished_pairs: u32,
     /// Verdicts on the pairs so far, for each metric; empty with balanced order.
-    pub claims: Vec<SafeClaim>,
+    pub claims: Vec<InterimVerdict>,
     /// Time from the experiment's start to the beginning of this period, µs.
     pub elapsed_us: u64,
     /// Estimated time from there to the end, µs.
@@ -91,12 +95,13 @@ pub struct PeriodView {
 /// A latency curve of one variant. Each point is the centre (Hodges-Lehmann, on the logarithm) of
 /// the included periods' values of that percentile, with the centre's confidence interval.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct CurveView {
+pub struct PercentileCurveView {
     /// Index of the variant.
     #[serde(rename = "arm")]
     pub variant: u32,
     /// `reads`, `writes`, `all operations`.
-    pub of: String,
+    #[serde(rename = "of")]
+    pub group: String,
     /// Number of answers.
     pub count: u64,
     /// Percentile (0 to 1), value, low and high end of the 95 % interval, µs; the ends are NaN
@@ -119,17 +124,18 @@ pub struct ExperimentView {
     pub id: String,
     pub name: String,
     /// The user's tags and note.
-    pub labels: Labels,
+    pub labels: UserLabels,
     /// RFC 3339, UTC; empty if it was not run.
     pub started_at: String,
     /// RFC 3339, UTC.
     pub finished_at: String,
     /// How it ended; `None` if it was not run.
-    pub ended: Option<Ended>,
+    pub ended: Option<RunEndReason>,
     /// Why it ended early.
     pub trouble: Option<String>,
     /// If this machine was busy: the set-up with half the load, as JSON, and that load as text.
-    pub lighter: Option<(String, String)>,
+    #[serde(rename = "lighter")]
+    pub half_load_setup: Option<(String, String)>,
     #[serde(rename = "arms")]
     pub variants: Vec<VariantView>,
     /// Whether a command sent the load. Such an experiment has no plan and no runs.
@@ -139,7 +145,8 @@ pub struct ExperimentView {
     /// Included pairs.
     pub pairs_used: u32,
     /// The smallest number of pairs that can show a difference.
-    pub claim_from: u32,
+    #[serde(rename = "claim_from")]
+    pub min_pairs: u32,
     /// The order is random, so pairs may be added.
     pub extendable: bool,
     /// Length of a period, s.
@@ -149,16 +156,16 @@ pub struct ExperimentView {
     /// Names and units of the primary metrics, as in [`PeriodView::values`].
     pub metrics: Vec<(String, MetricUnit)>,
     /// Each variant compared with the first.
-    pub comparisons: Vec<ComparisonFile>,
+    pub comparisons: Vec<VariantComparison>,
     /// The plan's checks for each variant, and the comparisons.
-    #[serde(with = "fwit_model::json::as_text")]
+    #[serde(with = "fwit_model::json::as_json_string")]
     pub checks: Vec<Check>,
     /// All periods, in time order.
     pub periods: Vec<PeriodView>,
     /// Drift of the first variant.
     pub drift: Vec<DriftView>,
     /// Percentile curves.
-    pub curves: Vec<CurveView>,
+    pub curves: Vec<PercentileCurveView>,
     /// Notes on the result, one sentence each.
     pub notes: Vec<String>,
     /// Browser and machine: label and text.
@@ -166,15 +173,15 @@ pub struct ExperimentView {
     /// Results of a calibration before the start.
     pub calibration: Vec<(String, String)>,
     /// The base plan, as JSON text.
-    #[serde(with = "fwit_model::json::as_text")]
+    #[serde(with = "fwit_model::json::as_json_string")]
     pub plan: PlanFile,
 }
 
 impl ExperimentView {
     /// Whether it ran on simulated clusters, without sending requests.
     pub fn is_simulated(&self) -> bool {
-        let says = ("cluster".to_string(), "simulated".to_string());
+        let simulated_entry = ("cluster".to_string(), "simulated".to_string());
         let runs = || self.variants.iter().filter_map(|variant| variant.run.as_ref());
-        runs().any(|run| run.is_simulated()) || self.environment.contains(&says)
+        runs().any(|run| run.is_simulated()) || self.environment.contains(&simulated_entry)
     }
 }

@@ -10,28 +10,28 @@ use serde_json::Value;
 
 use fwit_model::json;
 use fwit_model::plan::wire::PlanFile;
-use fwit_quantities::ratio::Kind;
-use fwit_quantities::units::{Micros, three_digits};
-use fwit_run::labels::Labels;
-use fwit_run::wire::Ended;
+use fwit_quantities::ratio::ChangeWording;
+use fwit_quantities::units::{Micros, format_three_digits};
+use fwit_run::labels::UserLabels;
+use fwit_run::wire::RunEndReason;
 use fwit_run::wire::RunFile;
 
 /// The newest version of the file format.
-pub const VERSION: u32 = 4;
+pub const EXPERIMENT_FORMAT_VERSION: u32 = 4;
 /// The version of files that have nothing of a later one, so that earlier releases can read them.
 pub(super) const BASE_VERSION: u32 = 3;
 /// Most numbers of a benchmark in that version.
-const MAX_NUMBERS_IN_BASE_VERSION: usize = 32;
+const MAX_METRICS_IN_BASE_VERSION: usize = 32;
 
 /// An experiment, in the format of its file.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ExperimentFile {
     /// Always `fwit-experiment`.
-    #[serde(default = "format_name")]
+    #[serde(default = "default_format_name")]
     pub format: String,
     /// Version of the format.
-    #[serde(default = "version")]
+    #[serde(default = "default_version")]
     pub version: u32,
     /// Letters, digits and `-`; empty until it is run.
     #[serde(default)]
@@ -39,17 +39,17 @@ pub struct ExperimentFile {
     #[serde(default)]
     pub name: String,
     /// The user's tags and note; omitted if empty.
-    #[serde(default, skip_serializing_if = "Labels::is_empty")]
-    pub labels: Labels,
+    #[serde(default, skip_serializing_if = "UserLabels::is_empty")]
+    pub labels: UserLabels,
     /// Determines the order of periods, and the seeds of all pairs.
-    #[serde(default = "one")]
+    #[serde(default = "default_seed")]
     pub seed: u64,
     /// The plan that the variants share. The experiment sets its seed and its lengths.
     pub base: PlanFile,
     #[serde(rename = "arms")]
     pub variants: Vec<VariantFile>,
     #[serde(default)]
-    pub design: DesignFile,
+    pub design: ExperimentDesign,
     #[serde(default)]
     pub margins: MarginsFile,
     /// RFC 3339, UTC; empty until it is run.
@@ -58,7 +58,7 @@ pub struct ExperimentFile {
     #[serde(default)]
     pub finished_at: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub ended: Option<Ended>,
+    pub ended: Option<RunEndReason>,
     /// Why it ended early, if nobody stopped it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub trouble: Option<String>,
@@ -75,13 +75,13 @@ pub struct ExperimentFile {
     /// The results that fwit computed from the periods, for scripts. They are computed again
     /// whenever the file is opened.
     #[serde(default)]
-    pub comparisons: Vec<ComparisonFile>,
+    pub comparisons: Vec<VariantComparison>,
     /// Every period that ran to its end, in time order, also excluded ones.
     #[serde(default)]
     pub periods: Vec<PeriodFile>,
     /// In place of `periods`, if a command sent the load. `base` has no meaning then.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub benchmark: Option<super::benchmark::Benchmark>,
+    pub benchmark: Option<super::benchmark::BenchmarkResults>,
 }
 
 impl ExperimentFile {
@@ -89,22 +89,26 @@ impl ExperimentFile {
     /// and benchmarks with zeros, absent values, or more than 32 numbers.
     pub fn set_required_version(&mut self) {
         self.base.version = self.base.required_version();
-        let mut plans = self.variants.iter().filter_map(|variant| self.plan_of(variant));
+        let mut plans = self.variants.iter().filter_map(|variant| self.variant_plan(variant));
         let has_new_plan = self.base.version > 1 || plans.any(|plan| plan.required_version() > 1);
         let has_new_benchmark = self.benchmark.as_ref().is_some_and(|benchmark| {
             let measured = benchmark.periods.iter().filter(|period| period.failure.is_none());
             let mut values = measured.flat_map(|period| &period.values);
-            benchmark.numbers.len() > MAX_NUMBERS_IN_BASE_VERSION
+            benchmark.numbers.len() > MAX_METRICS_IN_BASE_VERSION
                 || values.any(|value| value.is_none_or(|value| value == 0.0))
         });
-        self.version = if has_new_plan || has_new_benchmark { VERSION } else { BASE_VERSION };
+        self.version = if has_new_plan || has_new_benchmark {
+            EXPERIMENT_FORMAT_VERSION
+        } else {
+            BASE_VERSION
+        };
     }
 
     /// The base plan with a variant's changes; `None` if they don't fit.
-    pub fn plan_of(&self, variant: &VariantFile) -> Option<PlanFile> {
-        let mut plan = json::read(json::write(&self.base).as_bytes()).ok()?;
-        super::apply::apply(&mut plan, &variant.changes);
-        json::read_value(&plan).ok()
+    pub fn variant_plan(&self, variant: &VariantFile) -> Option<PlanFile> {
+        let mut plan = json::parse_json(json::to_compact_string(&self.base).as_bytes()).ok()?;
+        super::apply::apply_plan_changes(&mut plan, &variant.changes);
+        json::from_value(&plan).ok()
     }
 }
 
@@ -121,7 +125,7 @@ pub struct VariantFile {
 /// `design`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
-pub struct DesignFile {
+pub struct ExperimentDesign {
     pub pairs: u32,
     pub period_s: f64,
     /// Settle time: the start of a period, which is excluded.
@@ -138,9 +142,9 @@ pub struct DesignFile {
     pub stop_when_decided: Option<String>,
 }
 
-impl Default for DesignFile {
+impl Default for ExperimentDesign {
     fn default() -> Self {
-        DesignFile {
+        ExperimentDesign {
             pairs: 10,
             period_s: 30.0,
             settle_s: 5.0,
@@ -203,12 +207,12 @@ impl MetricUnit {
     /// A value with this unit.
     pub fn format(self, value: f64) -> String {
         match self {
-            Self::PerSecond => format!("{}/s", three_digits(value)),
+            Self::PerSecond => format!("{}/s", format_three_digits(value)),
             Self::Micros if value > 0.0 && value < 1.0 => {
-                format!("{} ns", three_digits(value * 1e3))
+                format!("{} ns", format_three_digits(value * 1e3))
             }
             Self::Micros => Micros(value.round() as u64).to_string(),
-            Self::Plain => three_digits(value),
+            Self::Plain => format_three_digits(value),
         }
     }
 
@@ -218,15 +222,15 @@ impl MetricUnit {
     }
 
     /// The words for a change of such a value.
-    pub fn words(self) -> Kind {
-        if self == Self::Micros { Kind::LATENCY } else { Kind::HEIGHT }
+    pub fn ratio_wording(self) -> ChangeWording {
+        if self == Self::Micros { ChangeWording::LATENCY } else { ChangeWording::MAGNITUDE }
     }
 }
 
 /// One of the five fixed verdicts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum VerdictName {
+pub enum ReportedVerdict {
     /// B differs from A by more than the margin.
     Different,
     /// There is a difference, but it may be smaller or larger than the margin.
@@ -239,27 +243,27 @@ pub enum VerdictName {
     Inconclusive,
 }
 
-impl VerdictName {
+impl ReportedVerdict {
     /// Whether it means that there is a difference, of any size.
     pub fn is_difference(self) -> bool {
-        !matches!(self, VerdictName::NoRelevantDifference | VerdictName::Inconclusive)
+        !matches!(self, ReportedVerdict::NoRelevantDifference | ReportedVerdict::Inconclusive)
     }
 
     /// The verdict as text.
-    pub fn words(self) -> &'static str {
+    pub fn label(self) -> &'static str {
         match self {
-            VerdictName::Different => "different",
-            VerdictName::DifferentMarginOpen => "different, margin open",
-            VerdictName::SmallerThanMargin => "different, smaller than the margin",
-            VerdictName::NoRelevantDifference => "no relevant difference",
-            VerdictName::Inconclusive => "inconclusive",
+            ReportedVerdict::Different => "different",
+            ReportedVerdict::DifferentMarginOpen => "different, margin open",
+            ReportedVerdict::SmallerThanMargin => "different, smaller than the margin",
+            ReportedVerdict::NoRelevantDifference => "no relevant difference",
+            ReportedVerdict::Inconclusive => "inconclusive",
         }
     }
 }
 
 /// One metric of two variants.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct MetricFile {
+pub struct MetricComparison {
     /// What programs select it by: `throughput`, `read.p50`, `op.get.p99`. For a benchmark's
     /// number, it is the name. Absent in older files.
     #[serde(default)]
@@ -279,7 +283,7 @@ pub struct MetricFile {
     /// For a number that is zero in some periods, the test is on paired differences. `a` and `b`
     /// are arithmetic means then, and the ratio has no confidence interval.
     #[serde(default)]
-    pub difference: Option<Difference>,
+    pub difference: Option<AbsoluteDifference>,
     /// Whether the verdict is inconclusive because of the load generator's own delay.
     #[serde(default)]
     pub masked_by_delay: bool,
@@ -294,7 +298,7 @@ pub struct MetricFile {
     /// comparisons; equal to `p` if there is no correction.
     pub p_corrected: f64,
     /// Whether the p-values are valid. They are not if pairs were added after seeing results.
-    #[serde(default = "yes")]
+    #[serde(default = "default_true")]
     pub p_valid: bool,
     /// p-value of the equivalence test, corrected in the same way.
     pub p_equivalence: Option<f64>,
@@ -303,7 +307,7 @@ pub struct MetricFile {
     pub e: Option<f64>,
     /// The smallest ratio that matters, minus 1.
     pub margin: f64,
-    pub verdict: VerdictName,
+    pub verdict: ReportedVerdict,
     /// Estimated number of additional pairs that would show a difference of `planned_effect`; null
     /// if the pairs do not allow an estimate.
     pub more_pairs: Option<u64>,
@@ -332,13 +336,13 @@ pub struct MetricFile {
 
 /// B minus A, in the metric's unit.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Difference {
+pub struct AbsoluteDifference {
     pub mean: f64,
     /// Its 95 % confidence interval; null below 6 pairs.
     pub ci95: Option<[f64; 2]>,
 }
 
-impl Difference {
+impl AbsoluteDifference {
     /// The confidence interval as text; a dash if there is none.
     pub fn format_interval(self, unit: MetricUnit) -> String {
         let ends = self.ci95.map(|ends| ends.map(|end| unit.format_signed(end)));
@@ -349,22 +353,22 @@ impl Difference {
 mod infinite_as_null {
     use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-    pub(super) fn serialize<S: Serializer>(value: &f64, to: S) -> Result<S::Ok, S::Error> {
-        Some(*value).filter(|value| value.is_finite()).serialize(to)
+    pub(super) fn serialize<S: Serializer>(value: &f64, serializer: S) -> Result<S::Ok, S::Error> {
+        Some(*value).filter(|value| value.is_finite()).serialize(serializer)
     }
 
-    pub(super) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<f64, D::Error> {
-        Ok(Option::deserialize(from)?.unwrap_or(f64::INFINITY))
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<f64, D::Error> {
+        Ok(Option::deserialize(deserializer)?.unwrap_or(f64::INFINITY))
     }
 }
 
-fn yes() -> bool {
+fn default_true() -> bool {
     true
 }
 
 /// B against A at one percentile.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
-pub struct ShiftFile {
+pub struct PercentileShift {
     /// The percentile as a share.
     pub p: f64,
     /// Pairs with enough answers.
@@ -382,7 +386,7 @@ pub struct ShiftFile {
 
 /// One variant compared with the first.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct ComparisonFile {
+pub struct VariantComparison {
     /// The first variant's name.
     pub a: String,
     /// The other variant's name.
@@ -402,29 +406,29 @@ pub struct ComparisonFile {
     #[serde(default)]
     pub excluded: [[u32; 2]; 2],
     /// The primary metrics, with p-values corrected for their number.
-    pub primaries: Vec<MetricFile>,
+    pub primaries: Vec<MetricComparison>,
     /// Further, exploratory metrics. Their p-values are not corrected.
-    pub exploratory: Vec<MetricFile>,
+    pub exploratory: Vec<MetricComparison>,
     /// The A-A control: neighbouring periods of the same variant are compared, with the same
     /// analysis.
-    pub control: Vec<MetricFile>,
+    pub control: Vec<MetricComparison>,
     /// The shift function of reads, writes and all operations.
-    pub shift: Vec<(String, Vec<ShiftFile>)>,
+    pub shift: Vec<(String, Vec<PercentileShift>)>,
 }
 
-impl ComparisonFile {
+impl VariantComparison {
     /// The headline without its warnings.
-    pub fn finding(&self) -> &str {
+    pub fn headline_without_warnings(&self) -> &str {
         self.headline.strip_suffix(&self.warnings.join(" ")).unwrap_or(&self.headline).trim_end()
     }
 }
 
-fn format_name() -> String {
+fn default_format_name() -> String {
     "fwit-experiment".into()
 }
-fn version() -> u32 {
+fn default_version() -> u32 {
     BASE_VERSION
 }
-fn one() -> u64 {
+fn default_seed() -> u64 {
     1
 }

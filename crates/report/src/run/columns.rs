@@ -1,12 +1,12 @@
 //! Defines each number of a row once: its names, its unit, which direction is better, and its
 //! value. Tables, comparisons, reports and the terminal use these definitions.
 
-use super::compare::{Better, Unit, percentile_name};
-use super::view::{Measure, PERCENTILES, Row, Shown, shown};
+use super::compare::{BetterDirection, ValueUnit, percentile_name};
+use super::view::{Measure, PERCENTILES, PercentileVisibility, StatsRow, shown};
 
 /// A number that every row has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Column {
+pub enum StatColumn {
     /// Answers.
     Count,
     /// Answers per second.
@@ -23,125 +23,130 @@ pub enum Column {
     Redirected,
 }
 
-impl Column {
+impl StatColumn {
     /// All columns in their order.
-    pub const ALL: [Column; 11] = [
-        Column::Count,
-        Column::Rate,
-        Column::Mean,
-        Column::Percentile(0),
-        Column::Percentile(1),
-        Column::Percentile(2),
-        Column::Percentile(3),
-        Column::Percentile(4),
-        Column::Max,
-        Column::Errors,
-        Column::Redirected,
+    pub const ALL: [StatColumn; 11] = [
+        StatColumn::Count,
+        StatColumn::Rate,
+        StatColumn::Mean,
+        StatColumn::Percentile(0),
+        StatColumn::Percentile(1),
+        StatColumn::Percentile(2),
+        StatColumn::Percentile(3),
+        StatColumn::Percentile(4),
+        StatColumn::Max,
+        StatColumn::Errors,
+        StatColumn::Redirected,
     ];
 
     /// Its heading in a table.
     pub fn heading(self) -> String {
         match self {
-            Column::Count => "answers".into(),
-            Column::Rate => "per second".into(),
-            _ => self.name(),
+            StatColumn::Count => "answers".into(),
+            StatColumn::Rate => "per second".into(),
+            _ => self.comparison_name(),
         }
     }
 
     /// Its identifier in JSON, which never changes.
     pub fn id(self) -> String {
         match self {
-            Column::Count => "responses".into(),
-            Column::Rate => "throughput".into(),
-            Column::Mean => "mean".into(),
-            Column::Percentile(i) => {
+            StatColumn::Count => "responses".into(),
+            StatColumn::Rate => "throughput".into(),
+            StatColumn::Mean => "mean".into(),
+            StatColumn::Percentile(i) => {
                 PERCENTILES.get(i).copied().map(percentile_name).unwrap_or_default()
             }
-            Column::Max => "max".into(),
-            Column::Errors => "errors".into(),
-            Column::Redirected => "redirected".into(),
+            StatColumn::Max => "max".into(),
+            StatColumn::Errors => "errors".into(),
+            StatColumn::Redirected => "redirected".into(),
         }
     }
 
     /// Its name in comparisons.
-    pub fn name(self) -> String {
+    pub fn comparison_name(self) -> String {
         match self {
-            Column::Count => "answers".into(),
+            StatColumn::Count => "answers".into(),
             _ => self.id(),
         }
     }
 
     /// The unit of its value in comparisons.
-    pub fn unit(self) -> Unit {
+    pub fn unit(self) -> ValueUnit {
         match self {
-            Column::Count => Unit::Count,
-            Column::Rate => Unit::PerSecond,
-            Column::Mean | Column::Percentile(_) | Column::Max => Unit::Micros,
-            Column::Errors | Column::Redirected => Unit::Share,
+            StatColumn::Count => ValueUnit::Count,
+            StatColumn::Rate => ValueUnit::PerSecond,
+            StatColumn::Mean | StatColumn::Percentile(_) | StatColumn::Max => ValueUnit::Micros,
+            StatColumn::Errors | StatColumn::Redirected => ValueUnit::Share,
         }
     }
 
     /// Which direction is better.
-    pub fn better(self) -> Better {
+    pub fn better_direction(self) -> BetterDirection {
         match self {
-            Column::Rate => Better::Higher,
-            Column::Count | Column::Redirected => Better::Neither,
-            _ => Better::Lower,
+            StatColumn::Rate => BetterDirection::Higher,
+            StatColumn::Count | StatColumn::Redirected => BetterDirection::Neither,
+            _ => BetterDirection::Lower,
         }
     }
 
     /// Whether it is a latency.
     pub fn is_latency(self) -> bool {
-        self.unit() == Unit::Micros
+        self.unit() == ValueUnit::Micros
     }
 
     /// Its value in tables; `None` if tables show no value.
-    pub fn value(self, row: &Row, measure: Measure) -> Option<f64> {
-        let summary = row.measure(measure);
+    pub fn table_value(self, row: &StatsRow, measure: Measure) -> Option<f64> {
+        let summary = row.latency(measure);
         match self {
-            Column::Count => Some(row.answers() as f64),
-            Column::Rate => Some(row.rate_per_s),
-            Column::Mean => (summary.count > 0 && summary.has_mean()).then_some(summary.mean_us),
-            Column::Percentile(i) => {
-                let enough = shown(*PERCENTILES.get(i)?, summary.samples()) != Shown::Hidden;
-                (enough && summary.has(i)).then_some(*summary.at_us.get(i)? as f64)
+            StatColumn::Count => Some(row.successes() as f64),
+            StatColumn::Rate => Some(row.rate_per_s),
+            StatColumn::Mean => {
+                (summary.count > 0 && summary.has_mean()).then_some(summary.mean_us)
             }
-            Column::Max => {
-                (summary.samples() > 0 && summary.has_max()).then_some(summary.max_us as f64)
+            StatColumn::Percentile(i) => {
+                let enough = shown(*PERCENTILES.get(i)?, summary.sample_count())
+                    != PercentileVisibility::Hidden;
+                (enough && summary.has_percentile(i)).then_some(*summary.at_us.get(i)? as f64)
             }
-            Column::Errors => Some(row.errors() as f64),
-            Column::Redirected => Some(row.redirected as f64),
+            StatColumn::Max => {
+                (summary.sample_count() > 0 && summary.has_max()).then_some(summary.max_us as f64)
+            }
+            StatColumn::Errors => Some(row.errors() as f64),
+            StatColumn::Redirected => Some(row.redirected as f64),
         }
     }
 
     /// Its value in comparisons, where counts are shares.
-    pub fn compared(self, row: &Row, measure: Measure) -> Option<f64> {
-        let some = row.issued > 0;
+    pub fn comparison_value(self, row: &StatsRow, measure: Measure) -> Option<f64> {
+        let has_requests = row.issued > 0;
         match self {
-            Column::Rate => some.then_some(row.rate_per_s),
-            Column::Errors => some.then(|| row.error_share()),
-            Column::Redirected => some.then(|| row.redirected as f64 / row.issued as f64),
-            Column::Count | Column::Mean | Column::Percentile(_) | Column::Max => {
-                self.value(row, measure)
+            StatColumn::Rate => has_requests.then_some(row.rate_per_s),
+            StatColumn::Errors => has_requests.then(|| row.error_share()),
+            StatColumn::Redirected => {
+                has_requests.then(|| row.redirected as f64 / row.issued as f64)
+            }
+            StatColumn::Count | StatColumn::Mean | StatColumn::Percentile(_) | StatColumn::Max => {
+                self.table_value(row, measure)
             }
         }
     }
 
     /// Whether the compared value has enough samples.
-    pub fn is_reliable(self, row: &Row, measure: Measure) -> bool {
-        let summary = row.measure(measure);
+    pub fn is_reliable(self, row: &StatsRow, measure: Measure) -> bool {
+        let summary = row.latency(measure);
         match self {
-            Column::Mean => shown(0.5, summary.count) == Shown::Full,
-            Column::Percentile(i) => {
-                PERCENTILES.get(i).is_some_and(|p| shown(*p, summary.samples()) == Shown::Full)
-            }
-            _ => self.compared(row, measure).is_some(),
+            StatColumn::Mean => shown(0.5, summary.count) == PercentileVisibility::Full,
+            StatColumn::Percentile(i) => PERCENTILES
+                .get(i)
+                .is_some_and(|p| shown(*p, summary.sample_count()) == PercentileVisibility::Full),
+            _ => self.comparison_value(row, measure).is_some(),
         }
     }
 
     /// Whether the value is only a lower bound, because requests without an answer are among the
     /// slowest.
-    pub fn is_bound(self, row: &Row, measure: Measure) -> bool {
-        matches!(self, Column::Percentile(i) if row.measure(measure).is_beyond(i))
+    pub fn is_lower_bound(self, row: &StatsRow, measure: Measure) -> bool {
+        matches!(self, StatColumn::Percentile(i) if row.latency(measure).is_percentile_lower_bound(i))
     }
 }

@@ -9,23 +9,23 @@
 
 use serde::Serialize;
 
-use super::columns::Column;
-use super::intervals::same_setting;
-use super::view::{LatencyGroupsView, Measure, Row, RunView, SubscribersFile};
-use fwit_quantities::ratio::{Kind, points_words, ratio_words};
+use super::columns::StatColumn;
+use super::intervals::have_same_settings;
+use super::view::{LatencyGroupsView, Measure, RunView, StatsRow, SubscriberResults};
+use fwit_quantities::ratio::{ChangeWording, describe_ratio, format_percentage_points};
 
 mod notes;
 pub(in crate::run) mod plans;
 
-pub use notes::{Head, Mixture};
-use notes::{mixture, notes, two_clocks};
-use plans::plan_differences;
-pub use plans::{PlanDifference, differences};
+pub use notes::{ComparedRunHeader, SimulationMix};
+use notes::{build_comparison_notes, classify_simulation_mix, have_different_clocks};
+use plans::diff_run_plans;
+pub use plans::{PlanDifference, diff_plan_json};
 
 /// The unit of a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Unit {
+pub enum ValueUnit {
     /// Events per second.
     PerSecond,
     /// Microseconds.
@@ -35,17 +35,17 @@ pub enum Unit {
     Count,
 }
 
-impl Unit {
+impl ValueUnit {
     /// The words for a change of such a value.
-    pub fn words(self) -> Kind {
-        if self == Unit::Micros { Kind::LATENCY } else { Kind::HEIGHT }
+    pub fn ratio_wording(self) -> ChangeWording {
+        if self == ValueUnit::Micros { ChangeWording::LATENCY } else { ChangeWording::MAGNITUDE }
     }
 }
 
 /// Which direction is better.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Better {
+pub enum BetterDirection {
     /// More is better.
     Higher,
     /// Less is better.
@@ -56,7 +56,7 @@ pub enum Better {
 /// Whether a value improved.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Tendency {
+pub enum ChangeAssessment {
     /// It improved.
     Better,
     /// It got worse.
@@ -69,13 +69,13 @@ pub enum Tendency {
 
 /// How a value differs from the first run's.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct Change {
+pub struct MetricChange {
     /// The value minus the first run's, in the metric's unit.
     pub difference: f64,
     /// The value divided by the first run's; `None` if that is zero.
     pub ratio: Option<f64>,
     /// Whether it improved.
-    pub tendency: Tendency,
+    pub tendency: ChangeAssessment,
     /// `12.3 % faster`, `2.08 times as fast`, `2.40 times as high`, `+2.10 points`.
     pub words: String,
     /// 95 % confidence interval of the ratio, which covers only the noise within the two runs;
@@ -90,31 +90,32 @@ pub struct Change {
 
 /// One metric over all runs.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct Metric {
+pub struct ComparedMetric {
     /// The operation, `None` for the whole run.
     pub op: Option<String>,
     /// What programs select it by, together with `op`: `throughput`, `p50`, `errors` …
     pub id: String,
     /// Its name for people.
     pub name: String,
-    pub unit: Unit,
+    pub unit: ValueUnit,
     /// Which direction is better.
-    pub better: Better,
+    pub better: BetterDirection,
     /// One value per run; `None` if the run has none, or too few samples.
     pub values: Vec<Option<f64>>,
     /// Whether each value has enough samples (n >= 10 / (1 - p)).
     pub reliable: Vec<bool>,
     /// Whether each value is only a lower bound, because requests without an answer are among the
     /// slowest.
-    pub beyond: Vec<bool>,
+    #[serde(rename = "beyond")]
+    pub is_lower_bound: Vec<bool>,
     /// How each value differs from the first; `None` for the first, and if one of the two is
     /// missing.
-    pub changes: Vec<Option<Change>>,
+    pub changes: Vec<Option<MetricChange>>,
 }
 
 /// Another run with the first run's setting.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Control {
+pub struct ControlRun {
     /// Its index among the compared runs; `None` if it is another run of the library.
     pub run: Option<usize>,
     pub id: String,
@@ -134,23 +135,24 @@ pub struct ShiftPoint {
 
 /// The comparison of several runs.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct Comparison {
+pub struct RunComparison {
     /// The compared latency.
     pub measure: Measure,
     /// The runs. The others are compared with the first.
-    pub runs: Vec<Head>,
+    pub runs: Vec<ComparedRunHeader>,
     /// The differences between the plans, except for their names.
     pub plan_differences: Vec<PlanDifference>,
     /// All metrics: first those of the whole runs, then those of each operation.
-    pub metrics: Vec<Metric>,
+    pub metrics: Vec<ComparedMetric>,
     /// Notes on the comparison, one sentence each.
     pub notes: Vec<String>,
     /// What the intervals show, one sentence per run; empty until they are computed.
     pub findings: Vec<String>,
     /// Another run with the first run's setting, if there is one.
-    pub control: Option<Control>,
+    pub control: Option<ControlRun>,
     /// What the control shows.
-    pub control_says: Vec<String>,
+    #[serde(rename = "control_says")]
+    pub control_findings: Vec<String>,
     /// The shift function of each run compared with the first; empty for the first.
     pub shift: Vec<Vec<ShiftPoint>>,
     /// The latency groups of each run.
@@ -158,10 +160,10 @@ pub struct Comparison {
     pub latency_groups: Vec<LatencyGroupsView>,
 }
 
-impl Comparison {
+impl RunComparison {
     /// Whether the runs are real or simulated.
-    pub fn mixture(&self) -> Mixture {
-        mixture(&self.runs)
+    pub fn simulation_mix(&self) -> SimulationMix {
+        classify_simulation_mix(&self.runs)
     }
 }
 
@@ -171,47 +173,51 @@ pub fn percentile_name(p: f64) -> String {
 }
 
 /// The label of run number `i`: A to Z, then A2 …
-pub fn letter(i: usize) -> String {
+pub fn run_letter(i: usize) -> String {
     let letter = char::from(b'A' + (i % 26) as u8);
     if i < 26 { letter.to_string() } else { format!("{letter}{}", i / 26 + 1) }
 }
 
 /// The compared numbers of whole runs. Means are included only if a run comes from another tool,
 /// whose file may have nothing else.
-const OF_A_RUN: [Column; 9] = [
-    Column::Rate,
-    Column::Mean,
-    Column::Percentile(0),
-    Column::Percentile(1),
-    Column::Percentile(2),
-    Column::Percentile(3),
-    Column::Percentile(4),
-    Column::Errors,
-    Column::Redirected,
+const RUN_COLUMNS: [StatColumn; 9] = [
+    StatColumn::Rate,
+    StatColumn::Mean,
+    StatColumn::Percentile(0),
+    StatColumn::Percentile(1),
+    StatColumn::Percentile(2),
+    StatColumn::Percentile(3),
+    StatColumn::Percentile(4),
+    StatColumn::Errors,
+    StatColumn::Redirected,
 ];
 
 /// The compared numbers of an operation; means as above.
-const OF_AN_OPERATION: [Column; 6] = [
-    Column::Rate,
-    Column::Mean,
-    Column::Percentile(0),
-    Column::Percentile(1),
-    Column::Percentile(3),
-    Column::Errors,
+const OPERATION_COLUMNS: [StatColumn; 6] = [
+    StatColumn::Rate,
+    StatColumn::Mean,
+    StatColumn::Percentile(0),
+    StatColumn::Percentile(1),
+    StatColumn::Percentile(3),
+    StatColumn::Errors,
 ];
 
 /// Compares runs with the first of them. `labels` are their names; missing ones are replaced by
 /// [`letter`]s.
-pub fn compare(runs: &[&RunView], labels: &[String], measure: Measure) -> Comparison {
-    let heads: Vec<Head> = runs
+pub fn build_run_comparison(
+    runs: &[&RunView],
+    labels: &[String],
+    measure: Measure,
+) -> RunComparison {
+    let headers: Vec<ComparedRunHeader> = runs
         .iter()
         .enumerate()
-        .map(|(i, run)| Head {
+        .map(|(i, run)| ComparedRunHeader {
             label: labels
                 .get(i)
                 .filter(|l| !l.trim().is_empty())
                 .cloned()
-                .unwrap_or_else(|| letter(i)),
+                .unwrap_or_else(|| run_letter(i)),
             id: run.id.clone(),
             name: run.name.clone(),
             started_at: run.started_at.clone(),
@@ -226,56 +232,62 @@ pub fn compare(runs: &[&RunView], labels: &[String], measure: Measure) -> Compar
             native: run.is_native(),
         })
         .collect();
-    let measure = if two_clocks(runs) { Measure::Response } else { measure };
-    let has_foreign = runs.iter().any(|run| run.source.is_some());
-    let mut metrics = whole_run(runs, measure, has_foreign);
-    for op in operations(runs) {
-        let is_same_op = |row: &&Row| row.op.as_deref() == Some(&op);
-        let rows: Vec<Option<&Row>> =
+    let measure = if have_different_clocks(runs) { Measure::Response } else { measure };
+    let has_imported = runs.iter().any(|run| run.source.is_some());
+    let mut metrics = whole_run_metrics(runs, measure, has_imported);
+    for op in all_operation_names(runs) {
+        let is_same_op = |row: &&StatsRow| row.op.as_deref() == Some(&op);
+        let rows: Vec<Option<&StatsRow>> =
             runs.iter().map(|run| run.by_op.iter().find(is_same_op)).collect();
-        let columns = OF_AN_OPERATION.into_iter().filter(|c| *c != Column::Mean || has_foreign);
-        metrics.extend(columns.map(|column| of_column(Some(&op), column, &rows, measure)));
+        let columns =
+            OPERATION_COLUMNS.into_iter().filter(|c| *c != StatColumn::Mean || has_imported);
+        metrics.extend(columns.map(|column| compare_column(Some(&op), column, &rows, measure)));
     }
-    if has_foreign {
+    if has_imported {
         // Removes metrics that no file has.
         metrics.retain(|metric| metric.values.iter().any(Option::is_some));
     }
-    mind_failures(&mut metrics, runs);
-    Comparison {
+    discount_changes_for_errors(&mut metrics, runs);
+    RunComparison {
         measure,
-        notes: notes(runs, &heads),
-        runs: heads,
-        plan_differences: plan_differences(runs),
+        notes: build_comparison_notes(runs, &headers),
+        runs: headers,
+        plan_differences: diff_run_plans(runs),
         metrics,
         findings: Vec::new(),
-        control: control_among(runs),
-        control_says: Vec::new(),
+        control: find_control_run(runs),
+        control_findings: Vec::new(),
         shift: Vec::new(),
         latency_groups: runs.iter().map(|r| r.latency_groups.clone()).collect(),
     }
 }
 
 /// The next run that has the same setting as the first.
-fn control_among(runs: &[&RunView]) -> Option<Control> {
+fn find_control_run(runs: &[&RunView]) -> Option<ControlRun> {
     let (first, others) = runs.split_first()?;
-    let at = others.iter().position(|run| same_setting(&first.plan, &run.plan))?;
-    others.get(at).map(|run| Control {
-        run: Some(at + 1),
+    let index = others.iter().position(|run| have_same_settings(&first.plan, &run.plan))?;
+    others.get(index).map(|run| ControlRun {
+        run: Some(index + 1),
         id: run.id.clone(),
         name: run.name.clone(),
     })
 }
 
-fn whole_run(runs: &[&RunView], measure: Measure, has_foreign: bool) -> Vec<Metric> {
-    let rows: Vec<Option<&Row>> = runs.iter().map(|r| Some(&r.total)).collect();
-    let columns = OF_A_RUN.into_iter().filter(|c| *c != Column::Mean || has_foreign);
-    let mut list: Vec<_> = columns.map(|column| of_column(None, column, &rows, measure)).collect();
+fn whole_run_metrics(
+    runs: &[&RunView],
+    measure: Measure,
+    has_imported: bool,
+) -> Vec<ComparedMetric> {
+    let rows: Vec<Option<&StatsRow>> = runs.iter().map(|r| Some(&r.total)).collect();
+    let columns = RUN_COLUMNS.into_iter().filter(|c| *c != StatColumn::Mean || has_imported);
+    let mut list: Vec<_> =
+        columns.map(|column| compare_column(None, column, &rows, measure)).collect();
     let effective = runs.iter().map(|r| Some(r.concurrency.effective)).collect();
-    list.push(metric(
+    list.push(build_compared_metric(
         None,
         MetricName { id: "concurrency", name: "effective concurrency" },
-        Unit::Count,
-        Better::Neither,
+        ValueUnit::Count,
+        BetterDirection::Neither,
         effective,
         vec![true; runs.len()],
     ));
@@ -283,14 +295,14 @@ fn whole_run(runs: &[&RunView], measure: Measure, has_foreign: bool) -> Vec<Metr
         runs.iter().map(|r| r.source.is_none().then_some(r.concurrency.waiting)).collect();
     let in_browsers = runs.iter().any(|r| r.source.is_none() && r.has_browser());
     if runs.iter().any(|run| run.source.is_none()) {
-        list.push(metric(
+        list.push(build_compared_metric(
             None,
             MetricName {
                 id: "waiting",
                 name: if in_browsers { "waiting in the browser" } else { "waiting for a slot" },
             },
-            Unit::Count,
-            Better::Lower,
+            ValueUnit::Count,
+            BetterDirection::Lower,
             waiting,
             vec![true; runs.len()],
         ));
@@ -300,21 +312,33 @@ fn whole_run(runs: &[&RunView], measure: Measure, has_foreign: bool) -> Vec<Metr
 }
 
 /// Delivered and lost events, if a run has subscribers.
-fn event_metrics(runs: &[&RunView]) -> Vec<Metric> {
+fn event_metrics(runs: &[&RunView]) -> Vec<ComparedMetric> {
     let has_events = |run: &RunView| {
         run.source.is_none() && run.subscribers.published > 0 && !run.subscribers.list.is_empty()
     };
     if !runs.iter().any(|run| has_events(run)) {
         return Vec::new();
     }
-    let count = |id, name, better, count: fn(&SubscribersFile) -> u64| {
+    let count = |id, name, better, count: fn(&SubscriberResults) -> u64| {
         let values = runs.iter().map(|run| has_events(run).then(|| count(&run.subscribers) as f64));
         let name = MetricName { id, name };
-        metric(None, name, Unit::Count, better, values.collect(), vec![true; runs.len()])
+        build_compared_metric(
+            None,
+            name,
+            ValueUnit::Count,
+            better,
+            values.collect(),
+            vec![true; runs.len()],
+        )
     };
     vec![
-        count("events_delivered", "events delivered", Better::Neither, SubscribersFile::delivered),
-        count("events_lost", "events lost", Better::Lower, SubscribersFile::lost),
+        count(
+            "events_delivered",
+            "events delivered",
+            BetterDirection::Neither,
+            SubscriberResults::total_delivered,
+        ),
+        count("events_lost", "events lost", BetterDirection::Lower, SubscriberResults::total_lost),
     ]
 }
 
@@ -325,43 +349,52 @@ struct MetricName<'a> {
 }
 
 /// Compares one number of all runs.
-fn of_column(op: Option<&str>, column: Column, rows: &[Option<&Row>], measure: Measure) -> Metric {
-    let values = rows.iter().map(|row| row.and_then(|row| column.compared(row, measure))).collect();
-    let flags = |is: fn(Column, &Row, Measure) -> bool| {
-        rows.iter().map(|row| row.is_some_and(|row| is(column, row, measure))).collect()
+fn compare_column(
+    op: Option<&str>,
+    column: StatColumn,
+    rows: &[Option<&StatsRow>],
+    measure: Measure,
+) -> ComparedMetric {
+    let values =
+        rows.iter().map(|row| row.and_then(|row| column.comparison_value(row, measure))).collect();
+    let flags = |predicate: fn(StatColumn, &StatsRow, Measure) -> bool| {
+        rows.iter().map(|row| row.is_some_and(|row| predicate(column, row, measure))).collect()
     };
-    let (unit, better) = (column.unit(), column.better());
-    let name = MetricName { id: &column.id(), name: &column.name() };
-    let mut metric = metric(op, name, unit, better, values, flags(Column::is_reliable));
-    metric.beyond = flags(Column::is_bound);
+    let (unit, better) = (column.unit(), column.better_direction());
+    let name = MetricName { id: &column.id(), name: &column.comparison_name() };
+    let mut metric =
+        build_compared_metric(op, name, unit, better, values, flags(StatColumn::is_reliable));
+    metric.is_lower_bound = flags(StatColumn::is_lower_bound);
     // A lower bound has no meaningful ratio.
-    let first = metric.beyond.first().copied().unwrap_or_default();
-    for (change, beyond) in metric.changes.iter_mut().zip(&metric.beyond) {
-        change.take_if(|_| first || *beyond);
+    let first = metric.is_lower_bound.first().copied().unwrap_or_default();
+    for (change, is_lower_bound) in metric.changes.iter_mut().zip(&metric.is_lower_bound) {
+        change.take_if(|_| first || *is_lower_bound);
     }
     metric
 }
 
 /// If a run's share of failed requests is higher by more than this, no other metric of it is called
 /// better.
-pub(super) const FAILURES: f64 = 0.001;
+pub(super) const ERROR_SHARE_TOLERANCE: f64 = 0.001;
 
 /// Removes "better" from runs in which more requests failed, and "worse" from runs in which fewer
 /// did: failed requests are not included in latencies, and leave more capacity for others.
-fn mind_failures(metrics: &mut [Metric], runs: &[&RunView]) {
+fn discount_changes_for_errors(metrics: &mut [ComparedMetric], runs: &[&RunView]) {
     let share = |run: &RunView, op: &Option<String>| match op {
         None => run.total.error_share(),
-        Some(_) => run.by_op.iter().find(|row| row.op == *op).map_or(0.0, Row::error_share),
+        Some(_) => run.by_op.iter().find(|row| row.op == *op).map_or(0.0, StatsRow::error_share),
     };
-    for metric in metrics.iter_mut().filter(|m| m.id != Column::Errors.id()) {
+    for metric in metrics.iter_mut().filter(|m| m.id != StatColumn::Errors.id()) {
         let shares: Vec<f64> = runs.iter().map(|run| share(run, &metric.op)).collect();
         let Some(first) = shares.first() else { return };
         for (change, share) in metric.changes.iter_mut().zip(&shares) {
             let Some(change) = change else { continue };
-            let more = *share > first + FAILURES && change.tendency == Tendency::Better;
-            let fewer = *share < first - FAILURES && change.tendency == Tendency::Worse;
+            let more = *share > first + ERROR_SHARE_TOLERANCE
+                && change.tendency == ChangeAssessment::Better;
+            let fewer = *share < first - ERROR_SHARE_TOLERANCE
+                && change.tendency == ChangeAssessment::Worse;
             if more || fewer {
-                change.tendency = Tendency::Neutral;
+                change.tendency = ChangeAssessment::Neutral;
                 change.words.push_str(if more {
                     ", but more failed"
                 } else {
@@ -372,40 +405,46 @@ fn mind_failures(metrics: &mut [Metric], runs: &[&RunView]) {
     }
 }
 
-fn metric(
+fn build_compared_metric(
     op: Option<&str>,
     name: MetricName<'_>,
-    unit: Unit,
-    better: Better,
+    unit: ValueUnit,
+    better: BetterDirection,
     values: Vec<Option<f64>>,
     reliable: Vec<bool>,
-) -> Metric {
+) -> ComparedMetric {
     let first = values.first().copied().flatten().zip(reliable.first().copied());
     let changes = values
         .iter()
         .zip(&reliable)
         .enumerate()
-        .map(|(i, (value, sure))| match (i, first, value) {
-            (1.., Some((first, first_sure)), Some(value)) => {
-                Some(change(first, *value, unit, better, first_sure && *sure))
+        .map(|(i, (value, is_reliable))| match (i, first, value) {
+            (1.., Some((first, is_first_reliable)), Some(value)) => {
+                Some(compute_change(first, *value, unit, better, is_first_reliable && *is_reliable))
             }
             _ => None,
         })
         .collect();
-    Metric {
+    ComparedMetric {
         op: op.map(ToString::to_string),
         id: name.id.into(),
         name: name.name.into(),
         unit,
         better,
-        beyond: vec![false; values.len()],
+        is_lower_bound: vec![false; values.len()],
         values,
         reliable,
         changes,
     }
 }
 
-fn change(first: f64, value: f64, unit: Unit, better: Better, sure: bool) -> Change {
+fn compute_change(
+    first: f64,
+    value: f64,
+    unit: ValueUnit,
+    better: BetterDirection,
+    is_reliable: bool,
+) -> MetricChange {
     let difference = value - first;
     let ratio = (first != 0.0).then(|| value / first);
     // Ratios of shares and counts near zero are not meaningful.
@@ -414,24 +453,24 @@ fn change(first: f64, value: f64, unit: Unit, better: Better, sure: bool) -> Cha
         None => value == 0.0,
     };
     let tendency = match better {
-        _ if same => Tendency::Same,
-        Better::Neither => Tendency::Neutral,
-        _ if !sure => Tendency::Neutral,
-        Better::Higher if difference > 0.0 => Tendency::Better,
-        Better::Lower if difference < 0.0 => Tendency::Better,
-        _ => Tendency::Worse,
+        _ if same => ChangeAssessment::Same,
+        BetterDirection::Neither => ChangeAssessment::Neutral,
+        _ if !is_reliable => ChangeAssessment::Neutral,
+        BetterDirection::Higher if difference > 0.0 => ChangeAssessment::Better,
+        BetterDirection::Lower if difference < 0.0 => ChangeAssessment::Better,
+        _ => ChangeAssessment::Worse,
     };
-    let words = match (unit, ratio) {
+    let description = match (unit, ratio) {
         _ if same => "the same".into(),
-        (Unit::Share, _) => points_words(difference),
+        (ValueUnit::Share, _) => format_percentage_points(difference),
         (_, None) => "up from 0".into(),
-        (_, Some(ratio)) => ratio_words(ratio, unit.words()),
+        (_, Some(ratio)) => describe_ratio(ratio, unit.ratio_wording()),
     };
-    Change {
+    MetricChange {
         difference,
         ratio,
         tendency,
-        words,
+        words: description,
         interval: None,
         control: None,
         control_interval: None,
@@ -439,7 +478,7 @@ fn change(first: f64, value: f64, unit: Unit, better: Better, sure: bool) -> Cha
 }
 
 /// All operations of all runs, in the order of the first run that has them.
-fn operations(runs: &[&RunView]) -> Vec<String> {
+fn all_operation_names(runs: &[&RunView]) -> Vec<String> {
     let mut ops: Vec<String> = Vec::new();
     for row in runs.iter().flat_map(|r| &r.by_op) {
         if let Some(op) = row.op.as_ref().filter(|op| !ops.contains(op)) {

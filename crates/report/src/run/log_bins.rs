@@ -5,30 +5,30 @@ use std::collections::BTreeMap;
 use hdrhistogram::Histogram;
 
 use super::view::LogHistogram;
-use fwit_stats::buckets::Buckets;
-use fwit_stats::latency_groups::valley::modes;
+use fwit_stats::buckets::BucketedSample;
+use fwit_stats::latency_groups::valley::find_mode_bins;
 
 /// Bins per power of ten of latency.
-const BINS_A_DECADE: f64 = 20.0;
+const BINS_PER_DECADE: f64 = 20.0;
 
-fn log_bin(us: f64) -> i64 {
-    (us.max(1.0).log10() * BINS_A_DECADE).floor() as i64
+fn log_bin_index(us: f64) -> i64 {
+    (us.max(1.0).log10() * BINS_PER_DECADE).floor() as i64
 }
 
-pub(super) fn log_histogram(op: Option<&str>, h: &Histogram<u64>) -> LogHistogram {
+pub(super) fn build_log_histogram(op: Option<&str>, h: &Histogram<u64>) -> LogHistogram {
     let mut bins: BTreeMap<i64, u64> = BTreeMap::new();
     for cell in h.iter_recorded() {
         let value = cell.value_iterated_to();
         let middle = (h.lowest_equivalent(value) as f64 + value as f64 + 1.0) / 2.0;
-        *bins.entry(log_bin(middle)).or_default() += cell.count_at_value();
+        *bins.entry(log_bin_index(middle)).or_default() += cell.count_at_value();
     }
     let (Some(first), Some(last)) = (bins.keys().next().copied(), bins.keys().next_back().copied())
     else {
         return LogHistogram { op: op.map(Into::into), ..LogHistogram::default() };
     };
     let edges_us: Vec<f64> =
-        (first..=last + 1).map(|b| 10_f64.powf(b as f64 / BINS_A_DECADE)).collect();
-    let modes = modes(&Buckets::from_histogram(h), &edges_us);
+        (first..=last + 1).map(|b| 10_f64.powf(b as f64 / BINS_PER_DECADE)).collect();
+    let modes = find_mode_bins(&BucketedSample::from_histogram(h), &edges_us);
     LogHistogram {
         op: op.map(Into::into),
         edges_us,

@@ -28,11 +28,11 @@ pub mod view;
 pub mod watch;
 
 use fwit_run::wire::RunFile;
-use fwit_run::{RunError, read};
+use fwit_run::{RunFileError, read_run_file};
 
 /// Reads a run file and computes its view.
-pub fn open(bytes: &[u8]) -> Result<(RunFile, view::RunView), RunError> {
-    let file = read(bytes)?;
-    let view = summary::view(&file);
+pub fn open_run(bytes: &[u8]) -> Result<(RunFile, view::RunView), RunFileError> {
+    let file = read_run_file(bytes)?;
+    let view = summary::build_run_view(&file);
     Ok((file, view))
 }

@@ -1,7 +1,7 @@
 //! Estimates, before a start, the file size and the memory that a plan needs.
 
-use fwit_model::plan::{Model, Plan};
-use fwit_run::wire::CELLS_MAX;
+use fwit_model::plan::{LoadModel, Plan};
+use fwit_run::wire::MAX_SERIES_BUCKETS;
 
 /// Size of an operation's second in the file, without its latencies, bytes.
 const SECOND_BYTES: f64 = 75.0;
@@ -11,13 +11,13 @@ const CELL_FILE_BYTES: f64 = 5.0;
 /// Size of a bucket in memory, bytes.
 const CELL_BYTES: f64 = 8.0;
 /// Typical maximum number of buckets for the latencies of one second.
-const CELLS_A_SECOND: f64 = 120.0;
+const TYPICAL_MAX_CELLS_PER_SECOND: f64 = 120.0;
 /// Memory of a waiting arrival, bytes.
 const ARRIVAL_BYTES: f64 = 1_000.0;
 
 /// Typical maximum needs of a plan. The speed of its cluster is not known beforehand.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Needs {
+pub struct ResourceEstimate {
     /// Seconds in the file.
     pub seconds: f64,
     /// Size of the file, bytes.
@@ -27,12 +27,12 @@ pub struct Needs {
 }
 
 /// Estimates the needs of a plan.
-pub fn needs(plan: &Plan) -> Needs {
-    let seconds = plan.load.total().as_secs();
+pub fn estimate_resources(plan: &Plan) -> ResourceEstimate {
+    let seconds = plan.load.total_duration().as_secs();
     let used = plan.mix.iter().filter(|(_, weight)| *weight > 0).count().max(1) as f64;
     let (rate, queue) = match plan.load.model {
-        Model::Open { rate_per_s, .. } => (rate_per_s, f64::from(plan.load.queue_max)),
-        Model::Closed { think, jitter } => {
+        LoadModel::Open { rate_per_s, .. } => (rate_per_s, f64::from(plan.load.queue_max)),
+        LoadModel::Closed { think, jitter } => {
             // Assumes that every answer takes a millisecond.
             let cycle = 0.001 + think.as_secs() + jitter.as_secs() / 2.0;
             (f64::from(plan.load.clients) / cycle, 0.0)
@@ -41,31 +41,40 @@ pub fn needs(plan: &Plan) -> Needs {
     // The queue can't hold more than all arrivals.
     let queue = queue.min(rate * seconds);
     // Two histograms: latency at the cluster, and response time.
-    let cells = 2.0 * seconds * used * (rate / used).min(CELLS_A_SECOND);
-    let cells = cells.min(CELLS_MAX as f64);
+    let cells = 2.0 * seconds * used * (rate / used).min(TYPICAL_MAX_CELLS_PER_SECOND);
+    let cells = cells.min(MAX_SERIES_BUCKETS as f64);
     let file_bytes = 300_000.0 + cells * CELL_FILE_BYTES + seconds * used * SECOND_BYTES;
     let memory_bytes = cells * CELL_BYTES + queue * ARRIVAL_BYTES + 8.0 * file_bytes;
-    Needs { seconds, file_bytes, memory_bytes }
+    ResourceEstimate { seconds, file_bytes, memory_bytes }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_model::plan::preset;
+    use fwit_model::plan::preset_plan;
     use fwit_quantities::units::Micros;
-    use fwit_run::FILE_MAX;
+    use fwit_run::MAX_RUN_FILE_BYTES;
 
     #[test]
-    fn ten_minutes_are_little_and_the_longest_plan_can_be_opened_again() {
-        let mut plan = preset("quick").unwrap();
-        assert!(needs(&plan).file_bytes < 1_000_000.0, "{:?}", needs(&plan));
+    fn quick_plan_is_small_and_longest_plan_fits_the_file_limit() {
+        let mut plan = preset_plan("quick").unwrap();
+        assert!(
+            estimate_resources(&plan).file_bytes < 1_000_000.0,
+            "{:?}",
+            estimate_resources(&plan)
+        );
         plan.load.warmup = Micros::from_secs(86_400.0);
         plan.load.duration = Micros::from_secs(86_400.0);
         plan.load.clients = 10_000;
-        let most = needs(&plan);
-        assert!(most.file_bytes < FILE_MAX as f64 && most.file_bytes > 1e8, "{most:?}");
-        plan.load.model =
-            Model::Open { rate_per_s: 0.01, arrivals: fwit_model::plan::Arrivals::Poisson };
-        assert!(needs(&plan).memory_bytes < most.memory_bytes);
+        let largest = estimate_resources(&plan);
+        assert!(
+            largest.file_bytes < MAX_RUN_FILE_BYTES as f64 && largest.file_bytes > 1e8,
+            "{largest:?}"
+        );
+        plan.load.model = LoadModel::Open {
+            rate_per_s: 0.01,
+            arrivals: fwit_model::plan::ArrivalDistribution::Poisson,
+        };
+        assert!(estimate_resources(&plan).memory_bytes < largest.memory_bytes);
     }
 }

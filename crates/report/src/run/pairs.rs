@@ -6,12 +6,15 @@ use std::collections::BTreeMap;
 use fwit_run::wire::RunFile;
 
 /// The baseline's name of an operation, by its name in other runs.
-pub type Pairs = BTreeMap<String, String>;
+pub type OperationAliases = BTreeMap<String, String>;
 
 /// The pairs that apply to a run with these operations. Two operations never get the same name.
-pub fn applying<'a>(pairs: &'a Pairs, ops: &[&str]) -> Vec<(&'a str, &'a str)> {
+pub fn applicable_aliases<'a>(
+    aliases: &'a OperationAliases,
+    ops: &[&str],
+) -> Vec<(&'a str, &'a str)> {
     let mut list: Vec<(&str, &str)> = Vec::new();
-    for (from, to) in pairs {
+    for (from, to) in aliases {
         let is_taken = ops.contains(&to.as_str()) || list.iter().any(|(_, taken)| taken == to);
         if ops.contains(&from.as_str()) && !is_taken {
             list.push((from, to));
@@ -21,14 +24,14 @@ pub fn applying<'a>(pairs: &'a Pairs, ops: &[&str]) -> Vec<(&'a str, &'a str)> {
 }
 
 /// Renames the operations in a run's measurements. Its plan stays as it was run.
-pub fn rename(file: &mut RunFile, pairs: &Pairs) {
+pub fn rename_operations(file: &mut RunFile, aliases: &OperationAliases) {
     fn move_key<T>(map: &mut BTreeMap<String, T>, from: &str, to: &str) {
         if let Some(value) = map.remove(from) {
             map.insert(to.into(), value);
         }
     }
     let ops: Vec<&str> = file.operations.iter().map(|op| op.name.as_str()).collect();
-    for (from, to) in applying(pairs, &ops) {
+    for (from, to) in applicable_aliases(aliases, &ops) {
         let names = file.operations.iter_mut().map(|op| &mut op.name);
         names
             .chain(file.counts.iter_mut().map(|entry| &mut entry.op))
@@ -48,7 +51,7 @@ pub fn rename(file: &mut RunFile, pairs: &Pairs) {
 
 /// The operations that the baseline lacks, each with the baseline's operations that it could be.
 /// `runs` has the operations of each run, the baseline first.
-pub fn unpaired<'a>(runs: &[Vec<&'a str>]) -> BTreeMap<&'a str, Vec<&'a str>> {
+pub fn unmatched_operations<'a>(runs: &[Vec<&'a str>]) -> BTreeMap<&'a str, Vec<&'a str>> {
     let Some((baseline, others)) = runs.split_first() else { return BTreeMap::new() };
     let mut found = BTreeMap::new();
     for ops in others {
@@ -61,7 +64,7 @@ pub fn unpaired<'a>(runs: &[Vec<&'a str>]) -> BTreeMap<&'a str, Vec<&'a str>> {
 }
 
 /// Pairs of names that end with the same word, such as `GET /v1/set` and `Set`.
-pub fn similar(unpaired: &BTreeMap<&str, Vec<&str>>) -> Pairs {
+pub fn suggest_aliases(unmatched: &BTreeMap<&str, Vec<&str>>) -> OperationAliases {
     let last_word =
         |name: &str| name.rsplit([' ', '/']).find(|word| !word.is_empty()).map(str::to_lowercase);
     let pair = |(op, partners): (&&str, &Vec<&str>)| {
@@ -69,24 +72,24 @@ pub fn similar(unpaired: &BTreeMap<&str, Vec<&str>>) -> Pairs {
         let only = alike.next().filter(|_| alike.next().is_none())?;
         Some((op.to_string(), only.to_string()))
     };
-    unpaired.iter().filter_map(pair).collect()
+    unmatched.iter().filter_map(pair).collect()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::run::summary::view;
+    use crate::run::summary::build_run_view;
 
-    fn pairs(list: &[(&str, &str)]) -> Pairs {
+    fn aliases_from(list: &[(&str, &str)]) -> OperationAliases {
         list.iter().map(|(from, to)| (from.to_string(), to.to_string())).collect()
     }
 
     #[test]
     fn a_renamed_operation_keeps_its_numbers() {
-        let mut file = fwit_run::sample::a_run();
-        let before = view(&file);
-        rename(&mut file, &pairs(&[("get", "GET /kv")]));
-        let after = view(&file);
+        let mut file = fwit_run::sample::sample_run();
+        let before = build_run_view(&file);
+        rename_operations(&mut file, &aliases_from(&[("get", "GET /kv")]));
+        let after = build_run_view(&file);
         assert_eq!(after.op_names(), ["GET /kv", "set"]);
         assert_eq!(after.by_op[0].cluster, before.by_op[0].cluster);
         assert_eq!((after.by_op[0].issued, &after.total), (1_000, &before.total));
@@ -96,20 +99,29 @@ mod tests {
     #[test]
     fn operations_are_never_merged() {
         let ops = ["get", "set"];
-        assert_eq!(applying(&pairs(&[("get", "set"), ("other", "x")]), &ops), []);
-        assert_eq!(applying(&pairs(&[("get", "x"), ("set", "x")]), &ops), [("get", "x")]);
+        assert_eq!(applicable_aliases(&aliases_from(&[("get", "set"), ("other", "x")]), &ops), []);
+        assert_eq!(
+            applicable_aliases(&aliases_from(&[("get", "x"), ("set", "x")]), &ops),
+            [("get", "x")]
+        );
     }
 
     #[test]
     fn a_similar_name_is_suggested_if_there_is_only_one() {
         let runs = [vec!["Set", "GET /kv", "PUT /kv"], vec!["POST /v1/set/", "kv", "scan"]];
-        assert_eq!(similar(&unpaired(&runs)), pairs(&[("POST /v1/set/", "Set")]));
+        assert_eq!(
+            suggest_aliases(&unmatched_operations(&runs)),
+            aliases_from(&[("POST /v1/set/", "Set")])
+        );
     }
 
     #[test]
     fn only_operations_without_a_partner_are_offered() {
-        let found =
-            unpaired(&[vec!["get", "set"], vec!["GET /", "set"], vec!["get", "set", "scan"]]);
+        let found = unmatched_operations(&[
+            vec!["get", "set"],
+            vec!["GET /", "set"],
+            vec!["get", "set", "scan"],
+        ]);
         assert_eq!(found, BTreeMap::from([("GET /", vec!["get"])]));
     }
 }

@@ -7,17 +7,17 @@ use hdrhistogram::Histogram;
 use serde::{Deserialize, Serialize};
 
 use super::summary;
-use super::view::{Measure, Row, RunView, Summary};
-use fwit_quantities::sample::Outcome;
-use fwit_run::hist::short;
-use fwit_run::measurements::{ALL_NODES, Measurements, Window};
-use fwit_run::parts::PartSums;
-use fwit_run::wire::{PartsFile, RunFile, SecondFile, SecondOp};
-use fwit_stats::sparse::{Sparse, bucket_range};
+use super::view::{LatencySummary, Measure, RunView, StatsRow};
+use fwit_quantities::sample::RequestOutcome;
+use fwit_run::hist::round_to_three_decimals;
+use fwit_run::measurements::{ALL_NODES, Measurements, RunPhase};
+use fwit_run::parts::LatencyBreakdownSums;
+use fwit_run::wire::{LatencyBreakdownRecord, OperationSecondStats, PerSecondRecord, RunFile};
+use fwit_stats::sparse::{SparseHistogram, bucket_range};
 
 /// The selected part. The default is the whole measured window.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Selection {
+pub struct RunSelection {
     /// First second, and the second after the last one, since the start, warm-up included.
     pub seconds: Option<(u32, u32)>,
     /// Operations; if empty, all.
@@ -26,41 +26,41 @@ pub struct Selection {
     pub nodes: Vec<String>,
 }
 
-impl Selection {
+impl RunSelection {
     /// Whether it is the whole measured window.
-    pub fn is_all(&self) -> bool {
-        *self == Selection::default()
+    pub fn is_whole_run(&self) -> bool {
+        *self == RunSelection::default()
     }
 
-    fn has_op(&self, op: &str) -> bool {
+    fn includes_op(&self, op: &str) -> bool {
         self.ops.is_empty() || self.ops.iter().any(|o| o == op)
     }
 
-    fn has_node(&self, node: &str) -> bool {
+    fn includes_node(&self, node: &str) -> bool {
         self.nodes.is_empty() || self.nodes.iter().any(|n| n == node)
     }
 }
 
 /// A selection with its numbers.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Selected {
-    pub selection: Selection,
+pub struct SelectionView {
+    pub selection: RunSelection,
     /// The part as a run, without series over time. If seconds are selected, the rows of nodes have
     /// only counts and means, and only for all operations together.
     pub run: RunView,
 }
 
 /// Computes the numbers of a part of a run.
-pub fn select(file: &RunFile, selection: &Selection) -> Selected {
-    let mut part = part(file, selection);
+pub fn view_selection(file: &RunFile, selection: &RunSelection) -> SelectionView {
+    let mut part = extract_selection(file, selection);
     part.series.seconds.clear();
-    let mut run = summary::view(&part);
+    let mut run = summary::build_run_view(&part);
     run.by_op.retain(|row| row.issued > 0);
     run.by_node.retain(|row| row.issued > 0);
     if let Some((from, to)) = selection.seconds {
-        run.by_node = nodes_of_seconds(file, selection, from, to);
+        run.by_node = node_rows_for_time_range(file, selection, from, to);
     }
-    Selected { selection: selection.clone(), run }
+    SelectionView { selection: selection.clone(), run }
 }
 
 /// Returns a part of a run, as a run's file.
@@ -68,7 +68,7 @@ pub fn select(file: &RunFile, selection: &Selection) -> Selected {
 /// If seconds are selected, latencies are those that a file has by second: latencies at the cluster
 /// and response times of answers, with two significant digits, for all nodes together. Otherwise
 /// they have three digits, and censored requests are included with their lower bounds.
-pub fn part(file: &RunFile, selection: &Selection) -> RunFile {
+pub fn extract_selection(file: &RunFile, selection: &RunSelection) -> RunFile {
     let mut part = file.clone();
     // Removes data that exists only for the whole run.
     part.clients.clear();
@@ -76,13 +76,13 @@ pub fn part(file: &RunFile, selection: &Selection) -> RunFile {
     part.checks.clear();
     part.capacity = None;
     for second in &mut part.series.seconds {
-        second.ops.retain(|op, _| selection.has_op(op));
+        second.ops.retain(|op, _| selection.includes_op(op));
         // These sums are for all operations together.
         second.parts = if selection.ops.is_empty() { second.parts } else { [0; 9] };
     }
     match selection.seconds {
-        Some((from, to)) => of_seconds(&mut part, from, to),
-        None => of_window(&mut part, selection),
+        Some((from, to)) => restrict_to_time_range(&mut part, from, to),
+        None => filter_by_op_and_node(&mut part, selection),
     }
     part.warmup_totals.clear();
     part.totals.clear();
@@ -93,17 +93,17 @@ pub fn part(file: &RunFile, selection: &Selection) -> RunFile {
 }
 
 /// Selects operations and nodes of the measured window.
-fn of_window(part: &mut RunFile, selection: &Selection) {
-    let has = |op: &str, node: &str| selection.has_op(op) && selection.has_node(node);
+fn filter_by_op_and_node(part: &mut RunFile, selection: &RunSelection) {
+    let has = |op: &str, node: &str| selection.includes_op(op) && selection.includes_node(node);
     part.counts.retain(|entry| has(&entry.op, &entry.node));
     part.latency.retain(|entry| has(&entry.op, &entry.node));
     part.censored.retain(|entry| has(&entry.op, &entry.node));
     part.parts.retain(|entry| has(&entry.op, &entry.node));
-    if !selection.is_all() {
+    if !selection.is_whole_run() {
         // Another tool's numbers are for one operation or one node. They can't be combined.
-        part.given.retain(|given| match (&given.op, &given.node) {
-            (Some(op), None) => selection.nodes.is_empty() && selection.has_op(op),
-            (None, Some(node)) => selection.ops.is_empty() && selection.has_node(node),
+        part.given.retain(|reported| match (&reported.op, &reported.node) {
+            (Some(op), None) => selection.nodes.is_empty() && selection.includes_op(op),
+            (None, Some(node)) => selection.ops.is_empty() && selection.includes_node(node),
             _ => false,
         });
     }
@@ -111,22 +111,23 @@ fn of_window(part: &mut RunFile, selection: &Selection) {
 
 /// Sums over an operation's seconds.
 #[derive(Default)]
-struct Sum {
-    outcomes: [u64; Outcome::COUNT],
-    cluster: Sparse,
-    response: Sparse,
+struct OperationSums {
+    outcomes: [u64; RequestOutcome::COUNT],
+    cluster: SparseHistogram,
+    response: SparseHistogram,
 }
 
 /// Selects seconds, for the operations that are left.
-fn of_seconds(part: &mut RunFile, from: u32, to: u32) {
+fn restrict_to_time_range(part: &mut RunFile, from: u32, to: u32) {
     let mut seconds = std::mem::take(&mut part.series.seconds);
     seconds.retain(|second| (from..to).contains(&second.t_s));
-    let (mut ops, mut parts) = (BTreeMap::<&String, Sum>::new(), PartSums::default());
+    let (mut ops, mut parts) =
+        (BTreeMap::<&String, OperationSums>::new(), LatencyBreakdownSums::default());
     for second in &seconds {
-        parts.merge(&PartSums::of_list(second.parts));
+        parts.merge(&LatencyBreakdownSums::from_array(second.parts));
         for (op, cell) in &second.ops {
             let sum = ops.entry(op).or_default();
-            count(&mut sum.outcomes, cell);
+            add_outcome_counts(&mut sum.outcomes, cell);
             sum.cluster.merge(&cell.cluster);
             sum.response.merge(&cell.response);
         }
@@ -134,20 +135,28 @@ fn of_seconds(part: &mut RunFile, from: u32, to: u32) {
     let mut measured = Measurements::default();
     measured.time_sources = part.time_sources;
     for (op, sum) in ops {
-        let place = measured.place_of(op, ALL_NODES);
-        let counts = place.counts(Window::Measured);
+        let op_sums = measured.stats_by_name_mut(op, ALL_NODES);
+        let counts = op_sums.counts_mut(RunPhase::Measured);
         counts.outcomes = sum.outcomes;
-        (counts.issued, counts.completed) = (sum.outcomes.iter().sum(), counts.answers());
+        (counts.issued, counts.completed) = (sum.outcomes.iter().sum(), counts.successes());
         counts.lacks_bytes = true;
-        add(place.times(false).answers_mut(Measure::Cluster), &sum.cluster);
-        add(place.times(false).answers_mut(Measure::Response), &sum.response);
+        add_sparse_to_histogram(
+            op_sums.latencies_mut(false).observed_histogram_mut(Measure::Cluster),
+            &sum.cluster,
+        );
+        add_sparse_to_histogram(
+            op_sums.latencies_mut(false).observed_histogram_mut(Measure::Response),
+            &sum.response,
+        );
     }
-    measured.write(part);
-    let several = PartsFile { sums: parts, ..PartsFile::default() };
-    part.parts = Vec::from_iter((parts.answers > 0).then_some(several));
+    measured.write_to_run(part);
+    let combined = LatencyBreakdownRecord { sums: parts, ..LatencyBreakdownRecord::default() };
+    part.parts = Vec::from_iter((parts.answers > 0).then_some(combined));
     let count = seconds.len().max(1) as f64;
-    let mean = |value_of: fn(&SecondFile) -> f32| {
-        short(seconds.iter().map(|second| f64::from(value_of(second))).sum::<f64>() / count)
+    let mean = |value_of: fn(&PerSecondRecord) -> f32| {
+        round_to_three_decimals(
+            seconds.iter().map(|second| f64::from(value_of(second))).sum::<f64>() / count,
+        )
     };
     part.concurrency.effective = mean(|second| second.in_flight);
     part.concurrency.waiting = mean(|second| second.waiting);
@@ -157,16 +166,16 @@ fn of_seconds(part: &mut RunFile, from: u32, to: u32) {
         // Little's law, as for the whole run.
         let cluster = part.latency.iter().filter(|entry| entry.measure == Measure::Cluster);
         let took_s = cluster.map(|entry| entry.mean_us * entry.count as f64 / 1e6).sum::<f64>();
-        part.concurrency.effective = short(took_s / count);
+        part.concurrency.effective = round_to_three_decimals(took_s / count);
     }
     seconds.iter_mut().for_each(|second| second.t_s -= from);
     part.series.seconds = seconds;
-    part.window.measured_s = length(part, from, to);
+    part.window.measured_s = time_range_length_s(part, from, to);
     part.window.warmup_s = 0.0;
     let length_us = 1_000_000 * u64::from(to.saturating_sub(from));
     part.slowest.retain_mut(|slow| {
-        let at = slow.at_us.checked_sub(1_000_000 * u64::from(from));
-        slow.at_us = at.unwrap_or(u64::MAX);
+        let offset_us = slow.at_us.checked_sub(1_000_000 * u64::from(from));
+        slow.at_us = offset_us.unwrap_or(u64::MAX);
         slow.at_us < length_us
     });
     // These lists have data of the whole run.
@@ -179,7 +188,7 @@ fn of_seconds(part: &mut RunFile, from: u32, to: u32) {
 }
 
 /// The length of these seconds, s. The last one of a run may be shorter.
-fn length(file: &RunFile, from: u32, to: u32) -> f64 {
+fn time_range_length_s(file: &RunFile, from: u32, to: u32) -> f64 {
     let (whole, end) = (to.saturating_sub(from), file.window.warmup_s + file.window.measured_s);
     let inside = f64::from(to).min(end) - f64::from(from);
     // After the end of the window, the last answers still arrive.
@@ -187,19 +196,19 @@ fn length(file: &RunFile, from: u32, to: u32) -> f64 {
 }
 
 /// Adds the outcomes of an operation's requests in a second.
-fn count(outcomes: &mut [u64; Outcome::COUNT], second: &SecondOp) {
-    let mut add = |outcome: Outcome, n: u32| outcomes[outcome.index()] += u64::from(n);
-    add(Outcome::Ok, second.answers);
-    add(Outcome::Aborted, second.aborted);
+fn add_outcome_counts(outcomes: &mut [u64; RequestOutcome::COUNT], second: &OperationSecondStats) {
+    let mut add = |outcome: RequestOutcome, n: u32| outcomes[outcome.index()] += u64::from(n);
+    add(RequestOutcome::Ok, second.answers);
+    add(RequestOutcome::Aborted, second.aborted);
     second.kinds.iter().for_each(|(kind, n)| add(*kind, *n));
     // Older files do not have the kinds of failures.
     let known = second.kinds.values().fold(0_u32, |sum, n| sum.saturating_add(*n));
-    add(Outcome::Unavailable, second.errors.saturating_sub(known));
+    add(RequestOutcome::Unavailable, second.errors.saturating_sub(known));
 }
 
 /// Adds the latencies of a sparse histogram, in the middle of their buckets.
-fn add(sum: &mut Histogram<u64>, latencies: &Sparse) {
-    for &(bucket, count) in latencies.cells() {
+fn add_sparse_to_histogram(sum: &mut Histogram<u64>, latencies: &SparseHistogram) {
+    for &(bucket, count) in latencies.bucket_counts() {
         let (low, width) = bucket_range(bucket);
         // Recording can't fail, because the histogram may grow.
         sum.record_n(low + (width - 1) / 2, u64::from(count)).ok();
@@ -208,32 +217,38 @@ fn add(sum: &mut Histogram<u64>, latencies: &Sparse) {
 
 /// Counts and means of the nodes asked in these seconds. A file has them only for all operations
 /// together.
-fn nodes_of_seconds(file: &RunFile, selection: &Selection, from: u32, to: u32) -> Vec<Row> {
+fn node_rows_for_time_range(
+    file: &RunFile,
+    selection: &RunSelection,
+    from: u32,
+    to: u32,
+) -> Vec<StatsRow> {
     let seconds = || file.series.seconds.iter().filter(|s| (from..to).contains(&s.t_s));
-    let length_s = length(file, from, to);
+    let length_s = time_range_length_s(file, from, to);
     let row = |node: &String| {
-        let (mut answers, mut errors, mut sum_us) = (0, 0, 0.0);
+        let (mut successes, mut errors, mut sum_us) = (0, 0, 0.0);
         for [ok, failed, mean_us] in seconds().filter_map(|second| second.nodes.get(node)) {
-            answers += u64::from(*ok);
+            successes += u64::from(*ok);
             errors += u64::from(*failed);
             sum_us += f64::from(*ok) * f64::from(*mean_us);
         }
-        let mut outcomes = [0; Outcome::COUNT];
-        outcomes[Outcome::Ok.index()] = answers;
-        outcomes[Outcome::Unavailable.index()] = errors;
-        (answers + errors > 0).then(|| Row {
+        let mut outcomes = [0; RequestOutcome::COUNT];
+        outcomes[RequestOutcome::Ok.index()] = successes;
+        outcomes[RequestOutcome::Unavailable.index()] = errors;
+        (successes + errors > 0).then(|| StatsRow {
             node: Some(node.clone()),
-            issued: answers + errors,
+            issued: successes + errors,
             outcomes,
-            completed: answers,
-            rate_per_s: summary::rate(answers, length_s),
-            cluster: Summary {
-                mean_us: short(sum_us / answers.max(1) as f64),
-                ..Summary::default()
+            completed: successes,
+            rate_per_s: summary::rate_per_second(successes, length_s),
+            cluster: LatencySummary {
+                mean_us: round_to_three_decimals(sum_us / successes.max(1) as f64),
+                ..LatencySummary::default()
             },
-            ..Row::default()
+            ..StatsRow::default()
         })
     };
-    let nodes = file.nodes.iter().map(|node| &node.name).filter(|name| selection.has_node(name));
+    let nodes =
+        file.nodes.iter().map(|node| &node.name).filter(|name| selection.includes_node(name));
     if selection.ops.is_empty() { nodes.filter_map(row).collect() } else { Vec::new() }
 }

@@ -4,28 +4,28 @@ use std::collections::BTreeMap;
 
 use hdrhistogram::Histogram;
 
-use super::log_bins::log_histogram;
+use super::log_bins::build_log_histogram;
 use super::view::{
-    Censored, ClientOp, ClientView, Curve, LogHistogram, Measure, OpSeries, PERCENTILES, PartsView,
-    Row, RunView, Second, Summary,
+    CensoredLatencies, ClientOpStats, ClientView, LatencyBreakdown, LatencySummary, LogHistogram,
+    Measure, OpSeries, PERCENTILES, PercentileCurve, RunView, SecondView, StatsRow,
 };
 use super::{headlines, over_time};
-use fwit_model::protocol::Kind;
+use fwit_model::protocol::OperationKind;
 use fwit_run::hist;
-use fwit_run::hist::short;
-use fwit_run::measurements::{Measurements, Window};
-use fwit_run::source::GivenFile;
-use fwit_run::wire::{RunFile, SecondFile, SecondOp};
+use fwit_run::hist::round_to_three_decimals;
+use fwit_run::measurements::{Measurements, RunPhase};
+use fwit_run::source::ReportedSummary;
+use fwit_run::wire::{OperationSecondStats, PerSecondRecord, RunFile};
 use fwit_stats::histogram::new_histogram;
-use fwit_stats::sparse::Sparse;
-use fwit_stats::survival::{self, Estimate};
+use fwit_stats::sparse::SparseHistogram;
+use fwit_stats::survival::{self, CensoredEstimate};
 
 /// Computes the view of a run.
-pub fn view(file: &RunFile) -> RunView {
+pub fn build_run_view(file: &RunFile) -> RunView {
     let mut warnings = Vec::new();
-    let measured = Measurements::of(file);
-    let known = places(file.operations.iter().map(|o| o.name.as_str()));
-    let used: Vec<(String, Kind)> = file
+    let measured = Measurements::from_run(file);
+    let known = index_by_name(file.operations.iter().map(|o| o.name.as_str()));
+    let used: Vec<(String, OperationKind)> = file
         .operations
         .iter()
         .filter(|o| {
@@ -35,7 +35,7 @@ pub fn view(file: &RunFile) -> RunView {
         .map(|o| (o.name.clone(), o.kind))
         .collect();
     for (op, counts) in file.totals.iter().chain(&file.warmup_totals) {
-        if !counts.is_conserved() {
+        if !counts.outcomes_sum_to_issued() {
             warnings.push(format!(
                 "The counts of “{op}” do not add up: {} issued, {} ended.",
                 counts.issued,
@@ -48,25 +48,30 @@ pub fn view(file: &RunFile) -> RunView {
     }
     let row = |op: Option<&str>, node: Option<&str>| {
         let length_s = file.window.measured_s;
-        let row = row(&measured, Window::Measured, &Measure::ALL, op, node, length_s);
-        as_reported(file, row)
+        let row = build_row(&measured, RunPhase::Measured, &Measure::ALL, op, node, length_s);
+        apply_reported_figures(file, row)
     };
     let nodes: Vec<&str> = file.nodes.iter().map(|n| n.name.as_str()).collect();
     let total = row(None, None);
-    let headlines = headlines::of_file(file, &total);
-    let sums: Vec<SecondOp> = file.series.seconds.iter().map(SecondFile::sum).collect();
-    let seconds = file.series.seconds.iter().zip(&sums).map(|(cell, sum)| second(cell, sum));
+    let headlines = headlines::run_headline_warnings(file, &total);
+    let sums: Vec<OperationSecondStats> =
+        file.series.seconds.iter().map(PerSecondRecord::total_of_operations).collect();
+    let seconds =
+        file.series.seconds.iter().zip(&sums).map(|(cell, sum)| build_second_view(cell, sum));
     let seconds = seconds.collect();
-    let times: Vec<Sparse> = sums.into_iter().map(|sum| sum.cluster).collect();
+    let times: Vec<SparseHistogram> = sums.into_iter().map(|sum| sum.cluster).collect();
     RunView {
-        run: RunFile { checks: crate::checks::evaluate(file), ..file.without_measurements() },
-        by_kind: [Kind::Read, Kind::Write]
-            .map(|kind| (kind, of_kind(&measured, &used, kind)))
+        run: RunFile {
+            checks: crate::checks::evaluate_checks(file),
+            ..file.without_measurements()
+        },
+        by_kind: [OperationKind::Read, OperationKind::Write]
+            .map(|kind| (kind, summarize_operation_kind(&measured, &used, kind)))
             .into_iter()
-            .filter(|(_, summary)| summary.samples() > 0)
+            .filter(|(_, summary)| summary.sample_count() > 0)
             .collect(),
         total,
-        spread: super::intervals::of_run(file, &times),
+        intervals: super::intervals::single_run_intervals(file, &times),
         by_op: used.iter().map(|(op, _)| row(Some(op), None)).collect(),
         by_node: nodes.iter().map(|node| row(None, Some(node))).collect(),
         by_op_node: used
@@ -74,18 +79,18 @@ pub fn view(file: &RunFile) -> RunView {
             .flat_map(|(op, _)| nodes.iter().map(|node| row(Some(op), Some(node))))
             .filter(|r| r.issued > 0)
             .collect(),
-        op_seconds: op_seconds(file, &used),
-        node_seconds: over_time::by_node(file),
+        op_seconds: series_by_operation(file, &used),
+        node_seconds: over_time::series_by_node(file),
         seconds,
-        cluster_curves: curves(file, &measured, Measure::Cluster, &used, &nodes),
-        response_curves: curves(file, &measured, Measure::Response, &used, &nodes),
+        cluster_curves: percentile_curves(file, &measured, Measure::Cluster, &used, &nodes),
+        response_curves: percentile_curves(file, &measured, Measure::Response, &used, &nodes),
         histograms: log_histograms(&measured, &used),
-        heat: over_time::heat(file, &times),
+        heat: over_time::build_heat_map(file, &times),
         headlines,
-        clients: clients(file, &used),
-        latency_groups: super::latency_groups::of_file(file),
-        slow_because: super::slow_because::sentences(file),
-        episodes: super::episodes::of_file(file),
+        clients: build_client_views(file, &used),
+        latency_groups: super::latency_groups::run_latency_groups(file),
+        slow_request_patterns: super::slow_because::describe_slow_request_patterns(file),
+        event_impacts: super::episodes::compute_event_impacts(file),
         ops: used,
         warnings,
     }
@@ -93,18 +98,18 @@ pub fn view(file: &RunFile) -> RunView {
 
 /// A row of a table: the sums of an operation, a node, both, or all, over a window of this length.
 /// Only these latencies are filled.
-pub fn row(
+pub fn build_row(
     measured: &Measurements,
-    window: Window,
+    window: RunPhase,
     latencies: &[Measure],
     op: Option<&str>,
     node: Option<&str>,
     length_s: f64,
-) -> Row {
-    let wanted =
+) -> StatsRow {
+    let is_selected =
         |o: &str, n: &str| op.is_none_or(|op| op == o) && node.is_none_or(|node| node == n);
-    let counts = measured.counts(window, &wanted);
-    let mut row = Row {
+    let counts = measured.total_counts(window, &is_selected);
+    let mut row = StatsRow {
         op: op.map(Into::into),
         node: node.map(Into::into),
         issued: counts.issued,
@@ -112,47 +117,54 @@ pub fn row(
         redirected: counts.redirected,
         preflights: counts.preflights,
         completed: counts.completed,
-        rate_per_s: rate(counts.completed, length_s),
+        rate_per_s: rate_per_second(counts.completed, length_s),
         bytes: Some(counts.bytes).filter(|_| !counts.lacks_bytes && counts.completed > 0),
-        parts: PartsView::of(&measured.parts(&wanted)),
-        ..Row::default()
+        parts: LatencyBreakdown::from_sums(&measured.total_breakdown(&is_selected)),
+        ..StatsRow::default()
     };
     for measure in latencies {
-        *row.measure_mut(*measure) = summarize_cut(
-            &measured.answers(*measure, &wanted),
-            &measured.censored(*measure, &wanted),
+        *row.latency_mut(*measure) = summarize_with_censored(
+            &measured.success_histogram(*measure, &is_selected),
+            &measured.censored_histogram(*measure, &is_selected),
         );
     }
     row
 }
 
 /// The row with the figures that its file has, where the file's distributions are less exact.
-fn as_reported(file: &RunFile, mut row: Row) -> Row {
+fn apply_reported_figures(file: &RunFile, mut row: StatsRow) -> StatsRow {
     let (op, node) = (row.op.clone(), row.node.clone());
     let (op, node) = (op.as_deref(), node.as_deref());
-    let wanted =
+    let is_selected =
         |o: &str, n: &str| op.is_none_or(|op| op == o) && node.is_none_or(|node| node == n);
     if !file.left_out.is_empty() {
         // A link keeps exact percentiles, but not the other values.
         for measure in Measure::ALL {
-            row.measure_mut(measure).mean_us = mean(file, &wanted, measure).unwrap_or_default();
+            row.latency_mut(measure).mean_us =
+                mean_from_file(file, &is_selected, measure).unwrap_or_default();
         }
     }
     if file.source.is_some() {
-        exact(file, &wanted, &mut row.cluster);
+        apply_exact_mean_and_max(file, &is_selected, &mut row.cluster);
     }
-    if let Some(given) = given(file, op, node).filter(|_| row.cluster.samples() == 0) {
-        row.cluster = fwit_run::source::summary(given);
+    if let Some(reported) =
+        find_reported_summary(file, op, node).filter(|_| row.cluster.sample_count() == 0)
+    {
+        row.cluster = fwit_run::source::to_latency_summary(reported);
     }
     row
 }
 
 /// Sets mean and maximum to those of another tool, because its histogram may be less exact.
-fn exact(file: &RunFile, wanted: &dyn Fn(&str, &str) -> bool, summary: &mut Summary) {
-    if let Some(mean) = mean(file, wanted, Measure::Cluster) {
+fn apply_exact_mean_and_max(
+    file: &RunFile,
+    is_selected: &dyn Fn(&str, &str) -> bool,
+    summary: &mut LatencySummary,
+) {
+    if let Some(mean) = mean_from_file(file, is_selected, Measure::Cluster) {
         summary.mean_us = mean;
         let entries = file.latency.iter().filter(|e| e.measure == Measure::Cluster);
-        let matching = entries.filter(|e| wanted(&e.op, &e.node));
+        let matching = entries.filter(|e| is_selected(&e.op, &e.node));
         summary.max_us = matching.map(|e| e.max_us).max().unwrap_or_default();
         // The tool or the histogram may have rounded them up.
         if summary.max_us > 0 {
@@ -162,57 +174,74 @@ fn exact(file: &RunFile, wanted: &dyn Fn(&str, &str) -> bool, summary: &mut Summ
 }
 
 /// The mean of these latencies, from the means in the file; `None` without latencies.
-fn mean(file: &RunFile, wanted: &dyn Fn(&str, &str) -> bool, measure: Measure) -> Option<f64> {
+fn mean_from_file(
+    file: &RunFile,
+    is_selected: &dyn Fn(&str, &str) -> bool,
+    measure: Measure,
+) -> Option<f64> {
     let entries = || {
         let all = file.latency.iter().filter(|e| e.measure == measure);
-        all.filter(|e| wanted(&e.op, &e.node))
+        all.filter(|e| is_selected(&e.op, &e.node))
     };
     let count: f64 = entries().map(|e| e.count as f64).sum();
     let sum: f64 = entries().map(|e| e.mean_us * e.count as f64).sum();
-    (count > 0.0).then(|| short(sum / count))
+    (count > 0.0).then(|| round_to_three_decimals(sum / count))
 }
 
 /// Another tool's figures for exactly this operation and node.
-fn given<'f>(file: &'f RunFile, op: Option<&str>, node: Option<&str>) -> Option<&'f GivenFile> {
+fn find_reported_summary<'f>(
+    file: &'f RunFile,
+    op: Option<&str>,
+    node: Option<&str>,
+) -> Option<&'f ReportedSummary> {
     file.given.iter().find(|g| g.op.as_deref() == op && g.node.as_deref() == node)
 }
 
 /// Answers per second.
-pub(super) fn rate(answers: u64, seconds: f64) -> f64 {
-    if seconds > 0.0 { answers as f64 / seconds } else { 0.0 }
+pub(super) fn rate_per_second(count: u64, seconds: f64) -> f64 {
+    if seconds > 0.0 { count as f64 / seconds } else { 0.0 }
 }
 
 /// Latencies at the cluster for all reads, or for all writes.
-fn of_kind(measured: &Measurements, ops: &[(String, Kind)], kind: Kind) -> Summary {
-    let wanted = |op: &str, _: &str| ops.contains(&(op.to_string(), kind));
-    summarize_cut(
-        &measured.answers(Measure::Cluster, &wanted),
-        &measured.censored(Measure::Cluster, &wanted),
+fn summarize_operation_kind(
+    measured: &Measurements,
+    ops: &[(String, OperationKind)],
+    kind: OperationKind,
+) -> LatencySummary {
+    let is_selected = |op: &str, _: &str| ops.contains(&(op.to_string(), kind));
+    summarize_with_censored(
+        &measured.success_histogram(Measure::Cluster, &is_selected),
+        &measured.censored_histogram(Measure::Cluster, &is_selected),
     )
 }
 
 /// Count, mean and percentiles.
-pub fn summarize(histogram: &Histogram<u64>) -> Summary {
-    summarize_cut(histogram, &new_histogram())
+pub fn summarize_histogram(histogram: &Histogram<u64>) -> LatencySummary {
+    summarize_with_censored(histogram, &new_histogram())
 }
 
 /// The same, with additional requests that have only lower bounds. Count and mean include only
 /// answers.
-pub fn summarize_cut(histogram: &Histogram<u64>, censored: &Histogram<u64>) -> Summary {
-    let Some(found) = survival::quantiles(histogram, censored, &PERCENTILES) else {
-        return Summary::default();
+pub fn summarize_with_censored(
+    histogram: &Histogram<u64>,
+    censored: &Histogram<u64>,
+) -> LatencySummary {
+    let Some(found) = survival::kaplan_meier_quantiles(histogram, censored, &PERCENTILES) else {
+        return LatencySummary::default();
     };
-    let longest = survival::maximum(histogram, censored);
+    let longest = survival::censored_maximum(histogram, censored);
     let estimate_at = |i: usize| found.get(i).copied();
-    Summary {
+    LatencySummary {
         count: histogram.len(),
-        mean_us: if histogram.is_empty() { 0.0 } else { short(histogram.mean()) },
-        max_us: longest.map_or(0, Estimate::value),
-        at_us: std::array::from_fn(|i| estimate_at(i).map_or(0, Estimate::value)),
-        censored: (!censored.is_empty()).then(|| Censored {
+        mean_us: if histogram.is_empty() { 0.0 } else { round_to_three_decimals(histogram.mean()) },
+        max_us: longest.map_or(0, CensoredEstimate::value),
+        at_us: std::array::from_fn(|i| estimate_at(i).map_or(0, CensoredEstimate::value)),
+        censored: (!censored.is_empty()).then(|| CensoredLatencies {
             count: censored.len(),
-            beyond: std::array::from_fn(|i| estimate_at(i).is_some_and(Estimate::is_beyond)),
-            max_beyond: longest.is_some_and(Estimate::is_beyond),
+            beyond: std::array::from_fn(|i| {
+                estimate_at(i).is_some_and(CensoredEstimate::is_lower_bound)
+            }),
+            max_beyond: longest.is_some_and(CensoredEstimate::is_lower_bound),
             answers_at_us: PERCENTILES.map(|p| histogram.value_at_quantile(p)),
         }),
         given: None,
@@ -220,14 +249,14 @@ pub fn summarize_cut(histogram: &Histogram<u64>, censored: &Histogram<u64>) -> S
 }
 
 /// The index of each name.
-fn places<'a>(names: impl Iterator<Item = &'a str>) -> BTreeMap<&'a str, usize> {
-    BTreeMap::from_iter(names.enumerate().map(|(place, name)| (name, place)))
+fn index_by_name<'a>(names: impl Iterator<Item = &'a str>) -> BTreeMap<&'a str, usize> {
+    BTreeMap::from_iter(names.enumerate().map(|(index, name)| (name, index)))
 }
 
 /// A second of a run, with the sum of its operations.
-pub fn second(cell: &SecondFile, sum: &SecondOp) -> Second {
-    let second = op_second(cell.t_s, sum);
-    Second {
+pub fn build_second_view(cell: &PerSecondRecord, sum: &OperationSecondStats) -> SecondView {
+    let second = build_op_second_view(cell.t_s, sum);
+    SecondView {
         in_flight: cell.in_flight,
         waiting: cell.waiting,
         cluster_us: second.cluster_us.or(cell.given_us),
@@ -238,26 +267,26 @@ pub fn second(cell: &SecondFile, sum: &SecondOp) -> Second {
     }
 }
 
-fn op_second(t_s: u32, op: &SecondOp) -> Second {
-    Second {
+fn build_op_second_view(t_s: u32, op: &OperationSecondStats) -> SecondView {
+    SecondView {
         t_s,
         answers: op.answers,
         errors: op.errors,
         kinds: op.kinds.iter().map(|(kind, n)| (*kind, *n)).collect(),
-        cluster_us: hist::two_percentiles(&op.cluster),
-        response_us: hist::two_percentiles(&op.response),
-        ..Second::default()
+        cluster_us: hist::p50_and_p99(&op.cluster),
+        response_us: hist::p50_and_p99(&op.response),
+        ..SecondView::default()
     }
 }
 
 /// The seconds of each operation. Another tool may have them only for all operations together.
-fn op_seconds(file: &RunFile, ops: &[(String, Kind)]) -> Vec<OpSeries> {
+fn series_by_operation(file: &RunFile, ops: &[(String, OperationKind)]) -> Vec<OpSeries> {
     let cells = &file.series.seconds;
     let known = ops.iter().filter(|(op, _)| cells.iter().any(|cell| cell.ops.contains_key(op)));
-    let series = |(op, _): &(String, Kind)| {
-        let second = |cell: &SecondFile| match cell.ops.get(op) {
-            Some(op_cell) => op_second(cell.t_s, op_cell),
-            None => Second { t_s: cell.t_s, ..Second::default() },
+    let series = |(op, _): &(String, OperationKind)| {
+        let second = |cell: &PerSecondRecord| match cell.ops.get(op) {
+            Some(op_cell) => build_op_second_view(cell.t_s, op_cell),
+            None => SecondView { t_s: cell.t_s, ..SecondView::default() },
         };
         OpSeries { op: op.clone(), seconds: cells.iter().map(second).collect() }
     };
@@ -266,34 +295,39 @@ fn op_seconds(file: &RunFile, ops: &[(String, Kind)]) -> Vec<OpSeries> {
 
 /// The percentiles as a curve. It ends at the last known percentile, because a line from there to
 /// the maximum would be invented.
-fn given_curve(given: &GivenFile) -> Curve {
-    let inner = given.percentiles.iter().filter(|(p, _)| *p < 1.0);
+fn curve_from_reported_summary(reported: &ReportedSummary) -> PercentileCurve {
+    let inner = reported.percentiles.iter().filter(|(p, _)| *p < 1.0);
     let points: Vec<(f64, u64)> = inner.copied().collect();
     // A curve needs at least three points.
-    let count = if points.len() < 3 { 0 } else { given.count };
-    Curve { op: given.op.clone(), node: given.node.clone(), count, points }
+    let count = if points.len() < 3 { 0 } else { reported.count };
+    PercentileCurve { op: reported.op.clone(), node: reported.node.clone(), count, points }
 }
 
-fn curves(
+fn percentile_curves(
     file: &RunFile,
     measured: &Measurements,
     measure: Measure,
-    ops: &[(String, Kind)],
+    ops: &[(String, OperationKind)],
     nodes: &[&str],
-) -> Vec<Curve> {
+) -> Vec<PercentileCurve> {
     let curve = |op: Option<&str>, node: Option<&str>| {
-        let h = measured.answers(measure, &|o, n| {
+        let h = measured.success_histogram(measure, &|o, n| {
             op.is_none_or(|op| op == o) && node.is_none_or(|node| node == n)
         });
         let points =
             h.iter_quantiles(5).map(|v| (v.quantile_iterated_to().min(1.0), v.value_iterated_to()));
-        if let Some(given) =
-            given(file, op, node).filter(|_| h.is_empty() && measure == Measure::Cluster)
+        if let Some(reported) = find_reported_summary(file, op, node)
+            .filter(|_| h.is_empty() && measure == Measure::Cluster)
         {
-            return given_curve(given);
+            return curve_from_reported_summary(reported);
         }
         let points = if h.is_empty() { Vec::new() } else { points.collect() };
-        Curve { op: op.map(Into::into), node: node.map(Into::into), count: h.len(), points }
+        PercentileCurve {
+            op: op.map(Into::into),
+            node: node.map(Into::into),
+            count: h.len(),
+            points,
+        }
     };
     std::iter::once(curve(None, None))
         .chain(ops.iter().map(|(op, _)| curve(Some(op), None)))
@@ -302,10 +336,10 @@ fn curves(
         .collect()
 }
 
-fn log_histograms(measured: &Measurements, ops: &[(String, Kind)]) -> Vec<LogHistogram> {
+fn log_histograms(measured: &Measurements, ops: &[(String, OperationKind)]) -> Vec<LogHistogram> {
     let histogram = |op: Option<&str>| {
-        let h = measured.answers(Measure::Cluster, &|o, _| op.is_none_or(|op| op == o));
-        log_histogram(op, &h)
+        let h = measured.success_histogram(Measure::Cluster, &|o, _| op.is_none_or(|op| op == o));
+        build_log_histogram(op, &h)
     };
     std::iter::once(histogram(None))
         .chain(ops.iter().map(|(op, _)| histogram(Some(op))))
@@ -313,15 +347,15 @@ fn log_histograms(measured: &Measurements, ops: &[(String, Kind)]) -> Vec<LogHis
         .collect()
 }
 
-fn clients(file: &RunFile, ops: &[(String, Kind)]) -> Vec<ClientView> {
-    let client = |e: &fwit_run::wire::ClientFile| ClientView {
+fn build_client_views(file: &RunFile, ops: &[(String, OperationKind)]) -> Vec<ClientView> {
+    let client = |e: &fwit_run::wire::ClientRecord| ClientView {
         name: e.name.clone(),
         home: e.home.clone(),
-        latched: e.latched.clone(),
+        latched: e.sticky_node.clone(),
         ops: ops
             .iter()
             .map(|(op, _)| {
-                e.ops.get(op).map_or_else(ClientOp::default, |o| ClientOp {
+                e.ops.get(op).map_or_else(ClientOpStats::default, |o| ClientOpStats {
                     count: o.count,
                     mean_us: o.mean_us,
                     sd_us: o.sd_us,

@@ -1,23 +1,26 @@
 //! Checks thresholds against the numbers so far.
 
-use super::view::{Measure, PERCENTILES, Row, RunView, Shown, SubscribersFile, Summary, shown};
+use super::view::{
+    LatencySummary, Measure, PERCENTILES, PercentileVisibility, RunView, StatsRow,
+    SubscriberResults, shown,
+};
 use fwit_model::plan::Threshold;
-use fwit_model::plan::threshold::{Metric, Stat};
-use fwit_quantities::units::{Micros, three_digits};
-use fwit_run::counted::thousands;
+use fwit_model::plan::threshold::{LatencyStatistic, ThresholdMetric};
+use fwit_quantities::units::{Micros, format_three_digits};
+use fwit_run::counted::format_with_commas;
 use fwit_run::verdict::{HealthVerdict, ThresholdResult};
 
 /// Shortest measured time for a rate, s.
-const RATE_FROM_S: f64 = 2.0;
+const MIN_S_FOR_RATE: f64 = 2.0;
 /// Fewest requests for a share of errors.
-const ERRORS_FROM: u64 = 20;
+const MIN_REQUESTS_FOR_ERROR_SHARE: u64 = 20;
 
 /// The numbers that thresholds are evaluated on.
 #[derive(Clone, Copy, Debug)]
 pub struct ThresholdInput<'a> {
-    pub total: &'a Row,
-    pub by_op: &'a [Row],
-    pub events: &'a SubscribersFile,
+    pub total: &'a StatsRow,
+    pub by_op: &'a [StatsRow],
+    pub events: &'a SubscriberResults,
     pub health: HealthVerdict,
     /// The time that was measured so far, s.
     pub measured_s: f64,
@@ -36,66 +39,77 @@ impl<'a> From<&'a RunView> for ThresholdInput<'a> {
 }
 
 /// Evaluates a threshold.
-pub fn check(threshold: &Threshold, input: ThresholdInput<'_>) -> ThresholdResult {
+pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> ThresholdResult {
     let ThresholdInput { total, by_op, events, health: verdict, measured_s } = input;
-    let lost = events.lost() as f64;
-    let expected_events = Some(events.delivered() as f64 + lost).filter(|count| *count > 0.0);
+    let lost = events.total_lost() as f64;
+    let expected_events = Some(events.total_delivered() as f64 + lost).filter(|count| *count > 0.0);
     let row = match &threshold.op {
         None => Some(total),
         Some(op) => by_op.iter().find(|row| row.op.as_ref() == Some(op)),
     };
     let value = row.and_then(|row| match threshold.metric {
-        Metric::Latency(measure, stat) => latency(row.measure(measure), stat),
-        Metric::Errors => (row.answers() + row.errors() >= ERRORS_FROM).then(|| row.error_share()),
-        Metric::Rate => (measured_s >= RATE_FROM_S).then_some(row.rate_per_s),
-        Metric::Health => (verdict != HealthVerdict::NotJudged).then(|| f64::from(verdict as u8)),
-        Metric::LostEvents => expected_events.map(|_| lost),
-        Metric::LostEventShare => expected_events.map(|expected| lost / expected),
+        ThresholdMetric::Latency(measure, stat) => latency_stat_us(row.latency(measure), stat),
+        ThresholdMetric::Errors => (row.successes() + row.errors() >= MIN_REQUESTS_FOR_ERROR_SHARE)
+            .then(|| row.error_share()),
+        ThresholdMetric::Rate => (measured_s >= MIN_S_FOR_RATE).then_some(row.rate_per_s),
+        ThresholdMetric::Health => {
+            (verdict != HealthVerdict::NotJudged).then(|| f64::from(verdict as u8))
+        }
+        ThresholdMetric::LostEvents => expected_events.map(|_| lost),
+        ThresholdMetric::LostEventShare => expected_events.map(|expected| lost / expected),
     });
-    let passes = |value: f64| threshold.sign.holds(value, threshold.limit);
-    let shown_value = |value: f64| match threshold.metric {
-        Metric::Latency(..) => Micros(value.round() as u64).to_string(),
-        Metric::LostEvents => thousands(value as u64),
-        Metric::Errors | Metric::LostEventShare => format!("{}%", three_digits(100.0 * value)),
-        Metric::Rate => format!("{}/s", three_digits(value)),
-        Metric::Health => verdict.name().to_string(),
+    let passes = |value: f64| threshold.operator.is_satisfied(value, threshold.limit);
+    let format_value = |value: f64| match threshold.metric {
+        ThresholdMetric::Latency(..) => Micros(value.round() as u64).to_string(),
+        ThresholdMetric::LostEvents => format_with_commas(value as u64),
+        ThresholdMetric::Errors | ThresholdMetric::LostEventShare => {
+            format!("{}%", format_three_digits(100.0 * value))
+        }
+        ThresholdMetric::Rate => format!("{}/s", format_three_digits(value)),
+        ThresholdMetric::Health => verdict.name().to_string(),
     };
     // Earlier versions called the latency at the cluster, with redirects, “service”.
     let with_redirects = match threshold.metric {
-        Metric::Latency(Measure::Service, stat) if value.is_some_and(passes) => {
-            row.and_then(|row| latency(row.measure(Measure::Cluster), stat))
+        ThresholdMetric::Latency(Measure::Service, stat) if value.is_some_and(passes) => {
+            row.and_then(|row| latency_stat_us(row.latency(Measure::Cluster), stat))
         }
         _ => None,
     };
-    let but = with_redirects.filter(|with| !passes(*with)).map_or_else(String::new, |with| {
-        format!(" without redirects; “cluster” includes them: {}, which fails", shown_value(with))
-    });
-    let without_value = match threshold.metric.is_about_events() {
+    let redirect_caveat = with_redirects
+        .filter(|value_with_redirects| !passes(*value_with_redirects))
+        .map_or_else(String::new, |value_with_redirects| {
+            format!(
+                " without redirects; “cluster” includes them: {}, which fails",
+                format_value(value_with_redirects)
+            )
+        });
+    let without_value = match threshold.metric.is_event_metric() {
         true => "no result yet, or no event was published while a subscriber listened",
         false => "too few requests to say",
     };
     ThresholdResult {
         text: threshold.text.clone(),
         value: value.map(|v| match threshold.metric {
-            Metric::Latency(..) => v / 1e3,
+            ThresholdMetric::Latency(..) => v / 1e3,
             _ => v,
         }),
-        words: value.map_or_else(|| without_value.into(), shown_value) + &but,
+        value_text: value.map_or_else(|| without_value.into(), format_value) + &redirect_caveat,
         pass: value.map(passes),
         stopped: false,
     }
 }
 
 /// The value in µs; `None` if tables would not show it either.
-fn latency(summary: &Summary, stat: Stat) -> Option<f64> {
+fn latency_stat_us(summary: &LatencySummary, stat: LatencyStatistic) -> Option<f64> {
     match stat {
-        _ if summary.samples() == 0 => None,
-        Stat::Mean if summary.count == 0 => None,
-        Stat::Mean => Some(summary.mean_us),
-        Stat::Max => Some(summary.max_us as f64),
-        Stat::Percentile(p) => {
+        _ if summary.sample_count() == 0 => None,
+        LatencyStatistic::Mean if summary.count == 0 => None,
+        LatencyStatistic::Mean => Some(summary.mean_us),
+        LatencyStatistic::Max => Some(summary.max_us as f64),
+        LatencyStatistic::Percentile(p) => {
             let i = PERCENTILES.iter().position(|q| *q == p)?;
-            (shown(p, summary.samples()) != Shown::Hidden).then(|| summary.at_us[i] as f64)
+            (shown(p, summary.sample_count()) != PercentileVisibility::Hidden)
+                .then(|| summary.at_us[i] as f64)
         }
     }
 }
@@ -103,26 +117,26 @@ fn latency(summary: &Summary, stat: Stat) -> Option<f64> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_model::plan::threshold::parse;
-    use fwit_run::subscribers::SubscriberFile;
+    use fwit_model::plan::threshold::parse_threshold;
+    use fwit_run::subscribers::SubscriberStats;
 
     #[test]
-    fn thresholds_are_held_against_the_rows() {
-        let service = Summary {
+    fn evaluates_thresholds_against_rows() {
+        let service = LatencySummary {
             count: 1_000,
             mean_us: 6e3,
             max_us: 90_000,
             at_us: [5_000, 6_000, 47_000, 60_000, 0],
-            ..Summary::default()
+            ..LatencySummary::default()
         };
-        let mut total = Row { rate_per_s: 210.0, service, ..Row::default() };
+        let mut total = StatsRow { rate_per_s: 210.0, service, ..StatsRow::default() };
         (total.outcomes[0], total.outcomes[7]) = (990, 10);
-        let get = Row { op: Some("get".into()), rate_per_s: 20.0, ..Row::default() };
-        let subscriber = SubscriberFile { received: 97, lost: 3, ..SubscriberFile::default() };
-        let events = SubscribersFile { list: vec![subscriber], ..SubscribersFile::default() };
+        let get = StatsRow { op: Some("get".into()), rate_per_s: 20.0, ..StatsRow::default() };
+        let subscriber = SubscriberStats { received: 97, lost: 3, ..SubscriberStats::default() };
+        let events = SubscriberResults { list: vec![subscriber], ..SubscriberResults::default() };
         let checked = |text: &str| {
-            let t = parse(text, &["get", "set"]).unwrap();
-            let r = check(
+            let t = parse_threshold(text, &["get", "set"]).unwrap();
+            let r = evaluate_threshold(
                 &t,
                 ThresholdInput {
                     total: &total,
@@ -132,7 +146,7 @@ mod tests {
                     measured_s: 5.0,
                 },
             );
-            (r.value, r.words, r.pass)
+            (r.value, r.value_text, r.pass)
         };
         assert_eq!(checked("service.p95 < 50ms"), (Some(47.0), "47.0 ms".into(), Some(true)));
         assert_eq!(checked("errors < 0.1%"), (Some(0.01), "1.00%".into(), Some(false)));
@@ -149,26 +163,28 @@ mod tests {
     }
 
     #[test]
-    fn a_service_time_that_hides_redirects_says_so() {
-        let summary = |us| Summary { count: 1_000, at_us: [us; 5], ..Summary::default() };
-        let row = Row { service: summary(47_000), cluster: summary(90_000), ..Row::default() };
-        let words = |text: &str| {
-            let t = parse(text, &[]).unwrap();
-            let found = check(
+    fn warns_if_service_threshold_passes_only_without_redirects() {
+        let summary =
+            |us| LatencySummary { count: 1_000, at_us: [us; 5], ..LatencySummary::default() };
+        let row =
+            StatsRow { service: summary(47_000), cluster: summary(90_000), ..StatsRow::default() };
+        let description = |text: &str| {
+            let t = parse_threshold(text, &[]).unwrap();
+            let found = evaluate_threshold(
                 &t,
                 ThresholdInput {
                     total: &row,
                     by_op: &[],
-                    events: &SubscribersFile::default(),
+                    events: &SubscriberResults::default(),
                     health: HealthVerdict::Healthy,
                     measured_s: 20.0,
                 },
             );
             assert_eq!(found.pass, Some(true));
-            found.words
+            found.value_text
         };
         let expected = "47.0 ms without redirects; “cluster” includes them: 90.0 ms, which fails";
-        assert_eq!(words("service.p95 < 50ms"), expected);
-        assert_eq!(words("service.p95 < 100ms"), "47.0 ms");
+        assert_eq!(description("service.p95 < 50ms"), expected);
+        assert_eq!(description("service.p95 < 100ms"), "47.0 ms");
     }
 }

@@ -10,38 +10,42 @@ use std::ops::{Deref, DerefMut};
 use serde::de::{SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 
-pub use super::episodes::{Episode, Recovery, Stretch};
-use super::intervals::view::RunSpread;
+pub use super::episodes::{EventImpact, ThroughputRecovery, TimeRangeStats};
+use super::intervals::view::RunIntervalEstimates;
 pub use super::latency_groups::view::LatencyGroupsView;
 use fwit_model::plan::wire::PlanFile;
-pub use fwit_model::protocol::Kind;
-use fwit_model::protocol::SIMULATED;
-use fwit_quantities::sample::Outcome;
-pub use fwit_quantities::sample::{Bytes, Measure, TimeSources};
-pub use fwit_run::browsers::BrowserFile;
-pub use fwit_run::capacity::{Capacity, CapacityStep, Found, GaveWay};
-pub use fwit_run::labels::Labels;
-pub use fwit_run::leadership::{Election, Gap, LeaderSpan, Leadership};
-use fwit_run::parts::PartSums;
-pub use fwit_run::percentiles::{Censored, Given, PERCENTILES, Shown, Summary, shown};
+pub use fwit_model::protocol::OperationKind;
+use fwit_model::protocol::SIMULATED_PROTOCOL;
+use fwit_quantities::sample::RequestOutcome;
+pub use fwit_quantities::sample::{BodyBytes, Measure, TimeSourceCounts};
+pub use fwit_run::browsers::BrowserResult;
+pub use fwit_run::capacity::{Bottleneck, CapacityFinding, CapacityResult, CapacityStep};
+pub use fwit_run::labels::UserLabels;
+pub use fwit_run::leadership::{LeaderElection, LeaderSpan, LeadershipHistory, WriteGap};
+use fwit_run::parts::LatencyBreakdownSums;
+pub use fwit_run::percentiles::{
+    CensoredLatencies, LatencySummary, PERCENTILES, PercentileVisibility, ReportedStatistics, shown,
+};
 pub use fwit_run::slowest::{SlowRequest, SlowestOfSecond};
-pub use fwit_run::source::{Carries, Correction, Source};
-pub use fwit_run::subscribers::{SubscriberFile, SubscribersFile};
-pub use fwit_run::timeline::Phase;
-pub use fwit_run::timeline::{EventKind, TimelineEvent};
+pub use fwit_run::source::{ImportSource, LatencyDetail, OmissionCorrection};
+pub use fwit_run::subscribers::{SubscriberResults, SubscriberStats};
+pub use fwit_run::timeline::LiveRunPhase;
+pub use fwit_run::timeline::{TimelineEvent, TimelineEventKind};
 pub use fwit_run::verdict::{
-    Annotation, Calibration, Disturbance, HealthFile, HealthVerdict, ThresholdResult,
+    BrowserCalibration, DisturbanceKind, DisturbanceSpan, GeneratorHealth, HealthVerdict,
+    ThresholdResult,
 };
 pub use fwit_run::verification::{
-    Counters, FindingFile, ReadsFile, Unchecked, Verification, Violation,
+    CounterVerification, ReadVerification, UncheckedCount, VerificationFinding, VerificationResult,
+    ViolationKind,
 };
-pub use fwit_run::vitals::{NodeVitals, Vitals};
-pub use fwit_run::wire::{Ended, ErrorGroup, NodeFile, RunFile};
+pub use fwit_run::vitals::{NodeMetricSeries, ServerMetrics};
+pub use fwit_run::wire::{ErrorGroup, NodeRecord, RunEndReason, RunFile};
 pub use fwit_stats::errors::ErrorSample;
 
 /// One row of a table: an operation, a node, both, or all.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Row {
+pub struct StatsRow {
     /// The operation, if the row is for one.
     pub op: Option<String>,
     /// The node asked, if the row is for one.
@@ -49,8 +53,8 @@ pub struct Row {
     /// Requests issued in the measured window.
     pub issued: u64,
     /// How they ended, in the order of [`Outcome::ALL`].
-    #[serde(deserialize_with = "outcome_counts")]
-    pub outcomes: [u64; Outcome::COUNT],
+    #[serde(deserialize_with = "deserialize_outcome_counts")]
+    pub outcomes: [u64; RequestOutcome::COUNT],
     /// How many of them were redirected.
     pub redirected: u64,
     /// CORS preflights that the browser sent for them. The nodes had to answer these too.
@@ -61,33 +65,35 @@ pub struct Row {
     pub rate_per_s: f64,
     /// Size of their bodies and of those of their requests; `None` if the file does not have it.
     #[serde(default)]
-    pub bytes: Option<Bytes>,
+    pub bytes: Option<BodyBytes>,
     /// Latency of answers at the cluster: redirects and service.
-    pub cluster: Summary,
+    pub cluster: LatencySummary,
     /// Service time of answers: their last hop.
-    pub service: Summary,
+    pub service: LatencySummary,
     /// Wait for a connection, of answers.
-    pub wait: Summary,
+    pub wait: LatencySummary,
     /// Response time of answers.
-    pub response: Summary,
+    pub response: LatencySummary,
     /// Time to first byte of answers.
-    pub first_byte: Summary,
+    pub first_byte: LatencySummary,
     /// The parts of the response times. `None` if the file does not have them.
-    pub parts: Option<PartsView>,
+    pub parts: Option<LatencyBreakdown>,
 }
 
 /// Reads counts in the order of [`Outcome::ALL`]. Lists from an older fwit are shorter.
-fn outcome_counts<'de, D: Deserializer<'de>>(from: D) -> Result<[u64; Outcome::COUNT], D::Error> {
-    struct Counts;
-    impl<'de> Visitor<'de> for Counts {
-        type Value = [u64; Outcome::COUNT];
+fn deserialize_outcome_counts<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<[u64; RequestOutcome::COUNT], D::Error> {
+    struct OutcomeCountsVisitor;
+    impl<'de> Visitor<'de> for OutcomeCountsVisitor {
+        type Value = [u64; RequestOutcome::COUNT];
 
         fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-            write!(f, "up to {} counts", Outcome::COUNT)
+            write!(f, "up to {} counts", RequestOutcome::COUNT)
         }
 
         fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<Self::Value, A::Error> {
-            let mut counts = [0; Outcome::COUNT];
+            let mut counts = [0; RequestOutcome::COUNT];
             for count in &mut counts {
                 let Some(next) = list.next_element()? else { break };
                 *count = next;
@@ -95,33 +101,33 @@ fn outcome_counts<'de, D: Deserializer<'de>>(from: D) -> Result<[u64; Outcome::C
             Ok(counts)
         }
     }
-    from.deserialize_tuple(Outcome::COUNT, Counts)
+    deserializer.deserialize_tuple(RequestOutcome::COUNT, OutcomeCountsVisitor)
 }
 
-impl Row {
+impl StatsRow {
     /// Requests that ended in this way.
-    pub fn count(&self, outcome: Outcome) -> u64 {
+    pub fn outcome_count(&self, outcome: RequestOutcome) -> u64 {
         self.outcomes[outcome.index()]
     }
 
     /// Requests that were answered (ok, not found, conflict).
-    pub fn answers(&self) -> u64 {
-        self.sum(Outcome::is_answer)
+    pub fn successes(&self) -> u64 {
+        self.count_outcomes_where(RequestOutcome::is_success)
     }
 
     /// Requests that failed.
     pub fn errors(&self) -> u64 {
-        self.sum(Outcome::is_error)
+        self.count_outcomes_where(RequestOutcome::is_error)
     }
 
     /// The share of failed requests among those that ended by themselves.
     pub fn error_share(&self) -> f64 {
-        let ended = self.answers() + self.errors();
+        let ended = self.successes() + self.errors();
         if ended == 0 { 0.0 } else { self.errors() as f64 / ended as f64 }
     }
 
     /// The latency of that kind.
-    pub fn measure(&self, measure: Measure) -> &Summary {
+    pub fn latency(&self, measure: Measure) -> &LatencySummary {
         match measure {
             Measure::Cluster => &self.cluster,
             Measure::Service => &self.service,
@@ -132,7 +138,7 @@ impl Row {
     }
 
     /// The latency of that kind, to be filled.
-    pub fn measure_mut(&mut self, measure: Measure) -> &mut Summary {
+    pub fn latency_mut(&mut self, measure: Measure) -> &mut LatencySummary {
         match measure {
             Measure::Cluster => &mut self.cluster,
             Measure::Service => &mut self.service,
@@ -142,21 +148,25 @@ impl Row {
         }
     }
 
-    fn sum(&self, wanted: fn(Outcome) -> bool) -> u64 {
-        Outcome::ALL.into_iter().filter(|o| wanted(*o)).map(|o| self.count(o)).sum()
+    fn count_outcomes_where(&self, is_selected: fn(RequestOutcome) -> bool) -> u64 {
+        RequestOutcome::ALL
+            .into_iter()
+            .filter(|o| is_selected(*o))
+            .map(|o| self.outcome_count(o))
+            .sum()
     }
 }
 
 /// The latencies that at least one of these rows has.
-pub fn measures(rows: &[&Row]) -> Vec<Measure> {
-    let has = |measure: &Measure| rows.iter().any(|row| row.measure(*measure).samples() > 0);
+pub fn available_measures(rows: &[&StatsRow]) -> Vec<Measure> {
+    let has = |measure: &Measure| rows.iter().any(|row| row.latency(*measure).sample_count() > 0);
     Measure::ALL.into_iter().filter(has).collect()
 }
 
 /// The mean parts of some answers' response times, µs, in order. Their sum is the mean response
 /// time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct PartsView {
+pub struct LatencyBreakdown {
     pub answers: u64,
     /// Answers timed by the page's clock. Their service time includes the browser's and the page's
     /// part.
@@ -177,11 +187,12 @@ pub struct PartsView {
     pub server_us: Option<f64>,
 }
 
-impl PartsView {
+impl LatencyBreakdown {
     /// From sums over answers; `None` without answers.
-    pub fn of(sums: &PartSums) -> Option<PartsView> {
-        let mean = |sum: u64| fwit_run::hist::short(sum as f64 / sums.answers as f64);
-        (sums.answers > 0).then(|| PartsView {
+    pub fn from_sums(sums: &LatencyBreakdownSums) -> Option<LatencyBreakdown> {
+        let mean =
+            |sum: u64| fwit_run::hist::round_to_three_decimals(sum as f64 / sums.answers as f64);
+        (sums.answers > 0).then(|| LatencyBreakdown {
             answers: sums.answers,
             not_split: sums.not_split,
             wait_us: mean(sums.wait_us),
@@ -201,7 +212,7 @@ impl PartsView {
 
 /// One second of the run.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Second {
+pub struct SecondView {
     /// Whole seconds since the start of the run, warm-up included.
     pub t_s: u32,
     /// Answers that arrived in it.
@@ -210,7 +221,7 @@ pub struct Second {
     pub errors: u32,
     /// These failures by kind; empty if the file does not have them.
     #[serde(default)]
-    pub kinds: Vec<(Outcome, u32)>,
+    pub kinds: Vec<(RequestOutcome, u32)>,
     /// Requests in flight, averaged over the second.
     pub in_flight: f32,
     /// Clients (or arrivals) waiting for a connection, averaged over the second.
@@ -233,7 +244,7 @@ pub struct Second {
 pub struct OpSeries {
     pub op: String,
     /// Its seconds, as many as the run has.
-    pub seconds: Vec<Second>,
+    pub seconds: Vec<SecondView>,
 }
 
 /// The seconds of the requests to one node, one entry for each of the run's seconds.
@@ -246,7 +257,7 @@ pub struct NodeSeries {
 
 /// A latency curve over percentiles.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Curve {
+pub struct PercentileCurve {
     /// The operation, `None` for all.
     pub op: Option<String>,
     /// The node asked, `None` for all.
@@ -291,14 +302,14 @@ pub struct ClientView {
     /// The node that it sticks to at the end, if any.
     pub latched: Option<String>,
     /// One entry per operation, in the order of [`RunView::ops`].
-    pub ops: Vec<ClientOp>,
+    pub ops: Vec<ClientOpStats>,
     /// Its failed requests.
     pub errors: u64,
 }
 
 /// One client's numbers for one operation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct ClientOp {
+pub struct ClientOpStats {
     /// Answers.
     pub count: u64,
     /// Mean latency at the cluster, µs; 0 without answers.
@@ -311,31 +322,32 @@ pub struct ClientOp {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RunView {
     /// The run without its counts, latencies, seconds and clients, which are summed up below.
-    #[serde(with = "fwit_model::json::as_text")]
+    #[serde(with = "fwit_model::json::as_json_string")]
     pub run: RunFile,
     /// Operations of the protocol with a weight, and their kind.
-    pub ops: Vec<(String, Kind)>,
+    pub ops: Vec<(String, OperationKind)>,
     /// Latencies at the cluster for reads and for writes; kinds without answers are omitted.
-    pub by_kind: Vec<(Kind, Summary)>,
+    pub by_kind: Vec<(OperationKind, LatencySummary)>,
     /// All operations and nodes.
-    pub total: Row,
+    pub total: StatsRow,
     /// Confidence intervals for the whole run's rate, p50, p95 and p99 (`run::intervals::of_run`).
-    pub spread: Option<RunSpread>,
+    #[serde(rename = "spread")]
+    pub intervals: Option<RunIntervalEstimates>,
     /// One row per operation.
-    pub by_op: Vec<Row>,
+    pub by_op: Vec<StatsRow>,
     /// One row per node asked.
-    pub by_node: Vec<Row>,
+    pub by_node: Vec<StatsRow>,
     /// One row per operation and node.
-    pub by_op_node: Vec<Row>,
+    pub by_op_node: Vec<StatsRow>,
     /// The seconds, warm-up included.
-    pub seconds: Vec<Second>,
+    pub seconds: Vec<SecondView>,
     pub op_seconds: Vec<OpSeries>,
     /// The seconds of each node asked; empty if the file does not have them.
     pub node_seconds: Vec<NodeSeries>,
     /// Percentile curves of latencies at the cluster: all, each operation, each node.
-    pub cluster_curves: Vec<Curve>,
+    pub cluster_curves: Vec<PercentileCurve>,
     /// Response time curves: all, each operation, each node.
-    pub response_curves: Vec<Curve>,
+    pub response_curves: Vec<PercentileCurve>,
     /// Histograms of latencies at the cluster: all, each operation.
     pub histograms: Vec<LogHistogram>,
     /// Latencies at the cluster over time.
@@ -346,9 +358,11 @@ pub struct RunView {
     /// Latency groups of clients and of requests.
     pub latency_groups: LatencyGroupsView,
     /// What the slowest requests have in common, if it is unlikely to be chance, one sentence each.
-    pub slow_because: Vec<String>,
+    #[serde(rename = "slow_because")]
+    pub slow_request_patterns: Vec<String>,
     /// The events, elections included, with the numbers before, during and after.
-    pub episodes: Vec<Episode>,
+    #[serde(rename = "episodes")]
+    pub event_impacts: Vec<EventImpact>,
     /// What could not be read or shown, as text.
     pub warnings: Vec<String>,
 }
@@ -374,8 +388,8 @@ impl RunView {
             run,
             ops: Vec::new(),
             by_kind: Vec::new(),
-            total: Row::default(),
-            spread: None,
+            total: StatsRow::default(),
+            intervals: None,
             by_op: Vec::new(),
             by_node: Vec::new(),
             by_op_node: Vec::new(),
@@ -389,8 +403,8 @@ impl RunView {
             headlines: Vec::new(),
             clients: Vec::new(),
             latency_groups: LatencyGroupsView::default(),
-            slow_because: Vec::new(),
-            episodes: Vec::new(),
+            slow_request_patterns: Vec::new(),
+            event_impacts: Vec::new(),
             warnings: Vec::new(),
         }
     }
@@ -406,13 +420,13 @@ impl RunView {
 
     /// Whether it ran on a simulated cluster, without sending requests.
     pub fn is_simulated(&self) -> bool {
-        self.plan.cluster.protocol == SIMULATED
+        self.plan.cluster.protocol == SIMULATED_PROTOCOL
     }
 
     /// Whether its latencies include those of failed requests, as in files of most other tools.
-    pub fn has_failed_latencies(&self) -> bool {
-        let is_of_answers = self.total.cluster.count == self.total.answers();
-        self.source.is_some() && self.total.errors() > 0 && !is_of_answers
+    pub fn latencies_include_failures(&self) -> bool {
+        let has_only_successes = self.total.cluster.count == self.total.successes();
+        self.source.is_some() && self.total.errors() > 0 && !has_only_successes
     }
 
     /// Whether the load was sent without a browser.
@@ -429,11 +443,11 @@ impl RunView {
 /// A run in progress, sent about once a second: its view so far, with the seconds that were
 /// completed since the last snapshot.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Live {
+pub struct LiveSnapshot {
     /// During the warm-up, its tables are those of the warm-up.
     pub view: RunView,
     /// The run's current phase.
-    pub phase: Phase,
+    pub phase: LiveRunPhase,
     /// Since the start of the warm-up, µs.
     pub elapsed_us: u64,
     /// Warm-up and measured window, µs.
@@ -447,29 +461,31 @@ pub struct Live {
     /// Events received by all subscribers.
     pub events_received: u64,
     /// What the user is asked to do: its index and the text. Finished tasks are removed.
-    pub asked: Vec<(u32, String)>,
+    #[serde(rename = "asked")]
+    pub pending_user_actions: Vec<(u32, String)>,
     /// The number of clients, or requests per second, that the plan or the user wants now.
-    pub wanted: f64,
+    #[serde(rename = "wanted")]
+    pub target_load: f64,
 }
 
-impl Default for Live {
-    fn default() -> Live {
-        Live {
+impl Default for LiveSnapshot {
+    fn default() -> LiveSnapshot {
+        LiveSnapshot {
             view: RunView::new(RunFile::new(PlanFile::default())),
-            phase: Phase::default(),
+            phase: LiveRunPhase::default(),
             elapsed_us: 0,
             total_us: 0,
             in_flight: 0,
             waiting: 0,
             latched: Vec::new(),
             events_received: 0,
-            asked: Vec::new(),
-            wanted: 0.0,
+            pending_user_actions: Vec::new(),
+            target_load: 0.0,
         }
     }
 }
 
-impl Deref for Live {
+impl Deref for LiveSnapshot {
     type Target = RunView;
 
     fn deref(&self) -> &RunView {
@@ -477,7 +493,7 @@ impl Deref for Live {
     }
 }
 
-impl DerefMut for Live {
+impl DerefMut for LiveSnapshot {
     fn deref_mut(&mut self) -> &mut RunView {
         &mut self.view
     }

@@ -6,20 +6,20 @@
 use fwit_quantities::units::Micros;
 use serde::{Deserialize, Serialize};
 
-use super::view::{Phase, Second};
+use super::view::{LiveRunPhase, SecondView};
 
 /// The progress of a run, updated about once a second.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Progress {
+pub struct RemoteProgress {
     /// The phase of the browser that is furthest behind.
-    pub phase: Phase,
+    pub phase: LiveRunPhase,
     /// Since the load began, warm-up included.
     pub elapsed: Micros,
     /// Warm-up and measured window.
     pub total: Micros,
     /// All browsers together.
-    pub sum: Numbers,
-    pub browsers: Vec<Seen>,
+    pub sum: ProgressStats,
+    pub browsers: Vec<BrowserProgress>,
     /// For an experiment: the current period. The other fields are about this period.
     pub period: Option<PeriodProgress>,
     /// Each browser's run so far, without its seconds. It may be up to five seconds old.
@@ -29,7 +29,7 @@ pub struct Progress {
 
 /// Numbers of the measured window so far, or, during the warm-up, of the warm-up.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Numbers {
+pub struct ProgressStats {
     /// Answers per second.
     pub rate_per_s: f64,
     pub answers: u64,
@@ -48,21 +48,22 @@ pub struct Numbers {
 
 /// One browser.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Seen {
+pub struct BrowserProgress {
     /// `browser 1`.
     pub name: String,
-    pub state: State,
+    pub state: RemoteBrowserState,
     /// Its current phase, to which its numbers belong.
-    pub phase: Phase,
+    pub phase: LiveRunPhase,
     /// Whether some of its part is already saved here, so that it is kept if the browser is lost.
-    pub kept: bool,
+    #[serde(rename = "kept")]
+    pub has_checkpoint: bool,
     /// Its own numbers; for a lost browser, the last known ones.
-    pub numbers: Numbers,
+    pub numbers: ProgressStats,
 }
 
 /// The state of a browser.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum State {
+pub enum RemoteBrowserState {
     /// It prepares for the common start.
     Starting,
     /// Its load is running or ending.
@@ -88,77 +89,83 @@ pub struct PeriodProgress {
 }
 
 /// How long seconds are kept, s.
-const KEPT_S: usize = 3_600;
+const MAX_HISTORY_S: usize = 3_600;
 
 /// The data that a page reads to show a run in other browsers. Page and program are from the same
 /// build, so the format may change.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Watched {
+pub struct WatchedRun {
     /// Name of the plan.
     pub name: String,
     /// The current progress.
-    pub now: Progress,
+    pub now: RemoteProgress,
     /// The last hour, from the beginning of the load on, without latencies.
-    pub seconds: Vec<Second>,
+    pub seconds: Vec<SecondView>,
     /// The time up to which seconds have been counted, since the program began, and the state of
     /// each browser then.
     #[serde(skip)]
-    counted: (Micros, Vec<Seen>),
+    last_sample: (Micros, Vec<BrowserProgress>),
     /// When the load began, since the program began.
     #[serde(skip)]
-    began: Option<Micros>,
+    load_started_at: Option<Micros>,
 }
 
-impl Watched {
+impl WatchedRun {
     /// A run that has not begun.
-    pub fn of(name: &str) -> Watched {
-        Watched { name: name.into(), ..Watched::default() }
+    pub fn new(name: &str) -> WatchedRun {
+        WatchedRun { name: name.into(), ..WatchedRun::default() }
     }
 
     /// Updates the progress, at the time `passed` since the program began.
-    pub fn tell(&mut self, now: &Progress, passed: Micros) {
-        if now.phase == Phase::Starting && self.began.is_none() {
-            self.counted.0 = passed;
-        } else if now.phase != Phase::Starting && now.elapsed != self.now.elapsed {
-            self.count(now, passed);
+    pub fn update(&mut self, current: &RemoteProgress, uptime: Micros) {
+        if current.phase == LiveRunPhase::Starting && self.load_started_at.is_none() {
+            self.last_sample.0 = uptime;
+        } else if current.phase != LiveRunPhase::Starting && current.elapsed != self.now.elapsed {
+            self.record_second(current, uptime);
         }
-        self.now = now.clone();
+        self.now = current.clone();
     }
 
     /// If a new second has begun, adds one with the answers and errors since the last one.
-    fn count(&mut self, now: &Progress, passed: Micros) {
-        let began = *self.began.get_or_insert(passed.since(now.elapsed));
-        let t_s = passed.since(began).as_secs() as u32;
+    fn record_second(&mut self, current: &RemoteProgress, uptime: Micros) {
+        let began = *self.load_started_at.get_or_insert(uptime.since(current.elapsed));
+        let t_s = uptime.since(began).as_secs() as u32;
         if self.seconds.last().is_some_and(|last| last.t_s >= t_s) {
             return;
         }
-        let (counted_at, before) = &self.counted;
-        let since = passed.since(*counted_at).as_secs().max(1e-3);
-        let a_second = |count: fn(&Numbers) -> u64| {
-            (came(before, &now.browsers, count) as f64 / since).round() as u32
+        let (counted_at, before) = &self.last_sample;
+        let since = uptime.since(*counted_at).as_secs().max(1e-3);
+        let per_second = |count: fn(&ProgressStats) -> u64| {
+            (count_increase(before, &current.browsers, count) as f64 / since).round() as u32
         };
-        self.seconds.push(Second {
+        self.seconds.push(SecondView {
             t_s,
-            answers: a_second(|numbers| numbers.answers),
-            errors: a_second(|numbers| numbers.errors),
-            in_flight: now.sum.in_flight as f32,
-            waiting: now.sum.waiting as f32,
-            ..Second::default()
+            answers: per_second(|numbers| numbers.answers),
+            errors: per_second(|numbers| numbers.errors),
+            in_flight: current.sum.in_flight as f32,
+            waiting: current.sum.waiting as f32,
+            ..SecondView::default()
         });
-        self.seconds.drain(..self.seconds.len().saturating_sub(KEPT_S));
-        self.counted = (passed, now.browsers.clone());
+        self.seconds.drain(..self.seconds.len().saturating_sub(MAX_HISTORY_S));
+        self.last_sample = (uptime, current.browsers.clone());
     }
 }
 
 /// The increase of a count since then, over all browsers. Each browser's counts begin again at 0
 /// after its warm-up, and with each period of an experiment.
-fn came(before: &[Seen], now: &[Seen], count: fn(&Numbers) -> u64) -> u64 {
-    let increase = |(i, now): (usize, &Seen)| {
-        let same = |then: &&Seen| (then.phase == Phase::Warmup) == (now.phase == Phase::Warmup);
-        let then = before.get(i).filter(same).map_or(0, |then| count(&then.numbers));
-        count(&now.numbers).checked_sub(then).unwrap_or(count(&now.numbers))
+fn count_increase(
+    before: &[BrowserProgress],
+    current: &[BrowserProgress],
+    count: fn(&ProgressStats) -> u64,
+) -> u64 {
+    let increase = |(i, current): (usize, &BrowserProgress)| {
+        let same = |previous: &&BrowserProgress| {
+            (previous.phase == LiveRunPhase::Warmup) == (current.phase == LiveRunPhase::Warmup)
+        };
+        let previous = before.get(i).filter(same).map_or(0, |previous| count(&previous.numbers));
+        count(&current.numbers).checked_sub(previous).unwrap_or(count(&current.numbers))
     };
-    now.iter().enumerate().map(increase).sum()
+    current.iter().enumerate().map(increase).sum()
 }
 
 #[cfg(test)]
@@ -166,30 +173,41 @@ mod tests {
     use super::*;
 
     #[test]
-    fn seconds_hold_what_came_in_them() {
-        let mut watched = Watched::of("plan");
-        let mut tell = |passed, elapsed, phase, answers, errors| {
-            let numbers = Numbers { answers, errors, ..Numbers::default() };
-            let state = State::Running;
-            let seen = Seen { name: "browser 1".into(), state, phase, kept: false, numbers };
+    fn computes_per_second_counts_from_progress_updates() {
+        let mut watched = WatchedRun::new("plan");
+        let mut update = |uptime, elapsed, phase, answers, errors| {
+            let numbers = ProgressStats { answers, errors, ..ProgressStats::default() };
+            let state = RemoteBrowserState::Running;
+            let browser = BrowserProgress {
+                name: "browser 1".into(),
+                state,
+                phase,
+                has_checkpoint: false,
+                numbers,
+            };
             let elapsed = Micros::from_secs(elapsed);
-            let now = Progress { phase, elapsed, browsers: vec![seen], ..Progress::default() };
-            watched.tell(&now, Micros::from_secs(passed));
+            let current = RemoteProgress {
+                phase,
+                elapsed,
+                browsers: vec![browser],
+                ..RemoteProgress::default()
+            };
+            watched.update(&current, Micros::from_secs(uptime));
         };
-        tell(3.0, 0.0, Phase::Starting, 0, 0);
-        tell(4.0, 1.0, Phase::Warmup, 100, 0);
-        tell(4.5, 1.5, Phase::Warmup, 150, 0);
+        update(3.0, 0.0, LiveRunPhase::Starting, 0, 0);
+        update(4.0, 1.0, LiveRunPhase::Warmup, 100, 0);
+        update(4.5, 1.5, LiveRunPhase::Warmup, 150, 0);
         // No update in this second: the next one covers both seconds.
-        tell(5.5, 1.5, Phase::Warmup, 150, 0);
-        tell(6.0, 3.0, Phase::Warmup, 300, 2);
+        update(5.5, 1.5, LiveRunPhase::Warmup, 150, 0);
+        update(6.0, 3.0, LiveRunPhase::Warmup, 300, 2);
         // Counts begin again with the measured window, even if they are higher than in the warm-up.
-        tell(7.0, 4.0, Phase::Measuring, 310, 1);
-        tell(8.0, 5.0, Phase::Draining, 400, 1);
-        let seen = |second: &Second| (second.t_s, second.answers, second.errors);
-        let seconds: Vec<_> = watched.seconds.iter().map(seen).collect();
+        update(7.0, 4.0, LiveRunPhase::Measuring, 310, 1);
+        update(8.0, 5.0, LiveRunPhase::Draining, 400, 1);
+        let browser = |second: &SecondView| (second.t_s, second.answers, second.errors);
+        let seconds: Vec<_> = watched.seconds.iter().map(browser).collect();
         assert_eq!(seconds, [(1, 100, 0), (3, 100, 1), (4, 310, 1), (5, 90, 0)]);
-        let text = fwit_model::json::write(&watched);
-        let read: Watched = fwit_model::json::read(text.as_bytes()).unwrap();
+        let text = fwit_model::json::to_compact_string(&watched);
+        let read: WatchedRun = fwit_model::json::parse_json(text.as_bytes()).unwrap();
         assert_eq!((read.now, read.seconds), (watched.now, watched.seconds));
     }
 }

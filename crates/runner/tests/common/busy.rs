@@ -4,80 +4,96 @@
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
-use fwit_engine::environment::{Call, Clock, NoAnswer, Reply, Room, Transport, Wire};
+use fwit_engine::environment::{
+    Clock, ConcurrencyLimits, TimingAvailability, Transport, TransportError, TransportRequest,
+    TransportResponse,
+};
 use fwit_engine::sim::clock::VirtualClock;
-use fwit_engine::sim::transport::{SimEvents, SimTransport};
+use fwit_engine::sim::transport::{SimEventStream, SimTransport};
 use fwit_model::plan::BaseUrl;
-use fwit_model::protocol::Stream;
-use fwit_quantities::sample::WireTiming;
+use fwit_model::protocol::EventSubscription;
+use fwit_quantities::sample::NetworkTiming;
 use fwit_quantities::units::Micros;
 use fwit_stats::random;
 
 /// When other programs use the processor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Busy {
+pub enum CpuContention {
     Never,
     /// For five seconds of twenty-five, on average.
     Bursts,
     Always,
     /// While the second variant is measured, as if it needed the processor itself.
-    WithB,
+    DuringVariantB,
 }
 
 /// Mean times that fwit runs and waits in turn, µs, if other programs need the processor all the
 /// time.
-const CROWDED: [f64; 2] = [5_000.0, 10_000.0];
+const CONTENDED_MEANS_US: [f64; 2] = [5_000.0, 10_000.0];
 /// The same if the second variant needs it.
-const WITH_B: [f64; 2] = [10_000.0, 3_000.0];
+const VARIANT_B_MEANS_US: [f64; 2] = [10_000.0, 3_000.0];
 /// Mean times without and with other programs, µs.
-const BURSTS: [f64; 2] = [20e6, 5e6];
+const BURST_MEANS_US: [f64; 2] = [20e6, 5e6];
 
 /// Two states that alternate after random times. It begins with the first one.
 #[derive(Debug, Default)]
-struct Phases {
-    second: bool,
+struct AlternatingPhases {
+    in_second_phase: bool,
     until: Micros,
 }
 
-impl Phases {
+impl AlternatingPhases {
     /// Whether the second state applies, and its end.
-    fn at(&mut self, now: Micros, means: [f64; 2], random: &mut random::Stream) -> Option<Micros> {
+    fn second_phase_end(
+        &mut self,
+        now: Micros,
+        means: [f64; 2],
+        random: &mut random::RandomStream,
+    ) -> Option<Micros> {
         while self.until <= now {
-            self.second = !self.second;
-            let mean = means[usize::from(self.second)];
+            self.in_second_phase = !self.in_second_phase;
+            let mean = means[usize::from(self.in_second_phase)];
             self.until += Micros(1 + random.exponential(mean) as u64);
         }
-        self.second.then_some(self.until)
+        self.in_second_phase.then_some(self.until)
     }
 }
 
 #[derive(Debug)]
-pub struct Machine {
+pub struct ContendedMachine {
     clock: VirtualClock,
-    busy: Busy,
+    busy: CpuContention,
     /// The variant that is measured.
     pub variant: Cell<usize>,
-    state: RefCell<(Phases, Phases, random::Stream)>,
+    state: RefCell<(AlternatingPhases, AlternatingPhases, random::RandomStream)>,
 }
 
-impl Machine {
-    pub fn new(busy: Busy, clock: VirtualClock, seed: u64) -> Rc<Machine> {
-        let state = (Phases::default(), Phases::default(), random::Stream::new(seed, "busy", 0));
-        Rc::new(Machine { clock, busy, variant: Cell::new(0), state: RefCell::new(state) })
+impl ContendedMachine {
+    pub fn new(busy: CpuContention, clock: VirtualClock, seed: u64) -> Rc<ContendedMachine> {
+        let state = (
+            AlternatingPhases::default(),
+            AlternatingPhases::default(),
+            random::RandomStream::new(seed, "busy", 0),
+        );
+        Rc::new(ContendedMachine { clock, busy, variant: Cell::new(0), state: RefCell::new(state) })
     }
 
     /// Waits until fwit runs again, if it has to wait now.
-    async fn runs(&self) {
+    async fn wait_for_cpu(&self) {
         let now = self.clock.now();
         let until = {
             let (bursts, waits, random) = &mut *self.state.borrow_mut();
             let means = match self.busy {
-                Busy::Never => None,
-                Busy::Bursts => bursts.at(now, BURSTS, random).map(|_| CROWDED),
-                Busy::Always => Some(CROWDED),
-                Busy::WithB => (self.variant.get() == 1).then_some(WITH_B),
+                CpuContention::Never => None,
+                CpuContention::Bursts => {
+                    bursts.second_phase_end(now, BURST_MEANS_US, random).map(|_| CONTENDED_MEANS_US)
+                }
+                CpuContention::Always => Some(CONTENDED_MEANS_US),
+                CpuContention::DuringVariantB => {
+                    (self.variant.get() == 1).then_some(VARIANT_B_MEANS_US)
+                }
             };
-            means.and_then(|means| waits.at(now, means, random))
+            means.and_then(|means| waits.second_phase_end(now, means, random))
         };
         if let Some(until) = until {
             self.clock.sleep_until(until).await;
@@ -87,9 +103,9 @@ impl Machine {
 
 /// The clock of a program on this machine.
 #[derive(Clone, Debug)]
-pub struct BusyClock(pub Rc<Machine>);
+pub struct ContendedClock(pub Rc<ContendedMachine>);
 
-impl Clock for BusyClock {
+impl Clock for ContendedClock {
     fn now(&self) -> Micros {
         self.0.clock.now()
     }
@@ -97,39 +113,40 @@ impl Clock for BusyClock {
     async fn sleep_until(&self, at: Micros) {
         if at > self.now() {
             self.0.clock.sleep_until(at).await;
-            self.0.runs().await;
+            self.0.wait_for_cpu().await;
         }
     }
 }
 
 /// A simulated cluster, asked from this machine.
 #[derive(Clone, Debug)]
-pub struct BusyTransport(pub Rc<Machine>, pub SimTransport);
+pub struct ContendedTransport(pub Rc<ContendedMachine>, pub SimTransport);
 
-impl Transport for BusyTransport {
-    type Events = SimEvents;
+impl Transport for ContendedTransport {
+    type Events = SimEventStream;
 
-    async fn send(&self, call: &Call<'_>) -> Result<Reply, NoAnswer> {
+    async fn send(&self, call: &TransportRequest<'_>) -> Result<TransportResponse, TransportError> {
         let reply = self.1.send(call).await;
-        self.0.runs().await;
+        self.0.wait_for_cpu().await;
         let mut reply = reply?;
         // Browsers and sockets see the end of a response when their program runs again.
-        if let Wire::Known(timing) = reply.wire {
+        if let TimingAvailability::Known(timing) = reply.network_timing {
             let response_end = self.0.clock.now();
-            reply.wire = Wire::Known(WireTiming { response_end, ..timing });
+            reply.network_timing =
+                TimingAvailability::Known(NetworkTiming { response_end, ..timing });
         }
         Ok(reply)
     }
 
-    fn take_wire(&self) -> Vec<(u64, Option<WireTiming>)> {
-        self.1.take_wire()
+    fn drain_resource_timings(&self) -> Vec<(u64, Option<NetworkTiming>)> {
+        self.1.drain_resource_timings()
     }
 
-    fn subscribe(&self, base: &BaseUrl, stream: &Stream) -> SimEvents {
+    fn subscribe(&self, base: &BaseUrl, stream: &EventSubscription) -> SimEventStream {
         self.1.subscribe(base, stream)
     }
 
-    fn room(&self) -> Room {
-        self.1.room()
+    fn concurrency_limits(&self) -> ConcurrencyLimits {
+        self.1.concurrency_limits()
     }
 }

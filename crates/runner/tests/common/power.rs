@@ -8,23 +8,25 @@
 #[path = "busy.rs"]
 mod busy;
 
-pub use busy::Busy;
-use busy::{BusyClock, BusyTransport, Machine};
+pub use busy::CpuContention;
+use busy::{ContendedClock, ContendedMachine, ContendedTransport};
 use fwit_engine::environment::Clock;
-use fwit_engine::live_run::{LiveRun, Stop};
+use fwit_engine::live_run::{LiveRun, StopHandle};
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
-use fwit_model::plan::{Delay, Drift, Service, Shape, SimCluster, SimNode, wire};
+use fwit_model::plan::{
+    DistributionShape, ServiceTime, ServiceTimeDrift, SimCluster, SimDelay, SimNode, wire,
+};
 use fwit_quantities::units::Micros;
-use fwit_report::experiment::view::VerdictName;
+use fwit_report::experiment::view::ReportedVerdict;
 use fwit_report::experiment::wire::{ExperimentFile, VariantFile};
-use fwit_report::experiment::{Experiment, Which, compare, sticky_or_not};
-use fwit_runner::experiment::{ExperimentEnvironment, carry_out};
+use fwit_report::experiment::{Experiment, PeriodId, compare_variants, stickiness_experiment};
+use fwit_runner::experiment::{ExperimentEnvironment, run_experiment};
 use fwit_runner::period::{self, PeriodEnvironment};
 
 /// Parameters of a simulated experiment.
 #[derive(Clone, Copy, Debug)]
-pub struct Case {
+pub struct ExperimentCase {
     /// How many times slower the second variant is.
     pub factor: f64,
     /// Whether the cluster's speed drifts and fluctuates.
@@ -36,52 +38,52 @@ pub struct Case {
     /// Random instead of balanced order.
     pub random_order: bool,
     /// When other programs delay the load.
-    pub busy: Busy,
+    pub contention: CpuContention,
 }
 
 /// Ten pairs in balanced order without a difference, on an idle machine.
-pub const CASE: Case = Case {
+pub const DEFAULT_CASE: ExperimentCase = ExperimentCase {
     factor: 1.0,
     drifting: false,
     sequential: false,
     pairs: 10,
     random_order: false,
-    busy: Busy::Never,
+    contention: CpuContention::Never,
 };
 
 /// The verdicts of one experiment on the five primary metrics.
 #[derive(Clone, Debug, Default)]
-pub struct Verdicts {
-    pub metrics: Vec<Judged>,
+pub struct ExperimentVerdicts {
+    pub metrics: Vec<MetricVerdict>,
 }
 
 /// What the user reads about one metric.
 #[derive(Clone, Debug)]
-pub struct Judged {
+pub struct MetricVerdict {
     pub name: String,
     /// A difference is reported.
     pub differs: bool,
     /// The report is that there is no relevant difference.
-    pub equal: bool,
+    pub is_equivalent: bool,
     /// The interval includes the true ratio.
-    pub holds: bool,
+    pub covers_truth: bool,
 }
 
-impl Verdicts {
+impl ExperimentVerdicts {
     /// Whether a difference is reported for any primary metric.
-    pub fn any(&self) -> bool {
+    pub fn any_differs(&self) -> bool {
         self.metrics.iter().any(|m| m.differs)
     }
 }
 
 /// A small cluster with all times multiplied by `factor`.
-fn cluster(factor: f64, drifting: bool) -> SimCluster {
-    let service = |mean_ms: f64, sigma| Service {
-        shape: Shape::Lognormal,
+fn scaled_cluster(factor: f64, drifting: bool) -> SimCluster {
+    let service = |mean_ms: f64, sigma| ServiceTime {
+        shape: DistributionShape::Lognormal,
         sigma,
-        ..Service::exponential(mean_ms * factor)
+        ..ServiceTime::exponential(mean_ms * factor)
     };
-    let delay = |mean_ms: f64, jitter_ms: f64| Delay {
+    let delay = |mean_ms: f64, jitter_ms: f64| SimDelay {
         mean_ms: mean_ms * factor,
         jitter_ms: jitter_ms * factor,
     };
@@ -99,23 +101,23 @@ fn cluster(factor: f64, drifting: bool) -> SimCluster {
         // A period lasts only four seconds. Scaled to real periods of thirty seconds, this is 2 %
         // per minute, and a random walk of 1 % per period.
         drift: if drifting {
-            Drift { per_minute: 1.12, sigma: 0.006, persistence: 0.995 }
+            ServiceTimeDrift { per_minute: 1.12, sigma: 0.006, persistence: 0.995 }
         } else {
-            Drift::default()
+            ServiceTimeDrift::default()
         },
         ..SimCluster::default()
     }
 }
 
-fn experiment(case: Case, seed: u64) -> Experiment {
-    let plan = wire::read(
+fn experiment_for_case(case: ExperimentCase, seed: u64) -> Experiment {
+    let plan = wire::parse_plan(
         r#"{"cluster":{"dialect":"sim","nodes":[],"sim":{"preset":"no difference"}},"mix":{"get":2,"set":1},"disable_leader_stickiness":true,
             "load":{"model":"closed","entities":16,"think_ms":0,"think_jitter_ms":0,"duration_s":10,"timeout_ms":10000}}"#,
     )
     .unwrap();
-    let mut file = sticky_or_not(&plan);
+    let mut file = stickiness_experiment(&plan);
     file.seed = seed;
-    let sim = |factor| serde_json::to_value(cluster(factor, case.drifting)).unwrap();
+    let sim = |factor| serde_json::to_value(scaled_cluster(factor, case.drifting)).unwrap();
     let variant = |name: &str, factor| VariantFile {
         name: name.into(),
         changes: [
@@ -131,11 +133,11 @@ fn experiment(case: Case, seed: u64) -> Experiment {
 }
 
 /// Runs one experiment, and returns its verdicts.
-pub fn run_case(case: Case, seed: u64) -> Verdicts {
-    let experiment = experiment(case, seed);
+pub fn run_case(case: ExperimentCase, seed: u64) -> ExperimentVerdicts {
+    let experiment = experiment_for_case(case, seed);
     let time = VirtualClock::default();
-    let machine = Machine::new(case.busy, time.clone(), seed);
-    let clock = BusyClock(machine.clone());
+    let machine = ContendedMachine::new(case.contention, time.clone(), seed);
+    let clock = ContendedClock(machine.clone());
     let sims: Vec<SimTransport> = experiment
         .variants
         .iter()
@@ -148,9 +150,9 @@ pub fn run_case(case: Case, seed: u64) -> Verdicts {
     let transport_of = |variant: usize| {
         machine.variant.set(variant);
         let cluster = if case.factor == 1.0 { &sims[0] } else { &sims[variant] };
-        BusyTransport(machine.clone(), cluster.clone())
+        ContendedTransport(machine.clone(), cluster.clone())
     };
-    let stop = Stop::default();
+    let stop = StopHandle::default();
     let mut file: ExperimentFile = experiment.file.clone();
     let mut plan = experiment.period_plan(1, 0).unwrap();
     plan.seed = seed + 1;
@@ -158,7 +160,7 @@ pub fn run_case(case: Case, seed: u64) -> Verdicts {
     let all = async {
         // The second cluster has already run some load, so that its random service times differ
         // from the first one's.
-        other.carry_out(|_| ()).await.unwrap();
+        other.execute(|_| ()).await.unwrap();
         if case.sequential {
             for (variant, pair) in
                 (0..2).flat_map(|variant| (0..case.pairs as usize).map(move |pair| (variant, pair)))
@@ -172,37 +174,37 @@ pub fn run_case(case: Case, seed: u64) -> Verdicts {
                     since_start: clock.now().since(Micros::ZERO),
                     calibration: None,
                     pending_writes: &Default::default(),
-                    watch: &|_, _| {},
+                    on_tick: &|_, _| {},
                 };
-                let which = Which { pair, attempt: 1, variant };
+                let period_id = PeriodId { pair, attempt: 1, variant };
                 let period =
-                    period::carry_out(&experiment, which, environment, &|_| ()).await.unwrap();
+                    period::run_period(&experiment, period_id, environment, &|_| ()).await.unwrap();
                 file.periods.extend(period);
             }
         } else {
-            let world = ExperimentEnvironment {
+            let env = ExperimentEnvironment {
                 transport: &transport_of,
                 clock: clock.clone(),
                 api_key: None,
                 stop: stop.clone(),
                 id: "s".into(),
                 calibration: None,
-                watch: &|_, _| {},
-                before: Vec::new(),
+                on_tick: &|_, _| {},
+                finished_periods: Vec::new(),
                 since_start: Micros::ZERO,
             };
-            file.periods = carry_out(&experiment, world, &|_| ()).await.unwrap().periods;
+            file.periods = run_experiment(&experiment, env, &|_| ()).await.unwrap().periods;
         }
     };
-    time.run(all).unwrap();
+    time.block_on(all).unwrap();
     assert!(clock.now().as_secs() > 0.0 && file.periods.iter().all(|p| p.invalid.is_none()));
-    let compared = compare(&file).unwrap();
+    let compared = compare_variants(&file).unwrap();
     let truth = |name: &str| if name == "throughput" { 1.0 / case.factor } else { case.factor };
-    let metrics = compared.comparisons[0].primaries.iter().map(|m| Judged {
+    let metrics = compared.comparisons[0].primaries.iter().map(|m| MetricVerdict {
         name: m.name.clone(),
         differs: m.verdict.is_difference(),
-        equal: m.verdict == VerdictName::NoRelevantDifference,
-        holds: m.ci95.is_none_or(|[low, high]| (low..=high).contains(&truth(&m.name))),
+        is_equivalent: m.verdict == ReportedVerdict::NoRelevantDifference,
+        covers_truth: m.ci95.is_none_or(|[low, high]| (low..=high).contains(&truth(&m.name))),
     });
-    Verdicts { metrics: metrics.collect() }
+    ExperimentVerdicts { metrics: metrics.collect() }
 }

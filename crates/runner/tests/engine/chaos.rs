@@ -3,38 +3,42 @@
 use std::pin::pin;
 
 use futures_util::future::{Either, select};
-use fwit_engine::controls::Control;
+use fwit_engine::controls::RunControl;
 use fwit_engine::environment::Clock;
-use fwit_engine::live_run::{LiveRun, Stop};
-use fwit_model::plan::{Arrivals, Model, Plan, chaos};
+use fwit_engine::live_run::{LiveRun, StopHandle};
+use fwit_model::plan::{ArrivalDistribution, LoadModel, Plan, chaos};
 use fwit_quantities::units::Micros;
 use fwit_report::run::summary;
-use fwit_report::run::view::{EventKind, RunView};
+use fwit_report::run::view::{RunView, TimelineEventKind};
 use fwit_run::wire::RunFile;
-use fwit_runner::report::{About, RunReport};
+use fwit_runner::report::{RunMetadata, RunReport};
 
-use super::cluster::Pretend;
-use super::{carry_out, plan};
+use super::cluster::FakeCluster;
+use super::{quick_plan, run_on_fake_cluster};
 
 /// A plan with this fault.
-fn with(line: &str) -> Plan {
-    let mut plan = plan();
+fn plan_with_fault(line: &str) -> Plan {
+    let mut plan = quick_plan();
     let names: Vec<String> = plan.cluster.nodes.iter().map(|n| n.name.clone()).collect();
-    plan.chaos = vec![chaos::parse(line, &plan.cluster.protocol, &names).unwrap()];
+    plan.chaos = vec![chaos::parse_chaos_rule(line, &plan.cluster.protocol, &names).unwrap()];
     plan
 }
 
 /// A run in which the user performs these actions, each at its time in seconds.
-fn by_hand(plan: Plan, cluster: &Pretend, acts: &[(f64, Control)]) -> (RunFile, RunView) {
+fn run_with_user_actions(
+    plan: Plan,
+    cluster: &FakeCluster,
+    actions: &[(f64, RunControl)],
+) -> (RunFile, RunView) {
     let clock = cluster.clock.clone();
-    let run = LiveRun::new(plan, cluster.clone(), clock, "r1".into(), None, Stop::default());
-    let (mut hand, controls) = futures_channel::mpsc::channel(8);
+    let run = LiveRun::new(plan, cluster.clone(), clock, "r1".into(), None, StopHandle::default());
+    let (mut sender, controls) = futures_channel::mpsc::channel(8);
     run.controls.replace(Some(controls));
-    let work = run.carry_out(|_| ());
+    let work = run.execute(|_| ());
     let acting = async {
-        for (at, control) in acts {
+        for (at, control) in actions {
             cluster.clock.sleep_until(Micros::from_secs(*at)).await;
-            hand.try_send(control.clone()).unwrap();
+            sender.try_send(control.clone()).unwrap();
         }
         std::future::pending::<()>().await;
     };
@@ -44,26 +48,30 @@ fn by_hand(plan: Plan, cluster: &Pretend, acts: &[(f64, Control)]) -> (RunFile, 
             Either::Right(_) => unreachable!("the hand never leaves"),
         }
     };
-    let ended = cluster.clock.run(both).unwrap().unwrap();
-    let file = RunReport::of(&run).file(ended, &About::default());
-    let view = summary::view(&file);
+    let ended = cluster.clock.block_on(both).unwrap().unwrap();
+    let file = RunReport::new(&run).to_run_file(ended, &RunMetadata::default());
+    let view = summary::build_run_view(&file);
     (file, view)
 }
 
-fn events_of(view: &RunView) -> Vec<(f64, f64, EventKind, &str)> {
+fn rounded_timeline(view: &RunView) -> Vec<(f64, f64, TimelineEventKind, &str)> {
     let round = |s: f64| (s * 10.0).round() / 10.0;
     let event = |e| {
         let e: &fwit_report::run::view::TimelineEvent = e;
-        (round(e.at_s), round(e.until_s), e.kind, e.words.as_str())
+        (round(e.at_s), round(e.until_s), e.kind, e.description.as_str())
     };
     view.timeline.iter().map(event).collect()
 }
 
 #[test]
-fn a_leader_that_is_paused_goes_on_again_and_the_gap_is_told() {
-    let cluster = Pretend::new(5.0);
-    let (_, view) = carry_out(with("at 8s: pause leader for 3s"), &cluster, None);
-    assert_eq!(events_of(&view), [(8.0, 11.0, EventKind::Fault, "pause n1 for 3.00 s")]);
+fn paused_leader_resumes_and_write_outage_is_reported() {
+    let cluster = FakeCluster::new(5.0);
+    let (_, view) =
+        run_on_fake_cluster(plan_with_fault("at 8s: pause leader for 3s"), &cluster, None);
+    assert_eq!(
+        rounded_timeline(&view),
+        [(8.0, 11.0, TimelineEventKind::Fault, "pause n1 for 3.00 s")]
+    );
     assert!(cluster.state.paused.borrow().is_empty());
     let leadership = view.run.leadership.unwrap();
     let spans: Vec<_> = leadership.spans.iter().map(|s| s.node.as_deref()).collect();
@@ -79,118 +87,134 @@ fn a_leader_that_is_paused_goes_on_again_and_the_gap_is_told() {
 
 #[test]
 fn a_fault_at_the_leader_waits_for_the_end_of_an_election() {
-    let cluster = Pretend::new(5.0);
+    let cluster = FakeCluster::new(5.0);
     // Node 3 leads a second later.
     cluster.state.dies_at.set(Some(Micros::from_secs(8.0)));
-    let (_, view) = carry_out(with("at 8.5s: pause leader for 1s"), &cluster, None);
-    let events = events_of(&view);
+    let (_, view) =
+        run_on_fake_cluster(plan_with_fault("at 8.5s: pause leader for 1s"), &cluster, None);
+    let events = rounded_timeline(&view);
     assert_eq!(events.len(), 1, "{events:?}");
     assert_eq!(events[0].3, "pause n3 for 1.00 s");
     assert!(events[0].0 >= 9.0, "{events:?}");
 }
 
 #[test]
-fn a_node_that_is_paused_twice_goes_on_after_the_later_end() {
-    let cluster = Pretend::new(5.0);
-    let mut plan = with("at 8s: pause n2 for 4s");
-    plan.chaos.extend(with("at 10s: pause n2 for 5s").chaos);
-    let (_, view) = carry_out(plan, &cluster, None);
+fn overlapping_pauses_resume_at_later_end() {
+    let cluster = FakeCluster::new(5.0);
+    let mut plan = plan_with_fault("at 8s: pause n2 for 4s");
+    plan.chaos.extend(plan_with_fault("at 10s: pause n2 for 5s").chaos);
+    let (_, view) = run_on_fake_cluster(plan, &cluster, None);
     let resumed = cluster.state.resumed.take();
     assert_eq!(resumed.len(), 1, "{resumed:?}");
     assert!(resumed[0] >= Micros::from_secs(15.0), "{resumed:?}");
-    let until: Vec<f64> = events_of(&view).iter().map(|e| e.1).collect();
+    let until: Vec<f64> = rounded_timeline(&view).iter().map(|e| e.1).collect();
     assert_eq!(until, [12.0, 15.0]);
 }
 
 #[test]
-fn a_leader_that_is_busy_is_not_taken_for_silent() {
+fn busy_leader_is_not_considered_unresponsive() {
     // All connections wait for answers that take 2.5 s, so there are pauses between answers.
-    let cluster = Pretend::new(2_500.0);
-    let mut plan = plan();
+    let cluster = FakeCluster::new(2_500.0);
+    let mut plan = quick_plan();
     plan.load.timeout = Micros::from_secs(30.0);
     plan.load.duration = Micros::from_secs(60.0);
-    let (_, view) = carry_out(plan, &cluster, None);
+    let (_, view) = run_on_fake_cluster(plan, &cluster, None);
     let leadership = view.run.leadership.unwrap();
     let spans: Vec<_> = leadership.spans.iter().map(|s| s.node.as_deref()).collect();
     assert_eq!(spans, [Some("n1")], "{leadership:?}");
 }
 
 #[test]
-fn a_fault_that_lasts_is_undone_at_the_end_and_at_stop() {
+fn open_ended_fault_is_reverted_at_end_and_on_stop() {
     for stop_at in [None, Some(Micros::from_secs(12.0))] {
-        let cluster = Pretend::new(5.0);
-        let (_, view) = carry_out(with("at 8s: pause n2"), &cluster, stop_at);
+        let cluster = FakeCluster::new(5.0);
+        let (_, view) = run_on_fake_cluster(plan_with_fault("at 8s: pause n2"), &cluster, stop_at);
         assert!(cluster.state.paused.borrow().is_empty(), "{stop_at:?}");
-        let until = events_of(&view)[0].1;
+        let until = rounded_timeline(&view)[0].1;
         assert!((until - stop_at.map_or(22.0, Micros::as_secs)).abs() < 0.3, "{until}");
     }
 }
 
 #[test]
-fn a_fault_without_an_end_is_a_moment_and_a_refusal_is_told() {
-    let (_, view) = carry_out(with("at 5s: step-down"), &Pretend::new(5.0), None);
-    assert_eq!(events_of(&view), [(5.0, 5.0, EventKind::Fault, "step-down n1")]);
+fn reports_instantaneous_and_rejected_faults() {
+    let (_, view) =
+        run_on_fake_cluster(plan_with_fault("at 5s: step-down"), &FakeCluster::new(5.0), None);
+    assert_eq!(rounded_timeline(&view), [(5.0, 5.0, TimelineEventKind::Fault, "step-down n1")]);
     assert_eq!(view.run.leadership.unwrap().elections()[0].to.as_deref(), Some("n2"));
-    let (_, view) = carry_out(with("at 5s: crash n3"), &Pretend::new(5.0), None);
-    assert_eq!(events_of(&view)[0].3, "crash n3: refused with HTTP 404: no");
+    let (_, view) =
+        run_on_fake_cluster(plan_with_fault("at 5s: crash n3"), &FakeCluster::new(5.0), None);
+    assert_eq!(rounded_timeline(&view)[0].3, "crash n3: refused with HTTP 404: no");
 }
 
 #[test]
-fn chaos_comes_by_the_seed_again_and_again() {
-    let run =
-        || carry_out(with("every 1s with 50%: remove a client for 2s"), &Pretend::new(5.0), None);
+fn random_faults_are_reproducible_by_seed() {
+    let run = || {
+        run_on_fake_cluster(
+            plan_with_fault("every 1s with 50%: remove a client for 2s"),
+            &FakeCluster::new(5.0),
+            None,
+        )
+    };
     let (first, second) = (run().1, run().1);
-    assert_eq!(events_of(&first), events_of(&second));
+    assert_eq!(rounded_timeline(&first), rounded_timeline(&second));
     let times = first.timeline.len();
     assert!((4..=18).contains(&times), "{times}");
 }
 
 #[test]
-fn the_load_can_be_changed_by_hand() {
-    let mut closed = plan();
+fn user_can_change_load_during_run() {
+    let mut closed = quick_plan();
     closed.load.clients = 5;
-    let acts = [(12.0, Control::Level(15.0)), (13.0, Control::Note(" looked ".into()))];
-    let (file, view) = by_hand(closed, &Pretend::new(5.0), &acts);
+    let actions = [(12.0, RunControl::SetLoad(15.0)), (13.0, RunControl::Note(" looked ".into()))];
+    let (file, view) = run_with_user_actions(closed, &FakeCluster::new(5.0), &actions);
     let rate = |from: u32, to: u32| -> u32 {
         view.seconds.iter().filter(|s| (from..to).contains(&s.t_s)).map(|s| s.answers).sum()
     };
     let (before, after) = (rate(6, 11), rate(15, 20));
     assert!(after > 2 * before && after < 4 * before, "{before} {after}");
     assert_eq!(file.clients.len(), 15);
-    let events: Vec<_> = events_of(&view).iter().map(|e| (e.2, e.3)).collect();
-    assert_eq!(events, [(EventKind::Level, "15 clients"), (EventKind::Note, "looked")]);
+    let events: Vec<_> = rounded_timeline(&view).iter().map(|e| (e.2, e.3)).collect();
+    assert_eq!(
+        events,
+        [(TimelineEventKind::Level, "15 clients"), (TimelineEventKind::Note, "looked")]
+    );
 
-    let mut open = plan();
-    open.load.model = Model::Open { rate_per_s: 50.0, arrivals: Arrivals::Constant };
-    let (file, view) = by_hand(open, &Pretend::new(5.0), &[(12.0, Control::Level(100.0))]);
+    let mut open = quick_plan();
+    open.load.model = LoadModel::Open { rate_per_s: 50.0, arrivals: ArrivalDistribution::Constant };
+    let (file, view) =
+        run_with_user_actions(open, &FakeCluster::new(5.0), &[(12.0, RunControl::SetLoad(100.0))]);
     let due = file.concurrency.due.unwrap();
     assert!((due as f64 - (12.0 * 50.0 + 10.0 * 100.0)).abs() < 40.0, "{due}");
-    assert_eq!(events_of(&view)[0].3, "100 requests/s");
+    assert_eq!(rounded_timeline(&view)[0].3, "100 requests/s");
 }
 
 #[test]
-fn what_is_asked_of_the_user_counts_when_it_is_done() {
-    let acts = [
-        (3.0, Control::Done(0)),
-        (9.0, Control::Done(0)),
-        (10.0, Control::Done(0)),
-        (11.0, Control::Act("pause n3 for 1s".into())),
-        (12.0, Control::Act("fly n3".into())),
+fn manual_fault_is_recorded_when_user_confirms_it() {
+    let actions = [
+        (3.0, RunControl::ConfirmManualAction(0)),
+        (9.0, RunControl::ConfirmManualAction(0)),
+        (10.0, RunControl::ConfirmManualAction(0)),
+        (11.0, RunControl::InjectFault("pause n3 for 1s".into())),
+        (12.0, RunControl::InjectFault("fly n3".into())),
     ];
-    let (_, view) = by_hand(with("at 5s: say Pull the plug of n2"), &Pretend::new(5.0), &acts);
-    let events = events_of(&view);
-    assert_eq!(events[0], (9.0, 9.0, EventKind::Fault, "Pull the plug of n2"));
-    assert_eq!(events[1], (11.0, 12.0, EventKind::Fault, "pause n3 for 1.00 s"));
+    let (_, view) = run_with_user_actions(
+        plan_with_fault("at 5s: say Pull the plug of n2"),
+        &FakeCluster::new(5.0),
+        &actions,
+    );
+    let events = rounded_timeline(&view);
+    assert_eq!(events[0], (9.0, 9.0, TimelineEventKind::Fault, "Pull the plug of n2"));
+    assert_eq!(events[1], (11.0, 12.0, TimelineEventKind::Fault, "pause n3 for 1.00 s"));
     assert!(events[2].3.starts_with("fly n3: “fly” is no fault"), "{events:?}");
 }
 
 #[test]
-fn a_plan_with_a_fault_that_nothing_causes_does_not_start() {
-    let cluster = Pretend::new(5.0);
+fn plan_with_uninjectable_fault_does_not_start() {
+    let cluster = FakeCluster::new(5.0);
     let clock = cluster.clock.clone();
-    let plan = with("at 5s: kill n1");
-    let run = LiveRun::new(plan, cluster, clock.clone(), "r1".into(), None, Stop::default());
-    let error = clock.run(run.carry_out(|_| ())).unwrap().unwrap_err();
+    let plan = plan_with_fault("at 5s: kill n1");
+    let run = LiveRun::new(plan, cluster, clock.clone(), "r1".into(), None, StopHandle::default());
+    let error = clock.block_on(run.execute(|_| ())).unwrap().unwrap_err();
     assert!(error.to_string().contains("--fault 'kill=COMMAND ${node}'"), "{error}");
-    assert!(error.untrusted().is_empty());
+    assert!(error.untrusted_origins().is_empty());
 }

@@ -5,72 +5,73 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use fwit_engine::environment::{
-    Call, Clock, EventStream, NoAnswer, Reply, Room, StreamItem, Transport, Wire,
+    Clock, ConcurrencyLimits, EventStream, StreamItem, TimingAvailability, Transport,
+    TransportError, TransportRequest, TransportResponse,
 };
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_model::plan::BaseUrl;
-use fwit_model::protocol::{self, Method};
-use fwit_quantities::sample::{HttpVersion, WireTiming};
+use fwit_model::protocol::{self, HttpMethod};
+use fwit_quantities::sample::{HttpVersion, NetworkTiming};
 use fwit_quantities::units::Micros;
 
 #[path = "store.rs"]
 pub mod store;
 
-use store::Kept;
+use store::FakeStore;
 
 /// An address at which nothing answers, such as a container's internal one.
-pub const GHOST: &str = "http://3f2a5c:4001";
+pub const UNREACHABLE_URL: &str = "http://3f2a5c:4001";
 
 /// Settings and statistics of the fake cluster.
 #[derive(Clone)]
-pub struct Pretend {
+pub struct FakeCluster {
     pub clock: VirtualClock,
-    pub state: Rc<State>,
+    pub state: Rc<FakeClusterState>,
 }
 
 #[derive(Default)]
-pub struct State {
+pub struct FakeClusterState {
     pub leader: Cell<usize>,
     /// The old leader crashes at this instant. Node 2 leads a second later.
     pub dies_at: Cell<Option<Micros>>,
     /// Service time of every request.
-    pub service: Cell<Micros>,
+    pub service_time: Cell<Micros>,
     /// Answers are delayed between these instants.
-    pub stalled: Cell<(Micros, Micros)>,
+    pub stall_window: Cell<(Micros, Micros)>,
     /// The page does not run between these instants, so answers are processed later.
-    pub away: Cell<(Micros, Micros)>,
+    pub suspend_window: Cell<(Micros, Micros)>,
     /// When paused nodes were resumed.
     pub resumed: RefCell<Vec<Micros>>,
     /// Every n-th request has no answer; 0 for none.
-    pub silent_every: Cell<u64>,
-    pub asked: Cell<u64>,
+    pub hang_every: Cell<u64>,
+    pub request_count: Cell<u64>,
     /// All nodes accept writes. At this one, every fiftieth `set` takes 200 ms longer.
-    pub hides: Cell<Option<usize>>,
-    pub hidden: Cell<u64>,
+    pub slow_set_node: Cell<Option<usize>>,
+    pub slow_node_set_count: Cell<u64>,
     /// If set, every request is answered with this status and length; status 0 resets the
     /// connection.
-    pub always: Cell<Option<(u16, u64)>>,
+    pub fixed_response: Cell<Option<(u16, u64)>>,
     /// No limit on the number of requests in flight, unlike in a browser.
     pub unbounded: Cell<bool>,
     /// How long a status request takes.
-    pub distance: Cell<Micros>,
+    pub status_rtt: Cell<Micros>,
     /// No node reports the leader in its status.
-    pub mute: Cell<bool>,
+    pub omits_leader: Cell<bool>,
     /// Every node reports [`GHOST`] as the leader.
-    pub ghost: Cell<bool>,
+    pub reports_unreachable_leader: Cell<bool>,
     /// Every node redirects writes, also the leader, which causes a loop.
-    pub loops: Cell<bool>,
+    pub redirects_in_loop: Cell<bool>,
     /// Every node redirects writes, and reports the next node as the leader.
-    pub blames_next: Cell<bool>,
+    pub reports_next_as_leader: Cell<bool>,
     /// There are no times from the network stack.
     pub no_timing: Cell<bool>,
     /// Times from the network stack are available only later, on request.
-    pub late: RefCell<Vec<(u64, Option<WireTiming>)>>,
+    pub late_timings: RefCell<Vec<(u64, Option<NetworkTiming>)>>,
     pub next_ticket: Cell<u64>,
     /// Base path of every node. Other paths are not found.
     pub base_path: Cell<&'static str>,
     /// A leader outside the plan: its base URL, when it becomes the leader, and its name.
-    pub elsewhere: RefCell<Option<(String, Micros, &'static str)>>,
+    pub external_leader: RefCell<Option<(String, Micros, &'static str)>>,
     /// Base URLs that requests were sent to, with their number.
     pub bases: RefCell<BTreeMap<String, u64>>,
     /// URLs of event streams.
@@ -79,41 +80,43 @@ pub struct State {
     pub arrived: RefCell<BTreeMap<String, u64>>,
     pub redirects: Cell<u64>,
     pub in_flight: RefCell<BTreeMap<usize, u32>>,
-    pub most_in_flight: Cell<u32>,
+    pub max_in_flight: Cell<u32>,
     pub events: RefCell<Vec<String>>,
     /// Every n-th event is lost on its way to subscribers; 0 for none.
     pub lose_every: Cell<usize>,
-    pub limited_once: Cell<bool>,
+    pub has_rate_limited: Cell<bool>,
     /// A follower rejects writes, and reports the leader in a header, as fwit-gateway does instead
     /// of a redirect.
-    pub names_leader: Cell<bool>,
+    pub sends_leader_header: Cell<bool>,
     /// Number of status requests.
     pub pings: Cell<u64>,
     /// Every n-th read answers “not found”; 0 for none.
-    pub forgets: Cell<u64>,
+    pub not_found_every: Cell<u64>,
     pub reads: Cell<u64>,
     /// Paused nodes.
     pub paused: RefCell<BTreeSet<usize>>,
     /// Keys, values and counters, if they are stored.
-    pub kept: RefCell<Option<Kept>>,
+    pub store: RefCell<Option<FakeStore>>,
 }
 
-impl Pretend {
-    pub fn new(service_ms: f64) -> Pretend {
-        let state =
-            State { service: Cell::new(Micros::from_millis(service_ms)), ..State::default() };
-        Pretend { clock: VirtualClock::default(), state: Rc::new(state) }
+impl FakeCluster {
+    pub fn new(service_ms: f64) -> FakeCluster {
+        let state = FakeClusterState {
+            service_time: Cell::new(Micros::from_millis(service_ms)),
+            ..FakeClusterState::default()
+        };
+        FakeCluster { clock: VirtualClock::default(), state: Rc::new(state) }
     }
 
     /// Base URL and name of the leader outside the plan, once it leads.
-    fn elsewhere(&self) -> Option<(String, &'static str)> {
-        let elsewhere = self.state.elsewhere.borrow();
-        let (base, from, name) = elsewhere.as_ref()?;
+    fn active_external_leader(&self) -> Option<(String, &'static str)> {
+        let external_leader = self.state.external_leader.borrow();
+        let (base, from, name) = external_leader.as_ref()?;
         (self.clock.now() >= *from).then(|| (base.clone(), *name))
     }
 
-    fn leader(&self) -> Option<usize> {
-        if self.elsewhere().is_some() {
+    fn current_leader(&self) -> Option<usize> {
+        if self.active_external_leader().is_some() {
             return None;
         }
         match self.state.dies_at.get() {
@@ -123,22 +126,23 @@ impl Pretend {
         }
     }
 
-    fn alive(&self, node: usize) -> bool {
+    fn is_alive(&self, node: usize) -> bool {
         !(node == self.state.leader.get()
             && self.state.dies_at.get().is_some_and(|at| self.clock.now() >= at))
     }
 
-    async fn work(&self) {
-        let until = self.clock.now() + self.state.service.get();
-        let (from, to) = self.state.stalled.get();
-        let until = if until >= from && until < to { to + self.state.service.get() } else { until };
+    async fn wait_service_time(&self) {
+        let until = self.clock.now() + self.state.service_time.get();
+        let (from, to) = self.state.stall_window.get();
+        let until =
+            if until >= from && until < to { to + self.state.service_time.get() } else { until };
         self.clock.sleep_until(until).await;
     }
 }
 
-struct InFlight<'a>(&'a State, usize);
+struct InFlightGuard<'a>(&'a FakeClusterState, usize);
 
-impl Drop for InFlight<'_> {
+impl Drop for InFlightGuard<'_> {
     fn drop(&mut self) {
         if let Some(n) = self.0.in_flight.borrow_mut().get_mut(&self.1) {
             *n -= 1;
@@ -147,31 +151,35 @@ impl Drop for InFlight<'_> {
 }
 
 /// The node at a base URL, and its base path.
-fn node_of(base: &str) -> (usize, &str) {
+fn parse_node_url(base: &str) -> (usize, &str) {
     let end = base.rsplit(':').next().unwrap_or_default();
     let (port, path) = end.split_at(end.find('/').unwrap_or(end.len()));
     (port.parse::<usize>().map_or(0, |p| p - 7101), path)
 }
 
-impl Transport for Pretend {
-    type Events = Stream;
+impl Transport for FakeCluster {
+    type Events = FakeEventStream;
 
-    async fn send(&self, call: &Call<'_>) -> Result<Reply, NoAnswer> {
+    async fn send(&self, call: &TransportRequest<'_>) -> Result<TransportResponse, TransportError> {
         let state = &*self.state;
         *state.bases.borrow_mut().entry(call.base.into()).or_default() += 1;
-        if call.base == GHOST {
+        if call.base == UNREACHABLE_URL {
             self.clock.sleep_until(self.clock.now() + Micros(300)).await;
-            return Err(NoAnswer("Failed to fetch".into()));
+            return Err(TransportError("Failed to fetch".into()));
         }
-        let elsewhere = self.elsewhere();
-        let leads_elsewhere = elsewhere.as_ref().is_some_and(|(base, _)| base == call.base);
-        let (node, base_path) = node_of(call.base);
-        if !self.alive(node) {
+        let external_leader = self.active_external_leader();
+        let leads_elsewhere = external_leader.as_ref().is_some_and(|(base, _)| base == call.base);
+        let (node, base_path) = parse_node_url(call.base);
+        if !self.is_alive(node) {
             self.clock.sleep_until(self.clock.now() + Micros(300)).await;
-            return Err(NoAnswer("Failed to fetch".into()));
+            return Err(TransportError("Failed to fetch".into()));
         }
         if !leads_elsewhere && base_path != state.base_path.get() {
-            return Ok(Reply { status: 404, bytes: 10, ..Reply::default() });
+            return Ok(TransportResponse {
+                status: 404,
+                bytes: 10,
+                ..TransportResponse::default()
+            });
         }
         if let Some(fault) = call.request.path.strip_prefix("/fault/") {
             let mut paused = state.paused.borrow_mut();
@@ -182,46 +190,54 @@ impl Transport for Pretend {
                     state.resumed.borrow_mut().push(self.clock.now());
                 }
                 "step-down" => state.leader.set((node + 1) % 3),
-                _ => return Ok(Reply { status: 404, text: Some("no".into()), ..Reply::default() }),
+                _ => {
+                    return Ok(TransportResponse {
+                        status: 404,
+                        text: Some("no".into()),
+                        ..TransportResponse::default()
+                    });
+                }
             }
-            return Ok(Reply { status: 200, ..Reply::default() });
+            return Ok(TransportResponse { status: 200, ..TransportResponse::default() });
         }
         if call.request.path == "/metrics" {
-            return Ok(Reply { status: 404, ..Reply::default() });
+            return Ok(TransportResponse { status: 404, ..TransportResponse::default() });
         }
         while state.paused.borrow().contains(&node) {
             self.clock.sleep_until(self.clock.now() + Micros(5_000)).await;
         }
         if call.request.path.ends_with("/ping") {
             state.pings.set(state.pings.get() + 1);
-            let leads = leads_elsewhere || self.leader() == Some(node);
-            self.clock.sleep_until(self.clock.now() + state.distance.get()).await;
+            let leads = leads_elsewhere || self.current_leader() == Some(node);
+            self.clock.sleep_until(self.clock.now() + state.status_rtt.get()).await;
             let role = if leads { "leader" } else { "follower" };
-            let text = match &elsewhere {
-                _ if state.blames_next.get() => {
+            let text = match &external_leader {
+                _ if state.reports_next_as_leader.get() => {
                     let next = 7101 + (node + 1) % 3;
                     format!(
                         r#"{{"status":"ok","role":"follower","leader_url":"http://127.0.0.1:{next}"}}"#
                     )
                 }
-                _ if state.ghost.get() => format!(r#"{{"status":"ok","leader_url":"{GHOST}"}}"#),
-                _ if state.mute.get() => r#"{"status":"ok"}"#.to_string(),
+                _ if state.reports_unreachable_leader.get() => {
+                    format!(r#"{{"status":"ok","leader_url":"{UNREACHABLE_URL}"}}"#)
+                }
+                _ if state.omits_leader.get() => r#"{"status":"ok"}"#.to_string(),
                 Some((base, _)) if !leads => {
                     format!(r#"{{"status":"ok","role":"{role}","leader_url":"{base}"}}"#)
                 }
                 _ => format!(r#"{{"status":"ok","node":"n{}","role":"{role}"}}"#, node + 1),
             };
-            return Ok(Reply {
+            return Ok(TransportResponse {
                 status: 200,
                 bytes: text.len() as u64,
                 text: Some(text),
-                ..Reply::default()
+                ..TransportResponse::default()
             });
         }
         *state.in_flight.borrow_mut().entry(call.address).or_default() += 1;
-        let guard = InFlight(state, call.address);
+        let guard = InFlightGuard(state, call.address);
         let now = state.in_flight.borrow()[&call.address];
-        state.most_in_flight.set(state.most_in_flight.get().max(now));
+        state.max_in_flight.set(state.max_in_flight.get().max(now));
         *state
             .arrived
             .borrow_mut()
@@ -229,67 +245,80 @@ impl Transport for Pretend {
             .or_default() += 1;
 
         let issued = self.clock.now();
-        let mut reply = Reply { status: 200, bytes: 10, ..Reply::default() };
-        let write = call.request.method == Method::Post;
-        let leads = self.leader() == Some(node) && !state.loops.get() && !state.blames_next.get();
-        if let Some(slow) = state.hides.get()
+        let mut reply =
+            TransportResponse { status: 200, bytes: 10, ..TransportResponse::default() };
+        let write = call.request.method == HttpMethod::Post;
+        let leads = self.current_leader() == Some(node)
+            && !state.redirects_in_loop.get()
+            && !state.reports_next_as_leader.get();
+        if let Some(slow) = state.slow_set_node.get()
             && slow == node
             && call.request.path.starts_with("/db/api/v1/set")
         {
-            state.hidden.set(state.hidden.get() + 1);
-            if state.hidden.get().is_multiple_of(50) {
+            state.slow_node_set_count.set(state.slow_node_set_count.get() + 1);
+            if state.slow_node_set_count.get().is_multiple_of(50) {
                 self.clock.sleep_until(issued + Micros(200_000)).await;
             }
         }
-        if write && !leads_elsewhere && !leads && state.hides.get().is_none() {
+        if write && !leads_elsewhere && !leads && state.slow_set_node.get().is_none() {
             self.clock.sleep_until(issued + Micros(1_000)).await;
-            let (leader, name) = match (self.elsewhere(), self.leader()) {
+            let (leader, name) = match (self.active_external_leader(), self.current_leader()) {
                 (Some((base, name)), _) => (base, Some(name.to_string())),
                 (None, Some(n)) => (format!("http://127.0.0.1:{}{base_path}", 7101 + n), None),
                 (None, None) => {
                     let text = Some("no current leader".into());
-                    return Ok(Reply { status: 503, text, ..reply });
+                    return Ok(TransportResponse { status: 503, text, ..reply });
                 }
             };
             state.redirects.set(state.redirects.get() + 1);
-            if state.names_leader.get() {
-                return Ok(Reply { status: 503, leader: Some(leader), ..reply });
+            if state.sends_leader_header.get() {
+                return Ok(TransportResponse { status: 503, leader: Some(leader), ..reply });
             }
-            if !call.follow {
-                return Ok(Reply { status: 0, redirect: true, ..Reply::default() });
+            if !call.follow_redirects {
+                return Ok(TransportResponse {
+                    status: 0,
+                    redirect: true,
+                    ..TransportResponse::default()
+                });
             }
             let path = &call.request.path;
             (reply.final_url, reply.served_by) = (Some(format!("{leader}{path}")), name);
         }
-        state.asked.set(state.asked.get() + 1);
-        let silent = state.silent_every.get();
-        if silent > 0 && state.asked.get().is_multiple_of(silent) {
+        state.request_count.set(state.request_count.get() + 1);
+        let silent = state.hang_every.get();
+        if silent > 0 && state.request_count.get().is_multiple_of(silent) {
             std::future::pending::<()>().await;
         }
-        self.work().await;
-        match state.always.get() {
-            Some((0, _)) => return Err(NoAnswer("Failed to fetch".into())),
-            Some((status, bytes)) => return Ok(Reply { status, bytes, ..reply }),
+        self.wait_service_time().await;
+        match state.fixed_response.get() {
+            Some((0, _)) => return Err(TransportError("Failed to fetch".into())),
+            Some((status, bytes)) => return Ok(TransportResponse { status, bytes, ..reply }),
             None => {}
         }
-        if !self.alive(node) {
-            return Err(NoAnswer("Failed to fetch".into()));
+        if !self.is_alive(node) {
+            return Err(TransportError("Failed to fetch".into()));
         }
         if !write {
             state.reads.set(state.reads.get() + 1);
-            if state.forgets.get() > 0 && state.reads.get().is_multiple_of(state.forgets.get()) {
-                return Ok(Reply { status: 404, text: Some("404 page not found".into()), ..reply });
+            if state.not_found_every.get() > 0
+                && state.reads.get().is_multiple_of(state.not_found_every.get())
+            {
+                return Ok(TransportResponse {
+                    status: 404,
+                    text: Some("404 page not found".into()),
+                    ..reply
+                });
             }
         }
-        if let Some(kept) = state.kept.borrow_mut().as_mut()
-            && let Some((status, text)) = kept.answer(call.request, self.clock.now())
+        if let Some(store) = state.store.borrow_mut().as_mut()
+            && let Some((status, text)) = store.handle_request(call.request, self.clock.now())
         {
             (reply.status, reply.bytes) = (status, text.len() as u64);
             reply.text = (call.wants_text)(status).then_some(text);
         }
-        if call.request.path.ends_with("/events") && !state.limited_once.replace(true) {
+        if call.request.path.ends_with("/events") && !state.has_rate_limited.replace(true) {
             let pause = Some(Micros(2_000_000));
-            return Ok(Reply {
+            return Ok(TransportResponse {
                 status: 429,
                 retry_after: pause,
                 text: Some("Too Many Requests".into()),
@@ -302,11 +331,11 @@ impl Transport for Pretend {
         }
         drop(guard);
         let now = self.clock.now();
-        let (from, to) = state.away.get();
+        let (from, to) = state.suspend_window.get();
         if now >= from && now < to {
             self.clock.sleep_until(to).await;
         }
-        let timing = WireTiming {
+        let timing = NetworkTiming {
             request_start: issued,
             response_start: None,
             response_end: now,
@@ -318,39 +347,47 @@ impl Transport for Pretend {
         };
         let ticket = state.next_ticket.get();
         state.next_ticket.set(ticket + 1);
-        reply.wire = match (state.no_timing.get(), ticket % 2) {
-            (true, _) => Wire::Absent,
-            (_, 0) => Wire::Known(timing),
+        reply.network_timing = match (state.no_timing.get(), ticket % 2) {
+            (true, _) => TimingAvailability::Absent,
+            (_, 0) => TimingAvailability::Known(timing),
             _ => {
-                state.late.borrow_mut().push((ticket, Some(timing)));
-                Wire::Later(ticket)
+                state.late_timings.borrow_mut().push((ticket, Some(timing)));
+                TimingAvailability::Pending(ticket)
             }
         };
         Ok(reply)
     }
 
-    fn room(&self) -> Room {
-        if self.state.unbounded.get() { Room::UNBOUNDED } else { Room::BROWSER }
+    fn concurrency_limits(&self) -> ConcurrencyLimits {
+        if self.state.unbounded.get() {
+            ConcurrencyLimits::UNBOUNDED
+        } else {
+            ConcurrencyLimits::BROWSER
+        }
     }
 
-    fn take_wire(&self) -> Vec<(u64, Option<WireTiming>)> {
-        self.state.late.take()
+    fn drain_resource_timings(&self) -> Vec<(u64, Option<NetworkTiming>)> {
+        self.state.late_timings.take()
     }
 
-    fn subscribe(&self, base: &BaseUrl, stream: &protocol::Stream) -> Stream {
-        self.state.streams.borrow_mut().insert(format!("{}{}", base.websocket(), stream.path));
-        Stream { cluster: self.clone(), open: false, next: 0 }
+    fn subscribe(&self, base: &BaseUrl, stream: &protocol::EventSubscription) -> FakeEventStream {
+        self.state.streams.borrow_mut().insert(format!(
+            "{}{}",
+            base.to_websocket_url(),
+            stream.path
+        ));
+        FakeEventStream { cluster: self.clone(), open: false, next: 0 }
     }
 }
 
-pub struct Stream {
-    cluster: Pretend,
+pub struct FakeEventStream {
+    cluster: FakeCluster,
     open: bool,
     next: usize,
 }
 
-impl EventStream for Stream {
-    async fn next(&mut self) -> Result<StreamItem, NoAnswer> {
+impl EventStream for FakeEventStream {
+    async fn next(&mut self) -> Result<StreamItem, TransportError> {
         let clock = self.cluster.clock.clone();
         if !std::mem::replace(&mut self.open, true) {
             return Ok(StreamItem::Open);

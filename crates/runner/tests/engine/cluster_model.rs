@@ -12,14 +12,14 @@
 //! of the station. With processor sharing, the delay of an operation is proportional to its own
 //! service time.
 
-use super::mva::{Class, multi};
+use super::mva::{ClassSolution, solve_multi_class};
 use fwit_stats::error::StatsError;
 
 /// Parameters of the cluster and its load.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ClusterModel {
     /// Round trip from client to each node; node 0 leads.
-    pub distance: Vec<f64>,
+    pub rtt: Vec<f64>,
     /// Number of clients.
     pub clients: u32,
     /// Mean think time.
@@ -37,11 +37,11 @@ pub struct ClusterModel {
 
 /// The queueing discipline of a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Discipline {
+pub enum QueueDiscipline {
     /// In order of arrival.
     Fcfs,
     /// Processor sharing.
-    Sharing,
+    ProcessorSharing,
 }
 
 /// Latencies at one node.
@@ -55,7 +55,7 @@ pub struct NodeLatency {
 
 /// The model's prediction.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Prediction {
+pub struct ModelPrediction {
     /// Operations per unit of time.
     pub throughput: f64,
     /// Mean read latency.
@@ -72,41 +72,51 @@ pub struct Prediction {
 
 impl ClusterModel {
     /// Predicts the case in which all clients send all requests to the leader.
-    pub fn sticky(&self, discipline: Discipline) -> Result<Prediction, StatsError> {
-        self.check()?;
+    pub fn predict_sticky(
+        &self,
+        discipline: QueueDiscipline,
+    ) -> Result<ModelPrediction, StatsError> {
+        self.validate()?;
         let (r, w) = (self.read_share, 1.0 - self.read_share);
         let demand = r * self.read + w * self.write;
-        let delay = self.distance[0] + w * self.replication;
-        let classes = multi(&[vec![demand]], &[delay], &[self.think], &[self.clients])?;
-        let leader = Station::of(&classes, 0, &[1.0], demand);
+        let delay = self.rtt[0] + w * self.replication;
+        let classes = solve_multi_class(&[vec![demand]], &[delay], &[self.think], &[self.clients])?;
+        let leader = StationMetrics::from_classes(&classes, 0, &[1.0], demand);
         let node = NodeLatency {
-            read: self.distance[0] + leader.time(self.read, discipline),
-            write: self.distance[0] + leader.time(self.write, discipline) + self.replication,
+            read: self.rtt[0] + leader.residence_time(self.read, discipline),
+            write: self.rtt[0] + leader.residence_time(self.write, discipline) + self.replication,
         };
-        Ok(self.predict(&classes, vec![node], &[1.0], leader))
+        Ok(self.build_prediction(&classes, vec![node], &[1.0], leader))
     }
 
     /// Predicts the case in which every request goes to a random node.
-    pub fn random(&self, discipline: Discipline) -> Result<Prediction, StatsError> {
-        self.check()?;
-        let (r, w, m) = (self.read_share, 1.0 - self.read_share, self.distance.len() as f64);
+    pub fn predict_random(
+        &self,
+        discipline: QueueDiscipline,
+    ) -> Result<ModelPrediction, StatsError> {
+        self.validate()?;
+        let (r, w, m) = (self.read_share, 1.0 - self.read_share, self.rtt.len() as f64);
         let leader = r * self.read / m + w * self.write;
         let follower = (r * self.read + w * self.redirect) / m;
-        let mut demand = vec![follower; self.distance.len()];
+        let mut demand = vec![follower; self.rtt.len()];
         demand[0] = leader;
-        let sum: f64 = self.distance.iter().sum();
-        let delay =
-            r * sum / m + w * (self.distance[0] + self.replication + (sum - self.distance[0]) / m);
-        let classes = multi(&[demand], &[delay], &[self.think], &[self.clients])?;
+        let sum: f64 = self.rtt.iter().sum();
+        let delay = r * sum / m + w * (self.rtt[0] + self.replication + (sum - self.rtt[0]) / m);
+        let classes = solve_multi_class(&[demand], &[delay], &[self.think], &[self.clients])?;
         let leader_visits = r / m + w;
-        let stations: Vec<Station> = (0..self.distance.len())
+        let stations: Vec<StationMetrics> = (0..self.rtt.len())
             .map(|k| match k {
-                0 => Station::of(&classes, 0, &[leader_visits], leader / leader_visits),
-                _ => Station::of(&classes, k, &[1.0 / m], follower * m),
+                0 => StationMetrics::from_classes(
+                    &classes,
+                    0,
+                    &[leader_visits],
+                    leader / leader_visits,
+                ),
+                _ => StationMetrics::from_classes(&classes, k, &[1.0 / m], follower * m),
             })
             .collect();
-        let nodes = self.per_node(&stations, discipline);
-        Ok(self.predict(&classes, nodes, &vec![1.0 / m; self.distance.len()], stations[0]))
+        let nodes = self.node_latencies(&stations, discipline);
+        Ok(self.build_prediction(&classes, nodes, &vec![1.0 / m; self.rtt.len()], stations[0]))
     }
 
     /// Predicts the case in which every client always uses the same node; `population[i]` clients
@@ -114,15 +124,15 @@ impl ClusterModel {
     ///
     /// # Errors
     /// As [`Self::sticky`], and if `population` does not have one entry per node.
-    pub fn pinned(
+    pub fn predict_pinned(
         &self,
         population: &[u32],
-        discipline: Discipline,
-    ) -> Result<Prediction, StatsError> {
-        self.check()?;
-        let n = self.distance.len();
+        discipline: QueueDiscipline,
+    ) -> Result<ModelPrediction, StatsError> {
+        self.validate()?;
+        let n = self.rtt.len();
         if population.len() != n {
-            return Err(StatsError::Lengths {
+            return Err(StatsError::LengthMismatch {
                 what: "clients per node",
                 left: population.len(),
                 right: n,
@@ -136,10 +146,10 @@ impl ClusterModel {
         for (i, row) in demand.iter_mut().enumerate() {
             row[0] = w * self.write;
             row[i] = if i == 0 { own_leader } else { own_follower };
-            let hop = if i == 0 { 0.0 } else { w * self.distance[0] };
-            delay.push(self.distance[i] + hop + w * self.replication);
+            let hop = if i == 0 { 0.0 } else { w * self.rtt[0] };
+            delay.push(self.rtt[i] + hop + w * self.replication);
         }
-        let classes = multi(&demand, &delay, &vec![self.think; n], population)?;
+        let classes = solve_multi_class(&demand, &delay, &vec![self.think; n], population)?;
         let total: f64 = classes.iter().map(|c| c.throughput).sum();
         let shares: Vec<f64> =
             classes.iter().map(|c| if total > 0.0 { c.throughput / total } else { 0.0 }).collect();
@@ -147,57 +157,64 @@ impl ClusterModel {
         leader_visits[0] = 1.0;
         let at_leader: f64 = shares.iter().zip(&leader_visits).map(|(s, v)| s * v).sum();
         let work: f64 = shares.iter().zip(&demand).map(|(s, d)| s * d[0]).sum();
-        let stations: Vec<Station> = (0..n)
+        let stations: Vec<StationMetrics> = (0..n)
             .map(|k| {
                 let mut visits = vec![0.0; n];
                 visits[k] = 1.0;
                 match k {
-                    0 => Station::of(
+                    0 => StationMetrics::from_classes(
                         &classes,
                         0,
                         &leader_visits,
                         work / at_leader.max(f64::MIN_POSITIVE),
                     ),
-                    _ => Station::of(&classes, k, &visits, own_follower),
+                    _ => StationMetrics::from_classes(&classes, k, &visits, own_follower),
                 }
             })
             .collect();
-        let nodes = self.per_node(&stations, discipline);
-        Ok(self.predict(&classes, nodes, &shares, stations[0]))
+        let nodes = self.node_latencies(&stations, discipline);
+        Ok(self.build_prediction(&classes, nodes, &shares, stations[0]))
     }
 
-    fn check(&self) -> Result<(), StatsError> {
-        fwit_stats::error::within("the share of reads", self.read_share, 0.0, 1.0)?;
-        if self.distance.is_empty() {
-            return Err(StatsError::TooFew { what: "cluster model", needed: 1, found: 0 });
+    fn validate(&self) -> Result<(), StatsError> {
+        fwit_stats::error::require_in_range("the share of reads", self.read_share, 0.0, 1.0)?;
+        if self.rtt.is_empty() {
+            return Err(StatsError::TooFewValues { what: "cluster model", needed: 1, found: 0 });
         }
         Ok(())
     }
 
-    fn per_node(&self, stations: &[Station], discipline: Discipline) -> Vec<NodeLatency> {
+    fn node_latencies(
+        &self,
+        stations: &[StationMetrics],
+        discipline: QueueDiscipline,
+    ) -> Vec<NodeLatency> {
         let to_leader =
-            self.distance[0] + stations[0].time(self.write, discipline) + self.replication;
-        let node = |(k, s): (usize, &Station)| {
-            let asked =
-                if k == 0 { 0.0 } else { self.distance[k] + s.time(self.redirect, discipline) };
+            self.rtt[0] + stations[0].residence_time(self.write, discipline) + self.replication;
+        let node = |(k, s): (usize, &StationMetrics)| {
+            let first_hop = if k == 0 {
+                0.0
+            } else {
+                self.rtt[k] + s.residence_time(self.redirect, discipline)
+            };
             NodeLatency {
-                read: self.distance[k] + s.time(self.read, discipline),
-                write: asked + to_leader,
+                read: self.rtt[k] + s.residence_time(self.read, discipline),
+                write: first_hop + to_leader,
             }
         };
         stations.iter().enumerate().map(node).collect()
     }
 
-    fn predict(
+    fn build_prediction(
         &self,
-        classes: &[Class],
+        classes: &[ClassSolution],
         nodes: Vec<NodeLatency>,
         shares: &[f64],
-        leader: Station,
-    ) -> Prediction {
+        leader: StationMetrics,
+    ) -> ModelPrediction {
         let mean =
             |f: fn(&NodeLatency) -> f64| nodes.iter().zip(shares).map(|(n, s)| f(n) * s).sum();
-        Prediction {
+        ModelPrediction {
             throughput: classes.iter().map(|c| c.throughput).sum(),
             read: mean(|n| n.read),
             write: mean(|n| n.write),
@@ -210,34 +227,34 @@ impl ClusterModel {
 
 /// Times of one visit to a station.
 #[derive(Debug, Clone, Copy)]
-struct Station {
+struct StationMetrics {
     wait: f64,
-    found: f64,
+    queue_on_arrival: f64,
     utilisation: f64,
 }
 
-impl Station {
+impl StationMetrics {
     /// Station `k`, which a cycle of class c visits `visits[c]` times, with this mean service time
     /// per visit.
-    fn of(classes: &[Class], k: usize, visits: &[f64], service: f64) -> Self {
+    fn from_classes(classes: &[ClassSolution], k: usize, visits: &[f64], service: f64) -> Self {
         let rate: f64 = classes.iter().zip(visits).map(|(c, v)| c.throughput * v).sum();
         let queue: f64 = classes.iter().map(|c| c.queue[k]).sum();
         let seen: f64 =
-            classes.iter().zip(visits).map(|(c, v)| c.throughput * v * c.found[k]).sum();
+            classes.iter().zip(visits).map(|(c, v)| c.throughput * v * c.queue_on_arrival[k]).sum();
         if rate <= 0.0 {
-            return Self { wait: 0.0, found: 0.0, utilisation: 0.0 };
+            return Self { wait: 0.0, queue_on_arrival: 0.0, utilisation: 0.0 };
         }
         Self {
             wait: (queue / rate - service).max(0.0),
-            found: seen / rate,
+            queue_on_arrival: seen / rate,
             utilisation: rate * service,
         }
     }
 
-    fn time(self, service: f64, discipline: Discipline) -> f64 {
+    fn residence_time(self, service: f64, discipline: QueueDiscipline) -> f64 {
         match discipline {
-            Discipline::Fcfs => service + self.wait,
-            Discipline::Sharing => service * (1.0 + self.found),
+            QueueDiscipline::Fcfs => service + self.wait,
+            QueueDiscipline::ProcessorSharing => service * (1.0 + self.queue_on_arrival),
         }
     }
 }
@@ -245,88 +262,103 @@ impl Station {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::vectors::{all, list, num};
+    use crate::vectors::{as_f64, as_f64_list, load_reference_values};
 
-    fn model(p: &serde_json::Value) -> ClusterModel {
+    fn model_from_params(p: &serde_json::Value) -> ClusterModel {
         ClusterModel {
-            distance: list(&p["d"]),
-            clients: num(&p["N"]) as u32,
-            think: num(&p["Z"]),
-            read_share: num(&p["pr"]),
-            read: num(&p["sr"]),
-            write: num(&p["sw"]),
-            redirect: num(&p["sx"]),
-            replication: num(&p["repl"]),
+            rtt: as_f64_list(&p["d"]),
+            clients: as_f64(&p["N"]) as u32,
+            think: as_f64(&p["Z"]),
+            read_share: as_f64(&p["pr"]),
+            read: as_f64(&p["sr"]),
+            write: as_f64(&p["sw"]),
+            redirect: as_f64(&p["sx"]),
+            replication: as_f64(&p["repl"]),
         }
     }
 
     #[track_caller]
-    fn near(found: f64, wanted: f64, share: f64) {
-        assert!((found / wanted - 1.0).abs() <= share, "{found} is not {wanted}");
+    fn assert_relative_eq(actual: f64, expected: f64, tolerance: f64) {
+        assert!((actual / expected - 1.0).abs() <= tolerance, "{actual} is not {expected}");
     }
 
     #[test]
-    fn reference_values() {
-        for (name, v) in all()["cluster_model"].as_object().unwrap() {
-            let m = model(&v["params"]);
-            let check = |p: &Prediction, w: &serde_json::Value, tolerance: f64| {
+    fn matches_reference_values() {
+        for (name, v) in load_reference_values()["cluster_model"].as_object().unwrap() {
+            let m = model_from_params(&v["params"]);
+            let check = |p: &ModelPrediction, w: &serde_json::Value, tolerance: f64| {
                 // The reference has rates per second, the model per millisecond.
-                near(p.throughput * 1000.0, num(&w["X"]), 1e-9);
-                near(p.read, num(&w["read"]), tolerance);
-                near(p.write, num(&w["write"]), tolerance);
+                assert_relative_eq(p.throughput * 1000.0, as_f64(&w["X"]), 1e-9);
+                assert_relative_eq(p.read, as_f64(&w["read"]), tolerance);
+                assert_relative_eq(p.write, as_f64(&w["write"]), tolerance);
                 if let Some(wait) = w.get("W") {
-                    near(p.leader_wait, num(wait), 1e-9);
+                    assert_relative_eq(p.leader_wait, as_f64(wait), 1e-9);
                 }
                 if let Some(u) = w.get("Uleader") {
-                    near(p.leader_utilisation, num(u), 1e-9);
+                    assert_relative_eq(p.leader_utilisation, as_f64(u), 1e-9);
                 }
                 if let Some(nodes) = w.get("read_nodes") {
-                    list(nodes).iter().zip(&p.nodes).for_each(|(w, n)| near(n.read, *w, 1e-9));
+                    as_f64_list(nodes)
+                        .iter()
+                        .zip(&p.nodes)
+                        .for_each(|(w, n)| assert_relative_eq(n.read, *w, 1e-9));
                 }
                 if let Some(leader) = w.get("read_leader") {
-                    near(p.nodes[0].read, num(leader), 1e-9);
-                    near(p.nodes[1].read, num(&w["read_follower"]), 0.01);
-                    near(p.nodes[0].write, num(&w["write_leader"]), 1e-9);
-                    near(p.nodes[1].write, num(&w["write_follower"]), 1e-3);
+                    assert_relative_eq(p.nodes[0].read, as_f64(leader), 1e-9);
+                    assert_relative_eq(p.nodes[1].read, as_f64(&w["read_follower"]), 0.01);
+                    assert_relative_eq(p.nodes[0].write, as_f64(&w["write_leader"]), 1e-9);
+                    assert_relative_eq(p.nodes[1].write, as_f64(&w["write_follower"]), 1e-3);
                 }
             };
-            check(&m.sticky(Discipline::Sharing).unwrap(), &v["mva_ps_sticky"], 1e-9);
-            check(&m.random(Discipline::Sharing).unwrap(), &v["mva_ps_random"], 1e-9);
-            check(&m.sticky(Discipline::Fcfs).unwrap(), &v["mva_fcfs_sticky"], 1e-9);
+            check(
+                &m.predict_sticky(QueueDiscipline::ProcessorSharing).unwrap(),
+                &v["mva_ps_sticky"],
+                1e-9,
+            );
+            check(
+                &m.predict_random(QueueDiscipline::ProcessorSharing).unwrap(),
+                &v["mva_ps_random"],
+                1e-9,
+            );
+            check(&m.predict_sticky(QueueDiscipline::Fcfs).unwrap(), &v["mva_fcfs_sticky"], 1e-9);
             // The reference uses processor sharing at the followers even here; our model serves
             // them in order of arrival too. The difference is below 1 %.
             let tolerance = if name == "N10" { 0.005 } else { 0.002 };
-            check(&m.random(Discipline::Fcfs).unwrap(), &v["mva_fcfs_random"], tolerance);
+            check(
+                &m.predict_random(QueueDiscipline::Fcfs).unwrap(),
+                &v["mva_fcfs_random"],
+                tolerance,
+            );
         }
     }
 
     #[test]
     fn pinned_clients_far_from_the_leader_read_fast_and_write_slowly() {
-        let m = model(&all()["cluster_model"]["geo"]["params"]);
-        let sharing = m.pinned(&[16, 17, 17], Discipline::Sharing).unwrap();
-        near(sharing.throughput * 1000.0, 257.8, 0.002);
-        for (found, wanted) in [
+        let m = model_from_params(&load_reference_values()["cluster_model"]["geo"]["params"]);
+        let sharing = m.predict_pinned(&[16, 17, 17], QueueDiscipline::ProcessorSharing).unwrap();
+        assert_relative_eq(sharing.throughput * 1000.0, 257.8, 0.002);
+        for (actual, expected) in [
             (sharing.nodes[0].read, 82.4),
             (sharing.nodes[1].read, 41.0),
             (sharing.nodes[0].write, 187.3),
             (sharing.nodes[1].write, 227.5),
         ] {
-            near(found, wanted, 0.003);
+            assert_relative_eq(actual, expected, 0.003);
         }
         // A discrete-event simulation in order of arrival gave 257.2, 85.5, 41.0, 187.4 and 227.6.
-        let fcfs = m.pinned(&[16, 17, 17], Discipline::Fcfs).unwrap();
-        near(fcfs.nodes[0].read, 85.5, 0.03);
-        near(fcfs.nodes[2].write, 227.6, 0.03);
+        let fcfs = m.predict_pinned(&[16, 17, 17], QueueDiscipline::Fcfs).unwrap();
+        assert_relative_eq(fcfs.nodes[0].read, 85.5, 0.03);
+        assert_relative_eq(fcfs.nodes[2].write, 227.6, 0.03);
     }
 
     #[test]
-    fn bad_models_are_refused() {
-        let mut m = model(&all()["cluster_model"]["base"]["params"]);
-        assert!(m.pinned(&[50], Discipline::Fcfs).is_err());
-        assert!(m.pinned(&[0, 0, 0], Discipline::Fcfs).unwrap().throughput == 0.0);
+    fn rejects_invalid_models() {
+        let mut m = model_from_params(&load_reference_values()["cluster_model"]["base"]["params"]);
+        assert!(m.predict_pinned(&[50], QueueDiscipline::Fcfs).is_err());
+        assert!(m.predict_pinned(&[0, 0, 0], QueueDiscipline::Fcfs).unwrap().throughput == 0.0);
         m.read_share = 1.5;
-        assert!(m.sticky(Discipline::Fcfs).is_err());
-        (m.read_share, m.distance) = (0.5, vec![]);
-        assert!(m.random(Discipline::Fcfs).is_err());
+        assert!(m.predict_sticky(QueueDiscipline::Fcfs).is_err());
+        (m.read_share, m.rtt) = (0.5, vec![]);
+        assert!(m.predict_random(QueueDiscipline::Fcfs).is_err());
     }
 }

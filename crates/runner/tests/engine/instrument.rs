@@ -3,107 +3,133 @@
 
 use std::cell::Cell;
 
-use fwit_engine::live_run::{LiveRun, Stop};
-use fwit_report::run::view::{Calibration, HealthVerdict};
-use fwit_run::verdict::Disturbance;
-use fwit_runner::report::{About, RunReport};
+use fwit_engine::live_run::{LiveRun, StopHandle};
+use fwit_report::run::view::{BrowserCalibration, HealthVerdict};
+use fwit_run::verdict::DisturbanceKind;
+use fwit_runner::report::{RunMetadata, RunReport};
 
-use super::load::on_rough;
+use super::load::run_with_coarse_clock;
 use super::*;
 
-fn few() -> Plan {
-    let mut plan = plan();
+fn five_client_plan() -> Plan {
+    let mut plan = quick_plan();
     plan.load.clients = 5;
     plan
 }
 
 #[test]
-fn a_healthy_run_is_called_so_and_slots_that_set_the_pace_are_named() {
-    let (_, view) = carry_out(few(), &Pretend::new(20.0), None);
+fn reports_healthy_run_and_connection_limited_run() {
+    let (_, view) = run_on_fake_cluster(five_client_plan(), &FakeCluster::new(20.0), None);
     assert_eq!(
-        (view.health.verdict, view.health.signs.len()),
+        (view.health.verdict, view.health.timing_warnings.len()),
         (HealthVerdict::Healthy, 0),
         "{:?}",
         view.health
     );
     assert!(view.health.annotations.is_empty() && view.health.hints.is_empty());
-    let (_, view) = carry_out(plan(), &Pretend::new(20.0), None);
+    let (_, view) = run_on_fake_cluster(quick_plan(), &FakeCluster::new(20.0), None);
     assert_eq!(view.health.verdict, HealthVerdict::ClientLimited);
-    assert_eq!((view.health.limits.len(), view.health.signs.len()), (1, 0), "{:?}", view.health);
+    assert_eq!(
+        (view.health.limits.len(), view.health.timing_warnings.len()),
+        (1, 0),
+        "{:?}",
+        view.health
+    );
 }
 
 #[test]
-fn late_timers_are_a_sign_and_one_late_beat_is_not() {
+fn warns_about_late_timers_but_not_one_late_heartbeat() {
     // Timers have a resolution of 40 ms, so heartbeats are late again and again.
-    let (_, view) = on_rough(few(), &Pretend::new(20.0), 40_000, (0, 0));
+    let (_, view) =
+        run_with_coarse_clock(five_client_plan(), &FakeCluster::new(20.0), 40_000, (0, 0));
     assert!(
-        view.health.signs.iter().any(|s| s.contains("machine was busy")),
+        view.health.timing_warnings.iter().any(|s| s.contains("machine was busy")),
         "{:?}",
-        view.health.signs
+        view.health.timing_warnings
     );
-    let (_, view) = on_rough(few(), &Pretend::new(20.0), 1_000, (9_000_000, 9_150_000));
-    assert_eq!(view.health.signs, Vec::<String>::new());
+    let (_, view) = run_with_coarse_clock(
+        five_client_plan(),
+        &FakeCluster::new(20.0),
+        1_000,
+        (9_000_000, 9_150_000),
+    );
+    assert_eq!(view.health.timing_warnings, Vec::<String>::new());
     let late = &view.health.annotations;
     assert!(
-        late.len() == 1 && late[0].kind == Disturbance::Late && (late[0].at_s - 9.0).abs() < 0.1,
+        late.len() == 1
+            && late[0].kind == DisturbanceKind::Late
+            && (late[0].at_s - 9.0).abs() < 0.1,
         "{late:?}"
     );
 }
 
 #[test]
-fn what_the_page_tells_stands_in_the_run_and_a_hidden_tab_is_no_sign() {
-    let cluster = Pretend::new(20.0);
+fn hidden_tab_is_annotated_and_clock_step_is_a_warning() {
+    let cluster = FakeCluster::new(20.0);
     let clock = cluster.clock.clone();
-    let run = LiveRun::new(few(), cluster, clock.clone(), "r1".into(), None, Stop::default());
-    run.calibration.replace(Some(Calibration {
+    let run = LiveRun::new(
+        five_client_plan(),
+        cluster,
+        clock.clone(),
+        "r1".into(),
+        None,
+        StopHandle::default(),
+    );
+    run.calibration.replace(Some(BrowserCalibration {
         requests_per_s: 900.0,
         overhead_p50_us: 900,
-        ..Calibration::default()
+        ..BrowserCalibration::default()
     }));
     let ticks = Cell::new(0);
     let ended = clock
-        .run(run.carry_out(|run| {
+        .block_on(run.execute(|run| {
             ticks.set(ticks.get() + 1);
-            let mut instrument = run.shared.instrument.borrow_mut();
+            let mut instrument = run.shared.disturbances.borrow_mut();
             let s = clock.now().0 / 1_000_000;
-            instrument.mark(Disturbance::Hidden, (5..12).contains(&s), clock.now());
-            instrument
-                .wall_clock(clock.now().0 as i64 + if s < 15 { 0 } else { 5_000_000 }, clock.now());
+            instrument.set_disturbance_active(
+                DisturbanceKind::Hidden,
+                (5..12).contains(&s),
+                clock.now(),
+            );
+            instrument.detect_clock_step(
+                clock.now().0 as i64 + if s < 15 { 0 } else { 5_000_000 },
+                clock.now(),
+            );
         }))
         .unwrap()
         .unwrap();
-    let health = RunReport::of(&run).file(ended, &About::default()).health;
-    let hidden = health.annotations.iter().find(|a| a.kind == Disturbance::Hidden).unwrap();
+    let health = RunReport::new(&run).to_run_file(ended, &RunMetadata::default()).health;
+    let hidden = health.annotations.iter().find(|a| a.kind == DisturbanceKind::Hidden).unwrap();
     assert!((hidden.at_s - 5.0).abs() < 0.3 && (hidden.until_s - 12.0).abs() < 0.3, "{hidden:?}");
     // The clock step is the only warning.
     assert_eq!(
-        (health.verdict, health.signs.len()),
+        (health.verdict, health.timing_warnings.len()),
         (HealthVerdict::Doubtful, 1),
         "{:?}",
-        health.signs
+        health.timing_warnings
     );
-    assert!(health.signs[0].contains("clock"));
+    assert!(health.timing_warnings[0].contains("clock"));
 }
 
 #[test]
-fn a_browser_at_its_ceiling_is_a_sign() {
+fn warns_when_near_calibrated_browser_limit() {
     let warnings = |requests_per_s: f64, overhead_p50_us: u64| {
-        let cluster = Pretend::new(20.0);
+        let cluster = FakeCluster::new(20.0);
         let run = LiveRun::new(
-            few(),
+            five_client_plan(),
             cluster.clone(),
             cluster.clock.clone(),
             "r1".into(),
             None,
-            Stop::default(),
+            StopHandle::default(),
         );
-        run.calibration.replace(Some(Calibration {
+        run.calibration.replace(Some(BrowserCalibration {
             requests_per_s,
             overhead_p50_us,
-            ..Calibration::default()
+            ..BrowserCalibration::default()
         }));
-        let ended = cluster.clock.run(run.carry_out(|_| {})).unwrap().unwrap();
-        RunReport::of(&run).file(ended, &About::default()).health.signs
+        let ended = cluster.clock.block_on(run.execute(|_| {})).unwrap().unwrap();
+        RunReport::new(&run).to_run_file(ended, &RunMetadata::default()).health.timing_warnings
     };
     // Five clients with 20 ms latency and 15 ms think time send about 143 requests per second.
     assert_eq!(warnings(400.0, 500), Vec::<String>::new());
@@ -112,13 +138,13 @@ fn a_browser_at_its_ceiling_is_a_sign() {
 }
 
 #[test]
-fn a_warm_up_that_was_too_short_is_told() {
-    let mut long = few();
+fn hints_that_warm_up_was_too_short() {
+    let mut long = five_client_plan();
     (long.load.warmup, long.load.duration) = (Micros::ZERO, Micros(60_000_000));
-    let cluster = Pretend::new(5.0);
+    let cluster = FakeCluster::new(5.0);
     // For the first ten seconds, all requests wait for the end of the stall.
-    cluster.state.stalled.set((Micros(500_000), Micros(10_000_000)));
-    let (_, view) = carry_out(long, &cluster, None);
+    cluster.state.stall_window.set((Micros(500_000), Micros(10_000_000)));
+    let (_, view) = run_on_fake_cluster(long, &cluster, None);
     let hint = &view.health.hints[0];
     let first =
         hint.strip_prefix("The first ").and_then(|h| h.split(' ').next()?.parse::<u32>().ok());

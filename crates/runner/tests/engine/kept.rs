@@ -1,17 +1,17 @@
 //! Correctness checks: lost writes, stale reads, counters that do not add up. The fake cluster
 //! records what must be found.
 
-use fwit_model::plan::{Model, Plan};
+use fwit_model::plan::{LoadModel, Plan};
 use fwit_quantities::units::Micros;
-use fwit_report::run::view::{Verification, Violation};
+use fwit_report::run::view::{VerificationResult, ViolationKind};
 
-use super::cluster::Pretend;
-use super::cluster::store::Kept;
-use super::{carry_out, plan};
+use super::cluster::FakeCluster;
+use super::cluster::store::FakeStore;
+use super::{quick_plan, run_on_fake_cluster};
 
 /// Sets, gets, deletes and increments on few keys.
-fn checked(clients: u32) -> Plan {
-    let mut plan = plan();
+fn verifying_plan(clients: u32) -> Plan {
+    let mut plan = quick_plan();
     plan.verify = true;
     plan.load.clients = clients;
     plan.keys.space = 40;
@@ -24,19 +24,22 @@ fn checked(clients: u32) -> Plan {
     plan
 }
 
-fn run_over(plan: Plan, kept: Kept) -> (Verification, Kept) {
-    let cluster = Pretend::new(5.0);
-    cluster.state.kept.replace(Some(kept));
-    let found = carry_out(plan, &cluster, None).1.run.verification.unwrap();
-    (found, cluster.state.kept.take().unwrap())
+fn verify_against_store(plan: Plan, store: FakeStore) -> (VerificationResult, FakeStore) {
+    let cluster = FakeCluster::new(5.0);
+    cluster.state.store.replace(Some(store));
+    let found = run_on_fake_cluster(plan, &cluster, None).1.run.verification.unwrap();
+    (found, cluster.state.store.take().unwrap())
 }
 
 #[test]
-fn a_cluster_that_keeps_its_word_is_found_to() {
+fn correct_cluster_passes_verification() {
     for clients in [1, 30] {
-        let (found, books) = run_over(checked(clients), Kept::default());
-        assert_eq!(books.wrong(), (0, 0));
-        assert_eq!((found.lost(), found.stale(), found.foreign, found.unchecked), (0, 0, 0, 0));
+        let (found, store) = verify_against_store(verifying_plan(clients), FakeStore::default());
+        assert_eq!(store.count_missing_and_outdated(), (0, 0));
+        assert_eq!(
+            (found.lost_write_count(), found.stale_read_count(), found.foreign, found.unchecked),
+            (0, 0, 0, 0)
+        );
         assert!(found.present >= 38 && found.counters.right > 30, "{found:?}");
         assert!(found.reads.iter().map(|r| r.checked).sum::<u64>() > 200, "{found:?}");
         assert!(found.findings.is_empty());
@@ -46,60 +49,90 @@ fn a_cluster_that_keeps_its_word_is_found_to() {
 #[test]
 fn lost_writes_are_counted_exactly() {
     // A single client sends one request after another, so it must read what it wrote last.
-    let (found, books) = run_over(checked(1), Kept { loses: 20, ..Kept::default() });
-    assert_eq!((found.missing, found.outdated), books.wrong());
+    let (found, store) = verify_against_store(
+        verifying_plan(1),
+        FakeStore { lose_every: 20, ..FakeStore::default() },
+    );
+    assert_eq!((found.missing, found.outdated), store.count_missing_and_outdated());
     assert!(found.missing > 0 && found.outdated > 0, "{found:?}");
     // The read-back reads wrong keys three times.
-    let under_load = books.untrue - 3 * (found.missing + found.outdated);
-    assert_eq!((found.stale(), found.counters.lost), (under_load, books.lost_bumps));
-    assert!(found.stale() > 0 && found.counters.lost > 0 && found.counters.extra == 0);
-    let samples = |what| found.findings.iter().filter(move |f| f.what == what);
-    assert!(samples(Violation::StaleRead).all(|f| f.client == Some(0) && f.stale_us.is_some()));
-    assert!(samples(Violation::Missing).count() > 0 && samples(Violation::CounterLow).count() > 0);
+    let under_load = store.incorrect_reads - 3 * (found.missing + found.outdated);
+    assert_eq!(
+        (found.stale_read_count(), found.counters.lost),
+        (under_load, store.lost_increments)
+    );
+    assert!(found.stale_read_count() > 0 && found.counters.lost > 0 && found.counters.extra == 0);
+    let samples = |violation| found.findings.iter().filter(move |f| f.what == violation);
+    assert!(samples(ViolationKind::StaleRead).all(|f| f.client == Some(0) && f.stale_us.is_some()));
+    assert!(
+        samples(ViolationKind::Missing).count() > 0
+            && samples(ViolationKind::CounterLow).count() > 0
+    );
 }
 
 #[test]
 fn one_lost_write_in_a_thousand_is_found() {
-    let mut plan = checked(1);
+    let mut plan = verifying_plan(1);
     plan.load.duration = Micros::from_secs(300.0);
-    plan.load.model = Model::Closed { think: Micros::ZERO, jitter: Micros::ZERO };
-    let (found, books) = run_over(plan.clone(), Kept { loses: 1_000, ..Kept::default() });
+    plan.load.model = LoadModel::Closed { think: Micros::ZERO, jitter: Micros::ZERO };
+    let (found, store) =
+        verify_against_store(plan.clone(), FakeStore { lose_every: 1_000, ..FakeStore::default() });
     let lost = (found.missing, found.outdated, found.counters.lost);
-    let under_load = books.untrue - 3 * (found.missing + found.outdated);
-    println!("{} stale reads, {lost:?} of {} writes", found.stale(), books.writes);
-    assert!(books.writes > 10_000 && found.stale() > 0);
-    assert_eq!((found.missing, found.outdated), books.wrong());
-    assert_eq!((found.stale(), found.counters.lost), (under_load, books.lost_bumps));
-    let (found, _) = run_over(plan, Kept::default());
-    assert_eq!((found.lost(), found.stale(), found.counters.lost), (0, 0, 0), "{found:?}");
+    let under_load = store.incorrect_reads - 3 * (found.missing + found.outdated);
+    println!("{} stale reads, {lost:?} of {} writes", found.stale_read_count(), store.writes);
+    assert!(store.writes > 10_000 && found.stale_read_count() > 0);
+    assert_eq!((found.missing, found.outdated), store.count_missing_and_outdated());
+    assert_eq!(
+        (found.stale_read_count(), found.counters.lost),
+        (under_load, store.lost_increments)
+    );
+    let (found, _) = verify_against_store(plan, FakeStore::default());
+    assert_eq!(
+        (found.lost_write_count(), found.stale_read_count(), found.counters.lost),
+        (0, 0, 0),
+        "{found:?}"
+    );
 }
 
 #[test]
 fn stale_reads_are_counted_exactly_and_are_no_loss() {
     let (behind, until) = (Micros::from_millis(200.0), Micros::from_secs(20.0));
-    let (found, books) = run_over(checked(1), Kept { behind, until, ..Kept::default() });
-    assert_eq!((found.lost(), found.foreign), (0, 0), "{found:?}");
-    assert_eq!(found.stale(), books.untrue);
-    let most = found.reads.iter().map(|r| r.stale_max_us).max().unwrap();
-    assert!(found.stale() > 10 && most < 200_000 && most > 50_000, "{found:?}");
+    let (found, store) = verify_against_store(
+        verifying_plan(1),
+        FakeStore { read_lag: behind, lag_until: until, ..FakeStore::default() },
+    );
+    assert_eq!((found.lost_write_count(), found.foreign), (0, 0), "{found:?}");
+    assert_eq!(found.stale_read_count(), store.incorrect_reads);
+    let max_staleness_us = found.reads.iter().map(|r| r.stale_max_us).max().unwrap();
+    assert!(
+        found.stale_read_count() > 10 && max_staleness_us < 200_000 && max_staleness_us > 50_000,
+        "{found:?}"
+    );
 }
 
 #[test]
-fn increments_that_were_made_twice_are_counted() {
-    let (found, books) = run_over(checked(30), Kept { doubles: 10, ..Kept::default() });
-    assert_eq!(found.counters.extra, books.doubled_bumps);
-    assert!(found.counters.extra > 0 && found.counters.lost == 0 && found.stale() == 0);
+fn duplicated_increments_are_counted() {
+    let (found, store) = verify_against_store(
+        verifying_plan(30),
+        FakeStore { double_every: 10, ..FakeStore::default() },
+    );
+    assert_eq!(found.counters.extra, store.doubled_increments);
+    assert!(found.counters.extra > 0 && found.counters.lost == 0 && found.stale_read_count() == 0);
 }
 
 #[test]
-fn a_write_without_an_answer_may_be_there_or_not() {
-    let cluster = Pretend::new(5.0);
-    cluster.state.kept.replace(Some(Kept::default()));
-    cluster.state.silent_every.set(15);
-    let mut plan = checked(10);
+fn timed_out_write_may_or_may_not_be_applied() {
+    let cluster = FakeCluster::new(5.0);
+    cluster.state.store.replace(Some(FakeStore::default()));
+    cluster.state.hang_every.set(15);
+    let mut plan = verifying_plan(10);
     plan.load.timeout = Micros::from_millis(100.0);
-    let (file, view) = carry_out(plan, &cluster, None);
+    let (file, view) = run_on_fake_cluster(plan, &cluster, None);
     let found = view.run.verification.unwrap();
     assert!(view.total.errors() > 20 && file.totals["set"].timeout > 5);
-    assert_eq!((found.lost(), found.stale(), found.counters.extra), (0, 0, 0), "{found:?}");
+    assert_eq!(
+        (found.lost_write_count(), found.stale_read_count(), found.counters.extra),
+        (0, 0, 0),
+        "{found:?}"
+    );
 }

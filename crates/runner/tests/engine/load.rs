@@ -3,28 +3,30 @@
 use std::cell::Cell;
 use std::future::Future;
 
-use fwit_engine::environment::{Call, Clock, NoAnswer, Reply, Transport};
-use fwit_engine::live_run::{LiveRun, Stop};
+use fwit_engine::environment::{
+    Clock, Transport, TransportError, TransportRequest, TransportResponse,
+};
+use fwit_engine::live_run::{LiveRun, StopHandle};
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_model::plan::{BaseUrl, stages};
 use fwit_model::protocol;
-use fwit_quantities::sample::WireTiming;
+use fwit_quantities::sample::NetworkTiming;
 use fwit_report::run::view::HealthVerdict;
-use fwit_run::verdict::Disturbance;
-use fwit_runner::report::{About, RunReport};
+use fwit_run::verdict::DisturbanceKind;
+use fwit_runner::report::{RunMetadata, RunReport};
 
 use super::*;
-use crate::cluster::Stream;
+use crate::cluster::FakeEventStream;
 
 /// A clock whose timers fire only at multiples of `step`, and not during `stall`.
 #[derive(Clone, Debug)]
-pub struct Rough {
+pub struct CoarseClock {
     pub inner: VirtualClock,
     pub step: u64,
     pub stall: (u64, u64),
 }
 
-impl Clock for Rough {
+impl Clock for CoarseClock {
     fn now(&self) -> Micros {
         self.inner.now()
     }
@@ -37,45 +39,60 @@ impl Clock for Rough {
 }
 
 /// A reference to the fake cluster, so that it can be used with any clock.
-pub struct Behind<'a>(pub &'a Pretend);
+pub struct BorrowedCluster<'a>(pub &'a FakeCluster);
 
-impl Transport for Behind<'_> {
-    type Events = Stream;
+impl Transport for BorrowedCluster<'_> {
+    type Events = FakeEventStream;
 
-    fn send(&self, call: &Call) -> impl Future<Output = Result<Reply, NoAnswer>> {
+    fn send(
+        &self,
+        call: &TransportRequest,
+    ) -> impl Future<Output = Result<TransportResponse, TransportError>> {
         self.0.send(call)
     }
 
-    fn take_wire(&self) -> Vec<(u64, Option<WireTiming>)> {
-        self.0.take_wire()
+    fn drain_resource_timings(&self) -> Vec<(u64, Option<NetworkTiming>)> {
+        self.0.drain_resource_timings()
     }
 
-    fn subscribe(&self, base: &BaseUrl, stream: &protocol::Stream) -> Stream {
+    fn subscribe(&self, base: &BaseUrl, stream: &protocol::EventSubscription) -> FakeEventStream {
         self.0.subscribe(base, stream)
     }
 }
 
 /// A run on a rough clock.
-pub fn on_rough(plan: Plan, cluster: &Pretend, step: u64, stall: (u64, u64)) -> (RunFile, RunView) {
-    let clock = Rough { inner: cluster.clock.clone(), step, stall };
-    let run = LiveRun::new(plan, Behind(cluster), clock, "r1".into(), None, Stop::default());
+pub fn run_with_coarse_clock(
+    plan: Plan,
+    cluster: &FakeCluster,
+    step: u64,
+    stall: (u64, u64),
+) -> (RunFile, RunView) {
+    let clock = CoarseClock { inner: cluster.clock.clone(), step, stall };
+    let run = LiveRun::new(
+        plan,
+        BorrowedCluster(cluster),
+        clock,
+        "r1".into(),
+        None,
+        StopHandle::default(),
+    );
     let sent = Cell::new(0);
     let ended = cluster
         .clock
-        .run(run.carry_out(|run| {
-            let live = RunReport::of(run).live(sent.get());
+        .block_on(run.execute(|run| {
+            let live = RunReport::new(run).live_snapshot(sent.get());
             sent.set(sent.get() + live.seconds.len());
         }))
         .unwrap()
         .unwrap();
-    let file = RunReport::of(&run).file(ended, &About::default());
-    let (_, view) = run::open(&serde_json::to_vec(&file).unwrap()).unwrap();
+    let file = RunReport::new(&run).to_run_file(ended, &RunMetadata::default());
+    let (_, view) = run::open_run(&serde_json::to_vec(&file).unwrap()).unwrap();
     (file, view)
 }
 
-fn open(rate_per_s: f64) -> Plan {
-    let mut open = plan();
-    open.load.model = Model::Open { rate_per_s, arrivals: Arrivals::Poisson };
+fn open_model_plan(rate_per_s: f64) -> Plan {
+    let mut open = quick_plan();
+    open.load.model = LoadModel::Open { rate_per_s, arrivals: ArrivalDistribution::Poisson };
     (open.load.warmup, open.load.duration) = (Micros(1_000_000), Micros(10_000_000));
     open.load.clients = 200;
     for (i, node) in open.cluster.nodes.iter_mut().enumerate() {
@@ -87,9 +104,9 @@ fn open(rate_per_s: f64) -> Plan {
 }
 
 #[test]
-fn clients_come_and_go_between_requests() {
-    let mut staged = plan();
-    staged.load.stages = stages::parse("0→40 in 10s, 40 for 10s, 5 for 10s").unwrap();
+fn stages_add_and_remove_clients_between_requests() {
+    let mut staged = quick_plan();
+    staged.load.stages = stages::parse_stages("0→40 in 10s, 40 for 10s, 5 for 10s").unwrap();
     (staged.load.clients, staged.load.warmup, staged.load.duration) =
         (40, Micros(4_000_000), Micros(26_000_000));
     for node in 0..staged.cluster.nodes.len() {
@@ -99,18 +116,21 @@ fn clients_come_and_go_between_requests() {
         };
         staged.cluster.nodes[node].extra_addresses = (0..9).map(address).collect();
     }
-    let (file, view) = carry_out(staged, &Pretend::new(20.0), None);
+    let (file, view) = run_on_fake_cluster(staged, &FakeCluster::new(20.0), None);
     let rate = |s: usize| f64::from(view.seconds[s].answers);
     // With 20 ms latency and 15 ms think time, a client sends about 28 requests per second.
-    for (second, wanted) in [(5, 22.0), (15, 40.0), (25, 5.0)] {
-        assert!((rate(second) / wanted - 28.5).abs() < 3.0, "{second}: {}", rate(second));
-        assert_eq!(view.seconds[second].target, Some(wanted as f32));
+    for (second, expected) in [(5, 22.0), (15, 40.0), (25, 5.0)] {
+        assert!((rate(second) / expected - 28.5).abs() < 3.0, "{second}: {}", rate(second));
+        assert_eq!(view.seconds[second].target, Some(expected as f32));
     }
     assert_eq!(
-        view.total.errors() + view.total.count(Outcome::Aborted),
-        view.total.count(Outcome::Aborted)
+        view.total.errors() + view.total.outcome_count(RequestOutcome::Aborted),
+        view.total.outcome_count(RequestOutcome::Aborted)
     );
-    assert!(view.total.count(Outcome::Aborted) <= 5, "no request is cut when the load falls");
+    assert!(
+        view.total.outcome_count(RequestOutcome::Aborted) <= 5,
+        "no request is cut when the load falls"
+    );
     assert!(
         (view.concurrency.littles_law_ratio.unwrap() - 1.0).abs() < 0.02,
         "{:?}",
@@ -123,26 +143,27 @@ fn clients_come_and_go_between_requests() {
 
 #[test]
 fn an_open_ramp_keeps_its_schedule() {
-    let mut staged = open(1.0);
-    staged.load.stages = stages::parse("0→200 in 5s, 200 for 6s").unwrap();
-    let (file, view) = carry_out(staged, &Pretend::new(5.0), None);
+    let mut staged = open_model_plan(1.0);
+    staged.load.stages = stages::parse_stages("0→200 in 5s, 200 for 6s").unwrap();
+    let (file, view) = run_on_fake_cluster(staged, &FakeCluster::new(5.0), None);
     assert!((f64::from(view.seconds[9].answers) - 200.0).abs() < 60.0);
     let due = file.concurrency.due.unwrap() as f64;
     assert!((due - 1_700.0).abs() < 130.0, "{due}");
-    assert_eq!(view.health.verdict, HealthVerdict::Healthy, "{:?}", view.health.signs);
+    assert_eq!(view.health.verdict, HealthVerdict::Healthy, "{:?}", view.health.timing_warnings);
 }
 
 #[test]
-fn a_threshold_that_fails_ends_the_run_where_it_may() {
+fn only_aborting_thresholds_stop_the_run() {
     let run_with = |texts: &[&str]| {
-        let mut plan = open(100.0);
-        let parse = |t: &&str| fwit_model::plan::threshold::parse(t, &["get", "set"]).unwrap();
+        let mut plan = open_model_plan(100.0);
+        let parse =
+            |t: &&str| fwit_model::plan::threshold::parse_threshold(t, &["get", "set"]).unwrap();
         plan.thresholds = texts.iter().map(parse).collect();
-        carry_out(plan, &Pretend::new(30.0), None)
+        run_on_fake_cluster(plan, &FakeCluster::new(30.0), None)
     };
     let (file, view) =
         run_with(&["service.p50 < 50ms", "get.service.p50 < 10ms", "errors < 1%", "rate > 80/s"]);
-    assert_eq!(file.ended, Ended::Completed);
+    assert_eq!(file.ended, RunEndReason::Completed);
     let passed: Vec<_> = view.thresholds.iter().map(|t| (t.pass, t.stopped)).collect();
     assert_eq!(
         passed,
@@ -151,23 +172,26 @@ fn a_threshold_that_fails_ends_the_run_where_it_may() {
     assert!((view.thresholds[0].value.unwrap() - 30.0).abs() < 0.1);
 
     let (file, view) = run_with(&["service.p50 < 50ms", "abort: service.p50 < 10ms"]);
-    assert_eq!((file.ended, view.thresholds[1].stopped), (Ended::Stopped, true));
+    assert_eq!((file.ended, view.thresholds[1].stopped), (RunEndReason::Stopped, true));
     assert!(file.window.measured_s < 6.0, "{:?}", file.window);
-    let words = &view.thresholds[1].words;
-    assert!(words.contains("p50 at least 30.") && words.ends_with("the limit 10.0 ms"), "{words}");
+    let message = &view.thresholds[1].value_text;
+    assert!(
+        message.contains("p50 at least 30.") && message.ends_with("the limit 10.0 ms"),
+        "{message}"
+    );
 
     // A threshold that is not certainly exceeded does not end the run, whatever its final value is.
     let (file, view) = run_with(&["abort: rate > 99/s", "abort: errors < 1%"]);
-    assert_eq!(file.ended, Ended::Completed, "{:?}", view.thresholds);
+    assert_eq!(file.ended, RunEndReason::Completed, "{:?}", view.thresholds);
     let (file, view) = run_with(&["abort: rate > 200/s"]);
-    assert_eq!((file.ended, view.thresholds[0].stopped), (Ended::Stopped, true));
-    assert!(view.thresholds[0].words.contains("rate at most 1"), "{:?}", view.thresholds);
+    assert_eq!((file.ended, view.thresholds[0].stopped), (RunEndReason::Stopped, true));
+    assert!(view.thresholds[0].value_text.contains("rate at most 1"), "{:?}", view.thresholds);
 }
 
 #[test]
-fn a_thousand_a_second_keep_their_due_times_on_timers_of_four_milliseconds() {
-    let cluster = Pretend::new(5.0);
-    let (file, view) = on_rough(open(1_000.0), &cluster, 4_000, (0, 0));
+fn high_open_rate_keeps_schedule_with_4_ms_timers() {
+    let cluster = FakeCluster::new(5.0);
+    let (file, view) = run_with_coarse_clock(open_model_plan(1_000.0), &cluster, 4_000, (0, 0));
     assert!((view.concurrency.offered_per_s.unwrap() - 1_000.0).abs() < 40.0);
     assert_eq!(
         view.total.issued + file.warmup_totals.values().map(|c| c.issued).sum::<u64>(),
@@ -177,26 +201,26 @@ fn a_thousand_a_second_keep_their_due_times_on_timers_of_four_milliseconds() {
     // than 4.
     let wait = view.total.wait;
     assert!(wait.max_us <= 4_010 && (wait.mean_us - 2_000.0).abs() < 200.0, "{wait:?}");
-    assert!(view.health.signs.is_empty(), "{:?}", view.health.signs);
+    assert!(view.health.timing_warnings.is_empty(), "{:?}", view.health.timing_warnings);
 }
 
 #[test]
-fn a_rate_that_is_not_reached_is_a_verdict() {
-    let mut plan = open(500.0);
+fn warns_when_offered_rate_is_not_reached() {
+    let mut plan = open_model_plan(500.0);
     plan.cluster.nodes.iter_mut().for_each(|n| n.extra_addresses.clear());
-    let (_, view) = carry_out(plan, &Pretend::new(50.0), None);
-    let sign = &view.health.signs[0];
-    assert!(sign.starts_with("Offered 49") || sign.starts_with("Offered 50"), "{sign}");
-    assert!(sign.contains("reached 1") && sign.contains("connections"), "{sign}");
+    let (_, view) = run_on_fake_cluster(plan, &FakeCluster::new(50.0), None);
+    let warning = &view.health.timing_warnings[0];
+    assert!(warning.starts_with("Offered 49") || warning.starts_with("Offered 50"), "{warning}");
+    assert!(warning.contains("reached 1") && warning.contains("connections"), "{warning}");
     assert_ne!(view.health.verdict, HealthVerdict::Healthy);
 }
 
 #[test]
-fn what_finds_a_full_queue_is_dropped_and_counted() {
-    let mut plan = open(500.0);
+fn arrivals_at_full_queue_are_dropped_and_counted() {
+    let mut plan = open_model_plan(500.0);
     plan.load.queue_max = 40;
     plan.cluster.nodes.iter_mut().for_each(|n| n.extra_addresses.clear());
-    let (file, view) = carry_out(plan.clone(), &Pretend::new(50.0), None);
+    let (file, view) = run_on_fake_cluster(plan.clone(), &FakeCluster::new(50.0), None);
     let issued: u64 =
         file.totals.values().chain(file.warmup_totals.values()).map(|c| c.issued).sum();
     let (due, dropped) = (file.concurrency.due.unwrap(), file.concurrency.dropped);
@@ -206,25 +230,33 @@ fn what_finds_a_full_queue_is_dropped_and_counted() {
     assert!(view.concurrency.waiting < 41.0, "{:?}", view.concurrency);
     // With six at a time and 50 ms each, a queue of 40 takes a third of a second.
     assert!(view.total.wait.max_us < 450_000, "{:?}", view.total.wait);
-    let sign = &view.health.signs[0];
-    assert!(sign.contains("were dropped when they were due: 40 waited"), "{sign}");
+    let warning = &view.health.timing_warnings[0];
+    assert!(warning.contains("were dropped when they were due: 40 waited"), "{warning}");
     // With a queue that is long enough, nothing is dropped, and the file omits the field.
     plan.load.queue_max = 100_000;
-    let (file, _) = carry_out(plan, &Pretend::new(50.0), None);
+    let (file, _) = run_on_fake_cluster(plan, &FakeCluster::new(50.0), None);
     assert_eq!(file.concurrency.dropped, 0);
     assert!(!serde_json::to_string(&file).unwrap().contains("dropped"));
 }
 
 #[test]
-fn an_open_load_outlives_a_stall_of_the_engine_itself() {
-    let cluster = Pretend::new(5.0);
-    let (file, view) = on_rough(open(200.0), &cluster, 1_000, (4_000_000, 6_000_000));
+fn open_load_catches_up_after_engine_stall() {
+    let cluster = FakeCluster::new(5.0);
+    let (file, view) =
+        run_with_coarse_clock(open_model_plan(200.0), &cluster, 1_000, (4_000_000, 6_000_000));
     let issued: u64 =
         file.totals.values().chain(file.warmup_totals.values()).map(|c| c.issued).sum();
     assert_eq!(Some(issued), file.concurrency.due, "what was due in the stall is sent after it");
     assert!(view.total.response.at_us[3] > 1_700_000, "{:?}", view.total.response);
-    let stood: Vec<_> =
-        view.health.annotations.iter().filter(|a| a.kind == Disturbance::StoodStill).collect();
-    assert!(stood.len() == 1 && (stood[0].until_s - stood[0].at_s - 2.0).abs() < 0.05, "{stood:?}");
-    assert!(view.health.signs.iter().any(|s| s.contains("was frozen")), "{:?}", view.health.signs);
+    let stalls: Vec<_> =
+        view.health.annotations.iter().filter(|a| a.kind == DisturbanceKind::StoodStill).collect();
+    assert!(
+        stalls.len() == 1 && (stalls[0].until_s - stalls[0].at_s - 2.0).abs() < 0.05,
+        "{stalls:?}"
+    );
+    assert!(
+        view.health.timing_warnings.iter().any(|s| s.contains("was frozen")),
+        "{:?}",
+        view.health.timing_warnings
+    );
 }

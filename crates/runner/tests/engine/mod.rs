@@ -27,71 +27,75 @@ mod trust;
 use std::cell::{Cell, RefCell};
 use std::pin::pin;
 
-use crate::cluster::{self, Pretend};
+use crate::cluster::{self, FakeCluster};
 use crate::hashed_run;
 use futures_util::future::{Either, select};
 use fwit_engine::environment::Clock;
-use fwit_engine::live_run::{CannotStart, LiveRun, Stop};
-use fwit_model::plan::{Arrivals, BaseUrl, Model, Plan, preset};
-use fwit_quantities::sample::Outcome;
+use fwit_engine::live_run::{LiveRun, RunStartError, StopHandle};
+use fwit_model::plan::{ArrivalDistribution, BaseUrl, LoadModel, Plan, preset_plan};
+use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
-use fwit_report::run::view::{Ended, Measure, RunView};
+use fwit_report::run::view::{Measure, RunEndReason, RunView};
 use fwit_report::run::{self};
-use fwit_run::RunError;
+use fwit_run::RunFileError;
 use fwit_run::wire::RunFile;
-use fwit_runner::early_stop::Looks;
-use fwit_runner::report::{About, RunReport};
+use fwit_runner::early_stop::EarlyStopState;
+use fwit_runner::report::{RunMetadata, RunReport};
 
-fn plan() -> Plan {
-    preset("quick").unwrap()
+fn quick_plan() -> Plan {
+    preset_plan("quick").unwrap()
 }
 
-fn carry_out(plan: Plan, cluster: &Pretend, stop_at: Option<Micros>) -> (RunFile, RunView) {
-    carry_out_with(None, plan, cluster, stop_at).unwrap()
+fn run_on_fake_cluster(
+    plan: Plan,
+    cluster: &FakeCluster,
+    stop_at: Option<Micros>,
+) -> (RunFile, RunView) {
+    try_run_with_api_key(None, plan, cluster, stop_at).unwrap()
 }
 
 /// Runs a plan, with or without an API key.
-fn carry_out_with(
+fn try_run_with_api_key(
     key: Option<&str>,
     plan: Plan,
-    cluster: &Pretend,
+    cluster: &FakeCluster,
     stop_at: Option<Micros>,
-) -> Result<(RunFile, RunView), CannotStart> {
-    let (stop, clock) = (Stop::default(), cluster.clock.clone());
+) -> Result<(RunFile, RunView), RunStartError> {
+    let (stop, clock) = (StopHandle::default(), cluster.clock.clone());
     let key = key.map(ToString::to_string);
     let run = LiveRun::new(plan, cluster.clone(), clock, "r1".into(), key, stop.clone());
-    let (sent, looks) = (Cell::new(0), RefCell::new(Looks::default()));
-    let work = run.carry_out(|run| {
-        let live = RunReport::of(run).live(sent.get());
+    let (sent, early_stop) = (Cell::new(0), RefCell::new(EarlyStopState::default()));
+    let work = run.execute(|run| {
+        let live = RunReport::new(run).live_snapshot(sent.get());
         sent.set(sent.get() + live.seconds.len());
-        RunReport::of(run).enforce(&live, &mut looks.borrow_mut());
+        RunReport::new(run).enforce_abort_thresholds(&live, &mut early_stop.borrow_mut());
     });
-    let hand = async {
+    let stopper = async {
         if let Some(at) = stop_at {
             cluster.clock.sleep_until(at).await;
-            stop.stop();
+            stop.request_stop();
         }
         std::future::pending::<()>().await;
     };
     let both = async {
-        match select(pin!(work), pin!(hand)).await {
+        match select(pin!(work), pin!(stopper)).await {
             Either::Left((ended, _)) => ended,
             Either::Right(_) => unreachable!("the hand never leaves"),
         }
     };
-    let ended = cluster.clock.run(both).unwrap()?;
-    let file = RunReport::of(&run).file(ended, &About::default());
+    let ended = cluster.clock.block_on(both).unwrap()?;
+    let file = RunReport::new(&run).to_run_file(ended, &RunMetadata::default());
     // A saved run is the same after reading it again.
     let json = serde_json::to_vec(&file).unwrap();
-    let (again, view) = run::open(&json).unwrap();
+    let (again, view) = run::open_run(&json).unwrap();
     assert_eq!(again, file);
     for (op, counts) in file.totals.iter().chain(&file.warmup_totals) {
-        assert!(counts.is_conserved(), "{op}: {counts:?}");
+        assert!(counts.outcomes_sum_to_issued(), "{op}: {counts:?}");
     }
     for measure in [Measure::Service, Measure::Cluster] {
         let count: u64 =
             file.latency.iter().filter(|l| l.measure == measure).map(|l| l.count).sum();
-        assert_eq!(count, view.total.answers(), "{measure:?}");
+        assert_eq!(count, view.total.successes(), "{measure:?}");
     }
     // Every request that was due in the window has a response time, a bound, or failed.
     let littles_law = view.concurrency.littles_law_ratio;
@@ -99,26 +103,30 @@ fn carry_out_with(
     Ok((file, view))
 }
 
-fn issued(file: &RunFile) -> u64 {
+fn total_issued(file: &RunFile) -> u64 {
     file.totals.values().chain(file.warmup_totals.values()).map(|c| c.issued).sum()
 }
 
 #[test]
-fn sticky_clients_latch_onto_the_leader_and_redirects_stop() {
-    let cluster = Pretend::new(5.0);
-    let (file, view) = carry_out(plan(), &cluster, None);
+fn sticky_clients_stay_on_leader_after_first_redirect() {
+    let cluster = FakeCluster::new(5.0);
+    let (file, view) = run_on_fake_cluster(quick_plan(), &cluster, None);
     let arrived: u64 = cluster.state.arrived.borrow().values().sum();
-    assert!(file.clients.iter().all(|e| e.latched.as_deref().unwrap_or(&e.home) == "n1"));
+    assert!(file.clients.iter().all(|e| e.sticky_node.as_deref().unwrap_or(&e.home) == "n1"));
     // Only the first write of a client whose node is not the leader is redirected.
     let elsewhere = file.clients.iter().filter(|e| e.home != "n1").count() as u64;
     assert_eq!(cluster.state.redirects.get(), elsewhere);
-    assert_eq!(arrived, issued(&file) + elsewhere, "every hop that the cluster saw is counted");
-    assert_eq!((file.ended, view.total.errors()), (Ended::Completed, 0));
+    assert_eq!(
+        arrived,
+        total_issued(&file) + elsewhere,
+        "every hop that the cluster saw is counted"
+    );
+    assert_eq!((file.ended, view.total.errors()), (RunEndReason::Completed, 0));
     // The leader has one address, and thus six connections, for which the plan's fifty clients
     // wait.
     assert!((5.9..6.01).contains(&view.concurrency.effective), "{:?}", view.concurrency);
     assert!(view.concurrency.waiting > 25.0 && !view.health.limits.is_empty());
-    assert_eq!(cluster.state.most_in_flight.get(), 6);
+    assert_eq!(cluster.state.max_in_flight.get(), 6);
     // The service time is the cluster's 5 ms, independent of the queue. The response time includes
     // the wait.
     let (service, response) = (view.total.service, view.total.response);
@@ -129,26 +137,26 @@ fn sticky_clients_latch_onto_the_leader_and_redirects_stop() {
 
 #[test]
 fn a_leader_found_by_a_redirect_keeps_its_base_path() {
-    let cluster = Pretend::new(5.0);
+    let cluster = FakeCluster::new(5.0);
     cluster.state.base_path.set("/insi");
-    let mut plan = plan();
+    let mut plan = quick_plan();
     plan.cluster.nodes.truncate(1);
     plan.cluster.nodes[0].name = "n2".into();
     plan.cluster.nodes[0].url = BaseUrl::parse("http://127.0.0.1:7102/insi").unwrap();
-    let (file, view) = carry_out(plan, &cluster, None);
+    let (file, view) = run_on_fake_cluster(plan, &cluster, None);
     let nodes: Vec<_> = file.nodes.iter().map(|n| (n.url.as_str(), n.discovered)).collect();
     let leader = ("http://127.0.0.1:7101/insi", true);
     assert_eq!(nodes, [("http://127.0.0.1:7102/insi", false), leader]);
-    assert!(file.clients.iter().any(|e| e.latched.as_deref() == Some(leader.0)));
-    assert_eq!(view.total.count(Outcome::NotFound), 0);
+    assert!(file.clients.iter().any(|e| e.sticky_node.as_deref() == Some(leader.0)));
+    assert_eq!(view.total.outcome_count(RequestOutcome::NotFound), 0);
 }
 
 #[test]
-fn groups_of_a_run_are_found_and_named_by_role() {
+fn finds_latency_groups_and_names_them_by_role() {
     // A write at a follower is redirected, which costs a millisecond; reads cost the same
     // everywhere.
-    let plan = || Plan { disable_leader_stickiness: true, ..plan() };
-    let (file, view) = carry_out(plan(), &Pretend::new(3.0), None);
+    let plan = || Plan { disable_leader_stickiness: true, ..quick_plan() };
+    let (file, view) = run_on_fake_cluster(plan(), &FakeCluster::new(3.0), None);
     let at_leader = file.clients.iter().filter(|e| e.home == "n1").count();
     let latency_groups = &view.latency_groups;
     assert_eq!(latency_groups.by.as_deref(), Some("writes"));
@@ -167,36 +175,45 @@ fn groups_of_a_run_are_found_and_named_by_role() {
         assert_eq!(*group, Some(u32::from(client.home != "n1")), "{}", client.name);
     }
     let set = latency_groups.requests.iter().find(|r| r.op == "set").unwrap();
-    assert!(set.labels[0].explains() && set.labels[0].eta_squared > 0.99, "{set:?}");
-    let sticky =
-        carry_out(Plan { disable_leader_stickiness: false, ..plan() }, &Pretend::new(3.0), None).1;
+    assert!(set.labels[0].is_explanatory() && set.labels[0].eta_squared > 0.99, "{set:?}");
+    let sticky = run_on_fake_cluster(
+        Plan { disable_leader_stickiness: false, ..plan() },
+        &FakeCluster::new(3.0),
+        None,
+    )
+    .1;
     assert!(
-        !sticky.latency_groups.found() && sticky.latency_groups.headline.starts_with("All clients"),
+        !sticky.latency_groups.has_multiple_groups()
+            && sticky.latency_groups.headline.starts_with("All clients"),
         "{}",
         sticky.latency_groups.headline
     );
 }
 
 #[test]
-fn a_seed_makes_the_same_run_again() {
-    let runs: Vec<_> = (0..2).map(|_| carry_out(plan(), &Pretend::new(3.0), None).0).collect();
+fn same_seed_reproduces_the_run() {
+    let runs: Vec<_> =
+        (0..2).map(|_| run_on_fake_cluster(quick_plan(), &FakeCluster::new(3.0), None).0).collect();
     assert_eq!(runs[0], runs[1]);
-    let other = carry_out(Plan { seed: 2, ..plan() }, &Pretend::new(3.0), None).0;
+    let other =
+        run_on_fake_cluster(Plan { seed: 2, ..quick_plan() }, &FakeCluster::new(3.0), None).0;
     assert_ne!(runs[0].totals, other.totals);
 }
 
 #[test]
-fn when_the_leader_dies_clients_find_the_new_one_and_errors_are_classed() {
-    let cluster = Pretend::new(5.0);
+fn clients_fail_over_to_new_leader_and_errors_are_classified() {
+    let cluster = FakeCluster::new(5.0);
     cluster.state.dies_at.set(Some(Micros(10_000_000)));
-    let (file, view) = carry_out(plan(), &cluster, None);
+    let (file, view) = run_on_fake_cluster(quick_plan(), &cluster, None);
     assert!(
-        file.clients.iter().all(|e| e.latched.as_deref().unwrap_or(&e.home) == "n3"),
+        file.clients.iter().all(|e| e.sticky_node.as_deref().unwrap_or(&e.home) == "n3"),
         "all end on the new leader"
     );
-    assert!(view.total.count(Outcome::Network) > 0);
+    assert!(view.total.outcome_count(RequestOutcome::Network) > 0);
     assert!(
-        view.errors.iter().all(|e| matches!(e.outcome, Outcome::Network | Outcome::Unavailable)),
+        view.errors
+            .iter()
+            .all(|e| matches!(e.outcome, RequestOutcome::Network | RequestOutcome::Unavailable)),
         "{:?}",
         view.errors
     );
@@ -208,11 +225,18 @@ fn when_the_leader_dies_clients_find_the_new_one_and_errors_are_classed() {
 #[test]
 fn stopping_at_any_moment_gives_a_valid_run() {
     for at_ms in [0.0, 700.0, 2_600.0, 7_777.0] {
-        let (file, view) = carry_out(plan(), &Pretend::new(40.0), Some(Micros::from_millis(at_ms)));
-        assert_eq!(file.ended, Ended::Stopped);
+        let (file, view) = run_on_fake_cluster(
+            quick_plan(),
+            &FakeCluster::new(40.0),
+            Some(Micros::from_millis(at_ms)),
+        );
+        assert_eq!(file.ended, RunEndReason::Stopped);
         assert!(file.window.measured_s < 8.5 && view.seconds.len() < 12);
         if at_ms > 2_500.0 {
-            assert!(view.total.count(Outcome::Aborted) > 0, "what was in flight is aborted");
+            assert!(
+                view.total.outcome_count(RequestOutcome::Aborted) > 0,
+                "what was in flight is aborted"
+            );
             assert!(
                 (file.window.measured_s - (at_ms / 1e3 - 2.0)).abs() < 0.1,
                 "{:?}",
@@ -223,28 +247,28 @@ fn stopping_at_any_moment_gives_a_valid_run() {
 }
 
 #[test]
-fn slow_answers_time_out_and_late_ones_wait_for_their_wire_times() {
-    let cluster = Pretend::new(500.0);
-    let mut slow = plan();
+fn slow_responses_time_out_and_late_timings_are_matched() {
+    let cluster = FakeCluster::new(500.0);
+    let mut slow = quick_plan();
     slow.load.timeout = Micros(100_000);
-    let (_, view) = carry_out(slow, &cluster, None);
-    assert_eq!(view.total.answers(), 0);
-    assert!(view.total.count(Outcome::Timeout) > 500);
+    let (_, view) = run_on_fake_cluster(slow, &cluster, None);
+    assert_eq!(view.total.successes(), 0);
+    assert!(view.total.outcome_count(RequestOutcome::Timeout) > 500);
     assert_eq!(view.errors[0].text, "no answer within the timeout");
 
-    let (_, view) = carry_out(plan(), &Pretend::new(20.0), None);
+    let (_, view) = run_on_fake_cluster(quick_plan(), &FakeCluster::new(20.0), None);
     assert_eq!(view.time_sources.page_clock, 0, "late wire times are not lost");
-    let cluster = Pretend::new(20.0);
+    let cluster = FakeCluster::new(20.0);
     cluster.state.no_timing.set(true);
-    let (_, view) = carry_out(plan(), &cluster, None);
+    let (_, view) = run_on_fake_cluster(quick_plan(), &cluster, None);
     assert_eq!((view.time_sources.wire, view.time_sources.label().as_str()), (0, "page clock"));
-    assert!(view.health.signs.iter().any(|s| s.contains("page's clock")));
+    assert!(view.health.timing_warnings.iter().any(|s| s.contains("page's clock")));
 }
 
 #[test]
 fn published_events_are_accounted_for() {
-    let cluster = Pretend::new(5.0);
-    let (file, view) = carry_out(plan(), &cluster, None);
+    let cluster = FakeCluster::new(5.0);
+    let (file, view) = run_on_fake_cluster(quick_plan(), &cluster, None);
     assert_eq!(file.subscribers.list.len(), 2);
     for s in &file.subscribers.list {
         assert_eq!(
@@ -254,22 +278,22 @@ fn published_events_are_accounted_for() {
     }
     assert!(file.subscribers.published > 1_000 && view.subscribers.delivery.at_us[0] > 5_000);
 
-    let cluster = Pretend::new(5.0);
+    let cluster = FakeCluster::new(5.0);
     cluster.state.lose_every.set(10);
-    let (file, _) = carry_out(plan(), &cluster, None);
+    let (file, _) = run_on_fake_cluster(quick_plan(), &cluster, None);
     let s = &file.subscribers.list[0];
     assert_eq!(s.received + s.lost, file.subscribers.published);
     assert!(s.lost.abs_diff(file.subscribers.published / 10) <= 1, "{s:?}");
 }
 
 #[test]
-fn a_rate_limit_is_counted_and_its_pause_kept() {
-    let mut one_client = plan();
+fn counts_rate_limit_and_honors_retry_after() {
+    let mut one_client = quick_plan();
     one_client.load.clients = 1;
     one_client.load.warmup = Micros::ZERO;
     one_client.mix.iter_mut().for_each(|(op, weight)| *weight = u32::from(op == "publish"));
-    let (_, view) = carry_out(one_client, &Pretend::new(5.0), None);
-    assert_eq!(view.total.count(Outcome::RateLimited), 1);
+    let (_, view) = run_on_fake_cluster(one_client, &FakeCluster::new(5.0), None);
+    assert_eq!(view.total.outcome_count(RequestOutcome::RateLimited), 1);
     assert!(
         view.seconds[1].answers == 0 && view.seconds[3].answers > 20,
         "silent for the two seconds asked for"
@@ -277,14 +301,15 @@ fn a_rate_limit_is_counted_and_its_pause_kept() {
 }
 
 #[test]
-fn an_open_load_keeps_its_schedule_and_a_stall_shows_in_the_response() {
-    let mut open = plan();
-    open.load.model = Model::Open { rate_per_s: 200.0, arrivals: Arrivals::Constant };
+fn open_load_keeps_schedule_and_stall_raises_response_time() {
+    let mut open = quick_plan();
+    open.load.model =
+        LoadModel::Open { rate_per_s: 200.0, arrivals: ArrivalDistribution::Constant };
     open.load.warmup = Micros::ZERO;
     open.load.duration = Micros(10_000_000);
-    let cluster = Pretend::new(5.0);
-    cluster.state.stalled.set((Micros(4_000_000), Micros(6_000_000)));
-    let (file, view) = carry_out(open, &cluster, None);
+    let cluster = FakeCluster::new(5.0);
+    cluster.state.stall_window.set((Micros(4_000_000), Micros(6_000_000)));
+    let (file, view) = run_on_fake_cluster(open, &cluster, None);
     assert_eq!(file.concurrency.due, Some(1_999));
     assert!(view.total.issued >= 1_998, "nothing is dropped: {}", view.total.issued);
     assert!(view.total.response.at_us[3] > 1_800_000, "{:?}", view.total.response);
@@ -292,9 +317,9 @@ fn an_open_load_keeps_its_schedule_and_a_stall_shows_in_the_response() {
 }
 
 #[test]
-fn a_cluster_that_is_not_there_is_an_error() {
-    let cluster = Pretend::new(5.0);
-    let mut plan = plan();
+fn unreachable_cluster_fails_to_start() {
+    let cluster = FakeCluster::new(5.0);
+    let mut plan = quick_plan();
     plan.cluster.nodes.truncate(1);
     cluster.state.dies_at.set(Some(Micros::ZERO));
     let run = LiveRun::new(
@@ -303,83 +328,88 @@ fn a_cluster_that_is_not_there_is_an_error() {
         cluster.clock.clone(),
         "r".into(),
         None,
-        Stop::default(),
+        StopHandle::default(),
     );
-    let error = cluster.clock.run(run.carry_out(|_| {})).unwrap().unwrap_err();
-    assert_eq!(error, CannotStart::NobodyAnswers);
+    let error = cluster.clock.block_on(run.execute(|_| {})).unwrap().unwrap_err();
+    assert_eq!(error, RunStartError::NoNodeResponds);
 }
 
 #[test]
 fn damaged_and_foreign_files_give_typed_errors() {
-    let mut small = plan();
+    let mut small = quick_plan();
     (small.load.clients, small.load.warmup) = (4, Micros::ZERO);
-    let (file, _) = carry_out(small, &Pretend::new(40.0), Some(Micros(1_500_000)));
+    let (file, _) = run_on_fake_cluster(small, &FakeCluster::new(40.0), Some(Micros(1_500_000)));
     let json = serde_json::to_vec(&file).unwrap();
     for cut in (0..json.len() - 1).step_by(json.len() / 200) {
-        assert!(run::open(&json[..cut]).is_err(), "cut at {cut}");
+        assert!(run::open_run(&json[..cut]).is_err(), "cut at {cut}");
     }
     for at in (0..json.len()).step_by(json.len() / 300) {
         for bit in [0, 3, 6] {
             let mut flipped = json.clone();
             flipped[at] ^= 1 << bit;
             // The result may be an error or a run, but never a panic.
-            let _ = run::open(&flipped);
+            let _ = run::open_run(&flipped);
         }
     }
-    assert!(matches!(run::open(b"not json"), Err(RunError::NotARun(_))));
-    assert!(matches!(run::open(b"{}"), Err(RunError::NotARun(_))));
+    assert!(matches!(run::open_run(b"not json"), Err(RunFileError::NotARun(_))));
+    assert!(matches!(run::open_run(b"{}"), Err(RunFileError::NotARun(_))));
     assert!(matches!(
-        run::open(br#"{"format":"fwit-plan","version":1}"#),
-        Err(RunError::NotARun(_))
+        run::open_run(br#"{"format":"fwit-plan","version":1}"#),
+        Err(RunFileError::NotARun(_))
     ));
     assert!(matches!(
-        run::open(br#"{"format":"fwit-run","version":99}"#),
-        Err(RunError::TooNew { found: 99, known: 2 })
+        run::open_run(br#"{"format":"fwit-run","version":99}"#),
+        Err(RunFileError::TooNew { found: 99, known: 2 })
     ));
-    assert!(matches!(run::open(br#"{"format":"fwit-run"}"#), Err(RunError::Broken { .. })));
-    assert!(matches!(run::open(&json[..json.len() / 2]), Err(RunError::Broken { .. })));
+    assert!(matches!(
+        run::open_run(br#"{"format":"fwit-run"}"#),
+        Err(RunFileError::Corrupt { .. })
+    ));
+    assert!(matches!(run::open_run(&json[..json.len() / 2]), Err(RunFileError::Corrupt { .. })));
     let mut lying = file.clone();
     lying.latency[0].count += 1;
     assert!(matches!(
-        run::open(&serde_json::to_vec(&lying).unwrap()),
-        Err(RunError::Broken { .. })
+        run::open_run(&serde_json::to_vec(&lying).unwrap()),
+        Err(RunFileError::Corrupt { .. })
     ));
     // Gzipped files can be read too.
     let mut gz = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
     std::io::Write::write_all(&mut gz, &json).unwrap();
-    assert_eq!(run::open(&gz.finish().unwrap()).unwrap().0, file);
+    assert_eq!(run::open_run(&gz.finish().unwrap()).unwrap().0, file);
 }
 
 #[test]
-fn acknowledged_keys_are_read_back_and_what_a_second_look_finds_is_no_loss() {
-    let mut sets = plan();
+fn read_back_does_not_count_keys_found_on_retry_as_lost() {
+    let mut sets = quick_plan();
     sets.verify = true;
     sets.mix
         .iter_mut()
         .for_each(|(op, weight)| *weight = u32::from(op == "set" || op == "blob_set"));
-    let (file, view) = carry_out(sets.clone(), &Pretend::new(5.0), None);
+    let (file, view) = run_on_fake_cluster(sets.clone(), &FakeCluster::new(5.0), None);
     let whole = view.run.verification.unwrap();
     let blobs = file.totals["blob_set"].ok + file.warmup_totals["blob_set"].ok;
     assert_eq!((whole.missing, whole.unchecked, whole.present), (0, 0, blobs + 1_000));
 
-    let cluster = Pretend::new(5.0);
-    cluster.state.forgets.set(100);
-    let lossy = carry_out(sets, &cluster, None).1.run.verification.unwrap();
+    let cluster = FakeCluster::new(5.0);
+    cluster.state.not_found_every.set(100);
+    let lossy = run_on_fake_cluster(sets, &cluster, None).1.run.verification.unwrap();
     assert!(lossy.late >= whole.present / 100 && lossy.missing == 0, "{lossy:?}");
-    assert!(carry_out(plan(), &Pretend::new(5.0), None).1.verification.is_none());
+    assert!(
+        run_on_fake_cluster(quick_plan(), &FakeCluster::new(5.0), None).1.verification.is_none()
+    );
 }
 
 #[test]
-fn stop_cuts_the_read_back_short_and_keeps_what_was_read() {
-    let mut sets = plan();
+fn stop_interrupts_read_back_and_keeps_partial_results() {
+    let mut sets = quick_plan();
     sets.verify = true;
     sets.mix.iter_mut().for_each(|(op, weight)| *weight = u32::from(op == "set"));
-    let cluster = Pretend::new(100.0);
+    let cluster = FakeCluster::new(100.0);
     // The load ends at 22 s; reading back some 700 keys six at a time would take twelve seconds
     // more.
-    let (file, view) = carry_out(sets, &cluster, Some(Micros(23_000_000)));
+    let (file, view) = run_on_fake_cluster(sets, &cluster, Some(Micros(23_000_000)));
     let read = view.run.verification.unwrap();
-    assert_eq!(file.ended, Ended::Completed);
+    assert_eq!(file.ended, RunEndReason::Completed);
     assert!(read.present > 60 && read.unchecked > 100 && read.missing == 0, "{read:?}");
     assert!(cluster.clock.now() < Micros(27_000_000), "{}", cluster.clock.now());
 }

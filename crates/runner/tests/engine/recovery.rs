@@ -1,53 +1,62 @@
 //! An interrupted run is recovered from the data that was saved every five seconds.
 
 use super::*;
-use fwit_report::run::recovery::{Kept, OVERLAP, recovered};
+use fwit_report::run::recovery::{CHECKPOINT_OVERLAP_S, RunCheckpoint, recover_run};
 
 /// The data that the page saves of a run, every five seconds until `cut_s`.
-fn kept_until(cut_s: f64, plan: Plan, cluster: &Pretend) -> (Kept, Vec<String>, RunFile) {
+fn run_saving_checkpoints_until(
+    cut_s: f64,
+    plan: Plan,
+    cluster: &FakeCluster,
+) -> (RunCheckpoint, Vec<String>, RunFile) {
     let clock = cluster.clock.clone();
-    let run = LiveRun::new(plan, cluster.clone(), clock, "r1".into(), None, Stop::default());
+    let run = LiveRun::new(plan, cluster.clone(), clock, "r1".into(), None, StopHandle::default());
     let (last, parts) = (RefCell::new(None), RefCell::new(Vec::new()));
     let known = Cell::new(0_usize);
-    let ended = cluster.clock.run(run.carry_out(|run| {
+    let ended = cluster.clock.block_on(run.execute(|run| {
         let (start, ..) = run.shared.windows.get();
         let passed = run.shared.clock.now().since(start).as_secs();
         let due = passed >= known.get() as f64 + 5.0 && passed <= cut_s;
-        if due && run.phase.get() != fwit_report::run::view::Phase::Starting {
-            let report = RunReport::of(run);
-            let file = report.so_far(&About::default(), known.get().saturating_sub(OVERLAP));
+        if due && run.phase.get() != fwit_report::run::view::LiveRunPhase::Starting {
+            let report = RunReport::new(run);
+            let file = report.to_recovery_file(
+                &RunMetadata::default(),
+                known.get().saturating_sub(CHECKPOINT_OVERLAP_S),
+            );
             known.set(file.series.seconds.last().map_or(0, |s| s.t_s as usize + 1));
-            let kept = Kept::of(file);
-            parts.borrow_mut().push(kept.seconds.clone());
-            last.replace(Some(kept));
+            let checkpoint = RunCheckpoint::from_run(file);
+            parts.borrow_mut().push(checkpoint.seconds.clone());
+            last.replace(Some(checkpoint));
         }
     }));
-    let whole = RunReport::of(&run).file(ended.unwrap().unwrap(), &About::default());
+    let whole = RunReport::new(&run).to_run_file(ended.unwrap().unwrap(), &RunMetadata::default());
     (last.take().unwrap(), parts.take(), whole)
 }
 
 #[test]
-fn it_has_what_was_measured_until_then_and_counts_what_was_under_way_as_aborted() {
-    let cluster = Pretend::new(5.0);
-    let (last, parts, whole) = kept_until(14.0, plan(), &cluster);
+fn recovered_run_keeps_measurements_and_aborts_in_flight_requests() {
+    let cluster = FakeCluster::new(5.0);
+    let (last, parts, whole) = run_saving_checkpoints_until(14.0, quick_plan(), &cluster);
     assert!(parts.len() >= 2, "{}", parts.len());
-    let file = recovered(&last.head, &parts).unwrap();
-    assert_eq!(file.ended, Ended::Recovered);
+    let file = recover_run(&last.head, &parts).unwrap();
+    assert_eq!(file.ended, RunEndReason::Recovered);
     // It can be opened like any other run, without warnings.
     let json = serde_json::to_vec(&file).unwrap();
-    let (again, view) = run::open(&json).unwrap();
+    let (again, view) = run::open_run(&json).unwrap();
     assert_eq!((again, &view.warnings), (file.clone(), &Vec::new()));
     // The outcomes add up. Six requests were in flight to the leader.
     for counts in file.totals.values().chain(file.warmup_totals.values()) {
-        assert!(counts.is_conserved(), "{counts:?}");
+        assert!(counts.outcomes_sum_to_issued(), "{counts:?}");
     }
-    assert!(file.counts.iter().all(|c| c.counts.is_conserved()));
+    assert!(file.counts.iter().all(|c| c.counts.outcomes_sum_to_issued()));
     let aborted = |file: &RunFile| file.totals.values().map(|c| c.aborted).sum::<u64>();
     assert_eq!((aborted(&file), aborted(&whole)), (6, 0));
     // Seconds that were incomplete in an earlier part are complete.
     let n = file.series.seconds.len();
     assert!(n >= 10 && file.series.seconds.iter().enumerate().all(|(i, s)| s.t_s as usize == i));
-    for (ours, theirs) in file.series.seconds.iter().zip(&whole.series.seconds).take(n - OVERLAP) {
+    for (ours, theirs) in
+        file.series.seconds.iter().zip(&whole.series.seconds).take(n - CHECKPOINT_OVERLAP_S)
+    {
         assert_eq!((&ours.ops, ours.in_flight), (&theirs.ops, theirs.in_flight), "{}", ours.t_s);
     }
     // Sums and series include the same requests.
@@ -60,21 +69,22 @@ fn it_has_what_was_measured_until_then_and_counts_what_was_under_way_as_aborted(
 }
 
 #[test]
-fn it_may_be_cut_off_in_the_warm_up() {
-    let mut plan = plan();
+fn recovers_run_interrupted_in_warm_up() {
+    let mut plan = quick_plan();
     plan.load.warmup = Micros::from_secs(20.0);
-    let (last, parts, _) = kept_until(9.0, plan, &Pretend::new(5.0));
-    let file = recovered(&last.head, &parts).unwrap();
+    let (last, parts, _) = run_saving_checkpoints_until(9.0, plan, &FakeCluster::new(5.0));
+    let file = recover_run(&last.head, &parts).unwrap();
     assert_eq!(file.window.measured_s, 0.0);
-    let (_, view) = run::open(&serde_json::to_vec(&file).unwrap()).unwrap();
+    let (_, view) = run::open_run(&serde_json::to_vec(&file).unwrap()).unwrap();
     assert_eq!(view.headlines, ["No request was measured."]);
 }
 
 #[test]
-fn damaged_parts_are_errors_with_their_place() {
-    let (last, mut parts, _) = kept_until(14.0, plan(), &Pretend::new(5.0));
+fn error_names_the_damaged_checkpoint_part() {
+    let (last, mut parts, _) =
+        run_saving_checkpoints_until(14.0, quick_plan(), &FakeCluster::new(5.0));
     parts.push("[{\"t_s\":".into());
-    let error = recovered(&last.head, &parts).unwrap_err().to_string();
+    let error = recover_run(&last.head, &parts).unwrap_err().to_string();
     assert!(error.contains(&format!("part {}", parts.len())), "{error}");
-    assert!(recovered("{", &[]).is_err());
+    assert!(recover_run("{", &[]).is_err());
 }

@@ -5,58 +5,60 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use super::*;
-use fwit_engine::environment::{Call, EventStream, NoAnswer, Reply, StreamItem, Transport};
+use fwit_engine::environment::{
+    EventStream, StreamItem, Transport, TransportError, TransportRequest, TransportResponse,
+};
 use fwit_engine::sim::clock::VirtualClock;
-use fwit_model::protocol::{self, Method};
-use fwit_quantities::sample::WireTiming;
-use fwit_run::checks::{CheckKind, CheckStatus, verdict};
-use fwit_run::verification::Verification;
+use fwit_model::protocol::{self, HttpMethod};
+use fwit_quantities::sample::NetworkTiming;
+use fwit_run::checks::{CheckKind, CheckStatus, overall_status};
+use fwit_run::verification::VerificationResult;
 
 /// The values that a node has of a key: since when, when it was written, and the value.
-type Copies = Vec<(Micros, Micros, String)>;
+type KeyVersions = Vec<(Micros, Micros, String)>;
 
 #[derive(Default)]
-struct State {
-    stores: RefCell<[BTreeMap<String, Copies>; 3]>,
+struct ReplicaState {
+    stores: RefCell<[BTreeMap<String, KeyVersions>; 3]>,
     /// How long a write needs to the other nodes.
     lag: Cell<Micros>,
     /// Every n-th write never gets there; 0 for none.
-    keeps: Cell<u64>,
+    skip_replication_every: Cell<u64>,
     /// Every n-th write is refused, but done; 0 for none.
-    refuses: Cell<u64>,
+    reject_every: Cell<u64>,
     writes: Cell<u64>,
     /// A node that refuses connections in this time.
     down: Cell<Option<(usize, Micros, Micros)>>,
     /// Connections that it refused.
-    failed: Cell<u64>,
+    refused_connections: Cell<u64>,
     /// Responses have no value.
-    mute: Cell<bool>,
+    omits_value: Cell<bool>,
     /// Another program has overwritten the keys that end with 7.
     overwritten: Cell<bool>,
     /// A browser sends the requests.
-    browser: Cell<bool>,
+    is_browser: Cell<bool>,
 }
 
 #[derive(Clone, Default)]
-struct Replicas {
+struct LeaderlessCluster {
     clock: VirtualClock,
-    state: Rc<State>,
+    state: Rc<ReplicaState>,
 }
 
-impl Replicas {
-    fn put(&self, node: usize, key: &str, value: &str) {
+impl LeaderlessCluster {
+    fn write_and_replicate(&self, node: usize, key: &str, value: &str) {
         let (state, now) = (&self.state, self.clock.now());
         state.writes.set(state.writes.get() + 1);
         let every = |n: u64| n > 0 && state.writes.get().is_multiple_of(n);
         for (other, store) in state.stores.borrow_mut().iter_mut().enumerate() {
-            if other == node || !every(state.keeps.get()) {
+            if other == node || !every(state.skip_replication_every.get()) {
                 let since = if other == node { now } else { now + state.lag.get() };
                 store.entry(key.into()).or_default().push((since, now, value.into()));
             }
         }
     }
 
-    fn get(&self, node: usize, key: &str) -> Option<String> {
+    fn read_visible_value(&self, node: usize, key: &str) -> Option<String> {
         if self.state.overwritten.get() && key.ends_with('7') {
             return Some("another's value".into());
         }
@@ -66,10 +68,10 @@ impl Replicas {
     }
 }
 
-impl Transport for Replicas {
-    type Events = NoEvents;
+impl Transport for LeaderlessCluster {
+    type Events = EmptyEventStream;
 
-    async fn send(&self, call: &Call<'_>) -> Result<Reply, NoAnswer> {
+    async fn send(&self, call: &TransportRequest<'_>) -> Result<TransportResponse, TransportError> {
         let state = &self.state;
         let node = call.base.rsplit(':').next().unwrap().parse::<usize>().unwrap() - 7101;
         let now = self.clock.now();
@@ -77,61 +79,66 @@ impl Transport for Replicas {
             && dead == node
             && (from..until).contains(&now)
         {
-            state.failed.set(state.failed.get() + 1);
-            return Err(NoAnswer("Connection refused".into()));
+            state.refused_connections.set(state.refused_connections.get() + 1);
+            return Err(TransportError("Connection refused".into()));
         }
         self.clock.sleep_until(now + Micros(2_000)).await;
-        let answer = |status, text: String| {
+        let respond = |status, text: String| {
             let bytes = text.len() as u64;
-            Ok(Reply { status, bytes, text: Some(text), ..Reply::default() })
+            Ok(TransportResponse {
+                status,
+                bytes,
+                text: Some(text),
+                ..TransportResponse::default()
+            })
         };
         let Some(key) = call.request.path.strip_prefix("/items/") else {
-            return answer(404, String::new());
+            return respond(404, String::new());
         };
-        if call.request.method == Method::Put {
-            self.put(node, key, &call.request.body);
-            let n = state.refuses.get();
+        if call.request.method == HttpMethod::Put {
+            self.write_and_replicate(node, key, &call.request.body);
+            let n = state.reject_every.get();
             let refused = n > 0 && state.writes.get().is_multiple_of(n);
-            return answer(if refused { 400 } else { 200 }, "{}".into());
+            return respond(if refused { 400 } else { 200 }, "{}".into());
         }
-        match self.get(node, key) {
-            Some(_) if state.mute.get() => answer(200, "{}".into()),
-            Some(value) => answer(200, format!(r#"{{"data":{{"n":1,"v":"{value}"}}}}"#)),
-            None => answer(404, String::new()),
+        match self.read_visible_value(node, key) {
+            Some(_) if state.omits_value.get() => respond(200, "{}".into()),
+            Some(value) => respond(200, format!(r#"{{"data":{{"n":1,"v":"{value}"}}}}"#)),
+            None => respond(404, String::new()),
         }
     }
 
-    fn take_wire(&self) -> Vec<(u64, Option<WireTiming>)> {
+    fn drain_resource_timings(&self) -> Vec<(u64, Option<NetworkTiming>)> {
         Vec::new()
     }
 
-    fn subscribe(&self, _: &BaseUrl, _: &protocol::Stream) -> NoEvents {
-        NoEvents
+    fn subscribe(&self, _: &BaseUrl, _: &protocol::EventSubscription) -> EmptyEventStream {
+        EmptyEventStream
     }
 
-    fn resends(&self) -> bool {
-        self.state.browser.get()
+    fn may_resend_writes(&self) -> bool {
+        self.state.is_browser.get()
     }
 }
 
-struct NoEvents;
+struct EmptyEventStream;
 
-impl EventStream for NoEvents {
-    async fn next(&mut self) -> Result<StreamItem, NoAnswer> {
+impl EventStream for EmptyEventStream {
+    async fn next(&mut self) -> Result<StreamItem, TransportError> {
         std::future::pending().await
     }
 }
 
 /// As made from curl commands: nothing says where a response has the value.
-const PROTOCOL: &str = r#"{ "title": "Items", "operations": [
+const ITEMS_PROTOCOL: &str = r#"{ "title": "Items", "operations": [
     { "name": "put", "kind": "write", "key": "any",
       "request": { "method": "PUT", "path": "/items/${key}", "body": "${value}" } },
     { "name": "get", "kind": "read", "key": "known",
       "request": { "method": "GET", "path": "/items/${key}" } } ] }"#;
 
-fn items() -> Plan {
-    let mut plan = plan();
-    plan.cluster.protocol = protocol::read("custom", PROTOCOL).unwrap().into();
+fn items_protocol_plan() -> Plan {
+    let mut plan = quick_plan();
+    plan.cluster.protocol = protocol::parse_protocol("custom", ITEMS_PROTOCOL).unwrap().into();
     plan.mix = vec![("put".into(), 1), ("get".into(), 1)];
     (plan.verify, plan.subscribers) = (true, 0);
     plan.load.clients = 12;
@@ -140,29 +147,31 @@ fn items() -> Plan {
     plan
 }
 
-fn run_on(plan: Plan, cluster: &Replicas) -> (RunView, Verification) {
+fn run_and_verify(plan: Plan, cluster: &LeaderlessCluster) -> (RunView, VerificationResult) {
     let clock = cluster.clock.clone();
-    let run = LiveRun::new(plan, cluster.clone(), clock, "r1".into(), None, Stop::default());
-    let ended = cluster.clock.run(run.carry_out(|_| ())).unwrap().unwrap();
-    let json = serde_json::to_vec(&RunReport::of(&run).file(ended, &About::default())).unwrap();
-    let (_, view) = run::open(&json).unwrap();
+    let run = LiveRun::new(plan, cluster.clone(), clock, "r1".into(), None, StopHandle::default());
+    let ended = cluster.clock.block_on(run.execute(|_| ())).unwrap().unwrap();
+    let json =
+        serde_json::to_vec(&RunReport::new(&run).to_run_file(ended, &RunMetadata::default()))
+            .unwrap();
+    let (_, view) = run::open_run(&json).unwrap();
     let checks = view.verification.clone().unwrap();
     (view, checks)
 }
 
 #[test]
-fn values_are_compared_although_the_protocol_does_not_say_where_they_are() {
-    let cluster = Replicas::default();
-    let (view, found) = run_on(items(), &cluster);
+fn compares_values_without_a_configured_value_location() {
+    let cluster = LeaderlessCluster::default();
+    let (view, found) = run_and_verify(items_protocol_plan(), &cluster);
     assert_eq!((found.present, found.not_compared, found.unchecked), (50, 0, 0), "{found:?}");
-    assert_eq!(verdict(&view.checks), CheckStatus::Passed, "{:?}", view.checks);
-    let cluster = Replicas::default();
+    assert_eq!(overall_status(&view.checks), CheckStatus::Passed, "{:?}", view.checks);
+    let cluster = LeaderlessCluster::default();
     cluster.state.overwritten.set(true);
-    let (_, found) = run_on(items(), &cluster);
+    let (_, found) = run_and_verify(items_protocol_plan(), &cluster);
     assert_eq!((found.present, found.foreign), (45, 5), "{found:?}");
-    let cluster = Replicas::default();
-    cluster.state.mute.set(true);
-    let (view, found) = run_on(items(), &cluster);
+    let cluster = LeaderlessCluster::default();
+    cluster.state.omits_value.set(true);
+    let (view, found) = run_and_verify(items_protocol_plan(), &cluster);
     assert_eq!((found.present, found.not_compared), (50, 50), "{found:?}");
     let check = |kind| view.checks.iter().find(|check| check.kind == kind).unwrap();
     let kept = check(CheckKind::WritesKept);
@@ -173,16 +182,20 @@ fn values_are_compared_although_the_protocol_does_not_say_where_they_are() {
 }
 
 #[test]
-fn nodes_that_lag_are_right_and_nodes_that_differ_are_found() {
-    let cluster = Replicas::default();
+fn lagging_nodes_pass_and_diverged_nodes_fail() {
+    let cluster = LeaderlessCluster::default();
     cluster.state.lag.set(Micros::from_secs(8.0));
-    let (view, found) = run_on(items(), &cluster);
+    let (view, found) = run_and_verify(items_protocol_plan(), &cluster);
     assert_eq!((found.present, found.unchecked), (50, 0), "{found:?}");
-    assert!(found.late > 0 && verdict(&view.checks) == CheckStatus::Passed, "{:?}", view.checks);
+    assert!(
+        found.late > 0 && overall_status(&view.checks) == CheckStatus::Passed,
+        "{:?}",
+        view.checks
+    );
 
-    let cluster = Replicas::default();
-    cluster.state.keeps.set(20);
-    let (view, found) = run_on(items(), &cluster);
+    let cluster = LeaderlessCluster::default();
+    cluster.state.skip_replication_every.set(20);
+    let (view, found) = run_and_verify(items_protocol_plan(), &cluster);
     let stores = cluster.state.stores.borrow();
     let last = |node: usize, key: &String| {
         stores[node]
@@ -192,19 +205,19 @@ fn nodes_that_lag_are_right_and_nodes_that_differ_are_found() {
     let differ = |key: &&String| (1..3).any(|node| last(node, key) != last(0, key));
     let truth = stores[0].keys().filter(differ).count() as u64;
     assert_eq!(found.differs + found.outdated + found.missing, truth, "{found:?}");
-    assert!(truth > 0 && verdict(&view.checks) == CheckStatus::Failed);
+    assert!(truth > 0 && overall_status(&view.checks) == CheckStatus::Failed);
 }
 
 #[test]
 fn clients_leave_a_dead_node_and_return_to_it() {
     let (from, until) = (Micros::from_secs(8.0), Micros::from_secs(14.0));
     let run = |failover: bool| {
-        let cluster = Replicas::default();
+        let cluster = LeaderlessCluster::default();
         cluster.state.down.set(Some((0, from, until)));
-        let mut plan = items();
+        let mut plan = items_protocol_plan();
         plan.load.failover = failover;
-        let (view, found) = run_on(plan, &cluster);
-        (cluster.state.failed.get(), view, found)
+        let (view, found) = run_and_verify(plan, &cluster);
+        (cluster.state.refused_connections.get(), view, found)
     };
     let (failed, view, found) = run(true);
     let at_home = view.clients.iter().filter(|e| e.home == "n1").count() as u64;
@@ -220,21 +233,26 @@ fn clients_leave_a_dead_node_and_return_to_it() {
 }
 
 #[test]
-fn the_check_needs_only_one_node_that_answers() {
-    let cluster = Replicas::default();
+fn read_back_needs_only_one_reachable_node() {
+    let cluster = LeaderlessCluster::default();
     cluster.state.down.set(Some((0, Micros::from_secs(8.0), Micros(u64::MAX))));
-    let (_, found) = run_on(items(), &cluster);
+    let (_, found) = run_and_verify(items_protocol_plan(), &cluster);
     assert_eq!((found.present, found.unchecked), (50, 0), "{found:?}");
 }
 
 #[test]
 fn refused_writes_that_took_effect_are_found_except_in_browsers() {
     for browser in [false, true] {
-        let cluster = Replicas::default();
-        cluster.state.refuses.set(20);
-        cluster.state.browser.set(browser);
-        let (view, found) = run_on(items(), &cluster);
-        assert_eq!(found.refused() == 0, browser, "{found:?}");
-        assert_eq!(verdict(&view.checks) != CheckStatus::Failed, browser, "{:?}", view.checks);
+        let cluster = LeaderlessCluster::default();
+        cluster.state.reject_every.set(20);
+        cluster.state.is_browser.set(browser);
+        let (view, found) = run_and_verify(items_protocol_plan(), &cluster);
+        assert_eq!(found.refused_value_count() == 0, browser, "{found:?}");
+        assert_eq!(
+            overall_status(&view.checks) != CheckStatus::Failed,
+            browser,
+            "{:?}",
+            view.checks
+        );
     }
 }

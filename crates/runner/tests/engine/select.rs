@@ -1,30 +1,30 @@
 //! Parts of a run: a part that is the whole run has the same numbers, and parts add up.
 
 use fwit_quantities::units::Micros;
-use fwit_report::run::select::{Selection, part, select};
+use fwit_report::run::select::{RunSelection, extract_selection, view_selection};
 use fwit_report::run::summary;
 use fwit_report::run::view::RunView;
 use fwit_run::wire::RunFile;
 
-use super::cluster::Pretend;
-use super::{carry_out, plan};
+use super::cluster::FakeCluster;
+use super::{quick_plan, run_on_fake_cluster};
 
-fn selected(file: &RunFile, selection: &Selection) -> RunView {
-    select(file, selection).run
+fn selection_view(file: &RunFile, selection: &RunSelection) -> RunView {
+    view_selection(file, selection).run
 }
 
-fn stretch(from: u32, to: u32) -> Selection {
-    Selection { seconds: Some((from, to)), ..Selection::default() }
+fn time_range_selection(from: u32, to: u32) -> RunSelection {
+    RunSelection { seconds: Some((from, to)), ..RunSelection::default() }
 }
 
-fn seconds(file: &RunFile, from: u32, to: u32) -> RunView {
-    selected(file, &stretch(from, to))
+fn time_range_view(file: &RunFile, from: u32, to: u32) -> RunView {
+    selection_view(file, &time_range_selection(from, to))
 }
 
 #[test]
-fn all_that_can_be_selected_has_the_numbers_of_the_run() {
-    let (file, view) = carry_out(plan(), &Pretend::new(5.0), None);
-    let all = selected(&file, &Selection::default());
+fn selecting_everything_matches_the_whole_run() {
+    let (file, view) = run_on_fake_cluster(quick_plan(), &FakeCluster::new(5.0), None);
+    let all = selection_view(&file, &RunSelection::default());
     assert_eq!(all.total, view.total);
     assert!(all.by_op == view.by_op && all.histograms == view.histograms);
     // Nodes without requests have no row.
@@ -34,9 +34,9 @@ fn all_that_can_be_selected_has_the_numbers_of_the_run() {
     // edges.
     let (from, to) =
         (view.window.warmup_s as u32, (view.window.warmup_s + view.window.measured_s) as u32);
-    let window = seconds(&file, from, to);
-    let (found, wanted) = (window.total.completed, all.total.completed);
-    assert!(found.abs_diff(wanted) * 100 < wanted, "{found} {wanted}");
+    let window = time_range_view(&file, from, to);
+    let (found, expected) = (window.total.completed, all.total.completed);
+    assert!(found.abs_diff(expected) * 100 < expected, "{found} {expected}");
     for (rough, exact) in window.total.cluster.at_us.iter().zip(all.total.cluster.at_us) {
         let apart = (*rough as f64 - exact as f64).abs() / exact as f64;
         assert!(apart <= 0.02, "{rough} {exact}");
@@ -58,66 +58,68 @@ fn all_that_can_be_selected_has_the_numbers_of_the_run() {
 
 #[test]
 fn a_part_is_a_run_that_can_be_saved_and_compared() {
-    let (file, view) = carry_out(plan(), &Pretend::new(5.0), None);
-    let of_file = part(&file, &stretch(3, 9));
-    let text = fwit_model::json::write(&of_file);
-    let (again, part_view) = fwit_report::run::open(text.as_bytes()).unwrap();
+    let (file, view) = run_on_fake_cluster(quick_plan(), &FakeCluster::new(5.0), None);
+    let of_file = extract_selection(&file, &time_range_selection(3, 9));
+    let text = fwit_model::json::to_compact_string(&of_file);
+    let (again, part_view) = fwit_report::run::open_run(text.as_bytes()).unwrap();
     assert_eq!((&again, part_view.id.as_str()), (&of_file, view.id.as_str()));
     assert_eq!(
         (part_view.window.warmup_s, part_view.window.measured_s, part_view.seconds.len()),
         (0.0, 6.0, 6)
     );
-    assert_eq!(part_view.total, seconds(&file, 3, 9).total);
+    assert_eq!(part_view.total, time_range_view(&file, 3, 9).total);
     assert!(part_view.warnings.is_empty(), "{:?}", part_view.warnings);
     // A part of a part is the same as that part of the whole run.
-    let inner = part(&of_file, &stretch(2, 4));
-    assert_eq!(summary::view(&inner).total, seconds(&file, 5, 7).total);
+    let inner = extract_selection(&of_file, &time_range_selection(2, 4));
+    assert_eq!(summary::build_run_view(&inner).total, time_range_view(&file, 5, 7).total);
 }
 
 #[test]
-fn what_was_given_up_without_an_answer_counts_as_longer() {
-    let cluster = Pretend::new(5.0);
-    cluster.state.silent_every.set(15);
-    let mut plan = plan();
+fn selection_includes_censored_requests() {
+    let cluster = FakeCluster::new(5.0);
+    cluster.state.hang_every.set(15);
+    let mut plan = quick_plan();
     plan.load.timeout = Micros::from_millis(100.0);
-    let (file, view) = carry_out(plan, &cluster, None);
-    let all = selected(&file, &Selection::default());
+    let (file, view) = run_on_fake_cluster(plan, &cluster, None);
+    let all = selection_view(&file, &RunSelection::default());
     assert!(view.total.cluster.censored.is_some());
     assert_eq!(all.total.cluster, view.total.cluster);
     assert_eq!(all.by_op[0].response, view.by_op[0].response);
 }
 
 #[test]
-fn parts_add_up_and_nothing_beyond_is_there() {
-    let cluster = Pretend::new(5.0);
-    let (file, view) = carry_out(plan(), &cluster, None);
-    let answered = |from, to| -> u64 {
+fn time_ranges_add_up_and_out_of_range_is_empty() {
+    let cluster = FakeCluster::new(5.0);
+    let (file, view) = run_on_fake_cluster(quick_plan(), &cluster, None);
+    let successes = |from, to| -> u64 {
         let list = view.seconds.iter().filter(|s| (from..to).contains(&s.t_s));
         list.map(|s| u64::from(s.answers)).sum()
     };
     for (from, to) in [(0, 7), (7, 8), (8, 30)] {
-        assert_eq!(seconds(&file, from, to).total.completed, answered(from, to));
+        assert_eq!(time_range_view(&file, from, to).total.completed, successes(from, to));
     }
-    let none = seconds(&file, 500, 509);
+    let none = time_range_view(&file, 500, 509);
     assert_eq!((none.total.completed, none.by_op.len(), none.cluster_curves.len()), (0, 0, 0));
-    assert_eq!(seconds(&file, 9, 3).total.issued, 0);
+    assert_eq!(time_range_view(&file, 9, 3).total.issued, 0);
 }
 
 #[test]
-fn operations_and_nodes_are_chosen() {
-    let (file, view) = carry_out(plan(), &Pretend::new(5.0), None);
+fn selects_by_operation_and_node() {
+    let (file, view) = run_on_fake_cluster(quick_plan(), &FakeCluster::new(5.0), None);
     let row = &view.by_op_node[0];
     let (op, node) = (row.op.clone().unwrap(), row.node.clone().unwrap());
-    let selection = Selection { ops: vec![op.clone()], nodes: vec![node], ..Selection::default() };
-    let found = selected(&file, &selection);
+    let selection =
+        RunSelection { ops: vec![op.clone()], nodes: vec![node], ..RunSelection::default() };
+    let found = selection_view(&file, &selection);
     assert_eq!((found.by_op.len(), found.by_node.len()), (1, 1));
     assert_eq!(found.total.completed, row.completed);
     assert_eq!(found.total.cluster.at_us, row.cluster.at_us);
-    let nobody = Selection { nodes: vec!["nobody".into()], ..Selection::default() };
-    assert_eq!(selected(&file, &nobody).total.completed, 0);
+    let nobody = RunSelection { nodes: vec!["nobody".into()], ..RunSelection::default() };
+    assert_eq!(selection_view(&file, &nobody).total.completed, 0);
     // Seconds of one operation.
-    let part = Selection { seconds: Some((5, 9)), ops: vec![op.clone()], ..Selection::default() };
-    let part = selected(&file, &part);
+    let part =
+        RunSelection { seconds: Some((5, 9)), ops: vec![op.clone()], ..RunSelection::default() };
+    let part = selection_view(&file, &part);
     let series = view.op_seconds.iter().find(|s| s.op == op).unwrap();
     let inside = series.seconds.iter().filter(|s| (5..9).contains(&s.t_s));
     assert_eq!(part.total.completed, inside.map(|s| u64::from(s.answers)).sum::<u64>());

@@ -3,77 +3,86 @@
 use std::collections::BTreeSet;
 
 use fwit_engine::environment::Clock;
-use fwit_engine::live_run::{LiveRun, Stop};
+use fwit_engine::live_run::{LiveRun, StopHandle};
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
 use fwit_model::plan::{
-    Model, Outage, Plan, RateLimit, Reads, SimCluster, Writes, preset, sim_preset,
+    FollowerReadMode, FollowerWriteMode, LoadModel, Plan, SimCluster, SimOutage, SimRateLimit,
+    preset_plan, preset_sim_cluster,
 };
-use fwit_quantities::sample::Outcome;
+use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
-use fwit_report::run::intervals::regression::{self, Judgement, Side};
+use fwit_report::run::intervals::regression::{self, RuleVerdict, RunWithView};
 use fwit_report::run::view::RunView;
-use fwit_run::verification::Linearizable;
-use fwit_run::wire::{ClientFile, RunFile};
-use fwit_runner::report::{About, RunReport};
-use fwit_stats::latency_groups::clients::{Mean, client_groups};
+use fwit_run::verification::LinearizabilityResult;
+use fwit_run::wire::{ClientRecord, RunFile};
+use fwit_runner::report::{RunMetadata, RunReport};
+use fwit_stats::latency_groups::clients::{PooledMean, cluster_clients};
 
 /// The quick preset on a simulated cluster, for this number of seconds.
-pub fn plan(sim: SimCluster, sticky: bool, seconds: f64) -> Plan {
-    let mut plan = preset("quick").unwrap();
+pub fn simulated_plan(sim: SimCluster, sticky: bool, seconds: f64) -> Plan {
+    let mut plan = preset_plan("quick").unwrap();
     plan.cluster.protocol =
-        fwit_model::protocol::built_in(fwit_model::protocol::SIMULATED).unwrap();
-    plan.cluster.nodes = sim.addresses();
+        fwit_model::protocol::built_in_protocol(fwit_model::protocol::SIMULATED_PROTOCOL).unwrap();
+    plan.cluster.nodes = sim.to_plan_nodes();
     plan.cluster.sim = Some(sim);
     plan.disable_leader_stickiness = !sticky;
     plan.load.duration = Micros::from_secs(seconds);
     plan
 }
 
-fn over(way: &SimTransport, plan: Plan, id: &str) -> (RunFile, RunView) {
-    let run =
-        LiveRun::new(plan, way.clone(), way.clock().clone(), id.into(), None, Stop::default());
-    let ended = way.clock().run(run.carry_out(|_| ())).unwrap().unwrap();
-    let file = RunReport::of(&run).file(ended, &About::default());
-    let (again, view) = fwit_report::run::open(&serde_json::to_vec(&file).unwrap()).unwrap();
+fn run_on_transport(transport: &SimTransport, plan: Plan, id: &str) -> (RunFile, RunView) {
+    let run = LiveRun::new(
+        plan,
+        transport.clone(),
+        transport.clock().clone(),
+        id.into(),
+        None,
+        StopHandle::default(),
+    );
+    let ended = transport.clock().block_on(run.execute(|_| ())).unwrap().unwrap();
+    let file = RunReport::new(&run).to_run_file(ended, &RunMetadata::default());
+    let (again, view) = fwit_report::run::open_run(&serde_json::to_vec(&file).unwrap()).unwrap();
     assert_eq!(again, file);
     for (op, counts) in file.totals.iter().chain(&file.warmup_totals) {
-        assert!(counts.is_conserved(), "{op}: {counts:?}");
+        assert!(counts.outcomes_sum_to_issued(), "{op}: {counts:?}");
     }
     (file, view)
 }
 
-pub fn carry_out(plan: Plan) -> (RunFile, RunView) {
-    let way =
+pub fn run_simulation(plan: Plan) -> (RunFile, RunView) {
+    let transport =
         SimTransport::new(plan.cluster.sim.as_ref().unwrap(), plan.seed, VirtualClock::default());
-    over(&way, plan, "r1")
+    run_on_transport(&transport, plan, "r1")
 }
 
-fn sim(name: &str) -> SimCluster {
-    sim_preset(name).unwrap()
+fn preset_cluster(name: &str) -> SimCluster {
+    preset_sim_cluster(name).unwrap()
 }
 
-fn read_groups(file: &RunFile) -> Vec<Vec<usize>> {
-    let mean = |e: &ClientFile| {
+fn read_latency_groups(file: &RunFile) -> Vec<Vec<usize>> {
+    let mean = |e: &ClientRecord| {
         let get = e.ops.get("get")?;
-        Some(Mean { count: get.count, mean_us: get.mean_us, sd_us: Some(get.sd_us) })
+        Some(PooledMean { count: get.count, mean_us: get.mean_us, sd_us: Some(get.sd_us) })
     };
-    client_groups(&file.clients.iter().map(mean).collect::<Vec<_>>()).unwrap().latency_groups
+    cluster_clients(&file.clients.iter().map(mean).collect::<Vec<_>>()).unwrap().latency_groups
 }
 
 #[test]
 fn two_read_groups_without_stickiness_and_one_with_it() {
-    let (file, _) = carry_out(plan(sim("three regions"), false, 120.0));
-    let latency_groups = read_groups(&file);
+    let (file, _) = run_simulation(simulated_plan(preset_cluster("three regions"), false, 120.0));
+    let latency_groups = read_latency_groups(&file);
     assert_eq!(latency_groups.len(), 2, "{latency_groups:?}");
     let homes = |group: &[usize]| -> BTreeSet<&str> {
         group.iter().map(|e| file.clients[*e].home.as_str()).collect()
     };
     assert_eq!(homes(&latency_groups[0]), BTreeSet::from(["near-1", "near-2"]));
     assert_eq!(homes(&latency_groups[1]), BTreeSet::from(["leader-far"]));
-    let (file, view) = carry_out(plan(sim("three regions"), true, 120.0));
-    assert_eq!(read_groups(&file).len(), 1);
-    assert!(file.clients.iter().all(|e| e.latched.as_deref().unwrap_or(&e.home) == "leader-far"));
+    let (file, view) = run_simulation(simulated_plan(preset_cluster("three regions"), true, 120.0));
+    assert_eq!(read_latency_groups(&file).len(), 1);
+    assert!(
+        file.clients.iter().all(|e| e.sticky_node.as_deref().unwrap_or(&e.home) == "leader-far")
+    );
     // The measured times match the parameters: mainly the network delay.
     let get = view.by_op.iter().find(|r| r.op.as_deref() == Some("get")).unwrap();
     assert!((80_000..95_000).contains(&get.service.at_us[0]), "{:?}", get.service);
@@ -81,40 +90,49 @@ fn two_read_groups_without_stickiness_and_one_with_it() {
 }
 
 #[test]
-fn clients_whose_own_node_leads_are_on_the_leader_too() {
+fn clients_at_home_on_leader_count_as_sticky() {
     let latched = |sticky| {
-        let plan = plan(sim("three regions"), sticky, 10.0);
-        let way = SimTransport::new(
+        let plan = simulated_plan(preset_cluster("three regions"), sticky, 10.0);
+        let transport = SimTransport::new(
             plan.cluster.sim.as_ref().unwrap(),
             plan.seed,
             VirtualClock::default(),
         );
-        let run =
-            LiveRun::new(plan, way.clone(), way.clock().clone(), "r".into(), None, Stop::default());
-        way.clock().run(run.carry_out(|_| ())).unwrap().unwrap();
-        assert!(run.clients.iter().any(|c| c.latch.get().is_none()), "some never had to move");
-        RunReport::of(&run).live(usize::MAX).latched
+        let run = LiveRun::new(
+            plan,
+            transport.clone(),
+            transport.clock().clone(),
+            "r".into(),
+            None,
+            StopHandle::default(),
+        );
+        transport.clock().block_on(run.execute(|_| ())).unwrap().unwrap();
+        assert!(
+            run.clients.iter().any(|c| c.sticky_node.get().is_none()),
+            "some never had to move"
+        );
+        RunReport::new(&run).live_snapshot(usize::MAX).latched
     };
     assert_eq!(latched(true), [("leader-far".to_string(), 50)]);
     assert_eq!(latched(false), []);
 }
 
 #[test]
-fn as_many_requests_are_under_way_as_there_are_clients() {
-    let mut plan = plan(sim("busy leader"), true, 20.0);
+fn in_flight_requests_equal_clients_without_think_time() {
+    let mut plan = simulated_plan(preset_cluster("busy leader"), true, 20.0);
     plan.load.clients = 300;
-    plan.load.model = Model::Closed { think: Micros::ZERO, jitter: Micros::ZERO };
-    let (_, view) = carry_out(plan);
+    plan.load.model = LoadModel::Closed { think: Micros::ZERO, jitter: Micros::ZERO };
+    let (_, view) = run_simulation(plan);
     assert!(view.concurrency.effective > 295.0, "{:?}", view.concurrency);
     assert!((view.concurrency.littles_law_ratio.unwrap() - 1.0).abs() < 0.05);
 }
 
 #[test]
-fn a_seed_makes_the_same_run_again_and_another_one_not() {
+fn run_is_determined_by_its_seed() {
     let json_of = |seed| {
-        let mut plan = plan(sim("drifting"), false, 20.0);
+        let mut plan = simulated_plan(preset_cluster("drifting"), false, 20.0);
         plan.seed = seed;
-        serde_json::to_string(&carry_out(plan).0).unwrap()
+        serde_json::to_string(&run_simulation(plan).0).unwrap()
     };
     let first = json_of(1);
     assert_eq!(first, json_of(1));
@@ -125,12 +143,13 @@ fn a_seed_makes_the_same_run_again_and_another_one_not() {
 #[test]
 fn after_a_crash_there_is_a_new_leader_and_the_run_goes_on() {
     for sticky in [true, false] {
-        let mut sim = sim("busy leader");
-        sim.outages = vec![Outage { node: "n1".into(), at_s: 10.0, back_s: Some(20.0) }];
-        let (file, view) = carry_out(plan(sim, sticky, 40.0));
+        let mut sim = preset_cluster("busy leader");
+        sim.outages = vec![SimOutage { node: "n1".into(), at_s: 10.0, back_s: Some(20.0) }];
+        let (file, view) = run_simulation(simulated_plan(sim, sticky, 40.0));
         let second = |t| view.seconds.iter().find(|s| s.t_s == t).unwrap();
         assert!(
-            view.total.count(Outcome::Network) > 0 && view.total.count(Outcome::Unavailable) > 0
+            view.total.outcome_count(RequestOutcome::Network) > 0
+                && view.total.outcome_count(RequestOutcome::Unavailable) > 0
         );
         let (before, during, after) = (second(8), second(10), second(30));
         assert!(before.errors == 0 && after.errors == 0, "{before:?} {after:?}");
@@ -154,12 +173,12 @@ fn after_a_crash_there_is_a_new_leader_and_the_run_goes_on() {
 
 #[test]
 fn a_write_without_a_majority_is_refused() {
-    let mut sim = sim("busy leader");
-    let outage = |node: &str| Outage { node: node.into(), at_s: 5.0, back_s: None };
+    let mut sim = preset_cluster("busy leader");
+    let outage = |node: &str| SimOutage { node: node.into(), at_s: 5.0, back_s: None };
     sim.outages = vec![outage("n2"), outage("n3")];
-    let mut plan = plan(sim, false, 20.0);
+    let mut plan = simulated_plan(sim, false, 20.0);
     plan.cluster.nodes.truncate(1);
-    let (_, view) = carry_out(plan);
+    let (_, view) = run_simulation(plan);
     let late = view.seconds.iter().filter(|s| s.t_s > 8);
     let (answers, errors) = late.fold((0, 0), |(a, e), s| (a + s.answers, e + s.errors));
     // Two of nine operations are reads, which the remaining node answers.
@@ -173,27 +192,27 @@ fn a_write_without_a_majority_is_refused() {
 }
 
 #[test]
-fn a_rate_limit_answers_429_and_says_when_to_come_again() {
-    let mut sim = sim("no difference");
-    sim.rate_limit = Some(RateLimit { per_s: 50.0, burst: 20.0 });
-    let (_, view) = carry_out(plan(sim, true, 30.0));
-    assert!(view.total.count(Outcome::RateLimited) > 100, "{:?}", view.total);
+fn rate_limit_responds_429_with_retry_after() {
+    let mut sim = preset_cluster("no difference");
+    sim.rate_limit = Some(SimRateLimit { per_s: 50.0, burst: 20.0 });
+    let (_, view) = run_simulation(simulated_plan(sim, true, 30.0));
+    assert!(view.total.outcome_count(RequestOutcome::RateLimited) > 100, "{:?}", view.total);
     assert!(view.total.rate_per_s <= 51.0, "{}", view.total.rate_per_s);
     // If the fifty clients retried at once, there would be thousands per second.
-    assert!(view.total.count(Outcome::RateLimited) < 3_000);
+    assert!(view.total.outcome_count(RequestOutcome::RateLimited) < 3_000);
 }
 
 #[test]
-fn events_are_all_there_or_counted_as_lost() {
-    let (_, whole) = carry_out(plan(sim("busy leader"), true, 30.0));
+fn events_are_delivered_or_counted_as_lost() {
+    let (_, whole) = run_simulation(simulated_plan(preset_cluster("busy leader"), true, 30.0));
     let published = whole.subscribers.published;
     assert!(published > 1_000);
     for s in &whole.subscribers.list {
         assert_eq!((s.lost, s.duplicates, s.disconnects), (0, 0, 0), "{s:?}");
     }
-    let mut lossy = sim("busy leader");
+    let mut lossy = preset_cluster("busy leader");
     (lossy.events.loss, lossy.events.duplication) = (0.05, 0.02);
-    let (_, view) = carry_out(plan(lossy, true, 30.0));
+    let (_, view) = run_simulation(simulated_plan(lossy, true, 30.0));
     for s in &view.subscribers.list {
         let share = s.lost as f64 / view.subscribers.published as f64;
         assert!((0.03..0.07).contains(&share) && s.duplicates > 5, "{s:?}");
@@ -202,11 +221,11 @@ fn events_are_all_there_or_counted_as_lost() {
 
 #[test]
 fn service_times_drift() {
-    let mut sim = sim("no difference");
+    let mut sim = preset_cluster("no difference");
     (sim.drift.per_minute, sim.drift.sigma) = (1.5, 0.0);
-    let mut plan = plan(sim, true, 120.0);
+    let mut plan = simulated_plan(sim, true, 120.0);
     plan.load.clients = 1;
-    let (_, view) = carry_out(plan);
+    let (_, view) = run_simulation(plan);
     let mean_rate = |from, to| {
         let list: Vec<f64> = view
             .seconds
@@ -225,9 +244,9 @@ fn service_times_drift() {
 #[test]
 fn reads_and_writes_can_be_forwarded_or_sent_to_the_leader() {
     let run = |reads, writes| {
-        let mut sim = sim("three regions");
+        let mut sim = preset_cluster("three regions");
         (sim.reads, sim.writes) = (reads, writes);
-        carry_out(plan(sim, false, 30.0)).1
+        run_simulation(simulated_plan(sim, false, 30.0)).1
     };
     let median = |view: &RunView, op: &str, node: &str| {
         let row = view
@@ -239,9 +258,9 @@ fn reads_and_writes_can_be_forwarded_or_sent_to_the_leader() {
     let redirects = |view: &RunView, op| {
         view.by_op.iter().find(|r| r.op.as_deref() == Some(op)).unwrap().redirected
     };
-    let local = run(Reads::Local, Writes::Redirect);
+    let local = run(FollowerReadMode::Local, FollowerWriteMode::Redirect);
     assert_eq!((redirects(&local, "get"), redirects(&local, "set") > 0), (0, true));
-    let forward = run(Reads::Forward, Writes::Forward);
+    let forward = run(FollowerReadMode::Forward, FollowerWriteMode::Forward);
     assert_eq!(forward.total.redirected, 0);
     // Through a follower that is 40 ms away and 95 ms from the leader.
     assert!(
@@ -249,7 +268,7 @@ fn reads_and_writes_can_be_forwarded_or_sent_to_the_leader() {
         "{}",
         median(&forward, "get", "near-1")
     );
-    let leader = run(Reads::Leader, Writes::Redirect);
+    let leader = run(FollowerReadMode::Leader, FollowerWriteMode::Redirect);
     assert!(redirects(&leader, "get") > 0);
     assert!(
         (median(&leader, "get", "near-1") - 124.0).abs() < 6.0,
@@ -260,57 +279,57 @@ fn reads_and_writes_can_be_forwarded_or_sent_to_the_leader() {
 }
 
 #[test]
-fn what_was_acknowledged_is_there_afterwards() {
-    let mut plan = plan(sim("busy leader"), false, 10.0);
+fn acknowledged_writes_are_read_back() {
+    let mut plan = simulated_plan(preset_cluster("busy leader"), false, 10.0);
     plan.verify = true;
-    let (file, _) = carry_out(plan);
+    let (file, _) = run_simulation(plan);
     let found = file.verification.unwrap();
     assert!(found.present > 50 && found.missing == 0, "{found:?}");
 }
 
 #[test]
-fn several_runs_meet_the_same_cluster() {
-    let mut sim = sim("busy leader");
-    sim.outages = vec![Outage { node: "n1".into(), at_s: 30.0, back_s: None }];
-    let way = SimTransport::new(&sim, 1, VirtualClock::default());
-    assert_eq!(way.leader(), Some(0));
-    let (_, first) = over(&way, plan(sim.clone(), true, 20.0), "p1");
+fn cluster_state_persists_across_runs() {
+    let mut sim = preset_cluster("busy leader");
+    sim.outages = vec![SimOutage { node: "n1".into(), at_s: 30.0, back_s: None }];
+    let transport = SimTransport::new(&sim, 1, VirtualClock::default());
+    assert_eq!(transport.current_leader(), Some(0));
+    let (_, first) = run_on_transport(&transport, simulated_plan(sim.clone(), true, 20.0), "p1");
     assert_eq!(first.total.errors(), 0);
-    let (_, second) = over(&way, plan(sim.clone(), true, 20.0), "p2");
+    let (_, second) = run_on_transport(&transport, simulated_plan(sim.clone(), true, 20.0), "p2");
     assert!(second.total.errors() > 0);
-    let leader = way.leader().unwrap();
-    let (file, third) = over(&way, plan(sim, true, 20.0), "p3");
-    assert!(leader != 0 && way.clock().now() > Micros::from_secs(66.0));
+    let leader = transport.current_leader().unwrap();
+    let (file, third) = run_on_transport(&transport, simulated_plan(sim, true, 20.0), "p3");
+    assert!(leader != 0 && transport.clock().now() > Micros::from_secs(66.0));
     assert!(third.nodes[leader].leads == Some(true) && file.nodes.len() == 3);
 }
 
 #[test]
-fn a_simulated_run_has_the_bytes_it_has_in_a_browser() {
+fn simulated_run_is_byte_identical_to_browser_run() {
     assert_eq!(
-        super::hashed_run::hash(),
-        super::hashed_run::HASH,
+        super::hashed_run::run_file_hash(),
+        super::hashed_run::EXPECTED_RUN_HASH,
         "a browser makes the same: tests/e2e/tests/engine.rs"
     );
 }
 
 /// The linearizability check of a run on this preset of the simulated cluster.
-fn order(name: &str, change: impl FnOnce(&mut Plan)) -> Linearizable {
-    let mut plan = preset(name).unwrap();
+fn check_linearizability(name: &str, change: impl FnOnce(&mut Plan)) -> LinearizabilityResult {
+    let mut plan = preset_plan(name).unwrap();
     plan.load.duration = Micros::from_secs(50.0);
     plan.verify = true;
     change(&mut plan);
-    let way =
+    let transport =
         SimTransport::new(plan.cluster.sim.as_ref().unwrap(), plan.seed, VirtualClock::default());
-    let (clock, stop) = (way.clock().clone(), Stop::default());
-    let run = LiveRun::new(plan, way.clone(), clock, "order".into(), None, stop);
-    let ended = way.clock().run(run.carry_out(|_| ())).unwrap().unwrap();
-    let file = RunReport::of(&run).file(ended, &About::default());
+    let (clock, stop) = (transport.clock().clone(), StopHandle::default());
+    let run = LiveRun::new(plan, transport.clone(), clock, "order".into(), None, stop);
+    let ended = transport.clock().block_on(run.execute(|_| ())).unwrap().unwrap();
+    let file = RunReport::new(&run).to_run_file(ended, &RunMetadata::default());
     file.verification.unwrap().linearizable.unwrap()
 }
 
 #[test]
 fn a_cluster_that_loses_what_clients_have_read_is_not_linearizable() {
-    let found = order("loses values", |_| ());
+    let found = check_linearizability("loses values", |_| ());
     assert!(found.broken > 0 && found.not_checked.is_none(), "{found:?}");
     // A value was written and acknowledged, replaced, the new value was read, and then the old one
     // again.
@@ -319,18 +338,18 @@ fn a_cluster_that_loses_what_clients_have_read_is_not_linearizable() {
     assert_eq!(values, [(true, "A"), (true, "B"), (false, "B"), (false, "A")]);
     assert_eq!(story[1].ended_us, None);
     // The same crashes, but without that defect.
-    let honest = order("loses values", |plan| {
+    let honest = check_linearizability("loses values", |plan| {
         plan.cluster.sim.as_mut().unwrap().uncommitted_reads = false;
     });
     assert!(honest.broken == 0 && honest.operations > 10_000, "{honest:?}");
 }
 
 #[test]
-fn what_can_not_be_judged_is_said() {
+fn reports_why_linearizability_was_not_checked() {
     // Values of three bytes are not unique.
-    let short = order("three regions", |plan| plan.keys.value_bytes = 3);
+    let short = check_linearizability("three regions", |plan| plan.keys.value_bytes = 3);
     assert!(short.not_checked.unwrap().contains("repeat") && short.contradictions.is_empty());
-    let usual = order("three regions", |_| ());
+    let usual = check_linearizability("three regions", |_| ());
     assert_eq!((usual.broken, usual.not_checked), (0, None));
 }
 
@@ -338,23 +357,24 @@ fn what_can_not_be_judged_is_said() {
 #[test]
 fn a_large_regression_is_found_although_the_runs_drift() {
     let drifting = |seed: u64, slower: f64| {
-        let mut cluster = sim("no difference");
+        let mut cluster = preset_cluster("no difference");
         for node in &mut cluster.nodes {
             (node.distance.mean_ms, node.distance.jitter_ms) = (0.1, 0.0);
             node.read.mean_ms = 5.0 * slower;
         }
         cluster.drift.per_minute = 1.15;
-        let mut plan = plan(cluster, false, 64.0);
+        let mut plan = simulated_plan(cluster, false, 64.0);
         plan.seed = seed;
-        carry_out(plan)
+        run_simulation(plan)
     };
-    let rules = [regression::parse("get.cluster.p50 +60 %", &["get"]).unwrap()];
+    let rules = [regression::parse_baseline_rule("get.cluster.p50 +60 %", &["get"]).unwrap()];
     let (before, again, slower) = (drifting(1, 1.0), drifting(2, 1.0), drifting(3, 4.0));
-    let side = |run: &'_ (RunFile, RunView)| -> Judgement {
-        let [first, second] = [&before, run].map(|(file, view)| Side { file, view });
-        regression::judge(&rules, first, second).remove(0).judgement
+    let side = |run: &'_ (RunFile, RunView)| -> RuleVerdict {
+        let [first, second] = [&before, run].map(|(file, view)| RunWithView { file, view });
+        regression::evaluate_baseline_rules(&rules, first, second).remove(0).verdict
     };
-    let unfit = regression::unfit(Side { file: &before.0, view: &before.1 });
+    let unfit =
+        regression::baseline_rejection_reason(RunWithView { file: &before.0, view: &before.1 });
     assert!(unfit.unwrap().contains("it drifted too slowly"));
-    assert_eq!((side(&again), side(&slower)), (Judgement::Holds, Judgement::Worse));
+    assert_eq!((side(&again), side(&slower)), (RuleVerdict::Passed, RuleVerdict::Regressed));
 }

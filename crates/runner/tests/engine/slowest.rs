@@ -3,20 +3,20 @@
 use super::*;
 
 #[test]
-fn what_makes_a_few_writes_slow_is_named() {
+fn names_operation_and_node_of_slow_writes() {
     for seed in 0..4 {
-        let cluster = Pretend::new(5.0);
+        let cluster = FakeCluster::new(5.0);
         let slow = seed as usize % 3;
-        cluster.state.hides.set(Some(slow));
-        let mut plan = plan();
+        cluster.state.slow_set_node.set(Some(slow));
+        let mut plan = quick_plan();
         plan.seed = seed;
         plan.load.duration = Micros::from_secs(20.0);
         // Otherwise all writes go to one node.
         plan.disable_leader_stickiness = true;
-        let (file, view) = carry_out(plan, &cluster, None);
-        let found = &view.slow_because;
-        let wanted = format!("are “set” to n{}.", slow + 1);
-        assert!(found.iter().any(|text| text.ends_with(&wanted)), "{seed}: {found:?}");
+        let (file, view) = run_on_fake_cluster(plan, &cluster, None);
+        let found = &view.slow_request_patterns;
+        let expected = format!("are “set” to n{}.", slow + 1);
+        assert!(found.iter().any(|text| text.ends_with(&expected)), "{seed}: {found:?}");
         for request in file.slowest.iter().filter(|r| r.op == "set").take(5) {
             assert!(request.took_us >= 200_000 && request.parts_us[3] >= 200_000, "{request:?}");
             assert!(request.node == view.nodes[slow].name && request.key.starts_with("stress-key"));
@@ -32,13 +32,15 @@ fn what_makes_a_few_writes_slow_is_named() {
 }
 
 #[test]
-fn an_ordinary_run_has_no_culprit() {
+fn ordinary_run_reports_no_cause_of_slowness() {
     let mut named = Vec::new();
     for seed in 0..20 {
-        let mut plan = plan();
+        let mut plan = quick_plan();
         plan.seed = seed;
         plan.load.duration = Micros::from_secs(20.0);
-        named.extend(carry_out(plan, &Pretend::new(5.0), None).1.slow_because);
+        named.extend(
+            run_on_fake_cluster(plan, &FakeCluster::new(5.0), None).1.slow_request_patterns,
+        );
     }
     assert!(named.len() <= 1, "{named:?}");
 }

@@ -2,74 +2,82 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use fwit_model::protocol::Request;
+use fwit_model::protocol::ProtocolRequest;
 use fwit_quantities::units::Micros;
 use serde_json::Value;
 
 /// Stored values, and the store's defects.
 #[derive(Debug, Default)]
-pub struct Kept {
+pub struct FakeStore {
     /// The stored values of each key, each with the time since when it is stored.
     pub stored: BTreeMap<String, Vec<(Micros, Option<String>)>>,
     /// The correct values.
     pub truth: BTreeMap<String, String>,
     /// Every n-th write is acknowledged but not stored; 0 for none.
-    pub loses: u64,
+    pub lose_every: u64,
     /// Reads return the value that was stored this long ago …
-    pub behind: Micros,
+    pub read_lag: Micros,
     /// … until this instant.
-    pub until: Micros,
+    pub lag_until: Micros,
     /// Every n-th increment is applied twice; 0 for none.
-    pub doubles: u64,
+    pub double_every: u64,
     pub writes: u64,
-    pub bumps: u64,
+    pub increments: u64,
     /// Number of reads that returned a wrong value.
-    pub untrue: u64,
-    pub lost_bumps: u64,
-    pub doubled_bumps: u64,
+    pub incorrect_reads: u64,
+    pub lost_increments: u64,
+    pub doubled_increments: u64,
 }
 
-impl Kept {
-    fn put(&mut self, key: &str, value: Option<String>, now: Micros) {
+impl FakeStore {
+    fn write_value(&mut self, key: &str, value: Option<String>, now: Micros) {
         match &value {
             Some(value) => self.truth.insert(key.into(), value.clone()),
             None => self.truth.remove(key),
         };
         self.writes += 1;
-        if self.loses == 0 || !self.writes.is_multiple_of(self.loses) {
+        if self.lose_every == 0 || !self.writes.is_multiple_of(self.lose_every) {
             self.stored.entry(key.into()).or_default().push((now, value));
         }
     }
 
-    fn at(&self, key: &str, then: Micros) -> Option<String> {
+    fn value_at(&self, key: &str, then: Micros) -> Option<String> {
         let list = self.stored.get(key)?;
         list.iter().rev().find(|(since, _)| *since <= then)?.1.clone()
     }
 
     /// Status and text, if it is a request to the store.
-    pub fn answer(&mut self, request: &Request<'_>, now: Micros) -> Option<(u16, String)> {
+    pub fn handle_request(
+        &mut self,
+        request: &ProtocolRequest<'_>,
+        now: Micros,
+    ) -> Option<(u16, String)> {
         let body: Value = serde_json::from_str(&request.body).unwrap_or_default();
         let key = body["key"].as_str().unwrap_or_default();
         match request.path.split('?').next().unwrap_or_default() {
-            "/db/api/v1/set" => self.put(key, body["value"].as_str().map(Into::into), now),
-            "/db/api/v1/delete" => self.put(key, None, now),
+            "/db/api/v1/set" => self.write_value(key, body["value"].as_str().map(Into::into), now),
+            "/db/api/v1/delete" => self.write_value(key, None, now),
             "/db/api/v1/bump" => {
-                self.bumps += 1;
-                let lost = self.loses > 0 && self.bumps.is_multiple_of(self.loses);
-                let doubled = self.doubles > 0 && self.bumps.is_multiple_of(self.doubles);
-                (self.lost_bumps, self.doubled_bumps) =
-                    (self.lost_bumps + u64::from(lost), self.doubled_bumps + u64::from(doubled));
+                self.increments += 1;
+                let lost = self.lose_every > 0 && self.increments.is_multiple_of(self.lose_every);
+                let doubled =
+                    self.double_every > 0 && self.increments.is_multiple_of(self.double_every);
+                (self.lost_increments, self.doubled_increments) = (
+                    self.lost_increments + u64::from(lost),
+                    self.doubled_increments + u64::from(doubled),
+                );
                 let by = 1 - i64::from(lost) + i64::from(doubled);
-                let before = self.at(key, now).and_then(|v| v.parse::<i64>().ok()).unwrap_or(0);
+                let before =
+                    self.value_at(key, now).and_then(|v| v.parse::<i64>().ok()).unwrap_or(0);
                 let value = Some((before + by).to_string());
                 self.stored.entry(key.into()).or_default().push((now, value));
             }
             "/db/api/v1/get" => {
                 let key = request.path.split("key=").nth(1)?;
-                let behind = if now < self.until { self.behind } else { Micros::ZERO };
-                let found = self.at(key, now - behind);
+                let behind = if now < self.lag_until { self.read_lag } else { Micros::ZERO };
+                let found = self.value_at(key, now - behind);
                 let known = key.starts_with("stress-key") && !self.truth.is_empty();
-                self.untrue += u64::from(known && self.truth.get(key) != found.as_ref());
+                self.incorrect_reads += u64::from(known && self.truth.get(key) != found.as_ref());
                 return Some(match found {
                     Some(value) => (200, format!("{{\"data\":\"{value}\"}}")),
                     None => (404, "404 page not found".into()),
@@ -81,11 +89,11 @@ impl Kept {
     }
 
     /// Number of wrong keys: absent ones, and those with another value.
-    pub fn wrong(&self) -> (u64, u64) {
+    pub fn count_missing_and_outdated(&self) -> (u64, u64) {
         let keys: BTreeSet<&String> = self.truth.keys().chain(self.stored.keys()).collect();
         let values = keys.into_iter().filter(|key| key.starts_with("stress-key"));
         values.fold((0, 0), |(missing, outdated), key| {
-            let (truth, now) = (self.truth.get(key), self.at(key, Micros(u64::MAX)));
+            let (truth, now) = (self.truth.get(key), self.value_at(key, Micros(u64::MAX)));
             match (truth, &now) {
                 _ if truth == now.as_ref() => (missing, outdated),
                 (_, None) => (missing + 1, outdated),

@@ -1,47 +1,47 @@
 //! Short periods on slow clusters: effects at a period's edges must not influence the comparison.
 
 use super::*;
-use fwit_model::plan::{Arrivals, Model};
+use fwit_model::plan::{ArrivalDistribution, LoadModel};
 use fwit_report::experiment::wire::VariantFile;
 
 /// An experiment with two variants, on clusters with these latencies in milliseconds.
-fn variants(
+fn run_variants_with_latencies(
     plan: &fwit_model::plan::Plan,
     ms: [f64; 2],
     seed: u64,
     warmup_s: f64,
 ) -> ExperimentFile {
-    let mut file = sticky_or_not(plan);
+    let mut file = stickiness_experiment(plan);
     let variant = |name: &str| VariantFile { name: name.into(), changes: [].into() };
     file.variants = vec![variant("A"), variant("B")];
     (file.design.pairs, file.design.period_s, file.design.settle_s) = (8, 4.0, warmup_s);
     file.design.extendable = false;
     file.seed = seed;
     let experiment = Experiment::from_file(&file).unwrap();
-    let clock = Pretend::new(1.0).clock;
+    let clock = FakeCluster::new(1.0).clock;
     let clusters = ms.map(|ms| {
-        let cluster = Pretend { clock: clock.clone(), ..Pretend::new(ms) };
+        let cluster = FakeCluster { clock: clock.clone(), ..FakeCluster::new(ms) };
         cluster.state.unbounded.set(true);
-        cluster.state.distance.set(Micros::from_millis(ms));
+        cluster.state.status_rtt.set(Micros::from_millis(ms));
         cluster
     });
-    let world = ExperimentEnvironment {
+    let env = ExperimentEnvironment {
         transport: &|variant: usize| clusters[variant].clone(),
         clock: clock.clone(),
         api_key: None,
-        stop: Stop::default(),
+        stop: StopHandle::default(),
         id: "x1".into(),
         calibration: None,
-        watch: &|_, _| {},
-        before: Vec::new(),
+        on_tick: &|_, _| {},
+        finished_periods: Vec::new(),
         since_start: Micros::ZERO,
     };
-    let carried = clock.run(carry_out(&experiment, world, &|_| ())).unwrap().unwrap();
-    with(file, &carried)
+    let outcome = clock.block_on(run_experiment(&experiment, env, &|_| ())).unwrap().unwrap();
+    file_with_outcome(file, &outcome)
 }
 
-fn reads() -> fwit_model::plan::Plan {
-    let mut plan = preset("quick").unwrap();
+fn read_only_plan() -> fwit_model::plan::Plan {
+    let mut plan = preset_plan("quick").unwrap();
     plan.mix.iter_mut().for_each(|(op, weight)| *weight = u32::from(op == "get"));
     plan.subscribers = 0;
     plan.disable_leader_stickiness = true;
@@ -49,35 +49,39 @@ fn reads() -> fwit_model::plan::Plan {
 }
 
 #[test]
-fn a_period_of_few_cycles_has_its_true_rate() {
-    let mut plan = reads();
+fn short_period_measures_true_throughput() {
+    let mut plan = read_only_plan();
     plan.load.clients = 10;
-    plan.load.model = Model::Closed { think: Micros::ZERO, jitter: Micros::ZERO };
-    let mut held = 0;
+    plan.load.model = LoadModel::Closed { think: Micros::ZERO, jitter: Micros::ZERO };
+    let mut covered = 0;
     for seed in 0..10 {
-        let view = analyze(&variants(&plan, [500.0, 1_500.0], seed, 2.0)).unwrap();
+        let view =
+            analyze_experiment(&run_variants_with_latencies(&plan, [500.0, 1_500.0], seed, 2.0))
+                .unwrap();
         let all = &view.comparisons[0].primaries;
         let rate = all.iter().find(|m| m.name.contains("throughput")).unwrap();
         let [low, high] = rate.ci95.unwrap();
-        held += usize::from(low <= 1.0 / 3.0 && 1.0 / 3.0 <= high);
+        covered += usize::from(low <= 1.0 / 3.0 && 1.0 / 3.0 <= high);
         let p50 =
             view.comparisons[0].exploratory.iter().chain(all).find(|m| m.name.contains("p50"));
         let ratio = p50.unwrap().ratio;
         assert!((ratio - 3.0).abs() < 0.02, "{ratio}");
     }
-    assert!(held >= 8, "{held} of 10");
+    assert!(covered >= 8, "{covered} of 10");
 }
 
 #[test]
-fn open_loads_of_one_rate_have_one_throughput() {
-    let mut plan = reads();
-    plan.load.model = Model::Open { rate_per_s: 100.0, arrivals: Arrivals::Poisson };
+fn open_loads_at_same_rate_have_same_throughput() {
+    let mut plan = read_only_plan();
+    plan.load.model = LoadModel::Open { rate_per_s: 100.0, arrivals: ArrivalDistribution::Poisson };
     let mut different = 0;
     for seed in 0..30 {
-        let view = analyze(&variants(&plan, [50.0, 800.0], seed, 1.0)).unwrap();
+        let view =
+            analyze_experiment(&run_variants_with_latencies(&plan, [50.0, 800.0], seed, 1.0))
+                .unwrap();
         let all = &view.comparisons[0].primaries;
         let rate = all.iter().find(|m| m.name.contains("throughput")).unwrap();
-        let small = rate.verdict == VerdictName::SmallerThanMargin;
+        let small = rate.verdict == ReportedVerdict::SmallerThanMargin;
         different += usize::from(rate.verdict.is_difference() && !small);
     }
     assert!(different <= 1, "{different} of 30");

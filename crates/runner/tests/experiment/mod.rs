@@ -13,84 +13,94 @@ mod proof;
 
 use std::cell::{Cell, RefCell};
 
-use crate::cluster::Pretend;
-use fwit_engine::instrument::Instrument;
-use fwit_engine::live_run::Stop;
-use fwit_model::plan::preset;
+use crate::cluster::FakeCluster;
+use fwit_engine::instrument::DisturbanceMonitor;
+use fwit_engine::live_run::StopHandle;
+use fwit_model::plan::preset_plan;
 use fwit_quantities::units::Micros;
-use fwit_report::experiment::view::{Progress, VerdictName};
+use fwit_report::experiment::view::{ExperimentProgress, ReportedVerdict};
 use fwit_report::experiment::wire::ExperimentFile;
 use fwit_report::experiment::{
-    About, Carried, Event, Experiment, analyze, extend, finish, open, sticky_or_not,
+    Experiment, ExperimentEvent, ExperimentMetadata, ExperimentOutcome, analyze_experiment,
+    extend_experiment, finish_experiment, open_experiment, stickiness_experiment,
 };
-use fwit_report::run::view::{Ended, Phase};
-use fwit_runner::experiment::{ExperimentEnvironment, carry_out};
+use fwit_report::run::view::{LiveRunPhase, RunEndReason};
+use fwit_runner::experiment::{ExperimentEnvironment, run_experiment};
 
-fn file() -> ExperimentFile {
-    let mut plan = preset("quick").unwrap();
+fn sample_experiment_file() -> ExperimentFile {
+    let mut plan = preset_plan("quick").unwrap();
     plan.load.clients = 12;
     plan.subscribers = 0;
-    let mut file = sticky_or_not(&plan);
+    let mut file = stickiness_experiment(&plan);
     (file.design.pairs, file.design.period_s, file.design.settle_s) = (8, 4.0, 1.0);
     file.design.extendable = false;
     file
 }
 
-fn run(file: &ExperimentFile, cluster: &Pretend, on: &dyn Fn(&Stop, Event<'_>)) -> Carried {
-    watched(file, cluster, &|_, _| {}, on)
+fn run_on_fake_cluster(
+    file: &ExperimentFile,
+    cluster: &FakeCluster,
+    on_event: &dyn Fn(&StopHandle, ExperimentEvent<'_>),
+) -> ExperimentOutcome {
+    run_with_tick_hook(file, cluster, &|_, _| {}, on_event)
 }
 
 /// As `run`, but with data from the browser for the instrument, and with the file's periods.
-fn watched(
+fn run_with_tick_hook(
     file: &ExperimentFile,
-    cluster: &Pretend,
-    watch: &dyn Fn(&mut Instrument, Micros),
-    on: &dyn Fn(&Stop, Event<'_>),
-) -> Carried {
+    cluster: &FakeCluster,
+    on_tick: &dyn Fn(&mut DisturbanceMonitor, Micros),
+    on_event: &dyn Fn(&StopHandle, ExperimentEvent<'_>),
+) -> ExperimentOutcome {
     let experiment = Experiment::from_file(file).unwrap();
-    let stop = Stop::default();
-    let world = ExperimentEnvironment {
+    let stop = StopHandle::default();
+    let env = ExperimentEnvironment {
         transport: &|_| cluster.clone(),
         clock: cluster.clock.clone(),
         api_key: None,
         stop: stop.clone(),
         id: "x1".into(),
         calibration: None,
-        watch,
-        before: file.periods.clone(),
+        on_tick,
+        finished_periods: file.periods.clone(),
         since_start: Micros::ZERO,
     };
-    cluster.clock.run(carry_out(&experiment, world, &|event| on(&stop, event))).unwrap().unwrap()
+    cluster
+        .clock
+        .block_on(run_experiment(&experiment, env, &|event| on_event(&stop, event)))
+        .unwrap()
+        .unwrap()
 }
 
-fn with(mut file: ExperimentFile, carried: &Carried) -> ExperimentFile {
-    file.periods.clone_from(&carried.periods);
-    (file.ended, file.trouble) = (Some(carried.ended), carried.trouble.clone());
+fn file_with_outcome(mut file: ExperimentFile, outcome: &ExperimentOutcome) -> ExperimentFile {
+    file.periods.clone_from(&outcome.periods);
+    (file.ended, file.trouble) = (Some(outcome.ended), outcome.error.clone());
     file.id = "x1".into();
     file
 }
 
 #[test]
 fn an_experiment_runs_its_pairs_in_order_and_the_difference_is_found() {
-    let cluster = Pretend::new(1.0);
-    let seen = RefCell::new(Vec::<Progress>::new());
+    let cluster = FakeCluster::new(1.0);
+    let seen = RefCell::new(Vec::<ExperimentProgress>::new());
     let phases = RefCell::new(Vec::new());
-    let carried = run(&file(), &cluster, &|_, event| match event {
-        Event::Period(progress) => seen.borrow_mut().push(progress),
-        Event::Snapshot(live) => {
-            let live = live();
-            if phases.borrow().last() != Some(&live.phase) {
-                phases.borrow_mut().push(live.phase);
+    let outcome =
+        run_on_fake_cluster(&sample_experiment_file(), &cluster, &|_, event| match event {
+            ExperimentEvent::PeriodStarted(progress) => seen.borrow_mut().push(progress),
+            ExperimentEvent::Snapshot(live) => {
+                let live = live();
+                if phases.borrow().last() != Some(&live.phase) {
+                    phases.borrow_mut().push(live.phase);
+                }
             }
-        }
-        Event::Kept(_) => {}
-    });
+            ExperimentEvent::PairFinished(_) => {}
+        });
     assert_eq!(
-        (carried.ended, carried.periods.len(), carried.trouble.as_deref()),
-        (Ended::Completed, 16, None)
+        (outcome.ended, outcome.periods.len(), outcome.error.as_deref()),
+        (RunEndReason::Completed, 16, None)
     );
-    let order = Experiment::from_file(&file()).unwrap().order;
-    for (pair, variants) in carried.periods.chunks(2).enumerate() {
+    let order = Experiment::from_file(&sample_experiment_file()).unwrap().order;
+    for (pair, variants) in outcome.periods.chunks(2).enumerate() {
         assert_eq!(variants.iter().map(|p| p.variant as usize).collect::<Vec<_>>(), order[pair]);
         assert!(
             variants
@@ -108,14 +118,14 @@ fn an_experiment_runs_its_pairs_in_order_and_the_difference_is_found() {
     }
     assert_eq!(seen.borrow().len(), 16);
     let last = seen.borrow()[15].clone();
-    assert_eq!((last.done, last.planned, last.pairs, last.good), (15, 16, 8, 7));
-    assert_eq!(phases.borrow().iter().filter(|p| **p == Phase::Measuring).count(), 16);
+    assert_eq!((last.done, last.planned, last.pairs, last.finished_pairs), (15, 16, 8, 7));
+    assert_eq!(phases.borrow().iter().filter(|p| **p == LiveRunPhase::Measuring).count(), 16);
 
     // Redirects take a millisecond each, so writes take 2 ms instead of 1 without stickiness.
-    let view = analyze(&with(file(), &carried)).unwrap();
+    let view = analyze_experiment(&file_with_outcome(sample_experiment_file(), &outcome)).unwrap();
     let primaries = &view.comparisons[0].primaries;
     let write = primaries.iter().find(|m| m.name == "write p99").unwrap();
-    assert_eq!((write.verdict, write.pairs, write.improves), (VerdictName::Different, 8, true));
+    assert_eq!((write.verdict, write.pairs, write.improves), (ReportedVerdict::Different, 8, true));
     let headline = &view.comparisons[0].headline;
     assert!(
         headline.starts_with("Sticky is better: ")
@@ -123,82 +133,88 @@ fn an_experiment_runs_its_pairs_in_order_and_the_difference_is_found() {
         "{headline}"
     );
     let read = primaries.iter().find(|m| m.name == "read p50").unwrap();
-    assert_eq!(read.verdict, VerdictName::NoRelevantDifference);
+    assert_eq!(read.verdict, ReportedVerdict::NoRelevantDifference);
 
     // A saved experiment is the same after reading it again, and its file is identical the second
     // time.
-    let experiment = Experiment::from_file(&file()).unwrap();
-    let about =
-        About { id: "x1".into(), started_at: "2026-01-01T00:00:00Z".into(), ..About::default() };
-    let (written, view) = finish(&experiment, carried, about).unwrap();
+    let experiment = Experiment::from_file(&sample_experiment_file()).unwrap();
+    let about = ExperimentMetadata {
+        id: "x1".into(),
+        started_at: "2026-01-01T00:00:00Z".into(),
+        ..ExperimentMetadata::default()
+    };
+    let (written, view) = finish_experiment(&experiment, outcome, about).unwrap();
     let json = serde_json::to_vec(&written).unwrap();
-    let (again, seen) = open(&json).unwrap();
+    let (again, seen) = open_experiment(&json).unwrap();
     assert!(again == written && serde_json::to_vec(&again).unwrap() == json);
     assert!(seen.comparisons == view.comparisons && again.comparisons == view.comparisons);
     assert_eq!((view.periods.len(), view.pairs_used), (16, 8));
 }
 
 #[test]
-fn a_leader_change_stays_in_and_is_told() {
-    let cluster = Pretend::new(5.0);
+fn period_with_leader_change_is_included_and_noted() {
+    let cluster = FakeCluster::new(5.0);
     // Another node leads from the middle of the fifth period on.
     let periods = Cell::new(0);
-    let carried = run(&file(), &cluster, &|_, event| match event {
-        Event::Period(_) => periods.set(periods.get() + 1),
-        Event::Snapshot(live) if periods.get() == 5 && live().phase == Phase::Measuring => {
-            cluster.state.leader.set(2);
-        }
-        Event::Snapshot(_) | Event::Kept(_) => {}
-    });
-    assert_eq!(carried.periods.len(), 16);
-    assert!(carried.periods.iter().all(|p| p.invalid.is_none()));
-    let view = analyze(&with(file(), &carried)).unwrap();
+    let outcome =
+        run_on_fake_cluster(&sample_experiment_file(), &cluster, &|_, event| match event {
+            ExperimentEvent::PeriodStarted(_) => periods.set(periods.get() + 1),
+            ExperimentEvent::Snapshot(live)
+                if periods.get() == 5 && live().phase == LiveRunPhase::Measuring =>
+            {
+                cluster.state.leader.set(2);
+            }
+            ExperimentEvent::Snapshot(_) | ExperimentEvent::PairFinished(_) => {}
+        });
+    assert_eq!(outcome.periods.len(), 16);
+    assert!(outcome.periods.iter().all(|p| p.invalid.is_none()));
+    let view = analyze_experiment(&file_with_outcome(sample_experiment_file(), &outcome)).unwrap();
     assert_eq!(view.pairs_used, 8);
     let reported = view.notes.iter().any(|n| n.contains("the leader changed in 1 period"));
     assert!(reported, "{:?}", view.notes);
 }
 
 #[test]
-fn a_period_on_a_busy_machine_counts_and_the_answer_says_it() {
-    let cluster = Pretend::new(5.0);
+fn busy_machine_periods_count_and_verdict_warns() {
+    let cluster = FakeCluster::new(5.0);
     // fwit's timers are 60 ms late in every second heartbeat.
     let late = Cell::new(false);
-    let watch = |instrument: &mut Instrument, now: Micros| {
+    let on_tick = |instrument: &mut DisturbanceMonitor, now: Micros| {
         late.set(!late.get());
         let due = if late.get() { now - Micros(60_000) } else { now };
-        (0..8).for_each(|_| instrument.heartbeat(due, now));
+        (0..8).for_each(|_| instrument.record_heartbeat(due, now));
     };
-    let carried = watched(&file(), &cluster, &watch, &|_, _| {});
-    assert_eq!((carried.ended, carried.periods.len()), (Ended::Completed, 16));
-    assert!(carried.periods.iter().all(|p| p.invalid.is_none()));
-    let view = analyze(&with(file(), &carried)).unwrap();
+    let outcome = run_with_tick_hook(&sample_experiment_file(), &cluster, &on_tick, &|_, _| {});
+    assert_eq!((outcome.ended, outcome.periods.len()), (RunEndReason::Completed, 16));
+    assert!(outcome.periods.iter().all(|p| p.invalid.is_none()));
+    let view = analyze_experiment(&file_with_outcome(sample_experiment_file(), &outcome)).unwrap();
     assert_eq!(view.pairs_used, 8);
     let headline = &view.comparisons[0].headline;
     assert!(headline.contains("This machine was busy: times are up to 60"), "{headline}");
     // Reads take 5 ms with both variants, but the delay could hide a difference.
     let read = view.comparisons[0].primaries.iter().find(|m| m.name == "read p99").unwrap();
-    assert_eq!(read.verdict, VerdictName::Inconclusive, "{read:?}");
+    assert_eq!(read.verdict, ReportedVerdict::Inconclusive, "{read:?}");
     assert!(read.text.contains("undecided, because this machine delayed requests"), "{read:?}");
     let check = view.checks.iter().find(|check| check.detail == read.text).unwrap();
     assert_eq!(check.status, fwit_report::checks::CheckStatus::Inconclusive);
 }
 
 #[test]
-fn periods_without_answers_count_as_the_worst() {
-    let cluster = Pretend::new(5.0);
-    let plan = file();
+fn periods_without_successes_count_as_worst() {
+    let cluster = FakeCluster::new(5.0);
+    let plan = sample_experiment_file();
     let periods = Cell::new(0);
     let second = Experiment::from_file(&plan).unwrap();
-    let carried = run(&plan, &cluster, &|_, event| {
-        if let Event::Period(progress) = event {
+    let outcome = run_on_fake_cluster(&plan, &cluster, &|_, event| {
+        if let ExperimentEvent::PeriodStarted(progress) = event {
             periods.set(periods.get() + 1);
             // All requests of the second variant fail, except in one pair.
             let fails = progress.variant == 1 && progress.pair != 3;
-            cluster.state.always.set(fails.then_some((500, 10)));
+            cluster.state.fixed_response.set(fails.then_some((500, 10)));
         }
     });
-    assert_eq!((periods.get(), second.pairs()), (16, 8));
-    let view = analyze(&with(plan, &carried)).unwrap();
+    assert_eq!((periods.get(), second.pair_count()), (16, 8));
+    let view = analyze_experiment(&file_with_outcome(plan, &outcome)).unwrap();
     assert_eq!(view.pairs_used, 8);
     let read = &view.comparisons[0].primaries[1];
     assert!(read.verdict.is_difference() && !read.improves, "{read:?}");
@@ -207,26 +223,26 @@ fn periods_without_answers_count_as_the_worst() {
 
 /// An extension continues the experiment, with a new random order and later times.
 #[test]
-fn pairs_can_be_added_and_an_experiment_that_was_cut_off_goes_on() {
-    let cluster = Pretend::new(1.0);
-    let mut file = file();
+fn experiment_can_be_extended_and_resumed() {
+    let cluster = FakeCluster::new(1.0);
+    let mut file = sample_experiment_file();
     file.design.extendable = true;
     let file = Experiment::from_file(&file).unwrap().file;
-    let whole = run(&file, &cluster, &|_, _| {});
-    let first = with(file, &whole);
-    let mut longer = extend(&first, 3).unwrap();
+    let whole = run_on_fake_cluster(&file, &cluster, &|_, _| {});
+    let first = file_with_outcome(file, &whole);
+    let mut longer = extend_experiment(&first, 3).unwrap();
     longer.design.order = Experiment::from_file(&longer).unwrap().file.design.order;
     let claims = RefCell::new(Vec::new());
-    let carried = run(&longer, &cluster, &|_, event| {
-        if let Event::Period(progress) = event {
+    let outcome = run_on_fake_cluster(&longer, &cluster, &|_, event| {
+        if let ExperimentEvent::PeriodStarted(progress) = event {
             claims.replace(progress.claims);
         }
     });
-    assert_eq!((carried.periods.len(), carried.ended), (22, Ended::Completed));
-    assert_eq!(carried.periods[..16], whole.periods[..]);
-    assert!(carried.periods.windows(2).all(|w| w[0].started_s < w[1].started_s));
-    assert!(carried.periods[16..].iter().all(|p| p.pair >= 8 && p.attempt == 1));
-    let view = analyze(&with(longer, &carried)).unwrap();
+    assert_eq!((outcome.periods.len(), outcome.ended), (22, RunEndReason::Completed));
+    assert_eq!(outcome.periods[..16], whole.periods[..]);
+    assert!(outcome.periods.windows(2).all(|w| w[0].started_s < w[1].started_s));
+    assert!(outcome.periods[16..].iter().all(|p| p.pair >= 8 && p.attempt == 1));
+    let view = analyze_experiment(&file_with_outcome(longer, &outcome)).unwrap();
     assert_eq!(view.pairs_used, 11);
     let m = &view.comparisons[0].primaries[4];
     assert!(!m.p_valid && m.e.unwrap() > 100.0 && m.verdict.is_difference(), "{m:?}");
@@ -237,61 +253,63 @@ fn pairs_can_be_added_and_an_experiment_that_was_cut_off_goes_on() {
     // The experiment is interrupted in its fourth pair. Only that pair is run again.
     let mut cut = first;
     cut.periods.truncate(7);
-    let rest = run(&cut, &cluster, &|_, _| {});
+    let rest = run_on_fake_cluster(&cut, &cluster, &|_, _| {});
     assert_eq!(rest.periods.len(), 7 + 2 * 5);
     assert_eq!((rest.periods[7].pair, rest.periods[7].attempt), (3, 2));
 }
 
 #[test]
-fn it_can_stop_when_a_metric_is_decided() {
-    let cluster = Pretend::new(1.0);
-    let mut file = file();
+fn stops_early_when_metric_is_decided() {
+    let cluster = FakeCluster::new(1.0);
+    let mut file = sample_experiment_file();
     (file.design.pairs, file.design.extendable) = (40, true);
     file.design.stop_when_decided = Some("write p99".into());
-    let carried = run(&file, &cluster, &|_, _| {});
-    let pairs = carried.periods.len() / 2;
-    assert!((8..20).contains(&pairs) && carried.ended == Ended::Completed, "{pairs}");
-    let view = analyze(&with(file, &carried)).unwrap();
+    let outcome = run_on_fake_cluster(&file, &cluster, &|_, _| {});
+    let pairs = outcome.periods.len() / 2;
+    assert!((8..20).contains(&pairs) && outcome.ended == RunEndReason::Completed, "{pairs}");
+    let view = analyze_experiment(&file_with_outcome(file, &outcome)).unwrap();
     let write = &view.comparisons[0].primaries[4];
     assert!(write.verdict.is_difference() && !write.p_valid, "{write:?}");
 }
 
 #[test]
 fn stop_keeps_the_pairs_that_are_finished() {
-    let cluster = Pretend::new(5.0);
+    let cluster = FakeCluster::new(5.0);
     let periods = Cell::new(0);
-    let carried = run(&file(), &cluster, &|stop, event| match event {
-        Event::Period(_) => periods.set(periods.get() + 1),
-        Event::Snapshot(_) if periods.get() == 6 => stop.stop(),
-        Event::Snapshot(_) | Event::Kept(_) => {}
-    });
-    assert_eq!((carried.ended, carried.periods.len()), (Ended::Stopped, 5));
-    let view = analyze(&with(file(), &carried)).unwrap();
+    let outcome =
+        run_on_fake_cluster(&sample_experiment_file(), &cluster, &|stop, event| match event {
+            ExperimentEvent::PeriodStarted(_) => periods.set(periods.get() + 1),
+            ExperimentEvent::Snapshot(_) if periods.get() == 6 => stop.request_stop(),
+            ExperimentEvent::Snapshot(_) | ExperimentEvent::PairFinished(_) => {}
+        });
+    assert_eq!((outcome.ended, outcome.periods.len()), (RunEndReason::Stopped, 5));
+    let view = analyze_experiment(&file_with_outcome(sample_experiment_file(), &outcome)).unwrap();
     assert_eq!(view.pairs_used, 2);
     assert!(view.comparisons[0].headline.contains("Not enough pairs for an answer: 2 count"));
     assert_eq!(view.periods[4].excluded.as_deref(), Some("its pair was not finished"));
 }
 
 #[test]
-fn a_cluster_that_does_not_answer_is_told_at_once() {
-    let experiment = Experiment::from_file(&file()).unwrap();
-    let dead = Pretend::new(5.0);
+fn unreachable_cluster_fails_immediately() {
+    let experiment = Experiment::from_file(&sample_experiment_file()).unwrap();
+    let dead = FakeCluster::new(5.0);
     dead.state.dies_at.set(Some(Micros::ZERO));
-    let mut single_node = file();
+    let mut single_node = sample_experiment_file();
     single_node.base.cluster.nodes.truncate(1);
     let single_node = Experiment::from_file(&single_node).unwrap();
-    assert_eq!(experiment.pairs(), single_node.pairs());
-    let world = ExperimentEnvironment {
+    assert_eq!(experiment.pair_count(), single_node.pair_count());
+    let env = ExperimentEnvironment {
         transport: &|_| dead.clone(),
         clock: dead.clock.clone(),
         api_key: None,
-        stop: Stop::default(),
+        stop: StopHandle::default(),
         id: "x1".into(),
         calibration: None,
-        watch: &|_, _| {},
-        before: Vec::new(),
+        on_tick: &|_, _| {},
+        finished_periods: Vec::new(),
         since_start: Micros::ZERO,
     };
-    let error = dead.clock.run(carry_out(&single_node, world, &|_| {})).unwrap().unwrap_err();
+    let error =
+        dead.clock.block_on(run_experiment(&single_node, env, &|_| {})).unwrap().unwrap_err();
     assert!(error.to_string().contains("None of the plan's nodes answers"));
 }

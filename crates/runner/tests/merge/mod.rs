@@ -5,11 +5,11 @@ mod parts;
 mod recorded;
 mod refused;
 
-use fwit_report::run::merge::{ClockOffset, Part};
+use fwit_report::run::merge::{ClockOffset, RunPart};
 use fwit_run::wire::RunFile;
 
 /// A part whose browser's clock is right.
-pub fn part(number: u32, run: RunFile) -> Part {
+pub fn browser_part(number: u32, run: RunFile) -> RunPart {
     let name = format!("browser {}", number + 1);
-    Part { number, name, clock: ClockOffset::default(), trouble: None, run }
+    RunPart { number, name, clock: ClockOffset::default(), error: None, run }
 }

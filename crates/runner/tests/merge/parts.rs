@@ -4,36 +4,36 @@
 use std::cell::RefCell;
 
 use futures_util::future::join_all;
-use fwit_engine::live_run::{LiveRun, Stop};
+use fwit_engine::live_run::{LiveRun, StopHandle};
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
-use fwit_model::plan::{Plan, preset, split::split, threshold};
+use fwit_model::plan::{Plan, preset_plan, split::split_plan, threshold};
 use fwit_quantities::units::Micros;
-use fwit_report::run::merge::{ClockOffset, Merge, MergeError, Part};
-use fwit_report::run::recovery::{Kept, recovered};
-use fwit_report::run::summary::view;
-use fwit_report::run::view::{Ended, HealthVerdict};
+use fwit_report::run::merge::{ClockOffset, MergeError, RunMerger, RunPart};
+use fwit_report::run::recovery::{RunCheckpoint, recover_run};
+use fwit_report::run::summary::build_run_view;
+use fwit_report::run::view::{HealthVerdict, RunEndReason};
 use fwit_run::wire::RunFile;
-use fwit_runner::report::{About, RunReport};
+use fwit_runner::report::{RunMetadata, RunReport};
 
-use super::part;
-use crate::cluster::{Pretend, store};
+use super::browser_part;
+use crate::cluster::{FakeCluster, store};
 
-pub fn plan() -> Plan {
-    let mut plan = preset("three regions").unwrap();
+pub fn plan_to_split() -> Plan {
+    let mut plan = preset_plan("three regions").unwrap();
     (plan.load.clients, plan.subscribers, plan.verify) = (24, 3, true);
     (plan.load.warmup, plan.load.duration) = (Micros::from_secs(2.0), Micros::from_secs(10.0));
     let ops = ["get"];
     // The simulated cluster has no counters.
     plan.mix.iter_mut().filter(|(op, _)| op == "bump").for_each(|(_, weight)| *weight = 0);
     plan.thresholds = ["errors < 1%", "abort: rate > 1000000/s"]
-        .map(|text| threshold::parse(text, &ops).unwrap())
+        .map(|text| threshold::parse_threshold(text, &ops).unwrap())
         .into();
     plan
 }
 
-fn about() -> About {
-    About {
+fn sample_metadata() -> RunMetadata {
+    RunMetadata {
         started_at: "2026-11-21T10:00:00.250Z".into(),
         finished_at: "2026-11-21T10:00:14.250Z".into(),
         environment: vec![("fwit".into(), "0.1.0".into()), ("Cores".into(), "4".into())],
@@ -42,55 +42,66 @@ fn about() -> About {
 
 /// One browser's run. If `until` is set, the browser was killed then, and the run is recovered from
 /// the saved data.
-pub fn run(plan: &Plan, until: Option<u64>) -> RunFile {
+pub fn simulate_browser_run(plan: &Plan, until: Option<u64>) -> RunFile {
     let sim = plan.cluster.sim.as_ref().unwrap();
-    let way = SimTransport::new(sim, plan.seed, VirtualClock::default());
+    let transport = SimTransport::new(sim, plan.seed, VirtualClock::default());
     let id = format!("part-{}", plan.seed);
-    let run =
-        LiveRun::new(plan.clone(), way.clone(), way.clock().clone(), id, None, Stop::default());
-    let kept: RefCell<Vec<Kept>> = RefCell::default();
-    let keep = |run: &LiveRun<_, _>| {
-        if until.is_some_and(|s| kept.borrow().len() < s as usize) {
-            kept.borrow_mut().push(Kept::of(RunReport::of(run).so_far(&about(), 0)));
+    let run = LiveRun::new(
+        plan.clone(),
+        transport.clone(),
+        transport.clock().clone(),
+        id,
+        None,
+        StopHandle::default(),
+    );
+    let checkpoints: RefCell<Vec<RunCheckpoint>> = RefCell::default();
+    let save_checkpoint = |run: &LiveRun<_, _>| {
+        if until.is_some_and(|s| checkpoints.borrow().len() < s as usize) {
+            checkpoints.borrow_mut().push(RunCheckpoint::from_run(
+                RunReport::new(run).to_recovery_file(&sample_metadata(), 0),
+            ));
         }
     };
-    let ended = way.clock().run(run.carry_out(keep)).unwrap().unwrap();
-    match kept.borrow().last() {
-        Some(last) => recovered(&last.head, std::slice::from_ref(&last.seconds)).unwrap(),
-        None => RunReport::of(&run).file(ended, &about()),
+    let ended = transport.clock().block_on(run.execute(save_checkpoint)).unwrap().unwrap();
+    match checkpoints.borrow().last() {
+        Some(last) => recover_run(&last.head, std::slice::from_ref(&last.seconds)).unwrap(),
+        None => RunReport::new(&run).to_run_file(ended, &sample_metadata()),
     }
 }
 
-fn parts(browsers: u32) -> Vec<Part> {
-    let parts = split(&plan(), browsers).unwrap().parts;
-    (0..).zip(&parts).map(|(number, plan)| part(number, run(plan, None))).collect()
+fn simulate_browser_parts(browsers: u32) -> Vec<RunPart> {
+    let parts = split_plan(&plan_to_split(), browsers).unwrap().parts;
+    (0..)
+        .zip(&parts)
+        .map(|(number, plan)| browser_part(number, simulate_browser_run(plan, None)))
+        .collect()
 }
 
-fn merged(parts: Vec<Part>) -> RunFile {
-    let mut merge = Merge::new(&plan(), parts.len() as u32).unwrap();
-    parts.into_iter().for_each(|part| merge.add(part).unwrap());
-    merge.finish("merged").unwrap()
+fn merge_all_parts(parts: Vec<RunPart>) -> RunFile {
+    let mut merge = RunMerger::new(&plan_to_split(), parts.len() as u32).unwrap();
+    parts.into_iter().for_each(|part| merge.add_part(part).unwrap());
+    merge.into_merged_run("merged").unwrap()
 }
 
 #[test]
 fn a_merged_run_is_an_ordinary_one_in_any_order() {
-    let mut list = parts(3);
+    let mut list = simulate_browser_parts(3);
     // The browsers' clocks differ, and one began 1.2 s later.
     list[1].run.started_at = "2026-11-21T11:00:00.250Z".into();
-    list[1].clock = ClockOffset { ahead_s: 3_600.0, within_s: 0.004 };
+    list[1].clock = ClockOffset { ahead_s: 3_600.0, uncertainty_s: 0.004 };
     list[2].run.started_at = "2026-11-21T10:00:01.450Z".into();
     let issued: u64 = list.iter().flat_map(|p| p.run.totals.values()).map(|c| c.issued).sum();
     let last = list[2].run.series.seconds.last().unwrap().t_s;
     let published: u64 = list.iter().map(|p| p.run.subscribers.published).sum();
-    let file = merged(list.clone());
+    let file = merge_all_parts(list.clone());
     let json = serde_json::to_vec(&file).unwrap();
     list.rotate_left(1);
-    assert_eq!(serde_json::to_vec(&merged(list.clone())).unwrap(), json);
+    assert_eq!(serde_json::to_vec(&merge_all_parts(list.clone())).unwrap(), json);
     list.swap(0, 1);
-    assert_eq!(serde_json::to_vec(&merged(list)).unwrap(), json);
+    assert_eq!(serde_json::to_vec(&merge_all_parts(list)).unwrap(), json);
 
     // The merged run can be read like any other.
-    let (read, view) = fwit_report::run::open(&json).unwrap();
+    let (read, view) = fwit_report::run::open_run(&json).unwrap();
     assert_eq!(read, file);
     assert!(view.warnings.is_empty() && view.headlines.is_empty(), "{:?}", view.headlines);
     assert_eq!((view.total.issued, view.subscribers.published), (issued, published));
@@ -101,39 +112,41 @@ fn a_merged_run_is_an_ordinary_one_in_any_order() {
     assert_eq!(view.browsers.iter().map(|b| b.issued).sum::<u64>(), issued);
     assert_eq!(view.seconds.last().unwrap().t_s, last + 1, "a second later than the others");
     assert_eq!(view.subscribers.list.len(), 3);
-    assert_eq!(view.subscribers.list[1].node, plan().cluster.nodes[1].name);
+    assert_eq!(view.subscribers.list[1].node, plan_to_split().cluster.nodes[1].name);
     assert!(view.subscribers.delivery.count > 0);
     assert_eq!(file.plan.load.clients, 24);
     assert_eq!(file.started_at, "2026-11-21T10:00:00.250Z");
     assert!(file.health.hints.iter().any(|h| h.contains("1.2 s apart")), "{:?}", file.health.hints);
     let checks = file.verification.unwrap();
-    assert!(checks.present > 20 && checks.lost() == 0, "{checks:?}");
+    assert!(checks.present > 20 && checks.lost_write_count() == 0, "{checks:?}");
     // Thresholds are checked against the merged run.
-    let judged: Vec<_> = file.thresholds.iter().map(|t| (t.pass, t.stopped)).collect();
-    assert_eq!(judged, [(Some(true), false), (Some(false), false)]);
+    let results: Vec<_> = file.thresholds.iter().map(|t| (t.pass, t.stopped)).collect();
+    assert_eq!(results, [(Some(true), false), (Some(false), false)]);
     assert_eq!(file.environment["Browsers"], "3");
 }
 
 #[test]
-fn a_browser_that_died_is_told_and_its_part_is_kept() {
-    let plans = split(&plan(), 3).unwrap().parts;
-    let broken = run(&plans[1], Some(7));
-    assert_eq!(broken.ended, Ended::Recovered);
+fn crashed_browser_is_reported_and_its_data_merged() {
+    let plans = split_plan(&plan_to_split(), 3).unwrap().parts;
+    let broken = simulate_browser_run(&plans[1], Some(7));
+    assert_eq!(broken.ended, RunEndReason::Recovered);
     let measured = broken.window.measured_s;
     assert!((3.0..7.0).contains(&measured), "{measured}");
     let broken_issued: u64 = broken.totals.values().map(|c| c.issued).sum();
-    let mut merge = Merge::new(&plan(), 3).unwrap();
-    merge.lost(2, "browser 3", "the grid had no place for it").unwrap();
+    let mut merge = RunMerger::new(&plan_to_split(), 3).unwrap();
+    merge.mark_part_lost(2, "browser 3", "the grid had no place for it").unwrap();
     let trouble = Some("the browser was killed".into());
-    merge.add(Part { trouble, ..part(1, broken) }).unwrap();
-    let whole = run(&plans[0], None);
+    merge.add_part(RunPart { error: trouble, ..browser_part(1, broken) }).unwrap();
+    let whole = simulate_browser_run(&plans[0], None);
     let first: u64 = whole.totals.values().map(|c| c.issued).sum();
-    merge.add(part(0, whole)).unwrap();
-    let file = merge.finish("merged").unwrap();
-    let view = view(&file);
-    assert_eq!(file.ended, Ended::Completed);
+    merge.add_part(browser_part(0, whole)).unwrap();
+    let file = merge.into_merged_run("merged").unwrap();
+    let view = build_run_view(&file);
+    assert_eq!(file.ended, RunEndReason::Completed);
     assert_eq!((view.total.issued, view.window.measured_s), (first + broken_issued, 10.0));
-    assert!(file.totals.values().chain(file.warmup_totals.values()).all(|c| c.is_conserved()));
+    assert!(
+        file.totals.values().chain(file.warmup_totals.values()).all(|c| c.outcomes_sum_to_issued())
+    );
     assert_eq!(
         view.headlines,
         ["2 of 3 browsers broke off or gave no result: browser 2 and 1 more. Rates are lower by \
@@ -146,52 +159,57 @@ fn a_browser_that_died_is_told_and_its_part_is_kept() {
 
 /// The numbers of wrong and of correct keys that each browser's checks find, on a common cluster
 /// without defects.
-fn checked(plans: &[Plan]) -> Vec<(u64, u64)> {
-    let cluster = Pretend::new(5.0);
-    cluster.state.kept.replace(Some(store::Kept::default()));
+fn verify_on_shared_cluster(plans: &[Plan]) -> Vec<(u64, u64)> {
+    let cluster = FakeCluster::new(5.0);
+    cluster.state.store.replace(Some(store::FakeStore::default()));
     let start = |(i, plan): (usize, &Plan)| {
         let (clock, id) = (cluster.clock.clone(), format!("part-{i}"));
-        LiveRun::new(plan.clone(), cluster.clone(), clock, id, None, Stop::default())
+        LiveRun::new(plan.clone(), cluster.clone(), clock, id, None, StopHandle::default())
     };
     let runs: Vec<_> = plans.iter().enumerate().map(start).collect();
-    cluster.clock.run(join_all(runs.iter().map(|run| run.carry_out(|_| ())))).unwrap();
+    cluster.clock.block_on(join_all(runs.iter().map(|run| run.execute(|_| ())))).unwrap();
     let found = |run| {
-        let checks = RunReport::of(run).file(Ended::Completed, &about()).verification.unwrap();
-        let wrong = checks.foreign + checks.lost() + checks.counters.extra;
+        let checks = RunReport::new(run)
+            .to_run_file(RunEndReason::Completed, &sample_metadata())
+            .verification
+            .unwrap();
+        let wrong = checks.foreign + checks.lost_write_count() + checks.counters.extra;
         (wrong, checks.present + checks.counters.right)
     };
     runs.iter().map(found).collect()
 }
 
 #[test]
-fn browsers_do_not_take_each_others_writes_for_wrong_ones() {
-    let mut plan = preset("quick").unwrap();
+fn browsers_do_not_flag_each_others_writes() {
+    let mut plan = preset_plan("quick").unwrap();
     (plan.verify, plan.keys.space) = (true, 120);
     let weight = |op: &str| u32::from(["set", "get", "delete", "bump"].contains(&op));
     plan.mix.iter_mut().for_each(|(op, w)| *w = weight(op));
-    let mut plans = split(&plan, 3).unwrap().parts;
-    let found = checked(&plans);
+    let mut plans = split_plan(&plan, 3).unwrap().parts;
+    let found = verify_on_shared_cluster(&plans);
     assert!(found.iter().all(|(wrong, right)| *wrong == 0 && *right > 50), "{found:?}");
     // With common keys, the checks do find errors.
     plans.iter_mut().for_each(|plan| plan.keys.first = 0);
-    assert!(checked(&plans).iter().all(|(wrong, _)| *wrong > 0));
+    assert!(verify_on_shared_cluster(&plans).iter().all(|(wrong, _)| *wrong > 0));
 }
 
 #[test]
-fn parts_that_are_missing_are_asked_for() {
-    let mut merge = Merge::new(&plan(), 2).unwrap();
-    assert_eq!(merge.lost(0, "a", "no"), Ok(()));
-    assert!(merge.lost(0, "a", "no").is_err() && merge.lost(2, "a", "no").is_err());
-    assert_eq!(merge.finish("x").unwrap_err(), MergeError::Missing(2));
-    let mut merge = Merge::new(&plan(), 1).unwrap();
-    merge.lost(0, "a", "no").unwrap();
-    assert_eq!(merge.finish("x").unwrap_err(), MergeError::Nothing);
+fn merge_fails_if_parts_are_missing() {
+    let mut merge = RunMerger::new(&plan_to_split(), 2).unwrap();
+    assert_eq!(merge.mark_part_lost(0, "a", "no"), Ok(()));
+    assert!(
+        merge.mark_part_lost(0, "a", "no").is_err() && merge.mark_part_lost(2, "a", "no").is_err()
+    );
+    assert_eq!(merge.into_merged_run("x").unwrap_err(), MergeError::MissingPart(2));
+    let mut merge = RunMerger::new(&plan_to_split(), 1).unwrap();
+    merge.mark_part_lost(0, "a", "no").unwrap();
+    assert_eq!(merge.into_merged_run("x").unwrap_err(), MergeError::NoResults);
 }
 
 #[test]
-fn one_browser_merged_is_its_own_run() {
-    let whole = run(&plan(), None);
-    let file = merged(vec![part(0, whole.clone())]);
+fn merging_one_browser_preserves_its_run() {
+    let whole = simulate_browser_run(&plan_to_split(), None);
+    let file = merge_all_parts(vec![browser_part(0, whole.clone())]);
     assert_eq!((&file.totals, &file.series), (&whole.totals, &whole.series));
     assert_eq!((&file.leadership, &file.vitals), (&whole.leadership, &whole.vitals));
     assert_eq!(file.timeline, whole.timeline);

@@ -2,68 +2,70 @@
 
 use std::collections::BTreeMap;
 
-use fwit_engine::live_run::{LiveRun, Phase, Stop};
+use fwit_engine::live_run::{LiveRun, LiveRunPhase, StopHandle};
 use fwit_engine::recorder::Recorder;
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
-use fwit_model::plan::{Plan, preset, split::split};
-use fwit_quantities::sample::{Bytes, HttpVersion, Outcome, Sample, WireTiming};
+use fwit_model::plan::{Plan, preset_plan, split::split_plan};
+use fwit_quantities::sample::{
+    BodyBytes, HttpVersion, NetworkTiming, RequestOutcome, RequestSample,
+};
 use fwit_quantities::units::Micros;
-use fwit_report::run::merge::Merge;
-use fwit_run::latencies::Latencies;
-use fwit_run::wire::Ended;
-use fwit_run::wire::{CensoredFile, LatencyFile, RunFile, SecondFile};
-use fwit_runner::report::{About, RunReport};
+use fwit_report::run::merge::RunMerger;
+use fwit_run::latencies::EncodedHistogram;
+use fwit_run::wire::RunEndReason;
+use fwit_run::wire::{CensoredLatencyRecord, LatencyRecord, PerSecondRecord, RunFile};
+use fwit_runner::report::{RunMetadata, RunReport};
 use fwit_stats::errors::{ErrorKey, ErrorSample};
-use fwit_stats::random::Stream;
+use fwit_stats::random::RandomStream;
 
-use super::part;
+use super::browser_part;
 
-const BROWSERS: u32 = 4;
-const S: u64 = 1_000_000;
+const BROWSER_COUNT: u32 = 4;
+const SECOND_US: u64 = 1_000_000;
 /// Warm-up and whole length.
-const WINDOWS: (u64, u64) = (2 * S, 12 * S);
+const WARMUP_AND_TOTAL_US: (u64, u64) = (2 * SECOND_US, 12 * SECOND_US);
 
 /// A call to a recorder.
 #[derive(Clone, Copy)]
-enum Event {
-    Issued(Sample),
-    Ended(Sample, Option<WireTiming>),
+enum RecorderCall {
+    Issued(RequestSample),
+    Ended(RequestSample, Option<NetworkTiming>),
 }
 
 /// Consecutive requests of some clients, with all possible properties of requests.
-fn events(clients: u32, ops: u32, nodes: u32) -> Vec<(u64, Event)> {
+fn random_recorder_calls(clients: u32, ops: u32, nodes: u32) -> Vec<(u64, RecorderCall)> {
     let mut events = Vec::new();
     for client in 0..clients {
-        let mut random = Stream::new(5, "requests", u64::from(client));
-        let mut at = u64::from(random.below(50_000));
-        while at < WINDOWS.1 {
-            let issued = at + u64::from(random.below(3_000));
+        let mut random = RandomStream::new(5, "requests", u64::from(client));
+        let mut at = u64::from(random.uniform_below(50_000));
+        while at < WARMUP_AND_TOTAL_US.1 {
+            let issued = at + u64::from(random.uniform_below(3_000));
             let took = random.lognormal(20_000.0, 0.9) as u64 + 10;
-            let outcome = match random.below(40) {
-                0 => Outcome::Network,
-                1 => Outcome::Timeout,
-                2 => Outcome::NotFound,
-                _ => Outcome::Ok,
+            let outcome = match random.uniform_below(40) {
+                0 => RequestOutcome::Network,
+                1 => RequestOutcome::Timeout,
+                2 => RequestOutcome::NotFound,
+                _ => RequestOutcome::Ok,
             };
-            let sample = Sample {
+            let sample = RequestSample {
                 client,
-                op: random.below(ops) as u8,
-                asked: random.below(nodes) as u16,
-                answered: Some(0),
-                redirected: random.chance(0.2),
+                op: random.uniform_below(ops) as u8,
+                first_node: random.uniform_below(nodes) as u16,
+                responding_node: Some(0),
+                redirected: random.bernoulli(0.2),
                 due: Micros(at),
                 issued: Micros(issued),
                 sent: Micros(issued),
                 redirect: Micros(0),
                 done: Micros(issued + took),
                 outcome,
-                bytes: Bytes {
-                    sent: u64::from(random.below(200)),
-                    received: u64::from(random.below(5_000)),
+                bytes: BodyBytes {
+                    sent: u64::from(random.uniform_below(200)),
+                    received: u64::from(random.uniform_below(5_000)),
                 },
             };
-            let wire = WireTiming {
+            let wire = NetworkTiming {
                 request_start: Micros(issued + 2),
                 response_start: Some(Micros(issued + took - 4)),
                 response_end: Micros(issued + took - 3),
@@ -73,115 +75,132 @@ fn events(clients: u32, ops: u32, nodes: u32) -> Vec<(u64, Event)> {
                 server: None,
                 http_version: HttpVersion::Http1,
             };
-            events.push((issued, Event::Issued(sample)));
+            events.push((issued, RecorderCall::Issued(sample)));
             events.push((
                 issued + took,
-                Event::Ended(sample, Some(wire).filter(|_| !random.chance(0.1))),
+                RecorderCall::Ended(sample, Some(wire).filter(|_| !random.bernoulli(0.1))),
             ));
             at = issued + took + 10_000;
         }
     }
-    events.sort_by_key(|(at, event)| (*at, matches!(event, Event::Issued(_))));
+    events.sort_by_key(|(at, event)| (*at, matches!(event, RecorderCall::Issued(_))));
     events
 }
 
 /// The file of a run from these events. `number_of` selects its clients, and returns their numbers
 /// in that run.
-fn file(plan: &Plan, events: &[(u64, Event)], number_of: impl Fn(u32) -> Option<u32>) -> RunFile {
+fn replay_into_run_file(
+    plan: &Plan,
+    events: &[(u64, RecorderCall)],
+    number_of: impl Fn(u32) -> Option<u32>,
+) -> RunFile {
     let clock = VirtualClock::default();
-    let way = SimTransport::new(plan.cluster.sim.as_ref().unwrap(), 1, clock);
+    let transport = SimTransport::new(plan.cluster.sim.as_ref().unwrap(), 1, clock);
     let run = LiveRun::new(
         plan.clone(),
-        way.clone(),
-        way.clock().clone(),
+        transport.clone(),
+        transport.clock().clone(),
         "part".into(),
         None,
-        Stop::default(),
+        StopHandle::default(),
     );
-    let (from, to) = (Micros(WINDOWS.0), Micros(WINDOWS.1));
+    let (from, to) = (Micros(WARMUP_AND_TOTAL_US.0), Micros(WARMUP_AND_TOTAL_US.1));
     run.shared.windows.set((Micros(0), from, to));
     let ops = plan.mix.iter().map(|(op, _)| op.clone()).collect();
     let nodes = plan.cluster.nodes.iter().map(|node| node.name.clone()).collect();
     let mut r = Recorder::new(ops, nodes, run.clients.len(), Micros(0), (from, to));
     for (at, event) in events {
-        let sample =
-            |sample: &Sample| Some(Sample { client: number_of(sample.client)?, ..*sample });
+        let sample = |sample: &RequestSample| {
+            Some(RequestSample { client: number_of(sample.client)?, ..*sample })
+        };
         match event {
-            Event::Issued(s) => {
+            RecorderCall::Issued(s) => {
                 let Some(s) = sample(s) else { continue };
-                r.enters_system(s.due, s.issued);
-                r.issued(s.op, s.asked, s.issued);
+                r.record_system_entry(s.due, s.issued);
+                r.record_issued(s.op, s.first_node, s.issued);
             }
-            Event::Ended(s, wire) => {
+            RecorderCall::Ended(s, wire) => {
                 let Some(s) = sample(s) else { continue };
-                r.leaves_system(Micros(*at));
-                r.ended(s, Some(s.asked), *wire, None);
+                r.record_system_exit(Micros(*at));
+                r.record_ended(s, Some(s.first_node), *wire, None);
                 if s.outcome.is_error() {
                     let text = format!("failed with {}", s.outcome.label());
-                    let key = ErrorKey { outcome: s.outcome, op: s.op, node: s.asked, text };
+                    let key = ErrorKey { outcome: s.outcome, op: s.op, node: s.first_node, text };
                     let took_us = s.done.since(s.issued).0;
-                    r.errors
-                        .add(key, ErrorSample { at_us: *at, client: s.client, status: 0, took_us });
+                    r.errors.record(
+                        key,
+                        ErrorSample { at_us: *at, client: s.client, status: 0, took_us },
+                    );
                 }
             }
         }
     }
-    r.advance(Micros(WINDOWS.1 + 60 * S));
+    r.advance_gauges(Micros(WARMUP_AND_TOTAL_US.1 + 60 * SECOND_US));
     *run.shared.recorder.borrow_mut() = r;
-    run.phase.set(Phase::Draining);
-    way.clock().run(fwit_engine::environment::Clock::sleep_until(way.clock(), to)).unwrap();
-    let about = About { started_at: "2026-11-21T10:00:00.000Z".into(), ..About::default() };
-    RunReport::of(&run).file(Ended::Completed, &about)
+    run.phase.set(LiveRunPhase::Draining);
+    transport
+        .clock()
+        .block_on(fwit_engine::environment::Clock::sleep_until(transport.clock(), to))
+        .unwrap();
+    let about =
+        RunMetadata { started_at: "2026-11-21T10:00:00.000Z".into(), ..RunMetadata::default() };
+    RunReport::new(&run).to_run_file(RunEndReason::Completed, &about)
 }
 
 #[test]
-fn parts_merged_are_what_one_recorder_saw() {
-    let mut plan = preset("three regions").unwrap();
+fn merged_parts_equal_single_recorder() {
+    let mut plan = preset_plan("three regions").unwrap();
     plan.load.clients = 18;
-    (plan.load.warmup, plan.load.duration) = (Micros(WINDOWS.0), Micros(WINDOWS.1 - WINDOWS.0));
+    (plan.load.warmup, plan.load.duration) =
+        (Micros(WARMUP_AND_TOTAL_US.0), Micros(WARMUP_AND_TOTAL_US.1 - WARMUP_AND_TOTAL_US.0));
     plan.subscribers = 0;
-    let events = events(18, plan.mix.len() as u32, plan.cluster.nodes.len() as u32);
-    let whole = file(&plan, &events, Some);
+    let events = random_recorder_calls(18, plan.mix.len() as u32, plan.cluster.nodes.len() as u32);
+    let whole = replay_into_run_file(&plan, &events, Some);
 
-    let parts = split(&plan, BROWSERS).unwrap().parts;
-    let mut merge = Merge::new(&plan, BROWSERS).unwrap();
+    let parts = split_plan(&plan, BROWSER_COUNT).unwrap().parts;
+    let mut merge = RunMerger::new(&plan, BROWSER_COUNT).unwrap();
     let mut first = 0;
     for (number, part_plan) in (0..).zip(&parts) {
         let clients = first..first + part_plan.load.clients;
-        let run = file(part_plan, &events, |e| clients.contains(&e).then(|| e - clients.start));
-        merge.add(part(number, run)).unwrap();
+        let run = replay_into_run_file(part_plan, &events, |e| {
+            clients.contains(&e).then(|| e - clients.start)
+        });
+        merge.add_part(browser_part(number, run)).unwrap();
         first = clients.end;
     }
-    let merged = merge.finish("merged").unwrap();
+    let merged = merge.into_merged_run("merged").unwrap();
 
     assert_eq!(merged.totals, whole.totals);
     assert_eq!(merged.warmup_totals, whole.warmup_totals);
-    assert!(merged.totals.values().all(|counts| counts.is_conserved() && counts.issued > 0));
+    assert!(
+        merged.totals.values().all(|counts| counts.outcomes_sum_to_issued() && counts.issued > 0)
+    );
     assert_eq!(merged.time_sources, whole.time_sources);
     // Only the order of lists differs. Everything else is equal, including each sample of the
     // histograms.
-    let counts = |f: &RunFile| sorted(&f.counts, |c| (c.op.clone(), c.node.clone()));
+    let counts = |f: &RunFile| sorted_by_key(&f.counts, |c| (c.op.clone(), c.node.clone()));
     assert_eq!(counts(&merged), counts(&whole));
     let key = |op: &str, node: &str, redirected| (op.to_string(), node.to_string(), redirected);
     let latency = |f: &RunFile| {
-        let entry = |l: &LatencyFile| {
+        let entry = |l: &LatencyRecord| {
             let place = (key(&l.op, &l.node, l.redirected), l.measure);
-            (place, l.count, l.max_us, l.mean_us.to_string(), cells(&l.hist))
+            (place, l.count, l.max_us, l.mean_us.to_string(), histogram_buckets(&l.hist))
         };
-        sorted(&f.latency.iter().map(entry).collect::<Vec<_>>(), |l| l.0.clone())
+        sorted_by_key(&f.latency.iter().map(entry).collect::<Vec<_>>(), |l| l.0.clone())
     };
     assert_eq!(latency(&merged), latency(&whole));
     let censored = |f: &RunFile| {
-        let entry = |l: &CensoredFile| {
-            ((key(&l.op, &l.node, l.redirected), l.measure), l.count, cells(&l.hist))
+        let entry = |l: &CensoredLatencyRecord| {
+            ((key(&l.op, &l.node, l.redirected), l.measure), l.count, histogram_buckets(&l.hist))
         };
-        sorted(&f.censored.iter().map(entry).collect::<Vec<_>>(), |l| l.0.clone())
+        sorted_by_key(&f.censored.iter().map(entry).collect::<Vec<_>>(), |l| l.0.clone())
     };
     assert!(!whole.censored.is_empty());
     assert_eq!(censored(&merged), censored(&whole));
-    let parts = |f: &RunFile| sorted(&f.parts, |p| key(&p.op, &p.node, p.redirected));
+    let parts = |f: &RunFile| sorted_by_key(&f.parts, |p| key(&p.op, &p.node, p.redirected));
     assert_eq!(parts(&merged), parts(&whole));
-    let errors = |f: &RunFile| sorted(&f.errors, |e| (e.outcome, e.op.clone(), e.node.clone()));
+    let errors =
+        |f: &RunFile| sorted_by_key(&f.errors, |e| (e.outcome, e.op.clone(), e.node.clone()));
     assert_eq!(errors(&merged), errors(&whole));
     let ops = |f: &RunFile| {
         BTreeMap::from_iter(f.clients.iter().map(|e| (e.name.clone(), (e.errors, e.ops.clone()))))
@@ -194,7 +213,7 @@ fn parts_merged_are_what_one_recorder_saw() {
         assert_eq!((a.t_s, &a.ops), (b.t_s, &b.ops));
         // Each browser's mean is rounded to a thousandth.
         assert!((a.in_flight - b.in_flight).abs() < 0.003, "{a:?} {b:?}");
-        assert_law(a, b);
+        assert_littles_law_ratios_match(a, b);
     }
     assert!((merged.concurrency.effective - whole.concurrency.effective).abs() < 0.003);
     let ratio = |f: &RunFile| f.concurrency.littles_law_ratio.unwrap();
@@ -204,19 +223,19 @@ fn parts_merged_are_what_one_recorder_saw() {
 }
 
 /// The values of a histogram, with their counts.
-fn cells(latencies: &Latencies) -> Vec<(u64, u64)> {
-    let histogram = latencies.histogram();
+fn histogram_buckets(latencies: &EncodedHistogram) -> Vec<(u64, u64)> {
+    let histogram = latencies.to_histogram();
     histogram.iter_recorded().map(|c| (c.value_iterated_to(), c.count_at_value())).collect()
 }
 
 /// The merged ratio is weighted by the time in the system, which is rounded in the file.
-fn assert_law(a: &SecondFile, b: &SecondFile) {
+fn assert_littles_law_ratios_match(a: &PerSecondRecord, b: &PerSecondRecord) {
     if let (Some(x), Some(y)) = (a.littles_law_ratio, b.littles_law_ratio) {
         assert!((x - y).abs() < 0.01, "{a:?} {b:?}");
     }
 }
 
-fn sorted<T: Clone, K: Ord>(list: &[T], key: impl Fn(&T) -> K) -> Vec<T> {
+fn sorted_by_key<T: Clone, K: Ord>(list: &[T], key: impl Fn(&T) -> K) -> Vec<T> {
     let mut list = list.to_vec();
     list.sort_by_key(key);
     list

@@ -1,47 +1,59 @@
 //! Parts that do not belong to the run, or are damaged, are rejected with a message, and change
 //! nothing.
 
-use fwit_model::plan::split::split;
-use fwit_report::run::merge::{Merge, MergeError};
+use fwit_model::plan::split::split_plan;
+use fwit_report::run::merge::{MergeError, RunMerger};
 use fwit_run::wire::RunFile;
 
-use super::part;
-use super::parts::{plan, run};
+use super::browser_part;
+use super::parts::{plan_to_split, simulate_browser_run};
 
 #[test]
-fn what_contradicts_the_run_is_refused_and_changes_nothing() {
-    let plans = split(&plan(), 2).unwrap().parts;
-    let good = plans.iter().map(|plan| run(plan, None)).collect::<Vec<_>>();
-    let mut merge = Merge::new(&plan(), 2).unwrap();
-    merge.add(part(0, good[0].clone())).unwrap();
-    let mut refuse = |change: fn(&mut RunFile), says: &str| {
+fn rejects_inconsistent_parts_without_changing_the_merge() {
+    let plans = split_plan(&plan_to_split(), 2).unwrap().parts;
+    let good = plans.iter().map(|plan| simulate_browser_run(plan, None)).collect::<Vec<_>>();
+    let mut merge = RunMerger::new(&plan_to_split(), 2).unwrap();
+    merge.add_part(browser_part(0, good[0].clone())).unwrap();
+    let mut assert_rejected = |change: fn(&mut RunFile), expected_message: &str| {
         let mut run = good[1].clone();
         change(&mut run);
-        let error = merge.add(part(1, run)).unwrap_err();
-        assert!(error.to_string().contains(says), "“{error}” does not say “{says}”");
+        let error = merge.add_part(browser_part(1, run)).unwrap_err();
+        assert!(
+            error.to_string().contains(expected_message),
+            "“{error}” does not say “{expected_message}”"
+        );
     };
-    refuse(|run| run.plan.load.clients = 50, "its plan has 50 as load.entities, not 12");
-    refuse(|run| run.plan.seed = 1, "as seed, not");
-    refuse(
+    assert_rejected(|run| run.plan.load.clients = 50, "its plan has 50 as load.entities, not 12");
+    assert_rejected(|run| run.plan.seed = 1, "as seed, not");
+    assert_rejected(
         |run| run.environment = [("fwit".to_string(), "0.2.0".to_string())].into(),
         "browser 2 did not take part in this run: it ran fwit 0.2.0, browser 1 ran fwit 0.1.0",
     );
-    refuse(|run| run.nodes[0].url = "http://elsewhere:1".into(), "is http://elsewhere:1, not");
-    refuse(|run| run.nodes.clear(), "it knows no node");
-    refuse(|run| run.started_at = "2026-11-22T10:00:00Z".into(), "were the clocks compared?");
-    refuse(|run| run.started_at = "soon".into(), "started_at");
-    refuse(|run| run.totals.values_mut().for_each(|c| c.ok += 1), "issued, ");
-    refuse(|run| drop(run.counts.pop()), "at its nodes");
-    refuse(|run| run.counts[0].node = "n99".into(), "n99");
-    refuse(|run| run.latency[0].count += 1, "but its histogram holds");
-    refuse(|run| run.latency[0].op = "fly".into(), "no operation fly");
-    refuse(|run| run.deliveries = None, "deliveries");
+    assert_rejected(
+        |run| run.nodes[0].url = "http://elsewhere:1".into(),
+        "is http://elsewhere:1, not",
+    );
+    assert_rejected(|run| run.nodes.clear(), "it knows no node");
+    assert_rejected(
+        |run| run.started_at = "2026-11-22T10:00:00Z".into(),
+        "were the clocks compared?",
+    );
+    assert_rejected(|run| run.started_at = "soon".into(), "started_at");
+    assert_rejected(|run| run.totals.values_mut().for_each(|c| c.ok += 1), "issued, ");
+    assert_rejected(|run| drop(run.counts.pop()), "at its nodes");
+    assert_rejected(|run| run.counts[0].node = "n99".into(), "n99");
+    assert_rejected(|run| run.latency[0].count += 1, "but its histogram holds");
+    assert_rejected(|run| run.latency[0].op = "fly".into(), "no operation fly");
+    assert_rejected(|run| run.deliveries = None, "deliveries");
     // The result is the same as without the failed attempts.
-    merge.add(part(1, good[1].clone())).unwrap();
-    assert!(matches!(merge.add(part(1, good[1].clone())), Err(MergeError::Unwanted { .. })));
-    let mut clean = Merge::new(&plan(), 2).unwrap();
+    merge.add_part(browser_part(1, good[1].clone())).unwrap();
+    assert!(matches!(
+        merge.add_part(browser_part(1, good[1].clone())),
+        Err(MergeError::UnexpectedPart { .. })
+    ));
+    let mut clean = RunMerger::new(&plan_to_split(), 2).unwrap();
     for (number, run) in (0..).zip(good) {
-        clean.add(part(number, run)).unwrap();
+        clean.add_part(browser_part(number, run)).unwrap();
     }
-    assert_eq!(merge.finish("x").unwrap(), clean.finish("x").unwrap());
+    assert_eq!(merge.into_merged_run("x").unwrap(), clean.into_merged_run("x").unwrap());
 }

@@ -6,14 +6,14 @@
 //! good fit, or the dip test. In addition, the smallest group must have at least 3 clients and 5 %
 //! of them, and the means of neighbouring groups must differ by a factor of 1.25.
 
-use super::super::error::{StatsError, finite};
-use super::super::special::chi2_upper;
-use super::clusters::{Clusters, clusters};
+use super::super::error::{StatsError, require_finite};
+use super::super::special::chi2_upper_tail;
+use super::clusters::{KMeansClustering, optimal_kmeans_1d};
 use super::dip::dip_test;
 
 /// What an operation does to the data.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub enum OpKind {
+pub enum OperationAccess {
     /// Only reads.
     Read,
     Write,
@@ -23,11 +23,11 @@ pub enum OpKind {
 
 /// One operation of one client.
 #[derive(Debug, Clone, PartialEq)]
-pub struct OpMean {
+pub struct OperationMean {
     /// Its name.
     pub op: String,
     /// What it does.
-    pub kind: OpKind,
+    pub kind: OperationAccess,
     /// Finished requests.
     pub count: u64,
     /// Mean latency in microseconds.
@@ -43,12 +43,12 @@ pub struct ClientMeans {
     /// Its node, if known.
     pub node: Option<String>,
     /// Its operations. Those without finished requests may be missing.
-    pub ops: Vec<OpMean>,
+    pub ops: Vec<OperationMean>,
 }
 
 /// A client's mean latency over some operations.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub struct Mean {
+pub struct PooledMean {
     /// Requests.
     pub count: u64,
     /// Mean in microseconds, with operations weighted by their requests.
@@ -61,25 +61,26 @@ pub struct Mean {
 impl ClientMeans {
     /// Mean over the operations for which `selected` is true. `None` without finished requests, or
     /// if no mean is a valid number.
-    pub fn mean(&self, selected: impl Fn(&OpMean) -> bool) -> Option<Mean> {
-        let good =
-            |o: &&OpMean| selected(o) && o.count > 0 && o.mean_us.is_finite() && o.mean_us >= 0.0;
-        let ops: Vec<&OpMean> = self.ops.iter().filter(good).collect();
+    pub fn pooled_mean(&self, selected: impl Fn(&OperationMean) -> bool) -> Option<PooledMean> {
+        let is_usable = |o: &&OperationMean| {
+            selected(o) && o.count > 0 && o.mean_us.is_finite() && o.mean_us >= 0.0
+        };
+        let ops: Vec<&OperationMean> = self.ops.iter().filter(is_usable).collect();
         let count: u64 = ops.iter().fold(0, |n, o| n.saturating_add(o.count));
         if count == 0 {
             return None;
         }
-        let share = |o: &OpMean| o.count as f64 / count as f64;
+        let share = |o: &OperationMean| o.count as f64 / count as f64;
         let mean_us: f64 = ops.iter().map(|o| share(o) * o.mean_us).sum();
         let variance: Option<f64> = ops
             .iter()
             .map(|o| {
-                let (sd, off) =
+                let (sd, deviation) =
                     (o.sd_us.filter(|s| s.is_finite() && *s >= 0.0)?, o.mean_us - mean_us);
-                Some(share(o) * (sd * sd + off * off))
+                Some(share(o) * (sd * sd + deviation * deviation))
             })
             .sum();
-        Some(Mean { count, mean_us, sd_us: variance.map(f64::sqrt) })
+        Some(PooledMean { count, mean_us, sd_us: variance.map(f64::sqrt) })
     }
 }
 
@@ -96,7 +97,7 @@ pub struct Heterogeneity {
 
 impl Heterogeneity {
     /// p below 0.001 and I^2 of 0.75 or more.
-    pub fn beyond_noise(&self) -> bool {
+    pub fn is_significant(&self) -> bool {
         self.p < 0.001 && self.i_squared >= 0.75
     }
 }
@@ -106,14 +107,14 @@ impl Heterogeneity {
 /// # Errors
 /// Fewer than 2 means, different lengths, a value that is not finite, a standard error that is not
 /// positive.
-pub fn heterogeneity(means: &[f64], errors: &[f64]) -> Result<Heterogeneity, StatsError> {
+pub fn heterogeneity_test(means: &[f64], errors: &[f64]) -> Result<Heterogeneity, StatsError> {
     let what = "Cochran's Q";
-    finite(what, means, 2)?;
+    require_finite(what, means, 2)?;
     if means.len() != errors.len() {
-        return Err(StatsError::Lengths { what, left: means.len(), right: errors.len() });
+        return Err(StatsError::LengthMismatch { what, left: means.len(), right: errors.len() });
     }
     if let Some(index) = errors.iter().position(|e| !(e.is_finite() && *e > 0.0)) {
-        return Err(StatsError::BadValue {
+        return Err(StatsError::InvalidValue {
             what,
             index,
             value: errors[index],
@@ -127,14 +128,14 @@ pub fn heterogeneity(means: &[f64], errors: &[f64]) -> Result<Heterogeneity, Sta
     let df = means.len() as f64 - 1.0;
     Ok(Heterogeneity {
         q,
-        p: chi2_upper(q, df),
+        p: chi2_upper_tail(q, df),
         i_squared: if q > 0.0 { ((q - df) / q).max(0.0) } else { 0.0 },
     })
 }
 
 /// The latency groups of clients.
 #[derive(Debug, Clone, PartialEq)]
-pub struct ClientGroups {
+pub struct ClientClustering {
     /// The groups, fastest first, as indices into the input of [`client_groups`]. Clients without a
     /// mean are omitted. A single group if there are no latency groups.
     pub latency_groups: Vec<Vec<usize>>,
@@ -148,52 +149,57 @@ pub struct ClientGroups {
     pub dip_p: f64,
 }
 
-const GVF2: f64 = 0.90;
-const GVF3: f64 = 0.95;
-const RATIO: f64 = 1.25;
+const MIN_GVF_TWO_GROUPS: f64 = 0.90;
+const MIN_GVF_THREE_GROUPS: f64 = 0.95;
+const MIN_GROUP_RATIO: f64 = 1.25;
 
 /// Finds groups by the clients' means. Clients with `None` are in no group.
-pub fn client_groups(means: &[Option<Mean>]) -> Result<ClientGroups, StatsError> {
-    let have: Vec<(usize, Mean)> = means
+pub fn cluster_clients(means: &[Option<PooledMean>]) -> Result<ClientClustering, StatsError> {
+    let valid: Vec<(usize, PooledMean)> = means
         .iter()
         .enumerate()
         .filter_map(|(i, m)| m.filter(|m| m.mean_us.is_finite() && m.mean_us > 0.0).map(|m| (i, m)))
         .collect();
-    let ln: Vec<f64> = have.iter().map(|(_, m)| libm::log(m.mean_us)).collect();
-    finite("groups among clients", &ln, 2)?;
+    let ln: Vec<f64> = valid.iter().map(|(_, m)| libm::log(m.mean_us)).collect();
+    require_finite("groups among clients", &ln, 2)?;
     // The noise test also uses ln means, whose error is the relative error.
-    let errors: Option<Vec<f64>> = have
+    let errors: Option<Vec<f64>> = valid
         .iter()
         .map(|(_, m)| m.sd_us.filter(|s| *s > 0.0).map(|s| s / (m.count as f64).sqrt() / m.mean_us))
         .collect();
-    let heterogeneity = errors.and_then(|e| heterogeneity(&ln, &e).ok());
-    let (two, three) = (clusters(&ln, &[], 2)?, clusters(&ln, &[], 3)?);
+    let heterogeneity = errors.and_then(|e| heterogeneity_test(&ln, &e).ok());
+    let (two, three) = (optimal_kmeans_1d(&ln, &[], 2)?, optimal_kmeans_1d(&ln, &[], 3)?);
     let dip_p = dip_test(&ln)?.p;
-    let differ = heterogeneity.is_none_or(|h| h.beyond_noise());
-    let inner = |c: &Clusters| c.clusters.iter().map(|c| c.within).sum::<f64>();
+    let differ = heterogeneity.is_none_or(|h| h.is_significant());
+    let within_sum_of_squares =
+        |c: &KMeansClustering| c.clusters.iter().map(|c| c.within_sum_of_squares).sum::<f64>();
     let chosen = if !differ {
         None
-    } else if three.gvf >= GVF3 && apart(&three, ln.len()) && inner(&three) <= 0.2 * inner(&two) {
+    } else if three.gvf >= MIN_GVF_THREE_GROUPS
+        && are_well_separated(&three, ln.len())
+        && within_sum_of_squares(&three) <= 0.2 * within_sum_of_squares(&two)
+    {
         Some(&three)
-    } else if (two.gvf >= GVF2 || dip_p < 0.01) && apart(&two, ln.len()) {
+    } else if (two.gvf >= MIN_GVF_TWO_GROUPS || dip_p < 0.01) && are_well_separated(&two, ln.len())
+    {
         Some(&two)
     } else {
         None
     };
     let latency_groups = match chosen {
         Some(c) => {
-            c.clusters.iter().map(|c| c.members.iter().map(|&m| have[m].0).collect()).collect()
+            c.clusters.iter().map(|c| c.members.iter().map(|&m| valid[m].0).collect()).collect()
         }
-        None => vec![have.iter().map(|h| h.0).collect()],
+        None => vec![valid.iter().map(|h| h.0).collect()],
     };
-    Ok(ClientGroups { latency_groups, heterogeneity, gvf2: two.gvf, gvf3: three.gvf, dip_p })
+    Ok(ClientClustering { latency_groups, heterogeneity, gvf2: two.gvf, gvf3: three.gvf, dip_p })
 }
 
 /// Whether every group has at least 3 clients and 5 % of them, and neighbours differ by a factor of
 /// [`RATIO`].
-fn apart(c: &Clusters, n: usize) -> bool {
-    let least = 3.max(n.div_ceil(20));
+fn are_well_separated(c: &KMeansClustering, n: usize) -> bool {
+    let min_members = 3.max(n.div_ceil(20));
     c.clusters.len() > 1
-        && c.clusters.iter().all(|c| c.members.len() >= least)
-        && c.clusters.windows(2).all(|w| w[1].centre - w[0].centre >= libm::log(RATIO))
+        && c.clusters.iter().all(|c| c.members.len() >= min_members)
+        && c.clusters.windows(2).all(|w| w[1].centre - w[0].centre >= libm::log(MIN_GROUP_RATIO))
 }

@@ -10,12 +10,12 @@
 //! The p-values come from a table of the null distribution (uniform samples).
 //! `examples/dip_table.rs` computes it with this function. It is interpolated in sqrt(n) times dip.
 
-use super::super::error::{StatsError, finite, sorted};
+use super::super::error::{StatsError, require_finite, sorted_copy};
 use super::dip_table::{LEVELS, SIZES, TABLE};
 
 /// The dip of a sample.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub struct Dip {
+pub struct DipTestResult {
     /// The dip, between 1 / (2n) and 1/4.
     pub dip: f64,
     /// Probability of a dip at least this large for a uniform distribution, which is the least
@@ -29,15 +29,15 @@ pub struct Dip {
 
 /// Dip test of values in any order. Rounded values must be spread over their tick first
 /// ([`super::super::buckets::Buckets::spread`]), because this test treats equal values as modes.
-pub fn dip_test(values: &[f64]) -> Result<Dip, StatsError> {
-    finite("dip test", values, 1)?;
-    let x = sorted(values);
-    let (dip, low, high) = dip_sorted(&x);
-    Ok(Dip { dip, p: p_value(dip, x.len()), modal_low: x[low], modal_high: x[high] })
+pub fn dip_test(values: &[f64]) -> Result<DipTestResult, StatsError> {
+    require_finite("dip test", values, 1)?;
+    let x = sorted_copy(values);
+    let (dip, low, high) = dip_statistic_of_sorted(&x);
+    Ok(DipTestResult { dip, p: dip_p_value(dip, x.len()), modal_low: x[low], modal_high: x[high] })
 }
 
 /// Dip of sorted finite values, with the first and the last index of the modal interval.
-pub fn dip_sorted(x: &[f64]) -> (f64, usize, usize) {
+pub fn dip_statistic_of_sorted(x: &[f64]) -> (f64, usize, usize) {
     let n = x.len();
     let floor = 0.5 / n.max(1) as f64;
     if n < 2 || x[0] == x[n - 1] {
@@ -48,9 +48,9 @@ pub fn dip_sorted(x: &[f64]) -> (f64, usize, usize) {
     let mut dip = 1.0_f64;
     let (mut minorant, mut majorant) = (Vec::new(), Vec::new());
     loop {
-        hull(x, low, high, true, &mut minorant);
-        hull(x, low, high, false, &mut majorant);
-        let (distance, left, right) = widest(x, &minorant, &majorant);
+        compute_hull_corners(x, low, high, true, &mut minorant);
+        compute_hull_corners(x, low, high, false, &mut majorant);
+        let (distance, left, right) = max_hull_distance(x, &minorant, &majorant);
         if distance < dip {
             break;
         }
@@ -58,13 +58,13 @@ pub fn dip_sorted(x: &[f64]) -> (f64, usize, usize) {
         // The distance of the distribution function from its hulls, outside of the new modal
         // interval.
         for w in minorant[..=left].windows(2) {
-            let slope = slope(x, w[0], w[1]);
+            let slope = ecdf_slope(x, w[0], w[1]);
             for j in w[0]..=w[1] {
                 dip = dip.max((j - w[0]) as f64 + 1.0 - (x[j] - x[w[0]]) * slope);
             }
         }
         for w in majorant[right..].windows(2) {
-            let slope = slope(x, w[0], w[1]);
+            let slope = ecdf_slope(x, w[0], w[1]);
             for j in w[0]..=w[1] {
                 dip = dip.max((x[j] - x[w[0]]) * slope - (j as f64 - w[0] as f64 - 1.0));
             }
@@ -77,14 +77,20 @@ pub fn dip_sorted(x: &[f64]) -> (f64, usize, usize) {
     (dip * floor, low, high)
 }
 
-fn slope(x: &[f64], from: usize, to: usize) -> f64 {
+fn ecdf_slope(x: &[f64], from: usize, to: usize) -> f64 {
     let run = x[to] - x[from];
     if run > 0.0 { (to - from) as f64 / run } else { 0.0 }
 }
 
 /// Indices of the corners of the greatest convex minorant (or the least concave majorant) of the
 /// points (x[i], i), `low..=high`.
-fn hull(x: &[f64], low: usize, high: usize, convex: bool, corners: &mut Vec<usize>) {
+fn compute_hull_corners(
+    x: &[f64],
+    low: usize,
+    high: usize,
+    convex: bool,
+    corners: &mut Vec<usize>,
+) {
     corners.clear();
     for i in low..=high {
         while let [.., a, b] = corners[..] {
@@ -102,35 +108,35 @@ fn hull(x: &[f64], low: usize, high: usize, convex: bool, corners: &mut Vec<usiz
 
 /// The largest distance between the hulls, measured at the corners of both. Also the corners
 /// (indices in the two lists) that limit the new modal interval there.
-fn widest(x: &[f64], minorant: &[usize], majorant: &[usize]) -> (f64, usize, usize) {
+fn max_hull_distance(x: &[f64], minorant: &[usize], majorant: &[usize]) -> (f64, usize, usize) {
     if minorant.len() == 2 && majorant.len() == 2 {
         return (1.0, 0, majorant.len() - 1);
     }
     let (mut best, mut left, mut right) = (0.0, 0, majorant.len() - 1);
     // At a corner of the minorant, use the majorant's segment above it. Its right end is the right
     // limit.
-    let mut at = 0;
+    let mut segment = 0;
     for (i, &g) in minorant.iter().enumerate() {
-        while at + 1 < majorant.len() - 1 && majorant[at + 1] < g {
-            at += 1;
+        while segment + 1 < majorant.len() - 1 && majorant[segment + 1] < g {
+            segment += 1;
         }
-        let (a, b) = (majorant[at], majorant[at + 1]);
-        let d = a as f64 + (x[g] - x[a]) * slope(x, a, b) - g as f64 + 1.0;
+        let (a, b) = (majorant[segment], majorant[segment + 1]);
+        let d = a as f64 + (x[g] - x[a]) * ecdf_slope(x, a, b) - g as f64 + 1.0;
         if d > best && b >= g {
-            (best, left, right) = (d, i, at + 1);
+            (best, left, right) = (d, i, segment + 1);
         }
     }
     // At a corner of the majorant, use the minorant's segment below it. Its left end is the left
     // limit.
-    let mut at = 0;
+    let mut segment = 0;
     for (j, &l) in majorant.iter().enumerate() {
-        while at + 1 < minorant.len() - 1 && minorant[at + 1] <= l {
-            at += 1;
+        while segment + 1 < minorant.len() - 1 && minorant[segment + 1] <= l {
+            segment += 1;
         }
-        let (a, b) = (minorant[at], minorant[at + 1]);
-        let d = l as f64 - (a as f64 + (x[l] - x[a]) * slope(x, a, b)) + 1.0;
+        let (a, b) = (minorant[segment], minorant[segment + 1]);
+        let d = l as f64 - (a as f64 + (x[l] - x[a]) * ecdf_slope(x, a, b)) + 1.0;
         if d > best && a <= l {
-            (best, left, right) = (d, at, j);
+            (best, left, right) = (d, segment, j);
         }
     }
     (best, left, right)
@@ -140,23 +146,24 @@ fn widest(x: &[f64], minorant: &[usize], majorant: &[usize]) -> (f64, usize, usi
 /// linear in the logarithm of n between the rows of the two nearest sizes. The result is between
 /// 0.0001 (the end of the table) and 1, or NaN for fewer than 4 values, which the table does not
 /// have.
-pub fn p_value(dip: f64, n: usize) -> f64 {
+pub fn dip_p_value(dip: f64, n: usize) -> f64 {
     if n < SIZES[0] {
         return f64::NAN;
     }
     let scaled = dip * (n as f64).sqrt();
     let row = |r: usize| {
         let root = (SIZES[r] as f64).sqrt();
-        let at = |c: usize| f64::from(TABLE[r][c]) * 1e-6 * root;
+        let critical_value = |c: usize| f64::from(TABLE[r][c]) * 1e-6 * root;
         let last = LEVELS.len() - 1;
-        if scaled <= at(0) {
+        if scaled <= critical_value(0) {
             return 1.0;
         }
-        match (1..=last).find(|&c| scaled < at(c)) {
+        match (1..=last).find(|&c| scaled < critical_value(c)) {
             None => 1.0 - LEVELS[last],
             Some(c) => {
-                let share = (scaled - at(c - 1)) / (at(c) - at(c - 1));
-                1.0 - LEVELS[c - 1] - share * (LEVELS[c] - LEVELS[c - 1])
+                let weight =
+                    (scaled - critical_value(c - 1)) / (critical_value(c) - critical_value(c - 1));
+                1.0 - LEVELS[c - 1] - weight * (LEVELS[c] - LEVELS[c - 1])
             }
         }
     };
@@ -165,6 +172,6 @@ pub fn p_value(dip: f64, n: usize) -> f64 {
         return row(above);
     }
     let (small, large) = (SIZES[above - 1] as f64, SIZES[above] as f64);
-    let share = libm::log(n as f64 / small) / libm::log(large / small);
-    row(above - 1) * (1.0 - share) + row(above) * share
+    let weight = libm::log(n as f64 / small) / libm::log(large / small);
+    row(above - 1) * (1.0 - weight) + row(above) * weight
 }

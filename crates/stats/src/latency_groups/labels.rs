@@ -5,36 +5,36 @@
 //! variation that the label explains. If it is at least 0.5, the label's groups are the latency
 //! groups.
 
-use super::super::buckets::Buckets;
+use super::super::buckets::BucketedSample;
 
 /// A label explains the latencies if its eta squared is at least this.
-pub const EXPLAINS: f64 = 0.5;
+pub const MIN_ETA_SQUARED: f64 = 0.5;
 /// Fewest requests of a group. Without this limit, 22 requests in 10 groups would reach
 /// [`EXPLAINS`] by chance in 21 % of the cases.
-pub const FEWEST_IN_GROUP: u64 = 10;
+pub const MIN_GROUP_REQUESTS: u64 = 10;
 
 /// The requests of one operation, split by one label.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Labelling {
+pub struct LatenciesByLabel {
     /// The label, such as "node", "role", "redirected" or "connection".
     pub label: String,
     /// Group name ("n2", "leader", "yes") and its latencies (microseconds).
-    pub groups: Vec<(String, Buckets)>,
+    pub groups: Vec<(String, BucketedSample)>,
 }
 
 /// How much a label explains.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Explained {
+pub struct LabelEffect {
     pub label: String,
     /// Share of the variation of ln latency, 0 to 1.
     pub eta_squared: f64,
     /// The groups that have samples, fastest median first.
-    pub groups: Vec<Group>,
+    pub groups: Vec<LabelGroupSummary>,
 }
 
 /// One group of a label.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Group {
+pub struct LabelGroupSummary {
     pub name: String,
     /// Its requests.
     pub count: u64,
@@ -46,13 +46,13 @@ pub struct Group {
 
 /// Eta squared of a label, for its groups with at least [`FEWEST_IN_GROUP`] requests. `None` with
 /// fewer than two such groups, or without variation.
-pub fn explained(labelling: &Labelling) -> Option<Explained> {
+pub fn label_effect(labelling: &LatenciesByLabel) -> Option<LabelEffect> {
     // The ln values are relative to the first one, for accuracy. `squares` is the total sum of
     // their squares.
     let mut shift = None;
     let (mut n, mut sum, mut squares, mut between) = (0.0, 0.0, 0.0, 0.0);
     let mut groups = Vec::new();
-    for (name, sample) in labelling.groups.iter().filter(|g| g.1.total() >= FEWEST_IN_GROUP) {
+    for (name, sample) in labelling.groups.iter().filter(|g| g.1.total() >= MIN_GROUP_REQUESTS) {
         let (mut group_n, mut group_sum) = (0.0, 0.0);
         for b in sample.buckets() {
             let middle = b.low + b.width / 2.0;
@@ -68,12 +68,12 @@ pub fn explained(labelling: &Labelling) -> Option<Explained> {
             n += group_n;
             sum += group_sum;
             between += group_sum * group_sum / group_n;
-            let at = |p| sample.quantile(p).unwrap_or(f64::NAN);
-            groups.push(Group {
+            let quantile = |p| sample.quantile(p).unwrap_or(f64::NAN);
+            groups.push(LabelGroupSummary {
                 name: name.clone(),
                 count: sample.total(),
-                p50: at(0.5),
-                p99: at(0.99),
+                p50: quantile(0.5),
+                p99: quantile(0.99),
             });
         }
     }
@@ -83,77 +83,89 @@ pub fn explained(labelling: &Labelling) -> Option<Explained> {
     }
     groups.sort_by(|a, b| a.p50.total_cmp(&b.p50));
     let eta_squared = ((between - sum * sum / n) / total).clamp(0.0, 1.0);
-    Some(Explained { label: labelling.label.clone(), eta_squared, groups })
+    Some(LabelEffect { label: labelling.label.clone(), eta_squared, groups })
 }
 
 /// The label with the highest eta squared, even if that is less than [`EXPLAINS`].
-pub fn best(labellings: &[Labelling]) -> Option<Explained> {
-    labellings.iter().filter_map(explained).max_by(|a, b| a.eta_squared.total_cmp(&b.eta_squared))
+pub fn strongest_label_effect(labellings: &[LatenciesByLabel]) -> Option<LabelEffect> {
+    labellings
+        .iter()
+        .filter_map(label_effect)
+        .max_by(|a, b| a.eta_squared.total_cmp(&b.eta_squared))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::random::Stream;
+    use crate::random::RandomStream;
 
-    fn group(s: &mut Stream, name: &str, n: usize, median: f64) -> (String, Buckets) {
+    fn lognormal_group(
+        s: &mut RandomStream,
+        name: &str,
+        n: usize,
+        median: f64,
+    ) -> (String, BucketedSample) {
         let v: Vec<f64> = (0..n).map(|_| s.lognormal(median, 0.1)).collect();
-        (name.to_owned(), Buckets::from_values(&v, 0.0).unwrap())
+        (name.to_owned(), BucketedSample::from_values(&v, 0.0).unwrap())
     }
 
     #[test]
     fn the_node_explains_and_the_connection_does_not() {
-        let mut s = Stream::new(1, "labels", 0);
-        let node = Labelling {
+        let mut s = RandomStream::new(1, "labels", 0);
+        let node = LatenciesByLabel {
             label: "node".to_owned(),
             groups: vec![
-                group(&mut s, "n1", 500, 40.0),
-                group(&mut s, "n2", 500, 20.0),
-                group(&mut s, "n3", 500, 20.0),
+                lognormal_group(&mut s, "n1", 500, 40.0),
+                lognormal_group(&mut s, "n2", 500, 20.0),
+                lognormal_group(&mut s, "n3", 500, 20.0),
             ],
         };
-        let connection = Labelling {
+        let connection = LatenciesByLabel {
             label: "connection".to_owned(),
-            groups: vec![group(&mut s, "new", 50, 30.0), group(&mut s, "reused", 1450, 30.0)],
+            groups: vec![
+                lognormal_group(&mut s, "new", 50, 30.0),
+                lognormal_group(&mut s, "reused", 1450, 30.0),
+            ],
         };
-        let found = best(&[connection.clone(), node]).unwrap();
+        let found = strongest_label_effect(&[connection.clone(), node]).unwrap();
         // Groups with a third and two thirds of the values, ln 2 apart: SSB/n is 0.1068, the
         // variance within groups 0.01, so eta squared is 0.914.
         assert!(found.label == "node" && (found.eta_squared - 0.914).abs() < 0.02, "{found:?}");
         assert_eq!((found.groups[2].name.as_str(), found.groups[2].count), ("n1", 500));
-        assert!(explained(&connection).unwrap().eta_squared < 0.02);
+        assert!(label_effect(&connection).unwrap().eta_squared < 0.02);
     }
 
     /// 22 requests to 10 identical nodes. If all groups counted, 32 % of the samples with these
     /// counts would reach 0.5, and 22 % with a random node for each request (computed with numpy).
     #[test]
-    fn few_requests_a_group_explain_nothing() {
+    fn ignores_groups_with_few_requests() {
         let reach = |counts: &[usize]| {
             let is_explained = |seed: &u64| {
-                let mut s = Stream::new(*seed, "few", 0);
-                let groups = counts.iter().map(|n| group(&mut s, "n", *n, 20.0)).collect();
-                let found = explained(&Labelling { label: "node".to_owned(), groups });
-                found.is_some_and(|found| found.eta_squared >= EXPLAINS)
+                let mut s = RandomStream::new(*seed, "few", 0);
+                let groups =
+                    counts.iter().map(|n| lognormal_group(&mut s, "n", *n, 20.0)).collect();
+                let found = label_effect(&LatenciesByLabel { label: "node".to_owned(), groups });
+                found.is_some_and(|found| found.eta_squared >= MIN_ETA_SQUARED)
             };
             (0..200).filter(is_explained).count()
         };
         assert_eq!(reach(&[2, 2, 2, 2, 2, 2, 2, 2, 3, 3]), 0);
         assert_eq!(reach(&[10; 10]), 0);
         // A group that is too small does not affect the others.
-        let mut s = Stream::new(1, "few", 1);
+        let mut s = RandomStream::new(1, "few", 1);
         let groups = vec![
-            group(&mut s, "n1", 100, 40.0),
-            group(&mut s, "n2", 100, 20.0),
-            group(&mut s, "n3", 9, 80.0),
+            lognormal_group(&mut s, "n1", 100, 40.0),
+            lognormal_group(&mut s, "n2", 100, 20.0),
+            lognormal_group(&mut s, "n3", 9, 80.0),
         ];
-        let found = explained(&Labelling { label: "node".to_owned(), groups }).unwrap();
+        let found = label_effect(&LatenciesByLabel { label: "node".to_owned(), groups }).unwrap();
         assert!(found.groups.len() == 2 && found.eta_squared > 0.8, "{found:?}");
     }
 
     #[test]
-    fn nothing_to_explain() {
-        let buckets = |v: &[f64]| Buckets::from_values(v, 0.0).unwrap();
-        let explanation = |groups| explained(&Labelling { label: String::new(), groups });
+    fn degenerate_groups_have_no_label_effect() {
+        let buckets = |v: &[f64]| BucketedSample::from_values(v, 0.0).unwrap();
+        let explanation = |groups| label_effect(&LatenciesByLabel { label: String::new(), groups });
         assert!(
             explanation(vec![]).is_none()
                 && explanation(vec![("a".to_owned(), buckets(&[1.0, 2.0]))]).is_none()

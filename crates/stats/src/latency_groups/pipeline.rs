@@ -5,29 +5,29 @@
 //! alike. If each client keeps its node, there are two modes and two groups of clients. So both are
 //! always checked.
 
-use super::super::buckets::Buckets;
+use super::super::buckets::BucketedSample;
 use super::super::error::StatsError;
-use super::clients::{ClientGroups, ClientMeans, OpMean, client_groups};
-use super::dip::{Dip, dip_test};
-use super::labels::{EXPLAINS, Explained, Labelling, best};
-use super::profile::{Profile, profile};
-use super::valley::{Valley, valley};
+use super::clients::{ClientClustering, ClientMeans, OperationMean, cluster_clients};
+use super::dip::{DipTestResult, dip_test};
+use super::labels::{LabelEffect, LatenciesByLabel, MIN_ETA_SQUARED, strongest_label_effect};
+use super::profile::{LatencyGroupProfiles, profile_latency_groups};
+use super::valley::{HistogramValley, find_clearest_valley};
 
 /// Fewest requests for which the histogram is checked.
-pub const FEWEST_REQUESTS: u64 = 500;
+pub const MIN_REQUESTS_FOR_MODES: u64 = 500;
 /// Most values in a dip test.
-pub const DIP_VALUES: usize = 5000;
+pub const MAX_DIP_SAMPLE_SIZE: usize = 5000;
 /// If the smaller group has a lower share than this, the dip test is too weak to confirm it.
-const DIP_CONFIRMS_FROM: f64 = 0.30;
+const MIN_MINORITY_FOR_DIP_TEST: f64 = 0.30;
 
 /// Two modes of a request histogram.
 #[derive(Debug, Clone, PartialEq)]
-pub struct RequestGroups {
+pub struct RequestModes {
     /// The valley between them.
-    pub valley: Valley,
+    pub valley: HistogramValley,
     /// The dip test on the ln latencies, if the smaller side has at least 30 %. Its p-value must
     /// then be below 0.01. Its modal interval is in ln of the sample's unit.
-    pub dip: Option<Dip>,
+    pub dip: Option<DipTestResult>,
     /// Median of the requests below and above the cut.
     pub medians: (f64, f64),
 }
@@ -35,43 +35,45 @@ pub struct RequestGroups {
 /// Looks for groups in one operation's request latencies; `tick` is the clock's step in their unit.
 /// `None` for fewer than 500 requests, without a valley, or if the dip test does not confirm a
 /// valley that it should.
-pub fn request_groups(sample: &Buckets, tick: f64) -> Option<RequestGroups> {
-    if sample.total() < FEWEST_REQUESTS {
+pub fn find_request_modes(sample: &BucketedSample, tick: f64) -> Option<RequestModes> {
+    if sample.total() < MIN_REQUESTS_FOR_MODES {
         return None;
     }
-    let valley = valley(sample, tick)?;
-    let minority = valley.below.min(1.0 - valley.below);
+    let valley = find_clearest_valley(sample, tick)?;
+    let minority = valley.fraction_below.min(1.0 - valley.fraction_below);
     // Use logarithms, as for the valley, so that a long tail weakens the test less.
     let ln = || {
         sample
-            .spread(DIP_VALUES)
+            .evenly_spaced_quantiles(MAX_DIP_SAMPLE_SIZE)
             .iter()
             .map(|v| libm::log(v.max(f64::MIN_POSITIVE)))
             .collect::<Vec<_>>()
     };
-    let dip = if minority >= DIP_CONFIRMS_FROM { dip_test(&ln()).ok() } else { None };
+    let dip = if minority >= MIN_MINORITY_FOR_DIP_TEST { dip_test(&ln()).ok() } else { None };
     if dip.is_some_and(|d| d.p >= 0.01) {
         return None;
     }
-    let medians =
-        (sample.quantile(valley.below / 2.0)?, sample.quantile(f64::midpoint(valley.below, 1.0))?);
-    Some(RequestGroups { valley, dip, medians })
+    let medians = (
+        sample.quantile(valley.fraction_below / 2.0)?,
+        sample.quantile(f64::midpoint(valley.fraction_below, 1.0))?,
+    );
+    Some(RequestModes { valley, dip, medians })
 }
 
 /// The result for the latency groups of one run and one set of operations.
 #[derive(Debug, Clone, PartialEq)]
-pub struct GroupReport {
+pub struct LatencyGroupReport {
     /// The label that explains most. If its eta squared is at least 0.5, its groups are the latency
     /// groups.
-    pub label: Option<Explained>,
+    pub label: Option<LabelEffect>,
     /// Two modes of the requests.
-    pub requests: Option<RequestGroups>,
+    pub requests: Option<RequestModes>,
     /// Groups of clients. `None` with fewer than 2 clients.
-    pub clients: Option<ClientGroups>,
+    pub clients: Option<ClientClustering>,
     /// Their profile.
-    pub profile: Option<Profile>,
+    pub profile: Option<LatencyGroupProfiles>,
     /// The findings as sentences, most important first.
-    pub sentences: Vec<String>,
+    pub findings: Vec<String>,
 }
 
 /// The whole pipeline. `sample` and `labels` must only contain the operations for which `selected`
@@ -79,23 +81,26 @@ pub struct GroupReport {
 ///
 /// # Errors
 /// Errors of its parts, except for those that only mean too little data.
-pub fn latency_groups(
-    sample: &Buckets,
+pub fn find_latency_groups(
+    sample: &BucketedSample,
     tick: f64,
-    labels: &[Labelling],
+    labels: &[LatenciesByLabel],
     clients: &[ClientMeans],
-    selected: impl Fn(&OpMean) -> bool,
-) -> Result<GroupReport, StatsError> {
-    let label = best(labels);
-    let requests = request_groups(sample, tick);
-    let means: Vec<_> = clients.iter().map(|e| e.mean(&selected)).collect();
-    let found = client_groups(&means).ok();
-    let profile = found.as_ref().map(|f| profile(clients, &f.latency_groups)).transpose()?;
-    let mut sentences = Vec::new();
-    if let Some(l) = label.as_ref().filter(|l| l.eta_squared >= EXPLAINS) {
+    selected: impl Fn(&OperationMean) -> bool,
+) -> Result<LatencyGroupReport, StatsError> {
+    let label = strongest_label_effect(labels);
+    let requests = find_request_modes(sample, tick);
+    let means: Vec<_> = clients.iter().map(|e| e.pooled_mean(&selected)).collect();
+    let clustering = cluster_clients(&means).ok();
+    let profile = clustering
+        .as_ref()
+        .map(|f| profile_latency_groups(clients, &f.latency_groups))
+        .transpose()?;
+    let mut findings = Vec::new();
+    if let Some(l) = label.as_ref().filter(|l| l.eta_squared >= MIN_ETA_SQUARED) {
         let groups: Vec<String> =
             l.groups.iter().map(|g| format!("{} p50 {:.2} ms", g.name, g.p50 / 1000.0)).collect();
-        sentences.push(format!(
+        findings.push(format!(
             "The groups are the {}s: it explains {:.0} % of the variation ({}).",
             l.label,
             l.eta_squared * 100.0,
@@ -103,17 +108,17 @@ pub fn latency_groups(
         ));
     }
     if let Some(r) = &requests {
-        sentences.push(format!(
+        findings.push(format!(
             "The requests fall into two groups: {:.0} % around {:.2} ms and {:.0} % around {:.2} \
              ms.",
-            r.valley.below * 100.0,
+            r.valley.fraction_below * 100.0,
             r.medians.0 / 1000.0,
-            (1.0 - r.valley.below) * 100.0,
+            (1.0 - r.valley.fraction_below) * 100.0,
             r.medians.1 / 1000.0
         ));
     }
     if let Some(p) = profile.as_ref().filter(|p| p.latency_groups.len() > 1) {
-        sentences.extend(p.sentences.iter().cloned());
+        findings.extend(p.findings.iter().cloned());
     }
-    Ok(GroupReport { label, requests, clients: found, profile, sentences })
+    Ok(LatencyGroupReport { label, requests, clients: clustering, profile, findings })
 }

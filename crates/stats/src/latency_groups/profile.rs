@@ -3,10 +3,10 @@
 //! with fast reads are often those with slow writes.
 
 use super::super::error::StatsError;
-use super::clients::{ClientMeans, Mean, OpKind};
+use super::clients::{ClientMeans, OperationAccess, PooledMean};
 
 /// If the difference is less than this share, the groups count as equally fast.
-const WORTH_SAYING: f64 = 0.10;
+const MIN_REPORTED_DIFFERENCE: f64 = 0.10;
 
 #[derive(Debug, Clone, PartialEq)]
 pub struct GroupProfile {
@@ -17,14 +17,14 @@ pub struct GroupProfile {
     pub nodes: Vec<(String, usize)>,
     /// Mean of each operation (in the order of [`Profile::ops`]); `None` if no client of the group
     /// has finished one.
-    pub ops: Vec<Option<Mean>>,
+    pub ops: Vec<Option<PooledMean>>,
 }
 
 /// All groups side by side.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Profile {
+pub struct LatencyGroupProfiles {
     /// The operations, in the order of their first appearance.
-    pub ops: Vec<(String, OpKind)>,
+    pub ops: Vec<(String, OperationAccess)>,
     /// The groups, in the order given.
     pub latency_groups: Vec<GroupProfile>,
     /// Pearson's correlation of the clients' mean latencies of reads and writes. `None` for fewer
@@ -33,15 +33,15 @@ pub struct Profile {
     /// Spearman's correlation of the same means.
     pub spearman: Option<f64>,
     /// The findings as sentences.
-    pub sentences: Vec<String>,
+    pub findings: Vec<String>,
 }
 
 /// The profile of groups, which are given as indices into `clients` (see
 /// [`super::clients::client_groups`]).
-pub fn profile(
+pub fn profile_latency_groups(
     clients: &[ClientMeans],
     latency_groups: &[Vec<usize>],
-) -> Result<Profile, StatsError> {
+) -> Result<LatencyGroupProfiles, StatsError> {
     if let Some(&bad) = latency_groups.iter().flatten().find(|&&i| i >= clients.len()) {
         let high = clients.len() as f64 - 1.0;
         return Err(StatsError::OutOfRange {
@@ -51,26 +51,35 @@ pub fn profile(
             high,
         });
     }
-    let mut ops: Vec<(String, OpKind)> = Vec::new();
+    let mut ops: Vec<(String, OperationAccess)> = Vec::new();
     for o in clients.iter().flat_map(|e| &e.ops) {
         if !ops.iter().any(|(name, _)| *name == o.op) {
             ops.push((o.op.clone(), o.kind));
         }
     }
     let latency_groups: Vec<GroupProfile> =
-        latency_groups.iter().map(|c| group(clients, c, &ops)).collect();
-    let mean_of = |kind| move |e: &ClientMeans| e.mean(|o| o.kind == kind).map(|m| m.mean_us);
+        latency_groups.iter().map(|c| profile_one_group(clients, c, &ops)).collect();
+    let mean_of =
+        |kind| move |e: &ClientMeans| e.pooled_mean(|o| o.kind == kind).map(|m| m.mean_us);
     let (reads, writes): (Vec<f64>, Vec<f64>) = clients
         .iter()
-        .filter_map(|e| Some((mean_of(OpKind::Read)(e)?, mean_of(OpKind::Write)(e)?)))
+        .filter_map(|e| {
+            Some((mean_of(OperationAccess::Read)(e)?, mean_of(OperationAccess::Write)(e)?))
+        })
         .unzip();
-    let (pearson, spearman) =
-        (correlation(&reads, &writes), correlation(&ranks(&reads), &ranks(&writes)));
-    let sentences = sentences(&ops, &latency_groups, spearman);
-    Ok(Profile { ops, latency_groups, pearson, spearman, sentences })
+    let (pearson, spearman) = (
+        pearson_correlation(&reads, &writes),
+        pearson_correlation(&average_ranks(&reads), &average_ranks(&writes)),
+    );
+    let findings = describe_group_differences(&ops, &latency_groups, spearman);
+    Ok(LatencyGroupProfiles { ops, latency_groups, pearson, spearman, findings })
 }
 
-fn group(clients: &[ClientMeans], members: &[usize], ops: &[(String, OpKind)]) -> GroupProfile {
+fn profile_one_group(
+    clients: &[ClientMeans],
+    members: &[usize],
+    ops: &[(String, OperationAccess)],
+) -> GroupProfile {
     let mut nodes: Vec<(String, usize)> = Vec::new();
     for node in members.iter().filter_map(|&i| clients[i].node.as_ref()) {
         match nodes.iter_mut().find(|(name, _)| name == node) {
@@ -88,31 +97,35 @@ fn group(clients: &[ClientMeans], members: &[usize], ops: &[(String, OpKind)]) -
     GroupProfile {
         members: members.iter().map(|&i| clients[i].name.clone()).collect(),
         nodes,
-        ops: ops.iter().map(|(name, _)| all.mean(|o| o.op == *name)).collect(),
+        ops: ops.iter().map(|(name, _)| all.pooled_mean(|o| o.op == *name)).collect(),
     }
 }
 
-fn sentences(
-    ops: &[(String, OpKind)],
+fn describe_group_differences(
+    ops: &[(String, OperationAccess)],
     latency_groups: &[GroupProfile],
     spearman: Option<f64>,
 ) -> Vec<String> {
     let mut out = Vec::new();
     if let [first, others @ ..] = latency_groups {
         for (i, other) in others.iter().enumerate() {
-            let mut words: [Vec<String>; 2] = [Vec::new(), Vec::new()];
+            let mut faster_and_slower: [Vec<String>; 2] = [Vec::new(), Vec::new()];
             for ((name, _), pair) in ops.iter().zip(first.ops.iter().zip(&other.ops)) {
                 let (Some(a), Some(b)) = pair else { continue };
-                let text = format!("{name} ({} against {})", millis(a.mean_us), millis(b.mean_us));
-                if a.mean_us < b.mean_us * (1.0 - WORTH_SAYING) {
-                    words[0].push(text);
-                } else if b.mean_us < a.mean_us * (1.0 - WORTH_SAYING) {
-                    words[1].push(text);
+                let text = format!(
+                    "{name} ({} against {})",
+                    format_us_as_ms(a.mean_us),
+                    format_us_as_ms(b.mean_us)
+                );
+                if a.mean_us < b.mean_us * (1.0 - MIN_REPORTED_DIFFERENCE) {
+                    faster_and_slower[0].push(text);
+                } else if b.mean_us < a.mean_us * (1.0 - MIN_REPORTED_DIFFERENCE) {
+                    faster_and_slower[1].push(text);
                 }
             }
             let differences: Vec<String> = ["faster", "slower"]
                 .iter()
-                .zip(&words)
+                .zip(&faster_and_slower)
                 .filter(|(_, w)| !w.is_empty())
                 .map(|(word, w)| format!("{word} at {}", w.join(", ")))
                 .collect();
@@ -123,9 +136,9 @@ fn sentences(
             };
             out.push(format!(
                 "Latency group 1 ({}) against group {} ({}): {differences}.",
-                who(first),
+                describe_group_members(first),
                 i + 2,
-                who(other)
+                describe_group_members(other)
             ));
         }
     }
@@ -147,7 +160,7 @@ fn sentences(
 }
 
 /// "12 clients, all on n1", "38 clients: 20 on n2, 18 on n3".
-fn who(group: &GroupProfile) -> String {
+fn describe_group_members(group: &GroupProfile) -> String {
     let n = group.members.len();
     let clients = if n == 1 { "1 client".to_owned() } else { format!("{n} clients") };
     match group.nodes.as_slice() {
@@ -161,7 +174,7 @@ fn who(group: &GroupProfile) -> String {
     }
 }
 
-fn millis(us: f64) -> String {
+fn format_us_as_ms(us: f64) -> String {
     let ms = us / 1000.0;
     if ms >= 100.0 {
         format!("{ms:.0} ms")
@@ -173,7 +186,7 @@ fn millis(us: f64) -> String {
 }
 
 /// Pearson's correlation. `None` for fewer than 3 pairs, or if one side does not vary.
-pub fn correlation(x: &[f64], y: &[f64]) -> Option<f64> {
+pub fn pearson_correlation(x: &[f64], y: &[f64]) -> Option<f64> {
     let n = x.len();
     if n < 3 || n != y.len() {
         return None;
@@ -191,7 +204,7 @@ pub fn correlation(x: &[f64], y: &[f64]) -> Option<f64> {
 }
 
 /// Ranks from 1. Equal values share their mean rank. The correlation of the ranks is Spearman's.
-pub fn ranks(x: &[f64]) -> Vec<f64> {
+pub fn average_ranks(x: &[f64]) -> Vec<f64> {
     let mut order: Vec<usize> = (0..x.len()).collect();
     order.sort_by(|a, b| x[*a].total_cmp(&x[*b]));
     let mut out = vec![0.0; x.len()];

@@ -1,51 +1,60 @@
 //! Tests of latency groups: detectors, clusters and the whole pipeline.
 
-use super::clients::{ClientMeans, Mean, OpKind, OpMean, client_groups, heterogeneity};
-use super::dip::{dip_sorted, dip_test, p_value};
-use super::labels::Labelling;
-use super::pipeline::{latency_groups, request_groups};
-use super::profile::{correlation, profile, ranks};
-use super::valley::valley;
-use crate::buckets::Buckets;
-use crate::random::Stream;
-use crate::vectors::{all, list, num};
+use super::clients::{
+    ClientMeans, OperationAccess, OperationMean, PooledMean, cluster_clients, heterogeneity_test,
+};
+use super::dip::{dip_p_value, dip_statistic_of_sorted, dip_test};
+use super::labels::LatenciesByLabel;
+use super::pipeline::{find_latency_groups, find_request_modes};
+use super::profile::{average_ranks, pearson_correlation, profile_latency_groups};
+use super::valley::find_clearest_valley;
+use crate::buckets::BucketedSample;
+use crate::random::RandomStream;
+use crate::vectors::{as_f64, as_f64_list, load_reference_values};
 use proptest::prelude::*;
 
 #[test]
 fn dip_reference_values() {
-    for case in all()["dip"]["lib:R diptest"].as_array().unwrap() {
-        let found = dip_test(&list(&case["x"])).unwrap();
-        assert!((found.dip - num(&case["dip"])).abs() < 1e-12, "{case} {found:?}");
+    for case in load_reference_values()["dip"]["lib:R diptest"].as_array().unwrap() {
+        let found = dip_test(&as_f64_list(&case["x"])).unwrap();
+        assert!((found.dip - as_f64(&case["dip"])).abs() < 1e-12, "{case} {found:?}");
         if let Some(p) = case.get("p") {
-            assert!((found.p - num(p)).abs() < 0.01, "{found:?}");
-            assert_eq!([found.modal_low, found.modal_high].to_vec(), list(&case["modal_interval"]));
+            assert!((found.p - as_f64(p)).abs() < 0.01, "{found:?}");
+            assert_eq!(
+                [found.modal_low, found.modal_high].to_vec(),
+                as_f64_list(&case["modal_interval"])
+            );
         }
     }
     let uniform: Vec<f64> = (1..=10).map(f64::from).collect();
-    assert_eq!(dip_sorted(&uniform).0, 0.05); // R's floor, 1 / (2n)
+    assert_eq!(dip_statistic_of_sorted(&uniform).0, 0.05); // R's floor, 1 / (2n)
 }
 
 #[test]
-fn the_table_has_the_published_points_of_n_100() {
+fn dip_table_matches_published_quantiles_for_n_100() {
     let published =
-        all()["dip"]["null sqrt(100)*D_100 percent points (R, 9999 sims) D in 1e-4"].clone();
+        load_reference_values()["dip"]["null sqrt(100)*D_100 percent points (R, 9999 sims) D in 1e-4"].clone();
     for (level, d) in published.as_object().unwrap() {
         let level: f64 = level.trim_end_matches('%').parse().unwrap();
-        let p = p_value(num(d) * 1e-4, 100);
+        let p = dip_p_value(as_f64(d) * 1e-4, 100);
         // This tolerance is for 9,999 simulations and rounding to 1e-4.
         assert!((p - (1.0 - level / 100.0)).abs() < 0.012, "{level} %: {p}");
     }
     assert!(
-        p_value(0.2, 3).is_nan() && p_value(0.0, 50) == 1.0 && p_value(0.24, 50) <= 1e-4 + 1e-12
+        dip_p_value(0.2, 3).is_nan()
+            && dip_p_value(0.0, 50) == 1.0
+            && dip_p_value(0.24, 50) <= 1e-4 + 1e-12
     );
 }
 
 #[test]
-fn dip_p_is_uniform_where_the_sample_is_uniform_at_sizes_between_the_rows() {
-    let mut s = Stream::new(5, "dip-p", 0);
+fn interpolated_dip_p_value_is_uniform_under_the_null() {
+    let mut s = RandomStream::new(5, "dip-p", 0);
     for n in [24, 70, 272] {
         let small = (0..1000)
-            .filter(|_| dip_test(&(0..n).map(|_| s.unit()).collect::<Vec<_>>()).unwrap().p < 0.1)
+            .filter(|_| {
+                dip_test(&(0..n).map(|_| s.uniform_unit()).collect::<Vec<_>>()).unwrap().p < 0.1
+            })
             .count();
         assert!((65..136).contains(&small), "n {n}: {small} of 1000 below 0.1");
     }
@@ -53,58 +62,59 @@ fn dip_p_is_uniform_where_the_sample_is_uniform_at_sizes_between_the_rows() {
 
 /// Draws 20 identical clients with `answers` skewed latencies each, 100 times. Returns how often p
 /// is below 0.001.
-fn false_heterogeneity(answers: usize) -> usize {
+fn count_heterogeneity_false_positives(responses: usize) -> usize {
     let alike = |seed| {
-        let mut s = Stream::new(seed, "alike", 0);
+        let mut s = RandomStream::new(seed, "alike", 0);
         let mut client = || {
-            let v: Vec<f64> = (0..answers).map(|_| s.lognormal(5.0, 1.0)).collect();
-            let (mean, variance) = crate::error::mean_variance(&v);
-            (libm::log(mean), (variance / answers as f64).sqrt() / mean)
+            let v: Vec<f64> = (0..responses).map(|_| s.lognormal(5.0, 1.0)).collect();
+            let (mean, variance) = crate::error::mean_and_variance(&v);
+            (libm::log(mean), (variance / responses as f64).sqrt() / mean)
         };
         let (means, errors): (Vec<f64>, Vec<f64>) = (0..20).map(|_| client()).unzip();
-        heterogeneity(&means, &errors).unwrap()
+        heterogeneity_test(&means, &errors).unwrap()
     };
     (0..100).filter(|seed| alike(*seed).p < 0.001).count()
 }
 
 #[test]
-fn thirty_answers_a_client_are_enough_where_five_are_not() {
-    let (five, thirty) = (false_heterogeneity(5), false_heterogeneity(30));
+fn heterogeneity_test_needs_about_thirty_responses_per_client() {
+    let (five, thirty) =
+        (count_heterogeneity_false_positives(5), count_heterogeneity_false_positives(30));
     assert!(five > 40 && thirty < 10, "{five} {thirty}");
 }
 
 #[test]
 fn clock_ticks_are_not_modes_once_spread() {
-    let mut s = Stream::new(6, "ticks", 0);
+    let mut s = RandomStream::new(6, "ticks", 0);
     let v: Vec<f64> = (0..2000).map(|_| s.lognormal(20.0, 0.05).round()).collect();
     assert!(dip_test(&v).unwrap().p < 0.001, "unspread ticks look like modes");
-    let spread = Buckets::from_values(&v, 1.0).unwrap().spread(2000);
+    let spread = BucketedSample::from_values(&v, 1.0).unwrap().evenly_spaced_quantiles(2000);
     assert!(dip_test(&spread).unwrap().p > 0.1);
 }
 
 #[test]
 fn false_alarms_and_power_of_the_valley_test() {
     // The same as examples/latency_group_rates.rs, with fewer rounds. Values are rounded to 0.1.
-    let count = |n: usize, label: &str, draw: &dyn Fn(&mut Stream) -> f64| {
+    let count = |n: usize, label: &str, draw: &dyn Fn(&mut RandomStream) -> f64| {
         (0..100)
             .filter(|&round| {
-                let mut s = Stream::new(41, label, round);
+                let mut s = RandomStream::new(41, label, round);
                 let v: Vec<f64> = (0..n).map(|_| (draw(&mut s) * 10.0).round() / 10.0).collect();
-                valley(&Buckets::from_values(&v, 0.1).unwrap(), 0.1).is_some()
+                find_clearest_valley(&BucketedSample::from_values(&v, 0.1).unwrap(), 0.1).is_some()
             })
             .count()
     };
     assert_eq!(count(2000, "lognormal", &|s| s.lognormal(20.0, 0.3)), 0);
     assert_eq!(count(2000, "narrow", &|s| s.lognormal(20.0, 0.05)), 0);
     assert_eq!(count(2000, "exponential", &|s| 2.0 + s.exponential(20.0)), 0);
-    assert_eq!(count(2000, "uniform", &|s| 40.0 + 20.0 * s.unit()), 0);
-    let outliers = |s: &mut Stream| {
-        s.lognormal(20.0, 0.1) * if s.chance(0.02) { 5.0 + 15.0 * s.unit() } else { 1.0 }
+    assert_eq!(count(2000, "uniform", &|s| 40.0 + 20.0 * s.uniform_unit()), 0);
+    let outliers = |s: &mut RandomStream| {
+        s.lognormal(20.0, 0.1) * if s.bernoulli(0.02) { 5.0 + 15.0 * s.uniform_unit() } else { 1.0 }
     };
     assert_eq!(count(2000, "outliers", &outliers), 0);
     let mix = |w: f64, r: f64| {
-        move |s: &mut Stream| {
-            let median = if s.chance(w) { 20.0 * r } else { 20.0 };
+        move |s: &mut RandomStream| {
+            let median = if s.bernoulli(w) { 20.0 * r } else { 20.0 };
             s.lognormal(median, 0.05)
         }
     };
@@ -112,32 +122,32 @@ fn false_alarms_and_power_of_the_valley_test() {
     assert_eq!(count(2000, "tenth", &mix(0.1, 2.0)), 100);
     // 50 values have random valleys, which the score rejects.
     assert!(count(50, "few", &|s| s.lognormal(20.0, 0.3)) <= 2);
-    assert!(count(50, "few uniform", &|s| 40.0 + 20.0 * s.unit()) <= 2);
+    assert!(count(50, "few uniform", &|s| 40.0 + 20.0 * s.uniform_unit()) <= 2);
     // A decrease of a quarter between two modes is real with this many values, but too small for a
     // valley.
-    let dent = |s: &mut Stream| {
-        let median = if s.chance(0.5) { 40.0 } else { 20.0 };
+    let dent = |s: &mut RandomStream| {
+        let median = if s.bernoulli(0.5) { 40.0 } else { 20.0 };
         s.lognormal(median, 0.25)
     };
     assert_eq!(count(10_000, "dent", &dent), 0);
     assert!(count(2000, "fifth near", &mix(0.2, 1.2)) <= 60); // a shoulder, not a hill
 }
 
-fn mean(count: u64, mean_us: f64, sd_us: Option<f64>) -> Option<Mean> {
-    Some(Mean { count, mean_us, sd_us })
+fn some_pooled_mean(count: u64, mean_us: f64, sd_us: Option<f64>) -> Option<PooledMean> {
+    Some(PooledMean { count, mean_us, sd_us })
 }
 
 #[test]
-fn clients_of_one_kind_are_one_group_and_of_two_are_two() {
+fn separates_clients_only_when_there_are_two_populations() {
     let found = |seed: u64, slow: u64, ratio: f64| {
-        let mut s = Stream::new(seed, "entities", 0);
+        let mut s = RandomStream::new(seed, "entities", 0);
         let means: Vec<_> = (0..50_u64)
             .map(|i| {
                 let us = if i < slow { 20_000.0 * ratio } else { 20_000.0 };
-                mean(400, us * (1.0 + 0.02 * s.normal()), Some(us * 0.4))
+                some_pooled_mean(400, us * (1.0 + 0.02 * s.standard_normal()), Some(us * 0.4))
             })
             .collect();
-        client_groups(&means).unwrap()
+        cluster_clients(&means).unwrap()
     };
     assert_eq!((0..100).filter(|&seed| found(seed, 0, 1.0).latency_groups.len() > 1).count(), 0);
     for (slow, ratio) in [(17, 2.0), (5, 1.5), (25, 1.3)] {
@@ -155,49 +165,58 @@ fn clients_of_one_kind_are_one_group_and_of_two_are_two() {
 }
 
 #[test]
-fn three_groups_are_three_and_noise_is_noise() {
-    let at = |i: usize| [10_000.0, 20_000.0, 40_000.0][i % 3] * (1.0 + 0.001 * (i / 3) as f64);
-    let means: Vec<_> = (0..30).map(|i| mean(100, at(i), None)).collect();
-    let found = client_groups(&means).unwrap();
+fn finds_three_client_groups_but_none_in_noise() {
+    let mean_of_client =
+        |i: usize| [10_000.0, 20_000.0, 40_000.0][i % 3] * (1.0 + 0.001 * (i / 3) as f64);
+    let means: Vec<_> = (0..30).map(|i| some_pooled_mean(100, mean_of_client(i), None)).collect();
+    let found = cluster_clients(&means).unwrap();
     assert!(found.latency_groups.len() == 3 && found.heterogeneity.is_none(), "{found:?}");
     // With few requests, the same means can be random, so there are no groups.
-    let noisy: Vec<_> = (0..30).map(|i| mean(2, at(i), Some(60_000.0))).collect();
-    assert_eq!(client_groups(&noisy).unwrap().latency_groups.len(), 1);
-    assert!(client_groups(&[]).is_err() && client_groups(&[None, mean(1, 5.0, None)]).is_err());
-    assert!(client_groups(&[mean(1, 5.0, None), mean(1, 5.0, None)]).is_ok());
+    let noisy: Vec<_> =
+        (0..30).map(|i| some_pooled_mean(2, mean_of_client(i), Some(60_000.0))).collect();
+    assert_eq!(cluster_clients(&noisy).unwrap().latency_groups.len(), 1);
+    assert!(
+        cluster_clients(&[]).is_err()
+            && cluster_clients(&[None, some_pooled_mean(1, 5.0, None)]).is_err()
+    );
+    assert!(
+        cluster_clients(&[some_pooled_mean(1, 5.0, None), some_pooled_mean(1, 5.0, None)]).is_ok()
+    );
 }
 
 #[test]
-fn cochran_by_hand() {
+fn cochran_q_matches_closed_form() {
     // Means 1, 2, 4 with error 1: pooled mean 7/3, Q = 42/9, df 2, I^2 = 1 - 2/Q.
-    let h = heterogeneity(&[1.0, 2.0, 4.0], &[1.0; 3]).unwrap();
+    let h = heterogeneity_test(&[1.0, 2.0, 4.0], &[1.0; 3]).unwrap();
     assert!((h.q - 42.0 / 9.0).abs() < 1e-12 && (h.i_squared - (1.0 - 18.0 / 42.0)).abs() < 1e-12);
     assert!((h.p - libm::exp(-21.0 / 9.0)).abs() < 1e-12);
     assert!(
-        heterogeneity(&[1.0], &[1.0]).is_err() && heterogeneity(&[1.0, 2.0], &[1.0, 0.0]).is_err()
+        heterogeneity_test(&[1.0], &[1.0]).is_err()
+            && heterogeneity_test(&[1.0, 2.0], &[1.0, 0.0]).is_err()
     );
 }
 
 /// A cluster whose followers answer reads themselves, and forward writes to a distant leader (n1).
-fn pinned() -> Vec<ClientMeans> {
-    let mut s = Stream::new(9, "pinned", 0);
+fn clients_pinned_to_nodes() -> Vec<ClientMeans> {
+    let mut s = RandomStream::new(9, "pinned", 0);
     (0..48)
         .map(|i| {
             let leader = i % 3 == 0;
-            let mut op = |name: &str, kind, at_leader: f64, at_follower: f64| OpMean {
+            let mut op = |name: &str, kind, at_leader: f64, at_follower: f64| OperationMean {
                 op: name.to_owned(),
                 kind,
                 count: 300,
-                mean_us: if leader { at_leader } else { at_follower } * (1.0 + 0.01 * s.normal()),
+                mean_us: if leader { at_leader } else { at_follower }
+                    * (1.0 + 0.01 * s.standard_normal()),
                 sd_us: Some(5_000.0),
             };
             ClientMeans {
                 name: format!("e{i}"),
                 node: Some(format!("n{}", i % 3 + 1)),
                 ops: vec![
-                    op("get", OpKind::Read, 85_500.0, 41_000.0),
-                    op("set", OpKind::Write, 187_400.0, 227_600.0),
-                    op("publish", OpKind::Other, 50_000.0, 50_000.0),
+                    op("get", OperationAccess::Read, 85_500.0, 41_000.0),
+                    op("set", OperationAccess::Write, 187_400.0, 227_600.0),
+                    op("publish", OperationAccess::Other, 50_000.0, 50_000.0),
                 ],
             }
         })
@@ -206,25 +225,29 @@ fn pinned() -> Vec<ClientMeans> {
 
 #[test]
 fn the_pipeline_finds_names_and_explains_pinned_readers() {
-    let clients = pinned();
-    let mut s = Stream::new(10, "requests", 0);
+    let clients = clients_pinned_to_nodes();
+    let mut s = RandomStream::new(10, "requests", 0);
     let mut draw = |n: usize, median: f64| {
-        Buckets::from_values(&(0..n).map(|_| s.lognormal(median, 0.05)).collect::<Vec<_>>(), 0.0)
-            .unwrap()
+        BucketedSample::from_values(
+            &(0..n).map(|_| s.lognormal(median, 0.05)).collect::<Vec<_>>(),
+            0.0,
+        )
+        .unwrap()
     };
     let (leader, follower) = (draw(1000, 85_500.0), draw(2000, 41_000.0));
-    let both = Buckets::new([leader.buckets(), follower.buckets()].concat()).unwrap();
-    let role = Labelling {
+    let both = BucketedSample::new([leader.buckets(), follower.buckets()].concat()).unwrap();
+    let role = LatenciesByLabel {
         label: "role".to_owned(),
         groups: vec![("leader".to_owned(), leader), ("follower".to_owned(), follower)],
     };
     let report =
-        latency_groups(&both, 100.0, &[role], &clients, |o| o.kind == OpKind::Read).unwrap();
+        find_latency_groups(&both, 100.0, &[role], &clients, |o| o.kind == OperationAccess::Read)
+            .unwrap();
     assert_eq!(report.label.as_ref().unwrap().label, "role");
     let requests = report.requests.as_ref().unwrap();
     assert!(
         requests.dip.is_some_and(|d| d.p < 0.01)
-            && (requests.valley.below - 2.0 / 3.0).abs() < 0.01
+            && (requests.valley.fraction_below - 2.0 / 3.0).abs() < 0.01
     );
     let found = report.clients.as_ref().unwrap();
     assert_eq!(found.latency_groups.iter().map(Vec::len).collect::<Vec<_>>(), [32, 16]);
@@ -232,7 +255,7 @@ fn the_pipeline_finds_names_and_explains_pinned_readers() {
     assert_eq!(p.latency_groups[1].nodes, [("n1".to_owned(), 16)]);
     assert!(p.pearson.unwrap() < -0.9 && p.spearman.unwrap() < -0.5);
     assert!((p.latency_groups[0].ops[1].unwrap().mean_us - 227_600.0).abs() < 2_000.0);
-    let text = report.sentences.join("\n");
+    let text = report.findings.join("\n");
     for part in [
         "The groups are the roles: it explains 9",
         "The requests fall into two groups: 67 % around 4",
@@ -247,26 +270,37 @@ fn the_pipeline_finds_names_and_explains_pinned_readers() {
 }
 
 #[test]
-fn nothing_found_says_nothing() {
-    let mut s = Stream::new(11, "one", 0);
-    let sample =
-        Buckets::from_values(&(0..1000).map(|_| s.lognormal(20.0, 0.3)).collect::<Vec<_>>(), 0.1)
-            .unwrap();
-    assert!(request_groups(&sample, 0.1).is_none());
-    let report = latency_groups(&sample, 0.1, &[], &[], |_| true).unwrap();
-    assert!(report.sentences.is_empty() && report.clients.is_none());
-    assert!(latency_groups(&Buckets::default(), f64::NAN, &[], &pinned()[..1], |_| true).is_ok());
-    assert!(profile(&pinned(), &[vec![48]]).is_err());
+fn unimodal_sample_has_no_findings() {
+    let mut s = RandomStream::new(11, "one", 0);
+    let sample = BucketedSample::from_values(
+        &(0..1000).map(|_| s.lognormal(20.0, 0.3)).collect::<Vec<_>>(),
+        0.1,
+    )
+    .unwrap();
+    assert!(find_request_modes(&sample, 0.1).is_none());
+    let report = find_latency_groups(&sample, 0.1, &[], &[], |_| true).unwrap();
+    assert!(report.findings.is_empty() && report.clients.is_none());
+    assert!(
+        find_latency_groups(
+            &BucketedSample::default(),
+            f64::NAN,
+            &[],
+            &clients_pinned_to_nodes()[..1],
+            |_| true
+        )
+        .is_ok()
+    );
+    assert!(profile_latency_groups(&clients_pinned_to_nodes(), &[vec![48]]).is_err());
 }
 
 #[test]
-fn correlations() {
-    assert_eq!(ranks(&[10.0, 30.0, 10.0, 20.0]), [1.5, 4.0, 1.5, 3.0]);
-    assert_eq!(correlation(&[1.0, 2.0, 3.0], &[2.0, 4.0, 6.0]), Some(1.0));
-    assert_eq!(correlation(&[1.0, 2.0, 3.0], &[3.0, 2.0, 1.0]), Some(-1.0));
+fn computes_ranks_and_pearson_correlation() {
+    assert_eq!(average_ranks(&[10.0, 30.0, 10.0, 20.0]), [1.5, 4.0, 1.5, 3.0]);
+    assert_eq!(pearson_correlation(&[1.0, 2.0, 3.0], &[2.0, 4.0, 6.0]), Some(1.0));
+    assert_eq!(pearson_correlation(&[1.0, 2.0, 3.0], &[3.0, 2.0, 1.0]), Some(-1.0));
     assert!(
-        correlation(&[1.0; 5], &[2.0; 5]).is_none()
-            && correlation(&[1.0, 2.0], &[1.0, 2.0]).is_none()
+        pearson_correlation(&[1.0; 5], &[2.0; 5]).is_none()
+            && pearson_correlation(&[1.0, 2.0], &[1.0, 2.0]).is_none()
     );
 }
 
@@ -282,7 +316,7 @@ proptest! {
     }
 
     #[test]
-    fn whatever_a_file_holds_the_pipeline_answers(
+    fn pipeline_accepts_arbitrary_client_means(
         cells in prop::collection::vec((prop::num::f64::ANY, 0_u64..5, prop::option::of(prop::num::f64::ANY)), 0..12),
     ) {
         let clients: Vec<ClientMeans> = cells
@@ -290,9 +324,9 @@ proptest! {
             .map(|&(mean_us, count, sd_us)| ClientMeans {
                 name: String::new(),
                 node: None,
-                ops: vec![OpMean { op: "get".to_owned(), kind: OpKind::Read, count, mean_us, sd_us }],
+                ops: vec![OperationMean { op: "get".to_owned(), kind: OperationAccess::Read, count, mean_us, sd_us }],
             })
             .collect();
-        prop_assert!(latency_groups(&Buckets::default(), 0.0, &[], &clients, |_| true).is_ok());
+        prop_assert!(find_latency_groups(&BucketedSample::default(), 0.0, &[], &clients, |_| true).is_ok());
     }
 }

@@ -6,15 +6,15 @@
 //! the difference must be at least 4 standard deviations of Poisson counts on the square-root
 //! scale. examples/latency_group_rates.rs measures the error rates.
 
-use super::super::buckets::{Bucket, Buckets};
+use super::super::buckets::{Bucket, BucketedSample};
 
 /// A valley between two modes.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub struct Valley {
+pub struct HistogramValley {
     /// The boundary between the two groups, in the unit of the sample.
-    pub cut: f64,
+    pub boundary: f64,
     /// Share of the samples below the cut.
-    pub below: f64,
+    pub fraction_below: f64,
     /// Depth: smoothed count of the valley's bin divided by that of the lower mode.
     pub depth: f64,
     /// Depth in standard deviations.
@@ -22,25 +22,25 @@ pub struct Valley {
 }
 
 /// Fewest samples for the test.
-pub const FEWEST: u64 = 30;
-const SIDE: f64 = 0.05;
-const DEPTH: f64 = 0.5;
-const SCORE: f64 = 4.0;
+pub const MIN_VALLEY_SAMPLES: u64 = 30;
+const MIN_SIDE_FRACTION: f64 = 0.05;
+const MAX_VALLEY_TO_MODE_RATIO: f64 = 0.5;
+const MIN_VALLEY_SCORE: f64 = 4.0;
 
 /// The clearest valley of a sample of positive values, or `None` when there is none (or too few
 /// samples). `tick` is the clock's step in the unit of the sample (0 when it is finer than the
 /// buckets).
-pub fn valley(sample: &Buckets, tick: f64) -> Option<Valley> {
+pub fn find_clearest_valley(sample: &BucketedSample, tick: f64) -> Option<HistogramValley> {
     let n = sample.total();
     let median = sample.quantile(0.5)?;
-    if n < FEWEST || !(median.is_finite() && median > 0.0) {
+    if n < MIN_VALLEY_SAMPLES || !(median.is_finite() && median > 0.0) {
         return None;
     }
     let ln_at = |p: f64| sample.quantile(p).filter(|q| *q > 0.0).map(libm::log);
     let (first, last) = (ln_at(0.005)?, ln_at(0.995)?);
     let iqr = ln_at(0.75)? - ln_at(0.25)?;
     // With a bin narrower than two ticks or one bucket, the clock's ticks would be visible.
-    let bucket = sample.buckets().iter().find(|b| b.shown >= median).map_or(0.0, |b| b.width);
+    let bucket = sample.buckets().iter().find(|b| b.reported >= median).map_or(0.0, |b| b.width);
     let coarse = bucket.max(tick);
     let width = (iqr / libm::cbrt(n as f64)).max(2.0 * coarse / median);
     if !(last > first && width.is_finite()) {
@@ -50,34 +50,41 @@ pub fn valley(sample: &Buckets, tick: f64) -> Option<Valley> {
         if width > 0.0 { ((last - first) / width).ceil().clamp(8.0, 400.0) as usize } else { 400 };
     let edge = |i: usize| libm::exp(first + (last - first) * i as f64 / bins as f64);
     let edges: Vec<f64> = (0..=bins).map(edge).collect();
-    let raw = counts(sample.buckets(), &edges, tick);
-    let smooth = smoothed(&raw);
-    let (score, at, depth) = deepest(&raw, &smooth, SIDE * raw.iter().sum::<f64>())?;
+    let raw = bin_counts(sample.buckets(), &edges, tick);
+    let smooth = smooth_counts(&raw);
+    let (score, valley_bin, depth) =
+        deepest_valley(&raw, &smooth, MIN_SIDE_FRACTION * raw.iter().sum::<f64>())?;
     // The cut is the middle of the valley's lowest bins.
-    let floor = smooth[at];
-    let end = (at..bins).take_while(|&j| smooth[j] <= floor).last().unwrap_or(at);
-    let cut = (edges[at] * edges[end + 1]).sqrt();
-    Some(Valley { cut, below: sample.cdf(cut), depth, score })
+    let floor = smooth[valley_bin];
+    let end = (valley_bin..bins).take_while(|&j| smooth[j] <= floor).last().unwrap_or(valley_bin);
+    let boundary = (edges[valley_bin] * edges[end + 1]).sqrt();
+    Some(HistogramValley { boundary, fraction_below: sample.cdf(boundary), depth, score })
 }
 
 /// The modes of a sample, as indices of bins that have equal widths in the logarithm. Each is the
 /// highest bin between two valleys that [`valley`] would accept. Empty for fewer than [`FEWEST`]
 /// samples. The smallest difference between two values is used as the clock's step.
-pub fn modes(sample: &Buckets, edges: &[f64]) -> Vec<usize> {
-    if sample.total() < FEWEST || edges.len() < 2 {
+pub fn find_mode_bins(sample: &BucketedSample, edges: &[f64]) -> Vec<usize> {
+    if sample.total() < MIN_VALLEY_SAMPLES || edges.len() < 2 {
         return Vec::new();
     }
     let steps = sample.buckets().windows(2).map(|pair| pair[1].low - pair[0].low);
     let tick = steps.fold(f64::INFINITY, f64::min);
-    hills(&counts(sample.buckets(), edges, if tick.is_finite() { tick } else { 0.0 }))
+    mode_bins_of_counts(&bin_counts(
+        sample.buckets(),
+        edges,
+        if tick.is_finite() { tick } else { 0.0 },
+    ))
 }
 
-fn hills(raw: &[f64]) -> Vec<usize> {
-    let (all, smooth) = (raw.iter().sum::<f64>(), smoothed(raw));
-    let (mut open, mut found) = (vec![(0, raw.len())], Vec::new());
-    while let Some((from, to)) = open.pop() {
-        match deepest(&raw[from..to], &smooth[from..to], SIDE * all) {
-            Some((_, at, _)) => open.extend([(from, from + at), (from + at, to)]),
+fn mode_bins_of_counts(raw: &[f64]) -> Vec<usize> {
+    let (total, smooth) = (raw.iter().sum::<f64>(), smooth_counts(raw));
+    let (mut pending_ranges, mut found) = (vec![(0, raw.len())], Vec::new());
+    while let Some((from, to)) = pending_ranges.pop() {
+        match deepest_valley(&raw[from..to], &smooth[from..to], MIN_SIDE_FRACTION * total) {
+            Some((_, valley_bin, _)) => {
+                pending_ranges.extend([(from, from + valley_bin), (from + valley_bin, to)])
+            }
             None => found.extend((from..to).max_by(|a, b| raw[*a].total_cmp(&raw[*b]))),
         }
     }
@@ -86,16 +93,16 @@ fn hills(raw: &[f64]) -> Vec<usize> {
 }
 
 /// Averages each bin with its neighbours, which have half the weight.
-fn smoothed(raw: &[f64]) -> Vec<f64> {
+fn smooth_counts(raw: &[f64]) -> Vec<f64> {
     let average = |i: usize| {
-        let at = |j: Option<usize>| j.and_then(|j| raw.get(j)).copied().unwrap_or(raw[i]);
-        0.25 * at(i.checked_sub(1)) + 0.5 * raw[i] + 0.25 * at(Some(i + 1))
+        let neighbour = |j: Option<usize>| j.and_then(|j| raw.get(j)).copied().unwrap_or(raw[i]);
+        0.25 * neighbour(i.checked_sub(1)) + 0.5 * raw[i] + 0.25 * neighbour(Some(i + 1))
     };
     (0..raw.len()).map(average).collect()
 }
 
 /// The clearest valley with at least `side` samples on each side: its score, its bin and its depth.
-fn deepest(raw: &[f64], smooth: &[f64], side: f64) -> Option<(f64, usize, f64)> {
+fn deepest_valley(raw: &[f64], smooth: &[f64], side: f64) -> Option<(f64, usize, f64)> {
     let (bins, mass) = (raw.len(), raw.iter().sum::<f64>());
     let mut right = vec![0.0; bins + 1];
     for i in (0..bins).rev() {
@@ -105,11 +112,11 @@ fn deepest(raw: &[f64], smooth: &[f64], side: f64) -> Option<(f64, usize, f64)> 
     let mut best: Option<(f64, usize, f64)> = None;
     for i in 1..bins.saturating_sub(1) {
         let after = mass - before - raw[i];
-        let hill = left.min(right[i + 1]);
-        if before >= side && after >= side && smooth[i] < DEPTH * hill {
-            let score = 2.0 * core::f64::consts::SQRT_2 * (hill.sqrt() - smooth[i].sqrt());
-            if score >= SCORE && best.is_none_or(|b| score > b.0) {
-                best = Some((score, i, smooth[i] / hill));
+        let lower_mode = left.min(right[i + 1]);
+        if before >= side && after >= side && smooth[i] < MAX_VALLEY_TO_MODE_RATIO * lower_mode {
+            let score = 2.0 * core::f64::consts::SQRT_2 * (lower_mode.sqrt() - smooth[i].sqrt());
+            if score >= MIN_VALLEY_SCORE && best.is_none_or(|b| score > b.0) {
+                best = Some((score, i, smooth[i] / lower_mode));
             }
         }
         left = left.max(smooth[i]);
@@ -119,7 +126,7 @@ fn deepest(raw: &[f64], smooth: &[f64], side: f64) -> Option<(f64, usize, f64)> 
 }
 
 /// Samples per bin, each bucket (at least a tick wide) spread evenly over its width.
-fn counts(buckets: &[Bucket], edges: &[f64], tick: f64) -> Vec<f64> {
+fn bin_counts(buckets: &[Bucket], edges: &[f64], tick: f64) -> Vec<f64> {
     let mut out = vec![0.0; edges.len() - 1];
     for b in buckets {
         let (width, middle) = (b.width.max(tick), b.low + b.width / 2.0);
@@ -144,25 +151,25 @@ fn counts(buckets: &[Bucket], edges: &[f64], tick: f64) -> Vec<f64> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::random::Stream;
+    use crate::random::RandomStream;
 
-    fn sample(values: &[f64], tick: f64) -> Buckets {
+    fn rounded_sample(values: &[f64], tick: f64) -> BucketedSample {
         let rounded: Vec<f64> = values
             .iter()
             .map(|v| if tick > 0.0 { (v / tick).round() * tick } else { *v })
             .collect();
-        Buckets::from_values(&rounded, tick).unwrap()
+        BucketedSample::from_values(&rounded, tick).unwrap()
     }
 
     #[test]
-    fn two_groups_are_parted_where_they_part() {
-        let mut s = Stream::new(1, "valley", 0);
+    fn finds_boundary_between_two_modes() {
+        let mut s = RandomStream::new(1, "valley", 0);
         let v: Vec<f64> =
             (0..2000).map(|i| s.lognormal(if i % 5 == 0 { 40.0 } else { 20.0 }, 0.05)).collect();
         for tick in [0.0, 0.1, 1.0] {
-            let found = valley(&sample(&v, tick), tick).unwrap();
+            let found = find_clearest_valley(&rounded_sample(&v, tick), tick).unwrap();
             assert!(
-                (23.0..36.0).contains(&found.cut) && (found.below - 0.8).abs() < 0.01,
+                (23.0..36.0).contains(&found.boundary) && (found.fraction_below - 0.8).abs() < 0.01,
                 "{found:?}"
             );
             assert!(found.depth < 0.1 && found.score > 4.0);
@@ -171,31 +178,31 @@ mod tests {
 
     #[test]
     fn a_coarse_clock_makes_no_valleys() {
-        let mut s = Stream::new(2, "valley", 0);
+        let mut s = RandomStream::new(2, "valley", 0);
         for _ in 0..50 {
             let v: Vec<f64> = (0..2000).map(|_| s.lognormal(20.0, 0.05)).collect();
-            assert_eq!(valley(&sample(&v, 1.0), 1.0), None);
-            assert_eq!(valley(&sample(&v, 0.1), 0.1), None);
+            assert_eq!(find_clearest_valley(&rounded_sample(&v, 1.0), 1.0), None);
+            assert_eq!(find_clearest_valley(&rounded_sample(&v, 0.1), 0.1), None);
         }
     }
 
     #[test]
-    fn nothing_to_see() {
-        assert_eq!(valley(&Buckets::default(), 0.1), None);
-        assert_eq!(valley(&sample(&[5.0; 1000], 0.1), 0.1), None);
-        assert_eq!(valley(&sample(&[0.0; 1000], 0.0), 0.0), None);
+    fn degenerate_samples_have_no_valley() {
+        assert_eq!(find_clearest_valley(&BucketedSample::default(), 0.1), None);
+        assert_eq!(find_clearest_valley(&rounded_sample(&[5.0; 1000], 0.1), 0.1), None);
+        assert_eq!(find_clearest_valley(&rounded_sample(&[0.0; 1000], 0.0), 0.0), None);
         let negative: Vec<f64> = (0..100).map(|i| f64::from(i) - 50.0).collect();
-        assert_eq!(valley(&sample(&negative, 0.0), f64::NAN), None);
+        assert_eq!(find_clearest_valley(&rounded_sample(&negative, 0.0), f64::NAN), None);
     }
 
     #[test]
-    fn hills_are_counted_and_noise_is_not() {
+    fn counts_modes_and_ignores_noise() {
         let hill = |middle: f64, count: f64| {
             move |bin: usize| count * libm::exp(-((bin as f64 - middle) / 2.0).powi(2))
         };
         let hills_of = |list: &[&dyn Fn(usize) -> f64]| -> Vec<usize> {
             let counts = (0..40).map(|bin| list.iter().map(|hill| hill(bin)).sum::<f64>().floor());
-            hills(&counts.collect::<Vec<_>>())
+            mode_bins_of_counts(&counts.collect::<Vec<_>>())
         };
         let (a, b, c) = (hill(6.0, 900.0), hill(18.0, 400.0), hill(32.0, 500.0));
         assert_eq!(hills_of(&[&a]), [6]);
@@ -203,16 +210,19 @@ mod tests {
         // Too few samples for a significant difference, and less than 5 %.
         assert_eq!(hills_of(&[&hill(6.0, 9.0), &hill(18.0, 1.9)]), [6]);
         assert_eq!(hills_of(&[&a, &hill(25.0, 20.0)]), [6]);
-        assert_eq!(hills(&[100.0]), [0]);
+        assert_eq!(mode_bins_of_counts(&[100.0]), [0]);
     }
 
     #[test]
-    fn the_steps_of_a_clock_are_no_modes() {
+    fn clock_ticks_are_not_modes() {
         // Whole milliseconds, as in JMeter's files, with 20 bins per decade.
         let edges: Vec<f64> = (54..=74).map(|bin| libm::pow(10.0, f64::from(bin) / 20.0)).collect();
         let modes_of = |times: &[(f64, usize)]| {
             let values = times.iter().flat_map(|(ms, n)| vec![ms * 1_000.0; *n]);
-            modes(&Buckets::from_values(&values.collect::<Vec<_>>(), 0.0).unwrap(), &edges)
+            find_mode_bins(
+                &BucketedSample::from_values(&values.collect::<Vec<_>>(), 0.0).unwrap(),
+                &edges,
+            )
         };
         assert_eq!(modes_of(&[(1.0, 300), (2.0, 500), (3.0, 200)]).len(), 1);
         assert_eq!(modes_of(&[(1.0, 20)]), Vec::<usize>::new());

@@ -15,12 +15,12 @@ use fwit_quantities::units::Micros;
 
 /// The pending waits. Clones share them.
 #[derive(Clone, Debug)]
-pub(super) struct Alarms {
-    inner: Rc<Inner>,
+pub(super) struct SharedTimer {
+    inner: Rc<SharedTimerState>,
 }
 
 #[derive(Debug)]
-struct Inner {
+struct SharedTimerState {
     performance: Performance,
     next_ticket: Cell<u64>,
     /// The wakers, by instant and ticket.
@@ -29,10 +29,10 @@ struct Inner {
     armed: RefCell<Option<(Micros, Timeout)>>,
 }
 
-impl Alarms {
-    pub(super) fn new(performance: Performance) -> Alarms {
-        Alarms {
-            inner: Rc::new(Inner {
+impl SharedTimer {
+    pub(super) fn new(performance: Performance) -> SharedTimer {
+        SharedTimer {
+            inner: Rc::new(SharedTimerState {
                 performance,
                 next_ticket: Cell::new(0),
                 waiting: RefCell::default(),
@@ -42,14 +42,14 @@ impl Alarms {
     }
 
     /// Returns a future that resolves at that time or a moment later.
-    pub(super) fn wait(&self, at: Micros) -> Alarm {
+    pub(super) fn sleep_until(&self, at: Micros) -> SharedTimerSleep {
         let ticket = self.inner.next_ticket.replace(self.inner.next_ticket.get() + 1);
-        Alarm { inner: self.inner.clone(), key: (at, ticket), waits: false }
+        SharedTimerSleep { inner: self.inner.clone(), key: (at, ticket), is_registered: false }
     }
 }
 
-impl Inner {
-    fn variant(self: &Rc<Self>) {
+impl SharedTimerState {
+    fn arm_timer(self: &Rc<Self>) {
         let Some(((at, _), _)) =
             self.waiting.borrow().first_key_value().map(|(k, w)| (*k, w.clone()))
         else {
@@ -58,18 +58,19 @@ impl Inner {
         if self.armed.borrow().as_ref().is_some_and(|(armed, _)| *armed <= at) {
             return;
         }
-        let left = at.since(Micros::from_millis(self.performance.now()));
+        let remaining = at.since(Micros::from_millis(self.performance.now()));
         let inner = Rc::downgrade(self);
-        let ring = move || {
+        let on_timeout = move || {
             if let Some(inner) = inner.upgrade() {
-                inner.ring();
+                inner.wake_due_sleepers();
             }
         };
-        let timer = Timeout::new(left.0.div_ceil(1_000).min(i32::MAX as u64) as u32, ring);
+        let timer =
+            Timeout::new(remaining.0.div_ceil(1_000).min(i32::MAX as u64) as u32, on_timeout);
         self.armed.replace(Some((at, timer)));
     }
 
-    fn ring(self: &Rc<Self>) {
+    fn wake_due_sleepers(self: &Rc<Self>) {
         if let Some((_, timer)) = self.armed.take() {
             // The timer has just fired, so it need not be cleared.
             timer.forget();
@@ -80,23 +81,23 @@ impl Inner {
         let due = std::mem::replace(&mut *waiting, later);
         drop(waiting);
         due.into_values().for_each(Waker::wake);
-        self.variant();
+        self.arm_timer();
     }
 }
 
 #[derive(Debug)]
-pub(super) struct Alarm {
-    inner: Rc<Inner>,
+pub(super) struct SharedTimerSleep {
+    inner: Rc<SharedTimerState>,
     key: (Micros, u64),
-    waits: bool,
+    is_registered: bool,
 }
 
-impl Future for Alarm {
+impl Future for SharedTimerSleep {
     type Output = ();
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
         let mut waiting = self.inner.waiting.borrow_mut();
-        if self.waits {
+        if self.is_registered {
             return match waiting.get_mut(&self.key) {
                 Some(waker) => {
                     waker.clone_from(cx.waker());
@@ -107,13 +108,13 @@ impl Future for Alarm {
         }
         waiting.insert(self.key, cx.waker().clone());
         drop(waiting);
-        self.inner.variant();
-        self.waits = true;
+        self.inner.arm_timer();
+        self.is_registered = true;
         Poll::Pending
     }
 }
 
-impl Drop for Alarm {
+impl Drop for SharedTimerSleep {
     fn drop(&mut self) {
         // The timer is kept: it finds the next wait when it fires.
         self.inner.waiting.borrow_mut().remove(&self.key);

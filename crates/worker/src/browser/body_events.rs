@@ -11,10 +11,10 @@ use std::task::{Poll, Waker};
 use wasm_bindgen::prelude::*;
 use web_sys::{Headers, Performance};
 
-use fwit_engine::environment::{EventStream, NoAnswer, StreamItem};
-use fwit_model::protocol::split::{Part, Splitter};
-use fwit_model::protocol::{Stream, StreamKind};
-use fwit_model::secret::Redactor;
+use fwit_engine::environment::{EventStream, StreamItem, TransportError};
+use fwit_model::protocol::split::{SplitterOutput, StreamSplitter};
+use fwit_model::protocol::{EventStreamKind, EventSubscription};
+use fwit_model::secret::ApiKeyRedactor;
 use fwit_quantities::units::Micros;
 
 #[wasm_bindgen(module = "/src/browser/body_stream.js")]
@@ -36,75 +36,79 @@ extern "C" {
 
 /// Events that have arrived and were not read yet.
 #[derive(Default)]
-struct Inbox {
-    items: VecDeque<Result<StreamItem, NoAnswer>>,
+struct StreamInbox {
+    items: VecDeque<Result<StreamItem, TransportError>>,
     waker: Option<Waker>,
 }
 
 /// Maximum number of unread events. A page that is further behind has lost the stream.
-const WAITING_MAX: usize = 100_000;
+const MAX_QUEUED_ITEMS: usize = 100_000;
 
 /// A body as a stream of events.
 #[allow(missing_debug_implementations, reason = "the closure has none")]
-pub struct BodyEvents {
+pub struct HttpBodyEventStream {
     stream: Option<BodyStream>,
     _on_event: Option<Closure<dyn FnMut(u8, String)>>,
-    inbox: Rc<RefCell<Inbox>>,
+    inbox: Rc<RefCell<StreamInbox>>,
 }
 
-impl BodyEvents {
+impl HttpBodyEventStream {
     /// Opens the stream. If the headers can't be sent, the first [`EventStream::next`] returns the
     /// error.
     pub fn open(
         url: &str,
-        headers: Result<Option<Headers>, NoAnswer>,
-        stream: &Stream,
+        headers: Result<Option<Headers>, TransportError>,
+        stream: &EventSubscription,
         performance: Performance,
-        redactor: Redactor,
-    ) -> BodyEvents {
-        let inbox = Rc::new(RefCell::new(Inbox::default()));
+        redactor: ApiKeyRedactor,
+    ) -> HttpBodyEventStream {
+        let inbox = Rc::new(RefCell::new(StreamInbox::default()));
         let headers = match headers {
             Ok(headers) => headers,
             Err(error) => {
                 inbox.borrow_mut().items.push_back(Err(error));
-                return BodyEvents { stream: None, _on_event: None, inbox };
+                return HttpBodyEventStream { stream: None, _on_event: None, inbox };
             }
         };
-        let (inside, mut splitter) = (inbox.clone(), Splitter::new(stream.kind));
-        let poll = stream.kind == StreamKind::Poll;
+        let (shared_inbox, mut splitter) = (inbox.clone(), StreamSplitter::new(stream.kind));
+        let poll = stream.kind == EventStreamKind::Poll;
         let on_event = Closure::<dyn FnMut(u8, String)>::new(move |kind: u8, text: String| {
             let now = Micros::from_millis(performance.now());
-            let mut inbox = inside.borrow_mut();
+            let mut inbox = shared_inbox.borrow_mut();
             match kind {
                 0 => inbox.items.push_back(Ok(StreamItem::Open)),
                 1 => {
-                    let clean = splitter.push(&text).into_iter().map(|part| match part {
-                        Part::Message(text) => Ok(StreamItem::Message(redactor.cleaned(text), now)),
-                        Part::Position(text) => Ok(StreamItem::Position(text)),
+                    let clean = splitter.push_chunk(&text).into_iter().map(|part| match part {
+                        SplitterOutput::Message(text) => {
+                            Ok(StreamItem::Message(redactor.redact_owned(text), now))
+                        }
+                        SplitterOutput::Position(text) => Ok(StreamItem::Position(text)),
                     });
-                    let room = WAITING_MAX.saturating_sub(inbox.items.len());
+                    let capacity = MAX_QUEUED_ITEMS.saturating_sub(inbox.items.len());
                     let before = inbox.items.len();
-                    inbox.items.extend(clean.take(room + 1));
-                    if before <= WAITING_MAX && inbox.items.len() > WAITING_MAX {
-                        let why = format!("more than {WAITING_MAX} events wait to be counted");
-                        inbox.items.push_back(Err(NoAnswer(why)));
+                    inbox.items.extend(clean.take(capacity + 1));
+                    if before <= MAX_QUEUED_ITEMS && inbox.items.len() > MAX_QUEUED_ITEMS {
+                        let reason =
+                            format!("more than {MAX_QUEUED_ITEMS} events wait to be counted");
+                        inbox.items.push_back(Err(TransportError(reason)));
                     }
                 }
-                3 if poll => match splitter.end() {
+                3 if poll => match splitter.finish_response() {
                     Ok(message) => {
-                        let message = message.map(|text| redactor.cleaned(text));
+                        let message = message.map(|text| redactor.redact_owned(text));
                         inbox.items.extend(message.map(|m| Ok(StreamItem::Message(m, now))));
                         let position = Some(text).filter(|text| !text.is_empty());
                         inbox.items.extend(position.map(|at| Ok(StreamItem::Position(at))));
-                        inbox.items.push_back(Ok(StreamItem::Answered));
+                        inbox.items.push_back(Ok(StreamItem::PollCompleted));
                     }
-                    Err(why) => inbox.items.push_back(Err(NoAnswer(why))),
+                    Err(reason) => inbox.items.push_back(Err(TransportError(reason))),
                 },
                 _ => {
                     let closed = kind == 3 || text.is_empty();
-                    let why = if closed { "the node closed it".into() } else { text };
-                    let why = format!("the event stream ended: {}", redactor.cleaned(why));
-                    inbox.items.push_back(Err(NoAnswer(why)));
+                    let reason = if closed { "the node closed it".into() } else { text };
+                    let reason =
+                        format!("the event stream ended: {}", redactor.redact_owned(reason));
+                    inbox.items.push_back(Err(TransportError(reason)));
                 }
             }
             if let Some(waker) = inbox.waker.take() {
@@ -116,11 +120,11 @@ impl BodyEvents {
         let position = poll.then_some(stream.position_header.as_str());
         let (last, callback) = (stream.last_event_id.as_str(), on_event.as_ref());
         let js = BodyStream::new(url, post, headers, body, last, position, callback);
-        BodyEvents { stream: Some(js), _on_event: Some(on_event), inbox }
+        HttpBodyEventStream { stream: Some(js), _on_event: Some(on_event), inbox }
     }
 }
 
-impl Drop for BodyEvents {
+impl Drop for HttpBodyEventStream {
     fn drop(&mut self) {
         if let Some(stream) = &self.stream {
             stream.close();
@@ -128,8 +132,8 @@ impl Drop for BodyEvents {
     }
 }
 
-impl EventStream for BodyEvents {
-    async fn next(&mut self) -> Result<StreamItem, NoAnswer> {
+impl EventStream for HttpBodyEventStream {
+    async fn next(&mut self) -> Result<StreamItem, TransportError> {
         let inbox = &self.inbox;
         poll_fn(|cx| {
             let mut inbox = inbox.borrow_mut();

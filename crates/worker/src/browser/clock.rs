@@ -5,42 +5,42 @@ use std::future::Future;
 use gloo_timers::future::TimeoutFuture;
 use web_sys::Performance;
 
-use super::alarms::Alarms;
+use super::alarms::SharedTimer;
 use fwit_engine::environment::Clock;
 use fwit_quantities::units::Micros;
 
 /// Waits of this length or longer share one timer. Each shorter wait has its own, to be on time.
-const LONG: Micros = Micros(500_000);
+const SHARED_TIMER_THRESHOLD: Micros = Micros(500_000);
 
 /// The worker's clock, in microseconds since its time origin.
 #[derive(Clone, Debug)]
 pub struct BrowserClock {
     performance: Performance,
-    alarms: Alarms,
+    shared_timer: SharedTimer,
 }
 
 impl BrowserClock {
     /// Makes a clock from a global's `performance`.
     pub fn new(performance: Performance) -> BrowserClock {
-        BrowserClock { alarms: Alarms::new(performance.clone()), performance }
+        BrowserClock { shared_timer: SharedTimer::new(performance.clone()), performance }
     }
 
     /// Returns the resolution of the clock, which is measured for a moment: 0.1 ms, or 0.005 ms in
     /// an isolated page.
-    pub fn tick(&self) -> Micros {
-        let mut least = f64::INFINITY;
+    pub fn measure_resolution(&self) -> Micros {
+        let mut min_step_ms = f64::INFINITY;
         for _ in 0..5 {
             let start = self.performance.now();
             // Bounded, so that a clock that does not advance can't block the worker.
             for _ in 0..200_000 {
                 let now = self.performance.now();
                 if now > start {
-                    least = least.min(now - start);
+                    min_step_ms = min_step_ms.min(now - start);
                     break;
                 }
             }
         }
-        Micros::from_millis(if least.is_finite() { least } else { 0.0 })
+        Micros::from_millis(if min_step_ms.is_finite() { min_step_ms } else { 0.0 })
     }
 }
 
@@ -50,15 +50,16 @@ impl Clock for BrowserClock {
     }
 
     fn sleep_until(&self, at: Micros) -> impl Future<Output = ()> {
-        let left = at.since(self.now());
-        let alarm = (left >= LONG).then(|| self.alarms.wait(at));
+        let remaining = at.since(self.now());
+        let shared_sleep =
+            (remaining >= SHARED_TIMER_THRESHOLD).then(|| self.shared_timer.sleep_until(at));
         async move {
-            if let Some(alarm) = alarm {
-                alarm.await;
-            } else if left > Micros::ZERO {
+            if let Some(shared_sleep) = shared_sleep {
+                shared_sleep.await;
+            } else if remaining > Micros::ZERO {
                 // Timers take whole milliseconds. Rounded up, because waking early would mean
                 // another sleep.
-                let ms = left.0.div_ceil(1_000).min(i32::MAX as u64) as u32;
+                let ms = remaining.0.div_ceil(1_000).min(i32::MAX as u64) as u32;
                 TimeoutFuture::new(ms).await;
             }
         }

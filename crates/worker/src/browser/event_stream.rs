@@ -10,117 +10,120 @@ use gloo_net::websocket::{Message, State, WebSocketError};
 use gloo_timers::future::TimeoutFuture;
 use web_sys::Performance;
 
-use super::body_events::BodyEvents;
-use fwit_engine::environment::{EventStream, NoAnswer, StreamItem};
-use fwit_model::secret::Redactor;
+use super::body_events::HttpBodyEventStream;
+use fwit_engine::environment::{EventStream, StreamItem, TransportError};
+use fwit_model::secret::ApiKeyRedactor;
 use fwit_quantities::units::Micros;
 
 /// How long a node may take to confirm the first message, ms.
-const CONFIRMED_WITHIN_MS: u32 = 2_000;
+const CONFIRMATION_TIMEOUT_MS: u32 = 2_000;
 
 /// A stream of events.
 #[allow(missing_debug_implementations, reason = "the socket has none")]
-pub enum BrowserEvents {
-    Socket(SocketEvents),
+pub enum BrowserEventStream {
+    Socket(WebSocketEventStream),
     /// The body of a response.
-    Body(BodyEvents),
+    Body(HttpBodyEventStream),
 }
 
-impl EventStream for BrowserEvents {
-    async fn next(&mut self) -> Result<StreamItem, NoAnswer> {
+impl EventStream for BrowserEventStream {
+    async fn next(&mut self) -> Result<StreamItem, TransportError> {
         match self {
-            BrowserEvents::Socket(events) => events.next().await,
-            BrowserEvents::Body(events) => events.next().await,
+            BrowserEventStream::Socket(events) => events.next().await,
+            BrowserEventStream::Body(events) => events.next().await,
         }
     }
 }
 
 /// A WebSocket as a stream of events.
 #[allow(missing_debug_implementations, reason = "the socket has none")]
-pub struct SocketEvents {
+pub struct WebSocketEventStream {
     socket: Result<WebSocket, String>,
     opened: bool,
     /// The first message to send; empty for none.
-    send: String,
+    subscribe_message: String,
     /// A message that arrived while the stream was being opened.
-    first: Option<String>,
+    buffered_message: Option<String>,
     performance: Performance,
     /// Redacts the API key.
-    redactor: Redactor,
+    redactor: ApiKeyRedactor,
 }
 
-impl SocketEvents {
+impl WebSocketEventStream {
     /// Opens the WebSocket. If the browser refuses the URL, the first [`EventStream::next`] returns
     /// the error.
     pub fn open(
         url: &str,
         send: &str,
         performance: Performance,
-        redactor: Redactor,
-    ) -> SocketEvents {
+        redactor: ApiKeyRedactor,
+    ) -> WebSocketEventStream {
         // The URL may contain the API key, so the error does not quote it.
         let socket = WebSocket::open(url)
             .map_err(|_| "the browser refused to open the event stream".to_string());
-        SocketEvents {
+        WebSocketEventStream {
             socket,
             opened: false,
-            send: send.to_string(),
-            first: None,
+            subscribe_message: send.to_string(),
+            buffered_message: None,
             performance,
             redactor,
         }
     }
 }
 
-impl EventStream for SocketEvents {
-    async fn next(&mut self) -> Result<StreamItem, NoAnswer> {
-        let socket = self.socket.as_mut().map_err(|e| NoAnswer(e.clone()))?;
+impl EventStream for WebSocketEventStream {
+    async fn next(&mut self) -> Result<StreamItem, TransportError> {
+        let socket = self.socket.as_mut().map_err(|e| TransportError(e.clone()))?;
         if !self.opened {
             // A WebSocket can be written to as soon as it is open.
             poll_fn(|cx| Pin::new(&mut *socket).poll_ready(cx))
                 .await
-                .map_err(|e| closed(&e, &self.redactor))?;
+                .map_err(|e| websocket_close_error(&e, &self.redactor))?;
             self.opened = true;
             // A refused connection is also ready. The loop below reads its error.
             if matches!(socket.state(), State::Open) {
-                if !self.send.is_empty() {
-                    let first = Message::Text(self.send.clone());
-                    socket.send(first).await.map_err(|e| closed(&e, &self.redactor))?;
+                if !self.subscribe_message.is_empty() {
+                    let first = Message::Text(self.subscribe_message.clone());
+                    socket
+                        .send(first)
+                        .await
+                        .map_err(|e| websocket_close_error(&e, &self.redactor))?;
                     // The subscription is active when the node has received this message. Most
                     // nodes confirm it.
                     let confirmation = pin!(socket.next());
-                    let patience = pin!(TimeoutFuture::new(CONFIRMED_WITHIN_MS));
+                    let timeout = pin!(TimeoutFuture::new(CONFIRMATION_TIMEOUT_MS));
                     if let Either::Left((Some(Ok(Message::Text(text))), _)) =
-                        select(confirmation, patience).await
+                        select(confirmation, timeout).await
                     {
-                        self.first = Some(text);
+                        self.buffered_message = Some(text);
                     }
                 }
                 return Ok(StreamItem::Open);
             }
         }
-        if let Some(text) = self.first.take() {
+        if let Some(text) = self.buffered_message.take() {
             let now = Micros::from_millis(self.performance.now());
-            return Ok(StreamItem::Message(self.redactor.cleaned(text), now));
+            return Ok(StreamItem::Message(self.redactor.redact_owned(text), now));
         }
         loop {
             match socket.next().await {
                 Some(Ok(Message::Text(text))) => {
                     return Ok(StreamItem::Message(
-                        self.redactor.cleaned(text),
+                        self.redactor.redact_owned(text),
                         Micros::from_millis(self.performance.now()),
                     ));
                 }
                 Some(Ok(Message::Bytes(_))) => {}
-                Some(Err(error)) => return Err(closed(&error, &self.redactor)),
-                None => return Err(NoAnswer("the node closed the event stream".into())),
+                Some(Err(error)) => return Err(websocket_close_error(&error, &self.redactor)),
+                None => return Err(TransportError("the node closed the event stream".into())),
             }
         }
     }
 }
 
-fn closed(error: &WebSocketError, redactor: &Redactor) -> NoAnswer {
-    NoAnswer(redactor.cleaned(match error {
+fn websocket_close_error(error: &WebSocketError, redactor: &ApiKeyRedactor) -> TransportError {
+    TransportError(redactor.redact_owned(match error {
         WebSocketError::ConnectionClose(close) if !close.reason.is_empty() => {
             format!("the event stream closed: {} (code {})", close.reason, close.code)
         }

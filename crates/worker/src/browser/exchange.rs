@@ -16,7 +16,7 @@ use std::task::{Context, Poll, Waker};
 use wasm_bindgen::prelude::*;
 use web_sys::Headers;
 
-use fwit_model::plan::Cluster;
+use fwit_model::plan::ClusterConfig;
 
 #[wasm_bindgen(module = "/src/browser/fetch.js")]
 extern "C" {
@@ -70,11 +70,11 @@ extern "C" {
     fn retry_after(this: &Extra) -> Option<String>;
 }
 
-type Done = Closure<dyn FnMut(u32, u32, u16, f64, Option<Extra>)>;
+type ResponseCallback = Closure<dyn FnMut(u32, u32, u16, f64, Option<Extra>)>;
 
 /// How a request ended, as the browser reports it.
 #[derive(Debug, Default)]
-pub(super) struct Answer {
+pub(super) struct FetchResponse {
     /// The HTTP status. It is 0 for a redirect, and when there was no response: `text` then says
     /// why.
     pub(super) status: u16,
@@ -93,14 +93,14 @@ pub(super) struct Answer {
     /// The leader that a node redirects to, as reported by fwit-gateway.
     pub(super) leader: Option<String>,
     /// The header that names the leader in the plan's protocol.
-    pub(super) hint: Option<String>,
+    pub(super) leader_hint: Option<String>,
     pub(super) id: Option<String>,
     /// The header `Retry-After`, for statuses that may have it.
     pub(super) retry_after: Option<String>,
 }
 
 /// A request to send.
-pub(super) struct Sent<'a> {
+pub(super) struct FetchRequest<'a> {
     pub(super) url: &'a str,
     /// An index into the list of `fetch.js`.
     pub(super) method: u8,
@@ -108,18 +108,18 @@ pub(super) struct Sent<'a> {
     /// Empty for none.
     pub(super) body: &'a str,
     /// The lowest status whose body is read as text.
-    pub(super) text_from: u16,
+    pub(super) min_status_needing_text: u16,
     /// Whether redirects are followed.
     pub(super) follow: bool,
     /// Whether the browser may cache: the permission from a preflight, and the response to a GET as
     /// far as the node allows.
-    pub(super) keeps: bool,
+    pub(super) allows_caching: bool,
 }
 
 #[derive(Debug)]
-pub(super) struct Exchange {
+pub(super) struct FetchBridge {
     sender: Sender,
-    _done: Done,
+    _on_response: ResponseCallback,
     slots: Rc<RefCell<RequestSlots>>,
     /// URLs as JavaScript strings. Most URLs are used again, and finding one here is faster than
     /// passing it to JavaScript.
@@ -128,9 +128,9 @@ pub(super) struct Exchange {
 
 /// Maximum number of cached URLs: a run has a thousand keys, nine operations and a few extra
 /// addresses.
-const URLS_MAX: usize = 8_192;
+const MAX_CACHED_URLS: usize = 8_192;
 /// Maximum length of a cached URL, bytes.
-const URL_LONG: usize = 300;
+const MAX_CACHED_URL_BYTES: usize = 300;
 
 #[derive(Debug, Default)]
 struct RequestSlots {
@@ -143,73 +143,79 @@ struct RequestSlot {
     /// Number of the slot's current request. It shows which request a response belongs to.
     generation: u32,
     waker: Option<Waker>,
-    answer: Option<Answer>,
+    response: Option<FetchResponse>,
 }
 
-impl Exchange {
+impl FetchBridge {
     /// Prepares requests to the nodes of this cluster.
-    pub(super) fn new(cluster: &Cluster) -> Exchange {
+    pub(super) fn new(cluster: &ClusterConfig) -> FetchBridge {
         let slots = Rc::new(RefCell::new(RequestSlots::default()));
-        let inside = slots.clone();
-        let done: Done =
+        let shared_slots = slots.clone();
+        let on_response: ResponseCallback =
             Closure::new(move |slot, generation, status, bytes: f64, extra: Option<Extra>| {
-                let mut answer = Answer { status, bytes: bytes as u64, ..Answer::default() };
+                let mut response =
+                    FetchResponse { status, bytes: bytes as u64, ..FetchResponse::default() };
                 if let Some(extra) = extra {
-                    answer.redirect = extra.redirect().unwrap_or_default();
-                    answer.too_long = extra.too_long().unwrap_or_default();
-                    (answer.max_age, answer.leader) = (extra.max_age(), extra.leader());
-                    (answer.hint, answer.id) = (extra.hint(), extra.id());
-                    (answer.text, answer.final_url) = (extra.text(), extra.url());
-                    (answer.served_by, answer.retry_after) =
+                    response.redirect = extra.redirect().unwrap_or_default();
+                    response.too_long = extra.too_long().unwrap_or_default();
+                    (response.max_age, response.leader) = (extra.max_age(), extra.leader());
+                    (response.leader_hint, response.id) = (extra.hint(), extra.id());
+                    (response.text, response.final_url) = (extra.text(), extra.url());
+                    (response.served_by, response.retry_after) =
                         (extra.served_by(), extra.retry_after());
                 }
-                let waker = RequestSlots::end(&mut inside.borrow_mut(), slot, generation, answer);
+                let waker = RequestSlots::store_response(
+                    &mut shared_slots.borrow_mut(),
+                    slot,
+                    generation,
+                    response,
+                );
                 if let Some(waker) = waker {
                     waker.wake();
                 }
             });
-        Exchange {
+        FetchBridge {
             sender: Sender::new(
-                done.as_ref(),
-                cluster.protocol.hint_header(),
-                cluster.protocol.id_header(),
+                on_response.as_ref(),
+                cluster.protocol.leader_hint_header(),
+                cluster.protocol.request_id_header(),
                 cluster.traceparent,
             ),
-            _done: done,
+            _on_response: on_response,
             slots,
             urls: RefCell::default(),
         }
     }
 
     /// Sends a request at once. Dropping the returned future aborts it.
-    pub(super) fn send(&self, sent: &Sent) -> Sending<'_> {
-        let (slot, generation) = self.slots.borrow_mut().take();
-        let body = Some(sent.body).filter(|body| !body.is_empty());
-        let url = self.url(sent.url);
+    pub(super) fn send(&self, request: &FetchRequest) -> FetchFuture<'_> {
+        let (slot, generation) = self.slots.borrow_mut().allocate_slot();
+        let body = Some(request.body).filter(|body| !body.is_empty());
+        let url = self.cached_js_url(request.url);
         self.sender.send(
             slot,
             generation,
             &url,
-            sent.method,
-            sent.headers,
+            request.method,
+            request.headers,
             body,
-            sent.text_from,
-            sent.follow,
-            sent.keeps,
+            request.min_status_needing_text,
+            request.follow,
+            request.allows_caching,
         );
-        Sending { exchange: self, slot, over: false }
+        FetchFuture { bridge: self, slot, is_finished: false }
     }
 
-    fn url(&self, url: &str) -> JsValue {
+    fn cached_js_url(&self, url: &str) -> JsValue {
         let mut urls = self.urls.borrow_mut();
         if let Some(known) = urls.get(url) {
             return known.clone();
         }
         // A long URL contains a value, and is not used again.
-        if url.len() > URL_LONG {
+        if url.len() > MAX_CACHED_URL_BYTES {
             return JsValue::from_str(url);
         }
-        if urls.len() >= URLS_MAX {
+        if urls.len() >= MAX_CACHED_URLS {
             urls.clear();
         }
         let new = JsValue::from_str(url);
@@ -218,7 +224,7 @@ impl Exchange {
     }
 }
 
-impl Drop for Exchange {
+impl Drop for FetchBridge {
     fn drop(&mut self) {
         // Aborted requests end after this. They must not call the closure, which no longer exists.
         self.sender.close();
@@ -226,7 +232,7 @@ impl Drop for Exchange {
 }
 
 impl RequestSlots {
-    fn take(&mut self) -> (u32, u32) {
+    fn allocate_slot(&mut self) -> (u32, u32) {
         let slot = self.free.pop().unwrap_or_else(|| {
             self.list.push(RequestSlot::default());
             (self.list.len() - 1) as u32
@@ -236,18 +242,23 @@ impl RequestSlots {
         (slot, entry.generation)
     }
 
-    fn end(&mut self, slot: u32, generation: u32, answer: Answer) -> Option<Waker> {
+    fn store_response(
+        &mut self,
+        slot: u32,
+        generation: u32,
+        response: FetchResponse,
+    ) -> Option<Waker> {
         let entry =
             self.list.get_mut(slot as usize).filter(|entry| entry.generation == generation)?;
-        entry.answer = Some(answer);
+        entry.response = Some(response);
         entry.waker.take()
     }
 
-    fn give_back(&mut self, slot: u32) {
+    fn release_slot(&mut self, slot: u32) {
         if let Some(entry) = self.list.get_mut(slot as usize) {
             // An aborted request may still get a response. The new generation makes it invalid.
             entry.generation = entry.generation.wrapping_add(1);
-            (entry.waker, entry.answer) = (None, None);
+            (entry.waker, entry.response) = (None, None);
         }
         self.free.push(slot);
     }
@@ -255,22 +266,22 @@ impl RequestSlots {
 
 /// A request in flight. Resolves to its response.
 #[derive(Debug)]
-pub(super) struct Sending<'a> {
-    exchange: &'a Exchange,
+pub(super) struct FetchFuture<'a> {
+    bridge: &'a FetchBridge,
     slot: u32,
-    over: bool,
+    is_finished: bool,
 }
 
-impl Future for Sending<'_> {
-    type Output = Answer;
+impl Future for FetchFuture<'_> {
+    type Output = FetchResponse;
 
-    fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Answer> {
-        let mut slots = self.exchange.slots.borrow_mut();
+    fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<FetchResponse> {
+        let mut slots = self.bridge.slots.borrow_mut();
         let Some(entry) = slots.list.get_mut(self.slot as usize) else { return Poll::Pending };
-        if let Some(answer) = entry.answer.take() {
+        if let Some(response) = entry.response.take() {
             drop(slots);
-            self.over = true;
-            return Poll::Ready(answer);
+            self.is_finished = true;
+            return Poll::Ready(response);
         }
         match &mut entry.waker {
             Some(waker) => waker.clone_from(cx.waker()),
@@ -280,11 +291,11 @@ impl Future for Sending<'_> {
     }
 }
 
-impl Drop for Sending<'_> {
+impl Drop for FetchFuture<'_> {
     fn drop(&mut self) {
-        if !self.over {
-            self.exchange.sender.abort(self.slot);
+        if !self.is_finished {
+            self.bridge.sender.abort(self.slot);
         }
-        self.exchange.slots.borrow_mut().give_back(self.slot);
+        self.bridge.slots.borrow_mut().release_slot(self.slot);
     }
 }

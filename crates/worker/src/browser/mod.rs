@@ -14,7 +14,7 @@ mod resource_timing;
 pub mod transport;
 
 /// The message of an exception.
-fn describe(error: &wasm_bindgen::JsValue) -> String {
+fn js_error_message(error: &wasm_bindgen::JsValue) -> String {
     let message = js_sys::Reflect::get(error, &"message".into()).ok().and_then(|m| m.as_string());
     message.unwrap_or_else(|| "it gave no reason".into())
 }

@@ -10,55 +10,56 @@ use js_sys::{Array, Function, Reflect};
 use wasm_bindgen::prelude::*;
 
 /// Observes the CPU's pressure until it is dropped.
-pub struct Pressure {
+pub struct CpuPressureObserver {
     observer: JsValue,
     _callback: Closure<dyn FnMut(JsValue)>,
 }
 
-impl std::fmt::Debug for Pressure {
+impl std::fmt::Debug for CpuPressureObserver {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Pressure").finish_non_exhaustive()
     }
 }
 
-fn method(object: &JsValue, name: &str) -> Option<Function> {
+fn get_js_method(object: &JsValue, name: &str) -> Option<Function> {
     Reflect::get(object, &name.into()).ok()?.dyn_into().ok()
 }
 
-impl Pressure {
+impl CpuPressureObserver {
     /// Calls `call` with whether the pressure is critical, and when (ms of this thread's clock),
     /// about once per second while it changes. Returns `None` if the browser does not report it.
-    pub fn watch(mut call: impl FnMut(bool, f64) + 'static) -> Option<Pressure> {
+    pub fn observe(mut on_change: impl FnMut(bool, f64) + 'static) -> Option<CpuPressureObserver> {
         let global = js_sys::global();
-        let class = method(&global, "PressureObserver")?;
+        let class = get_js_method(&global, "PressureObserver")?;
         let performance = Reflect::get(&global, &"performance".into()).ok()?;
-        let now = method(&performance, "now")?;
+        let now = get_js_method(&performance, "now")?;
         let callback = Closure::<dyn FnMut(JsValue)>::new(move |records: JsValue| {
             let last = Array::from(&records).pop();
             let state = Reflect::get(&last, &"state".into()).ok().and_then(|s| s.as_string());
             if let Some(state) = state {
                 let at = now.call0(&performance).ok().and_then(|t| t.as_f64()).unwrap_or_default();
-                call(state == "critical", at);
+                on_change(state == "critical", at);
             }
         });
         let observer = Reflect::construct(&class, &Array::of1(callback.as_ref())).ok()?;
         let options = js_sys::Object::new();
         Reflect::set(&options, &"sampleInterval".into(), &1_000.into()).ok()?;
-        let asked = method(&observer, "observe")?.call2(&observer, &"cpu".into(), &options).ok()?;
+        let promise =
+            get_js_method(&observer, "observe")?.call2(&observer, &"cpu".into(), &options).ok()?;
         // Without this handler, a refusal would be an unhandled rejection. It may come after the
         // end: a watch that ends before it began is refused.
-        let refused = Closure::once_into_js(|_: JsValue| {});
-        if let Some(catch) = method(&asked, "catch") {
-            let _ = catch.call1(&asked, &refused);
+        let ignore_rejection = Closure::once_into_js(|_: JsValue| {});
+        if let Some(catch) = get_js_method(&promise, "catch") {
+            let _ = catch.call1(&promise, &ignore_rejection);
         }
-        Some(Pressure { observer, _callback: callback })
+        Some(CpuPressureObserver { observer, _callback: callback })
     }
 }
 
-impl Drop for Pressure {
+impl Drop for CpuPressureObserver {
     fn drop(&mut self) {
-        if let Some(end) = method(&self.observer, "disconnect") {
-            let _ = end.call0(&self.observer);
+        if let Some(disconnect) = get_js_method(&self.observer, "disconnect") {
+            let _ = disconnect.call0(&self.observer);
         }
     }
 }

@@ -13,30 +13,30 @@ use web_sys::{
     PerformanceResourceTiming, PerformanceServerTiming,
 };
 
-use crate::entry_matching::{EntryMatcher, Found};
-use fwit_quantities::sample::{HttpVersion, WireTiming};
+use crate::entry_matching::{EntryMatch, TimingEntryMatcher};
+use fwit_quantities::sample::{HttpVersion, NetworkTiming};
 use fwit_quantities::units::Micros;
 
 /// Number of entries after which the browser's list is cleared. The browser keeps 250, then drops
 /// new ones.
-const CLEAR_AFTER: u32 = 150;
+const CLEAR_AFTER_ENTRIES: u32 = 150;
 
 /// Collects the browser's timing entries.
 #[derive(Debug)]
-pub struct ResourceTimings {
+pub struct ResourceTimingCollector {
     observer: PerformanceObserver,
     _callback: Closure<dyn FnMut(PerformanceObserverEntryList)>,
-    books: Rc<RefCell<Books>>,
+    state: Rc<RefCell<ResourceTimingState>>,
 }
 
 #[derive(Debug, Default)]
-struct Books {
+struct ResourceTimingState {
     next_ticket: u64,
-    names: EntryMatcher,
-    done: Vec<(u64, Option<WireTiming>)>,
+    matcher: TimingEntryMatcher,
+    finished: Vec<(u64, Option<NetworkTiming>)>,
     /// Tickets of requests in flight. Their timings are held back until the requests have ended.
-    open: HashSet<u64>,
-    seen: u32,
+    in_flight: HashSet<u64>,
+    entries_since_clear: u32,
     /// Whether the browser may answer some requests from its cache.
     may_be_cached: bool,
     /// The last protocol of a connection to each origin.
@@ -45,38 +45,38 @@ struct Books {
 
 /// A request in flight. Its name is unique until this is dropped.
 #[derive(Debug)]
-pub struct Issue {
-    books: Rc<RefCell<Books>>,
+pub struct TrackedRequest {
+    state: Rc<RefCell<ResourceTimingState>>,
     /// The URL to fetch, with its fragment.
     pub name: String,
     /// The ticket that identifies its timing.
     pub ticket: u64,
 }
 
-impl Drop for Issue {
+impl Drop for TrackedRequest {
     fn drop(&mut self) {
-        let mut books = self.books.borrow_mut();
-        books.open.remove(&self.ticket);
-        books.names.over(&self.name);
+        let mut state = self.state.borrow_mut();
+        state.in_flight.remove(&self.ticket);
+        state.matcher.end_request(&self.name);
     }
 }
 
-impl ResourceTimings {
+impl ResourceTimingCollector {
     /// Starts to collect entries.
     ///
     /// # Errors
     /// When the browser has no Resource Timing in workers.
-    pub fn watch(performance: &Performance) -> Result<ResourceTimings, JsValue> {
-        let books = Rc::new(RefCell::new(Books::default()));
-        let (inside, list) = (books.clone(), performance.clone());
+    pub fn observe(performance: &Performance) -> Result<ResourceTimingCollector, JsValue> {
+        let state = Rc::new(RefCell::new(ResourceTimingState::default()));
+        let (shared_state, list) = (state.clone(), performance.clone());
         let callback = Closure::<dyn FnMut(PerformanceObserverEntryList)>::new(
             move |entries: PerformanceObserverEntryList| {
-                let mut books = inside.borrow_mut();
+                let mut state = shared_state.borrow_mut();
                 for entry in entries.get_entries().iter() {
-                    books.take(entry.unchecked_ref());
+                    state.process_entry(entry.unchecked_ref());
                 }
-                if books.seen >= CLEAR_AFTER {
-                    books.seen = 0;
+                if state.entries_since_clear >= CLEAR_AFTER_ENTRIES {
+                    state.entries_since_clear = 0;
                     list.clear_resource_timings();
                 }
             },
@@ -85,53 +85,63 @@ impl ResourceTimings {
         // `entryTypes` observes one kind of entry, without earlier entries.
         let options = PerformanceObserverInit::new(&js_sys::Array::of1(&"resource".into()));
         observer.observe(&options);
-        Ok(ResourceTimings { observer, _callback: callback, books })
+        Ok(ResourceTimingCollector { observer, _callback: callback, state })
     }
 
     /// Names a request that is about to be sent at `now_ms`. The name is its URL, with a fragment,
     /// or with the query parameter `parameter`, if a request with the same URL is in flight.
-    pub fn issue(&self, url: String, parameter: Option<&str>, now_ms: f64) -> Issue {
-        let mut books = self.books.borrow_mut();
-        books.may_be_cached |= parameter.is_some();
-        books.next_ticket += 1;
-        let ticket = books.next_ticket;
-        let (name, lost) = books.names.issue(url, parameter, ticket, now_ms);
-        books.done.extend(lost.map(|lost| (lost, None)));
-        books.open.insert(ticket);
-        Issue { books: self.books.clone(), name, ticket }
+    pub fn track_request(
+        &self,
+        url: String,
+        parameter: Option<&str>,
+        now_ms: f64,
+    ) -> TrackedRequest {
+        let mut state = self.state.borrow_mut();
+        state.may_be_cached |= parameter.is_some();
+        state.next_ticket += 1;
+        let ticket = state.next_ticket;
+        let (name, lost) = state.matcher.register_request(url, parameter, ticket, now_ms);
+        state.finished.extend(lost.map(|lost| (lost, None)));
+        state.in_flight.insert(ticket);
+        TrackedRequest { state: self.state.clone(), name, ticket }
     }
 
     /// Returns the timings since the last call.
-    pub fn take(&self) -> Vec<(u64, Option<WireTiming>)> {
-        let mut books = self.books.borrow_mut();
-        let done = std::mem::take(&mut books.done);
-        let (held, over) = done.into_iter().partition(|(ticket, _)| books.open.contains(ticket));
-        books.done = held;
-        over
+    pub fn drain_timings(&self) -> Vec<(u64, Option<NetworkTiming>)> {
+        let mut state = self.state.borrow_mut();
+        let done = std::mem::take(&mut state.finished);
+        let (held, ready) =
+            done.into_iter().partition(|(ticket, _)| state.in_flight.contains(ticket));
+        state.finished = held;
+        ready
     }
 }
 
-impl Drop for ResourceTimings {
+impl Drop for ResourceTimingCollector {
     fn drop(&mut self) {
         self.observer.disconnect();
     }
 }
 
-impl Books {
-    fn take(&mut self, entry: &PerformanceResourceTiming) {
-        self.seen += 1;
+impl ResourceTimingState {
+    fn process_entry(&mut self, entry: &PerformanceResourceTiming) {
+        self.entries_since_clear += 1;
         let name = entry.name();
-        let Found { ticket, lost } = self.names.find(&name, entry.start_time());
-        self.done.extend(lost.into_iter().map(|lost| (lost, None)));
+        let EntryMatch { ticket, lost } = self.matcher.match_entry(&name, entry.start_time());
+        self.finished.extend(lost.into_iter().map(|lost| (lost, None)));
         if let Some(ticket) = ticket {
-            let timing = self.timing(entry, &name);
-            self.done.push((ticket, timing));
+            let timing = self.timing_from_entry(entry, &name);
+            self.finished.push((ticket, timing));
         }
     }
 
     /// Returns the timing; `None` when the node sends no `Timing-Allow-Origin`, and for a redirect
     /// that was not followed.
-    fn timing(&mut self, entry: &PerformanceResourceTiming, name: &str) -> Option<WireTiming> {
+    fn timing_from_entry(
+        &mut self,
+        entry: &PerformanceResourceTiming,
+        name: &str,
+    ) -> Option<NetworkTiming> {
         let request = entry.request_start();
         if request <= 0.0 {
             return None;
@@ -155,14 +165,14 @@ impl Books {
                 http_version
             }
         };
-        Some(WireTiming {
+        Some(NetworkTiming {
             request_start: Micros::from_millis(request),
             response_start: Some(Micros::from_millis(entry.response_start())),
             response_end: Micros::from_millis(entry.response_end()),
             connect,
             new_connection,
             from_cache: self.may_be_cached && entry.transfer_size() == 0.0,
-            server: server_time(entry),
+            server: longest_server_timing(entry),
             http_version,
         })
     }
@@ -170,7 +180,7 @@ impl Books {
 
 /// Returns the longest duration in the response's `Server-Timing` entries, which is that of the
 /// whole handler.
-fn server_time(entry: &PerformanceResourceTiming) -> Option<Micros> {
+fn longest_server_timing(entry: &PerformanceResourceTiming) -> Option<Micros> {
     let list = entry.server_timing();
     let durations = list.iter().map(|t| t.unchecked_into::<PerformanceServerTiming>().duration());
     durations.filter(|d| *d > 0.0).reduce(f64::max).map(Micros::from_millis)

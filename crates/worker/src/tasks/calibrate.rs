@@ -11,33 +11,36 @@ use hdrhistogram::Histogram;
 
 use std::cell::RefCell;
 
-use super::Port;
+use super::PagePort;
 use crate::browser::clock::BrowserClock;
 use crate::browser::clock::now_rfc3339;
 use crate::browser::transport::FetchTransport;
-use fwit_engine::environment::within;
-use fwit_engine::environment::{Call, Clock, Room, Transport};
+use fwit_engine::environment::with_timeout;
+use fwit_engine::environment::{Clock, ConcurrencyLimits, Transport, TransportRequest};
 use fwit_model::plan::Plan;
-use fwit_model::protocol::Request;
+use fwit_model::protocol::ProtocolRequest;
 use fwit_present::browser_share;
 use fwit_quantities::units::Micros;
-use fwit_report::run::view::Calibration;
+use fwit_report::run::view::BrowserCalibration;
 use fwit_stats::histogram::new_histogram;
 
 /// How long the first requests are sent, to open connections and wake the machine up.
-const SETTLE: Micros = Micros(300_000);
+const WARM_UP_DURATION: Micros = Micros(300_000);
 /// How long requests are sent one at a time.
-const ALONE: Micros = Micros(1_200_000);
+const SEQUENTIAL_DURATION: Micros = Micros(1_200_000);
 /// How long all connections are used.
-const TOGETHER: Micros = Micros(2_500_000);
+const CONCURRENT_DURATION: Micros = Micros(2_500_000);
 /// How late timing entries may come.
-const ENTRIES: Micros = Micros(300_000);
+const TIMING_ENTRY_DELAY: Micros = Micros(300_000);
 /// How long one request may take.
-const PATIENCE: Micros = Micros(2_000_000);
+const REQUEST_TIMEOUT: Micros = Micros(2_000_000);
 
 /// Runs the calibration with a plan that was not read yet.
-pub(super) async fn measure(port: Port, plan_json: String) -> Result<Calibration, String> {
-    calibrate(&port, &super::plan(&plan_json)?).await
+pub(super) async fn calibrate_from_plan_json(
+    port: PagePort,
+    plan_json: String,
+) -> Result<BrowserCalibration, String> {
+    calibrate_browser(&port, &super::parse_plan(&plan_json)?).await
 }
 
 /// Runs the calibration with the connections to one address, and with the requests of the plan's
@@ -45,64 +48,76 @@ pub(super) async fn measure(port: Port, plan_json: String) -> Result<Calibration
 ///
 /// # Errors
 /// When the page does not come from this machine, or its server does not answer.
-pub(super) async fn calibrate(port: &Port, plan: &Plan) -> Result<Calibration, String> {
-    browser_share::may_measure(&port.scope.location().host())?;
+pub(super) async fn calibrate_browser(
+    port: &PagePort,
+    plan: &Plan,
+) -> Result<BrowserCalibration, String> {
+    browser_share::check_calibration_allowed(&port.scope.location().host())?;
     let performance = port.scope.performance().ok_or("This browser gives workers no clock.")?;
     let clock = BrowserClock::new(performance.clone());
     // Without the API key, which is not for the page's own server.
     let transport = FetchTransport::new(performance, &plan.cluster, None);
-    let (base, path) = target(port, &transport, &clock).await?;
-    let request = Request::get(path.clone());
-    let call =
-        Call { address: 0, base: &base, request: &request, wants_text: &|_| false, follow: false };
+    let (base, path) = find_calibration_url(port, &transport, &clock).await?;
+    let request = ProtocolRequest::get(path.clone());
+    let call = TransportRequest {
+        address: 0,
+        base: &base,
+        request: &request,
+        wants_text: &|_| false,
+        follow_redirects: false,
+    };
     // Never fails, because the histogram grows with its values.
     let count = |into: &RefCell<Histogram<u64>>, us: Micros| into.borrow_mut().record(us.0).ok();
     // Service times from the timing entries.
     let entries = RefCell::new(new_histogram());
-    let take = || {
-        let timings = transport.take_wire().into_iter().filter_map(|(_, timing)| timing);
+    let collect_entries = || {
+        let timings =
+            transport.drain_resource_timings().into_iter().filter_map(|(_, timing)| timing);
         timings.for_each(|timing| {
-            count(&entries, timing.service());
+            count(&entries, timing.service_time());
         });
     };
-    let ask = async |until: Micros, page: &RefCell<Histogram<u64>>| {
+    let send_until = async |until: Micros, page: &RefCell<Histogram<u64>>| {
         while clock.now() < until {
             let start = clock.now();
-            if !matches!(within(&clock, PATIENCE, transport.send(&call)).await, Some(Ok(_))) {
+            if !matches!(
+                with_timeout(&clock, REQUEST_TIMEOUT, transport.send(&call)).await,
+                Some(Ok(_))
+            ) {
                 break;
             }
             count(page, clock.now().since(start));
-            take();
+            collect_entries();
         }
     };
-    let in_flight = Room::BROWSER.address;
-    let together = async |length: Micros| {
+    let in_flight = ConcurrencyLimits::BROWSER.per_address;
+    let send_concurrently = async |length: Micros| {
         let (until, page) = (clock.now() + length, RefCell::new(new_histogram()));
-        join_all((0..in_flight).map(|_| ask(until, &page))).await;
+        join_all((0..in_flight).map(|_| send_until(until, &page))).await;
         page.into_inner()
     };
     // Waits for late entries. Only those of six requests at a time are used.
-    let rest = async || {
-        clock.sleep_until(clock.now() + ENTRIES).await;
-        take();
+    let await_late_entries = async || {
+        clock.sleep_until(clock.now() + TIMING_ENTRY_DELAY).await;
+        collect_entries();
     };
-    together(SETTLE).await;
-    let alone = RefCell::new(new_histogram());
-    ask(clock.now() + ALONE, &alone).await;
-    rest().await;
+    send_concurrently(WARM_UP_DURATION).await;
+    let sequential = RefCell::new(new_histogram());
+    send_until(clock.now() + SEQUENTIAL_DURATION, &sequential).await;
+    await_late_entries().await;
     entries.borrow_mut().reset();
     let start = clock.now();
-    let page = together(TOGETHER).await;
+    let page = send_concurrently(CONCURRENT_DURATION).await;
     let seconds = clock.now().since(start).as_secs();
-    rest().await;
-    let (alone, entries) = (alone.into_inner(), entries.borrow());
-    if alone.is_empty() || page.is_empty() || seconds < 0.5 {
+    await_late_entries().await;
+    let (sequential, entries) = (sequential.into_inner(), entries.borrow());
+    if sequential.is_empty() || page.is_empty() || seconds < 0.5 {
         return Err("The page's own server stopped answering.".into());
     }
-    Ok(Calibration {
+    Ok(BrowserCalibration {
         requests_per_s: (page.len() as f64 / seconds * 10.0).round() / 10.0,
-        overhead_p50_us: alone.value_at_quantile(0.5),
-        overhead_p99_us: alone.value_at_quantile(0.99),
+        overhead_p50_us: sequential.value_at_quantile(0.5),
+        overhead_p99_us: sequential.value_at_quantile(0.99),
         in_flight,
         // Browsers sometimes drop an entry.
         service_p50_us: (2 * entries.len() > page.len()).then(|| entries.value_at_quantile(0.5)),
@@ -114,23 +129,23 @@ pub(super) async fn calibrate(port: &Port, plan: &Plan) -> Result<Calibration, S
 
 /// Returns base and path of a small file on the page's own origin: `/null` if the server has it,
 /// otherwise the worker's own file.
-async fn target(
-    port: &Port,
+async fn find_calibration_url(
+    port: &PagePort,
     transport: &FetchTransport,
     clock: &BrowserClock,
 ) -> Result<(String, String), String> {
     let location = port.scope.location();
     let base = location.origin();
     for path in ["/null".to_string(), location.pathname()] {
-        let request = Request::get(path.clone());
-        let call = Call {
+        let request = ProtocolRequest::get(path.clone());
+        let call = TransportRequest {
             address: 0,
             base: &base,
             request: &request,
             wants_text: &|_| false,
-            follow: false,
+            follow_redirects: false,
         };
-        if let Some(Ok(reply)) = within(clock, PATIENCE, transport.send(&call)).await
+        if let Some(Ok(reply)) = with_timeout(clock, REQUEST_TIMEOUT, transport.send(&call)).await
             && matches!(reply.status, 200 | 204)
             && reply.bytes <= 4_096
         {

@@ -9,140 +9,151 @@ use js_sys::Reflect;
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{DedicatedWorkerGlobalScope, RequestCache, RequestInit, RequestMode};
 
-use super::Port;
+use super::PagePort;
 use crate::browser::clock::BrowserClock;
 use crate::browser::transport::FetchTransport;
-use fwit_engine::check::{AddressFacts, NodeCheck};
-use fwit_engine::environment::within;
-use fwit_engine::environment::{Call, Clock, Transport, Wire};
+use fwit_engine::check::{AddressProbeResult, NodeConnectionCheck};
+use fwit_engine::environment::with_timeout;
+use fwit_engine::environment::{Clock, TimingAvailability, Transport, TransportRequest};
 use fwit_model::plan::{BaseUrl, Plan};
-use fwit_quantities::sample::WireTiming;
+use fwit_quantities::sample::NetworkTiming;
 use fwit_quantities::units::Micros;
 
 /// Timings of requests to any address, by ticket.
-type Timings = RefCell<HashMap<u64, Option<WireTiming>>>;
+type TimingsByTicket = RefCell<HashMap<u64, Option<NetworkTiming>>>;
 
 /// Maximum number of requests to an address. The shortest round trip is reported.
-const ROUNDS: usize = 5;
+const MAX_PROBE_REQUESTS: usize = 5;
 /// How long the search for extra addresses waits for an address.
-const SHORT: Micros = Micros(1_000_000);
+const ADDRESS_SEARCH_TIMEOUT: Micros = Micros(1_000_000);
 /// After a response that took this long, no more requests are sent.
-const LONG: Micros = Micros(1_000_000);
+const SLOW_RESPONSE_THRESHOLD: Micros = Micros(1_000_000);
 
 /// How many requests an address gets, and how long each may take.
 #[derive(Clone, Copy)]
-struct Effort {
+struct ProbeOptions {
     /// Maximum number of requests.
-    rounds: usize,
+    max_requests: usize,
     /// How long each may take.
-    patience: Micros,
+    timeout: Micros,
     /// Whether an address whose responses can't be read gets a request to see if it answers at all.
-    blindly: bool,
+    tries_no_cors: bool,
 }
 
 /// Checks every address of a plan's nodes, all at the same time.
-pub(super) async fn look(
-    port: Port,
+pub(super) async fn check_connections(
+    port: PagePort,
     plan_json: String,
     api_key: Option<String>,
-) -> Result<Vec<NodeCheck>, String> {
+) -> Result<Vec<NodeConnectionCheck>, String> {
     // A request may take as long as in the run.
-    let effort =
-        |plan: &Plan| Effort { rounds: ROUNDS, patience: plan.load.timeout, blindly: true };
-    ask(&port, &plan_json, api_key, effort).await
+    let options = |plan: &Plan| ProbeOptions {
+        max_requests: MAX_PROBE_REQUESTS,
+        timeout: plan.load.timeout,
+        tries_no_cors: true,
+    };
+    probe_all_nodes(&port, &plan_json, api_key, options).await
 }
 
 /// Sends one request to every address of a plan's nodes, all at the same time, for about a second.
 /// If no requests can be sent, nothing is found.
-pub(super) async fn look_for_addresses(
-    port: Port,
+pub(super) async fn probe_extra_addresses(
+    port: PagePort,
     plan_json: String,
     api_key: Option<String>,
-) -> Result<Vec<NodeCheck>, String> {
-    let effort = |_: &Plan| Effort { rounds: 1, patience: SHORT, blindly: false };
-    Ok(ask(&port, &plan_json, api_key, effort).await.unwrap_or_default())
+) -> Result<Vec<NodeConnectionCheck>, String> {
+    let options = |_: &Plan| ProbeOptions {
+        max_requests: 1,
+        timeout: ADDRESS_SEARCH_TIMEOUT,
+        tries_no_cors: false,
+    };
+    Ok(probe_all_nodes(&port, &plan_json, api_key, options).await.unwrap_or_default())
 }
 
 /// Asks twice, because the first round trip includes the connection's start.
-pub(super) async fn identify(
-    port: Port,
+pub(super) async fn identify_node(
+    port: PagePort,
     plan_json: String,
     api_key: Option<String>,
-) -> Result<Vec<NodeCheck>, String> {
-    ask(&port, &plan_json, api_key, |_| Effort {
-        rounds: 2,
-        patience: Micros(3_000_000),
-        blindly: true,
+) -> Result<Vec<NodeConnectionCheck>, String> {
+    probe_all_nodes(&port, &plan_json, api_key, |_| ProbeOptions {
+        max_requests: 2,
+        timeout: Micros(3_000_000),
+        tries_no_cors: true,
     })
     .await
 }
 
-async fn ask(
-    port: &Port,
+async fn probe_all_nodes(
+    port: &PagePort,
     plan_json: &str,
     api_key: Option<String>,
-    effort: impl Fn(&Plan) -> Effort,
-) -> Result<Vec<NodeCheck>, String> {
-    let plan = super::plan(plan_json)?;
+    options: impl Fn(&Plan) -> ProbeOptions,
+) -> Result<Vec<NodeConnectionCheck>, String> {
+    let plan = super::parse_plan(plan_json)?;
     if plan.cluster.sim.is_some() {
         return Err("A simulated cluster is always there: nothing to check.".into());
     }
     let performance = port.scope.performance().ok_or("This browser gives workers no clock.")?;
-    let effort = effort(&plan);
+    let options = options(&plan);
     let clock = BrowserClock::new(performance.clone());
     let transport = FetchTransport::new(performance, &plan.cluster, api_key.as_deref());
     // All addresses are checked at once and share the browser's timings. A check that reads the
     // timings saves them for the others.
-    let timings = Timings::default();
+    let timings = TimingsByTicket::default();
     let nodes = join_all(plan.cluster.nodes.iter().map(|node| async {
         let addresses = std::iter::once(&node.url)
             .chain(node.extra_addresses.iter().filter(|l| **l != node.url));
-        let addresses = join_all(
-            addresses
-                .map(|url| address(&port.scope, &plan, &transport, &clock, &timings, url, effort)),
-        )
+        let addresses = join_all(addresses.map(|url| {
+            probe_address(&port.scope, &plan, &transport, &clock, &timings, url, options)
+        }))
         .await;
-        NodeCheck { name: node.name.clone(), addresses }
+        NodeConnectionCheck { name: node.name.clone(), addresses }
     }))
     .await;
     Ok(nodes)
 }
 
-async fn address(
+async fn probe_address(
     scope: &DedicatedWorkerGlobalScope,
     plan: &Plan,
     transport: &FetchTransport,
     clock: &BrowserClock,
-    timings: &Timings,
+    timings: &TimingsByTicket,
     url: &BaseUrl,
-    effort: Effort,
-) -> AddressFacts {
+    options: ProbeOptions,
+) -> AddressProbeResult {
     let page = scope.location().origin();
     let protocol = &plan.cluster.protocol;
-    let mut facts = AddressFacts {
+    let mut facts = AddressProbeResult {
         url: url.to_string(),
         path: protocol.status_request().path.into_owned(),
         traceparent: plan.cluster.traceparent,
         page_is_secure: page.starts_with("https:"),
         page_is_loopback: BaseUrl::parse(&page).is_ok_and(|p| p.is_loopback()),
-        ..AddressFacts::default()
+        ..AddressProbeResult::default()
     };
-    let patience = effort.patience;
+    let timeout = options.timeout;
     let request = protocol.status_request();
     let base = url.to_string();
     let mut follow = false;
-    for _ in 0..effort.rounds {
+    for _ in 0..options.max_requests {
         let start = clock.now();
-        let call =
-            Call { address: 0, base: &base, request: &request, wants_text: &|_| true, follow };
-        let reply = match within(clock, patience, transport.send(&call)).await {
+        let call = TransportRequest {
+            address: 0,
+            base: &base,
+            request: &request,
+            wants_text: &|_| true,
+            follow_redirects: follow,
+        };
+        let reply = match with_timeout(clock, timeout, transport.send(&call)).await {
             Some(Ok(reply)) => reply,
             Some(Err(error)) => {
                 facts.failure = Some(error.0);
                 break;
             }
             None => {
-                facts.waited_us = Some(patience.0);
+                facts.waited_us = Some(timeout.0);
                 break;
             }
         };
@@ -153,48 +164,50 @@ async fn address(
             continue;
         }
         facts.hidden_redirect = false;
-        let took = clock.now().since(start);
-        facts.round_trip_us = Some(facts.round_trip_us.map_or(took.0, |least| least.min(took.0)));
+        let elapsed = clock.now().since(start);
+        facts.round_trip_us =
+            Some(facts.round_trip_us.map_or(elapsed.0, |min_us| min_us.min(elapsed.0)));
         (facts.reachable, facts.readable, facts.status) = (true, true, Some(reply.status));
         facts.redirects_to = reply.final_url;
         facts.max_age_s = reply.max_age.map(|age| (age.0 / 1_000_000) as u32);
-        let status = reply.text.as_deref().and_then(|t| protocol.read_status(t));
+        let status = reply.text.as_deref().and_then(|t| protocol.parse_node_status(t));
         facts.protocol_fits = status.is_some();
         // After a redirect, the status is that of another node.
         let status = status.filter(|_| facts.redirects_to.is_none());
         facts.node = status.as_ref().and_then(|s| s.name.clone());
         facts.role = status
-            .and_then(|s| s.leads)
+            .and_then(|s| s.is_leader)
             .map(|leads| if leads { "leader" } else { "follower" }.into());
-        if let Wire::Later(ticket) = reply.wire
-            && let Some(timing) = wait_for(transport, clock, timings, ticket).await
+        if let TimingAvailability::Pending(ticket) = reply.network_timing
+            && let Some(timing) = wait_for_timing(transport, clock, timings, ticket).await
         {
             facts.timing_header = true;
             facts.http_version = timing.http_version.label().into();
-            let wire = timing.service().0;
-            facts.round_trip_us = Some(facts.round_trip_us.map_or(wire, |least| least.min(wire)));
+            let wire = timing.service_time().0;
+            facts.round_trip_us = Some(facts.round_trip_us.map_or(wire, |min_us| min_us.min(wire)));
         }
-        if facts.redirects_to.is_some() || took > LONG {
+        if facts.redirects_to.is_some() || elapsed > SLOW_RESPONSE_THRESHOLD {
             break;
         }
     }
-    if !facts.readable && effort.blindly {
-        let asked = format!("{base}{}", facts.path);
-        let answers = within(clock, patience, answers_blindly(scope, &asked)).await;
-        facts.reachable = facts.hidden_redirect || answers == Some(true);
+    if !facts.readable && options.tries_no_cors {
+        let status_url = format!("{base}{}", facts.path);
+        let responds =
+            with_timeout(clock, timeout, responds_to_no_cors_request(scope, &status_url)).await;
+        facts.reachable = facts.hidden_redirect || responds == Some(true);
     }
     facts
 }
 
 /// Returns the timing of a request. Timings come a moment after the response.
-async fn wait_for(
+async fn wait_for_timing(
     transport: &FetchTransport,
     clock: &BrowserClock,
-    timings: &Timings,
+    timings: &TimingsByTicket,
     ticket: u64,
-) -> Option<WireTiming> {
+) -> Option<NetworkTiming> {
     for _ in 0..20 {
-        timings.borrow_mut().extend(transport.take_wire());
+        timings.borrow_mut().extend(transport.drain_resource_timings());
         if let Some(timing) = timings.borrow_mut().remove(&ticket) {
             return timing;
         }
@@ -204,13 +217,13 @@ async fn wait_for(
 }
 
 /// Returns whether the address answers at all. The page may not read the response to this request.
-async fn answers_blindly(scope: &DedicatedWorkerGlobalScope, url: &str) -> bool {
+async fn responds_to_no_cors_request(scope: &DedicatedWorkerGlobalScope, url: &str) -> bool {
     let init = RequestInit::new();
     init.set_mode(RequestMode::NoCors);
     init.set_cache(RequestCache::NoStore);
-    let Ok(answer) = JsFuture::from(scope.fetch_with_str_and_init(url, &init)).await else {
+    let Ok(response) = JsFuture::from(scope.fetch_with_str_and_init(url, &init)).await else {
         return false;
     };
-    let kind = Reflect::get(&answer, &"type".into()).ok().and_then(|t| t.as_string());
+    let kind = Reflect::get(&response, &"type".into()).ok().and_then(|t| t.as_string());
     kind.is_some_and(|kind| kind == "opaque")
 }

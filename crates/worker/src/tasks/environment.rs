@@ -9,119 +9,122 @@ use std::future::Future;
 use gloo_timers::future::TimeoutFuture;
 
 use crate::browser::clock::BrowserClock;
-use crate::browser::event_stream::BrowserEvents;
+use crate::browser::event_stream::BrowserEventStream;
 use crate::browser::transport::FetchTransport;
 use fwit_engine::environment::{
-    Call, Clock, EventStream, NoAnswer, Reply, Room, StreamItem, Transport,
+    Clock, ConcurrencyLimits, EventStream, StreamItem, Transport, TransportError, TransportRequest,
+    TransportResponse,
 };
 use fwit_engine::sim::clock::VirtualClock;
-use fwit_engine::sim::transport::{SimEvents, SimTransport};
+use fwit_engine::sim::transport::{SimEventStream, SimTransport};
 use fwit_model::plan::BaseUrl;
-use fwit_model::protocol::Stream;
-use fwit_quantities::sample::WireTiming;
+use fwit_model::protocol::EventSubscription;
+use fwit_quantities::sample::NetworkTiming;
 use fwit_quantities::units::Micros;
 
 #[derive(Clone, Debug)]
-pub(super) enum AnyClock {
+pub(super) enum WorkerClock {
     Real(BrowserClock),
     Virtual(VirtualClock),
 }
 
-impl Clock for AnyClock {
+impl Clock for WorkerClock {
     fn now(&self) -> Micros {
         match self {
-            AnyClock::Real(clock) => clock.now(),
-            AnyClock::Virtual(clock) => clock.now(),
+            WorkerClock::Real(clock) => clock.now(),
+            WorkerClock::Virtual(clock) => clock.now(),
         }
     }
 
     async fn sleep_until(&self, at: Micros) {
         match self {
-            AnyClock::Real(clock) => clock.sleep_until(at).await,
-            AnyClock::Virtual(clock) => clock.sleep_until(at).await,
+            WorkerClock::Real(clock) => clock.sleep_until(at).await,
+            WorkerClock::Virtual(clock) => clock.sleep_until(at).await,
         }
     }
 }
 
 #[derive(Clone, Debug)]
-pub(super) enum AnyTransport {
+pub(super) enum WorkerTransport {
     Fetch(FetchTransport),
     Simulated(SimTransport),
 }
 
-impl Transport for AnyTransport {
-    type Events = AnyEvents;
+impl Transport for WorkerTransport {
+    type Events = WorkerEventStream;
 
-    async fn send(&self, call: &Call<'_>) -> Result<Reply, NoAnswer> {
+    async fn send(&self, call: &TransportRequest<'_>) -> Result<TransportResponse, TransportError> {
         match self {
-            AnyTransport::Fetch(transport) => transport.send(call).await,
-            AnyTransport::Simulated(transport) => transport.send(call).await,
+            WorkerTransport::Fetch(transport) => transport.send(call).await,
+            WorkerTransport::Simulated(transport) => transport.send(call).await,
         }
     }
 
-    fn take_wire(&self) -> Vec<(u64, Option<WireTiming>)> {
+    fn drain_resource_timings(&self) -> Vec<(u64, Option<NetworkTiming>)> {
         match self {
-            AnyTransport::Fetch(transport) => transport.take_wire(),
-            AnyTransport::Simulated(transport) => transport.take_wire(),
+            WorkerTransport::Fetch(transport) => transport.drain_resource_timings(),
+            WorkerTransport::Simulated(transport) => transport.drain_resource_timings(),
         }
     }
 
-    fn subscribe(&self, base: &BaseUrl, stream: &Stream) -> AnyEvents {
+    fn subscribe(&self, base: &BaseUrl, stream: &EventSubscription) -> WorkerEventStream {
         match self {
-            AnyTransport::Fetch(transport) => AnyEvents::Fetch(transport.subscribe(base, stream)),
-            AnyTransport::Simulated(transport) => {
-                AnyEvents::Simulated(transport.subscribe(base, stream))
+            WorkerTransport::Fetch(transport) => {
+                WorkerEventStream::Fetch(transport.subscribe(base, stream))
+            }
+            WorkerTransport::Simulated(transport) => {
+                WorkerEventStream::Simulated(transport.subscribe(base, stream))
             }
         }
     }
 
-    fn room(&self) -> Room {
+    fn concurrency_limits(&self) -> ConcurrencyLimits {
         match self {
-            AnyTransport::Fetch(transport) => transport.room(),
-            AnyTransport::Simulated(transport) => transport.room(),
+            WorkerTransport::Fetch(transport) => transport.concurrency_limits(),
+            WorkerTransport::Simulated(transport) => transport.concurrency_limits(),
         }
     }
 
-    fn resends(&self) -> bool {
+    fn may_resend_writes(&self) -> bool {
         match self {
-            AnyTransport::Fetch(transport) => transport.resends(),
-            AnyTransport::Simulated(transport) => transport.resends(),
+            WorkerTransport::Fetch(transport) => transport.may_resend_writes(),
+            WorkerTransport::Simulated(transport) => transport.may_resend_writes(),
         }
     }
 }
 
-pub(super) enum AnyEvents {
-    Fetch(BrowserEvents),
-    Simulated(SimEvents),
+pub(super) enum WorkerEventStream {
+    Fetch(BrowserEventStream),
+    Simulated(SimEventStream),
 }
 
-impl EventStream for AnyEvents {
-    async fn next(&mut self) -> Result<StreamItem, NoAnswer> {
+impl EventStream for WorkerEventStream {
+    async fn next(&mut self) -> Result<StreamItem, TransportError> {
         match self {
-            AnyEvents::Fetch(events) => events.next().await,
-            AnyEvents::Simulated(events) => events.next().await,
+            WorkerEventStream::Fetch(events) => events.next().await,
+            WorkerEventStream::Simulated(events) => events.next().await,
         }
     }
 }
 
 /// Maximum time of simulation before the worker reads messages again.
-const SLICE: Micros = Micros(50_000);
+const MAX_SLICE_DURATION: Micros = Micros(50_000);
 
 /// Runs simulated work in slices of the browser's time, so that the worker can read a Stop between
 /// them.
 ///
 /// # Errors
 /// When the work waits for something that never happens.
-pub(super) async fn simulate<F: Future>(
-    time: &VirtualClock,
+pub(super) async fn run_simulation_in_slices<F: Future>(
+    virtual_clock: &VirtualClock,
     clock: &BrowserClock,
     work: F,
 ) -> Result<F::Output, String> {
     let slice = Cell::new(clock.now());
-    let over = || clock.now().since(slice.get()) >= SLICE;
-    let rest = async || {
+    let is_slice_over = || clock.now().since(slice.get()) >= MAX_SLICE_DURATION;
+    let yield_now = async || {
         TimeoutFuture::new(0).await;
         slice.set(clock.now());
     };
-    time.run_in_slices(work, over, rest).await.map_err(|e| e.to_string())
+    virtual_clock.run_in_slices(work, is_slice_over, yield_now).await.map_err(|e| e.to_string())
 }

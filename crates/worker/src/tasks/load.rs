@@ -5,51 +5,51 @@ use std::rc::Rc;
 
 use futures_channel::mpsc::Receiver;
 
-use super::environment::{AnyClock, AnyTransport, simulate};
-use super::watch::Watch;
-use super::{Port, Running};
+use super::environment::{WorkerClock, WorkerTransport, run_simulation_in_slices};
+use super::watch::DisturbanceWatcher;
+use super::{PagePort, RunHandle};
 use crate::browser::clock::BrowserClock;
 use crate::browser::clock::{now_rfc3339, rfc3339_ago};
 use crate::browser::transport::FetchTransport;
-use fwit_engine::controls::Control;
+use fwit_engine::controls::RunControl;
 use fwit_engine::environment::Clock;
-use fwit_engine::live_run::{LiveRun, TICK};
+use fwit_engine::live_run::{LiveRun, TICK_INTERVAL};
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
-use fwit_messages::{Failure, FromWorker, KeptRun, Start};
+use fwit_messages::{FromWorker, RunCheckpointData, RunFailure, StartRequest};
 use fwit_model::plan;
 use fwit_quantities::units::Micros;
-use fwit_report::run::recovery::{Kept, OVERLAP};
-use fwit_report::run::view::Phase;
-use fwit_runner::early_stop::Looks;
-use fwit_runner::report::{About, RunReport};
+use fwit_report::run::recovery::{CHECKPOINT_OVERLAP_S, RunCheckpoint};
+use fwit_report::run::view::LiveRunPhase;
+use fwit_runner::early_stop::EarlyStopState;
+use fwit_runner::report::{RunMetadata, RunReport};
 
 /// Time between two saved states of a run. Snapshots are sent once per second.
-const KEEP_EVERY: Micros = Micros(4_500_000);
+const CHECKPOINT_INTERVAL: Micros = Micros(4_500_000);
 
 /// Runs a plan, from its start to its file.
-pub(super) async fn carry_out(
-    port: Port,
-    start: Start,
-    running: Running,
-    controls: Receiver<Control>,
+pub(super) async fn run_plan_task(
+    port: PagePort,
+    start: StartRequest,
+    running: RunHandle,
+    controls: Receiver<RunControl>,
 ) {
-    if let Err(failure) = run(&port, start, &running, controls).await {
-        port.send(&FromWorker::Failed(failure));
+    if let Err(failure) = execute_plan(&port, start, &running, controls).await {
+        port.send_message(&FromWorker::Failed(failure));
     }
-    running.stop.over();
+    running.stop.mark_run_finished();
 }
 
-async fn run(
-    port: &Port,
-    start: Start,
-    running: &Running,
-    controls: Receiver<Control>,
-) -> Result<(), Failure> {
-    let plan = plan::wire::read(&start.plan_json)
+async fn execute_plan(
+    port: &PagePort,
+    start: StartRequest,
+    running: &RunHandle,
+    controls: Receiver<RunControl>,
+) -> Result<(), RunFailure> {
+    let plan = plan::wire::parse_plan(&start.plan_json)
         .map_err(|problems| problems.iter().map(ToString::to_string).collect::<Vec<_>>())?;
     let (plan, search) = match &start.capacity {
-        Some(question) => question.set_up(plan).map(|(plan, search)| (plan, Some(search)))?,
+        Some(options) => options.prepare_search(plan).map(|(plan, search)| (plan, Some(search)))?,
         None => (plan, None),
     };
     let performance = port.scope.performance().ok_or("This browser gives workers no clock.")?;
@@ -59,40 +59,50 @@ async fn run(
     let file = if let Some(sim) = &plan.cluster.sim {
         let transport = SimTransport::new(sim, plan.seed, VirtualClock::default());
         let virtual_clock = transport.clock().clone();
-        let (transport, time) =
-            (AnyTransport::Simulated(transport), AnyClock::Virtual(virtual_clock.clone()));
-        let run =
-            LiveRun::new(plan, transport, time, start.run_id.clone(), None, running.stop.clone());
-        run.capacity.replace(search.map(Rc::new));
-        port.send(&FromWorker::Started { run_id: start.run_id });
-        // The page's clock decides when snapshots are sent. The simulation's clock is much faster.
-        let snapshots = Snapshots::default();
-        let last = Cell::new(clock.now());
-        let may_end = run.shared.plan.thresholds.iter().any(|t| t.abort);
-        let work = run.carry_out(|run| {
-            if may_end {
-                let live = RunReport::of(run).live(usize::MAX);
-                RunReport::of(run).enforce(&live, &mut snapshots.looks.borrow_mut());
-            }
-            if clock.now().since(last.get()) >= TICK {
-                last.set(clock.now());
-                snapshots.send(port, run);
-            }
-        });
-        let ended = simulate(&virtual_clock, &clock, work).await??;
-        let took = format!("{} in {}", virtual_clock.now(), clock.now().since(began));
-        environment
-            .extend([("cluster".into(), "simulated".into()), ("simulated time".into(), took)]);
-        let about = About { started_at: start.started_at, finished_at: now_rfc3339(), environment };
-        RunReport::of(&run).file(ended, &about)
-    } else {
-        environment.push(("clock step".into(), clock.tick().to_string()));
-        let fetch = FetchTransport::new(performance, &plan.cluster, start.api_key.as_deref());
-        let (transport, time) = (AnyTransport::Fetch(fetch), AnyClock::Real(clock));
+        let (transport, run_clock) =
+            (WorkerTransport::Simulated(transport), WorkerClock::Virtual(virtual_clock.clone()));
         let run = LiveRun::new(
             plan,
             transport,
-            time,
+            run_clock,
+            start.run_id.clone(),
+            None,
+            running.stop.clone(),
+        );
+        run.capacity.replace(search.map(Rc::new));
+        port.send_message(&FromWorker::Started { run_id: start.run_id });
+        // The page's clock decides when snapshots are sent. The simulation's clock is much faster.
+        let snapshots = SnapshotSender::default();
+        let last = Cell::new(clock.now());
+        let may_end = run.shared.plan.thresholds.iter().any(|t| t.abort);
+        let work = run.execute(|run| {
+            if may_end {
+                let live = RunReport::new(run).live_snapshot(usize::MAX);
+                RunReport::new(run)
+                    .enforce_abort_thresholds(&live, &mut snapshots.early_stop.borrow_mut());
+            }
+            if clock.now().since(last.get()) >= TICK_INTERVAL {
+                last.set(clock.now());
+                snapshots.send_snapshot(port, run);
+            }
+        });
+        let ended = run_simulation_in_slices(&virtual_clock, &clock, work).await??;
+        let duration_text = format!("{} in {}", virtual_clock.now(), clock.now().since(began));
+        environment.extend([
+            ("cluster".into(), "simulated".into()),
+            ("simulated time".into(), duration_text),
+        ]);
+        let about =
+            RunMetadata { started_at: start.started_at, finished_at: now_rfc3339(), environment };
+        RunReport::new(&run).to_run_file(ended, &about)
+    } else {
+        environment.push(("clock step".into(), clock.measure_resolution().to_string()));
+        let fetch = FetchTransport::new(performance, &plan.cluster, start.api_key.as_deref());
+        let (transport, run_clock) = (WorkerTransport::Fetch(fetch), WorkerClock::Real(clock));
+        let run = LiveRun::new(
+            plan,
+            transport,
+            run_clock,
             start.run_id.clone(),
             start.api_key,
             running.stop.clone(),
@@ -103,88 +113,92 @@ async fn run(
             run.shared.clock.now() + Micros::from_millis((at - js_sys::Date::now()).max(0.0))
         }));
         run.controls.replace(Some(controls));
-        let watch = Watch::new(&running.notes);
-        port.send(&FromWorker::Started { run_id: start.run_id });
-        let snapshots = Snapshots::default();
-        let keeper = Keeper {
-            about: RefCell::new(About {
+        let watcher = DisturbanceWatcher::new(&running.disturbances);
+        port.send_message(&FromWorker::Started { run_id: start.run_id });
+        let snapshots = SnapshotSender::default();
+        let checkpoints = CheckpointSender {
+            about: RefCell::new(RunMetadata {
                 started_at: start.started_at,
                 environment,
                 finished_at: String::new(),
             }),
-            begun: Cell::new(false),
-            whole: running.keep_whole.clone(),
-            last: Cell::new(run.shared.clock.now()),
-            known: Cell::new(0),
+            has_load_started: Cell::new(false),
+            needs_full_checkpoint: running.needs_full_checkpoint.clone(),
+            last_sent_at: Cell::new(run.shared.clock.now()),
+            seconds_sent: Cell::new(0),
         };
         let ended = run
-            .carry_out(|run| {
-                watch.tell(&mut run.shared.instrument.borrow_mut(), run.shared.clock.now());
-                snapshots.send(port, run);
-                keeper.keep(port, run);
+            .execute(|run| {
+                watcher.flush_to_monitor(
+                    &mut run.shared.disturbances.borrow_mut(),
+                    run.shared.clock.now(),
+                );
+                snapshots.send_snapshot(port, run);
+                checkpoints.send_checkpoint_if_due(port, run);
             })
             .await?;
-        let about = About { finished_at: now_rfc3339(), ..keeper.about.take() };
-        RunReport::of(&run).file(ended, &about)
+        let about = RunMetadata { finished_at: now_rfc3339(), ..checkpoints.about.take() };
+        RunReport::new(&run).to_run_file(ended, &about)
     };
-    port.send(&FromWorker::Finished(Box::new(super::opened(&file))));
+    port.send_message(&FromWorker::Finished(Box::new(super::to_opened_run(&file))));
     Ok(())
 }
 
 /// Sends the page the state of a running load, which it saves, every five seconds.
-struct Keeper {
-    about: RefCell<About>,
+struct CheckpointSender {
+    about: RefCell<RunMetadata>,
     /// Whether the load has begun.
-    begun: Cell<bool>,
+    has_load_started: Cell<bool>,
     /// Whether the next state must have all seconds again, because the page lacks the earlier ones.
-    whole: Rc<Cell<bool>>,
-    last: Cell<Micros>,
+    needs_full_checkpoint: Rc<Cell<bool>>,
+    last_sent_at: Cell<Micros>,
     /// Number of seconds that the page has.
-    known: Cell<usize>,
+    seconds_sent: Cell<usize>,
 }
 
-impl Keeper {
-    fn keep(&self, port: &Port, run: &LiveRun<AnyTransport, AnyClock>) {
+impl CheckpointSender {
+    fn send_checkpoint_if_due(&self, port: &PagePort, run: &LiveRun<WorkerTransport, WorkerClock>) {
         let now = run.shared.clock.now();
-        let due = now.since(self.last.get()) >= KEEP_EVERY;
-        let begun = !matches!(run.phase.get(), Phase::Starting);
-        if begun && !self.begun.replace(true) {
+        let due = now.since(self.last_sent_at.get()) >= CHECKPOINT_INTERVAL;
+        let has_started = !matches!(run.phase.get(), LiveRunPhase::Starting);
+        if has_started && !self.has_load_started.replace(true) {
             // The start of the run's second 0, so that a node's log can be compared with the run.
             let (start, _, _) = run.shared.windows.get();
             self.about.borrow_mut().started_at = rfc3339_ago(now.since(start));
         }
-        if !begun || !(due || self.whole.get()) {
+        if !has_started || !(due || self.needs_full_checkpoint.get()) {
             return;
         }
-        self.last.set(now);
-        if self.whole.take() {
-            self.known.set(0);
+        self.last_sent_at.set(now);
+        if self.needs_full_checkpoint.take() {
+            self.seconds_sent.set(0);
         }
-        let from = self.known.get().saturating_sub(OVERLAP);
+        let from = self.seconds_sent.get().saturating_sub(CHECKPOINT_OVERLAP_S);
         let mut about = self.about.borrow().clone();
         about.finished_at = now_rfc3339();
-        let file = RunReport::of(run).so_far(&about, from);
-        self.known.set(from + file.series.seconds.len());
-        let Kept { head, seconds } = Kept::of(file);
-        let kept = KeptRun { head, part: seconds, whole: from == 0 };
-        port.send(&FromWorker::RunKept(Box::new(kept)));
+        let file = RunReport::new(run).to_recovery_file(&about, from);
+        self.seconds_sent.set(from + file.series.seconds.len());
+        let RunCheckpoint { head, seconds } = RunCheckpoint::from_run(file);
+        let checkpoint =
+            RunCheckpointData { head, part: seconds, starts_at_first_second: from == 0 };
+        port.send_message(&FromWorker::RunCheckpoint(Box::new(checkpoint)));
     }
 }
 
 /// Sends snapshots of a run to the page. Each has only the seconds that the page does not have.
 #[derive(Default)]
-struct Snapshots {
+struct SnapshotSender {
     /// Number of seconds that the page has.
-    seconds: Cell<usize>,
+    seconds_sent: Cell<usize>,
     /// The state of the thresholds that may end the run.
-    looks: RefCell<Looks>,
+    early_stop: RefCell<EarlyStopState>,
 }
 
-impl Snapshots {
-    fn send(&self, port: &Port, run: &LiveRun<AnyTransport, AnyClock>) {
-        let live = RunReport::of(run).live(self.seconds.get());
-        self.seconds.set(self.seconds.get() + live.seconds.len());
-        RunReport::of(run).enforce(&live, &mut self.looks.borrow_mut());
-        port.send(&FromWorker::Snapshot(Box::new(live)));
+impl SnapshotSender {
+    fn send_snapshot(&self, port: &PagePort, run: &LiveRun<WorkerTransport, WorkerClock>) {
+        let live = RunReport::new(run).live_snapshot(self.seconds_sent.get());
+        self.seconds_sent.set(self.seconds_sent.get() + live.seconds.len());
+        RunReport::new(run).enforce_abort_thresholds(&live, &mut self.early_stop.borrow_mut());
+        port.send_message(&FromWorker::Snapshot(Box::new(live)));
     }
 }

@@ -9,152 +9,189 @@ use std::rc::Rc;
 
 use gloo_timers::future::TimeoutFuture;
 
-use super::Port;
+use super::PagePort;
 use fwit_messages::{FromWorker, RunKey};
-use fwit_report::run::intervals::{Job, RunIntervals, Seconds};
+use fwit_report::run::intervals::{IntervalJob, PerSecondLatencies, RunIntervals};
 use fwit_report::run::view::Measure;
 use fwit_run::wire::RunFile;
 
 /// Length of a slice before other messages are read, ms.
 const SLICE_MS: f64 = 50.0;
 /// Maximum number of cached cells of histograms, 8 bytes each: two dozen runs of ten minutes.
-const REMEMBERED: usize = 16_000_000;
+const MAX_CACHED_CELLS: usize = 16_000_000;
 
 /// A run's seconds with latencies and with response times.
-type Both = [Rc<Seconds>; 2];
+type SecondsByMeasure = [Rc<PerSecondLatencies>; 2];
 
 /// Comparisons in progress, and the seconds of the last runs.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Comparisons {
-    inner: Rc<RefCell<Inner>>,
+pub(super) struct RunComparisonQueue {
+    inner: Rc<RefCell<ComparisonQueueState>>,
 }
 
 #[derive(Debug, Default)]
-struct Inner {
-    waiting: Vec<Waiting>,
-    remembered: VecDeque<(RunKey, Both)>,
+struct ComparisonQueueState {
+    pending: Vec<PendingComparison>,
+    cached_runs: VecDeque<(RunKey, SecondsByMeasure)>,
 }
 
 /// A comparison that the page waits for.
 #[derive(Debug)]
-struct Waiting {
+struct PendingComparison {
     request: u32,
     measure: Measure,
     keys: Vec<RunKey>,
-    runs: Vec<Option<Both>>,
+    runs: Vec<Option<SecondsByMeasure>>,
 }
 
-impl Inner {
-    fn waiting(&self, request: u32) -> Option<&Waiting> {
-        self.waiting.iter().find(|w| w.request == request)
+impl ComparisonQueueState {
+    fn find_pending(&self, request: u32) -> Option<&PendingComparison> {
+        self.pending.iter().find(|w| w.request == request)
     }
 
-    fn waiting_mut(&mut self, request: u32) -> Option<&mut Waiting> {
-        self.waiting.iter_mut().find(|w| w.request == request)
+    fn find_pending_mut(&mut self, request: u32) -> Option<&mut PendingComparison> {
+        self.pending.iter_mut().find(|w| w.request == request)
     }
 }
 
-impl Comparisons {
+impl RunComparisonQueue {
     /// Caches the seconds of a run, and returns them.
-    pub(super) fn remember(&self, key: RunKey, file: &RunFile) -> Both {
-        let both = [Measure::Cluster, Measure::Response].map(|m| Rc::new(Seconds::of(file, m)));
+    pub(super) fn cache_run_seconds(&self, key: RunKey, file: &RunFile) -> SecondsByMeasure {
+        let seconds = [Measure::Cluster, Measure::Response]
+            .map(|m| Rc::new(PerSecondLatencies::from_run(file, m)));
         let mut inner = self.inner.borrow_mut();
-        inner.remembered.retain(|(other, _)| *other != key);
-        inner.remembered.push_back((key, both.clone()));
-        let cells = |(_, both): &(RunKey, Both)| both.iter().map(|s| s.cells_held()).sum::<usize>();
-        while inner.remembered.len() > 1
-            && inner.remembered.iter().map(cells).sum::<usize>() > REMEMBERED
+        inner.cached_runs.retain(|(other, _)| *other != key);
+        inner.cached_runs.push_back((key, seconds.clone()));
+        let cells = |(_, seconds): &(RunKey, SecondsByMeasure)| {
+            seconds.iter().map(|s| s.stored_cell_count()).sum::<usize>()
+        };
+        while inner.cached_runs.len() > 1
+            && inner.cached_runs.iter().map(cells).sum::<usize>() > MAX_CACHED_CELLS
         {
-            inner.remembered.pop_front();
+            inner.cached_runs.pop_front();
         }
-        both
+        seconds
     }
 
     /// Cancels a comparison. If it is being computed, it stops at its next slice.
-    pub(super) fn forget(&self, request: u32) {
-        self.inner.borrow_mut().waiting.retain(|w| w.request != request);
+    pub(super) fn cancel_comparison(&self, request: u32) {
+        self.inner.borrow_mut().pending.retain(|w| w.request != request);
     }
 
     /// Accepts a comparison. It starts as soon as all its runs are there.
-    pub(super) fn ask(&self, port: &Port, request: u32, measure: Measure, keys: Vec<RunKey>) {
+    pub(super) fn request_comparison(
+        &self,
+        port: &PagePort,
+        request: u32,
+        measure: Measure,
+        keys: Vec<RunKey>,
+    ) {
         let mut inner = self.inner.borrow_mut();
-        let remembered =
-            |key: &RunKey| inner.remembered.iter().find(|s| s.0 == *key).map(|s| s.1.clone());
-        let runs: Vec<Option<Both>> = keys.iter().map(remembered).collect();
-        let places = runs.iter().enumerate().filter(|(_, r)| r.is_none()).map(|(i, _)| i as u32);
-        let places: Vec<u32> = places.collect();
-        inner.waiting.retain(|w| w.request != request);
-        inner.waiting.push(Waiting { request, measure, keys, runs });
+        let cached =
+            |key: &RunKey| inner.cached_runs.iter().find(|s| s.0 == *key).map(|s| s.1.clone());
+        let runs: Vec<Option<SecondsByMeasure>> = keys.iter().map(cached).collect();
+        let missing = runs.iter().enumerate().filter(|(_, r)| r.is_none()).map(|(i, _)| i as u32);
+        let missing: Vec<u32> = missing.collect();
+        inner.pending.retain(|w| w.request != request);
+        inner.pending.push(PendingComparison { request, measure, keys, runs });
         drop(inner);
-        if places.is_empty() {
-            self.start(port, request);
+        if missing.is_empty() {
+            self.start_comparison(port, request);
         } else {
-            port.send(&FromWorker::Wanted { request, places });
+            port.send_message(&FromWorker::RunsNeeded { request, indices: missing });
         }
     }
 
     /// Adds a run that the page was asked for.
-    pub(super) fn add(&self, port: &Port, request: u32, place: u32, json: &str) {
-        let key =
-            self.inner.borrow().waiting(request).and_then(|w| w.keys.get(place as usize).cloned());
+    pub(super) fn add_requested_run(&self, port: &PagePort, request: u32, index: u32, json: &str) {
+        let key = self
+            .inner
+            .borrow()
+            .find_pending(request)
+            .and_then(|w| w.keys.get(index as usize).cloned());
         // The comparison was cancelled in the meantime.
         let Some(key) = key else { return };
-        let both = match fwit_run::read(json.as_bytes()) {
-            Ok(file) => self.remember(key, &file),
+        let seconds = match fwit_run::read_run_file(json.as_bytes()) {
+            Ok(file) => self.cache_run_seconds(key, &file),
             Err(error) => {
-                self.forget(request);
+                self.cancel_comparison(request);
                 let result = Err(error.to_string());
-                return port.send(&FromWorker::Compared { request, result, over: true });
+                return port.send_message(&FromWorker::ComparisonResult {
+                    request,
+                    result,
+                    is_final: true,
+                });
             }
         };
-        let whole = self.inner.borrow_mut().waiting_mut(request).is_some_and(|waiting| {
-            if let Some(slot) = waiting.runs.get_mut(place as usize) {
-                *slot = Some(both);
-            }
-            waiting.runs.iter().all(Option::is_some)
-        });
-        if whole {
-            self.start(port, request);
+        let is_complete =
+            self.inner.borrow_mut().find_pending_mut(request).is_some_and(|waiting| {
+                if let Some(slot) = waiting.runs.get_mut(index as usize) {
+                    *slot = Some(seconds);
+                }
+                waiting.runs.iter().all(Option::is_some)
+            });
+        if is_complete {
+            self.start_comparison(port, request);
         }
     }
 
-    fn start(&self, port: &Port, request: u32) {
+    fn start_comparison(&self, port: &PagePort, request: u32) {
         let inner = self.inner.borrow();
-        let Some(waiting) = inner.waiting(request) else { return };
+        let Some(waiting) = inner.find_pending(request) else { return };
         let which = usize::from(waiting.measure != Measure::Cluster);
-        let runs =
-            waiting.runs.iter().flatten().filter_map(|both| both.get(which).cloned()).collect();
-        let job = Job::new(runs, waiting.measure);
+        let runs = waiting
+            .runs
+            .iter()
+            .flatten()
+            .filter_map(|seconds| seconds.get(which).cloned())
+            .collect();
+        let job = IntervalJob::new(runs, waiting.measure);
         drop(inner);
-        let (all, port) = (self.clone(), port.clone());
+        let (queue, port) = (self.clone(), port.clone());
         wasm_bindgen_futures::spawn_local(async move {
-            if let Some(intervals) = all.carry_out(&port, request, job).await {
-                all.forget(request);
+            if let Some(intervals) = queue.compute_in_slices(&port, request, job).await {
+                queue.cancel_comparison(request);
                 let result = Ok(Box::new(intervals));
-                port.send(&FromWorker::Compared { request, result, over: true });
+                port.send_message(&FromWorker::ComparisonResult {
+                    request,
+                    result,
+                    is_final: true,
+                });
             }
         });
     }
 
     /// Returns the complete intervals; `None` when the comparison was cancelled.
-    async fn carry_out(&self, port: &Port, request: u32, mut job: Job) -> Option<RunIntervals> {
+    async fn compute_in_slices(
+        &self,
+        port: &PagePort,
+        request: u32,
+        mut job: IntervalJob,
+    ) -> Option<RunIntervals> {
         let mut reported = false;
         let now = || port.scope.performance().map_or(0.0, |p| p.now());
         let mut since = now();
-        while job.step() {
-            if !reported && !job.so_far().scopes.is_empty() {
+        while job.process_next_run() {
+            if !reported && !job.partial_results().scopes.is_empty() {
                 reported = true;
-                let result = Ok(Box::new(job.so_far().clone()));
-                port.send(&FromWorker::Compared { request, result, over: false });
+                let result = Ok(Box::new(job.partial_results().clone()));
+                port.send_message(&FromWorker::ComparisonResult {
+                    request,
+                    result,
+                    is_final: false,
+                });
             }
             if (0.0..SLICE_MS).contains(&(now() - since)) {
                 continue;
             }
-            port.send(&FromWorker::Progress { request, done: job.progress() });
+            port.send_message(&FromWorker::ComparisonProgress {
+                request,
+                fraction_done: job.progress(),
+            });
             TimeoutFuture::new(0).await;
-            self.inner.borrow().waiting(request)?;
+            self.inner.borrow().find_pending(request)?;
             since = now();
         }
-        Some(job.comparison())
+        Some(job.into_results())
     }
 }

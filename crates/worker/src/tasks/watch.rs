@@ -3,44 +3,44 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use super::Notes;
-use crate::browser::pressure::Pressure;
-use fwit_engine::instrument::Instrument;
+use super::DisturbanceQueue;
+use crate::browser::pressure::CpuPressureObserver;
+use fwit_engine::instrument::DisturbanceMonitor;
 use fwit_quantities::units::Micros;
-use fwit_report::run::view::Disturbance;
+use fwit_report::run::view::DisturbanceKind;
 
 /// Watches until it is dropped. Disturbances that last longer than a run, such as a hidden tab, are
 /// reported to the next run too.
-pub(super) struct Watch {
-    notes: Notes,
-    lasting: RefCell<Vec<Disturbance>>,
-    pressure: Option<Pressure>,
+pub(super) struct DisturbanceWatcher {
+    queue: DisturbanceQueue,
+    ongoing: RefCell<Vec<DisturbanceKind>>,
+    pressure: Option<CpuPressureObserver>,
 }
 
-impl Watch {
+impl DisturbanceWatcher {
     /// Watches the machine, and the disturbances that the page reports.
-    pub(super) fn new(notes: &Notes) -> Watch {
-        let pending = Rc::clone(notes);
-        let pressure = Pressure::watch(move |critical, now_ms| {
-            pending.borrow_mut().push((Disturbance::Pressure, critical, now_ms));
+    pub(super) fn new(queue: &DisturbanceQueue) -> DisturbanceWatcher {
+        let pending = Rc::clone(queue);
+        let pressure = CpuPressureObserver::observe(move |critical, now_ms| {
+            pending.borrow_mut().push((DisturbanceKind::Pressure, critical, now_ms));
         });
-        Watch { notes: Rc::clone(notes), lasting: RefCell::default(), pressure }
+        DisturbanceWatcher { queue: Rc::clone(queue), ongoing: RefCell::default(), pressure }
     }
 
     /// Reports to an instrument what happened since the last call.
-    pub(super) fn tell(&self, instrument: &mut Instrument, now: Micros) {
-        instrument.knows_pressure = self.pressure.is_some();
-        let mut lasting = self.lasting.borrow_mut();
-        for trouble in lasting.iter() {
-            instrument.mark(*trouble, true, now);
+    pub(super) fn flush_to_monitor(&self, monitor: &mut DisturbanceMonitor, now: Micros) {
+        monitor.reports_cpu_pressure = self.pressure.is_some();
+        let mut ongoing = self.ongoing.borrow_mut();
+        for kind in ongoing.iter() {
+            monitor.set_disturbance_active(*kind, true, now);
         }
-        for (trouble, begins, at_ms) in self.notes.take() {
-            instrument.mark(trouble, begins, Micros::from_millis(at_ms));
-            lasting.retain(|t| *t != trouble);
-            if begins {
-                lasting.push(trouble);
+        for (kind, is_active, at_ms) in self.queue.take() {
+            monitor.set_disturbance_active(kind, is_active, Micros::from_millis(at_ms));
+            ongoing.retain(|t| *t != kind);
+            if is_active {
+                ongoing.push(kind);
             }
         }
-        instrument.wall_clock((js_sys::Date::now() * 1e3) as i64, now);
+        monitor.detect_clock_step((js_sys::Date::now() * 1e3) as i64, now);
     }
 }

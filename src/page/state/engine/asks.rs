@@ -4,31 +4,31 @@
 use leptos::prelude::*;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use super::{Engine, Inner, OnAddressesLooked, OnCalibrated};
+use super::{AddressSearchCallback, CalibrationCallback, EngineClient, EngineClientInner};
 use crate::browser::document;
-use fwit_engine::check::NodeCheck;
+use fwit_engine::check::NodeConnectionCheck;
 use fwit_engine::trial::TrialStep;
 use fwit_messages::{Calibrate, FindAddresses, Try};
 use fwit_model::plan::{Plan, wire};
 use fwit_present::browser_share;
-use fwit_report::run::view::Calibration;
+use fwit_report::run::view::BrowserCalibration;
 
 /// The state of the connection check.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Check {
-    None,
+pub enum ConnectionCheckState {
+    NotStarted,
     Running,
     /// The result for each node.
-    Done(Vec<NodeCheck>),
+    Done(Vec<NodeConnectionCheck>),
     /// The check failed, for this reason.
     Failed(String),
 }
 
 /// The measured speed of this browser.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Calibrated {
+pub struct CalibrationState {
     /// The latest measurement, which is used for later runs.
-    pub known: Option<Calibration>,
+    pub latest: Option<BrowserCalibration>,
     /// Whether a measurement is in progress.
     pub running: bool,
     /// Why the last measurement failed.
@@ -36,16 +36,16 @@ pub struct Calibrated {
 }
 
 /// A search for extra addresses that is in progress or waits.
-pub(super) struct Look {
+pub(super) struct AddressSearch {
     /// `None` after it was sent.
-    ask: Option<FindAddresses>,
-    tell: OnAddressesLooked,
+    request: Option<FindAddresses>,
+    on_done: AddressSearchCallback,
 }
 
 /// The state of the test that sends one request of each operation.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Trial {
-    None,
+pub enum TrialState {
+    NotStarted,
     Running,
     /// The requests and their responses.
     Done(Vec<TrialStep>),
@@ -53,74 +53,83 @@ pub enum Trial {
     Failed(String),
 }
 
-impl Engine {
+impl EngineClient {
     /// Checks every address of the plan's nodes.
-    pub fn check(self, plan: &Plan, api_key: Option<String>) {
-        if self.status.get_untracked().is_busy() || self.check.get_untracked() == Check::Running {
+    pub fn check_connections(self, plan: &Plan, api_key: Option<String>) {
+        if self.status.get_untracked().is_busy()
+            || self.check.get_untracked() == ConnectionCheckState::Running
+        {
             return;
         }
-        self.check.set(Check::Running);
-        let question = fwit_messages::Check { plan_json: wire::to_json(plan), api_key };
-        static LATEST: AtomicU32 = AtomicU32::new(0);
-        let number = LATEST.fetch_add(1, Ordering::Relaxed) + 1;
-        self.ask(question, move |result| {
+        self.check.set(ConnectionCheckState::Running);
+        let request = fwit_messages::Check { plan_json: wire::plan_to_json(plan), api_key };
+        static LATEST_CHECK_ID: AtomicU32 = AtomicU32::new(0);
+        let check_id = LATEST_CHECK_ID.fetch_add(1, Ordering::Relaxed) + 1;
+        self.send_request(request, move |result| {
             // The form may have other nodes by now.
-            if number == LATEST.load(Ordering::Relaxed)
-                && self.check.get_untracked() == Check::Running
+            if check_id == LATEST_CHECK_ID.load(Ordering::Relaxed)
+                && self.check.get_untracked() == ConnectionCheckState::Running
             {
-                self.check.set(result.map_or_else(Check::Failed, Check::Done));
+                self.check.set(
+                    result.map_or_else(ConnectionCheckState::Failed, ConnectionCheckState::Done),
+                );
             }
         });
     }
 
     /// Sends one request of each operation of the plan.
-    pub fn try_each(self, plan: &Plan, api_key: Option<String>) {
-        if self.status.get_untracked().is_busy() || self.trial.get_untracked() == Trial::Running {
+    pub fn run_trial(self, plan: &Plan, api_key: Option<String>) {
+        if self.status.get_untracked().is_busy()
+            || self.trial.get_untracked() == TrialState::Running
+        {
             return;
         }
-        self.trial.set(Trial::Running);
-        self.ask(Try { plan_json: wire::to_json(plan), api_key }, move |result| {
-            self.trial.set(result.map_or_else(Trial::Failed, Trial::Done));
+        self.trial.set(TrialState::Running);
+        self.send_request(Try { plan_json: wire::plan_to_json(plan), api_key }, move |result| {
+            self.trial.set(result.map_or_else(TrialState::Failed, TrialState::Done));
         });
     }
 
     /// Checks for about a second which extra addresses of a plan lead to its nodes. Searches run
     /// one after another. `tell` is called once with the answers of the addresses.
-    pub fn look_for_addresses(
+    pub fn search_extra_addresses(
         self,
-        asked: &Plan,
+        probe_plan: &Plan,
         api_key: Option<String>,
-        tell: OnAddressesLooked,
+        on_done: AddressSearchCallback,
     ) {
-        let question = FindAddresses { plan_json: wire::to_json(asked), api_key };
+        let request = FindAddresses { plan_json: wire::plan_to_json(probe_plan), api_key };
         let was_idle = self.inner.try_update_value(|inner| {
-            inner.looks.push_back(Look { ask: Some(question), tell });
-            inner.looks.len() == 1
+            inner.address_searches.push_back(AddressSearch { request: Some(request), on_done });
+            inner.address_searches.len() == 1
         });
-        self.show_looks();
+        self.update_searching_signal();
         if was_idle == Some(true) {
-            self.next_look();
+            self.start_next_address_search();
         }
     }
 
     /// Updates the signal that shows whether a search for extra addresses is in progress.
-    fn show_looks(self) {
-        let looking = self.inner.with_value(|inner| !inner.looks.is_empty());
-        if self.looking.get_untracked() != looking {
-            self.looking.set(looking);
+    fn update_searching_signal(self) {
+        let is_searching = self.inner.with_value(|inner| !inner.address_searches.is_empty());
+        if self.is_searching_addresses.get_untracked() != is_searching {
+            self.is_searching_addresses.set(is_searching);
         }
     }
 
     /// Starts the search that has waited longest.
-    fn next_look(self) {
-        let next = |inner: &mut Inner| inner.looks.front_mut().and_then(|look| look.ask.take());
-        let Some(question) = self.inner.try_update_value(next).flatten() else { return };
-        self.ask(question, move |result| {
-            let over = self.inner.try_update_value(|inner| inner.looks.pop_front()).flatten();
-            self.show_looks();
-            self.next_look();
-            if let Some(Look { tell, .. }) = over {
-                tell(&result.unwrap_or_default());
+    fn start_next_address_search(self) {
+        let next = |inner: &mut EngineClientInner| {
+            inner.address_searches.front_mut().and_then(|search| search.request.take())
+        };
+        let Some(request) = self.inner.try_update_value(next).flatten() else { return };
+        self.send_request(request, move |result| {
+            let finished =
+                self.inner.try_update_value(|inner| inner.address_searches.pop_front()).flatten();
+            self.update_searching_signal();
+            self.start_next_address_search();
+            if let Some(AddressSearch { on_done, .. }) = finished {
+                on_done(&result.unwrap_or_default());
             }
         });
     }
@@ -128,33 +137,35 @@ impl Engine {
     /// Measures how fast this browser is, with the connections to one address. `tell` is called
     /// once. No run and no check can start in the meantime. A page from another machine is refused,
     /// because its host did not agree to the load.
-    pub fn calibrate(self, plan: &Plan, tell: OnCalibrated) {
-        if let Err(why) = browser_share::may_measure(&document::host()) {
-            return tell(Err(why));
+    pub fn calibrate(self, plan: &Plan, on_done: CalibrationCallback) {
+        if let Err(reason) = browser_share::check_calibration_allowed(&document::page_host()) {
+            return on_done(Err(reason));
         }
-        if self.status.get_untracked().is_busy() || self.check.get_untracked() == Check::Running {
-            return tell(Err("A run or a check is under way: wait for its end.".into()));
+        if self.status.get_untracked().is_busy()
+            || self.check.get_untracked() == ConnectionCheckState::Running
+        {
+            return on_done(Err("A run or a check is under way: wait for its end.".into()));
         }
-        self.inner.update_value(|inner| inner.on_calibrated.push(tell));
+        self.inner.update_value(|inner| inner.on_calibrated.push(on_done));
         if self.calibration.with_untracked(|c| c.running) {
             return;
         }
         self.calibration.update(|c| (c.running, c.failure) = (true, None));
-        let question = Calibrate { plan_json: wire::to_json(plan) };
-        self.ask(question, move |result| self.calibrated(result));
+        let request = Calibrate { plan_json: wire::plan_to_json(plan) };
+        self.send_request(request, move |result| self.finish_calibration(result));
     }
 
-    fn calibrated(self, result: Result<Calibration, String>) {
+    fn finish_calibration(self, result: Result<BrowserCalibration, String>) {
         self.calibration.update(|c| {
             c.running = false;
             match &result {
-                Ok(known) => c.known = Some(known.clone()),
+                Ok(calibration) => c.latest = Some(calibration.clone()),
                 Err(error) => c.failure = Some(error.clone()),
             }
         });
         let waiting = self.inner.try_update_value(|inner| std::mem::take(&mut inner.on_calibrated));
-        for tell in waiting.unwrap_or_default() {
-            tell(result.clone());
+        for on_done in waiting.unwrap_or_default() {
+            on_done(result.clone());
         }
     }
 }

@@ -4,74 +4,74 @@ use std::time::Duration;
 
 use leptos::prelude::*;
 
-use super::Library;
-use crate::browser::store::Taken;
-use crate::page::state::Item;
-use fwit_present::library::Card;
+use super::RunLibrary;
+use crate::browser::store::RemovedRun;
+use crate::page::state::LibraryItem;
+use fwit_present::library::LibraryCard;
 
 /// How long they can be restored. This is longer than the notice with the button is shown.
-const KEPT: Duration = Duration::from_secs(60);
+const UNDO_WINDOW: Duration = Duration::from_secs(60);
 
 /// Deleted items that can be restored.
-pub(super) struct Deletion {
-    pub number: u32,
+pub(super) struct UndoableDeletion {
+    pub id: u32,
     pub ids: Vec<String>,
-    pub taken: Vec<Taken>,
+    pub removed: Vec<RemovedRun>,
     /// Items that were only in memory.
-    pub unkept: Vec<Item>,
+    pub unsaved: Vec<LibraryItem>,
 }
 
-impl Library {
+impl RunLibrary {
     /// Deletes items, all or none. Returns the number for [`Library::restore`].
-    pub async fn delete(self, cards: &[Card]) -> Result<u32, String> {
+    pub async fn delete_items(self, cards: &[LibraryCard]) -> Result<u32, String> {
         let ids: Vec<&str> = cards.iter().map(|card| card.id.as_str()).collect();
-        let is_one = |item: &Item| ids.contains(&item.id());
-        let taken = match self.store().await {
-            Ok(store) => store.take(&ids).await.map_err(|error| error.to_string())?,
+        let is_deleted = |item: &LibraryItem| ids.contains(&item.id());
+        let removed = match self.get_or_open_store().await {
+            Ok(store) => store.remove_runs(&ids).await.map_err(|error| error.to_string())?,
             // Without a store, only items in memory can be deleted.
             Err(error) => {
-                let here =
-                    |id: &&str| self.inner.with_value(|i| i.unkept.iter().any(|u| u.id() == *id));
-                if !ids.iter().all(here) {
+                let is_unsaved =
+                    |id: &&str| self.inner.with_value(|i| i.unsaved.iter().any(|u| u.id() == *id));
+                if !ids.iter().all(is_unsaved) {
                     return Err(error.to_string());
                 }
                 Vec::new()
             }
         };
-        let number = self.inner.try_update_value(|inner| {
-            inner.deletions += 1;
-            let number = inner.deletions;
-            let (unkept, left) = inner.unkept.drain(..).partition(is_one);
-            inner.unkept = left;
-            inner.opened.retain(|item| !is_one(item));
+        let deletion_id = self.inner.try_update_value(|inner| {
+            inner.deletion_count += 1;
+            let deletion_id = inner.deletion_count;
+            let (unsaved, remaining) = inner.unsaved.drain(..).partition(is_deleted);
+            inner.unsaved = remaining;
+            inner.cache.retain(|item| !is_deleted(item));
             let ids = ids.iter().map(ToString::to_string).collect();
-            inner.deleted.push_back(Deletion { number, ids, taken, unkept });
-            number
+            inner.deleted.push_back(UndoableDeletion { id: deletion_id, ids, removed, unsaved });
+            deletion_id
         });
-        let number = number.unwrap_or_default();
+        let deletion_id = deletion_id.unwrap_or_default();
         set_timeout(
             move || {
-                self.inner.try_update_value(|inner| inner.deleted.retain(|d| d.number != number));
+                self.inner.try_update_value(|inner| inner.deleted.retain(|d| d.id != deletion_id));
             },
-            KEPT,
+            UNDO_WINDOW,
         );
-        self.refresh().await;
-        ids.iter().for_each(|id| self.changed(id));
-        Ok(number)
+        self.refresh_cards().await;
+        ids.iter().for_each(|id| self.broadcast_change(id));
+        Ok(deletion_id)
     }
 
     /// Restores deleted items. Returns their ids.
-    pub async fn restore(self, number: u32) -> Result<Vec<String>, String> {
+    pub async fn restore_deleted(self, deletion_id: u32) -> Result<Vec<String>, String> {
         let deletion = self.inner.try_update_value(|inner| {
-            let place = inner.deleted.iter().position(|d| d.number == number)?;
-            inner.deleted.remove(place)
+            let index = inner.deleted.iter().position(|d| d.id == deletion_id)?;
+            inner.deleted.remove(index)
         });
         let Some(deletion) = deletion.flatten() else {
             return Err("They can't be brought back any more.".into());
         };
-        if !deletion.taken.is_empty() {
-            let put = match self.store().await {
-                Ok(store) => store.put_back(&deletion.taken).await,
+        if !deletion.removed.is_empty() {
+            let put = match self.get_or_open_store().await {
+                Ok(store) => store.restore_runs(&deletion.removed).await,
                 Err(error) => Err(error),
             };
             if let Err(error) = put {
@@ -80,9 +80,9 @@ impl Library {
                 return Err(error.to_string());
             }
         }
-        self.inner.update_value(|inner| inner.unkept.extend(deletion.unkept));
-        self.refresh().await;
-        deletion.ids.iter().for_each(|id| self.changed(id));
+        self.inner.update_value(|inner| inner.unsaved.extend(deletion.unsaved));
+        self.refresh_cards().await;
+        deletion.ids.iter().for_each(|id| self.broadcast_change(id));
         Ok(deletion.ids)
     }
 }

@@ -7,138 +7,145 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
-use super::Library;
-use crate::browser::store::{Store, StoreError, Stored};
-use crate::page::state::Item;
-use fwit_messages::Opened;
-use fwit_present::library::Card;
-use fwit_present::library_edit::Edit;
-use fwit_run::labels::Labels;
+use super::RunLibrary;
+use crate::browser::store::{RunStore, RunStoreError, StoredRun};
+use crate::page::state::LibraryItem;
+use fwit_messages::OpenedRun;
+use fwit_present::library::LibraryCard;
+use fwit_present::library_edit::LibraryEdit;
+use fwit_run::labels::UserLabels;
 
 /// Why an item was not changed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum EditError {
+pub enum LibraryEditError {
     /// Another tab has changed the labels in the meantime. These are the new ones.
     #[error("Another tab has changed tags or note meanwhile.")]
-    Changed(Labels),
+    Conflict(UserLabels),
     /// There is no item with this id.
     #[error("It is gone: another tab has deleted it.")]
-    Gone,
+    NotFound,
     /// The file can't have a name.
     #[error("Its file has no name, so it can't be changed.")]
     Nameless,
     #[error(transparent)]
-    Store(#[from] StoreError),
+    Store(#[from] RunStoreError),
 }
 
-impl Library {
+impl RunLibrary {
     /// Renames a run.
-    pub async fn rename(self, id: &str, name: &str) -> Result<Arc<Opened>, String> {
-        let edit = Edit { name: Some(name.to_string()), ..Edit::default() };
-        self.edit(id, edit).await.map_err(|error| error.to_string())?;
-        self.open(id).await
+    pub async fn rename_run(self, id: &str, name: &str) -> Result<Arc<OpenedRun>, String> {
+        let edit = LibraryEdit { name: Some(name.to_string()), ..LibraryEdit::default() };
+        self.edit_item(id, edit).await.map_err(|error| error.to_string())?;
+        self.open_run(id).await
     }
 
     /// Keeps a recovered item, which would otherwise be deleted after 30 days.
-    pub async fn keep_for_good(self, id: &str) -> Result<(), EditError> {
-        self.edit(id, Edit::default()).await
+    pub async fn keep_permanently(self, id: &str) -> Result<(), LibraryEditError> {
+        self.edit_item(id, LibraryEdit::default()).await
     }
 
     /// Changes a run or an experiment.
-    pub async fn edit(self, id: &str, edit: Edit) -> Result<(), EditError> {
-        let (mut gone, mut conflict) = (true, None);
-        let change = |before: &Stored| {
-            gone = false;
-            conflict = Card::read(&before.card).and_then(|card| edit.conflict(&card).cloned());
+    pub async fn edit_item(self, id: &str, edit: LibraryEdit) -> Result<(), LibraryEditError> {
+        let (mut is_missing, mut conflict) = (true, None);
+        let change = |before: &StoredRun| {
+            is_missing = false;
+            conflict = LibraryCard::from_json(&before.card)
+                .and_then(|card| edit.conflicting_labels(&card).cloned());
             if conflict.is_some() {
                 return None;
             }
-            let run = edit.file(&before.run)?;
+            let run = edit.apply_to_file(&before.run)?;
             // A card of another version of fwit is created again from the run later.
-            let card = Card::read(&before.card)
-                .map_or_else(|| before.card.clone(), |card| edit.card(card, run.len()).to_json());
-            Some(Stored { run, card })
+            let card = LibraryCard::from_json(&before.card).map_or_else(
+                || before.card.clone(),
+                |card| edit.apply_to_card(card, run.len()).to_json(),
+            );
+            Some(StoredRun { run, card })
         };
-        let kept = match self.store().await {
-            Ok(store) => store.edit(id, change).await,
+        let saved = match self.get_or_open_store().await {
+            Ok(store) => store.update_run(id, change).await,
             Err(error) => Err(error),
         };
-        let unkept = self.unkept(id);
-        let item = match (kept, unkept) {
-            (Ok(Some(kept)), _) => {
+        let unsaved = self.find_unsaved(id);
+        let item = match (saved, unsaved) {
+            (Ok(Some(saved)), _) => {
                 // Updates the opened item too.
-                let card = Card::read(&kept.card);
-                self.opened(id)
-                    .zip(card)
-                    .map(|(item, card)| item.with_names(kept.run, card.name, card.labels))
+                let card = LibraryCard::from_json(&saved.card);
+                self.find_cached(id).zip(card).map(|(item, card)| {
+                    item.with_name_and_labels(saved.run, card.name, card.labels)
+                })
             }
             (_, Some(item)) => {
-                let json = edit.file(item.json()).ok_or(EditError::Nameless)?;
-                let card = edit.card(item.card(), json.len());
-                let item = item.with_names(json, card.name, card.labels);
+                let json = edit.apply_to_file(item.json()).ok_or(LibraryEditError::Nameless)?;
+                let card = edit.apply_to_card(item.card(), json.len());
+                let item = item.with_name_and_labels(json, card.name, card.labels);
                 self.inner.update_value(|inner| {
-                    inner.unkept.retain(|other| other.id() != id);
-                    inner.unkept.push(item.clone());
+                    inner.unsaved.retain(|other| other.id() != id);
+                    inner.unsaved.push(item.clone());
                 });
                 Some(item)
             }
             (Ok(None), None) => {
                 return Err(match conflict {
-                    Some(now) => EditError::Changed(now),
-                    None if gone => EditError::Gone,
-                    None => EditError::Nameless,
+                    Some(current) => LibraryEditError::Conflict(current),
+                    None if is_missing => LibraryEditError::NotFound,
+                    None => LibraryEditError::Nameless,
                 });
             }
-            (Err(error), None) => return Err(EditError::Store(error)),
+            (Err(error), None) => return Err(LibraryEditError::Store(error)),
         };
-        self.inner.update_value(|inner| inner.opened.retain(|other| other.id() != id));
+        self.inner.update_value(|inner| inner.cache.retain(|other| other.id() != id));
         if let Some(item) = item {
-            self.remember(item);
+            self.cache_item(item);
         }
-        self.refresh().await;
-        self.changed(id);
+        self.refresh_cards().await;
+        self.broadcast_change(id);
         Ok(())
     }
 
     /// Replaces the item with the same id, and keeps its name and labels.
-    pub(super) async fn replace(
+    pub(super) async fn replace_preserving_labels(
         self,
-        store: &Rc<Store>,
-        item: &Item,
-        card: &Card,
-    ) -> Result<Item, StoreError> {
+        store: &Rc<RunStore>,
+        item: &LibraryItem,
+        card: &LibraryCard,
+    ) -> Result<LibraryItem, RunStoreError> {
         let mut written = item.clone();
-        let kept = store
-            .edit(&card.id, |before| {
-                let names = Card::read(&before.card).map(|old| Edit::of(&old));
-                let (run, card) = match names.and_then(|edit| Some((edit.file(item.json())?, edit)))
-                {
-                    Some((run, edit)) => {
-                        let until = card.until.clone();
-                        let card = Card { until, ..edit.card(card.clone(), run.len()) };
-                        written = item.clone().with_names(
-                            run.clone(),
-                            card.name.clone(),
-                            card.labels.clone(),
-                        );
-                        (run, card)
-                    }
-                    None => (item.json().to_string(), card.clone()),
-                };
-                Some(Stored { run, card: card.to_json() })
+        let saved = store
+            .update_run(&card.id, |before| {
+                let names =
+                    LibraryCard::from_json(&before.card).map(|old| LibraryEdit::from_card(&old));
+                let (run, card) =
+                    match names.and_then(|edit| Some((edit.apply_to_file(item.json())?, edit))) {
+                        Some((run, edit)) => {
+                            let until = card.expires_at.clone();
+                            let card = LibraryCard {
+                                expires_at: until,
+                                ..edit.apply_to_card(card.clone(), run.len())
+                            };
+                            written = item.clone().with_name_and_labels(
+                                run.clone(),
+                                card.name.clone(),
+                                card.labels.clone(),
+                            );
+                            (run, card)
+                        }
+                        None => (item.json().to_string(), card.clone()),
+                    };
+                Some(StoredRun { run, card: card.to_json() })
             })
             .await?;
-        if kept.is_none() {
-            store.put(&card.id, item.json(), &card.to_json(), false).await?;
+        if saved.is_none() {
+            store.save_run(&card.id, item.json(), &card.to_json(), false).await?;
         }
         Ok(written)
     }
 
-    fn opened(self, id: &str) -> Option<Item> {
-        self.inner.with_value(|inner| inner.opened.iter().find(|item| item.id() == id).cloned())
+    fn find_cached(self, id: &str) -> Option<LibraryItem> {
+        self.inner.with_value(|inner| inner.cache.iter().find(|item| item.id() == id).cloned())
     }
 
-    fn unkept(self, id: &str) -> Option<Item> {
-        self.inner.with_value(|inner| inner.unkept.iter().find(|item| item.id() == id).cloned())
+    fn find_unsaved(self, id: &str) -> Option<LibraryItem> {
+        self.inner.with_value(|inner| inner.unsaved.iter().find(|item| item.id() == id).cloned())
     }
 }

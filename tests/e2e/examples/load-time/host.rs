@@ -21,18 +21,19 @@ use tokio::net::TcpListener;
 use tokio::runtime;
 
 /// Content type and gzipped content by path.
-type Files = HashMap<String, (&'static str, Bytes)>;
+type GzippedFiles = HashMap<String, (&'static str, Bytes)>;
 
 /// Serves a folder until this program ends, and returns its URL. `index`, if given, replaces
 /// `index.html`.
 ///
 /// # Errors
 /// When the folder cannot be read, or no port is free.
-pub(crate) fn serve(folder: &Path, index: Option<&[u8]>) -> Result<String> {
-    let mut files = Files::new();
-    read(folder, "/", &mut files).with_context(|| format!("cannot read {}", folder.display()))?;
+pub(crate) fn serve_gzipped(folder: &Path, index: Option<&[u8]>) -> Result<String> {
+    let mut files = GzippedFiles::new();
+    load_folder(folder, "/", &mut files)
+        .with_context(|| format!("cannot read {}", folder.display()))?;
     if let Some(text) = index {
-        files.insert("/index.html".to_owned(), ("text/html", gzipped(text)?));
+        files.insert("/index.html".to_owned(), ("text/html", gzip(text)?));
     }
     let start = files.get("/index.html").cloned();
     files.insert(
@@ -43,45 +44,45 @@ pub(crate) fn serve(folder: &Path, index: Option<&[u8]>) -> Result<String> {
     let listener = runtime.block_on(TcpListener::bind((Ipv4Addr::LOCALHOST, 0)))?;
     let url = format!("http://{}/", listener.local_addr()?);
     let files = Arc::new(files);
-    std::thread::spawn(move || runtime.block_on(answer_all(listener, files)));
+    std::thread::spawn(move || runtime.block_on(accept_connections(listener, files)));
     Ok(url)
 }
 
-async fn answer_all(listener: TcpListener, files: Arc<Files>) {
+async fn accept_connections(listener: TcpListener, files: Arc<GzippedFiles>) {
     loop {
         // The connection may break before it is accepted. The browser handles that.
         let Ok((stream, _)) = listener.accept().await else { continue };
         let files = files.clone();
         tokio::spawn(async move {
             let service = service_fn(move |request: http::Request<hyper::body::Incoming>| {
-                let answer = answer(&files, request.uri().path());
-                async move { Ok::<_, Infallible>(answer) }
+                let response = file_response(&files, request.uri().path());
+                async move { Ok::<_, Infallible>(response) }
             });
             let _ = http1::Builder::new().serve_connection(TokioIo::new(stream), service).await;
         });
     }
 }
 
-fn answer(files: &Files, path: &str) -> Response<Full<Bytes>> {
-    let Some((kind, bytes)) = files.get(path) else {
+fn file_response(files: &GzippedFiles, path: &str) -> Response<Full<Bytes>> {
+    let Some((content_type, bytes)) = files.get(path) else {
         let mut missing = Response::new(Full::default());
         *missing.status_mut() = StatusCode::NOT_FOUND;
         return missing;
     };
     let mut found = Response::new(Full::new(bytes.clone()));
-    found.headers_mut().insert(header::CONTENT_TYPE, HeaderValue::from_static(kind));
+    found.headers_mut().insert(header::CONTENT_TYPE, HeaderValue::from_static(content_type));
     found.headers_mut().insert(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"));
     found
 }
 
-fn read(folder: &Path, prefix: &str, files: &mut Files) -> Result<()> {
+fn load_folder(folder: &Path, prefix: &str, files: &mut GzippedFiles) -> Result<()> {
     for entry in fs::read_dir(folder)? {
         let path = entry?.path();
         let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
         if path.is_dir() {
-            read(&path, &format!("{prefix}{name}/"), files)?;
+            load_folder(&path, &format!("{prefix}{name}/"), files)?;
         } else {
-            let kind = match path.extension().and_then(|end| end.to_str()) {
+            let content_type = match path.extension().and_then(|end| end.to_str()) {
                 Some("html") => "text/html",
                 Some("js") => "text/javascript",
                 Some("css") => "text/css",
@@ -90,13 +91,13 @@ fn read(folder: &Path, prefix: &str, files: &mut Files) -> Result<()> {
                 Some("woff2") => "font/woff2",
                 _ => "application/octet-stream",
             };
-            files.insert(format!("{prefix}{name}"), (kind, gzipped(&fs::read(&path)?)?));
+            files.insert(format!("{prefix}{name}"), (content_type, gzip(&fs::read(&path)?)?));
         }
     }
     Ok(())
 }
 
-fn gzipped(bytes: &[u8]) -> Result<Bytes> {
+fn gzip(bytes: &[u8]) -> Result<Bytes> {
     let mut encoder = GzEncoder::new(Vec::new(), Compression::best());
     encoder.write_all(bytes)?;
     Ok(encoder.finish()?.into())

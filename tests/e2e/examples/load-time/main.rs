@@ -16,58 +16,59 @@ use fwit_e2e::Browser;
 use fwit_e2e::bench::median;
 use serde_json::json;
 
-use pages::Page;
+use pages::BenchmarkedPage;
 
 /// Maximum time for a page to load. A slower page is an error.
-const PATIENCE: Duration = Duration::from_secs(60);
+const LOAD_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A network between browser and host, emulated by Chromium.
-struct Link {
+struct NetworkProfile {
     name: &'static str,
     /// Throughput in bits per second and latency in milliseconds. `None` for loopback without
     /// limits.
     limits: Option<(u32, u32)>,
 }
 
-const LINKS: [Link; 2] = [
-    Link { name: "loopback", limits: None },
-    Link { name: "10 Mbit/s, 40 ms", limits: Some((10_000_000, 40)) },
+const NETWORK_PROFILES: [NetworkProfile; 2] = [
+    NetworkProfile { name: "loopback", limits: None },
+    NetworkProfile { name: "10 Mbit/s, 40 ms", limits: Some((10_000_000, 40)) },
 ];
 
 fn main() -> Result<()> {
     let rounds: usize = match std::env::args().nth(1) {
-        Some(word) => word.parse().with_context(|| format!("`{word}` is no number of rounds"))?,
+        Some(arg) => arg.parse().with_context(|| format!("`{arg}` is no number of rounds"))?,
         None => 7,
     };
     ensure!(rounds > 0, "there must be a round");
-    let pages = pages::all()?;
-    for link in &LINKS {
-        eprintln!("\n{}", link.name);
+    let pages = pages::serve_all_pages()?;
+    for network in &NETWORK_PROFILES {
+        eprintln!("\n{}", network.name);
         let mut times = vec![Vec::new(); pages.len()];
         let mut bytes = vec![0.0; pages.len()];
         for round in 1..=rounds {
-            for (place, page) in pages.iter().enumerate() {
-                let (time, received) =
-                    load(page, link).with_context(|| format!("cannot load {}", page.name))?;
+            for (index, page) in pages.iter().enumerate() {
+                let (time, received) = measure_page_load(page, network)
+                    .with_context(|| format!("cannot load {}", page.name))?;
                 eprintln!("  round {round} of {rounds}: {time:>6.0} ms  {}", page.name);
-                times[place].push(time);
-                bytes[place] = received;
+                times[index].push(time);
+                bytes[index] = received;
             }
         }
         println!(
             "\n| {} | kB received | ready after, median [range] | fwit's time ÷ its, median of \
              rounds |",
-            link.name
+            network.name
         );
         println!("| --- | ---: | ---: | ---: |");
-        for (place, page) in pages.iter().enumerate() {
-            let ratios = times[0].iter().zip(&times[place]).map(|(ours, its)| ours / its).collect();
-            let (low, high) = range(&times[place]);
+        for (index, page) in pages.iter().enumerate() {
+            let ratios =
+                times[0].iter().zip(&times[index]).map(|(ours, theirs)| ours / theirs).collect();
+            let (low, high) = min_max(&times[index]);
             println!(
                 "| {} | {:.0} | {:.0} ms [{low:.0}–{high:.0}] | {:.2} |",
                 page.name,
-                bytes[place] / 1000.0,
-                median(times[place].clone()),
+                bytes[index] / 1000.0,
+                median(times[index].clone()),
                 median(ratios)
             );
         }
@@ -77,15 +78,15 @@ fn main() -> Result<()> {
 
 /// Returns the milliseconds from navigation until the page can be used, and the number of bytes in
 /// the files that were complete by then.
-fn load(page: &Page, link: &Link) -> Result<(f64, f64)> {
+fn measure_page_load(page: &BenchmarkedPage, network: &NetworkProfile) -> Result<(f64, f64)> {
     let browser = Browser::start()?;
-    if let Some((bits, latency)) = link.limits {
-        browser.devtools("Network.enable", &json!({}))?;
+    if let Some((bits, latency)) = network.limits {
+        browser.send_devtools_command("Network.enable", &json!({}))?;
         let speed = f64::from(bits) / 8.0;
         let limits = json!({
             "offline": false, "latency": latency, "downloadThroughput": speed, "uploadThroughput": speed,
         });
-        browser.devtools("Network.emulateNetworkConditions", &limits)?;
+        browser.send_devtools_command("Network.emulateNetworkConditions", &limits)?;
     }
     // Checks the condition whenever the document changes.
     let watch = format!(
@@ -100,11 +101,14 @@ fn load(page: &Page, link: &Link) -> Result<(f64, f64)> {
             }});
             observer.observe(document, {{ childList: true, attributes: true, subtree: true }});
         }}",
-        page.ready
+        page.ready_condition
     );
-    browser.devtools("Page.addScriptToEvaluateOnNewDocument", &json!({ "source": watch }))?;
+    browser.send_devtools_command(
+        "Page.addScriptToEvaluateOnNewDocument",
+        &json!({ "source": watch }),
+    )?;
     browser.open(&page.url)?;
-    let time = browser.wait("window.readyAfter", PATIENCE)?.as_f64().context("no time")?;
+    let time = browser.wait_for("window.readyAfter", LOAD_TIMEOUT)?.as_f64().context("no time")?;
     let received = browser.eval(
         "const entries = performance.getEntries().filter((entry) => entry.transferSize > 0 && entry.responseEnd <= readyAfter);
          return entries.reduce((sum, entry) => sum + entry.transferSize, 0);",
@@ -113,7 +117,7 @@ fn load(page: &Page, link: &Link) -> Result<(f64, f64)> {
     Ok((time, received.as_f64().context("no size")?))
 }
 
-fn range(values: &[f64]) -> (f64, f64) {
+fn min_max(values: &[f64]) -> (f64, f64) {
     let low = values.iter().copied().fold(f64::INFINITY, f64::min);
     let high = values.iter().copied().fold(0.0, f64::max);
     (low, high)

@@ -10,79 +10,84 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result, bail};
 use fwit_e2e::npm;
 use fwit_e2e::pypi;
-use fwit_report::run::link::to_link;
+use fwit_report::run::link::encode_run_link;
 use fwit_test_support::simulated;
 use xtask::{process, tools};
 
 use crate::host;
 
-const LOCUST: &str = "locust==2.47.0";
-const SPEEDSCOPE: &str = "speedscope@1.25.0";
+const LOCUST_PACKAGE: &str = "locust==2.47.0";
+const SPEEDSCOPE_PACKAGE: &str = "speedscope@1.25.0";
 
 /// A page and its server.
 #[derive(Debug)]
-pub(crate) struct Page {
+pub(crate) struct BenchmarkedPage {
     pub(crate) name: String,
     pub(crate) url: String,
     /// A JavaScript expression that is true when the page's first control exists.
-    pub(crate) ready: &'static str,
+    pub(crate) ready_condition: &'static str,
     /// The process that serves the page, if it is not this program.
-    _server: Option<Server>,
+    _server: Option<ServerProcess>,
 }
 
 /// Installs missing tools into the cache, and serves all pages. The first one is fwit's.
-pub(crate) fn all() -> Result<Vec<Page>> {
-    let run = to_link(&simulated::file(600.0))?;
-    let mut pages = Vec::from(of_build("fwit", &fwit_e2e::Page::built()?, &run)?);
-    if let Some(before) = fwit_e2e::Page::before() {
-        pages.extend(of_build("the build before", &before, &run)?);
+pub(crate) fn serve_all_pages() -> Result<Vec<BenchmarkedPage>> {
+    let run = encode_run_link(&simulated::sample_run_file(600.0))?;
+    let mut pages =
+        Vec::from(fwit_build_pages("fwit", &fwit_e2e::PageServer::dist_folder()?, &run)?);
+    if let Some(before) = fwit_e2e::PageServer::baseline_dist_folder() {
+        pages.extend(fwit_build_pages("the build before", &before, &run)?);
         return Ok(pages);
     }
-    let cache = tools::cache()?.join("load-time");
+    let cache = tools::tools_cache_dir()?.join("load-time");
     fs::create_dir_all(&cache).with_context(|| format!("cannot make {}", cache.display()))?;
-    let (server, url, assets) = locust(&cache)?;
+    let (server, url, assets) = start_locust(&cache)?;
     let index = reqwest::blocking::get(&url).context("Locust gave no page")?.bytes()?;
     let form = "document.querySelector('#root form input')";
     pages.extend([
-        Page {
+        BenchmarkedPage {
             _server: Some(server),
-            ..page("Locust, as its own server sends it (not compressed)", url, form)
+            ..benchmarked_page("Locust, as its own server sends it (not compressed)", url, form)
         },
-        page("Locust's files, gzipped", host::serve(&assets, Some(&index))?, form),
-        page(
+        benchmarked_page(
+            "Locust's files, gzipped",
+            host::serve_gzipped(&assets, Some(&index))?,
+            form,
+        ),
+        benchmarked_page(
             "speedscope, gzipped",
-            host::serve(&speedscope()?, None)?,
+            host::serve_gzipped(&install_speedscope()?, None)?,
             "document.querySelector('input[type=file]')",
         ),
     ]);
     Ok(pages)
 }
 
-fn page(name: &str, url: String, ready: &'static str) -> Page {
-    Page { name: name.into(), url, ready, _server: None }
+fn benchmarked_page(name: &str, url: String, ready: &'static str) -> BenchmarkedPage {
+    BenchmarkedPage { name: name.into(), url, ready_condition: ready, _server: None }
 }
 
 /// The form, and the link of a run, in a build of fwit.
-fn of_build(name: &str, folder: &Path, run: &str) -> Result<[Page; 3]> {
-    let url = host::serve(folder, None)?;
+fn fwit_build_pages(name: &str, folder: &Path, run: &str) -> Result<[BenchmarkedPage; 3]> {
+    let url = host::serve_gzipped(folder, None)?;
     let link = format!("{url}#/link?run={run}");
     let controls = "window.fwit && document.querySelector('#main button')";
     Ok([
-        page(&format!("{name}: the form"), url, controls),
-        page(
+        benchmarked_page(&format!("{name}: the form"), url, controls),
+        benchmarked_page(
             &format!("{name}: a link's first chart"),
             link.clone(),
             "document.querySelector('.chart-data-canvas[width]')",
         ),
-        page(&format!("{name}: a link's controls"), link, controls),
+        benchmarked_page(&format!("{name}: a link's controls"), link, controls),
     ])
 }
 
 /// A process that serves a page. It is killed when dropped.
 #[derive(Debug)]
-struct Server(Child);
+struct ServerProcess(Child);
 
-impl Drop for Server {
+impl Drop for ServerProcess {
     fn drop(&mut self) {
         // The process may have ended by itself.
         let _ = self.0.kill().and_then(|()| self.0.wait());
@@ -90,15 +95,15 @@ impl Drop for Server {
 }
 
 /// Starts Locust's own server. Returns it with its URL and the folder with the page's files.
-fn locust(cache: &Path) -> Result<(Server, String, PathBuf)> {
-    let python = pypi::program(LOCUST, "python", pypi::starts)?;
-    let place =
+fn start_locust(cache: &Path) -> Result<(ServerProcess, String, PathBuf)> {
+    let python = pypi::install_program(LOCUST_PACKAGE, "python", pypi::is_runnable)?;
+    let script =
         "import locust, pathlib; print(pathlib.Path(locust.__file__).parent / 'webui' / 'dist')";
-    let assets = process::output_of(Command::new(&python).args(["-c", place]))
+    let assets = process::capture_stdout(Command::new(&python).args(["-c", script]))
         .context("Locust cannot be imported")?;
-    let load = cache.join("locustfile.py");
+    let locustfile = cache.join("locustfile.py");
     fs::write(
-        &load,
+        &locustfile,
         "from locust import HttpUser, task\n\n\nclass User(HttpUser):\n    @task\n    def \
          nothing(self):\n        pass\n",
     )?;
@@ -117,9 +122,9 @@ fn locust(cache: &Path) -> Result<(Server, String, PathBuf)> {
             &port,
             "-f",
         ])
-        .arg(&load);
+        .arg(&locustfile);
     let child = command.stdin(Stdio::null()).spawn().context("cannot start Locust")?;
-    let server = Server(child);
+    let server = ServerProcess(child);
     let url = format!("http://127.0.0.1:{port}/");
     let deadline = Instant::now() + Duration::from_secs(30);
     while reqwest::blocking::get(&url).is_err() {
@@ -132,7 +137,7 @@ fn locust(cache: &Path) -> Result<(Server, String, PathBuf)> {
 }
 
 /// Returns the folder with speedscope's page.
-fn speedscope() -> Result<PathBuf> {
-    let package = npm::package(SPEEDSCOPE)?.context("speedscope needs npm")?;
+fn install_speedscope() -> Result<PathBuf> {
+    let package = npm::install_package(SPEEDSCOPE_PACKAGE)?.context("speedscope needs npm")?;
     Ok(package.join("dist/release"))
 }

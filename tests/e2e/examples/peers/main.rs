@@ -9,20 +9,20 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
-use fwit_e2e::bare::{self, Load};
+use fwit_e2e::bare::{self, LoopConfig};
 use fwit_e2e::bench::median;
-use fwit_e2e::{Browser, Cluster, K6, Page};
+use fwit_e2e::{Browser, K6Runner, PageServer, TestCluster};
 use fwit_report::run::summary;
-use fwit_report::run::view::{PartsView, RunView};
+use fwit_report::run::view::{LatencyBreakdown, RunView};
 use serde_json::{Value, json};
 
-const USERS: usize = 6;
-const PATIENCE: Duration = Duration::from_secs(60);
+const CLIENTS: usize = 6;
+const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
 const WARMUP: Duration = Duration::from_secs(2);
 
 /// Results of one tool in one round.
 #[derive(Debug, Clone, Copy)]
-struct Said {
+struct ToolResult {
     /// Median of the times on the wire, ms.
     p50: f64,
     p99: f64,
@@ -31,54 +31,57 @@ struct Said {
 }
 
 fn main() -> Result<()> {
-    let number = |place: usize, default: u64| match std::env::args().nth(place) {
-        Some(word) => word.parse().with_context(|| format!("`{word}` is no number")),
+    let number = |index: usize, default: u64| match std::env::args().nth(index) {
+        Some(arg) => arg.parse().with_context(|| format!("`{arg}` is no number")),
         None => Ok(default),
     };
     let (rounds, seconds) = (number(1, 5)?, number(2, 12)?);
     ensure!(rounds > 0 && seconds > 0, "there must be a round and a second");
-    let k6 = K6::ready()?;
+    let k6 = K6Runner::install()?;
     eprintln!("{}", k6.version().trim());
-    let cluster = Cluster::start(3, &["--client-ms", "10,2,2", "--write-ms", "3"])?;
-    let base = cluster.leader()?.url.clone();
-    let page = Page::serve()?;
+    let cluster = TestCluster::start(3, &["--client-ms", "10,2,2", "--write-ms", "3"])?;
+    let base = cluster.initial_leader()?.url.clone();
+    let page = PageServer::serve()?;
     let browser = Browser::start()?;
     browser.open(&page.url("#/runs"))?;
-    browser.wait("window.fwit", PATIENCE)?;
-    let mut said: [Vec<Said>; 3] = Default::default();
+    browser.wait_for("window.fwit", WAIT_TIMEOUT)?;
+    let mut results: [Vec<ToolResult>; 3] = Default::default();
     let mut parts = Vec::new();
     for round in 0..rounds as usize {
         // The tools take turns in going first.
         for turn in 0..3 {
-            let who = (round + turn) % 3;
-            let one = match who {
-                0 => of_k6(&k6, &base, seconds)?,
-                1 => of_loop(&browser, &base, seconds)?,
+            let tool = (round + turn) % 3;
+            let result = match tool {
+                0 => measure_k6(&k6, &base, seconds)?,
+                1 => measure_reference_loop(&browser, &base, seconds)?,
                 _ => {
-                    let (one, own) = of_page(&browser, &base, seconds)?;
-                    parts.push(own);
-                    one
+                    let (result, latency_parts) = measure_page(&browser, &base, seconds)?;
+                    parts.push(latency_parts);
+                    result
                 }
             };
-            eprintln!("  round {} of {rounds}: {:<9} {one:.1?}", round + 1, NAMES[who]);
-            said[who].push(one);
+            eprintln!("  round {} of {rounds}: {:<9} {result:.1?}", round + 1, TOOL_NAMES[tool]);
+            results[tool].push(result);
         }
     }
-    print(&said, &parts);
+    print_comparison(&results, &parts);
     cluster.stop()
 }
 
-const NAMES: [&str; 3] = ["k6", "bare loop", "fwit"];
+const TOOL_NAMES: [&str; 3] = ["k6", "bare loop", "fwit"];
 
-fn print(said: &[Vec<Said>; 3], parts: &[PartsView]) {
-    let of = |who: usize, what: fn(&Said) -> f64| median(said[who].iter().map(what).collect());
-    let ratio = |a: usize, b: usize, what: fn(&Said) -> f64| {
-        median(said[a].iter().zip(&said[b]).map(|(a, b)| what(a) / what(b)).collect())
+fn print_comparison(results: &[Vec<ToolResult>; 3], parts: &[LatencyBreakdown]) {
+    let median_of = |tool: usize, metric: fn(&ToolResult) -> f64| {
+        median(results[tool].iter().map(metric).collect())
     };
-    println!("\n| client, {USERS} at a time | p50, ms | p99, ms | requests/s |");
+    let ratio = |a: usize, b: usize, metric: fn(&ToolResult) -> f64| {
+        median(results[a].iter().zip(&results[b]).map(|(a, b)| metric(a) / metric(b)).collect())
+    };
+    println!("\n| client, {CLIENTS} at a time | p50, ms | p99, ms | requests/s |");
     println!("| --- | --- | --- | --- |");
-    for (who, name) in NAMES.into_iter().enumerate() {
-        let (p50, p99, rate) = (of(who, |s| s.p50), of(who, |s| s.p99), of(who, |s| s.rate));
+    for (tool, name) in TOOL_NAMES.into_iter().enumerate() {
+        let (p50, p99, rate) =
+            (median_of(tool, |s| s.p50), median_of(tool, |s| s.p99), median_of(tool, |s| s.rate));
         println!("| {name} | {p50:.2} | {p99:.2} | {rate:.0} |");
     }
     for (name, a, b) in
@@ -88,8 +91,8 @@ fn print(said: &[Vec<Said>; 3], parts: &[PartsView]) {
             (ratio(a, b, |s| s.p50), ratio(a, b, |s| s.p99), ratio(a, b, |s| s.rate));
         println!("| {name} | {p50:.3} | {p99:.3} | {rate:.3} |");
     }
-    let mean = |of: fn(&PartsView) -> f64| {
-        parts.iter().map(of).sum::<f64>() / parts.len().max(1) as f64 / 1e3
+    let mean = |median_of: fn(&LatencyBreakdown) -> f64| {
+        parts.iter().map(median_of).sum::<f64>() / parts.len().max(1) as f64 / 1e3
     };
     println!(
         "\nWhere a mean response of fwit's goes: wait {:.2}, redirect {:.2}, browser {:.2}, service \
@@ -103,52 +106,56 @@ fn print(said: &[Vec<Said>; 3], parts: &[PartsView]) {
     );
 }
 
-fn of_k6(k6: &K6, base: &str, seconds: u64) -> Result<Said> {
-    said(&summary::view(&k6.run(&plan(base, seconds))?.run))
+fn measure_k6(k6: &K6Runner, base: &str, seconds: u64) -> Result<ToolResult> {
+    result_from_view(&summary::build_run_view(&k6.run_plan(&benchmark_plan(base, seconds))?.run))
 }
 
 /// The plan for the page and for k6.
-fn plan(base: &str, seconds: u64) -> Value {
+fn benchmark_plan(base: &str, seconds: u64) -> Value {
     json!({
         "name": "peers",
         "cluster": { "dialect": "insi", "nodes": [{ "name": "n1", "url": base }] },
-        "load": { "entities": USERS, "think_ms": 10, "think_jitter_ms": 10,
+        "load": { "entities": CLIENTS, "think_ms": 10, "think_jitter_ms": 10,
             "warmup_s": WARMUP.as_secs(), "duration_s": seconds },
         "mix": { "get": 1, "set": 1 },
     })
 }
 
-fn said(view: &RunView) -> Result<Said> {
+fn result_from_view(view: &RunView) -> Result<ToolResult> {
     ensure!(view.total.errors() == 0, "requests failed: {:?}", view.errors);
-    let ms = |place: usize| view.total.service.at_us[place] as f64 / 1e3;
-    Ok(Said { p50: ms(0), p99: ms(3), rate: view.total.rate_per_s })
+    let ms = |index: usize| view.total.service.at_us[index] as f64 / 1e3;
+    Ok(ToolResult { p50: ms(0), p99: ms(3), rate: view.total.rate_per_s })
 }
 
-fn of_loop(browser: &Browser, base: &str, seconds: u64) -> Result<Said> {
-    let found = bare::run(
+fn measure_reference_loop(browser: &Browser, base: &str, seconds: u64) -> Result<ToolResult> {
+    let found = bare::run_loop(
         browser,
-        &Load {
-            bases: vec![base.to_string()],
-            concurrency: USERS,
+        &LoopConfig {
+            base_urls: vec![base.to_string()],
+            concurrency: CLIENTS,
             think_ms: [10.0, 10.0],
             warmup: WARMUP,
             measured: Duration::from_secs(seconds),
-            wire: true,
+            use_resource_timing: true,
             body: r#"{"key":"stress-key-1","value":"ABCDEFGHIJKLMNOPQR"}"#.into(),
             post_share: 0.5,
         },
     )?;
     let mut times = found.times_ms;
     times.sort_by(f64::total_cmp);
-    let at = |p: f64| times[((p * times.len() as f64).ceil() as usize).max(1) - 1];
+    let percentile = |p: f64| times[((p * times.len() as f64).ceil() as usize).max(1) - 1];
     let rate = times.len() as f64 / found.measured.as_secs_f64();
-    Ok(Said { p50: at(0.5), p99: at(0.99), rate })
+    Ok(ToolResult { p50: percentile(0.5), p99: percentile(0.99), rate })
 }
 
-fn of_page(browser: &Browser, base: &str, seconds: u64) -> Result<(Said, PartsView)> {
-    let run = browser.eval("return fwit.start(args[0]);", &[plan(base, seconds)])?;
+fn measure_page(
+    browser: &Browser,
+    base: &str,
+    seconds: u64,
+) -> Result<(ToolResult, LatencyBreakdown)> {
+    let run = browser.eval("return fwit.start(args[0]);", &[benchmark_plan(base, seconds)])?;
     let (_, view) =
-        fwit_report::run::open(run.to_string().as_bytes()).context("the run is none")?;
+        fwit_report::run::open_run(run.to_string().as_bytes()).context("the run is none")?;
     let parts = view.total.parts.context("the run has no parts")?;
-    Ok((said(&view)?, parts))
+    Ok((result_from_view(&view)?, parts))
 }

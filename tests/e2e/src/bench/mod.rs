@@ -7,16 +7,16 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, bail};
 use serde_json::json;
 
-use crate::bare::in_worker;
-use crate::server::{Options, Pace, Server};
-use crate::{Browser, Page};
+use crate::bare::run_in_worker;
+use crate::server::{LatencyProfile, MockServer, MockServerOptions};
+use crate::{Browser, PageServer};
 
 /// Maximum time for the page to start.
-const PATIENCE: Duration = Duration::from_secs(60);
+const PAGE_READY_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Parameters of the benchmark.
 #[derive(Debug, Clone, Copy)]
-pub struct Setting {
+pub struct BenchConfig {
     /// Number of rounds. Each has one run of the engine and one of the loop.
     pub rounds: u32,
     /// Number of concurrent requests.
@@ -33,76 +33,83 @@ pub struct Setting {
 
 /// Results of one round, in completed requests per second.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub struct Round {
+pub struct RoundResult {
     /// The engine, in the whole page as users see it, including the live view.
-    pub engine: f64,
+    pub engine_rate: f64,
     /// The hand-written loop.
-    pub script: f64,
+    pub loop_rate: f64,
 }
 
-impl Round {
+impl RoundResult {
     /// The engine's rate divided by the loop's.
-    pub fn ratio(&self) -> f64 {
-        self.engine / self.script
+    pub fn engine_to_loop_ratio(&self) -> f64 {
+        self.engine_rate / self.loop_rate
     }
 }
 
 /// Runs all rounds, and calls `after` with the result of each.
-pub fn rounds(setting: &Setting, mut after: impl FnMut(u32, Round)) -> Result<Vec<Round>> {
-    let page = Page::serve()?;
-    let server = Server::start(Options::paced(Pace::AtOnce))?;
+pub fn run_rounds(
+    config: &BenchConfig,
+    mut on_round: impl FnMut(u32, RoundResult),
+) -> Result<Vec<RoundResult>> {
+    let page = PageServer::serve()?;
+    let server = MockServer::start(MockServerOptions::with_latency(LatencyProfile::Immediate))?;
     let browser = Browser::start()?;
     let mut rounds = Vec::new();
-    for number in 0..setting.rounds {
+    for number in 0..config.rounds {
         // The engine and the loop take turns in going first.
-        let mut round = Round { engine: 0.0, script: 0.0 };
+        let mut round = RoundResult { engine_rate: 0.0, loop_rate: 0.0 };
         for engine in [number % 2 == 0, number % 2 == 1] {
             // Both start on a page that was just opened and is idle.
             browser.open(&page.url(""))?;
-            browser.wait("window.fwit", PATIENCE)?;
+            browser.wait_for("window.fwit", PAGE_READY_TIMEOUT)?;
             browser
                 .eval("return new Promise((done) => requestIdleCallback(() => done(0)));", &[])?;
             server.reset();
             if engine {
-                round.engine = of_engine(&browser, &server, setting)?;
+                round.engine_rate = measure_engine_rate(&browser, &server, config)?;
             } else {
-                round.script = of_script(&browser, &server, setting)?;
+                round.loop_rate = measure_loop_rate(&browser, &server, config)?;
             }
         }
-        after(number + 1, round);
+        on_round(number + 1, round);
         rounds.push(round);
     }
     Ok(rounds)
 }
 
-fn bases(server: &Server, setting: &Setting) -> Vec<String> {
-    (1..=setting.addresses).map(|n| server.url(&format!("l{n}.localhost"))).collect()
+fn base_urls(server: &MockServer, config: &BenchConfig) -> Vec<String> {
+    (1..=config.addresses).map(|n| server.url(&format!("l{n}.localhost"))).collect()
 }
 
-fn of_engine(browser: &Browser, server: &Server, setting: &Setting) -> Result<f64> {
+fn measure_engine_rate(
+    browser: &Browser,
+    server: &MockServer,
+    config: &BenchConfig,
+) -> Result<f64> {
     let node =
-        json!({ "name": "n1", "url": server.url("127.0.0.1"), "lanes": bases(server, setting) });
+        json!({ "name": "n1", "url": server.url("127.0.0.1"), "lanes": base_urls(server, config) });
     let plan = json!({
         "name": "bench",
         "cluster": { "dialect": "insi", "nodes": [node] },
-        "load": { "entities": setting.concurrency, "think_ms": 0, "think_jitter_ms": 0,
-            "warmup_s": setting.warmup_s, "duration_s": setting.measured_s },
-        "mix": if setting.writes { json!({ "get": 1, "set": 1 }) } else { json!({ "get": 1 }) },
+        "load": { "entities": config.concurrency, "think_ms": 0, "think_jitter_ms": 0,
+            "warmup_s": config.warmup_s, "duration_s": config.measured_s },
+        "mix": if config.writes { json!({ "get": 1, "set": 1 }) } else { json!({ "get": 1 }) },
     });
     let run = browser.eval("return fwit.start(args[0]);", &[plan])?;
     let (_, view) =
-        fwit_report::run::open(run.to_string().as_bytes()).context("the run is none")?;
+        fwit_report::run::open_run(run.to_string().as_bytes()).context("the run is none")?;
     if view.total.errors() > 0 {
         bail!("requests failed: {:?}", view.errors);
     }
     Ok(view.total.rate_per_s)
 }
 
-fn of_script(browser: &Browser, server: &Server, setting: &Setting) -> Result<f64> {
-    let told = json!({ "bases": bases(server, setting), "concurrency": setting.concurrency,
-        "warmup_ms": setting.warmup_s * 1000, "measured_ms": setting.measured_s * 1000,
-        "post_share": if setting.writes { 0.5 } else { 0.0 } });
-    let rate = in_worker(browser, include_str!("loop.js"), told)?;
+fn measure_loop_rate(browser: &Browser, server: &MockServer, config: &BenchConfig) -> Result<f64> {
+    let message = json!({ "bases": base_urls(server, config), "concurrency": config.concurrency,
+        "warmup_ms": config.warmup_s * 1000, "measured_ms": config.measured_s * 1000,
+        "post_share": if config.writes { 0.5 } else { 0.0 } });
+    let rate = run_in_worker(browser, include_str!("loop.js"), message)?;
     rate.as_f64().filter(|rate| *rate > 0.0).context("the loop counted nothing")
 }
 
@@ -122,7 +129,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_median_is_in_the_middle() {
+    fn median_handles_empty_odd_and_even_lengths() {
         assert!(median(vec![]).abs() < f64::EPSILON);
         assert!((median(vec![3.0, 1.0, 2.0]) - 2.0).abs() < f64::EPSILON);
         assert!((median(vec![4.0, 1.0, 2.0, 3.0]) - 2.5).abs() < f64::EPSILON);

@@ -11,110 +11,111 @@ use tokio::sync::oneshot;
 
 /// Wakes tasks at given instants. Its thread ends when the last handle is dropped.
 #[derive(Debug, Clone)]
-pub(super) struct Alarm {
-    inner: Arc<Inner>,
-    _end: Arc<End>,
+pub(super) struct PreciseTimer {
+    inner: Arc<TimerState>,
+    _shutdown: Arc<ShutdownGuard>,
 }
 
 #[derive(Debug, Default)]
-struct Inner {
-    waiting: Mutex<Waiting>,
+struct TimerState {
+    queue: Mutex<TimerQueue>,
     changed: Condvar,
 }
 
 #[derive(Debug, Default)]
-struct Waiting {
+struct TimerQueue {
     /// The earliest instant comes first.
-    heap: BinaryHeap<Reverse<Entry>>,
-    over: bool,
+    heap: BinaryHeap<Reverse<TimerEntry>>,
+    is_shut_down: bool,
 }
 
 #[derive(Debug)]
-struct Entry {
-    at: Instant,
-    ring: oneshot::Sender<()>,
+struct TimerEntry {
+    deadline: Instant,
+    wake: oneshot::Sender<()>,
 }
 
-impl PartialEq for Entry {
+impl PartialEq for TimerEntry {
     fn eq(&self, other: &Self) -> bool {
-        self.at == other.at
+        self.deadline == other.deadline
     }
 }
-impl Eq for Entry {}
-impl PartialOrd for Entry {
+impl Eq for TimerEntry {}
+impl PartialOrd for TimerEntry {
     fn partial_cmp(&self, other: &Self) -> Option<std::cmp::Ordering> {
         Some(self.cmp(other))
     }
 }
-impl Ord for Entry {
+impl Ord for TimerEntry {
     fn cmp(&self, other: &Self) -> std::cmp::Ordering {
-        self.at.cmp(&other.at)
+        self.deadline.cmp(&other.deadline)
     }
 }
 
 #[derive(Debug)]
-struct End(Arc<Inner>);
+struct ShutdownGuard(Arc<TimerState>);
 
-impl Drop for End {
+impl Drop for ShutdownGuard {
     fn drop(&mut self) {
-        self.0.waiting.lock().unwrap_or_else(PoisonError::into_inner).over = true;
+        self.0.queue.lock().unwrap_or_else(PoisonError::into_inner).is_shut_down = true;
         self.0.changed.notify_all();
     }
 }
 
-impl Alarm {
+impl PreciseTimer {
     pub(super) fn start() -> Self {
-        let inner = Arc::new(Inner::default());
-        let of_thread = inner.clone();
-        thread::spawn(move || of_thread.ring());
-        Self { _end: Arc::new(End(inner.clone())), inner }
+        let inner = Arc::new(TimerState::default());
+        let thread_state = inner.clone();
+        thread::spawn(move || thread_state.run_timer_loop());
+        Self { _shutdown: Arc::new(ShutdownGuard(inner.clone())), inner }
     }
 
     /// Waits until this instant.
-    pub(super) async fn wait_until(&self, at: Instant) {
-        if at <= Instant::now() {
+    pub(super) async fn wait_until(&self, deadline: Instant) {
+        if deadline <= Instant::now() {
             return;
         }
-        let (ring, rung) = oneshot::channel();
-        self.inner.set(Entry { at, ring });
+        let (wake, woken) = oneshot::channel();
+        self.inner.schedule(TimerEntry { deadline, wake });
         // When the timer ends, it wakes all waiting tasks, which gives an error here.
-        let _ = rung.await;
+        let _ = woken.await;
     }
 }
 
-impl Inner {
-    fn set(&self, entry: Entry) {
-        let mut waiting = self.waiting.lock().unwrap_or_else(PoisonError::into_inner);
-        let first = waiting.heap.peek().is_none_or(|Reverse(next)| entry.at < next.at);
-        waiting.heap.push(Reverse(entry));
-        if first {
+impl TimerState {
+    fn schedule(&self, entry: TimerEntry) {
+        let mut queue = self.queue.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_earliest =
+            queue.heap.peek().is_none_or(|Reverse(next)| entry.deadline < next.deadline);
+        queue.heap.push(Reverse(entry));
+        if is_earliest {
             self.changed.notify_one();
         }
     }
 
-    fn ring(&self) {
-        let mut waiting = self.waiting.lock().unwrap_or_else(PoisonError::into_inner);
-        while !waiting.over {
+    fn run_timer_loop(&self) {
+        let mut queue = self.queue.lock().unwrap_or_else(PoisonError::into_inner);
+        while !queue.is_shut_down {
             let now = Instant::now();
-            let left =
-                waiting.heap.peek().map(|Reverse(next)| next.at.saturating_duration_since(now));
-            waiting = match left {
-                Some(left) if left.is_zero() => {
-                    if let Some(Reverse(entry)) = waiting.heap.pop() {
+            let remaining =
+                queue.heap.peek().map(|Reverse(next)| next.deadline.saturating_duration_since(now));
+            queue = match remaining {
+                Some(remaining) if remaining.is_zero() => {
+                    if let Some(Reverse(entry)) = queue.heap.pop() {
                         // The waiting task may have been dropped.
-                        let _ = entry.ring.send(());
+                        let _ = entry.wake.send(());
                     }
-                    waiting
+                    queue
                 }
-                Some(left) => {
+                Some(remaining) => {
                     self.changed
-                        .wait_timeout(waiting, left)
+                        .wait_timeout(queue, remaining)
                         .unwrap_or_else(PoisonError::into_inner)
                         .0
                 }
-                None => self.changed.wait(waiting).unwrap_or_else(PoisonError::into_inner),
+                None => self.changed.wait(queue).unwrap_or_else(PoisonError::into_inner),
             };
         }
-        waiting.heap.clear();
+        queue.heap.clear();
     }
 }

@@ -37,42 +37,42 @@ use tokio::runtime;
 use tokio::sync::watch;
 use tokio_rustls::TlsAcceptor;
 
-use alarm::Alarm;
-pub use pace::Pace;
-use pace::Pacer;
-pub use record::{Record, Records};
+use alarm::PreciseTimer;
+pub use pace::LatencyProfile;
+use pace::LatencySampler;
+pub use record::{RequestRecord, RequestRecords};
 
-const ANY: HeaderValue = HeaderValue::from_static("*");
-const VALUE: &str = r#"{"data":"ABCDEFGHIJKLMNOPQR"}"#;
+const WILDCARD: HeaderValue = HeaderValue::from_static("*");
+const RESPONSE_BODY: &str = r#"{"data":"ABCDEFGHIJKLMNOPQR"}"#;
 
 /// Options that are fixed at the start.
 #[derive(Debug, Clone, Copy)]
-pub struct Options {
+pub struct MockServerOptions {
     /// How long requests take.
-    pub pace: Pace,
+    pub latency: LatencyProfile,
     /// Whether to send `Timing-Allow-Origin` and `Server-Timing`.
     pub timing_headers: bool,
     /// Use HTTP/2 over TLS instead of HTTP/1.1.
     pub tls: bool,
 }
 
-impl Options {
+impl MockServerOptions {
     /// Options for HTTP/1.1 with timing headers.
-    pub fn paced(pace: Pace) -> Self {
-        Self { pace, timing_headers: true, tls: false }
+    pub fn with_latency(latency: LatencyProfile) -> Self {
+        Self { latency, timing_headers: true, tls: false }
     }
 }
 
 /// Options that can be changed while the server runs.
 #[derive(Debug, Clone)]
-pub struct Manner {
+pub struct ServerBehaviour {
     /// Whether the status reports this node as the leader. With `None`, the status does not include
     /// it.
-    pub leads: Option<bool>,
+    pub is_leader: Option<bool>,
     /// The leader's URL in the status.
     pub leader_url: Option<String>,
     /// Where load requests are redirected.
-    pub redirect: Redirect,
+    pub redirect: RedirectMode,
     /// Whether status requests are redirected too.
     pub redirects_status: bool,
     /// `Access-Control-Max-Age`, seconds. With `None`, the header is not sent.
@@ -84,53 +84,53 @@ pub struct Manner {
     /// Additional delay of status requests.
     pub status_delay: Duration,
     /// Hostile behaviour towards the page.
-    pub hostile: Hostile,
+    pub hostile: HostileMode,
 }
 
 /// How a hostile server answers load requests, after the time given by its pace.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Hostile {
+pub enum HostileMode {
     /// Normal answers.
-    No,
+    Off,
     /// 500 with the request's `Authorization` header in the body: as it is, in base64 and
     /// percent-encoded.
-    QuotesKey,
+    EchoApiKey,
     /// 200 with an endless body.
-    Endless,
+    EndlessBody,
 }
 
 /// Where load requests are redirected (307), after the time given by the server's pace.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Redirect {
+pub enum RedirectMode {
     /// No redirect: the server answers the request itself.
-    No,
+    Off,
     /// To this base URL, with the request's path.
     To(String),
     /// As `To`, but without CORS headers on the redirect.
     ToWithoutCors(String),
     /// A redirect without a `Location`.
-    Nowhere,
+    WithoutLocation,
 }
 
-impl Default for Manner {
+impl Default for ServerBehaviour {
     fn default() -> Self {
         Self {
-            leads: Some(true),
+            is_leader: Some(true),
             leader_url: None,
-            redirect: Redirect::No,
+            redirect: RedirectMode::Off,
             redirects_status: false,
             max_age: Some(7_200),
             cache_control: None,
             base_path: "",
             status_delay: Duration::ZERO,
-            hostile: Hostile::No,
+            hostile: HostileMode::Off,
         }
     }
 }
 
 /// Counts of requests, most of which are not load.
 #[derive(Debug, Clone, Default)]
-pub struct Counts {
+pub struct RequestCounters {
     /// Paths of CORS preflights, including queries, with their arrival times, in order.
     pub preflights: Vec<(String, Duration)>,
     /// Number of requests of any kind with an `Authorization` header.
@@ -143,66 +143,69 @@ pub struct Counts {
 
 /// A running server. It stops when dropped.
 #[derive(Debug)]
-pub struct Server {
+pub struct MockServer {
     port: u16,
-    state: Arc<State>,
+    state: Arc<ServerState>,
     stop: watch::Sender<bool>,
     thread: Option<JoinHandle<()>>,
 }
 
 #[derive(Debug)]
-struct State {
-    options: Options,
-    manner: Mutex<Manner>,
-    counts: Mutex<Counts>,
-    alarm: Alarm,
+struct ServerState {
+    options: MockServerOptions,
+    behaviour: Mutex<ServerBehaviour>,
+    counts: Mutex<RequestCounters>,
+    timer: PreciseTimer,
     started: Instant,
-    books: Mutex<Books>,
+    log: Mutex<RequestLog>,
     connections: AtomicUsize,
 }
 
 #[derive(Debug)]
-struct Books {
-    pacer: Pacer,
-    first: Option<Instant>,
-    records: Vec<Record>,
+struct RequestLog {
+    latency_sampler: LatencySampler,
+    first_arrival: Option<Instant>,
+    records: Vec<RequestRecord>,
     in_flight: usize,
-    peak: usize,
+    peak_in_flight: usize,
 }
 
-impl Server {
+impl MockServer {
     /// Starts a server on a free port of 127.0.0.1.
     ///
     /// # Errors
     /// When no port is free, or no certificate can be created.
-    pub fn start(options: Options) -> Result<Self> {
+    pub fn start(options: MockServerOptions) -> Result<Self> {
         let runtime = runtime::Builder::new_current_thread().enable_all().build()?;
         let listener = runtime.block_on(TcpListener::bind((Ipv4Addr::LOCALHOST, 0)))?;
         let port = listener.local_addr()?.port();
-        let tls =
-            options.tls.then(tls::acceptor).transpose().context("no certificate for the server")?;
-        let books = Books {
-            pacer: Pacer::new(options.pace),
-            first: None,
+        let tls = options
+            .tls
+            .then(tls::self_signed_acceptor)
+            .transpose()
+            .context("no certificate for the server")?;
+        let log = RequestLog {
+            latency_sampler: LatencySampler::new(options.latency),
+            first_arrival: None,
             records: Vec::new(),
             in_flight: 0,
-            peak: 0,
+            peak_in_flight: 0,
         };
-        let state = Arc::new(State {
+        let state = Arc::new(ServerState {
             options,
-            manner: Mutex::default(),
+            behaviour: Mutex::default(),
             counts: Mutex::default(),
-            alarm: Alarm::start(),
+            timer: PreciseTimer::start(),
             started: Instant::now(),
-            books: Mutex::new(books),
+            log: Mutex::new(log),
             connections: AtomicUsize::new(0),
         });
         let (stop, mut stopped) = watch::channel(false);
-        let of_thread = state.clone();
+        let thread_state = state.clone();
         let thread = thread::spawn(move || {
             runtime.block_on(async {
                 tokio::select! {
-                    () = listen(of_thread, listener, tls) => {}
+                    () = accept_connections(thread_state, listener, tls) => {}
                     _ = stopped.changed() => {}
                 }
             });
@@ -217,40 +220,40 @@ impl Server {
     }
 
     /// Changes the server's behaviour.
-    pub fn change(&self, change: impl FnOnce(&mut Manner)) {
-        change(&mut lock(&self.state.manner));
+    pub fn update_behaviour(&self, change: impl FnOnce(&mut ServerBehaviour)) {
+        change(&mut lock_ignoring_poison(&self.state.behaviour));
     }
 
     /// Request counts since the start or the last [`Server::reset`].
-    pub fn counts(&self) -> Counts {
-        lock(&self.state.counts).clone()
+    pub fn request_counts(&self) -> RequestCounters {
+        lock_ignoring_poison(&self.state.counts).clone()
     }
 
     /// Records of the requests answered since the start or the last [`Server::reset`].
-    pub fn records(&self) -> Records {
-        Records(self.state.books().records.clone())
+    pub fn records(&self) -> RequestRecords {
+        RequestRecords(self.state.lock_log().records.clone())
     }
 
     /// Maximum number of concurrent requests.
-    pub fn peak(&self) -> usize {
-        self.state.books().peak
+    pub fn peak_concurrency(&self) -> usize {
+        self.state.lock_log().peak_in_flight
     }
 
     /// Number of open connections.
-    pub fn connections(&self) -> usize {
+    pub fn open_connections(&self) -> usize {
         self.state.connections.load(Ordering::Relaxed)
     }
 
     /// Deletes all records and counts. The next request is the first one again.
     pub fn reset(&self) {
-        let mut books = self.state.books();
-        (books.first, books.peak) = (None, 0);
-        books.records.clear();
-        *lock(&self.state.counts) = Counts::default();
+        let mut log = self.state.lock_log();
+        (log.first_arrival, log.peak_in_flight) = (None, 0);
+        log.records.clear();
+        *lock_ignoring_poison(&self.state.counts) = RequestCounters::default();
     }
 }
 
-impl Drop for Server {
+impl Drop for MockServer {
     fn drop(&mut self) {
         self.stop.send_replace(true);
         if let Some(thread) = self.thread.take() {
@@ -260,7 +263,11 @@ impl Drop for Server {
     }
 }
 
-async fn listen(state: Arc<State>, listener: TcpListener, tls: Option<TlsAcceptor>) {
+async fn accept_connections(
+    state: Arc<ServerState>,
+    listener: TcpListener,
+    tls: Option<TlsAcceptor>,
+) {
     loop {
         // The connection may break before it is accepted. The server continues.
         let Ok((stream, _)) = listener.accept().await else { continue };
@@ -268,32 +275,32 @@ async fn listen(state: Arc<State>, listener: TcpListener, tls: Option<TlsAccepto
         tokio::spawn(async move {
             state.connections.fetch_add(1, Ordering::Relaxed);
             // Errors of a connection are ignored here, since they show in the browser's numbers.
-            let _ = connection(&state, stream, tls).await;
+            let _ = handle_connection(&state, stream, tls).await;
             state.connections.fetch_sub(1, Ordering::Relaxed);
         });
     }
 }
 
-async fn connection(
-    state: &Arc<State>,
+async fn handle_connection(
+    state: &Arc<ServerState>,
     stream: TcpStream,
     tls: Option<TlsAcceptor>,
 ) -> io::Result<()> {
     stream.set_nodelay(true)?;
     match tls {
-        None => serve(state, stream, false).await,
-        Some(tls) => serve(state, tls.accept(stream).await?, true).await,
+        None => serve_http(state, stream, false).await,
+        Some(tls) => serve_http(state, tls.accept(stream).await?, true).await,
     }
 }
 
-async fn serve<S>(state: &Arc<State>, stream: S, multiplexed: bool) -> io::Result<()>
+async fn serve_http<S>(state: &Arc<ServerState>, stream: S, multiplexed: bool) -> io::Result<()>
 where
     S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
 {
     let state = state.clone();
     let service = service_fn(move |request| {
         let state = state.clone();
-        async move { Ok::<_, Infallible>(state.answer(request).await) }
+        async move { Ok::<_, Infallible>(state.handle_request(request).await) }
     });
     let stream = TokioIo::new(stream);
     let served = if multiplexed {
@@ -304,72 +311,81 @@ where
     served.map_err(io::Error::other)
 }
 
-impl State {
-    fn books(&self) -> MutexGuard<'_, Books> {
-        lock(&self.books)
+impl ServerState {
+    fn lock_log(&self) -> MutexGuard<'_, RequestLog> {
+        lock_ignoring_poison(&self.log)
     }
 
-    async fn answer(&self, request: Request<Incoming>) -> Response<Body> {
+    async fn handle_request(&self, request: Request<Incoming>) -> Response<ResponseBody> {
         let arrived = Instant::now();
         let path = request.uri().path_and_query().map_or("", |p| p.as_str()).to_string();
-        let manner = lock(&self.manner).clone();
+        let behaviour = lock_ignoring_poison(&self.behaviour).clone();
         if request.method() == Method::OPTIONS {
-            lock(&self.counts).preflights.push((path, arrived - self.started));
-            return self.response(204, "", None, &manner);
+            lock_ignoring_poison(&self.counts).preflights.push((path, arrived - self.started));
+            return self.build_response(204, "", None, &behaviour);
         }
         let is_status = request.uri().path().ends_with("/ping");
         let key = request.headers().get(header::AUTHORIZATION).cloned();
         {
-            let mut counts = lock(&self.counts);
+            let mut counts = lock_ignoring_poison(&self.counts);
             counts.requests += 1;
             counts.with_key += usize::from(request.headers().contains_key(header::AUTHORIZATION));
             counts.status += usize::from(is_status);
         }
-        let Some(path) = path.strip_prefix(manner.base_path).filter(|p| p.starts_with("/db/"))
+        let Some(path) = path.strip_prefix(behaviour.base_path).filter(|p| p.starts_with("/db/"))
         else {
-            return self.response(404, "404 page not found", None, &manner);
+            return self.build_response(404, "404 page not found", None, &behaviour);
         };
-        if is_status && manner.redirects_status {
-            return self.redirect(path, None, &manner);
+        if is_status && behaviour.redirects_status {
+            return self.load_response(path, None, &behaviour);
         }
         if is_status {
-            if manner.status_delay > Duration::ZERO {
-                self.alarm.wait_until(arrived + manner.status_delay).await;
+            if behaviour.status_delay > Duration::ZERO {
+                self.timer.wait_until(arrived + behaviour.status_delay).await;
             }
-            return self.response(200, &manner.status(), None, &manner);
+            return self.build_response(200, &behaviour.status_json(), None, &behaviour);
         }
-        let at = {
-            let mut books = self.books();
-            let first = *books.first.get_or_insert(arrived);
-            books.in_flight += 1;
-            books.peak = books.peak.max(books.in_flight);
-            arrived + books.pacer.next(arrived - first)
+        let respond_at = {
+            let mut log = self.lock_log();
+            let first = *log.first_arrival.get_or_insert(arrived);
+            log.in_flight += 1;
+            log.peak_in_flight = log.peak_in_flight.max(log.in_flight);
+            arrived + log.latency_sampler.next_latency(arrived - first)
         };
         // Dropping `Open` updates the counts, even if the connection breaks in the meantime.
-        let mut open = Open { state: self, arrived, answered: None };
-        self.alarm.wait_until(at).await;
-        let answered = Instant::now();
-        open.answered = Some(answered);
-        match manner.hostile {
-            Hostile::No => self.redirect(path, Some(answered - arrived), &manner),
-            Hostile::QuotesKey => self.response(500, &quoted(key.as_ref()), None, &manner),
-            Hostile::Endless => {
-                let mut response = self.response(200, "", None, &manner);
-                *response.body_mut() = Body::Right(Endless);
+        let mut guard = InFlightGuard { state: self, arrived, responded: None };
+        self.timer.wait_until(respond_at).await;
+        let responded = Instant::now();
+        guard.responded = Some(responded);
+        match behaviour.hostile {
+            HostileMode::Off => self.load_response(path, Some(responded - arrived), &behaviour),
+            HostileMode::EchoApiKey => {
+                self.build_response(500, &body_echoing_key(key.as_ref()), None, &behaviour)
+            }
+            HostileMode::EndlessBody => {
+                let mut response = self.build_response(200, "", None, &behaviour);
+                *response.body_mut() = ResponseBody::Right(EndlessBody);
                 response
             }
         }
     }
 
     /// The answer to a load request, which may be a redirect.
-    fn redirect(&self, path: &str, took: Option<Duration>, manner: &Manner) -> Response<Body> {
-        let (target, cors) = match &manner.redirect {
-            Redirect::No => return self.response(200, VALUE, took, manner),
-            Redirect::To(base) => (Some(base), true),
-            Redirect::ToWithoutCors(base) => (Some(base), false),
-            Redirect::Nowhere => (None, true),
+    fn load_response(
+        &self,
+        path: &str,
+        server_time: Option<Duration>,
+        behaviour: &ServerBehaviour,
+    ) -> Response<ResponseBody> {
+        let (target, cors) = match &behaviour.redirect {
+            RedirectMode::Off => {
+                return self.build_response(200, RESPONSE_BODY, server_time, behaviour);
+            }
+            RedirectMode::To(base) => (Some(base), true),
+            RedirectMode::ToWithoutCors(base) => (Some(base), false),
+            RedirectMode::WithoutLocation => (None, true),
         };
-        let mut response = self.response(307, "", took, manner);
+        let mut response = self.build_response(307, "", server_time, behaviour);
         let headers = response.headers_mut();
         if let Some(to) = target.and_then(|b| HeaderValue::try_from(format!("{b}{path}")).ok()) {
             headers.insert(header::LOCATION, to);
@@ -380,18 +396,18 @@ impl State {
         response
     }
 
-    fn response(
+    fn build_response(
         &self,
         status: u16,
         text: &str,
-        took: Option<Duration>,
-        manner: &Manner,
-    ) -> Response<Body> {
+        server_time: Option<Duration>,
+        behaviour: &ServerBehaviour,
+    ) -> Response<ResponseBody> {
         let body = Full::from(Bytes::copy_from_slice(text.as_bytes()));
-        let mut response = Response::new(Body::Left(body));
+        let mut response = Response::new(ResponseBody::Left(body));
         *response.status_mut() = http::StatusCode::from_u16(status).unwrap_or_default();
         let headers: &mut HeaderMap = response.headers_mut();
-        headers.insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, ANY);
+        headers.insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, WILDCARD);
         headers.insert(
             header::ACCESS_CONTROL_ALLOW_HEADERS,
             HeaderValue::from_static("Authorization"),
@@ -400,15 +416,16 @@ impl State {
             header::ACCESS_CONTROL_EXPOSE_HEADERS,
             HeaderValue::from_static("Access-Control-Max-Age"),
         );
-        if let Some(value) = manner.cache_control {
+        if let Some(value) = behaviour.cache_control {
             headers.insert(header::CACHE_CONTROL, HeaderValue::from_static(value));
         }
-        if let Some(seconds) = manner.max_age {
+        if let Some(seconds) = behaviour.max_age {
             headers.insert(header::ACCESS_CONTROL_MAX_AGE, HeaderValue::from(seconds));
         }
         if self.options.timing_headers {
-            headers.insert(HeaderName::from_static("timing-allow-origin"), ANY);
-            let value = took.map(|took| format!("handler;dur={:.3}", took.as_secs_f64() * 1e3));
+            headers.insert(HeaderName::from_static("timing-allow-origin"), WILDCARD);
+            let value = server_time
+                .map(|server_time| format!("handler;dur={:.3}", server_time.as_secs_f64() * 1e3));
             if let Some(value) = value.and_then(|v| HeaderValue::try_from(v).ok()) {
                 headers.insert(HeaderName::from_static("server-timing"), value);
             }
@@ -417,12 +434,12 @@ impl State {
     }
 }
 
-impl Manner {
+impl ServerBehaviour {
     /// The node's status, in the format of insi's ping.
-    fn status(&self) -> String {
+    fn status_json(&self) -> String {
         let mut status = serde_json::json!({ "status": "ok", "node": "n1" });
-        if let Some(leads) = self.leads {
-            status["role"] = (if leads { "leader" } else { "follower" }).into();
+        if let Some(is_leader) = self.is_leader {
+            status["role"] = (if is_leader { "leader" } else { "follower" }).into();
         }
         if let Some(url) = &self.leader_url {
             status["leader_url"] = url.as_str().into();
@@ -431,17 +448,17 @@ impl Manner {
     }
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+fn lock_ignoring_poison<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-type Body = Either<Full<Bytes>, Endless>;
+type ResponseBody = Either<Full<Bytes>, EndlessBody>;
 
 /// An endless body, sent as fast as the client reads it.
 #[derive(Debug)]
-struct Endless;
+struct EndlessBody;
 
-impl hyper::body::Body for Endless {
+impl hyper::body::Body for EndlessBody {
     type Data = Bytes;
     type Error = Infallible;
 
@@ -449,13 +466,13 @@ impl hyper::body::Body for Endless {
         self: Pin<&mut Self>,
         _: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, Infallible>>> {
-        static PIECE: [u8; 65_536] = [b'x'; 65_536];
-        Poll::Ready(Some(Ok(Frame::data(Bytes::from_static(&PIECE)))))
+        static CHUNK: [u8; 65_536] = [b'x'; 65_536];
+        Poll::Ready(Some(Ok(Frame::data(Bytes::from_static(&CHUNK)))))
     }
 }
 
 /// An `Authorization` header in all forms in which an error page may quote it.
-fn quoted(key: Option<&HeaderValue>) -> String {
+fn body_echoing_key(key: Option<&HeaderValue>) -> String {
     let key = key.and_then(|key| key.to_str().ok()).unwrap_or("no key");
     let encoded = |text: &str| BASE64.encode(text);
     let percent: String = key
@@ -470,19 +487,20 @@ fn quoted(key: Option<&HeaderValue>) -> String {
 
 /// A request in progress. If it is dropped before it is answered because its connection broke,
 /// there is no record.
-struct Open<'a> {
-    state: &'a State,
+struct InFlightGuard<'a> {
+    state: &'a ServerState,
     arrived: Instant,
-    answered: Option<Instant>,
+    responded: Option<Instant>,
 }
 
-impl Drop for Open<'_> {
+impl Drop for InFlightGuard<'_> {
     fn drop(&mut self) {
-        let mut books = self.state.books();
-        books.in_flight -= 1;
-        if let Some(answered) = self.answered {
+        let mut log = self.state.lock_log();
+        log.in_flight -= 1;
+        if let Some(responded) = self.responded {
             let since = |at: Instant| at - self.state.started;
-            books.records.push(Record { arrived: since(self.arrived), answered: since(answered) });
+            log.records
+                .push(RequestRecord { arrived: since(self.arrived), responded: since(responded) });
         }
     }
 }

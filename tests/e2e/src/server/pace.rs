@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use fwit_stats::random::Stream;
+use fwit_stats::random::RandomStream;
 
 /// How long each request takes after its arrival.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub enum Pace {
+pub enum LatencyProfile {
     /// No delay.
-    AtOnce,
+    Immediate,
     /// A constant time.
     Fixed(Duration),
     /// One of two times, at random.
@@ -26,7 +26,7 @@ pub enum Pace {
         /// Standard deviation of the logarithm. With 1, the p99 is ten times the median.
         sigma: f64,
         /// The maximum.
-        most: Duration,
+        max: Duration,
     },
     /// A constant time, with one period in which no request is answered.
     Stall {
@@ -41,41 +41,37 @@ pub enum Pace {
 
 /// Generates the response times of a pace.
 #[derive(Debug)]
-pub(super) struct Pacer {
-    pace: Pace,
-    dice: Stream,
+pub(super) struct LatencySampler {
+    profile: LatencyProfile,
+    rng: RandomStream,
 }
 
-impl Pacer {
-    pub(super) fn new(pace: Pace) -> Self {
-        Self { pace, dice: Stream::new(1, "pace", 0) }
+impl LatencySampler {
+    pub(super) fn new(profile: LatencyProfile) -> Self {
+        Self { profile, rng: RandomStream::new(1, "pace", 0) }
     }
 
     /// The response time of a request that arrives `since_first` after the first one.
-    pub(super) fn next(&mut self, since_first: Duration) -> Duration {
-        match self.pace {
-            Pace::AtOnce => Duration::ZERO,
-            Pace::Fixed(time) => time,
-            Pace::Bimodal { fast, slow, slow_share } => {
-                if self.dice.unit() < slow_share {
-                    slow
-                } else {
-                    fast
-                }
+    pub(super) fn next_latency(&mut self, since_first: Duration) -> Duration {
+        match self.profile {
+            LatencyProfile::Immediate => Duration::ZERO,
+            LatencyProfile::Fixed(time) => time,
+            LatencyProfile::Bimodal { fast, slow, slow_share } => {
+                if self.rng.uniform_unit() < slow_share { slow } else { fast }
             }
-            Pace::HeavyTailed { median, sigma, most } => {
-                median.mul_f64((sigma * self.normal()).exp()).min(most)
+            LatencyProfile::HeavyTailed { median, sigma, max } => {
+                median.mul_f64((sigma * self.sample_standard_normal()).exp()).min(max)
             }
-            Pace::Stall { usual, after, length } => {
-                let (answer, end) = (since_first + usual, after + length);
-                if answer > after && since_first < end { end - since_first } else { usual }
+            LatencyProfile::Stall { usual, after, length } => {
+                let (respond_at, end) = (since_first + usual, after + length);
+                if respond_at > after && since_first < end { end - since_first } else { usual }
             }
         }
     }
 
     /// A standard normal random number (Box-Muller transform).
-    fn normal(&mut self) -> f64 {
-        let (u, v) = (self.dice.unit(), self.dice.unit());
+    fn sample_standard_normal(&mut self) -> f64 {
+        let (u, v) = (self.rng.uniform_unit(), self.rng.uniform_unit());
         (-2.0 * (1.0 - u).ln()).sqrt() * (std::f64::consts::TAU * v).cos()
     }
 }
@@ -89,21 +85,32 @@ mod tests {
     }
 
     #[test]
-    fn a_stall_holds_back_whatever_would_be_answered_in_it() {
-        let mut pacer = Pacer::new(Pace::Stall { usual: ms(2), after: ms(100), length: ms(50) });
-        let times = [0, 97, 99, 120, 149, 150, 200].map(|at| pacer.next(ms(at)));
+    fn stall_delays_responses_that_fall_inside_it() {
+        let mut sampler = LatencySampler::new(LatencyProfile::Stall {
+            usual: ms(2),
+            after: ms(100),
+            length: ms(50),
+        });
+        let times = [0, 97, 99, 120, 149, 150, 200].map(|at| sampler.next_latency(ms(at)));
         assert_eq!(times, [2, 2, 51, 30, 1, 2, 2].map(ms));
     }
 
     #[test]
-    fn shares_and_percentiles_are_those_asked_for() {
-        let mut pacer = Pacer::new(Pace::Bimodal { fast: ms(20), slow: ms(60), slow_share: 0.3 });
-        let slow = (0..10_000).filter(|_| pacer.next(ms(0)) == ms(60)).count();
+    fn sampled_latencies_match_the_profile() {
+        let mut sampler = LatencySampler::new(LatencyProfile::Bimodal {
+            fast: ms(20),
+            slow: ms(60),
+            slow_share: 0.3,
+        });
+        let slow = (0..10_000).filter(|_| sampler.next_latency(ms(0)) == ms(60)).count();
         assert!((2_800..3_200).contains(&slow), "{slow}");
-        let mut pacer =
-            Pacer::new(Pace::HeavyTailed { median: ms(10), sigma: 1.0, most: ms(1_000) });
+        let mut sampler = LatencySampler::new(LatencyProfile::HeavyTailed {
+            median: ms(10),
+            sigma: 1.0,
+            max: ms(1_000),
+        });
         let mut times: Vec<_> =
-            (0..10_000).map(|_| pacer.next(ms(0)).as_secs_f64() * 1e3).collect();
+            (0..10_000).map(|_| sampler.next_latency(ms(0)).as_secs_f64() * 1e3).collect();
         times.sort_by(f64::total_cmp);
         // The p99 of a standard lognormal distribution is exp(2.326).
         assert!((9.5..10.5).contains(&times[5_000]) && (88.0..120.0).contains(&times[9_900]));

@@ -16,34 +16,34 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result, bail};
 use serde_json::{Value, json};
 
-use crate::{Browser, Page};
+use crate::{Browser, PageServer};
 
 /// Maximum time to reach a state.
-const PATIENCE: Duration = Duration::from_secs(60);
+const STATE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The base plan of all runs here. It is small, and its only random input is the seed.
-const PLAN: &str = r#"{
+const BASE_PLAN: &str = r#"{
     "name": "sim", "cluster": { "dialect": "sim", "sim": { "preset": "three regions" } },
     "load": { "entities": 30, "warmup_s": 2, "duration_s": 60 }, "subscribers": 2 }"#;
 
 /// The name of a group of states, and the function that visits them.
-type Group = (&'static str, fn(&mut Stage<'_>) -> Result<()>);
+type StateGroup = (&'static str, fn(&mut StateWalker<'_>) -> Result<()>);
 
-const GROUPS: [Group; 9] = [
-    ("form", form::plan),
-    ("fields", form::fields),
-    ("check", form::check),
-    ("frame", form::frame),
-    ("live", runs::live),
-    ("library", runs::library),
-    ("result", results::result),
-    ("compare", results::compare),
-    ("experiment", results::experiment),
+const STATE_GROUPS: [StateGroup; 9] = [
+    ("form", form::visit_preset_states),
+    ("fields", form::visit_field_editing_states),
+    ("check", form::visit_connection_check_states),
+    ("frame", form::visit_page_frame_states),
+    ("live", runs::visit_live_view_states),
+    ("library", runs::visit_library_states),
+    ("result", results::visit_run_result_states),
+    ("compare", results::visit_comparison_states),
+    ("experiment", results::visit_experiment_states),
 ];
 
 /// One state of the page.
 #[derive(Debug)]
-pub struct State<'a> {
+pub struct PageState<'a> {
     /// The name of its group.
     pub group: &'static str,
     /// Its number in the group, from 1.
@@ -51,51 +51,60 @@ pub struct State<'a> {
     /// Its name, which is unique in the group.
     pub name: &'a str,
     /// Whether the page keeps changing, so that its numbers differ between runs.
-    pub moves: bool,
+    pub is_dynamic: bool,
     /// Texts that differ between runs, such as addresses, with their replacements.
-    pub replace: &'a [(String, String)],
+    pub replacements: &'a [(String, String)],
 }
 
 /// A function that is called in each state. It may resize the page, but must restore it.
-pub type Look<'a> = dyn FnMut(&Browser, &State<'_>) -> Result<()> + 'a;
+pub type StateVisitor<'a> = dyn FnMut(&Browser, &PageState<'_>) -> Result<()> + 'a;
 
 /// The page in a browser, and the function to call in each state.
-struct Stage<'a> {
-    page: Page,
+struct StateWalker<'a> {
+    page: PageServer,
     browser: Browser,
-    look: &'a mut Look<'a>,
+    visitor: &'a mut StateVisitor<'a>,
     group: &'static str,
-    number: usize,
-    count: usize,
-    replace: Vec<(String, String)>,
+    number_in_group: usize,
+    total_visited: usize,
+    replacements: Vec<(String, String)>,
     /// Runs that were already created: name of the plan, and file.
-    runs: Vec<(String, String)>,
+    cached_runs: Vec<(String, String)>,
 }
 
 /// Visits all states of the groups selected by `wanted`, and returns their number.
 ///
 /// # Errors
 /// When a state is not reached, the console has an error, or `look` fails.
-pub fn visit(
+pub fn visit_states(
     browser: Browser,
-    wanted: impl Fn(&str) -> bool,
-    look: &mut Look<'_>,
+    is_selected: impl Fn(&str) -> bool,
+    visitor: &mut StateVisitor<'_>,
 ) -> Result<usize> {
-    let mut stage = Stage::new(browser, look)?;
-    for (name, act) in GROUPS.into_iter().filter(|(name, _)| wanted(name)) {
+    let mut walker = StateWalker::new(browser, visitor)?;
+    for (name, visit_group) in STATE_GROUPS.into_iter().filter(|(name, _)| is_selected(name)) {
         let started = Instant::now();
-        (stage.group, stage.number) = (name, 0);
-        act(&mut stage).with_context(|| format!("in the group `{name}`"))?;
+        (walker.group, walker.number_in_group) = (name, 0);
+        visit_group(&mut walker).with_context(|| format!("in the group `{name}`"))?;
         println!("{name}: {:.1} s", started.elapsed().as_secs_f64());
     }
-    Ok(stage.count)
+    Ok(walker.total_visited)
 }
 
-impl<'a> Stage<'a> {
-    fn new(browser: Browser, look: &'a mut Look<'a>) -> Result<Self> {
-        let page = Page::serve()?;
-        let replace = vec![(page.origin(), "http://page".to_owned())];
-        Ok(Self { page, browser, look, group: "", number: 0, count: 0, replace, runs: Vec::new() })
+impl<'a> StateWalker<'a> {
+    fn new(browser: Browser, visitor: &'a mut StateVisitor<'a>) -> Result<Self> {
+        let page = PageServer::serve()?;
+        let replacements = vec![(page.origin(), "http://page".to_owned())];
+        Ok(Self {
+            page,
+            browser,
+            visitor,
+            group: "",
+            number_in_group: 0,
+            total_visited: 0,
+            replacements,
+            cached_runs: Vec::new(),
+        })
     }
 
     /// The page's origin, which a cluster has to allow.
@@ -104,12 +113,12 @@ impl<'a> Stage<'a> {
     }
 
     /// Replaces a text that differs between runs, such as an address, from now on.
-    fn replace(&mut self, from: &str, to: &str) {
-        self.replace.push((from.to_owned(), to.to_owned()));
+    fn add_replacement(&mut self, from: &str, to: &str) {
+        self.replacements.push((from.to_owned(), to.to_owned()));
     }
 
     /// Opens the page at a route, with empty storage as on a first visit.
-    fn first_visit(&self, route: &str) -> Result<()> {
+    fn load_with_empty_storage(&self, route: &str) -> Result<()> {
         // A page of the same origin that does not open the database.
         self.browser.open(&self.page.url("docs/index.html"))?;
         let clear = "localStorage.clear();
@@ -118,67 +127,69 @@ impl<'a> Stage<'a> {
                 await new Promise((onsuccess, onerror) => Object.assign(indexedDB.deleteDatabase(name), { onsuccess, onerror }));
             }";
         self.browser.eval(clear, &[])?;
-        self.visit(route)
+        self.load_route(route)
     }
 
     /// Opens the page at a route, and keeps what the browser has stored.
-    fn visit(&self, route: &str) -> Result<()> {
+    fn load_route(&self, route: &str) -> Result<()> {
         // Open a blank page first, since a change of only the hash would not reload the page.
         self.browser.open("about:blank")?;
         self.browser.open(&self.page.url(route))?;
-        self.browser.wait("window.fwit && document.documentElement.dataset.fwit", PATIENCE)?;
+        self.browser
+            .wait_for("window.fwit && document.documentElement.dataset.fwit", STATE_TIMEOUT)?;
         self.browser.eval(include_str!("dom.js"), &[])?;
         Ok(())
     }
 
     /// Changes the route of the open page.
-    fn go(&self, route: &str) -> Result<()> {
-        self.act("location.hash = args[0];", &[json!(route)]).map(drop)
+    fn navigate(&self, route: &str) -> Result<()> {
+        self.run_user_script("location.hash = args[0];", &[json!(route)]).map(drop)
     }
 
     /// Runs JavaScript that simulates a user. `click`, `type`, `field` and similar functions are
     /// defined in `dom.js`.
-    fn act(&self, script: &str, args: &[Value]) -> Result<Value> {
+    fn run_user_script(&self, script: &str, args: &[Value]) -> Result<Value> {
         let tools = "const { all, button, field, click, type, choose, give } = window.states;";
         self.browser.eval(&format!("{tools} {script}"), args)
     }
 
     /// Waits until a JavaScript expression is truthy.
-    fn wait(&self, expression: &str) -> Result<()> {
-        self.browser.wait(expression, PATIENCE).map(drop).with_context(|| {
-            let said =
+    fn wait_for(&self, expression: &str) -> Result<()> {
+        self.browser.wait_for(expression, STATE_TIMEOUT).map(drop).with_context(|| {
+            let page_text_script =
                 "return states.all('h1, .notices [role], #check').map((part) => part.textContent);";
-            format!("the page says {:?}", self.browser.eval(said, &[]))
+            format!("the page says {:?}", self.browser.eval(page_text_script, &[]))
         })
     }
 
     /// Waits until the page contains a text, then calls `look`.
-    fn keep_saying(&mut self, name: &str, text: &str) -> Result<()> {
-        self.keep(name, &format!("states.says({})", json!(text)))
+    fn capture_when_text(&mut self, name: &str, text: &str) -> Result<()> {
+        self.capture_when(name, &format!("states.says({})", json!(text)))
     }
 
     /// Waits for a condition and until the page no longer changes, then calls `look`.
-    fn keep(&mut self, name: &str, condition: &str) -> Result<()> {
-        self.wait(condition).with_context(|| format!("before `{name}`"))?;
+    fn capture_when(&mut self, name: &str, condition: &str) -> Result<()> {
+        self.wait_for(condition).with_context(|| format!("before `{name}`"))?;
         self.browser.eval("return states.settled();", &[])?;
-        self.show(name, false)
+        self.call_visitor(name, false)
     }
 
     /// Waits for a condition, then calls `look` while the page keeps changing.
-    fn keep_moving(&mut self, name: &str, condition: &str) -> Result<()> {
-        self.wait(condition).with_context(|| format!("before `{name}`"))?;
-        self.show(name, true)
+    fn capture_dynamic_when(&mut self, name: &str, condition: &str) -> Result<()> {
+        self.wait_for(condition).with_context(|| format!("before `{name}`"))?;
+        self.call_visitor(name, true)
     }
 
-    fn show(&mut self, name: &str, moves: bool) -> Result<()> {
-        self.number += 1;
-        self.count += 1;
-        let (group, number) = (self.group, self.number);
-        let state = State { group, number, name, moves, replace: &self.replace };
-        (self.look)(&self.browser, &state).with_context(|| format!("at `{group}/{name}`"))?;
+    fn call_visitor(&mut self, name: &str, is_dynamic: bool) -> Result<()> {
+        self.number_in_group += 1;
+        self.total_visited += 1;
+        let (group, number) = (self.group, self.number_in_group);
+        let state = PageState { group, number, name, is_dynamic, replacements: &self.replacements };
+        (self.visitor)(&self.browser, &state).with_context(|| format!("at `{group}/{name}`"))?;
         let errors =
             if self.browser.has_console() { self.browser.console_errors()? } else { Vec::new() };
-        let errors: Vec<_> = errors.iter().filter(|error| !is_expected(error)).collect();
+        let errors: Vec<_> =
+            errors.iter().filter(|error| !is_expected_console_error(error)).collect();
         if !errors.is_empty() {
             bail!("`{group}/{name}`: the console has {errors:#?}");
         }
@@ -187,21 +198,27 @@ impl<'a> Stage<'a> {
 
     /// Returns the file of a run. Each run is created once. Its id and times are fixed, so that the
     /// file is always the same.
-    fn run(&mut self, name: &str, changes: &Value) -> Result<String> {
-        if let Some((_, text)) = self.runs.iter().find(|(of, _)| of == name) {
+    fn simulated_run_json(&mut self, name: &str, changes: &Value) -> Result<String> {
+        if let Some((_, text)) =
+            self.cached_runs.iter().find(|(cached_name, _)| cached_name == name)
+        {
             return Ok(text.clone());
         }
-        let mut plan: Value = serde_json::from_str(PLAN)?;
+        let mut plan: Value = serde_json::from_str(BASE_PLAN)?;
         plan["name"] = json!(name);
-        merge(&mut plan, changes);
-        let text = self.carried_out("start", &plan, &format!("run-{}", self.runs.len() + 1))?;
-        self.runs.push((name.to_owned(), text.clone()));
+        merge_plan_changes(&mut plan, changes);
+        let text = self.execute_with_fixed_metadata(
+            "start",
+            &plan,
+            &format!("run-{}", self.cached_runs.len() + 1),
+        )?;
+        self.cached_runs.push((name.to_owned(), text.clone()));
         Ok(text)
     }
 
     /// Calls a function of `window.fwit`, and returns the resulting file with this id and fixed
     /// times.
-    fn carried_out(&self, call: &str, what: &Value, id: &str) -> Result<String> {
+    fn execute_with_fixed_metadata(&self, call: &str, plan: &Value, id: &str) -> Result<String> {
         let script = "
             const [call, what, id] = args;
             const file = await fwit[call](what);
@@ -209,12 +226,12 @@ impl<'a> Stage<'a> {
             file.started_at = '2026-01-02T03:04:05.678Z';
             if ('finished_at' in file) file.finished_at = '2026-01-02T03:05:05.678Z';
             return JSON.stringify(file);";
-        let text = self.browser.eval(script, &[json!(call), what.clone(), json!(id)])?;
+        let text = self.browser.eval(script, &[json!(call), plan.clone(), json!(id)])?;
         Ok(text.as_str().context("no file")?.to_owned())
     }
 
     /// Opens files in the library.
-    fn open(&self, files: &[String]) -> Result<()> {
+    fn open_files(&self, files: &[String]) -> Result<()> {
         self.browser
             .eval("for (const text of args[0]) await fwit.open(text);", &[json!(files)])
             .map(drop)
@@ -222,19 +239,19 @@ impl<'a> Stage<'a> {
 }
 
 /// Failed requests to addresses without a server are logged as console errors too.
-fn is_expected(error: &str) -> bool {
+fn is_expected_console_error(error: &str) -> bool {
     error.contains("Failed to load resource") || error.contains("WebSocket connection")
 }
 
 /// Merges changes into a plan. A mix or a simulated cluster is replaced as a whole.
-fn merge(into: &mut Value, changes: &Value) {
+fn merge_plan_changes(into: &mut Value, changes: &Value) {
     match (into, changes) {
         (Value::Object(into), Value::Object(changes)) => {
             for (key, value) in changes {
                 if key == "mix" || key == "sim" {
                     into.insert(key.clone(), value.clone());
                 } else {
-                    merge(into.entry(key.clone()).or_insert(Value::Null), value);
+                    merge_plan_changes(into.entry(key.clone()).or_insert(Value::Null), value);
                 }
             }
         }

@@ -3,76 +3,86 @@
 use anyhow::Result;
 use serde_json::{Value, json};
 
-use super::Stage;
+use super::StateWalker;
 
 /// The id of the sticky run, which is created first.
-pub(super) const STICKY: &str = "run-1";
+pub(super) const STICKY_RUN_ID: &str = "run-1";
 
 /// The run with sticky clients, which has one latency group.
-pub(super) fn sticky(stage: &mut Stage<'_>) -> Result<String> {
-    stage.run("sticky", &json!({}))
+pub(super) fn sticky_run_json(walker: &mut StateWalker<'_>) -> Result<String> {
+    walker.simulated_run_json("sticky", &json!({}))
 }
 
 /// The run without sticky clients, which has two latency groups.
-pub(super) fn not_sticky(stage: &mut Stage<'_>) -> Result<String> {
-    sticky(stage)?;
-    stage.run("not sticky", &json!({ "disable_leader_stickiness": true }))
+pub(super) fn non_sticky_run_json(walker: &mut StateWalker<'_>) -> Result<String> {
+    sticky_run_json(walker)?;
+    walker.simulated_run_json("not sticky", &json!({ "disable_leader_stickiness": true }))
 }
 
 /// The result of one run.
-pub(super) fn result(stage: &mut Stage<'_>) -> Result<()> {
-    stage.first_visit("#/runs")?;
-    let (one, two) = (sticky(stage)?, not_sticky(stage)?);
+pub(super) fn visit_run_result_states(walker: &mut StateWalker<'_>) -> Result<()> {
+    walker.load_with_empty_storage("#/runs")?;
+    let (sticky_run, non_sticky_run) = (sticky_run_json(walker)?, non_sticky_run_json(walker)?);
     let outage = json!([{ "node": "leader-far", "at_s": 12, "back_s": 20 }]);
-    let trouble = json!({
+    let outage_changes = json!({
         "cluster": { "sim": null },
         "verify": true,
         "thresholds": ["errors < 0.1%", "get.service.p95 < 500ms", "health = healthy"],
     });
-    let sim = stage.act("return fwit.preset('three regions').cluster.sim;", &[])?;
+    let sim = walker.run_user_script("return fwit.preset('three regions').cluster.sim;", &[])?;
     let mut cluster = sim;
     cluster["outages"] = outage;
-    let mut changes = trouble;
+    let mut changes = outage_changes;
     changes["cluster"]["sim"] = cluster;
-    let errors = stage.run("outage", &changes)?;
+    let errors = walker.simulated_run_json("outage", &changes)?;
     let open = json!({ "load": { "model": "open", "rate_per_s": 80, "arrivals": "poisson" } });
-    let open = stage.run("open load", &open)?;
+    let open = walker.simulated_run_json("open load", &open)?;
 
-    stage.first_visit("#/runs")?;
-    stage.open(&[one])?;
-    stage.keep_saying("one-camp", "By operation")?;
-    stage.open(&[two])?;
-    stage.keep("two-camps", "states.says('not sticky') && states.says('By operation')")?;
-    stage.act("click('All'); field('response').click();", &[])?;
-    stage.keep("response", "states.field('response').checked")?;
-    stage.act("click('p99', document.querySelector('[aria-label=\"Latency by operation\"]')); click('By operation and node');", &[])?;
-    stage.keep("sorted", "states.all('[aria-sort=descending]').length")?;
-    stage.act(" choose('Operation', 'get');", &[])?;
-    stage.keep("one-operation", "states.field('Operation').value === 'get'")?;
-    stage.act("for (const summary of all('.chart-data summary')) summary.click();", &[])?;
-    stage.keep(
+    walker.load_with_empty_storage("#/runs")?;
+    walker.open_files(&[sticky_run])?;
+    walker.capture_when_text("one-camp", "By operation")?;
+    walker.open_files(&[non_sticky_run])?;
+    walker.capture_when("two-camps", "states.says('not sticky') && states.says('By operation')")?;
+    walker.run_user_script("click('All'); field('response').click();", &[])?;
+    walker.capture_when("response", "states.field('response').checked")?;
+    walker.run_user_script("click('p99', document.querySelector('[aria-label=\"Latency by operation\"]')); click('By operation and node');", &[])?;
+    walker.capture_when("sorted", "states.all('[aria-sort=descending]').length")?;
+    walker.run_user_script(" choose('Operation', 'get');", &[])?;
+    walker.capture_when("one-operation", "states.field('Operation').value === 'get'")?;
+    walker.run_user_script(
+        "for (const summary of all('.chart-data summary')) summary.click();",
+        &[],
+    )?;
+    walker.capture_when(
         "charts-as-tables",
         "states.all('.chart-table').length === states.all('.chart-data').length",
     )?;
-    stage.act("const later = all('button').filter((b) => b.textContent === 'Later rows' && !b.disabled); for (const b of later) b.click();", &[])?;
-    stage.keep("later-rows", "true")?;
+    walker.run_user_script("const later = all('button').filter((b) => b.textContent === 'Later rows' && !b.disabled); for (const b of later) b.click();", &[])?;
+    walker.capture_when("later-rows", "true")?;
     // Close the tables again: they are long, and the next states do not need them.
-    stage.act("for (const summary of all('.chart-data summary')) summary.click();", &[])?;
-    stage.act("all('.chart-legend button')[0].click();
+    walker.run_user_script(
+        "for (const summary of all('.chart-data summary')) summary.click();",
+        &[],
+    )?;
+    walker.run_user_script("all('.chart-legend button')[0].click();
         all('.chart-plot')[2].focus();
         for (const key of ['ArrowRight', 'ArrowRight', '+']) all('.chart-plot')[2].dispatchEvent(new KeyboardEvent('keydown', { key, bubbles: true }));", &[])?;
-    stage.keep("cursor-and-legend", "states.all('.chart-spoken').some((p) => p.textContent)")?;
-    stage.act("click('Rename this run');", &[])?;
-    stage.keep("renaming", "document.querySelector('form.rename')")?;
-    stage.act("type('Name of the run', 'another name'); click('Rename');", &[])?;
-    stage.keep("renamed", "document.querySelector('h1')?.textContent === 'another name'")?;
-    stage.open(&[errors])?;
-    stage.act("click('All');", &[])?;
-    stage.act("for (const d of all('details')) d.open = true;", &[])?;
-    stage.keep_saying("errors-thresholds-read-back", "Correctness")?;
-    let open_id = id_of(&open)?;
-    stage.open(&[open])?;
-    stage.keep(
+    walker.capture_when(
+        "cursor-and-legend",
+        "states.all('.chart-spoken').some((p) => p.textContent)",
+    )?;
+    walker.run_user_script("click('Rename this run');", &[])?;
+    walker.capture_when("renaming", "document.querySelector('form.rename')")?;
+    walker.run_user_script("type('Name of the run', 'another name'); click('Rename');", &[])?;
+    walker
+        .capture_when("renamed", "document.querySelector('h1')?.textContent === 'another name'")?;
+    walker.open_files(&[errors])?;
+    walker.run_user_script("click('All');", &[])?;
+    walker.run_user_script("for (const d of all('details')) d.open = true;", &[])?;
+    walker.capture_when_text("errors-thresholds-read-back", "Correctness")?;
+    let open_id = parse_file_id(&open)?;
+    walker.open_files(&[open])?;
+    walker.capture_when(
         "open-load",
         "document.querySelector('h1')?.textContent === 'open load' && states.says('By operation')",
     )?;
@@ -80,66 +90,74 @@ pub(super) fn result(stage: &mut Stage<'_>) -> Result<()> {
     let text = std::fs::read_to_string(format!("{folder}/k6/points.json"))?;
     let import = "const ids = await fwit.import(new Blob([args[0]]), { name: 'points.json' });
         location.hash = `#/run/${ids[0]}`;";
-    stage.act(import, &[json!(text)])?;
-    stage.wait("document.querySelector('h1')?.textContent === 'k6: points'")?;
-    stage.act("click('Details');", &[])?;
-    stage.keep_saying("another-tools", "What this file can't show")?;
-    stage.go(&format!("#/run/{open_id}"))?;
-    stage.wait("document.querySelector('h1')?.textContent === 'open load'")?;
-    stage.act("click('Use this plan');", &[])?;
-    stage.keep("plan-used", "location.hash === '#/' && states.field('Name').value === 'open load'")
+    walker.run_user_script(import, &[json!(text)])?;
+    walker.wait_for("document.querySelector('h1')?.textContent === 'k6: points'")?;
+    walker.run_user_script("click('Details');", &[])?;
+    walker.capture_when_text("another-tools", "What this file can't show")?;
+    walker.navigate(&format!("#/run/{open_id}"))?;
+    walker.wait_for("document.querySelector('h1')?.textContent === 'open load'")?;
+    walker.run_user_script("click('Use this plan');", &[])?;
+    walker.capture_when(
+        "plan-used",
+        "location.hash === '#/' && states.field('Name').value === 'open load'",
+    )
 }
 
 /// Comparisons of two and three runs, with all intervals.
-pub(super) fn compare(stage: &mut Stage<'_>) -> Result<()> {
-    stage.first_visit("#/runs")?;
+pub(super) fn visit_comparison_states(walker: &mut StateWalker<'_>) -> Result<()> {
+    walker.load_with_empty_storage("#/runs")?;
     let again = json!({ "seed": 2 });
-    let files = [sticky(stage)?, not_sticky(stage)?, stage.run("sticky again", &again)?];
-    let ids: Vec<String> = files.iter().map(|text| id_of(text)).collect::<Result<_>>()?;
-    stage.first_visit("#/runs")?;
-    stage.open(&files[..2])?;
-    let made = "states.all('.interval').length > 4 && !document.querySelector('.busy-line')";
-    stage.go(&format!("#/compare/{},{}", ids[0], ids[1]))?;
-    stage.keep("two-runs", made)?;
-    stage.act("click('Baseline, names and colours'); click('Make baseline');", &[])?;
-    let swapped = format!("location.hash.includes('/{},{}?') && {made}", ids[1], ids[0]);
-    stage.keep("swapped", &swapped)?;
-    stage.act("type('Label of run 1', 'off'); field('response').click();", &[])?;
-    stage.keep("labels-and-response", &format!("states.says('off') && {made}"))?;
-    stage.open(&files[2..])?;
-    stage.go(&format!("#/compare/{}", ids.join(",")))?;
-    stage.keep("three-runs", &format!("states.all('.side').length === 3 && {made}"))?;
-    stage.go("#/trend")?;
-    stage.keep(
+    let files = [
+        sticky_run_json(walker)?,
+        non_sticky_run_json(walker)?,
+        walker.simulated_run_json("sticky again", &again)?,
+    ];
+    let ids: Vec<String> = files.iter().map(|text| parse_file_id(text)).collect::<Result<_>>()?;
+    walker.load_with_empty_storage("#/runs")?;
+    walker.open_files(&files[..2])?;
+    let is_ready = "states.all('.interval').length > 4 && !document.querySelector('.busy-line')";
+    walker.navigate(&format!("#/compare/{},{}", ids[0], ids[1]))?;
+    walker.capture_when("two-runs", is_ready)?;
+    walker.run_user_script("click('Baseline, names and colours'); click('Make baseline');", &[])?;
+    let swapped = format!("location.hash.includes('/{},{}?') && {is_ready}", ids[1], ids[0]);
+    walker.capture_when("swapped", &swapped)?;
+    walker.run_user_script("type('Label of run 1', 'off'); field('response').click();", &[])?;
+    walker.capture_when("labels-and-response", &format!("states.says('off') && {is_ready}"))?;
+    walker.open_files(&files[2..])?;
+    walker.navigate(&format!("#/compare/{}", ids.join(",")))?;
+    walker
+        .capture_when("three-runs", &format!("states.all('.side').length === 3 && {is_ready}"))?;
+    walker.navigate("#/trend")?;
+    walker.capture_when(
         "trend",
         "states.all('main figure').length && states.all('main tbody tr').length === 3",
     )?;
-    stage.go("#/watch")?;
-    stage.keep_saying("nothing-to-watch", "No run in other browsers")?;
-    stage.go(&format!("#/compare/{},none", ids[0]))?;
-    stage.keep_saying("unknown-run", "The runs can't be compared")
+    walker.navigate("#/watch")?;
+    walker.capture_when_text("nothing-to-watch", "No run in other browsers")?;
+    walker.navigate(&format!("#/compare/{},none", ids[0]))?;
+    walker.capture_when_text("unknown-run", "The runs can't be compared")
 }
 
-fn id_of(text: &str) -> Result<String> {
+fn parse_file_id(text: &str) -> Result<String> {
     let file: Value = serde_json::from_str(text)?;
     Ok(file["id"].as_str().unwrap_or_default().to_owned())
 }
 
 /// The set-up of an experiment, and an experiment's result.
-pub(super) fn experiment(stage: &mut Stage<'_>) -> Result<()> {
-    stage.first_visit("#/?preset=busy leader")?;
-    stage.go("#/experiment")?;
-    stage.keep_saying("set-up", "Question")?;
-    stage.act("all('.presets button')[1].click();", &[])?;
-    stage.keep("other-question", "true")?;
-    stage.act("click('Add a variant');", &[])?;
-    stage.keep_saying("three-arms", "Variant 3")?;
-    stage.act("type('Pairs', '1'); type('p50', 'half'); click('Start');", &[])?;
-    stage.keep_saying("problems", "The experiment can't start yet")?;
-    stage.act("click('Remove variant 3');", &[])?;
-    stage.keep("arm-removed", "!states.says('Variant 3')")?;
+pub(super) fn visit_experiment_states(walker: &mut StateWalker<'_>) -> Result<()> {
+    walker.load_with_empty_storage("#/?preset=busy leader")?;
+    walker.navigate("#/experiment")?;
+    walker.capture_when_text("set-up", "Question")?;
+    walker.run_user_script("all('.presets button')[1].click();", &[])?;
+    walker.capture_when("other-question", "true")?;
+    walker.run_user_script("click('Add a variant');", &[])?;
+    walker.capture_when_text("three-arms", "Variant 3")?;
+    walker.run_user_script("type('Pairs', '1'); type('p50', 'half'); click('Start');", &[])?;
+    walker.capture_when_text("problems", "The experiment can't start yet")?;
+    walker.run_user_script("click('Remove variant 3');", &[])?;
+    walker.capture_when("arm-removed", "!states.says('Variant 3')")?;
 
-    let mut base: Value = stage.act("return fwit.preset('busy leader');", &[])?;
+    let mut base: Value = walker.run_user_script("return fwit.preset('busy leader');", &[])?;
     base["name"] = json!("base");
     base["load"]["entities"] = json!(20);
     let plan = json!({ "format": "fwit-experiment", "version": 1, "name": "sticky or not", "base": base,
@@ -149,23 +167,30 @@ pub(super) fn experiment(stage: &mut Stage<'_>) -> Result<()> {
             { "name": "half", "changes": { "load.entities": 10 } },
         ],
         "design": { "pairs": 8, "period_s": 10, "settle_s": 2 } });
-    let done = stage.carried_out("experiment", &plan, "experiment-1")?;
-    stage.first_visit("#/runs")?;
-    stage.open(&[done])?;
-    stage.keep_saying("result", "period by period")?;
-    stage.act("click('All');", &[])?;
-    stage.act("for (const d of all('details:not(.chart-data)')) d.open = true; choose('Metric', 'read p99');
+    let done = walker.execute_with_fixed_metadata("experiment", &plan, "experiment-1")?;
+    walker.load_with_empty_storage("#/runs")?;
+    walker.open_files(&[done])?;
+    walker.capture_when_text("result", "period by period")?;
+    walker.run_user_script("click('All');", &[])?;
+    walker.run_user_script("for (const d of all('details:not(.chart-data)')) d.open = true; choose('Metric', 'read p99');
         const of = field('Operations'); of.selectedIndex = 1; of.dispatchEvent(new Event('change', { bubbles: true }));", &[])?;
-    stage.keep("result-opened", "states.all('details').filter((d) => d.open).length > 2")?;
-    stage.act("for (const summary of all('.chart-data summary')) summary.click();", &[])?;
-    stage.keep(
+    walker
+        .capture_when("result-opened", "states.all('details').filter((d) => d.open).length > 2")?;
+    walker.run_user_script(
+        "for (const summary of all('.chart-data summary')) summary.click();",
+        &[],
+    )?;
+    walker.capture_when(
         "charts-as-tables",
         "states.all('.chart-table').length === states.all('.chart-data').length",
     )?;
-    stage.act("click('Use this set-up');", &[])?;
-    stage.keep("set-up-used", "location.hash === '#/experiment' && states.says('Variant 3')")?;
-    stage.go("#/runs")?;
-    stage.keep("in-the-library", "states.all('main tbody tr').length === 1")?;
-    stage.go("#/experiment/none")?;
-    stage.keep_saying("unknown", "The experiment can't be shown")
+    walker.run_user_script("click('Use this set-up');", &[])?;
+    walker.capture_when(
+        "set-up-used",
+        "location.hash === '#/experiment' && states.says('Variant 3')",
+    )?;
+    walker.navigate("#/runs")?;
+    walker.capture_when("in-the-library", "states.all('main tbody tr').length === 1")?;
+    walker.navigate("#/experiment/none")?;
+    walker.capture_when_text("unknown", "The experiment can't be shown")
 }

@@ -2,47 +2,50 @@
 
 use std::time::Duration;
 
-use fwit_e2e::server::{Options, Pace, Redirect, Server};
-use fwit_e2e::{Browser, Page};
-use fwit_quantities::sample::Outcome;
+use fwit_e2e::server::{LatencyProfile, MockServer, MockServerOptions, RedirectMode};
+use fwit_e2e::{Browser, PageServer};
+use fwit_quantities::sample::RequestOutcome;
 use fwit_report::run::view::RunView;
 use serde_json::{Value, json};
 
-use super::{PATIENCE, ROUND_MEASURED, ROUND_WARMUP, open_page};
-use crate::runs::{finish, merge, start};
+use super::{ROUND_MEASURED, ROUND_WARMUP, RUN_TIMEOUT, open_page};
+use crate::runs::{merge_plan_changes, start_run, wait_for_run};
 
-fn paced(ms: u64) -> Server {
-    Server::start(Options::paced(Pace::Fixed(Duration::from_millis(ms)))).unwrap()
+fn server_with_latency_ms(ms: u64) -> MockServer {
+    MockServer::start(MockServerOptions::with_latency(LatencyProfile::Fixed(
+        Duration::from_millis(ms),
+    )))
+    .unwrap()
 }
 
 /// A leader with a response time of 40 ms, and two followers that redirect after 5 ms.
-pub struct Trio {
-    pub leader: Server,
-    followers: [Server; 2],
+pub struct MockCluster {
+    pub leader: MockServer,
+    followers: [MockServer; 2],
 }
 
-impl Trio {
-    pub fn start() -> Trio {
-        let leader = paced(40);
+impl MockCluster {
+    pub fn start() -> MockCluster {
+        let leader = server_with_latency_ms(40);
         let url = leader.url("127.0.0.1");
-        let followers = [paced(5), paced(5)];
+        let followers = [server_with_latency_ms(5), server_with_latency_ms(5)];
         for follower in &followers {
-            follower.change(|manner| {
-                manner.leads = Some(false);
-                manner.leader_url = Some(url.clone());
-                manner.redirect = Redirect::To(url.clone());
+            follower.update_behaviour(|behaviour| {
+                behaviour.is_leader = Some(false);
+                behaviour.leader_url = Some(url.clone());
+                behaviour.redirect = RedirectMode::To(url.clone());
             });
         }
-        Trio { leader, followers }
+        MockCluster { leader, followers }
     }
 
-    pub fn servers(&self) -> [&Server; 3] {
+    pub fn servers(&self) -> [&MockServer; 3] {
         [&self.leader, &self.followers[0], &self.followers[1]]
     }
 }
 
 /// A plan for these nodes, with fifty clients that only write and are not sticky.
-pub fn plan(nodes: &[&Server], changes: Value) -> Value {
+pub fn non_sticky_write_plan(nodes: &[&MockServer], changes: Value) -> Value {
     let nodes: Vec<_> = nodes
         .iter()
         .enumerate()
@@ -56,21 +59,21 @@ pub fn plan(nodes: &[&Server], changes: Value) -> Value {
         "mix": { "set": 1 },
         "disable_leader_stickiness": true,
     });
-    merge(&mut plan, changes);
+    merge_plan_changes(&mut plan, changes);
     plan
 }
 
 /// Runs a small load until it has sent at least 30 requests. A slow machine gets more time.
-fn small_load(nodes: &[&Server]) -> RunView {
-    let page = Page::serve().unwrap();
-    let browser = Browser::shared().unwrap();
+fn run_small_load(nodes: &[&MockServer]) -> RunView {
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::from_pool().unwrap();
     open_page(&browser, &page);
     let mut seconds = ROUND_MEASURED.as_secs_f64();
     loop {
         nodes.iter().for_each(|node| node.reset());
         let load = json!({ "load": { "entities": 3, "think_ms": 50, "duration_s": seconds } });
-        start(&browser, &plan(nodes, load));
-        let view = finish(&browser).2;
+        start_run(&browser, &non_sticky_write_plan(nodes, load));
+        let view = wait_for_run(&browser).2;
         // The browser logs each failure. Clear the log for the next test.
         browser.console_errors().unwrap();
         if view.total.issued >= 30 || seconds > 60.0 {
@@ -81,91 +84,109 @@ fn small_load(nodes: &[&Server]) -> RunView {
 }
 
 #[test]
-fn a_loop_a_dead_target_and_a_redirect_to_nowhere_are_not_leader_and_say_so() {
-    let server = paced(2);
-    let own = server.url("127.0.0.1");
+fn unfollowable_redirects_are_reported_as_not_leader() {
+    let server = server_with_latency_ms(2);
+    let own_url = server.url("127.0.0.1");
     let cases = [
         // The node reports that it is the leader, and redirects to itself.
-        (Some(true), Redirect::To(own), "although it says that it leads"),
+        (Some(true), RedirectMode::To(own_url), "although it says that it leads"),
         // No server listens at these addresses.
-        (None, Redirect::To("http://127.0.0.1:9".into()), "can't see"),
-        (None, Redirect::To("http://0.0.0.0:9".into()), "can't see"),
-        (None, Redirect::Nowhere, ""),
+        (None, RedirectMode::To("http://127.0.0.1:9".into()), "can't see"),
+        (None, RedirectMode::To("http://0.0.0.0:9".into()), "can't see"),
+        (None, RedirectMode::WithoutLocation, ""),
     ];
-    for (leads, redirect, words) in cases {
-        server.change(|manner| (manner.leads, manner.redirect) = (leads, redirect.clone()));
-        let view = small_load(&[&server]);
+    for (is_leader, redirect, expected_text) in cases {
+        server.update_behaviour(|behaviour| {
+            (behaviour.is_leader, behaviour.redirect) = (is_leader, redirect.clone())
+        });
+        let view = run_small_load(&[&server]);
         let total = &view.total;
         println!("{redirect:?}: {:?}", view.errors.first().map(|e| &e.text));
-        assert!(total.issued > 10 && total.count(Outcome::NotLeader) > 10, "{total:?}");
-        assert!(view.errors.iter().all(|e| e.outcome == Outcome::NotLeader), "{:?}", view.errors);
-        assert!(view.errors[0].text.contains(words), "{:?}", view.errors);
+        assert!(
+            total.issued > 10 && total.outcome_count(RequestOutcome::NotLeader) > 10,
+            "{total:?}"
+        );
+        assert!(
+            view.errors.iter().all(|e| e.outcome == RequestOutcome::NotLeader),
+            "{:?}",
+            view.errors
+        );
+        assert!(view.errors[0].text.contains(expected_text), "{:?}", view.errors);
         // A load request causes at most six hops. Requests that look for the leader are counted
         // separately.
         let hits = server.records().0.len() as u64;
-        let learned = view.nodes[0].status_requests;
-        assert!(hits <= 6 * (total.issued + 10) + learned, "{hits} hits, {}", total.issued);
+        let status_requests = view.nodes[0].status_requests;
+        assert!(hits <= 6 * (total.issued + 10) + status_requests, "{hits} hits, {}", total.issued);
     }
 }
 
 #[test]
-fn a_redirect_that_the_browser_may_not_see_is_a_network_error() {
-    let (server, other) = (paced(2), paced(2));
-    let redirect = Redirect::ToWithoutCors(other.url("127.0.0.1"));
-    server.change(|manner| manner.redirect = redirect);
-    let view = small_load(&[&server]);
-    assert!(view.total.count(Outcome::Network) > 10, "{:?}", view.errors);
-    assert_eq!(other.counts().requests, 0, "nobody was sent there");
+fn redirect_without_cors_headers_is_a_network_error() {
+    let (server, other) = (server_with_latency_ms(2), server_with_latency_ms(2));
+    let redirect = RedirectMode::ToWithoutCors(other.url("127.0.0.1"));
+    server.update_behaviour(|behaviour| behaviour.redirect = redirect);
+    let view = run_small_load(&[&server]);
+    assert!(view.total.outcome_count(RequestOutcome::Network) > 10, "{:?}", view.errors);
+    assert_eq!(other.request_counts().requests, 0, "nobody was sent there");
 }
 
 #[test]
-fn a_base_path_stays_with_the_leader() {
-    let (leader, follower) = (paced(2), paced(1));
+fn discovered_leader_keeps_its_base_path() {
+    let (leader, follower) = (server_with_latency_ms(2), server_with_latency_ms(1));
     let base = format!("{}/insi", leader.url("127.0.0.1"));
-    leader.change(|manner| manner.base_path = "/insi");
-    follower.change(|manner| {
-        manner.leads = Some(false);
-        manner.leader_url = Some(base.clone());
-        manner.redirect = Redirect::To(base.clone());
+    leader.update_behaviour(|behaviour| behaviour.base_path = "/insi");
+    follower.update_behaviour(|behaviour| {
+        behaviour.is_leader = Some(false);
+        behaviour.leader_url = Some(base.clone());
+        behaviour.redirect = RedirectMode::To(base.clone());
     });
-    let view = small_load(&[&follower]);
+    let view = run_small_load(&[&follower]);
     let total = &view.total;
-    assert!(total.answers() > 20 && total.errors() == 0, "{:?}", view.errors);
-    assert_eq!(total.count(Outcome::NotFound), 0);
+    assert!(total.successes() > 20 && total.errors() == 0, "{:?}", view.errors);
+    assert_eq!(total.outcome_count(RequestOutcome::NotFound), 0);
     assert_eq!(view.nodes.last().map(|n| (n.url.as_str(), n.discovered)), Some((&*base, true)));
 }
 
 /// The connection check follows a redirect once and reports its target, or that the browser can't
 /// see it.
 #[test]
-fn the_connection_check_says_where_a_redirect_leads() {
-    let (page, browser) = (Page::serve().unwrap(), Browser::shared().unwrap());
+fn connection_check_reports_redirect_targets() {
+    let (page, browser) = (PageServer::serve().unwrap(), Browser::from_pool().unwrap());
     open_page(&browser, &page);
-    let (leader, seen, hidden, lost) = (paced(1), paced(1), paced(1), paced(1));
+    let (leader, seen, hidden, lost) = (
+        server_with_latency_ms(1),
+        server_with_latency_ms(1),
+        server_with_latency_ms(1),
+        server_with_latency_ms(1),
+    );
     let url = leader.url("127.0.0.1");
     for (server, redirect) in [
-        (&seen, Redirect::To(url.clone())),
-        (&hidden, Redirect::To("http://127.0.0.1:1".into())),
-        (&lost, Redirect::Nowhere),
+        (&seen, RedirectMode::To(url.clone())),
+        (&hidden, RedirectMode::To("http://127.0.0.1:1".into())),
+        (&lost, RedirectMode::WithoutLocation),
     ] {
-        server.change(|manner| {
-            manner.redirect = redirect;
-            manner.redirects_status = true;
+        server.update_behaviour(|behaviour| {
+            behaviour.redirect = redirect;
+            behaviour.redirects_status = true;
         });
     }
     let nodes = [&seen, &hidden, &lost].map(|s| s.url("127.0.0.1")).join(",");
     browser.open(&page.url(&format!("#/?nodes={nodes}"))).unwrap();
     let press = "[...document.querySelectorAll('.actions button')]
         .find((b) => b.textContent === 'Check connections' && !b.disabled)";
-    browser.wait(press, PATIENCE).unwrap();
+    browser.wait_for(press, RUN_TIMEOUT).unwrap();
     browser.eval(&format!("{press}.click();"), &[]).unwrap();
-    browser.wait("document.querySelector('#check p:not(.busy)')", PATIENCE).unwrap();
-    let said = browser.eval("return document.querySelector('#check').textContent;", &[]).unwrap();
-    let said = said.as_str().unwrap();
-    assert!(said.contains(&format!("It redirects to {url}")), "{said}");
-    let asks = format!("curl -i {}/db/api/v1/ping", hidden.url("127.0.0.1"));
-    assert!(said.contains("cannot see or reach") && said.contains(&asks), "{said}");
-    assert!(said.contains("It answers 307 without saying where to"), "{said}");
+    browser.wait_for("document.querySelector('#check p:not(.busy)')", RUN_TIMEOUT).unwrap();
+    let check_text =
+        browser.eval("return document.querySelector('#check').textContent;", &[]).unwrap();
+    let check_text = check_text.as_str().unwrap();
+    assert!(check_text.contains(&format!("It redirects to {url}")), "{check_text}");
+    let curl_hint = format!("curl -i {}/db/api/v1/ping", hidden.url("127.0.0.1"));
+    assert!(
+        check_text.contains("cannot see or reach") && check_text.contains(&curl_hint),
+        "{check_text}"
+    );
+    assert!(check_text.contains("It answers 307 without saying where to"), "{check_text}");
     // The check asks the leader only a few times.
-    assert!(leader.counts().status <= 6, "{:?}", leader.counts());
+    assert!(leader.request_counts().status <= 6, "{:?}", leader.request_counts());
 }

@@ -3,53 +3,57 @@
 
 use std::time::{Duration, Instant};
 
-use fwit_e2e::server::{Options, Pace, Redirect, Server};
-use fwit_e2e::{Browser, Page};
-use fwit_model::plan::{to_link, wire};
-use fwit_quantities::sample::Outcome;
+use fwit_e2e::server::{LatencyProfile, MockServer, MockServerOptions, RedirectMode};
+use fwit_e2e::{Browser, PageServer};
+use fwit_model::plan::{encode_plan_link, wire};
+use fwit_quantities::sample::RequestOutcome;
 use fwit_report::run::view::RunView;
 use serde_json::{Value, json};
 
 use super::open_page;
-use crate::runs::{PATIENCE, finish, start_with};
+use crate::runs::{RUN_TIMEOUT, start_run_with_options, wait_for_run};
 
-const KEY: &str = "planted-key-7f3a";
+const API_KEY: &str = "planted-key-7f3a";
 
 /// The only node of the plan, and a server that the plan does not name.
-struct World {
-    node: Server,
-    stranger: Server,
+struct KeyLeakFixture {
+    node: MockServer,
+    untrusted: MockServer,
 }
 
-impl World {
-    fn start() -> World {
-        let server =
-            || Server::start(Options::paced(Pace::Fixed(Duration::from_millis(3)))).unwrap();
-        World { node: server(), stranger: server() }
+impl KeyLeakFixture {
+    fn start() -> KeyLeakFixture {
+        let server = || {
+            MockServer::start(MockServerOptions::with_latency(LatencyProfile::Fixed(
+                Duration::from_millis(3),
+            )))
+            .unwrap()
+        };
+        KeyLeakFixture { node: server(), untrusted: server() }
     }
 
-    fn origin(&self) -> String {
-        self.stranger.url("127.0.0.1")
+    fn untrusted_origin(&self) -> String {
+        self.untrusted.url("127.0.0.1")
     }
 
     /// Makes the stranger the leader. If `named`, the node's status includes its URL.
-    fn elect_stranger(&self, named: bool) {
-        let origin = self.origin();
-        self.node.change(|manner| {
-            manner.leads = named.then_some(false);
-            manner.leader_url = named.then(|| origin.clone());
-            manner.redirect = Redirect::To(origin.clone());
+    fn elect_untrusted_server(&self, named: bool) {
+        let origin = self.untrusted_origin();
+        self.node.update_behaviour(|behaviour| {
+            behaviour.is_leader = named.then_some(false);
+            behaviour.leader_url = named.then(|| origin.clone());
+            behaviour.redirect = RedirectMode::To(origin.clone());
         });
     }
 
-    fn elect_node(&self) {
-        self.node.change(|manner| {
-            (manner.leads, manner.leader_url) = (Some(true), None);
-            manner.redirect = Redirect::No;
+    fn elect_planned_node(&self) {
+        self.node.update_behaviour(|behaviour| {
+            (behaviour.is_leader, behaviour.leader_url) = (Some(true), None);
+            behaviour.redirect = RedirectMode::Off;
         });
     }
 
-    fn plan(&self) -> Value {
+    fn plan_json(&self) -> Value {
         json!({
             "format": "fwit-plan", "name": "key",
             "cluster": { "dialect": "insi", "nodes": [
@@ -60,9 +64,9 @@ impl World {
         })
     }
 
-    fn experiment(&self) -> Value {
+    fn experiment_json(&self) -> Value {
         json!({
-            "format": "fwit-experiment", "version": 1, "name": "key", "base": self.plan(),
+            "format": "fwit-experiment", "version": 1, "name": "key", "base": self.plan_json(),
             "arms": [
                 { "name": "sticky", "changes": { "disable_leader_stickiness": false } },
                 { "name": "not sticky", "changes": { "disable_leader_stickiness": true } },
@@ -72,32 +76,32 @@ impl World {
     }
 
     /// Checks that only the node received the key.
-    fn assert_kept(&self) {
-        let counts = self.stranger.counts();
+    fn assert_key_not_leaked(&self) {
+        let counts = self.untrusted.request_counts();
         assert_eq!(counts.with_key, 0, "{counts:?}");
-        assert!(self.node.counts().with_key > 0, "the key was used at all");
+        assert!(self.node.request_counts().with_key > 0, "the key was used at all");
     }
 
-    fn assert_words(&self, text: &str) {
-        let words = format!(
+    fn assert_untrusted_leader_message(&self, text: &str) {
+        let expected = format!(
             "n1 names {} as the leader; the plan does not name it, so nothing is sent there: \
              add the node or trust its origin",
-            self.origin()
+            self.untrusted_origin()
         );
-        assert!(text.contains(&words), "{text}");
+        assert!(text.contains(&expected), "{text}");
     }
 
     /// Waits until a server has received this number of requests with the key.
-    fn wait_for_keys(server: &Server, count: usize) {
-        let deadline = Instant::now() + PATIENCE;
-        while server.counts().with_key < count {
-            assert!(Instant::now() < deadline, "{:?}", server.counts());
+    fn wait_for_requests_with_key(server: &MockServer, count: usize) {
+        let deadline = Instant::now() + RUN_TIMEOUT;
+        while server.request_counts().with_key < count {
+            assert!(Instant::now() < deadline, "{:?}", server.request_counts());
             std::thread::sleep(Duration::from_millis(20));
         }
     }
 }
 
-fn error(browser: &Browser) -> String {
+fn await_start_error(browser: &Browser) -> String {
     browser.eval("return (await over).error;", &[]).unwrap().as_str().unwrap().to_string()
 }
 
@@ -108,123 +112,128 @@ fn start_experiment(browser: &Browser, experiment: &Value, options: &Value) {
 }
 
 #[test]
-fn from_a_script_a_stranger_gets_the_key_only_by_trusted_origins() {
-    let (page, world) = (Page::serve().unwrap(), World::start());
-    let browser = Browser::shared().unwrap();
+fn script_sends_key_to_unlisted_leader_only_if_origin_is_trusted() {
+    let (page, fixture) = (PageServer::serve().unwrap(), KeyLeakFixture::start());
+    let browser = Browser::from_pool().unwrap();
     open_page(&browser, &page);
-    world.elect_stranger(true);
+    fixture.elect_untrusted_server(true);
 
-    start_with(&browser, &world.plan(), &json!({ "apiKey": KEY }));
-    world.assert_words(&error(&browser));
-    world.assert_kept();
-    assert!(world.node.records().0.is_empty(), "no load was sent");
+    start_run_with_options(&browser, &fixture.plan_json(), &json!({ "apiKey": API_KEY }));
+    fixture.assert_untrusted_leader_message(&await_start_error(&browser));
+    fixture.assert_key_not_leaked();
+    assert!(fixture.node.records().0.is_empty(), "no load was sent");
 
-    start_experiment(&browser, &world.experiment(), &json!({ "apiKey": KEY }));
-    world.assert_words(&error(&browser));
-    world.assert_kept();
+    start_experiment(&browser, &fixture.experiment_json(), &json!({ "apiKey": API_KEY }));
+    fixture.assert_untrusted_leader_message(&await_start_error(&browser));
+    fixture.assert_key_not_leaked();
 
     for wrong in [json!("http://a"), json!([1]), json!(["ftp://a"])] {
-        let options = json!({ "apiKey": KEY, "trustedOrigins": wrong });
-        start_with(&browser, &world.plan(), &options);
-        let text = error(&browser);
+        let options = json!({ "apiKey": API_KEY, "trustedOrigins": wrong });
+        start_run_with_options(&browser, &fixture.plan_json(), &options);
+        let text = await_start_error(&browser);
         assert!(text.contains("must be a list") || text.contains("scheme"), "{text}");
     }
-    world.assert_kept();
+    fixture.assert_key_not_leaked();
 
-    let trusting = json!({ "apiKey": KEY, "trustedOrigins": [format!("{}/", world.origin())] });
-    start_with(&browser, &world.plan(), &trusting);
-    let (text, file, view) = finish(&browser);
+    let trusting = json!({ "apiKey": API_KEY, "trustedOrigins": [format!("{}/", fixture.untrusted_origin())] });
+    start_run_with_options(&browser, &fixture.plan_json(), &trusting);
+    let (text, file, view) = wait_for_run(&browser);
     assert_eq!(view.total.errors(), 0, "{:?}", view.errors);
-    assert!(world.stranger.counts().with_key as u64 > view.total.answers());
-    assert_eq!(file.plan.cluster.trusted_origins, [world.origin()]);
-    assert!(!text.contains(KEY), "the key is in no file");
+    assert!(fixture.untrusted.request_counts().with_key as u64 > view.total.successes());
+    assert_eq!(file.plan.cluster.trusted_origins, [fixture.untrusted_origin()]);
+    assert!(!text.contains(API_KEY), "the key is in no file");
 
-    world.stranger.reset();
-    start_experiment(&browser, &world.experiment(), &trusting);
-    World::wait_for_keys(&world.stranger, 20);
+    fixture.untrusted.reset();
+    start_experiment(&browser, &fixture.experiment_json(), &trusting);
+    KeyLeakFixture::wait_for_requests_with_key(&fixture.untrusted, 20);
     browser.eval("fwit.stop(); await over;", &[]).unwrap();
 }
 
 /// Runs with a key. The stranger is elected during the run.
-fn elected_in_mid_run(named: bool) -> (World, RunView) {
-    let (page, world) = (Page::serve().unwrap(), World::start());
-    let browser = Browser::shared().unwrap();
+fn run_with_untrusted_leader_elected(named: bool) -> (KeyLeakFixture, RunView) {
+    let (page, fixture) = (PageServer::serve().unwrap(), KeyLeakFixture::start());
+    let browser = Browser::from_pool().unwrap();
     open_page(&browser, &page);
-    let mut plan = world.plan();
+    let mut plan = fixture.plan_json();
     plan["load"]["duration_s"] = json!(60);
-    start_with(&browser, &plan, &json!({ "apiKey": KEY }));
-    World::wait_for_keys(&world.node, 100);
-    world.elect_stranger(named);
-    World::wait_for_keys(&world.node, world.node.counts().with_key + 40);
+    start_run_with_options(&browser, &plan, &json!({ "apiKey": API_KEY }));
+    KeyLeakFixture::wait_for_requests_with_key(&fixture.node, 100);
+    fixture.elect_untrusted_server(named);
+    KeyLeakFixture::wait_for_requests_with_key(
+        &fixture.node,
+        fixture.node.request_counts().with_key + 40,
+    );
     browser.eval("fwit.stop();", &[]).unwrap();
-    let view = finish(&browser).2;
-    world.assert_kept();
-    let failed = view.total.count(Outcome::NotLeader);
-    assert!(view.total.answers() > 0 && failed > 5, "{:?}", view.errors);
-    let texts = view.errors.iter().filter(|e| e.outcome == Outcome::NotLeader);
-    texts.for_each(|e| world.assert_words(&e.text));
-    let sign = &view.health.signs[0];
-    let said = format!("at {}, which the plan does not name", world.origin());
-    assert!(sign.contains(&said), "{sign}");
-    assert!(sign.contains(&format!("({failed} requests failed as not leader)")), "{sign}");
-    (world, view)
+    let view = wait_for_run(&browser).2;
+    fixture.assert_key_not_leaked();
+    let failed = view.total.outcome_count(RequestOutcome::NotLeader);
+    assert!(view.total.successes() > 0 && failed > 5, "{:?}", view.errors);
+    let texts = view.errors.iter().filter(|e| e.outcome == RequestOutcome::NotLeader);
+    texts.for_each(|e| fixture.assert_untrusted_leader_message(&e.text));
+    let warning = &view.health.timing_warnings[0];
+    let expected = format!("at {}, which the plan does not name", fixture.untrusted_origin());
+    assert!(warning.contains(&expected), "{warning}");
+    assert!(warning.contains(&format!("({failed} requests failed as not leader)")), "{warning}");
+    (fixture, view)
 }
 
 #[test]
-fn a_stranger_elected_in_mid_run_gets_nothing() {
-    let (world, _) = elected_in_mid_run(true);
-    assert_eq!(world.stranger.counts().requests, 0);
+fn untrusted_leader_elected_mid_run_never_gets_the_key() {
+    let (fixture, _) = run_with_untrusted_leader_elected(true);
+    assert_eq!(fixture.untrusted.request_counts().requests, 0);
     // The node's status does not name the leader, so a request without the key follows the redirect
     // to find its address.
-    let (world, _) = elected_in_mid_run(false);
-    assert!(world.stranger.counts().requests > 0);
-    world.elect_node();
+    let (fixture, _) = run_with_untrusted_leader_elected(false);
+    assert!(fixture.untrusted.request_counts().requests > 0);
+    fixture.elect_planned_node();
 }
 
 #[test]
-fn the_page_asks_before_the_key_goes_to_a_stranger() {
-    let (page, world) = (Page::serve().unwrap(), World::start());
-    let browser = Browser::shared().unwrap();
-    world.elect_stranger(true);
-    let plan = wire::read(&world.plan().to_string()).unwrap();
+fn page_asks_before_sending_key_to_untrusted_leader() {
+    let (page, fixture) = (PageServer::serve().unwrap(), KeyLeakFixture::start());
+    let browser = Browser::from_pool().unwrap();
+    fixture.elect_untrusted_server(true);
+    let plan = wire::parse_plan(&fixture.plan_json().to_string()).unwrap();
     let field = "document.querySelector('#f-cluster-trusted_origins')";
     let button = |text: &str| {
         format!(
             "[...document.querySelectorAll('button')].find(b => b.textContent.trim() === {text:?})"
         )
     };
-    browser.open(&page.url(&format!("#/?plan={}", to_link(&plan)))).unwrap();
-    browser.wait("document.querySelector('#f-api-key')", PATIENCE).unwrap();
-    browser.wait("location.hash === '#/'", PATIENCE).unwrap();
+    browser.open(&page.url(&format!("#/?plan={}", encode_plan_link(&plan)))).unwrap();
+    browser.wait_for("document.querySelector('#f-api-key')", RUN_TIMEOUT).unwrap();
+    browser.wait_for("location.hash === '#/'", RUN_TIMEOUT).unwrap();
     assert_eq!(browser.eval(&format!("return {field};"), &[]).unwrap(), Value::Null);
     let script = "const key = document.querySelector('#f-api-key');
         key.value = args[0];
         key.dispatchEvent(new Event('input', { bubbles: true }));";
-    browser.eval(script, &[json!(KEY)]).unwrap();
-    browser.wait(field, PATIENCE).unwrap();
-    browser.wait(&format!("{field}.value === ''"), PATIENCE).unwrap();
+    browser.eval(script, &[json!(API_KEY)]).unwrap();
+    browser.wait_for(field, RUN_TIMEOUT).unwrap();
+    browser.wait_for(&format!("{field}.value === ''"), RUN_TIMEOUT).unwrap();
 
     let start = || {
-        browser.wait(&format!("{} && !{0}.disabled", button("Start")), PATIENCE).unwrap();
+        browser.wait_for(&format!("{} && !{0}.disabled", button("Start")), RUN_TIMEOUT).unwrap();
         browser.eval(&format!("{}.click();", button("Start")), &[]).unwrap();
-        browser.wait(&button("Trust it and start"), PATIENCE).unwrap();
+        browser.wait_for(&button("Trust it and start"), RUN_TIMEOUT).unwrap();
     };
     start();
     let notice = "document.querySelector('.notices [role=alert]').textContent";
     let text = browser.eval(&format!("return {notice};"), &[]).unwrap();
-    assert!(text.as_str().unwrap().contains(&world.origin()), "{text}");
+    assert!(text.as_str().unwrap().contains(&fixture.untrusted_origin()), "{text}");
     browser.eval(&format!("{}.click();", button("Cancel")), &[]).unwrap();
-    browser.wait(&format!("!{}", button("Cancel")), PATIENCE).unwrap();
-    world.assert_kept();
-    assert!(world.node.records().0.is_empty(), "no load was sent");
+    browser.wait_for(&format!("!{}", button("Cancel")), RUN_TIMEOUT).unwrap();
+    fixture.assert_key_not_leaked();
+    assert!(fixture.node.records().0.is_empty(), "no load was sent");
 
     browser.eval("location.hash = '#/';", &[]).unwrap();
     start();
-    world.assert_kept();
+    fixture.assert_key_not_leaked();
     browser.eval(&format!("{}.click();", button("Trust it and start")), &[]).unwrap();
-    World::wait_for_keys(&world.stranger, 20);
-    browser.wait("document.documentElement.dataset.fwit === 'done'", PATIENCE).unwrap();
+    KeyLeakFixture::wait_for_requests_with_key(&fixture.untrusted, 20);
+    browser.wait_for("document.documentElement.dataset.fwit === 'done'", RUN_TIMEOUT).unwrap();
     browser.eval("location.hash = '#/';", &[]).unwrap();
-    browser.wait(&format!("{field}?.value === {:?}", world.origin()), PATIENCE).unwrap();
+    browser
+        .wait_for(&format!("{field}?.value === {:?}", fixture.untrusted_origin()), RUN_TIMEOUT)
+        .unwrap();
     assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
 }

@@ -5,28 +5,28 @@
 
 use std::borrow::Cow;
 
-use fwit_model::protocol::Kind;
-use fwit_quantities::sample::Outcome;
+use fwit_model::protocol::OperationKind;
+use fwit_quantities::sample::RequestOutcome;
 
-use crate::draft::{failure_of, origin};
-use crate::units::{LONGEST_US, go_duration, rfc3339};
+use crate::draft::{classify_failure, url_origin};
+use crate::units::{MAX_LATENCY_US, parse_go_duration_us, parse_rfc3339};
 
 /// Operations of fwit-t: the beginning of their column's name, name, kind.
-pub const OPS: [(&str, &str, Kind); 9] = [
-    ("sets", "set", Kind::Write),
-    ("gets", "get", Kind::Read),
-    ("deletes", "delete", Kind::Write),
-    ("caches", "cache_set", Kind::Write),
-    ("publishes", "publish", Kind::Publish),
-    ("bumps", "bump", Kind::Write),
-    ("blob sets", "blob_set", Kind::Write),
-    ("blob gets", "blob_get", Kind::Read),
-    ("blob dels", "blob_delete", Kind::Write),
+pub const OPERATIONS: [(&str, &str, OperationKind); 9] = [
+    ("sets", "set", OperationKind::Write),
+    ("gets", "get", OperationKind::Read),
+    ("deletes", "delete", OperationKind::Write),
+    ("caches", "cache_set", OperationKind::Write),
+    ("publishes", "publish", OperationKind::Publish),
+    ("bumps", "bump", OperationKind::Write),
+    ("blob sets", "blob_set", OperationKind::Write),
+    ("blob gets", "blob_get", OperationKind::Read),
+    ("blob dels", "blob_delete", OperationKind::Write),
 ];
 
 /// Ends of paths, and other words, from which the operation of an error is found. The more specific
 /// ones come first.
-const TOLD_BY: [(&str, usize); 13] = [
+const ERROR_OPERATION_HINTS: [(&str, usize); 13] = [
     ("/blob/set", 6),
     ("/blob/get", 7),
     ("/blob/delete", 8),
@@ -43,11 +43,11 @@ const TOLD_BY: [(&str, usize); 13] = [
 ];
 
 /// Largest accepted number of calls in a cell.
-const CELL_MAX: u64 = 1_000_000_000;
+const MAX_CELL_COUNT: u64 = 1_000_000_000;
 
 /// The kind of a line, with its values.
 #[derive(Debug, PartialEq)]
-pub enum Mark<'a> {
+pub enum OutputLine<'a> {
     /// A command line, from the tool's name on.
     Command(&'a str),
     /// A line of the preparations before a run, with the cluster if the line has it.
@@ -62,102 +62,102 @@ pub enum Mark<'a> {
     /// The run was stopped by hand.
     Stopped,
     /// The title of the table of clients.
-    Summary,
+    SummaryTitle,
     /// The title of what subscribers received.
-    Subscribers,
+    SubscribersTitle,
     /// The title of the failures.
-    Errors,
+    ErrorsTitle,
     /// A subscriber's number, its client, and the number of events that it received.
-    Received(u32, &'a str, u64),
+    EventsReceived(u32, &'a str, u64),
     /// A subscriber ended: its number and the reason.
-    Left(u32, &'a str),
+    SubscriberExited(u32, &'a str),
     /// A failure: its time, its client and its text.
     Failed(Option<i64>, &'a str, &'a str),
     /// A line of a log with its time.
     Log(i64),
     Heading(&'a str),
     /// Code fences and prompts, which are not output of the tool.
-    Between,
+    Separator,
     /// Anything else.
     Other,
 }
 
 /// The kind of a line, which must have no colour codes and no spaces around it.
-pub fn mark(line: &str) -> Mark<'_> {
-    if let Some(at) = log_time(line) {
-        return Mark::Log(at);
+pub fn classify_line(line: &str) -> OutputLine<'_> {
+    if let Some(at) = parse_log_timestamp(line) {
+        return OutputLine::Log(at);
     }
-    if let Some(failed) = failed(line) {
+    if let Some(failed) = parse_failure_line(line) {
         return failed;
     }
-    if let Some(command) = command(line) {
-        return Mark::Command(command);
+    if let Some(command) = find_command_line(line) {
+        return OutputLine::Command(command);
     }
-    let has = |what: &str| line.contains(what);
-    let after = |what: &str| line.split_once(what).map(|(_, rest)| rest.trim());
+    let has = |needle: &str| line.contains(needle);
+    let after = |needle: &str| line.split_once(needle).map(|(_, rest)| rest.trim());
     if let Some(rest) = after("Stress test started!") {
-        return started(rest);
+        return parse_start_line(rest);
     }
     let title = line.ends_with("---") && line.trim_start_matches(['#', ' ']).starts_with("---");
     match () {
-        () if title && has("Stress Test Summary") => return Mark::Summary,
-        () if title && has("Subscriber Summary") => return Mark::Subscribers,
-        () if title && has("Detailed Error Log") => return Mark::Errors,
-        () if has("Shutdown signal received, stopping stress test") => return Mark::Stopped,
+        () if title && has("Stress Test Summary") => return OutputLine::SummaryTitle,
+        () if title && has("Subscriber Summary") => return OutputLine::SubscribersTitle,
+        () if title && has("Detailed Error Log") => return OutputLine::ErrorsTitle,
+        () if has("Shutdown signal received, stopping stress test") => return OutputLine::Stopped,
         () => {}
     }
     if let Some(rest) = after("Subscriber ") {
         let (number, rest) = rest.split_once(' ').unwrap_or((rest, ""));
         let number: Option<u32> = number.parse().ok();
         if rest.starts_with("is listening to events") {
-            return Mark::Setup(None);
+            return OutputLine::Setup(None);
         }
-        let why = rest.strip_prefix("exited with error:");
-        if let (Some(number), Some(why)) = (number, why) {
-            return Mark::Left(number, why.trim());
+        let reason = rest.strip_prefix("exited with error:");
+        if let (Some(number), Some(reason)) = (number, reason) {
+            return OutputLine::SubscriberExited(number, reason.trim());
         }
         let received =
             rest.strip_prefix("(listening to ").and_then(|r| r.split_once(") received "));
         let events = received.and_then(|(_, r)| r.strip_suffix(" events")?.trim().parse().ok());
         if let (Some(number), Some((client, _)), Some(events)) = (number, received, events) {
-            return Mark::Received(number, client.trim(), events);
+            return OutputLine::EventsReceived(number, client.trim(), events);
         }
     }
     if let Some(from) = after("Using existing cluster configuration from:") {
-        return Mark::Setup(Some(from));
+        return OutputLine::Setup(Some(from));
     }
     if let Some(size) = after("Starting a new local cluster of ") {
-        return Mark::Setup(Some(size));
+        return OutputLine::Setup(Some(size));
     }
     if has("(one goroutine per entity)") || (has("Starting ") && has(" event subscribers")) {
-        return Mark::Setup(None);
+        return OutputLine::Setup(None);
     }
-    if line.starts_with("```") || line.starts_with("~~~") || is_prompt(line) {
-        return Mark::Between;
+    if line.starts_with("```") || line.starts_with("~~~") || is_shell_prompt(line) {
+        return OutputLine::Separator;
     }
     match line.strip_prefix('#').map(|rest| rest.trim_start_matches('#')) {
-        Some(text) if text.starts_with(' ') => Mark::Heading(text.trim()),
-        _ => Mark::Other,
+        Some(text) if text.starts_with(' ') => OutputLine::Heading(text.trim()),
+        _ => OutputLine::Other,
     }
 }
 
 /// Reads the start of a run, from `10m0s, Clients: 50 (Chaos Monkey Disabled)` with a word before
 /// it.
-fn started(rest: &str) -> Mark<'_> {
+fn parse_start_line(rest: &str) -> OutputLine<'_> {
     let field = |name: &str, end: char| {
         let from = rest.split_once(name)?.1;
         from.split_once(end).map(|(value, _)| value.trim())
     };
     let chaos = |word: &str| rest.contains(&format!("Chaos Monkey {word}"));
-    Mark::Started {
-        planned_us: field("Duration:", ',').and_then(go_duration),
+    OutputLine::Started {
+        planned_us: field("Duration:", ',').and_then(parse_go_duration_us),
         clients: field("Entities:", '(').and_then(|n| n.parse().ok()),
         chaos: if chaos("Disabled") { Some(false) } else { chaos("Enabled").then_some(true) },
     }
 }
 
 /// A command line that runs the tool, from its name on: the part before may contain secrets.
-fn command(line: &str) -> Option<&str> {
+fn find_command_line(line: &str) -> Option<&str> {
     let mut rest = line;
     while let Some(at) = rest.find("fwit-t") {
         let (before, here) = (rest.get(..at)?, rest.get(at..)?);
@@ -178,85 +178,85 @@ fn command(line: &str) -> Option<&str> {
 }
 
 /// The value of a flag of a command line: `--name value`, `-name=value`.
-pub fn flag<'a>(command: &'a str, name: &str) -> Option<&'a str> {
-    let mut words = command.split_whitespace();
-    while let Some(word) = words.next() {
+pub fn flag_value<'a>(command: &'a str, name: &str) -> Option<&'a str> {
+    let mut args = command.split_whitespace();
+    while let Some(word) = args.next() {
         let Some(bare) = word.strip_prefix('-').map(|w| w.strip_prefix('-').unwrap_or(w)) else {
             continue;
         };
         match bare.split_once('=') {
             Some((key, value)) if key == name => return Some(value),
-            None if bare == name => return words.next(),
+            None if bare == name => return args.next(),
             _ => {}
         }
     }
     None
 }
 
-fn is_prompt(line: &str) -> bool {
+fn is_shell_prompt(line: &str) -> bool {
     let shell = ["➜", "❯", "$ ", "% "].iter().any(|p| line.starts_with(p));
     shell || line.ends_with(['$', '%', '✗']) && line.len() < 200
 }
 
-fn log_time(line: &str) -> Option<i64> {
+fn parse_log_timestamp(line: &str) -> Option<i64> {
     let json = line.starts_with(['{', '"']);
     let at = line.find("\"time\":\"").filter(|at| json && *at < 3)?;
-    rfc3339(line.get(at + 8..)?.split_once('"')?.0)
+    parse_rfc3339(line.get(at + 8..)?.split_once('"')?.0)
 }
 
 /// The client that a line of a log belongs to, and the host that it connects to.
-pub fn connects(line: &str) -> Option<(&str, &str)> {
+pub fn parse_client_connection(line: &str) -> Option<(&str, &str)> {
     let quoted = |start: &str, skip: usize| {
         let at = line.find(start)? + skip;
         line.get(at..)?.split_once('"').map(|(value, _)| value)
     };
     let url = quoted("\"url\":\"ws", 7)?;
-    let origin = origin(url);
+    let origin = url_origin(url);
     Some((quoted("\"entity-", 1)?, origin.split_once("://").map_or(origin, |(_, host)| host)))
 }
 
 /// `[2026-01-31T12:00:00+01:00] Entity 'entity-6': what went wrong`.
-fn failed(line: &str) -> Option<Mark<'_>> {
+fn parse_failure_line(line: &str) -> Option<OutputLine<'_>> {
     let (at, rest) = line.strip_prefix('[')?.split_once("] Entity '")?;
     let (client, text) = rest.split_once("':")?;
-    Some(Mark::Failed(rfc3339(at), client, text.trim()))
+    Some(OutputLine::Failed(parse_rfc3339(at), client, text.trim()))
 }
 
 /// The operation that an error's text names, as an index of [`OPS`].
-pub fn operation_of(text: &str) -> Option<usize> {
-    TOLD_BY.iter().find(|(words, _)| text.contains(words)).map(|(_, op)| *op)
+pub fn operation_from_error(text: &str) -> Option<usize> {
+    ERROR_OPERATION_HINTS.iter().find(|(hint, _)| text.contains(hint)).map(|(_, op)| *op)
 }
 
 /// Whether a request was ended by the end of the run, if it failed at that time.
-pub fn is_cut_off(text: &str) -> bool {
+pub fn is_cancellation_error(text: &str) -> bool {
     text.contains("context deadline exceeded") || text.contains("context canceled")
 }
 
 /// The outcome of a request, from the client's error text.
-pub fn outcome(text: &str) -> Outcome {
+pub fn outcome_from_error(text: &str) -> RequestOutcome {
     let lower = text.to_ascii_lowercase();
     let status = |word: &str| {
         let rest = lower.split_once(word)?.1;
         rest.get(..3)?.parse::<u16>().ok().filter(|n| (400..600).contains(n))
     };
     if let Some(status) = status("status ").or_else(|| status("status: ")) {
-        return failure_of(status, "");
+        return classify_failure(status, "");
     }
-    let any = |words: &[&str]| words.iter().any(|w| lower.contains(w));
+    let any = |needles: &[&str]| needles.iter().any(|w| lower.contains(w));
     match () {
-        () if any(&["rate limit"]) => Outcome::RateLimited,
+        () if any(&["rate limit"]) => RequestOutcome::RateLimited,
         // The tool counts a conflict between clients as a failure.
         () if any(&["api key", "tombstone", "limit exceeded", "(404)", "conflict"]) => {
-            Outcome::Rejected
+            RequestOutcome::Rejected
         }
-        () if any(&["redirects, last", "missing location"]) => Outcome::NotLeader,
-        () => failure_of(0, text),
+        () if any(&["redirects, last", "missing location"]) => RequestOutcome::NotLeader,
+        () => classify_failure(0, text),
     }
 }
 
 /// Removes user names, passwords and queries from addresses in a text: they may contain keys and
 /// tokens.
-pub fn clean(text: &str) -> String {
+pub fn redact_urls(text: &str) -> String {
     let mut out = String::new();
     let mut rest = text;
     while let Some(at) = rest.find("://") {
@@ -280,8 +280,8 @@ pub fn clean(text: &str) -> String {
 
 /// A cell: the number of calls, and their mean in µs if it has one. `None`: the cell is
 /// incomplete.
-pub fn cell(text: &str) -> Option<(u64, Option<f64>)> {
-    let number = |n: &str| n.trim().parse().ok().filter(|n| *n <= CELL_MAX);
+pub fn parse_table_cell(text: &str) -> Option<(u64, Option<f64>)> {
+    let number = |n: &str| n.trim().parse().ok().filter(|n| *n <= MAX_CELL_COUNT);
     let Some((count, mean)) = text.split_once('(') else {
         return Some((number(text)?, None));
     };
@@ -289,47 +289,49 @@ pub fn cell(text: &str) -> Option<(u64, Option<f64>)> {
     match number(count)? {
         0 => Some((0, None)),
         _ if mean == "n/a" => None,
-        count => go_duration(mean).filter(|us| *us <= LONGEST_US).map(|us| (count, Some(us))),
+        count => parse_go_duration_us(mean)
+            .filter(|us| *us <= MAX_LATENCY_US)
+            .map(|us| (count, Some(us))),
     }
 }
 
 /// What a column contains: an operation, or failures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Column {
+pub enum TableColumn {
     Op(usize),
     Failures,
     Unknown,
 }
 
 /// The columns after the name, if a line is the table's header.
-pub fn header(cells: &[&str]) -> Option<Vec<Column>> {
+pub fn parse_table_header(cells: &[&str]) -> Option<Vec<TableColumn>> {
     let (first, rest) = cells.split_first()?;
     let column = |cell: &&str| {
         let name = cell.to_ascii_lowercase();
         let name = name.split('(').next().unwrap_or_default().trim();
-        match OPS.iter().position(|(known, ..)| *known == name) {
-            Some(op) => Column::Op(op),
-            None if name == "failures" => Column::Failures,
-            None => Column::Unknown,
+        match OPERATIONS.iter().position(|(known, ..)| *known == name) {
+            Some(op) => TableColumn::Op(op),
+            None if name == "failures" => TableColumn::Failures,
+            None => TableColumn::Unknown,
         }
     };
-    let columns: Vec<Column> = rest.iter().map(column).collect();
-    let whole = columns.last() == Some(&Column::Failures) && columns.len() > 1;
+    let columns: Vec<TableColumn> = rest.iter().map(column).collect();
+    let whole = columns.last() == Some(&TableColumn::Failures) && columns.len() > 1;
     (first.eq_ignore_ascii_case("entity") && whole).then_some(columns)
 }
 
 /// The columns of a table without a header, found by their number.
-pub fn usual(cells: usize) -> Option<Vec<Column>> {
+pub fn default_columns(cells: usize) -> Option<Vec<TableColumn>> {
     let ops = match cells {
         11 => 9,
         8 => 6,
         _ => return None,
     };
-    Some((0..ops).map(Column::Op).chain([Column::Failures]).collect())
+    Some((0..ops).map(TableColumn::Op).chain([TableColumn::Failures]).collect())
 }
 
 /// Removes terminal colour codes from a line.
-pub fn plain(line: &str) -> Cow<'_, str> {
+pub fn strip_ansi_codes(line: &str) -> Cow<'_, str> {
     if !line.contains(['\u{1b}', '\r']) {
         return Cow::Borrowed(line);
     }
@@ -354,50 +356,62 @@ mod tests {
     use super::*;
 
     #[test]
-    fn command_lines_are_told_from_prose_and_begin_at_the_tools_name() {
-        let asked = "TOKEN=abc ./fwit-t --config-file prod.yaml -duration=10m";
-        assert_eq!(mark(asked), Mark::Command("fwit-t --config-file prod.yaml -duration=10m"));
-        assert_eq!(flag("fwit-t --config-file prod.yaml -duration=10m", "duration"), Some("10m"));
-        assert_eq!(flag("fwit-t --entities 50", "entities"), Some("50"));
-        assert_eq!(mark("$ ./build/fwit-t"), Mark::Command("fwit-t"));
+    fn distinguishes_command_lines_from_prose() {
+        let command_line = "TOKEN=abc ./fwit-t --config-file prod.yaml -duration=10m";
+        assert_eq!(
+            classify_line(command_line),
+            OutputLine::Command("fwit-t --config-file prod.yaml -duration=10m")
+        );
+        assert_eq!(
+            flag_value("fwit-t --config-file prod.yaml -duration=10m", "duration"),
+            Some("10m")
+        );
+        assert_eq!(flag_value("fwit-t --entities 50", "entities"), Some("50"));
+        assert_eq!(classify_line("$ ./build/fwit-t"), OutputLine::Command("fwit-t"));
         for prose in
             ["The tool `fwit-t` - a hammer", "fwit-t is simple", "about fwit-t", "fwit-t -"]
         {
-            assert!(!matches!(mark(prose), Mark::Command(_)), "{prose}");
+            assert!(!matches!(classify_line(prose), OutputLine::Command(_)), "{prose}");
         }
     }
 
     #[test]
-    fn cells_are_whole_or_none() {
-        assert_eq!(cell("294   (270.966655ms)"), Some((294, Some(270_966.655))));
-        assert_eq!(cell("0 (n/a)"), Some((0, None)));
-        assert_eq!(cell("12"), Some((12, None)));
+    fn rejects_incomplete_cells() {
+        assert_eq!(parse_table_cell("294   (270.966655ms)"), Some((294, Some(270_966.655))));
+        assert_eq!(parse_table_cell("0 (n/a)"), Some((0, None)));
+        assert_eq!(parse_table_cell("12"), Some((12, None)));
         let wrong = ["", "x", "-1 (1ms)", "5 (n/a)", "294 (270.96", "3 (1e9h)", "99999999999 (1s)"];
         for text in wrong {
-            assert_eq!(cell(text), None, "{text}");
+            assert_eq!(parse_table_cell(text), None, "{text}");
         }
     }
 
     #[test]
-    fn addresses_lose_what_is_secret() {
+    fn redacts_credentials_and_queries_in_urls() {
         let text = "Get \"https://me:pw@host:443/v1/get?key=k-1\": EOF";
-        assert_eq!(clean(text), "Get \"https://host:443/v1/get\": EOF");
-        assert_eq!(clean("for GET http://a/b?token=x: no"), "for GET http://a/b: no");
-        assert_eq!(clean("http://me:pw@"), "http://");
+        assert_eq!(redact_urls(text), "Get \"https://host:443/v1/get\": EOF");
+        assert_eq!(redact_urls("for GET http://a/b?token=x: no"), "for GET http://a/b: no");
+        assert_eq!(redact_urls("http://me:pw@"), "http://");
     }
 
     #[test]
-    fn outcomes_by_what_the_client_says() {
-        for (text, wanted) in [
-            ("server error (status 401): TOMBSTONE - the key is gone", Outcome::Rejected),
-            ("server returned status 503 for POST http://a/b: no leader", Outcome::Unavailable),
-            ("rate limited (limit: 10, burst: 20)", Outcome::RateLimited),
-            ("http request failed: dial tcp 127.0.0.1:9: connection refused", Outcome::Network),
-            ("Post \"http://a\": context deadline exceeded", Outcome::Timeout),
-            ("unknown api key", Outcome::Rejected),
-            ("stopped after 10 redirects, last URL: http://a", Outcome::NotLeader),
+    fn classifies_outcomes_by_error_message() {
+        for (text, expected) in [
+            ("server error (status 401): TOMBSTONE - the key is gone", RequestOutcome::Rejected),
+            (
+                "server returned status 503 for POST http://a/b: no leader",
+                RequestOutcome::Unavailable,
+            ),
+            ("rate limited (limit: 10, burst: 20)", RequestOutcome::RateLimited),
+            (
+                "http request failed: dial tcp 127.0.0.1:9: connection refused",
+                RequestOutcome::Network,
+            ),
+            ("Post \"http://a\": context deadline exceeded", RequestOutcome::Timeout),
+            ("unknown api key", RequestOutcome::Rejected),
+            ("stopped after 10 redirects, last URL: http://a", RequestOutcome::NotLeader),
         ] {
-            assert_eq!(outcome(text), wanted, "{text}");
+            assert_eq!(outcome_from_error(text), expected, "{text}");
         }
     }
 }

@@ -14,25 +14,33 @@
 mod lines;
 mod run;
 
-use self::lines::{Column, Mark, cell, clean, header, mark, plain, usual};
-use self::run::{Run, SUBSCRIBERS_MAX, SUM_MAX, Stage, Sums, longer};
-use super::{Importer, Layout};
-use crate::draft::Draft;
+use self::lines::{
+    OutputLine, TableColumn, classify_line, default_columns, parse_table_cell, parse_table_header,
+    redact_urls, strip_ansi_codes,
+};
+use self::run::{FwitTRun, MAX_SUBSCRIBERS, MAX_SUM, OutputStage, RowTotals, extend_time_range};
+use super::{Importer, RecordLayout};
+use crate::draft::RunDraft;
 use crate::error::ImportError;
-use crate::finish::stem;
-use crate::input::Input;
+use crate::finish::file_stem;
+use crate::input::ImportInput;
 
 /// The importer.
-pub const LOG: Importer =
-    Importer { tool: "fwit-t", form: "text", layout: Layout::Whole, recognizes, read };
+pub const LOG_IMPORTER: Importer = Importer {
+    tool: "fwit-t",
+    format: "text",
+    layout: RecordLayout::Whole,
+    recognizes: is_fwit_t_output,
+    read: parse_fwit_t_output,
+};
 
-const FORM: &str = "fwit-t text";
+const FORMAT_NAME: &str = "fwit-t text";
 /// Runs that are read: one more than are opened, so that a warning can report that there are more.
-const RUNS: usize = 201;
+const MAX_RUNS_TO_PARSE: usize = 201;
 
-fn recognizes(head: &[u8]) -> bool {
+fn is_fwit_t_output(head: &[u8]) -> bool {
     let head = String::from_utf8_lossy(head);
-    let has = |what: &str| head.contains(what);
+    let has = |needle: &str| head.contains(needle);
     let table = has("Entity") && has("| Sets") && has("| Failures");
     let started = has("Stress test started! Duration: ") && has("Chaos Monkey");
     let sections = (has("Subscriber Summary ---") && has("(listening to "))
@@ -40,20 +48,20 @@ fn recognizes(head: &[u8]) -> bool {
     table || started || sections || has("\"service\":\"fwit-t\"")
 }
 
-fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
-    let mut reading = Reading::default();
-    let name = stem(input.name()).to_string();
-    let mut number = 0;
-    while let Some(line) = input.line()? {
-        number += 1;
-        let line = plain(&line).into_owned();
-        reading.line(&line, number, input.line_has_end());
-        if reading.done.len() >= RUNS {
+fn parse_fwit_t_output(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
+    let mut parser = OutputParser::default();
+    let name = file_stem(input.name()).to_string();
+    let mut line_number = 0;
+    while let Some(line) = input.next_line()? {
+        line_number += 1;
+        let line = strip_ansi_codes(&line).into_owned();
+        parser.parse_line(&line, line_number, input.is_line_terminated());
+        if parser.finished_runs.len() >= MAX_RUNS_TO_PARSE {
             break;
         }
     }
-    reading.next(Stage::Nothing);
-    let mut runs = reading.done;
+    parser.start_new_run(OutputStage::Nothing);
+    let mut runs = parser.finished_runs;
     let several = runs.len() > 1;
     for (i, run) in runs.iter_mut().enumerate() {
         if several && run.name.is_empty() {
@@ -61,28 +69,28 @@ fn read(input: &mut Input<'_>) -> Result<Vec<Draft>, ImportError> {
         }
     }
     if runs.is_empty() {
-        return Err(ImportError::empty(FORM, "there is no table of entities in it"));
+        return Err(ImportError::no_requests(FORMAT_NAME, "there is no table of entities in it"));
     }
     Ok(runs)
 }
 
 #[derive(Debug, Default)]
-struct Reading {
-    done: Vec<Draft>,
-    run: Run,
+struct OutputParser {
+    finished_runs: Vec<RunDraft>,
+    run: FwitTRun,
     heading: Option<String>,
     /// Whether other text follows the run.
     closed: bool,
 }
 
-impl Reading {
+impl OutputParser {
     /// Ends the run, and begins a new one at this stage.
-    fn next(&mut self, stage: Stage) {
-        if self.run.stage > Stage::Nothing {
+    fn start_new_run(&mut self, stage: OutputStage) {
+        if self.run.stage > OutputStage::Nothing {
             let mut run = std::mem::take(&mut self.run);
-            if run.stage >= Stage::Started {
-                run.finish();
-                self.done.push(run.draft);
+            if run.stage >= OutputStage::Started {
+                run.fill_draft();
+                self.finished_runs.push(run.draft);
             }
         }
         self.run.stage = stage;
@@ -91,140 +99,149 @@ impl Reading {
     }
 
     /// Goes to a part of a run. Begins a new run if the current one has this part already.
-    fn comes(&mut self, stage: Stage) {
-        let again = stage == Stage::Setup && self.run.stage == Stage::Setup;
-        if self.run.stage == Stage::Nothing || (self.run.stage >= stage && !again) {
-            self.next(stage);
+    fn enter_stage(&mut self, stage: OutputStage) {
+        let again = stage == OutputStage::Setup && self.run.stage == OutputStage::Setup;
+        if self.run.stage == OutputStage::Nothing || (self.run.stage >= stage && !again) {
+            self.start_new_run(stage);
         }
         self.run.stage = stage;
-        self.run.in_table = stage == Stage::Summary;
+        self.run.in_table = stage == OutputStage::Summary;
     }
 
-    fn line(&mut self, line: &str, number: u64, has_end: bool) {
+    fn parse_line(&mut self, line: &str, line_number: u64, is_terminated: bool) {
         let text = line.trim_matches(|c: char| c.is_whitespace() || c == '>');
-        match mark(text) {
-            Mark::Command(command) => {
-                self.next(Stage::Command);
-                self.run.before = None;
-                self.run.command(command);
+        match classify_line(text) {
+            OutputLine::Command(command) => {
+                self.start_new_run(OutputStage::Command);
+                self.run.log_range_before_start = None;
+                self.run.apply_command_line(command);
             }
-            Mark::Setup(cluster) => {
-                self.comes(Stage::Setup);
-                self.run.fact("Cluster", cluster);
+            OutputLine::Setup(cluster) => {
+                self.enter_stage(OutputStage::Setup);
+                self.run.set_environment_entry("Cluster", cluster);
             }
-            Mark::Started { planned_us, clients, chaos } => {
-                self.comes(Stage::Started);
+            OutputLine::Started { planned_us, clients, chaos } => {
+                self.enter_stage(OutputStage::Started);
                 self.run.planned_us = planned_us.or(self.run.planned_us);
                 self.run.draft.clients_planned = clients.or(self.run.draft.clients_planned);
                 let chaos = chaos.map(|on| if on { "deletes entities" } else { "off" });
-                self.run.fact("Chaos", chaos);
+                self.run.set_environment_entry("Chaos", chaos);
             }
-            Mark::Stopped => self.run.stopped = true,
-            Mark::Summary => self.comes(Stage::Summary),
-            Mark::Subscribers => self.comes(Stage::Subscribers),
-            Mark::Errors => self.comes(Stage::Errors),
-            Mark::Received(id, client, events) => {
-                if self.run.stage < Stage::Subscribers {
-                    self.comes(Stage::Subscribers);
+            OutputLine::Stopped => self.run.stopped = true,
+            OutputLine::SummaryTitle => self.enter_stage(OutputStage::Summary),
+            OutputLine::SubscribersTitle => self.enter_stage(OutputStage::Subscribers),
+            OutputLine::ErrorsTitle => self.enter_stage(OutputStage::Errors),
+            OutputLine::EventsReceived(id, client, events) => {
+                if self.run.stage < OutputStage::Subscribers {
+                    self.enter_stage(OutputStage::Subscribers);
                 }
-                if let Some(subscriber) = self.run.subscriber(id) {
-                    (subscriber.0, subscriber.1) = (client.to_string(), Some(events.min(SUM_MAX)));
+                if let Some(subscriber) = self.run.subscriber_entry(id) {
+                    (subscriber.0, subscriber.1) = (client.to_string(), Some(events.min(MAX_SUM)));
                 }
             }
-            Mark::Left(id, why) => {
+            OutputLine::SubscriberExited(id, reason) => {
                 // Disconnecting at the end of the run is normal.
-                let normal = why.contains("close 1000") || lines::is_cut_off(why);
-                if let Some(subscriber) = self.run.subscriber(id).filter(|_| !normal) {
-                    subscriber.2 = Some(clean(why));
+                let normal = reason.contains("close 1000") || lines::is_cancellation_error(reason);
+                if let Some(subscriber) = self.run.subscriber_entry(id).filter(|_| !normal) {
+                    subscriber.2 = Some(redact_urls(reason));
                 }
             }
-            Mark::Failed(at, client, text) => {
-                if self.run.stage < Stage::Errors {
-                    self.comes(Stage::Errors);
+            OutputLine::Failed(at_us, client, text) => {
+                if self.run.stage < OutputStage::Errors {
+                    self.enter_stage(OutputStage::Errors);
                 }
-                self.run.failed(at, client, text);
+                self.run.add_listed_failure(at_us, client, text);
             }
-            Mark::Log(at) => self.log(at, text),
-            Mark::Heading(heading) => {
+            OutputLine::Log(at_us) => self.handle_log_line(at_us, text),
+            OutputLine::Heading(heading) => {
                 self.closed = true;
                 self.heading = Some(heading.to_string()).filter(|h| !h.is_empty());
             }
-            Mark::Between => self.closed |= self.run.stage >= Stage::Summary,
-            Mark::Other if text.contains('|') => {
+            OutputLine::Separator => self.closed |= self.run.stage >= OutputStage::Summary,
+            OutputLine::Other if text.contains('|') => {
                 // Spaces after the last number show that the number is complete.
-                self.row(text, number, has_end || line.ends_with(' '));
+                self.parse_table_row(text, line_number, is_terminated || line.ends_with(' '));
             }
-            Mark::Other => {}
+            OutputLine::Other => {}
         }
     }
 
-    fn log(&mut self, at: i64, line: &str) {
-        match self.run.stage >= Stage::Summary {
+    fn handle_log_line(&mut self, at_us: i64, line: &str) {
+        match self.run.stage >= OutputStage::Summary {
             // After other text, this line belongs to the next run.
             true if self.closed => {
                 let heading = self.heading.take();
-                self.next(Stage::Nothing);
+                self.start_new_run(OutputStage::Nothing);
                 self.heading = heading;
             }
             true => return,
             false => {}
         }
-        let started = self.run.stage == Stage::Started;
-        longer(if started { &mut self.run.after } else { &mut self.run.before }, at);
-        if let Some((client, host)) = lines::connects(line)
-            && self.run.hosts.len() < SUBSCRIBERS_MAX
+        let started = self.run.stage == OutputStage::Started;
+        extend_time_range(
+            if started {
+                &mut self.run.log_range_after_start
+            } else {
+                &mut self.run.log_range_before_start
+            },
+            at_us,
+        );
+        if let Some((client, host)) = lines::parse_client_connection(line)
+            && self.run.hosts.len() < MAX_SUBSCRIBERS
         {
-            self.run.hosts.insert(client.to_string(), crate::error::clip(host));
+            self.run.hosts.insert(client.to_string(), crate::error::truncate_to_line(host));
         }
     }
 
     /// Reads a line with vertical bars: a header, a client, totals, or something else.
-    fn row(&mut self, text: &str, number: u64, whole: bool) {
+    fn parse_table_row(&mut self, text: &str, line_number: u64, is_complete: bool) {
         let cells: Vec<&str> = text.trim_matches('|').split('|').map(str::trim).collect();
-        if let Some(columns) = header(&cells) {
+        if let Some(columns) = parse_table_header(&cells) {
             if !self.run.in_table || self.run.columns.is_some() {
-                self.comes(Stage::Summary);
+                self.enter_stage(OutputStage::Summary);
             }
             self.run.columns = Some(columns);
             return;
         }
         let Some((name, cells)) = cells.split_first() else { return };
-        let read = |columns: &[Column]| -> Option<Sums> {
-            let mut sums = Sums::default();
+        let parse_cells = |columns: &[TableColumn]| -> Option<RowTotals> {
+            let mut sums = RowTotals::default();
             for (column, text) in columns.iter().zip(cells) {
                 match column {
-                    Column::Op(op) => sums.ops.get_mut(*op)?.add(cell(text)?),
-                    Column::Failures => sums.failures = cell(text)?.0,
-                    Column::Unknown => {}
+                    TableColumn::Op(op) => {
+                        sums.ops.get_mut(*op)?.add_calls(parse_table_cell(text)?)
+                    }
+                    TableColumn::Failures => sums.failures = parse_table_cell(text)?.0,
+                    TableColumn::Unknown => {}
                 }
             }
-            (columns.len() == cells.len() && whole).then_some(sums)
+            (columns.len() == cells.len() && is_complete).then_some(sums)
         };
         if !self.run.in_table {
             // If title and header are missing, every cell must be valid.
             let (Some(columns), true) =
-                (usual(cells.len() + 1), cells.iter().all(|c| !c.is_empty()))
+                (default_columns(cells.len() + 1), cells.iter().all(|c| !c.is_empty()))
             else {
                 return;
             };
             let means = cells.iter().any(|c| c.ends_with(')'));
-            if read(&columns).is_none() || !means || name.is_empty() {
+            if parse_cells(&columns).is_none() || !means || name.is_empty() {
                 return;
             }
-            self.comes(Stage::Summary);
+            self.enter_stage(OutputStage::Summary);
         }
         let run = &mut self.run;
         if cells.iter().all(|c| c.chars().all(|c| matches!(c, '-' | ':' | '='))) {
             return;
         }
-        let columns = run.columns.clone().or_else(|| usual(cells.len() + 1));
-        match columns.as_deref().and_then(read) {
+        let columns = run.columns.clone().or_else(|| default_columns(cells.len() + 1));
+        match columns.as_deref().and_then(parse_cells) {
             Some(sums) if *name == "TOTALS" => {
                 run.totals = Some(sums);
                 run.in_table = false;
             }
-            Some(sums) => run.client(name, &sums, number),
-            None => run.damage(number),
+            Some(sums) => run.add_client_row(name, &sums, line_number),
+            None => run.record_malformed_row(line_number),
         }
     }
 }

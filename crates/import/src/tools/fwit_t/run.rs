@@ -6,18 +6,21 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
-use fwit_model::protocol::Kind;
-use fwit_quantities::sample::Outcome;
-use fwit_report::run::view::{SubscriberFile, SubscribersFile};
-use fwit_run::source::{Carries, Correction, GivenFile};
+use fwit_model::protocol::OperationKind;
+use fwit_quantities::sample::RequestOutcome;
+use fwit_report::run::view::{SubscriberResults, SubscriberStats};
+use fwit_run::source::{LatencyDetail, OmissionCorrection, ReportedSummary};
 
-use super::lines::{Column, OPS, clean, flag, is_cut_off, operation_of, outcome};
-use crate::draft::{About, Draft};
-use crate::units::go_duration;
+use super::lines::{
+    OPERATIONS, TableColumn, flag_value, is_cancellation_error, operation_from_error,
+    outcome_from_error, redact_urls,
+};
+use crate::draft::{RunDraft, SourceInfo};
+use crate::units::parse_go_duration_us;
 
 /// The part of a run's text that was reached.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Stage {
+pub(super) enum OutputStage {
     #[default]
     Nothing,
     Command,
@@ -29,297 +32,324 @@ pub(super) enum Stage {
 }
 
 /// Limits for names of clients, failures kept until the end of the run, and subscribers.
-const NAMES_MAX: usize = 100_000;
-const WAITING_MAX: usize = 50_000;
-pub const SUBSCRIBERS_MAX: usize = 1_000;
+const MAX_CLIENT_NAMES: usize = 100_000;
+const MAX_DEFERRED_FAILURES: usize = 50_000;
+pub const MAX_SUBSCRIBERS: usize = 1_000;
 /// Sums above are cut off here, so that they stay below the limits of a run's file.
-pub const SUM_MAX: u64 = 1 << 49;
+pub const MAX_SUM: u64 = 1 << 49;
 /// The operation of failures that are counted, but not listed.
-const UNKNOWN: &str = "(not said)";
+const UNKNOWN_OPERATION: &str = "(not said)";
 
 /// Calls of an operation and the sum of their times, µs.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Sum {
+pub struct OperationTotal {
     count: u64,
-    us: f64,
-    timed: bool,
+    total_us: f64,
+    has_latency: bool,
 }
 
-impl Sum {
-    pub fn add(&mut self, (count, mean_us): (u64, Option<f64>)) {
-        self.count = self.count.saturating_add(count).min(SUM_MAX);
-        self.us += mean_us.unwrap_or_default() * count as f64;
-        self.timed |= mean_us.is_some();
+impl OperationTotal {
+    pub fn add_calls(&mut self, (count, mean_us): (u64, Option<f64>)) {
+        self.count = self.count.saturating_add(count).min(MAX_SUM);
+        self.total_us += mean_us.unwrap_or_default() * count as f64;
+        self.has_latency |= mean_us.is_some();
     }
 
-    fn given(&self, op: Option<&str>) -> GivenFile {
-        let mean_us = (self.timed && self.count > 0).then(|| self.us / self.count as f64);
-        GivenFile { op: op.map(Into::into), count: self.count, mean_us, ..GivenFile::default() }
+    fn to_summary(&self, op: Option<&str>) -> ReportedSummary {
+        let mean_us =
+            (self.has_latency && self.count > 0).then(|| self.total_us / self.count as f64);
+        ReportedSummary {
+            op: op.map(Into::into),
+            count: self.count,
+            mean_us,
+            ..ReportedSummary::default()
+        }
     }
 }
 
 /// A row of the table, or the totals.
 #[derive(Clone, Debug, Default)]
-pub struct Sums {
-    pub ops: [Sum; OPS.len()],
+pub struct RowTotals {
+    pub ops: [OperationTotal; OPERATIONS.len()],
     pub failures: u64,
 }
 
 /// A client's failures: by the table, in the list, and those that the end of the run cut off.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Failures {
+pub struct ClientFailureCounts {
     in_table: u64,
     listed: u64,
-    cut_off: u64,
+    aborted: u64,
 }
 
 /// A failure, kept until it is known whether the end of the run caused it.
 #[derive(Debug)]
-pub struct Waiting {
-    at: Option<i64>,
+pub struct DeferredFailure {
+    at_us: Option<i64>,
     client: String,
     text: String,
 }
 
 #[derive(Debug)]
-pub struct Run {
-    pub stage: Stage,
-    pub draft: Draft,
+pub struct FwitTRun {
+    pub stage: OutputStage,
+    pub draft: RunDraft,
     pub planned_us: Option<f64>,
     pub stopped: bool,
     /// First and last time in the log before the line of the start, and after it.
-    pub before: Option<(i64, i64)>,
-    pub after: Option<(i64, i64)>,
-    pub columns: Option<Vec<Column>>,
+    pub log_range_before_start: Option<(i64, i64)>,
+    pub log_range_after_start: Option<(i64, i64)>,
+    pub columns: Option<Vec<TableColumn>>,
     pub in_table: bool,
     names: HashSet<String>,
-    rows: Sums,
-    pub totals: Option<Sums>,
+    rows: RowTotals,
+    pub totals: Option<RowTotals>,
     published: HashMap<String, u64>,
-    failures: BTreeMap<String, Failures>,
-    waiting: Vec<Waiting>,
+    failures: BTreeMap<String, ClientFailureCounts>,
+    deferred_failures: Vec<DeferredFailure>,
     /// Time of the first failure.
-    failed_us: Option<i64>,
+    first_failure_us: Option<i64>,
     pub hosts: HashMap<String, String>,
     subscribers: BTreeMap<u32, (String, Option<u64>, Option<String>)>,
     deleted: Vec<String>,
     /// Rows that can't be read: their number, and the line of the first.
-    damaged: (u64, u64),
+    malformed_rows: (u64, u64),
 }
 
-impl Default for Run {
-    fn default() -> Run {
-        Run {
-            stage: Stage::Nothing,
-            draft: Draft::new(About {
+impl Default for FwitTRun {
+    fn default() -> FwitTRun {
+        FwitTRun {
+            stage: OutputStage::Nothing,
+            draft: RunDraft::new(SourceInfo {
                 tool: "fwit-t",
-                form: "text",
+                format: "text",
                 unit: "Go's durations",
-                carries: Carries::Means,
-                corrected: Correction::Uncorrected,
+                carries: LatencyDetail::Means,
+                corrected: OmissionCorrection::Uncorrected,
                 latency: "from the call of the client to its return, redirects and retries \
                           included; successful calls only, “key not found” among them",
             }),
             planned_us: None,
             stopped: false,
-            before: None,
-            after: None,
+            log_range_before_start: None,
+            log_range_after_start: None,
             columns: None,
             in_table: false,
             names: HashSet::new(),
-            rows: Sums::default(),
+            rows: RowTotals::default(),
             totals: None,
             published: HashMap::new(),
             failures: BTreeMap::new(),
-            waiting: Vec::new(),
-            failed_us: None,
+            deferred_failures: Vec::new(),
+            first_failure_us: None,
             hosts: HashMap::new(),
             subscribers: BTreeMap::new(),
             deleted: Vec::new(),
-            damaged: (0, 0),
+            malformed_rows: (0, 0),
         }
     }
 }
 
 /// Extends a span of time to include a moment.
-pub fn longer(span: &mut Option<(i64, i64)>, at: i64) {
+pub fn extend_time_range(span: &mut Option<(i64, i64)>, at: i64) {
     let (first, last) = span.unwrap_or((at, at));
     *span = Some((first.min(at), last.max(at)));
 }
 
-impl Run {
-    pub fn fact(&mut self, label: &str, text: Option<&str>) {
+impl FwitTRun {
+    pub fn set_environment_entry(&mut self, label: &str, text: Option<&str>) {
         if let Some(text) = text.filter(|t| !t.is_empty()) {
-            self.draft.facts.retain(|(known, _)| known != label);
-            self.draft.facts.push((label.to_string(), crate::error::clip(&clean(text))));
+            self.draft.environment.retain(|(known, _)| known != label);
+            self.draft
+                .environment
+                .push((label.to_string(), crate::error::truncate_to_line(&redact_urls(text))));
         }
     }
 
-    pub fn command(&mut self, command: &str) {
-        self.fact("Command", Some(command));
-        let clients = flag(command, "entities").and_then(|n| n.parse().ok());
+    pub fn apply_command_line(&mut self, command: &str) {
+        self.set_environment_entry("Command", Some(command));
+        let clients = flag_value(command, "entities").and_then(|n| n.parse().ok());
         self.draft.clients_planned = clients;
-        self.planned_us = flag(command, "duration").and_then(go_duration);
+        self.planned_us = flag_value(command, "duration").and_then(parse_go_duration_us);
     }
 
-    pub fn subscriber(&mut self, id: u32) -> Option<&mut (String, Option<u64>, Option<String>)> {
-        let room = self.subscribers.len() < SUBSCRIBERS_MAX || self.subscribers.contains_key(&id);
-        room.then(|| self.subscribers.entry(id).or_default())
+    pub fn subscriber_entry(
+        &mut self,
+        id: u32,
+    ) -> Option<&mut (String, Option<u64>, Option<String>)> {
+        let has_capacity =
+            self.subscribers.len() < MAX_SUBSCRIBERS || self.subscribers.contains_key(&id);
+        has_capacity.then(|| self.subscribers.entry(id).or_default())
     }
 
-    pub fn damage(&mut self, line: u64) {
-        self.damaged =
-            (self.damaged.0 + 1, if self.damaged.0 == 0 { line } else { self.damaged.1 });
+    pub fn record_malformed_row(&mut self, line: u64) {
+        self.malformed_rows = (
+            self.malformed_rows.0 + 1,
+            if self.malformed_rows.0 == 0 { line } else { self.malformed_rows.1 },
+        );
     }
 
-    pub fn client(&mut self, name: &str, sums: &Sums, line: u64) {
+    pub fn add_client_row(&mut self, name: &str, sums: &RowTotals, line: u64) {
         // A fire symbol after the name: chaos deleted the client.
         let (name, fire) = name.split_once(' ').unwrap_or((name, ""));
-        if name.is_empty() || self.names.len() >= NAMES_MAX || !self.names.insert(name.to_string())
+        if name.is_empty()
+            || self.names.len() >= MAX_CLIENT_NAMES
+            || !self.names.insert(name.to_string())
         {
-            return self.damage(line);
+            return self.record_malformed_row(line);
         }
         if fire.contains('🔥') {
-            self.deleted.push(crate::error::clip(name));
+            self.deleted.push(crate::error::truncate_to_line(name));
         }
-        for ((sum, all), (_, op, kind)) in sums.ops.iter().zip(&mut self.rows.ops).zip(OPS) {
-            let mean_us = sum.timed.then(|| sum.us / sum.count.max(1) as f64);
-            all.add((sum.count, mean_us));
+        for ((sum, all), (_, op, kind)) in sums.ops.iter().zip(&mut self.rows.ops).zip(OPERATIONS) {
+            let mean_us = sum.has_latency.then(|| sum.total_us / sum.count.max(1) as f64);
+            all.add_calls((sum.count, mean_us));
             if sum.count > 0 {
-                self.draft.client_sums(name, (op, kind), sum.count, mean_us.unwrap_or_default());
+                self.draft.add_client_summary(
+                    name,
+                    (op, kind),
+                    sum.count,
+                    mean_us.unwrap_or_default(),
+                );
             }
-            if kind == Kind::Publish {
+            if kind == OperationKind::Publish {
                 self.published.insert(name.to_string(), sum.count);
             }
         }
         self.rows.failures = self.rows.failures.saturating_add(sums.failures);
-        self.draft.client_errors(name, 0);
+        self.draft.add_client_errors(name, 0);
         self.failures.entry(name.to_string()).or_default().in_table = sums.failures;
     }
 
-    pub fn failed(&mut self, at: Option<i64>, client: &str, text: &str) {
-        let text = clean(text);
-        self.failed_us = self.failed_us.into_iter().chain(at).min();
-        let known = self.failures.contains_key(client) || self.failures.len() < NAMES_MAX;
+    pub fn add_listed_failure(&mut self, at: Option<i64>, client: &str, text: &str) {
+        let text = redact_urls(text);
+        self.first_failure_us = self.first_failure_us.into_iter().chain(at).min();
+        let known = self.failures.contains_key(client) || self.failures.len() < MAX_CLIENT_NAMES;
         let client = if known { client } else { "" };
         self.failures.entry(client.to_string()).or_default().listed += 1;
-        if is_cut_off(&text) && self.waiting.len() < WAITING_MAX {
-            self.waiting.push(Waiting { at, client: client.to_string(), text });
+        if is_cancellation_error(&text) && self.deferred_failures.len() < MAX_DEFERRED_FAILURES {
+            self.deferred_failures.push(DeferredFailure {
+                at_us: at,
+                client: client.to_string(),
+                text,
+            });
         } else {
-            self.error(at, outcome(&text), &text);
+            self.count_failure(at, outcome_from_error(&text), &text);
         }
     }
 
-    fn error(&mut self, at: Option<i64>, outcome: Outcome, text: &str) {
-        let (_, op, kind) = operation_of(text).and_then(|op| OPS.get(op).copied()).unwrap_or((
-            "",
-            UNKNOWN,
-            Kind::Write,
-        ));
-        let place = self.draft.place(op, kind, "");
-        self.draft.count(place, outcome, 1);
-        self.draft.errors(place, outcome, text, 1, at.map(|at| (at, at)));
+    fn count_failure(&mut self, at: Option<i64>, outcome: RequestOutcome, text: &str) {
+        let (_, op, kind) = operation_from_error(text)
+            .and_then(|op| OPERATIONS.get(op).copied())
+            .unwrap_or(("", UNKNOWN_OPERATION, OperationKind::Write));
+        let op_node = self.draft.op_node_index(op, kind, "");
+        self.draft.add_requests(op_node, outcome, 1);
+        self.draft.add_errors(op_node, outcome, text, 1, at.map(|at| (at, at)));
     }
 
     /// Fills the draft with what was read.
-    pub fn finish(&mut self) {
-        let end = self.clock();
-        let cut_off = self.cut_off(end);
+    pub fn fill_draft(&mut self) {
+        let end = self.resolve_start_and_duration();
+        let aborted = self.resolve_deferred_failures(end);
         let sums = self.totals.clone().unwrap_or_else(|| self.rows.clone());
-        let mut all = Sum::default();
-        for (sum, (_, op, kind)) in sums.ops.iter().zip(OPS).filter(|(sum, _)| sum.count > 0) {
-            let place = self.draft.place(op, kind, "");
-            self.draft.count(place, Outcome::Ok, sum.count);
-            all.add((sum.count, sum.timed.then(|| sum.us / sum.count as f64)));
-            self.draft.given.push(sum.given(Some(op)));
+        let mut all = OperationTotal::default();
+        for (sum, (_, op, kind)) in sums.ops.iter().zip(OPERATIONS).filter(|(sum, _)| sum.count > 0)
+        {
+            let op_node = self.draft.op_node_index(op, kind, "");
+            self.draft.add_requests(op_node, RequestOutcome::Ok, sum.count);
+            all.add_calls((sum.count, sum.has_latency.then(|| sum.total_us / sum.count as f64)));
+            self.draft.reported_summaries.push(sum.to_summary(Some(op)));
         }
         if all.count > 0 {
-            self.draft.given.insert(0, all.given(None));
+            self.draft.reported_summaries.insert(0, all.to_summary(None));
         }
-        let unlisted = self.unlisted();
-        self.subscribers();
-        self.warnings(cut_off, unlisted);
+        let unlisted = self.add_unlisted_failures();
+        self.add_subscriber_results();
+        self.add_warnings(aborted, unlisted);
     }
 
     /// Sets the start and the duration. Returns the planned end.
-    fn clock(&mut self) -> Option<i64> {
+    fn resolve_start_and_duration(&mut self) -> Option<i64> {
         let planned = self.planned_us.filter(|us| (1.0..3.2e13).contains(us));
         // Without subscribers, the first line of the log after the start may be from the end of the
         // run.
         let late = |after: i64, before: i64| {
             planned.is_some_and(|us| (after.saturating_sub(before)) as f64 >= us - 1e6)
         };
-        let start = match (self.before, self.after) {
+        let start = match (self.log_range_before_start, self.log_range_after_start) {
             (Some((_, before)), Some((after, _))) if late(after, before) => Some(before),
             (_, Some((after, _))) => Some(after),
             (Some((before, _)), None) => Some(before),
             (None, None) => None,
         };
-        let last = self.after.or(self.before).map(|(_, last)| last);
+        let last = self.log_range_after_start.or(self.log_range_before_start).map(|(_, last)| last);
         let seen = start.zip(last).map(|(start, last)| last.saturating_sub(start) as f64);
-        let took = match planned {
+        let duration_us = match planned {
             Some(us) if !self.stopped => Some(us),
             _ => seen.filter(|us| *us > 0.0),
         };
-        if planned.is_none() && took.is_some() {
+        if planned.is_none() && duration_us.is_some() {
             self.draft.warn(
                 "It does not say how long it was to run: its duration is from the first to the \
                  last line of its log.",
             );
-        } else if took.is_none() {
+        } else if duration_us.is_none() {
             self.draft.warn("It does not say how long it ran: there are no rates.");
         }
-        self.draft.duration_s = took.map(|us| us / 1e6);
-        let stamps = self.waiting.iter().filter_map(|w| w.at);
-        let end = match (start, took) {
-            (Some(start), Some(took)) => Some(start.saturating_add(took as i64)),
+        self.draft.duration_s = duration_us.map(|us| us / 1e6);
+        let stamps = self.deferred_failures.iter().filter_map(|w| w.at_us);
+        let end = match (start, duration_us) {
+            (Some(start), Some(duration_us)) => Some(start.saturating_add(duration_us as i64)),
             // The failures kept are those that the end may have caused: the last one shows its
             // time.
             _ => stamps.max(),
         };
-        let back = || Some(end?.saturating_sub(took? as i64));
-        self.draft.started_us = start.or_else(back).or(self.failed_us).filter(|us| *us > 0);
+        let back = || Some(end?.saturating_sub(duration_us? as i64));
+        self.draft.started_us = start.or_else(back).or(self.first_failure_us).filter(|us| *us > 0);
         end
     }
 
     /// Counts the failures that were kept. Returns how many of them the end of the run caused.
-    fn cut_off(&mut self, end: Option<i64>) -> u64 {
+    fn resolve_deferred_failures(&mut self, end: Option<i64>) -> u64 {
         let mut count = 0;
-        for Waiting { at, client, text } in std::mem::take(&mut self.waiting) {
+        for DeferredFailure { at_us: at, client, text } in
+            std::mem::take(&mut self.deferred_failures)
+        {
             let since = |end: i64| at.is_some_and(|at| at >= end.saturating_sub(1_000_000));
             if end.is_some_and(since) {
                 count += 1;
-                self.failures.entry(client).or_default().cut_off += 1;
-                self.error(at, Outcome::Aborted, &text);
+                self.failures.entry(client).or_default().aborted += 1;
+                self.count_failure(at, RequestOutcome::Aborted, &text);
             } else {
-                self.error(at, outcome(&text), &text);
+                self.count_failure(at, outcome_from_error(&text), &text);
             }
         }
         count
     }
 
     /// Counts the failures that are not in the list. Returns their number.
-    fn unlisted(&mut self) -> u64 {
+    fn add_unlisted_failures(&mut self) -> u64 {
         let mut unlisted: u64 = 0;
         for (client, f) in &self.failures {
             unlisted = unlisted.saturating_add(f.in_table.saturating_sub(f.listed));
-            self.draft.client_errors(client, f.in_table.max(f.listed).saturating_sub(f.cut_off));
+            self.draft
+                .add_client_errors(client, f.in_table.max(f.listed).saturating_sub(f.aborted));
         }
         // The totals may include rows that are missing.
         let totals = self.totals.as_ref().map_or(0, |t| t.failures);
         let known = self.failures.values().fold(0, |sum: u64, f| sum.saturating_add(f.listed));
-        let unlisted = unlisted.max(totals.saturating_sub(known)).min(SUM_MAX);
+        let unlisted = unlisted.max(totals.saturating_sub(known)).min(MAX_SUM);
         if unlisted > 0 {
-            let place = self.draft.place(UNKNOWN, Kind::Write, "");
+            let op_node = self.draft.op_node_index(UNKNOWN_OPERATION, OperationKind::Write, "");
             let text = "failed; the text does not say how";
-            self.draft.count(place, Outcome::Network, unlisted);
-            self.draft.errors(place, Outcome::Network, text, unlisted, None);
+            self.draft.add_requests(op_node, RequestOutcome::Network, unlisted);
+            self.draft.add_errors(op_node, RequestOutcome::Network, text, unlisted, None);
         }
         unlisted
     }
 
-    fn subscribers(&mut self) {
-        let mut heard = BTreeMap::new();
+    fn add_subscriber_results(&mut self) {
+        let mut published_by_client = BTreeMap::new();
         let mut unknown = false;
         let mut list = Vec::new();
         for (client, received, trouble) in std::mem::take(&mut self.subscribers).into_values() {
@@ -328,32 +358,33 @@ impl Run {
             unknown |= published.is_none();
             let lost = published.unwrap_or_default().saturating_sub(received);
             let host = self.hosts.get(&client).map_or(String::new(), |host| format!(" at {host}"));
-            list.push(SubscriberFile {
-                node: crate::error::clip(&format!("{client}{host}")),
+            list.push(SubscriberStats {
+                node: crate::error::truncate_to_line(&format!("{client}{host}")),
                 received,
                 lost,
-                trouble: trouble.map(|t| crate::error::clip(&t)),
-                ..SubscriberFile::default()
+                trouble: trouble.map(|t| crate::error::truncate_to_line(&t)),
+                ..SubscriberStats::default()
             });
-            heard.insert(client, published.unwrap_or_default());
+            published_by_client.insert(client, published.unwrap_or_default());
         }
         if list.is_empty() {
             return;
         }
-        let published = if unknown { 0 } else { heard.values().sum() };
-        self.draft.subscribers = SubscribersFile { list, published, ..SubscribersFile::default() };
+        let published = if unknown { 0 } else { published_by_client.values().sum() };
+        self.draft.subscribers =
+            SubscriberResults { list, published, ..SubscriberResults::default() };
         self.draft.warn(
             "Events that a subscriber lost are what its entity published less what it received: \
              the text does not say when it began to listen.",
         );
     }
 
-    fn warnings(&mut self, cut_off: u64, unlisted: u64) {
+    fn add_warnings(&mut self, aborted: u64, unlisted: u64) {
         let draft = &mut self.draft;
-        if cut_off > 0 {
+        if aborted > 0 {
             draft.warn(format!(
                 "Requests that the end of the run cut off count as aborted, not as failed as \
-                 fwit-t counts them: {cut_off}."
+                 fwit-t counts them: {aborted}."
             ));
         }
         if unlisted > 0 {
@@ -362,8 +393,8 @@ impl Run {
                  run may have cut off some of them."
             ));
         }
-        if self.damaged.0 > 0 {
-            let (count, line) = self.damaged;
+        if self.malformed_rows.0 > 0 {
+            let (count, line) = self.malformed_rows;
             draft.warn(format!(
                 "Rows of the table that can't be read, or are there twice, were left out: \
                  {count}, the first in line {line}."
@@ -385,7 +416,7 @@ impl Run {
                 "The table ends before its totals: the text may be cut off. Its rows are counted.",
             ),
             Some(totals) => {
-                let counts = |s: &Sums| s.ops.map(|op| op.count);
+                let counts = |s: &RowTotals| s.ops.map(|op| op.count);
                 let same = counts(totals) == counts(&self.rows);
                 if !same || totals.failures != self.rows.failures {
                     draft.warn("The rows of the table do not add up to its totals: those count.");

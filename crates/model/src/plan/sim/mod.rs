@@ -11,10 +11,10 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::{BaseUrl, Node};
-pub(super) use check::check;
-pub(super) use presets::LOSES_VALUES;
-pub use presets::{SIM_PRESETS, SimPreset, sim_preset};
+use super::{BaseUrl, NodeConfig};
+pub(super) use check::validate_sim_cluster;
+pub(super) use presets::LOSES_VALUES_PRESET;
+pub use presets::{SIM_PRESETS, SimPreset, preset_sim_cluster};
 
 /// A simulated cluster: nodes, network delays, service times, faults. See docs/simulation.md.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -29,34 +29,34 @@ pub struct SimCluster {
     /// Name of the node that leads at the start; empty for the first.
     pub leader: String,
     /// Round trip between any two nodes.
-    pub between: Delay,
+    pub between: SimDelay,
     /// Pairs of nodes with another round trip.
-    pub links: Vec<Link>,
+    pub links: Vec<SimNodeLink>,
     /// Time to make a write durable, at each node. It is a delay: writes do not queue for it.
-    pub fsync: Service,
+    pub fsync: ServiceTime,
     /// How a follower handles a read.
-    pub reads: Reads,
+    pub reads: FollowerReadMode,
     /// How a follower handles a write.
-    pub writes: Writes,
+    pub writes: FollowerWriteMode,
     /// Time from the loss of a leader until there is a new one.
-    pub election: Delay,
+    pub election: SimDelay,
     /// Nodes that crash, and may return.
-    pub outages: Vec<Outage>,
+    pub outages: Vec<SimOutage>,
     /// The leader answers reads with writes that are not committed yet. If it crashes, values that
     /// clients have read are lost.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub uncommitted_reads: bool,
     /// The rate above which a node answers 429. `None` for no limit.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub rate_limit: Option<RateLimit>,
+    pub rate_limit: Option<SimRateLimit>,
     /// Most requests that a client has in flight at a node. Further ones wait, as they do for a
     /// browser's six connections. `None` for no limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub connections: Option<u32>,
     /// How events reach subscribers.
-    pub events: Events,
+    pub events: SimEventDelivery,
     /// How service times change during the run.
-    pub drift: Drift,
+    pub drift: ServiceTimeDrift,
     /// Operations whose service time is a multiple of that of a read or write.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub factors: BTreeMap<String, f64>,
@@ -68,18 +68,21 @@ impl Default for SimCluster {
             preset: String::new(),
             nodes: Vec::new(),
             leader: String::new(),
-            between: Delay { mean_ms: 1.0, jitter_ms: 0.0 },
+            between: SimDelay { mean_ms: 1.0, jitter_ms: 0.0 },
             links: Vec::new(),
-            fsync: Service { shape: Shape::Constant, ..Service::exponential(1.0) },
-            reads: Reads::Local,
-            writes: Writes::Redirect,
-            election: Delay { mean_ms: 1_500.0, jitter_ms: 500.0 },
+            fsync: ServiceTime {
+                shape: DistributionShape::Constant,
+                ..ServiceTime::exponential(1.0)
+            },
+            reads: FollowerReadMode::Local,
+            writes: FollowerWriteMode::Redirect,
+            election: SimDelay { mean_ms: 1_500.0, jitter_ms: 500.0 },
             outages: Vec::new(),
             uncommitted_reads: false,
             rate_limit: None,
             connections: None,
-            events: Events::default(),
-            drift: Drift::default(),
+            events: SimEventDelivery::default(),
+            drift: ServiceTimeDrift::default(),
             factors: BTreeMap::new(),
         }
     }
@@ -92,23 +95,23 @@ pub struct SimNode {
     /// Name in tables; empty for `n1`, `n2` and so on.
     pub name: String,
     /// Round trip between the clients and the node.
-    pub distance: Delay,
+    pub distance: SimDelay,
     /// Service time of a read.
-    pub read: Service,
+    pub read: ServiceTime,
     /// Service time of a write or an event, if the node leads.
-    pub write: Service,
+    pub write: ServiceTime,
     /// Service time for redirecting or forwarding a request, if the node follows.
-    pub redirect: Service,
+    pub redirect: ServiceTime,
 }
 
 impl Default for SimNode {
     fn default() -> Self {
         SimNode {
             name: String::new(),
-            distance: Delay { mean_ms: 1.0, jitter_ms: 0.0 },
-            read: Service::exponential(0.4),
-            write: Service::exponential(2.0),
-            redirect: Service::exponential(0.15),
+            distance: SimDelay { mean_ms: 1.0, jitter_ms: 0.0 },
+            read: ServiceTime::exponential(0.4),
+            write: ServiceTime::exponential(2.0),
+            redirect: ServiceTime::exponential(0.15),
         }
     }
 }
@@ -117,7 +120,7 @@ impl Default for SimNode {
 /// distributed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
-pub struct Delay {
+pub struct SimDelay {
     pub mean_ms: f64,
     /// Largest difference from the mean, ms. It must not exceed the mean.
     pub jitter_ms: f64,
@@ -126,9 +129,9 @@ pub struct Delay {
 /// A service time. `mean_ms` is the mean for every shape.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
-pub struct Service {
+pub struct ServiceTime {
     /// The distribution.
-    pub shape: Shape,
+    pub shape: DistributionShape,
     pub mean_ms: f64,
     /// Standard deviation of the logarithm: for `lognormal`, and for each mode of `bimodal`.
     pub sigma: f64,
@@ -138,11 +141,11 @@ pub struct Service {
     pub slow_factor: f64,
 }
 
-impl Service {
+impl ServiceTime {
     /// Exponential with this mean, ms.
-    pub const fn exponential(mean_ms: f64) -> Service {
-        Service {
-            shape: Shape::Exponential,
+    pub const fn exponential(mean_ms: f64) -> ServiceTime {
+        ServiceTime {
+            shape: DistributionShape::Exponential,
             mean_ms,
             sigma: 0.3,
             slow_share: 0.1,
@@ -151,16 +154,16 @@ impl Service {
     }
 }
 
-impl Default for Service {
+impl Default for ServiceTime {
     fn default() -> Self {
-        Service::exponential(1.0)
+        ServiceTime::exponential(1.0)
     }
 }
 
 /// A distribution of service times.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Shape {
+pub enum DistributionShape {
     /// Always the mean.
     Constant,
     Exponential,
@@ -172,19 +175,19 @@ pub enum Shape {
 /// A round trip between two nodes that differs from [`SimCluster::between`].
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Link {
+pub struct SimNodeLink {
     /// Name of one node.
     pub from: String,
     /// Name of the other node. The delay is the same in both directions.
     pub to: String,
     /// The round trip.
-    pub delay: Delay,
+    pub delay: SimDelay,
 }
 
 /// How a follower handles a read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Reads {
+pub enum FollowerReadMode {
     /// Answers from its own copy, which is behind the leader's by the network delay.
     Local,
     /// Asks the leader, and passes on its answer.
@@ -196,7 +199,7 @@ pub enum Reads {
 /// How a follower handles a write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Writes {
+pub enum FollowerWriteMode {
     /// Redirects the client to the leader (307).
     Redirect,
     /// Asks the leader, and passes on its answer.
@@ -206,7 +209,7 @@ pub enum Writes {
 /// A node that crashes.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Outage {
+pub struct SimOutage {
     /// The node's name.
     pub node: String,
     /// When it crashes, seconds after the start of the cluster.
@@ -219,7 +222,7 @@ pub struct Outage {
 /// A token bucket for each node.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct RateLimit {
+pub struct SimRateLimit {
     /// Accepted requests per second.
     pub per_s: f64,
     /// Requests that are accepted at once after a pause.
@@ -229,9 +232,9 @@ pub struct RateLimit {
 /// How an event gets from the leader to a subscriber.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
-pub struct Events {
+pub struct SimEventDelivery {
     /// Delay in addition to those of the network.
-    pub delay: Delay,
+    pub delay: SimDelay,
     /// Share of events that a subscriber does not receive, 0 to 1.
     pub loss: f64,
     /// Share of events that a subscriber receives twice, 0 to 1.
@@ -242,7 +245,7 @@ pub struct Events {
 /// where x changes once per second: `x = persistence * x + sigma * normal`.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
-pub struct Drift {
+pub struct ServiceTimeDrift {
     /// Factor per minute; 1 for no change.
     pub per_minute: f64,
     /// Standard deviation of the random part of x; 0 for none.
@@ -251,19 +254,19 @@ pub struct Drift {
     pub persistence: f64,
 }
 
-impl Default for Drift {
+impl Default for ServiceTimeDrift {
     fn default() -> Self {
-        Drift { per_minute: 1.0, sigma: 0.0, persistence: 0.0 }
+        ServiceTimeDrift { per_minute: 1.0, sigma: 0.0, persistence: 0.0 }
     }
 }
 
 /// The address of the simulated node with this index: `http://n1.sim` for 0.
-pub fn sim_url(index: usize) -> String {
+pub fn sim_node_url(index: usize) -> String {
     format!("http://n{}.sim", index + 1)
 }
 
 /// The index of the simulated node with this address.
-pub fn sim_index(url: &str) -> Option<usize> {
+pub fn sim_node_index(url: &str) -> Option<usize> {
     // Compares bytes, because this is called for every simulated request.
     let scheme =
         url.bytes().position(|b| b == b':').and_then(|at| url.get(at..)?.strip_prefix("://"));
@@ -282,15 +285,15 @@ impl SimCluster {
     }
 
     /// The index of the node with this name.
-    pub fn position(&self, name: &str) -> Option<usize> {
+    pub fn node_index(&self, name: &str) -> Option<usize> {
         (0..self.nodes.len()).find(|i| self.node_name(*i) == name.trim())
     }
 
     /// The nodes as clients see them: names and addresses that exist only in the simulation.
-    pub fn addresses(&self) -> Vec<Node> {
+    pub fn to_plan_nodes(&self) -> Vec<NodeConfig> {
         let node = |i| {
-            let url = BaseUrl::parse(&sim_url(i)).ok()?;
-            Some(Node { name: self.node_name(i), url, extra_addresses: Vec::new() })
+            let url = BaseUrl::parse(&sim_node_url(i)).ok()?;
+            Some(NodeConfig { name: self.node_name(i), url, extra_addresses: Vec::new() })
         };
         (0..self.nodes.len()).filter_map(node).collect()
     }

@@ -2,7 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use super::{Delay, Drift, Events, Outage, Service, Shape, SimCluster, SimNode};
+use super::{
+    DistributionShape, ServiceTime, ServiceTimeDrift, SimCluster, SimDelay, SimEventDelivery,
+    SimNode, SimOutage,
+};
 
 /// A named simulated cluster.
 #[derive(Clone, Copy, Debug)]
@@ -10,61 +13,61 @@ pub struct SimPreset {
     /// Its name in plans and in the form.
     pub name: &'static str,
     /// What it demonstrates, in one sentence.
-    pub about: &'static str,
+    pub description: &'static str,
 }
 
 /// All presets. New visitors get the first one.
 pub const SIM_PRESETS: [SimPreset; 5] = [
     SimPreset {
         name: "three regions",
-        about: "Two followers near the clients, the leader far away: local reads are fast, writes \
+        description: "Two followers near the clients, the leader far away: local reads are fast, writes \
                 pay for the way.",
     },
     SimPreset {
         name: "busy leader",
-        about: "Three nodes side by side whose leader is nearly saturated: sticky reads queue \
+        description: "Three nodes side by side whose leader is nearly saturated: sticky reads queue \
                 behind writes.",
     },
     SimPreset {
         name: "drifting",
-        about: "Three nodes that get slower by the minute, and waver: what makes one run after the \
+        description: "Three nodes that get slower by the minute, and waver: what makes one run after the \
                 other misleading.",
     },
     SimPreset {
         name: "no difference",
-        about: "One node without followers: stickiness changes nothing, and nothing should be \
+        description: "One node without followers: stickiness changes nothing, and nothing should be \
                 found.",
     },
     SimPreset {
-        name: LOSES_VALUES,
-        about: "The leader shows writes too early and a node crashes every 20 seconds: values that \
+        name: LOSES_VALUES_PRESET,
+        description: "The leader shows writes too early and a node crashes every 20 seconds: values that \
                 clients have read are gone. See what “Check correctness” finds.",
     },
 ];
 
 /// The cluster that is not linearizable.
-pub(in crate::plan) const LOSES_VALUES: &str = "loses values";
+pub(in crate::plan) const LOSES_VALUES_PRESET: &str = "loses values";
 
 /// The simulated cluster with this name.
-pub fn sim_preset(name: &str) -> Option<SimCluster> {
-    let delay = |mean_ms, jitter_ms| Delay { mean_ms, jitter_ms };
-    let lognormal = |mean_ms, sigma| Service {
-        shape: Shape::Lognormal,
+pub fn preset_sim_cluster(name: &str) -> Option<SimCluster> {
+    let delay = |mean_ms, jitter_ms| SimDelay { mean_ms, jitter_ms };
+    let lognormal = |mean_ms, sigma| ServiceTime {
+        shape: DistributionShape::Lognormal,
         sigma,
-        ..Service::exponential(mean_ms)
+        ..ServiceTime::exponential(mean_ms)
     };
     let node = |name: &str, distance, read, write| SimNode {
         name: name.into(),
         distance,
         read,
         write,
-        redirect: Service::exponential(0.15),
+        redirect: ServiceTime::exponential(0.15),
     };
     // Blobs take longer than values, the cache is faster.
     let factors: BTreeMap<String, f64> = [("blob_set", 1.5), ("blob_get", 1.5), ("cache_set", 0.8)]
         .map(|(op, f)| (op.to_string(), f))
         .into();
-    let events = Events { delay: delay(2.0, 1.0), ..Events::default() };
+    let events = SimEventDelivery { delay: delay(2.0, 1.0), ..SimEventDelivery::default() };
     let base = SimCluster { factors, events, ..SimCluster::default() };
     let side_by_side = || {
         (1..=3)
@@ -72,8 +75,8 @@ pub fn sim_preset(name: &str) -> Option<SimCluster> {
                 node(
                     &format!("n{i}"),
                     delay(1.0, 0.3),
-                    Service::exponential(0.4),
-                    Service::exponential(2.0),
+                    ServiceTime::exponential(0.4),
+                    ServiceTime::exponential(2.0),
                 )
             })
             .collect()
@@ -102,26 +105,26 @@ pub fn sim_preset(name: &str) -> Option<SimCluster> {
             nodes: side_by_side(),
             between: delay(2.0, 0.5),
             fsync: lognormal(2.0, 0.5),
-            drift: Drift { per_minute: 1.02, sigma: 0.01, persistence: 0.98 },
+            drift: ServiceTimeDrift { per_minute: 1.02, sigma: 0.01, persistence: 0.98 },
             ..base
         }),
         "no difference" => Some(SimCluster {
             nodes: vec![node(
                 "n1",
                 delay(5.0, 1.0),
-                Service::exponential(0.4),
-                Service::exponential(2.0),
+                ServiceTime::exponential(0.4),
+                ServiceTime::exponential(2.0),
             )],
             fsync: lognormal(2.0, 0.5),
             ..base
         }),
-        LOSES_VALUES => Some(SimCluster {
+        LOSES_VALUES_PRESET => Some(SimCluster {
             nodes: side_by_side(),
             between: delay(60.0, 10.0),
             fsync: lognormal(5.0, 0.5),
             uncommitted_reads: true,
             outages: (1..=30)
-                .map(|i| Outage {
+                .map(|i| SimOutage {
                     node: format!("n{}", (i - 1) % 3 + 1),
                     at_s: 20.0 * f64::from(i),
                     back_s: Some(20.0 * f64::from(i) + 10.0),
@@ -135,19 +138,24 @@ pub fn sim_preset(name: &str) -> Option<SimCluster> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::super::{preset, validate, wire};
+    use super::super::super::{preset_plan, validate_plan, wire};
     use super::*;
 
     #[test]
     fn every_preset_is_valid_when_spelled_out() {
         for p in SIM_PRESETS {
-            let mut file = wire::to_file(&preset("quick").unwrap());
+            let mut file = wire::to_plan_file(&preset_plan("quick").unwrap());
             file.cluster.protocol = "sim".into();
             file.cluster.nodes.clear();
-            let sim = sim_preset(p.name).unwrap();
+            let sim = preset_sim_cluster(p.name).unwrap();
             file.cluster.sim = Some(sim.clone());
-            assert_eq!(validate(&file).map(|plan| plan.cluster.sim), Ok(Some(sim)), "{}", p.name);
+            assert_eq!(
+                validate_plan(&file).map(|plan| plan.cluster.sim),
+                Ok(Some(sim)),
+                "{}",
+                p.name
+            );
         }
-        assert_eq!(sim_preset("none"), None);
+        assert_eq!(preset_sim_cluster("none"), None);
     }
 }

@@ -1,16 +1,16 @@
 //! Addresses: their parts, their encoding, and the places in them.
 
-use super::MARKS;
-use crate::protocol::template::{encode_query, is_of_urls};
-use crate::secret::is_secret;
+use super::VARIABLE_MARKERS;
+use crate::protocol::template::{encode_query, is_url_safe_char};
+use crate::secret::is_secret_name;
 
 /// Most requests that are made from one address with lists or ranges.
-const GLOBS_MAX: usize = 10;
+const MAX_GLOB_EXPANSIONS: usize = 10;
 /// Longest text of a list or a range in an address, characters.
-const LIST_MAX: usize = 200;
+const MAX_GLOB_CHARS: usize = 200;
 
 /// Splits an absolute URL into its origin and its path with query. `None` if it is not one.
-pub(super) fn split_url(url: &str) -> Option<(String, String)> {
+pub(super) fn split_origin_and_path(url: &str) -> Option<(String, String)> {
     let url = url.trim();
     let (scheme, rest) = match url.split_once("://") {
         Some((scheme, rest)) => (scheme.to_ascii_lowercase(), rest),
@@ -32,15 +32,15 @@ pub(super) fn split_url(url: &str) -> Option<(String, String)> {
 }
 
 /// Splits a URL before its path. The first part has the scheme and the host.
-pub(super) fn before_path(url: &str) -> (&str, &str) {
+pub(super) fn split_before_path(url: &str) -> (&str, &str) {
     let after = url.find("://").map_or(0, |at| at + 3);
     let end = url[after..].find(['/', '?', '#']).map_or(url.len(), |end| after + end);
     url.split_at(end)
 }
 
 /// Removes `user:password@` from a URL. Returns whether there was one.
-pub(super) fn without_user(url: &str) -> (String, bool) {
-    let (host, path) = before_path(url);
+pub(super) fn strip_credentials(url: &str) -> (String, bool) {
+    let (host, path) = split_before_path(url);
     let Some((before, host)) = host.rsplit_once('@') else { return (url.to_string(), false) };
     let scheme = before.split_once("://").map_or("", |(scheme, _)| scheme);
     let sign = if scheme.is_empty() { "" } else { "://" };
@@ -48,7 +48,7 @@ pub(super) fn without_user(url: &str) -> (String, bool) {
 }
 
 /// Puts marks around Postman's variables, which have double braces.
-pub(super) fn with_marks(text: &str) -> String {
+pub(super) fn mark_postman_variables(text: &str) -> String {
     let is_name = |name: &str| {
         (1..60).contains(&name.len())
             && name.chars().all(|c| c.is_alphanumeric() || "_-.$ ".contains(c))
@@ -59,7 +59,12 @@ pub(super) fn with_marks(text: &str) -> String {
         match part.split_once("}}").filter(|(name, _)| is_name(name)) {
             Some((name, after)) => {
                 let name = name.trim().trim_start_matches('$');
-                out.extend([&MARKS[0].to_string(), name, &MARKS[1].to_string(), after]);
+                out.extend([
+                    &VARIABLE_MARKERS[0].to_string(),
+                    name,
+                    &VARIABLE_MARKERS[1].to_string(),
+                    after,
+                ]);
             }
             None => out.extend(["{{", part]),
         }
@@ -68,14 +73,14 @@ pub(super) fn with_marks(text: &str) -> String {
 }
 
 /// Whether a word looks like an address: it has a scheme, or begins with the name of a host.
-pub(super) fn looks_like_address(word: &str) -> bool {
+pub(super) fn looks_like_url(word: &str) -> bool {
     if word.contains("://") {
         return !word.starts_with("://");
     }
-    if word.starts_with(MARKS[0]) || word.starts_with("{{") {
+    if word.starts_with(VARIABLE_MARKERS[0]) || word.starts_with("{{") {
         return true;
     }
-    let (host, path) = before_path(word);
+    let (host, path) = split_before_path(word);
     let host = host.rsplit('@').next().unwrap_or_default();
     if host.starts_with('[') {
         return host.contains(']');
@@ -87,21 +92,21 @@ pub(super) fn looks_like_address(word: &str) -> bool {
     let is_port = |port: &str| !port.is_empty() && port.bytes().all(|b| b.is_ascii_digit());
     is_name
         && match port {
-            Some(port) => is_port(port) || port.starts_with(MARKS[0]),
+            Some(port) => is_port(port) || port.starts_with(VARIABLE_MARKERS[0]),
             None => name.contains('.') || name == "localhost" || path.len() > 1,
         }
 }
 
 /// Encodes a path and its query like a URL parser, and removes the values of secret parameters.
 /// Places `${…}` are kept.
-pub(super) fn clean_path(path: &str, notes: &mut Vec<String>) -> String {
+pub(super) fn sanitize_path(path: &str, notes: &mut Vec<String>) -> String {
     let (path, query) = path.split_once('?').map_or((path, None), |(p, q)| (p, Some(q)));
     // InfluxDB 1 has user and password in `u` and `p`.
     let has_user = query.is_some_and(|query| query.split('&').any(|pair| pair.starts_with("u=")));
     let is_secret = |name: &str, value: &str| {
-        is_secret(name) || has_user && name == "p" || is_key_of_api(name, value)
+        is_secret_name(name) || has_user && name == "p" || looks_like_api_key(name, value)
     };
-    let mut out = encoded(path);
+    let mut out = percent_encode_url(path);
     for (i, pair) in query.into_iter().flat_map(|q| q.split('&')).enumerate() {
         out.push(if i == 0 { '?' } else { '&' });
         match pair.split_once('=') {
@@ -109,9 +114,9 @@ pub(super) fn clean_path(path: &str, notes: &mut Vec<String>) -> String {
                 notes.push(format!(
                     "The value of {name} in an address was left out: an API key goes into a header."
                 ));
-                out.push_str(&format!("{}=", encoded(name)));
+                out.push_str(&format!("{}=", percent_encode_url(name)));
             }
-            _ => out.push_str(&encoded(pair)),
+            _ => out.push_str(&percent_encode_url(pair)),
         }
     }
     out
@@ -119,7 +124,7 @@ pub(super) fn clean_path(path: &str, notes: &mut Vec<String>) -> String {
 
 /// Whether a parameter whose name may also be data has an API key as its value: a long mix of
 /// letters and digits. IDs have letters of one case.
-fn is_key_of_api(name: &str, value: &str) -> bool {
+fn looks_like_api_key(name: &str, value: &str) -> bool {
     let has = |is: fn(&u8) -> bool| value.bytes().any(|b| is(&b));
     let is_random = value.len() >= 24
         && value.bytes().all(|b| b.is_ascii_alphanumeric() || b"-_.".contains(&b))
@@ -135,7 +140,7 @@ fn is_key_of_api(name: &str, value: &str) -> bool {
 
 /// Whether a place in a path names what holds keys, such as a table. A key in its place would make
 /// a new table for each key.
-pub(super) fn is_container(name: &str) -> bool {
+pub(super) fn is_container_name(name: &str) -> bool {
     const CONTAINERS: [&str; 14] = [
         "account",
         "bucket",
@@ -153,11 +158,11 @@ pub(super) fn is_container(name: &str) -> bool {
         "version",
     ];
     let name = name.to_ascii_lowercase();
-    name == "db" || CONTAINERS.iter().any(|word| name.contains(word)) && !is_key(&name)
+    name == "db" || CONTAINERS.iter().any(|word| name.contains(word)) && !is_key_name(&name)
 }
 
 /// Whether a name is that of a key: `ID`, `item_key`, `userId`.
-pub(super) fn is_key(name: &str) -> bool {
+pub(super) fn is_key_name(name: &str) -> bool {
     let lower = name.to_ascii_lowercase();
     ["id", "key", "k", "uuid", "guid"].contains(&lower.as_str())
         || ["_id", "-id", "_key", "-key"].iter().any(|end| lower.ends_with(end))
@@ -165,17 +170,17 @@ pub(super) fn is_key(name: &str) -> bool {
 }
 
 /// Percent-encodes the characters that a URL parser would encode.
-fn encoded(text: &str) -> String {
+fn percent_encode_url(text: &str) -> String {
     let (mut out, mut rest) = (String::new(), text);
     while let Some(c) = rest.chars().next() {
-        if let Some(end) = rest.strip_prefix("${").and_then(|place| place.find('}')) {
-            let (place, after) = rest.split_at(end + 3);
-            out.push_str(place);
+        if let Some(end) = rest.strip_prefix("${").and_then(|placeholder| placeholder.find('}')) {
+            let (placeholder, after) = rest.split_at(end + 3);
+            out.push_str(placeholder);
             rest = after;
             continue;
         }
         let (this, after) = rest.split_at(c.len_utf8());
-        if is_of_urls(c) {
+        if is_url_safe_char(c) {
             out.push(c);
         } else {
             out.push_str(&encode_query(this));
@@ -188,7 +193,7 @@ fn encoded(text: &str) -> String {
 /// The addresses that curl and shells make from `{a,b}`, `{1..3}` and `[1-3]`. A place of another
 /// tool, such as `{}`, `{id}` or `<id>`, becomes a mark with its name, and a list that is too long
 /// one without.
-pub(super) fn globs(url: &str) -> Vec<String> {
+pub(super) fn expand_url_globs(url: &str) -> Vec<String> {
     let mut urls = vec![String::new()];
     let mut rest = url;
     while let Some(at) = rest.find(['{', '[', '<']) {
@@ -198,18 +203,18 @@ pub(super) fn globs(url: &str) -> Vec<String> {
             Some('[') => ']',
             _ => '>',
         };
-        let end = from.char_indices().take(LIST_MAX).find(|(_, c)| *c == close);
+        let end = from.char_indices().take(MAX_GLOB_CHARS).find(|(_, c)| *c == close);
         let inside = end.and_then(|(end, _)| from.get(1..end));
         // `${key}` is a place already.
         let inside = inside.filter(|_| !before.ends_with('$'));
-        let choices = inside.and_then(|inside| choices(inside, close));
+        let choices = inside.and_then(|inside| glob_alternatives(inside, close));
         let (choices, length) = match (choices, inside) {
             (Some(choices), Some(inside)) => (choices, inside.len() + 2),
             _ => (vec![from.get(..1).unwrap_or_default().to_string()], 1),
         };
         let choices = match urls.len() * choices.len() {
-            0..=GLOBS_MAX => choices,
-            _ => vec![MARKS.iter().collect()],
+            0..=MAX_GLOB_EXPANSIONS => choices,
+            _ => vec![VARIABLE_MARKERS.iter().collect()],
         };
         if let [choice] = choices.as_slice() {
             urls.iter_mut().for_each(|start| *start += &format!("{before}{choice}"));
@@ -225,15 +230,15 @@ pub(super) fn globs(url: &str) -> Vec<String> {
 }
 
 /// The texts that a list or a range stands for; a mark for a place. `None` if it is neither.
-fn choices(inside: &str, close: char) -> Option<Vec<String>> {
-    let mark = || vec![format!("{}{}{}", MARKS[0], inside.trim(), MARKS[1])];
+fn glob_alternatives(inside: &str, close: char) -> Option<Vec<String>> {
+    let mark = || vec![format!("{}{}{}", VARIABLE_MARKERS[0], inside.trim(), VARIABLE_MARKERS[1])];
     if !inside.chars().all(|c| c.is_alphanumeric() || "_-.,: ".contains(c)) {
         return None;
     }
     match close {
         '}' if inside.contains("..") => {
             let (from, to) = inside.split_once("..")?;
-            choices(&format!("{from}-{}", to.replace("..", ":")), ']')
+            glob_alternatives(&format!("{from}-{}", to.replace("..", ":")), ']')
         }
         '}' if inside.contains(',') => Some(inside.split(',').map(Into::into).collect()),
         '}' => Some(mark()),
@@ -244,11 +249,11 @@ fn choices(inside: &str, close: char) -> Option<Vec<String>> {
             let step = step.parse::<usize>().ok().filter(|step| *step > 0)?;
             let width = from.len();
             if let (Ok(from), Ok(to)) = (from.parse::<u64>(), to.parse::<u64>()) {
-                let numbers = (from..=to).step_by(step).take(GLOBS_MAX + 1);
+                let numbers = (from..=to).step_by(step).take(MAX_GLOB_EXPANSIONS + 1);
                 return Some(numbers.map(|n| format!("{n:0width$}")).collect());
             }
             let letter = |text: &str| text.parse::<char>().ok().filter(char::is_ascii_alphabetic);
-            let letters = (letter(from)?..=letter(to)?).step_by(step).take(GLOBS_MAX + 1);
+            let letters = (letter(from)?..=letter(to)?).step_by(step).take(MAX_GLOB_EXPANSIONS + 1);
             Some(letters.map(String::from).collect())
         }
     }

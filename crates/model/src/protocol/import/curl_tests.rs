@@ -1,11 +1,11 @@
 //! Tests with commands as users paste them, and the requests that curl would send.
 
-use super::super::{Imported, import};
-use crate::protocol::words::Kind;
+use super::super::{ImportedProtocol, import_protocol};
+use crate::protocol::words::OperationKind;
 use serde_json::{Value, json};
 
 /// Method, path and body of each operation.
-fn requests(imported: &Imported) -> Vec<Value> {
+fn request_summaries(imported: &ImportedProtocol) -> Vec<Value> {
     let all = imported.file.operations.iter().map(|o| &o.request);
     all.map(|r| json!([r.method.name(), r.path, r.body])).collect()
 }
@@ -17,9 +17,9 @@ fn commands_are_read_as_a_shell_reads_them() {
                 curl -sXDELETE \"http://b:8080/items/a b\" -H 'X-Trace: 1' -o /dev/null\n\
                 /usr/bin/curl --get --data-urlencode 'q=a b' http://a:8080/find\n\
                 curl --json '[1]' a:8080/j && curl -sSo /dev/null -km 2 http://a:8080/x --retry-delay 2 2>&1 > out.json";
-    let imported = import(text).unwrap();
+    let imported = import_protocol(text).unwrap();
     assert_eq!(
-        requests(&imported),
+        request_summaries(&imported),
         [
             json!(["POST", "/v3/kv/put", { "key": "Zm9v" }]),
             json!(["DELETE", "/items/a%20b", null]),
@@ -42,9 +42,9 @@ fn commands_are_read_as_a_shell_reads_them() {
 
 /// Each text must give these requests to this node.
 #[test]
-fn whatever_is_around_a_command_it_is_read() {
+fn finds_commands_in_any_shell_context() {
     let node = "http://127.0.0.1:7101";
-    for (text, wanted) in [
+    for (text, expected) in [
         (
             "time curl N/a\nsudo curl N/b\nTOKEN=x curl N/c\ndocker exec web curl N/d\n$ curl N/e | jq .",
             json!([
@@ -79,16 +79,16 @@ fn whatever_is_around_a_command_it_is_read() {
         ("curl N/a --next -d x N/b", json!([["GET", "/a", null], ["POST", "/b", "x"]])),
         ("curl.exe --url N/a `\n --data '{\"a\":1}'", json!([["POST", "/a", { "a": 1 }]])),
     ] {
-        let imported = import(&text.replace("N/", &format!("{node}/"))).unwrap();
-        assert_eq!(json!(requests(&imported)), wanted, "{text}");
+        let imported = import_protocol(&text.replace("N/", &format!("{node}/"))).unwrap();
+        assert_eq!(json!(request_summaries(&imported)), expected, "{text}");
         assert_eq!(imported.nodes, [node], "{text}");
-        assert!(super::super::super::compile("custom", imported.file).is_ok(), "{text}");
+        assert!(super::super::super::compile_protocol("custom", imported.file).is_ok(), "{text}");
     }
 }
 
 #[test]
 fn a_form_with_files_keeps_its_parts() {
-    let imported = import("curl -F 'file=@a/b.png' -F name=lamp http://a/upload").unwrap();
+    let imported = import_protocol("curl -F 'file=@a/b.png' -F name=lamp http://a/upload").unwrap();
     let request = &imported.file.operations[0].request;
     let body = request.body.as_ref().and_then(Value::as_str).unwrap();
     assert_eq!(
@@ -108,34 +108,35 @@ fn a_form_with_files_keeps_its_parts() {
 }
 
 #[test]
-fn a_shells_variables_are_named() {
+fn notes_name_unresolved_shell_variables() {
     let text = "curl -u \"$ADMIN:$PASS\" \"$BASE_URL/items\" -d '{\"a\":1}'\n\
                 curl \"http://a:1/items/${ITEM_ID}\" -H \"Authorization: Bearer $TOKEN\"";
-    let imported = import(text).unwrap();
+    let imported = import_protocol(text).unwrap();
     assert_eq!(
-        requests(&imported),
+        request_summaries(&imported),
         [json!(["POST", "/items", { "a": 1 }]), json!(["GET", "/items/${key}", null])]
     );
     assert_eq!(imported.nodes, ["http://a:1"]);
     let notes = imported.notes.join(" ");
     assert!(notes.contains("$BASE_URL is a variable") && notes.contains("ITEM_ID became ${key}"));
-    assert!(!crate::json::write(&imported.file).contains("TOKEN"));
+    assert!(!crate::json::to_compact_string(&imported.file).contains("TOKEN"));
 }
 
 #[test]
-fn other_services_get_no_load() {
+fn skips_requests_to_other_services() {
     let text = "curl http://127.0.0.1:7201/login -d user=a\ncurl http://127.0.0.1:7101/items/7\n\
                 curl http://127.0.0.1:7101/items/8 http://127.0.0.1:7301/ping http://127.0.0.1:7102/items/8";
-    let imported = import(text).unwrap();
+    let imported = import_protocol(text).unwrap();
     assert_eq!(imported.nodes, ["http://127.0.0.1:7101", "http://127.0.0.1:7102"]);
     let left_out = imported.notes.iter().filter(|note| note.contains("another service")).count();
     assert_eq!(left_out, 2, "{:?}", imported.notes);
 }
 
 #[test]
-fn what_can_not_be_taken_is_said() {
+fn notes_report_unsupported_input() {
     let imported =
-        import("curl http://a/ -X PURGE\ncurl http://a/b -d @f -b 'a=b'\ncurl ftp://x").unwrap();
+        import_protocol("curl http://a/ -X PURGE\ncurl http://a/b -d @f -b 'a=b'\ncurl ftp://x")
+            .unwrap();
     assert_eq!(imported.file.operations.len(), 1);
     let notes = imported.notes.join(" ");
     for part in [
@@ -146,29 +147,30 @@ fn what_can_not_be_taken_is_said() {
     ] {
         assert!(notes.contains(part), "{notes}");
     }
-    assert!(import("curl 'http://a").unwrap_err().contains("not closed"));
+    assert!(import_protocol("curl 'http://a").unwrap_err().contains("not closed"));
 }
 
-const NODE: &str = "http://127.0.0.1:7101";
+const NODE_URL: &str = "http://127.0.0.1:7101";
 
 /// Each text must give these requests to one node. `N` is the node's address.
-fn check(rows: &[(&str, Value)]) {
-    for (text, wanted) in rows {
-        let imported = import(&text.replace("N/", &format!("{NODE}/"))).unwrap_or_else(|why| {
-            panic!("{text}: {why}");
-        });
-        assert_eq!(json!(requests(&imported)), *wanted, "{text}");
-        assert_eq!(imported.nodes, [NODE], "{text}");
-        assert!(super::super::super::compile("custom", imported.file).is_ok(), "{text}");
+fn assert_imported_requests(rows: &[(&str, Value)]) {
+    for (text, expected) in rows {
+        let imported = import_protocol(&text.replace("N/", &format!("{NODE_URL}/")))
+            .unwrap_or_else(|error| {
+                panic!("{text}: {error}");
+            });
+        assert_eq!(json!(request_summaries(&imported)), *expected, "{text}");
+        assert_eq!(imported.nodes, [NODE_URL], "{text}");
+        assert!(super::super::super::compile_protocol("custom", imported.file).is_ok(), "{text}");
     }
 }
 
 #[test]
-fn text_around_commands_is_no_command() {
+fn ignores_prose_around_commands() {
     let seven = json!([["GET", "/items/7", null]]);
     let both = json!([["GET", "/items/7", null], ["GET", "/items/8", null]]);
     let post = json!([["POST", "/items", { "a": 1 }]]);
-    check(&[
+    assert_imported_requests(&[
         ("Use curl for this: it works.\n\ncurl N/items/7", seven.clone()),
         ("Run curl N/items/7, then wait. You'll see that \"curl: (7)\" is gone.", seven.clone()),
         ("You can use curl to fetch http://b.test/x. It's easy:\ncurl N/items/7", seven.clone()),
@@ -187,10 +189,10 @@ fn text_around_commands_is_no_command() {
 }
 
 #[test]
-fn commands_may_be_parts_of_others() {
+fn finds_nested_commands() {
     let seven = json!([["GET", "/items/7", null]]);
     let both = json!([["GET", "/items/7", null], ["GET", "/items/8", null]]);
-    check(&[
+    assert_imported_requests(&[
         ("code=$(curl -s -w '%{http_code}' N/items/7)\ncurl N/items/8", both.clone()),
         ("(curl -s N/items/7; curl -s N/items/8)", both.clone()),
         ("a=$(curl N/items/7 -H \"X: $(date)\")\ncurl N/items/8 2>\"a b\"", both.clone()),
@@ -207,10 +209,10 @@ fn commands_may_be_parts_of_others() {
 }
 
 #[test]
-fn each_shell_has_its_quotes_and_variables() {
+fn handles_quoting_and_variables_of_each_shell() {
     let lamp = json!([["POST", "/items", { "name": "lamp" }]]);
     let key = json!([["GET", "/items/${key}", null]]);
-    check(&[
+    assert_imported_requests(&[
         (
             "curl N/s --json '{\"a\":\"^a\",\"b\":\"^\"}'",
             json!([["POST", "/s", { "a": "^a", "b": "^" }]]),
@@ -238,9 +240,9 @@ fn each_shell_has_its_quotes_and_variables() {
 }
 
 #[test]
-fn what_a_command_reads_is_in_the_text() {
+fn reads_body_from_heredocs_and_pipes() {
     let body = json!([["POST", "/items", { "a": "it's :)" }]]);
-    check(&[
+    assert_imported_requests(&[
         ("cat <<'EOF' | curl N/items --json @-\n{\"a\":\"it's :)\"}\nEOF", body.clone()),
         ("curl N/items --json \"$(cat <<EOF\n{\"a\":\"it's :)\"}\nEOF\n)\"", body.clone()),
         ("curl N/items --json @- <<\"THE END\"\n{\"a\":\"it's :)\"}\nTHE END", body.clone()),
@@ -257,11 +259,11 @@ fn what_a_command_reads_is_in_the_text() {
 }
 
 #[test]
-fn typography_and_places_are_read_as_meant() {
+fn handles_smart_punctuation_globs_and_placeholders() {
     let items = |ids: &[&str]| {
         json!(ids.iter().map(|id| json!(["GET", format!("/items/{id}"), null])).collect::<Vec<_>>())
     };
-    check(&[
+    assert_imported_requests(&[
         ("curl –-request PUT N/items/7 —data lamp", json!([["PUT", "/items/7", "lamp"]])),
         ("curl N/items -H“X-A: 1” -d“a=b”", json!([["POST", "/items", "a=b"]])),
         ("curl N/items —json ‘{“name”:“lamp”}’", json!([["POST", "/items", { "name": "lamp" }]])),
@@ -280,7 +282,7 @@ fn typography_and_places_are_read_as_meant() {
 }
 
 #[test]
-fn one_header_has_the_api_key() {
+fn chooses_one_api_key_header() {
     for (text, header, prefix, basic) in [
         (
             "curl a.test/x -H 'Authorization: Bearer s3' -H 'Idempotency-Key: 7'",
@@ -299,18 +301,18 @@ fn one_header_has_the_api_key() {
         ("curl a.test/x -H 'X-Api-Key: s3' -H 'X-Author: me'", "X-Api-Key", "", false),
         ("curl http://me:s3@a.test/x", "Authorization", "", true),
     ] {
-        let imported = import(text).unwrap();
+        let imported = import_protocol(text).unwrap();
         let auth = imported.file.auth.clone().unwrap();
         assert_eq!(
             (auth.header.as_str(), auth.prefix.as_str(), auth.basic),
             (header, prefix, basic),
             "{text}"
         );
-        assert!(!crate::json::write(&imported.file).contains("s3"), "{text}");
+        assert!(!crate::json::to_compact_string(&imported.file).contains("s3"), "{text}");
         assert!(!imported.nodes.concat().contains("s3"), "{text}");
     }
     let imported =
-        import("curl 'a.test/x?keyword=lamp&author=me&page_token=9&api_key=s3'").unwrap();
+        import_protocol("curl 'a.test/x?keyword=lamp&author=me&page_token=9&api_key=s3'").unwrap();
     let path = &imported.file.operations[0].request.path;
     assert_eq!(
         (path.as_str(), imported.file.auth),
@@ -322,7 +324,7 @@ fn one_header_has_the_api_key() {
 fn headers_are_sent_as_curl_sends_them() {
     let text = "curl a.test/x -H 'Accept: text/csv' -H 'X-Empty;' -H 'X-Gone:' -H @more.txt\n\
                 curl a.test/y -H 'Accept: */*' -H 'Content-Type:' -d hello";
-    let imported = import(text).unwrap();
+    let imported = import_protocol(text).unwrap();
     let request = |at: usize| &imported.file.operations[at].request;
     assert_eq!(json!(request(0).headers), json!({ "Accept": "text/csv", "X-Empty": "" }));
     assert_eq!((json!(request(1).headers), request(1).content_type.clone()), (json!({}), None));
@@ -330,7 +332,7 @@ fn headers_are_sent_as_curl_sends_them() {
 }
 
 #[test]
-fn only_one_service_gives_nodes() {
+fn takes_nodes_from_one_service_only() {
     for (text, nodes) in [
         (
             "https://login.test/oauth/token https://api.test/items/7 https://api.test/items/8",
@@ -359,15 +361,15 @@ fn only_one_service_gives_nodes() {
         ),
         ("--unix-socket /run/x.sock http://localhost/x", vec![]),
     ] {
-        assert_eq!(import(&format!("curl {text}")).unwrap().nodes, nodes, "{text}");
+        assert_eq!(import_protocol(&format!("curl {text}")).unwrap().nodes, nodes, "{text}");
     }
 }
 
 #[test]
-fn a_form_is_quoted_as_postman_writes_it() {
+fn parses_postman_style_form_quoting() {
     let text = "curl a.test/up --form 'name=\"a \\\"b\\\"; c\"' --form 'f=@\"x/lamp.png\"' \
                 -F 'g=@a;filename=front.pdf' -F 'm={};type=application/json'";
-    let imported = import(text).unwrap();
+    let imported = import_protocol(text).unwrap();
     let body = imported.file.operations[0].request.body.clone().unwrap();
     let body = body.as_str().unwrap();
     for part in [
@@ -381,20 +383,23 @@ fn a_form_is_quoted_as_postman_writes_it() {
 }
 
 #[test]
-fn a_loop_over_nodes_gives_them_all() {
+fn loop_over_hosts_yields_all_nodes() {
     let text =
         "for ip in 10.0.0.1 10.0.0.2; do\n  curl -X PUT http://$ip:2379/kv/$i -d \"n=$i\"\ndone";
-    let imported = import(text).unwrap();
+    let imported = import_protocol(text).unwrap();
     assert_eq!(imported.nodes, ["http://10.0.0.1:2379", "http://10.0.0.2:2379"]);
-    assert_eq!(requests(&imported), [json!(["PUT", "/kv/${key}", "n=${key}"])]);
+    assert_eq!(request_summaries(&imported), [json!(["PUT", "/kv/${key}", "n=${key}"])]);
     let array = "N=(http://a:1 http://b:1)\nfor n in \"${N[@]}\"; do curl \"$n/kv/foo\"; done";
-    assert_eq!(requests(&import(array).unwrap()), [json!(["GET", "/kv/foo", null])]);
+    assert_eq!(
+        request_summaries(&import_protocol(array).unwrap()),
+        [json!(["GET", "/kv/foo", null])]
+    );
 }
 
 /// Variables with values get them. The last one in a path is the key, except the name of a table.
 #[test]
-fn variables_and_places_have_their_meaning() {
-    check(&[
+fn maps_variables_to_values_or_placeholders() {
+    assert_imported_requests(&[
         (
             "INDEX=lamps\nID=1\ncurl -X PUT \"N/$INDEX/_doc/$ID\" --json '{\"a\":1}'",
             json!([["PUT", "/lamps/_doc/${key}", { "a": 1 }]]),
@@ -412,15 +417,16 @@ fn variables_and_places_have_their_meaning() {
             json!([["POST", "/items", { "name": "${value}", "n": "${value}" }]]),
         ),
     ]);
-    let imported = import("T=acme\ncurl a.test/x -H \"X-Tenant: $T\" -H \"X-Other: $O\"").unwrap();
+    let imported =
+        import_protocol("T=acme\ncurl a.test/x -H \"X-Tenant: $T\" -H \"X-Other: $O\"").unwrap();
     let headers = &imported.file.operations[0].request.headers;
     assert_eq!(json!(headers), json!({ "X-Tenant": "acme", "X-Other": "" }));
 }
 
 #[test]
-fn bodies_keep_their_order_and_lose_their_secrets() {
-    let body = |text: &str| import(text).unwrap().file.operations.remove(0).request.body;
-    let sent = |text: &str| crate::json::write(&body(text).unwrap());
+fn keeps_json_field_order_and_strips_secrets() {
+    let body = |text: &str| import_protocol(text).unwrap().file.operations.remove(0).request.body;
+    let sent = |text: &str| crate::json::to_compact_string(&body(text).unwrap());
     let update = r#"{"delete":{"query":"*:*"},"add":{"doc":1}}"#;
     assert_eq!(sent(&format!("curl a.test/x --json '{update}'")), update);
     let twice = r#"{"add":{"id":"a:b"},"add":{"id":2}}"#;
@@ -432,16 +438,19 @@ fn bodies_keep_their_order_and_lose_their_secrets() {
         "curl 'a.test/q?u=ann&p=s3&q=x'",
         "curl 'a.test/q?key=AIzas3T9xQsecretsecretsecret1'",
     ] {
-        let imported = import(text).unwrap();
-        let json = crate::json::write(&imported.file);
+        let imported = import_protocol(text).unwrap();
+        let json = crate::json::to_compact_string(&imported.file);
         assert!(!json.contains("s3") && !json.contains("PASSWORD"), "{text}: {json}");
     }
     let id = "/q?key=3fa85f64-5717-4562-b3fc-2c963f66afa6";
-    assert_eq!(import(&format!("curl a.test{id}")).unwrap().file.operations[0].request.path, id);
+    assert_eq!(
+        import_protocol(&format!("curl a.test{id}")).unwrap().file.operations[0].request.path,
+        id
+    );
 }
 
 #[test]
-fn what_a_page_can_not_send_is_said() {
+fn notes_report_options_a_browser_cannot_send() {
     for (text, note) in [
         ("--resolve a.test:443:10.0.0.5 a.test/x", "--resolve was left out"),
         ("-H 'Host: b.test' a.test/x", "can't set the header Host: b.test"),
@@ -450,16 +459,16 @@ fn what_a_page_can_not_send_is_said() {
         ("--aws-sigv4 aws:amz -u a:b a.test/x", "can't sign requests (--aws-sigv4)"),
         ("-X GET a.test/x -d a", "choose POST"),
     ] {
-        let imported = import(&format!("curl {text}")).unwrap();
+        let imported = import_protocol(&format!("curl {text}")).unwrap();
         assert!(imported.notes.concat().contains(note), "{text}: {:?}", imported.notes);
         assert_eq!(imported.file.auth, None, "{text}");
     }
     let text = "curl -X GET a.test/i/_search --json '{\"query\":1}' -H 'If-None-Match: \"v1\"'\n\
                 curl -X POST a.test/run -H 'Content-Type: application/json'";
-    let imported = import(text).unwrap();
+    let imported = import_protocol(text).unwrap();
     let [search, run] = imported.file.operations.as_slice() else { panic!("{:?}", imported.notes) };
-    assert_eq!((search.request.method.name(), search.kind), ("POST", Kind::Read));
+    assert_eq!((search.request.method.name(), search.kind), ("POST", OperationKind::Read));
     assert_eq!(search.request.headers.get("If-None-Match"), None);
     assert_eq!(run.request.headers["Content-Type"], "application/json");
-    assert!(super::super::super::compile("custom", imported.file).is_ok());
+    assert!(super::super::super::compile_protocol("custom", imported.file).is_ok());
 }

@@ -1,28 +1,28 @@
 //! Bodies of forms with files (`multipart/form-data`).
 
 /// The boundary between parts.
-pub(super) const BOUNDARY: &str = "fwit-form-part";
+pub(super) const MULTIPART_BOUNDARY: &str = "fwit-form-part";
 
 /// A part of a form.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Part {
+pub(super) struct MultipartField {
     pub name: String,
     pub text: String,
     /// The file's name, if the part is a file.
-    pub file: Option<String>,
+    pub file_name: Option<String>,
     /// Its content type; if missing, that of the file's name.
-    pub kind: Option<String>,
+    pub content_type: Option<String>,
 }
 
 /// The body with these parts.
-pub(super) fn body(parts: &[Part], boundary: &str) -> String {
+pub(super) fn build_multipart_body(parts: &[MultipartField], boundary: &str) -> String {
     let mut out = String::new();
-    for Part { name, text, file, kind } in parts {
+    for MultipartField { name, text, file_name: file, content_type: kind } in parts {
         out += &format!("--{boundary}\r\nContent-Disposition: form-data; name=\"{name}\"");
         if let Some(file) = file {
             out += &format!("; filename=\"{file}\"");
         }
-        if let Some(kind) = kind.as_deref().or(file.as_deref().map(kind_of)) {
+        if let Some(kind) = kind.as_deref().or(file.as_deref().map(guess_content_type)) {
             out += &format!("\r\nContent-Type: {kind}");
         }
         out += &format!("\r\n\r\n{text}\r\n");
@@ -31,14 +31,14 @@ pub(super) fn body(parts: &[Part], boundary: &str) -> String {
 }
 
 /// The content type of such a body.
-pub(super) fn content_type() -> String {
-    format!("multipart/form-data; boundary={BOUNDARY}")
+pub(super) fn multipart_content_type() -> String {
+    format!("multipart/form-data; boundary={MULTIPART_BOUNDARY}")
 }
 
 /// The content type that curl guesses from a file's name.
-fn kind_of(file: &str) -> &'static str {
-    let end = file.rsplit('.').next().unwrap_or_default().to_ascii_lowercase();
-    match end.as_str() {
+fn guess_content_type(file: &str) -> &'static str {
+    let extension = file.rsplit('.').next().unwrap_or_default().to_ascii_lowercase();
+    match extension.as_str() {
         "gif" => "image/gif",
         "jpg" | "jpeg" => "image/jpeg",
         "png" => "image/png",

@@ -4,16 +4,19 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::Value;
 
-use super::address::split_url;
-use super::form::{self, BOUNDARY, Part};
-use super::{Found, OWN_VALUE, Raw, VALUE, literal, service};
+use super::address::split_origin_and_path;
+use super::form::{self, MULTIPART_BOUNDARY, MultipartField};
+use super::{
+    RawRequest, RequestsAndNotes, VALUE_MARKER, VALUE_PLACEHOLDER, escape_placeholders, service,
+};
 use crate::protocol::template::encode_query;
-use crate::protocol::words::Method;
+use crate::protocol::words::HttpMethod;
 
 /// Types of requests that are not an API's, as browsers name them. The answers to some never end.
-const OTHERS: [&str; 5] = ["preflight", "ping", "eventsource", "websocket", "csp-violation-report"];
+const NON_API_RESOURCE_TYPES: [&str; 5] =
+    ["preflight", "ping", "eventsource", "websocket", "csp-violation-report"];
 /// Ends of the names of pages' parts.
-const PARTS: [&str; 25] = [
+const ASSET_EXTENSIONS: [&str; 25] = [
     "avif",
     "css",
     "eot",
@@ -42,36 +45,38 @@ const PARTS: [&str; 25] = [
 ];
 
 /// Reads all requests of an archive, except those for parts of pages.
-pub(super) fn read(json: &Value) -> Result<Found, String> {
+pub(super) fn import_har(json: &Value) -> Result<RequestsAndNotes, String> {
     let entries = json.pointer("/log/entries").and_then(Value::as_array);
     let entries = entries.ok_or("The HAR file's log.entries is no list.")?;
     let (mut requests, mut notes) = (Vec::new(), Vec::new());
     let mut pages: Vec<String> = Vec::new();
     for (i, entry) in entries.iter().enumerate() {
-        let word = |at: &str| entry.pointer(at).and_then(Value::as_str);
-        let (Some(method), Some(url)) = (word("/request/method"), word("/request/url")) else {
+        let get_str = |at: &str| entry.pointer(at).and_then(Value::as_str);
+        let (Some(method), Some(url)) = (get_str("/request/method"), get_str("/request/url"))
+        else {
             notes.push(format!("Entry {i} has no method or address: it was left out."));
             continue;
         };
-        let mime = word("/response/content/mimeType").unwrap_or_default();
-        let is_page = word("/_resourceType") == Some("document") || mime.starts_with("text/html");
-        let page = if is_page { Some(url) } else { header(entry, "referer") };
-        pages.extend(page.and_then(split_url).map(|(origin, _)| origin));
+        let mime = get_str("/response/content/mimeType").unwrap_or_default();
+        let is_page =
+            get_str("/_resourceType") == Some("document") || mime.starts_with("text/html");
+        let page = if is_page { Some(url) } else { request_header(entry, "referer") };
+        pages.extend(page.and_then(split_origin_and_path).map(|(origin, _)| origin));
         // Only a GET can be for a part of a page. Only some browsers record what it was for.
-        let skipped = match word("/_resourceType").unwrap_or_default() {
+        let skipped = match get_str("/_resourceType").unwrap_or_default() {
             "xhr" | "fetch" => false,
-            kind if OTHERS.contains(&kind) => true,
-            "" | "other" => method == "GET" && is_part(mime, url),
+            kind if NON_API_RESOURCE_TYPES.contains(&kind) => true,
+            "" | "other" => method == "GET" && is_page_asset(mime, url),
             _ => method == "GET",
         };
         if skipped || ["data:", "blob:", "about:"].iter().any(|scheme| url.starts_with(scheme)) {
             continue;
         }
-        let Some(method) = Method::ALL.into_iter().find(|m| m.name() == method) else {
+        let Some(method) = HttpMethod::ALL.into_iter().find(|m| m.name() == method) else {
             notes.push(format!("{method} {url} was left out: fwit does not send {method}."));
             continue;
         };
-        let Some((origin, path)) = split_url(url) else {
+        let Some((origin, path)) = split_origin_and_path(url) else {
             notes.push(format!("“{url}” is no address of HTTP: it was left out."));
             continue;
         };
@@ -83,27 +88,29 @@ pub(super) fn read(json: &Value) -> Result<Found, String> {
             (!name.starts_with(':')).then(|| (name.to_string(), value.to_string()))
         });
         let mut headers: Vec<(String, String)> =
-            headers.map(|(name, value)| (name, literal(&value))).collect();
+            headers.map(|(name, value)| (name, escape_placeholders(&value))).collect();
         let is_type = |(name, _): &(String, String)| name.eq_ignore_ascii_case("content-type");
         let kind = headers.iter().find(|header| is_type(header)).map(|(_, value)| value.clone());
-        let kind = kind.or(word("/request/postData/mimeType").map(literal)).unwrap_or_default();
-        let (body, kind) = body(entry, kind);
+        let kind = kind
+            .or(get_str("/request/postData/mimeType").map(escape_placeholders))
+            .unwrap_or_default();
+        let (body, kind) = body_and_content_type(entry, kind);
         headers.retain(|header| !is_type(header));
         headers.push(("Content-Type".into(), kind));
-        requests.push(Raw {
+        requests.push(RawRequest {
             method: Some(method),
             origin,
-            path: literal(&path),
+            path: escape_placeholders(&path),
             headers,
             body,
-            ..Raw::default()
+            ..RawRequest::default()
         });
     }
-    Ok((service::of_page(requests, &pages, &mut notes), notes))
+    Ok((service::keep_page_service_requests(requests, &pages, &mut notes), notes))
 }
 
 /// The value of a request's header. `name` is in lower case.
-fn header<'a>(entry: &'a Value, name: &str) -> Option<&'a str> {
+fn request_header<'a>(entry: &'a Value, name: &str) -> Option<&'a str> {
     let headers = entry.pointer("/request/headers").and_then(Value::as_array)?;
     let named = |header: &&Value| {
         header.get("name").and_then(Value::as_str).is_some_and(|n| n.eq_ignore_ascii_case(name))
@@ -113,7 +120,7 @@ fn header<'a>(entry: &'a Value, name: &str) -> Option<&'a str> {
 
 /// Whether an answer is probably a part of a page: by its type, or by the address if the type does
 /// not say it.
-fn is_part(mime: &str, url: &str) -> bool {
+fn is_page_asset(mime: &str, url: &str) -> bool {
     let mime = mime.split(';').next().unwrap_or_default().trim();
     let types =
         ["image/", "font/", "audio/", "video/", "text/css", "text/html", "text/event-stream"];
@@ -126,52 +133,55 @@ fn is_part(mime: &str, url: &str) -> bool {
     let path = url.split(['?', '#']).next().unwrap_or_default();
     let name = path.rsplit('/').next().unwrap_or_default();
     let end = name.rsplit_once('.').map(|(_, end)| end.to_ascii_lowercase());
-    !mime.ends_with("json") && end.is_some_and(|end| PARTS.contains(&end.as_str()))
+    !mime.ends_with("json") && end.is_some_and(|end| ASSET_EXTENSIONS.contains(&end.as_str()))
 }
 
 /// The body's text and its content type. Some recorders write only the fields of a form.
-fn body(entry: &Value, kind: String) -> (Option<String>, String) {
-    let Some(data) = entry.pointer("/request/postData") else { return (None, kind) };
-    let word = |value: &Value, at: &str| value.get(at).and_then(Value::as_str).map(String::from);
-    if let Some(text) = word(data, "text").filter(|text| !text.is_empty()) {
-        let is_encoded = word(data, "encoding").is_some_and(|encoding| encoding == "base64");
+fn body_and_content_type(entry: &Value, content_type: String) -> (Option<String>, String) {
+    let Some(data) = entry.pointer("/request/postData") else { return (None, content_type) };
+    let get_str = |value: &Value, at: &str| value.get(at).and_then(Value::as_str).map(String::from);
+    if let Some(text) = get_str(data, "text").filter(|text| !text.is_empty()) {
+        let is_encoded = get_str(data, "encoding").is_some_and(|encoding| encoding == "base64");
         let bytes = is_encoded.then(|| STANDARD.decode(&text).ok()).flatten();
         let plain = bytes.and_then(|bytes| String::from_utf8(bytes).ok());
-        return (Some(literal(&plain.unwrap_or(text))), kind);
+        return (Some(escape_placeholders(&plain.unwrap_or(text))), content_type);
     }
     let fields = data.get("params").and_then(Value::as_array).into_iter().flatten();
     let parts = fields.filter_map(|field| {
-        let file = word(field, "fileName");
-        let text = word(field, "value");
-        Some(Part {
-            name: word(field, "name")?,
+        let file = get_str(field, "fileName");
+        let text = get_str(field, "value");
+        Some(MultipartField {
+            name: get_str(field, "name")?,
             // The content of files is rarely recorded.
             text: match text {
-                None if file.is_some() => OWN_VALUE.into(),
+                None if file.is_some() => VALUE_MARKER.into(),
                 text => text.unwrap_or_default(),
             },
-            file,
-            kind: word(field, "contentType"),
+            file_name: file,
+            content_type: get_str(field, "contentType"),
         })
     });
-    let parts: Vec<Part> = parts.collect();
+    let parts: Vec<MultipartField> = parts.collect();
     if parts.is_empty() {
-        return (None, kind);
+        return (None, content_type);
     }
-    if !kind.starts_with("multipart/form-data") {
-        let pairs =
-            parts.iter().map(|part| format!("{}={}", encoded(&part.name), encoded(&part.text)));
-        return (Some(pairs.collect::<Vec<_>>().join("&")), kind);
+    if !content_type.starts_with("multipart/form-data") {
+        let pairs = parts.iter().map(|part| {
+            format!("{}={}", encode_form_field(&part.name), encode_form_field(&part.text))
+        });
+        return (Some(pairs.collect::<Vec<_>>().join("&")), content_type);
     }
-    let recorded =
-        kind.split_once("boundary=").map(|(_, boundary)| boundary.trim_matches('"').to_string());
-    let boundary = recorded.as_deref().unwrap_or(BOUNDARY);
-    let body = literal(&form::body(&parts, boundary)).replace(OWN_VALUE, VALUE);
-    (Some(body), if recorded.is_some() { kind } else { form::content_type() })
+    let recorded = content_type
+        .split_once("boundary=")
+        .map(|(_, boundary)| boundary.trim_matches('"').to_string());
+    let boundary = recorded.as_deref().unwrap_or(MULTIPART_BOUNDARY);
+    let body = escape_placeholders(&form::build_multipart_body(&parts, boundary))
+        .replace(VALUE_MARKER, VALUE_PLACEHOLDER);
+    (Some(body), if recorded.is_some() { content_type } else { form::multipart_content_type() })
 }
 
 /// Encodes a field of a form. Some recorders write it encoded already.
-fn encoded(text: &str) -> String {
+fn encode_form_field(text: &str) -> String {
     let is_code = |code: &str| code.bytes().take_while(u8::is_ascii_hexdigit).count() > 1;
     let is_encoded = text.contains('%')
         && text.split('%').skip(1).all(is_code)
@@ -181,12 +191,12 @@ fn encoded(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::super::import;
+    use super::super::import_protocol;
     use serde_json::json;
 
     /// Proxies don't record what a request was for, and some write only the fields of a form.
     #[test]
-    fn a_proxys_recording_gives_its_calls() {
+    fn imports_api_calls_from_proxy_recording() {
         let entry = |url: &str, mime: &str, data: serde_json::Value| {
             let method = if data == json!({}) { "GET" } else { "POST" };
             json!({ "request": { "method": method, "url": url, "headers": [], "postData": data },
@@ -201,15 +211,15 @@ mod tests {
             entry("http://a/page", "text/html; charset=utf-8", json!({})),
             entry("http://a/note", "", json!({ "text": "Dear ${name}" })),
         ] } });
-        let imported = import(&text.to_string()).unwrap();
+        let imported = import_protocol(&text.to_string()).unwrap();
         let bodies: Vec<_> =
             imported.file.operations.iter().map(|o| o.request.body.clone().unwrap()).collect();
         assert_eq!(bodies, ["user=a%20b&done=a%20b&next=%2Fx%3Fy%3D1", "Dear ${$}{name}"]);
-        assert!(super::super::super::compile("custom", imported.file).is_ok());
+        assert!(super::super::super::compile_protocol("custom", imported.file).is_ok());
     }
 
     #[test]
-    fn a_recording_gives_its_calls_once_each() {
+    fn deduplicates_recorded_api_calls() {
         let entry = |method: &str, url: &str, kind: &str| {
             json!({ "_resourceType": kind, "request": {
                 "method": method, "url": url,
@@ -227,7 +237,7 @@ mod tests {
             {}
         ] } })
         .to_string();
-        let imported = import(&text).unwrap();
+        let imported = import_protocol(&text).unwrap();
         let json = serde_json::to_value(&imported.file.operations).unwrap();
         assert_eq!(imported.file.operations.len(), 2, "{json:#}");
         assert_eq!(json[0]["request"]["path"], "/api/items?x=1");
@@ -241,7 +251,7 @@ mod tests {
 
     /// Whether each request is an operation. Pages load their parts with GET only.
     #[test]
-    fn parts_of_pages_are_left_out() {
+    fn skips_page_assets() {
         for (method, url, kind, mime, is_call) in [
             ("POST", "/login", "", "text/html", true),
             ("DELETE", "/items/7", "", "text/html", true),
@@ -267,14 +277,15 @@ mod tests {
                 entry["_resourceType"] = json!(kind);
             }
             let data = json!({ "request": { "method": "GET", "url": "data:application/json,1" } });
-            let imported = import(&json!({ "log": { "entries": [data, entry] } }).to_string());
+            let imported =
+                import_protocol(&json!({ "log": { "entries": [data, entry] } }).to_string());
             let nodes = imported.map(|imported| imported.nodes).unwrap_or_default();
             assert_eq!(nodes == ["http://a"], is_call, "{method} {url} {kind} {mime}");
         }
     }
 
     #[test]
-    fn bodies_are_sent_as_they_were() {
+    fn preserves_recorded_bodies() {
         let part = "--X\r\nContent-Disposition: form-data; name=\"n\"\r\n\r\nlamp\r\n--X\r\n\
             Content-Disposition: form-data; name=\"f\"; filename=\"a.png\"\r\n\
             Content-Type: image/png\r\n\r\n${value}\r\n--X--\r\n";
@@ -299,24 +310,24 @@ mod tests {
         ] {
             let request = json!({ "method": "POST", "url": "http://a/x", "postData": data });
             let text = json!({ "log": { "entries": [{ "request": request }] } }).to_string();
-            let request = import(&text).unwrap().file.operations.remove(0).request;
+            let request = import_protocol(&text).unwrap().file.operations.remove(0).request;
             assert_eq!((request.body, request.content_type.as_deref()), (Some(body), Some(kind)));
         }
     }
 
     /// A page also sends requests to services that count its visitors.
     #[test]
-    fn the_nodes_are_those_of_the_page() {
+    fn prefers_the_site_of_the_page_over_trackers() {
         let nodes = |page: &str, urls: &[&str]| {
             let entry = |url: &&str| {
                 json!({ "_resourceType": "fetch", "request": { "method": "POST", "url": url,
                     "headers": [{ "name": "Referer", "value": page }] } })
             };
             let entries: Vec<_> = urls.iter().map(entry).collect();
-            import(&json!({ "log": { "entries": entries } }).to_string()).unwrap().nodes
+            import_protocol(&json!({ "log": { "entries": entries } }).to_string()).unwrap().nodes
         };
         let tracker = "https://www.google-analytics.com/g/collect";
-        for (page, urls, wanted) in [
+        for (page, urls, expected) in [
             (
                 "https://app.shop.co.uk/",
                 &["https://hits.test/a", "https://hits.test/b", "https://api.shop.co.uk/x"][..],
@@ -333,7 +344,7 @@ mod tests {
                 &["http://10.0.0.1:8080", "http://10.0.0.2:8080"],
             ),
         ] {
-            assert_eq!(nodes(page, urls), wanted);
+            assert_eq!(nodes(page, urls), expected);
         }
     }
 }

@@ -19,29 +19,32 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use super::file::{AuthFile, KeyFile, OperationFile, ProtocolFile, VERSION, format_name};
-use super::words::{Kind, Method, Pool};
+use super::file::{
+    AuthSpec, KeySelectionSpec, OperationSpec, PROTOCOL_FORMAT_VERSION, ProtocolFile,
+    protocol_format_name,
+};
+use super::words::{HttpMethod, KeyPool, OperationKind};
 
 /// Most operations that are imported: a protocol can't have more.
-const OPERATIONS_MAX: usize = 64;
+const MAX_OPERATIONS: usize = 64;
 /// Limits of a JSON document. A parsed object needs about 650 bytes, another value up to 100.
 const MAX_JSON_OBJECTS: usize = 1_000_000;
 const MAX_JSON_VALUES: usize = 4_000_000;
 
 /// Last parts of paths that read with POST, because the request has a body. Those that begin with
 /// `_` take GET as well, and are Elasticsearch's.
-const SEARCHES: [&str; 9] =
+const SEARCH_ENDPOINTS: [&str; 9] =
     ["_count", "_mget", "_msearch", "_search", "count", "find", "query", "range", "search"];
 
 /// Marks around the name of a variable. Texts do not contain these characters.
-const MARKS: [char; 2] = ['\u{e000}', '\u{e001}'];
+const VARIABLE_MARKERS: [char; 2] = ['\u{e000}', '\u{e001}'];
 /// The place of the request's value, and the marks used for it until all other places are escaped.
-const VALUE: &str = "${value}";
-const OWN_VALUE: &str = "\u{e000}\u{e001}";
+const VALUE_PLACEHOLDER: &str = "${value}";
+const VALUE_MARKER: &str = "\u{e000}\u{e001}";
 
 /// The result of an import.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Imported {
+pub struct ImportedProtocol {
     /// The protocol.
     pub file: ProtocolFile,
     /// The base URLs of the nodes in the text, without duplicates.
@@ -52,15 +55,15 @@ pub struct Imported {
 
 /// A request as found in a command, a recording or a document.
 #[derive(Clone, Debug, Default)]
-struct Raw {
-    method: Option<Method>,
+struct RawRequest {
+    method: Option<HttpMethod>,
     /// `http://host:port`; empty if the text has none.
     origin: String,
     path: String,
     headers: Vec<(String, String)>,
     body: Option<String>,
     /// How a description says that the API key is sent.
-    auth: Option<AuthFile>,
+    auth: Option<AuthSpec>,
     /// The operation's name in the source, if any.
     name: String,
 }
@@ -70,44 +73,45 @@ struct Raw {
 ///
 /// # Errors
 /// The text has none of these formats, or no request. The error is a full sentence.
-pub fn import(text: &str) -> Result<Imported, String> {
+pub fn import_protocol(text: &str) -> Result<ImportedProtocol, String> {
     let text = text.trim_start_matches('\u{feff}').trim();
     if text.is_empty() {
         return Err("There is nothing: paste curl commands, or open a HAR or OpenAPI file.".into());
     }
     if text.starts_with('{') {
         check_json_size(text)?;
-        let json: Value = match crate::json::read(text.as_bytes()) {
+        let json: Value = match crate::json::parse_json(text.as_bytes()) {
             Ok(json) => json,
             // YAML may begin with a brace too.
-            Err(why) => yaml::read(text)
+            Err(error) => yaml::yaml_to_json(text)
                 .ok()
-                .filter(is_description)
-                .ok_or_else(|| format!("It looks like JSON, but is not: {why}."))?,
+                .filter(is_openapi_document)
+                .ok_or_else(|| format!("It looks like JSON, but is not: {error}."))?,
         };
         if json.pointer("/log/entries").is_some() {
-            return finish("From a HAR file", har::read(&json)?);
+            return build_protocol("From a HAR file", har::import_har(&json)?);
         }
-        if is_description(&json) {
-            return described(&json);
+        if is_openapi_document(&json) {
+            return import_openapi(&json);
         }
         return Err("The JSON is neither a HAR file (log.entries) nor an OpenAPI document \
                     (openapi, paths)."
             .into());
     }
-    if is_yaml(text) {
-        let document = yaml::read(text)
-            .map_err(|why| format!("This OpenAPI document is no YAML that can be read: {why}."))?;
-        return described(&document);
+    if is_openapi_yaml(text) {
+        let document = yaml::yaml_to_json(text).map_err(|error| {
+            format!("This OpenAPI document is no YAML that can be read: {error}.")
+        })?;
+        return import_openapi(&document);
     }
     // A description may begin with other fields, whose texts name curl.
-    let is_top = |line: &str| line.starts_with("openapi:") || line.starts_with("swagger:");
-    if text.lines().any(is_top)
-        && let Some(document) = yaml::read(text).ok().filter(is_description)
+    let is_version_line = |line: &str| line.starts_with("openapi:") || line.starts_with("swagger:");
+    if text.lines().any(is_version_line)
+        && let Some(document) = yaml::yaml_to_json(text).ok().filter(is_openapi_document)
     {
-        return described(&document);
+        return import_openapi(&document);
     }
-    finish("From curl", curl::read(text)?)
+    build_protocol("From curl", curl::import_curl_commands(text)?)
 }
 
 /// Refuses a document before it is parsed if its values would need more than about 1 GB.
@@ -132,83 +136,87 @@ fn check_json_size(text: &str) -> Result<(), String> {
     Ok(())
 }
 
-fn is_description(document: &Value) -> bool {
+fn is_openapi_document(document: &Value) -> bool {
     document.get("openapi").is_some() || document.get("swagger").is_some()
 }
 
 /// Whether a text is an API description in YAML. A command may send one, so the description has to
 /// begin before the first command.
-fn is_yaml(text: &str) -> bool {
+fn is_openapi_yaml(text: &str) -> bool {
     let mut lines = text.lines().filter(|line| !line.starts_with('#'));
     let first = lines.find(|line| {
         let key = line.split(':').next().map(|key| key.trim_matches(['"', '\'']));
         let is_key = line.contains(':') && matches!(key, Some("openapi" | "swagger"));
-        is_key || line.split_whitespace().any(curl::is_curl)
+        is_key || line.split_whitespace().any(curl::is_curl_program)
     });
-    first.is_some_and(|line| !line.split_whitespace().any(curl::is_curl))
+    first.is_some_and(|line| !line.split_whitespace().any(curl::is_curl_program))
 }
 
-fn described(document: &Value) -> Result<Imported, String> {
+fn import_openapi(document: &Value) -> Result<ImportedProtocol, String> {
     let title = document.pointer("/info/title").and_then(Value::as_str).unwrap_or("My API");
-    finish(title, openapi::read(document)?)
+    build_protocol(title, openapi::collect_openapi_requests(document)?)
 }
 
 /// Requests, and notes on what was left out.
-type Found = (Vec<Raw>, Vec<String>);
+type RequestsAndNotes = (Vec<RawRequest>, Vec<String>);
 
-fn finish(title: &str, (requests, mut notes): Found) -> Result<Imported, String> {
+fn build_protocol(
+    title: &str,
+    (requests, mut notes): RequestsAndNotes,
+) -> Result<ImportedProtocol, String> {
     if requests.is_empty() {
-        let why = notes.first().cloned().unwrap_or_default();
-        return Err(format!("It holds no request that a page can send. {why}").trim().into());
+        let error = notes.first().cloned().unwrap_or_default();
+        return Err(format!("It holds no request that a page can send. {error}").trim().into());
     }
     let mut nodes = Vec::new();
-    let mut keys = auth::Keys::default();
+    let mut keys = auth::AuthHeaderCounts::default();
     let (mut names, mut seen) = (BTreeSet::new(), BTreeSet::new());
-    let mut operations: Vec<OperationFile> = Vec::new();
+    let mut operations: Vec<OperationSpec> = Vec::new();
     for raw in requests {
         if !raw.origin.is_empty() && !nodes.contains(&raw.origin) {
             nodes.push(raw.origin.clone());
         }
         let has_body = raw.body.as_ref().is_some_and(|body| !body.is_empty());
-        let last = last_part(&raw.path);
-        let is_search = SEARCHES.contains(&last);
+        let last = last_path_segment(&raw.path);
+        let is_search = SEARCH_ENDPOINTS.contains(&last);
         let method = match raw.method {
-            Some(Method::Get) if has_body && is_search && last.starts_with('_') => {
+            Some(HttpMethod::Get) if has_body && is_search && last.starts_with('_') => {
                 notes.push(format!(
                     "A browser sends no body with GET: {} is sent with POST instead.",
                     raw.path
                 ));
-                Method::Post
+                HttpMethod::Post
             }
             Some(method) => method,
-            None if raw.body.is_some() => Method::Post,
-            None => Method::Get,
+            None if raw.body.is_some() => HttpMethod::Post,
+            None => HttpMethod::Get,
         };
         // Recordings often have the same request several times.
         if !seen.insert((method.name(), raw.path.clone(), raw.body.clone())) {
             continue;
         }
-        if operations.len() == OPERATIONS_MAX {
-            notes.push(format!("Only the first {OPERATIONS_MAX} operations were taken."));
+        if operations.len() == MAX_OPERATIONS {
+            notes.push(format!("Only the first {MAX_OPERATIONS} operations were taken."));
             break;
         }
-        let raw = Raw { path: address::clean_path(&raw.path, &mut notes), ..raw };
-        let request = request::to_file(method, &raw, &mut keys, &mut notes);
-        let reads = !method.has_body() || method == Method::Post && is_search;
-        let uses = |what: &str| {
-            let body = request.body.as_ref().map(crate::json::write).unwrap_or_default();
-            request.path.contains(what) || body.contains(what)
+        let raw = RawRequest { path: address::sanitize_path(&raw.path, &mut notes), ..raw };
+        let request = request::to_request_spec(method, &raw, &mut keys, &mut notes);
+        let reads = !method.has_body() || method == HttpMethod::Post && is_search;
+        let uses = |placeholder: &str| {
+            let body =
+                request.body.as_ref().map(crate::json::to_compact_string).unwrap_or_default();
+            request.path.contains(placeholder) || body.contains(placeholder)
         };
         let key = match method {
-            Method::Delete if uses("${key") => KeyFile::Forget,
-            _ if reads && uses("${key") => KeyFile::Known,
-            _ => KeyFile::Any,
+            HttpMethod::Delete if uses("${key") => KeySelectionSpec::Forget,
+            _ if reads && uses("${key") => KeySelectionSpec::Known,
+            _ => KeySelectionSpec::Any,
         };
-        operations.push(OperationFile {
-            name: free_name(&raw, method, &mut names),
-            kind: if reads { Kind::Read } else { Kind::Write },
+        operations.push(OperationSpec {
+            name: unique_operation_name(&raw, method, &mut names),
+            kind: if reads { OperationKind::Read } else { OperationKind::Write },
             key,
-            pool: if uses("${key") { Pool::Values } else { Pool::None },
+            pool: if uses("${key") { KeyPool::Values } else { KeyPool::None },
             request,
             answers: Vec::new(),
             value: None,
@@ -216,20 +224,20 @@ fn finish(title: &str, (requests, mut notes): Found) -> Result<Imported, String>
             version_at: None,
         });
     }
-    if let Some(key) = fixed_key(&operations) {
+    if let Some(key) = find_hard_coded_key(&operations) {
         let text = format!(
             "Each operation always uses the same key, such as “{key}”. Write ${{key}} in its place, so \
              that requests use different ones."
         );
         notes.insert(0, text);
     }
-    let auth = keys.chosen(&mut notes);
+    let auth = keys.into_most_common(&mut notes);
     let mut seen = BTreeSet::new();
     notes.retain(|note| seen.insert(note.clone()));
     let title: String = title.chars().take(60).collect();
     let file = ProtocolFile {
-        format: format_name(),
-        version: VERSION,
+        format: protocol_format_name(),
+        version: PROTOCOL_FORMAT_VERSION,
         title: if title.trim().is_empty() { "My API".into() } else { title },
         tested: String::new(),
         notes: String::new(),
@@ -245,37 +253,41 @@ fn finish(title: &str, (requests, mut notes): Found) -> Result<Imported, String>
         vitals: None,
         faults: Vec::new(),
     };
-    Ok(Imported { file, nodes, notes })
+    Ok(ImportedProtocol { file, nodes, notes })
 }
 
 /// What seems to be the only key, if no operation has a place for one: the last part of a path that
 /// ends in a number, or that several methods use.
-fn fixed_key(operations: &[OperationFile]) -> Option<&str> {
-    if operations.iter().any(|operation| operation.pool != Pool::None) {
+fn find_hard_coded_key(operations: &[OperationSpec]) -> Option<&str> {
+    if operations.iter().any(|operation| operation.pool != KeyPool::None) {
         return None;
     }
     // GET and POST share the address of a list.
-    let of_one = operations.iter().filter(|o| o.request.method != Method::Post);
-    let paths: Vec<&str> = of_one.map(|o| o.request.path.as_str()).collect();
+    let item_operations = operations.iter().filter(|o| o.request.method != HttpMethod::Post);
+    let paths: Vec<&str> = item_operations.map(|o| o.request.path.as_str()).collect();
     let is_key = |path: &&&str| {
-        let last = last_part(path);
+        let last = last_path_segment(path);
         let is_version = last.starts_with('v') && last.len() < 4;
         let is_numbered = last.ends_with(|c: char| c.is_ascii_digit()) && !is_version;
         let is_shared = paths.iter().filter(|other| *other == *path).count() > 1;
         let depth = path.matches('/').count();
         !last.is_empty() && depth > 1 && (is_numbered || is_shared)
     };
-    paths.iter().find(is_key).map(|path| last_part(path))
+    paths.iter().find(is_key).map(|path| last_path_segment(path))
 }
 
 /// The last part of a path, without the query.
-fn last_part(path: &str) -> &str {
+fn last_path_segment(path: &str) -> &str {
     let path = path.split('?').next().unwrap_or_default();
     path.rsplit('/').next().unwrap_or_default()
 }
 
 /// An unused name for an operation: that in the source, or one made from method and path.
-fn free_name(raw: &Raw, method: Method, names: &mut BTreeSet<String>) -> String {
+fn unique_operation_name(
+    raw: &RawRequest,
+    method: HttpMethod,
+    names: &mut BTreeSet<String>,
+) -> String {
     let path = raw.path.split(['?', '#']).next().unwrap_or_default();
     let last = path.rsplit('/').find(|part| !part.is_empty() && !part.contains("${"));
     let base = if raw.name.trim().is_empty() {
@@ -312,26 +324,26 @@ fn free_name(raw: &Raw, method: Method, names: &mut BTreeSet<String>) -> String 
 
 /// Escapes `${` in a text, so that it is not read as a place. Users write `${key}` and `${value}`
 /// themselves.
-fn literal(text: &str) -> String {
+fn escape_placeholders(text: &str) -> String {
     let escaped = text.replace("${", "${$}{");
-    escaped.replace("${$}{key}", "${key}").replace("${$}{value}", VALUE)
+    escaped.replace("${$}{key}", "${key}").replace("${$}{value}", VALUE_PLACEHOLDER)
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::compile;
+    use super::super::compile_protocol;
     use super::*;
     use proptest::prelude::*;
 
     #[test]
-    fn an_api_description_may_be_yaml() {
+    fn imports_openapi_yaml() {
         let text = "# Lamps\n---\n'openapi': 3.0.3\ninfo: {title: Lamps, version: '1'}\nservers:\n\
             - url: http://127.0.0.1:7101\nx-common: &ok\n  200: {description: yes}\npaths:\n  \
             /lamps/{id}:\n    parameters:\n    - {name: id, in: path, required: true, schema: {type: \
             integer}}\n    get: {operationId: getLamp, responses: *ok}\n    delete:\n      \
             operationId: dropLamp\n      description: >\n        Folded,\n        and long.\n      \
             responses: *ok\n";
-        let imported = import(text).unwrap();
+        let imported = import_protocol(text).unwrap();
         assert_eq!(
             (imported.file.title.as_str(), imported.nodes),
             ("Lamps", vec!["http://127.0.0.1:7101".into()])
@@ -341,18 +353,18 @@ mod tests {
     }
 
     #[test]
-    fn yaml_that_grows_without_end_is_refused() {
+    fn rejects_yaml_alias_bomb() {
         let mut text = "openapi: 3.0.0\na0: &a0 [x, x, x, x, x, x, x, x, x, x]\n".to_string();
         for i in 1..12 {
             let list = vec![format!("*a{}", i - 1); 10].join(", ");
             text += &format!("a{i}: &a{i} [{list}]\n");
         }
-        let error = import(&text).unwrap_err();
+        let error = import_protocol(&text).unwrap_err();
         assert!(error.contains("no YAML that can be read"), "{error}");
     }
 
     #[test]
-    fn what_it_is_shows_in_the_text() {
+    fn errors_match_the_detected_format() {
         for (text, expected) in [
             ("", "nothing"),
             ("{", "is not: "),
@@ -362,45 +374,45 @@ mod tests {
             ("hello", "no curl command"),
             (r#"{"log":{"entries":[]}}"#, "no request"),
         ] {
-            let error = import(text).unwrap_err();
+            let error = import_protocol(text).unwrap_err();
             assert!(error.contains(expected), "{text}: {error}");
         }
     }
 
     #[test]
-    fn secrets_of_other_names_are_left_out_too() {
+    fn strips_secrets_from_custom_headers_and_queries() {
         let text =
             "curl -H 'X-Vault-Token: s3cret' 'http://a:1/x?api_key=s3cret&key=k&q={\"a\":\"b c\"}'";
-        let imported = import(text).unwrap();
-        let json = crate::json::write(&imported.file);
+        let imported = import_protocol(text).unwrap();
+        let json = crate::json::to_compact_string(&imported.file);
         assert!(!json.contains("s3cret"), "{json}");
         let path = &imported.file.operations[0].request.path;
         assert_eq!(path, "/x?api_key=&key=k&q=%7B%22a%22:%22b%20c%22%7D");
-        assert!(compile("custom", imported.file).is_ok() && imported.notes.len() == 2);
+        assert!(compile_protocol("custom", imported.file).is_ok() && imported.notes.len() == 2);
     }
 
     #[test]
-    fn keys_of_an_api_are_left_out_and_their_header_kept() {
+    fn strips_api_key_but_keeps_its_header_name() {
         let text = "curl -H 'Authorization: Bearer s3cret' http://a:1/x\ncurl -u u:p http://a:1/y";
-        let imported = import(text).unwrap();
+        let imported = import_protocol(text).unwrap();
         let auth = imported.file.auth.clone().unwrap();
         assert_eq!((auth.header.as_str(), auth.prefix.as_str()), ("Authorization", "Bearer "));
-        let json = crate::json::write(&imported.file);
+        let json = crate::json::to_compact_string(&imported.file);
         assert!(!json.contains("s3cret") && !json.contains("u:p"), "{json}");
         assert!(imported.notes[0].contains("API key"), "{:?}", imported.notes);
     }
 
     proptest! {
         #[test]
-        fn whatever_is_pasted_gives_a_protocol_or_a_sentence(
+        fn arbitrary_input_gives_a_protocol_or_an_error(
             words in prop::collection::vec(
                 "curl|-X|POST|-d|[$]\\(|`|\\)|<<E|\\||[{]a,b[}]|'|\"|\\\\|http://a:1/b\\?c=d|-H|A: b|\n|--data-urlencode|x=y|-G|\\PC{0,6}",
                 0..14,
             )
         ) {
             // Headers or places from the source may be invalid. The form then reports them.
-            if let Ok(imported) = import(&words.join(" "))
-                && let Err(problems) = compile("custom", imported.file)
+            if let Ok(imported) = import_protocol(&words.join(" "))
+                && let Err(problems) = compile_protocol("custom", imported.file)
             {
                 prop_assert!(!problems.is_empty());
             }
@@ -408,10 +420,10 @@ mod tests {
     }
 
     #[test]
-    fn a_document_with_too_many_values_is_refused_before_it_is_parsed() {
+    fn rejects_oversized_json_before_parsing() {
         let document = |item: &str, count| format!("{{\"openapi\":[{}", item.repeat(count));
         for text in [document("{},", MAX_JSON_OBJECTS), document("0,", MAX_JSON_VALUES)] {
-            assert!(import(&text).unwrap_err().contains("too large"));
+            assert!(import_protocol(&text).unwrap_err().contains("too large"));
         }
         let in_string = format!("{{\"a\":\"\\\"{}\"}}", "{".repeat(MAX_JSON_OBJECTS + 1));
         assert_eq!(check_json_size(&in_string), Ok(()));

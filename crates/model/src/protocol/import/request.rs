@@ -5,15 +5,15 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use super::Raw;
-use super::auth::{Keys, of_header};
-use crate::protocol::file::RequestFile;
-use crate::protocol::headers::is_forbidden;
-use crate::protocol::words::Method;
-use crate::secret::is_secret;
+use super::RawRequest;
+use super::auth::{AuthHeaderCounts, auth_spec_from_header};
+use crate::protocol::file::RequestSpec;
+use crate::protocol::headers::is_forbidden_header;
+use crate::protocol::words::HttpMethod;
+use crate::secret::is_secret_name;
 
 /// Headers that a browser sends itself. The answer to a conditional request has no content.
-const BROWSERS: [&str; 8] = [
+const BROWSER_MANAGED_HEADERS: [&str; 8] = [
     "accept-language",
     "cache-control",
     "if-modified-since",
@@ -25,12 +25,12 @@ const BROWSERS: [&str; 8] = [
 ];
 
 /// The request. Its secrets are left out, and their headers added to `keys`.
-pub(super) fn to_file(
-    method: Method,
-    raw: &Raw,
-    keys: &mut Keys,
+pub(super) fn to_request_spec(
+    method: HttpMethod,
+    raw: &RawRequest,
+    auth_headers: &mut AuthHeaderCounts,
     notes: &mut Vec<String>,
-) -> RequestFile {
+) -> RequestSpec {
     let (mut headers, mut content_type) = (BTreeMap::new(), None);
     let mut secrets: Vec<_> = raw.auth.iter().cloned().collect();
     for (name, value) in &raw.headers {
@@ -44,14 +44,14 @@ pub(super) fn to_file(
             notes.push(format!(
                 "{name} was left out: it belongs to a cookie, and a page can't set cookies."
             ));
-        } else if is_secret(name) {
-            secrets.push(of_header(name, value));
+        } else if is_secret_name(name) {
+            secrets.push(auth_spec_from_header(name, value));
         } else if lower == "host" && !raw.origin.is_empty() && !raw.origin.ends_with(value) {
             notes.push(format!(
                 "A page can't set the header Host: {value}. The requests go to the site {}.",
                 raw.origin
             ));
-        } else if !is_browsers(&lower, value) {
+        } else if !is_browser_managed_header(&lower, value) {
             if lower == "idempotency-key" {
                 notes.push(format!(
                     "{name} is the same in all requests: the server may do only the first."
@@ -60,7 +60,7 @@ pub(super) fn to_file(
             headers.insert(name.to_string(), value.to_string());
         }
     }
-    keys.add(&secrets, notes);
+    auth_headers.add_request_headers(&secrets, notes);
     let body = raw.body.as_ref().filter(|body| !body.is_empty() && method.has_body());
     if raw.body.as_ref().is_some_and(|b| !b.is_empty()) && body.is_none() {
         notes.push(format!(
@@ -71,16 +71,17 @@ pub(super) fn to_file(
         ));
     }
     // JSON is easier to edit as a value. Plain text stays a string.
-    let mut body = body.map(|text| json(text).unwrap_or_else(|| Value::String(text.clone())));
+    let mut body =
+        body.map(|text| parse_lenient_json(text).unwrap_or_else(|| Value::String(text.clone())));
     if let Some(body) = &mut body {
-        blank_secrets(body, notes);
+        redact_body_secrets(body, notes);
     }
     // Some servers refuse a POST without a type, even if it has no body.
     let without_body = content_type.take_if(|kind| {
         body.is_none() && method.has_body() && !kind.starts_with("application/x-www-form")
     });
     headers.extend(without_body.map(|kind| ("Content-Type".to_string(), kind)));
-    RequestFile {
+    RequestSpec {
         method,
         path: raw.path.clone(),
         content_type: content_type.filter(|_| body.is_some()),
@@ -90,9 +91,9 @@ pub(super) fn to_file(
 }
 
 /// Removes the values of secrets from a body: from members of JSON, or fields of a form.
-fn blank_secrets(body: &mut Value, notes: &mut Vec<String>) {
+fn redact_body_secrets(body: &mut Value, notes: &mut Vec<String>) {
     let mut blank = |name: &str, value: &mut String| {
-        if is_secret(name) && !value.is_empty() && !value.contains("${") {
+        if is_secret_name(name) && !value.is_empty() && !value.contains("${") {
             value.clear();
             notes.push(format!(
                 "The value of {name} in a body was left out: everybody who gets the plan can read \
@@ -100,19 +101,19 @@ fn blank_secrets(body: &mut Value, notes: &mut Vec<String>) {
             ));
         }
     };
-    let mut open = vec![body];
-    while let Some(value) = open.pop() {
+    let mut pending = vec![body];
+    while let Some(value) = pending.pop() {
         match value {
-            Value::Array(list) => open.extend(list),
+            Value::Array(list) => pending.extend(list),
             Value::Object(fields) => {
                 for (name, value) in fields {
                     match value {
                         Value::String(text) => blank(name, text),
-                        value => open.push(value),
+                        value => pending.push(value),
                     }
                 }
             }
-            Value::String(text) if is_form(text) => {
+            Value::String(text) if is_urlencoded_form(text) => {
                 let field = |field: &str| match field.split_once('=') {
                     Some((name, value)) => {
                         let mut value = value.to_string();
@@ -129,7 +130,7 @@ fn blank_secrets(body: &mut Value, notes: &mut Vec<String>) {
 }
 
 /// Whether a text has the fields of a form: `a=b&c=d`.
-fn is_form(text: &str) -> bool {
+fn is_urlencoded_form(text: &str) -> bool {
     let is_name = |name: &str| {
         !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || "-_.%[]+".contains(c))
     };
@@ -138,44 +139,49 @@ fn is_form(text: &str) -> bool {
 
 /// Whether a browser sends this header itself, or does not let pages set it. `name` is in lower
 /// case.
-fn is_browsers(name: &str, value: &str) -> bool {
+fn is_browser_managed_header(name: &str, value: &str) -> bool {
     let any = name == "accept" && (value.is_empty() || value.contains("*/*"));
-    any || BROWSERS.contains(&name) || is_forbidden(name)
+    any || BROWSER_MANAGED_HEADERS.contains(&name) || is_forbidden_header(name)
 }
 
 /// The list or the object that a text stands for, if it does. Quotes that a word processor has
 /// replaced are read as plain ones, and a place without quotes gets them. An object with two
 /// members of one name stays a text, because a value can't have both.
-fn json(text: &str) -> Option<Value> {
+fn parse_lenient_json(text: &str) -> Option<Value> {
     if !text.trim_start().starts_with(['{', '[']) {
         return None;
     }
     let read = |text: &str| {
-        let json: Option<Value> = crate::json::read(text.as_bytes()).ok();
-        json.filter(|json| (json.is_object() || json.is_array()) && members(json) == colons(text))
+        let json: Option<Value> = crate::json::parse_json(text.as_bytes()).ok();
+        json.filter(|json| {
+            (json.is_object() || json.is_array())
+                && count_object_members(json) == count_colons_outside_strings(text)
+        })
     };
     let plain = |text: &str| text.replace(['“', '”', '„'], "\"");
     read(text)
-        .or_else(|| read(&with_quotes(text)).filter(|_| text.contains("${")))
-        .or_else(|| read(&with_quotes(&plain(text))).filter(|_| text.contains('“')))
+        .or_else(|| read(&quote_bare_placeholders(text)).filter(|_| text.contains("${")))
+        .or_else(|| read(&quote_bare_placeholders(&plain(text))).filter(|_| text.contains('“')))
 }
 
 /// The number of members of all objects in a value.
-fn members(json: &Value) -> usize {
+fn count_object_members(json: &Value) -> usize {
     match json {
-        Value::Array(list) => list.iter().map(members).sum(),
-        Value::Object(fields) => fields.len() + fields.values().map(members).sum::<usize>(),
+        Value::Array(list) => list.iter().map(count_object_members).sum(),
+        Value::Object(fields) => {
+            fields.len() + fields.values().map(count_object_members).sum::<usize>()
+        }
         _ => 0,
     }
 }
 
 /// The number of colons in a JSON text that are outside of its strings.
-fn colons(text: &str) -> usize {
-    outside(text).filter(|(_, c)| *c == ':').count()
+fn count_colons_outside_strings(text: &str) -> usize {
+    chars_outside_strings(text).filter(|(_, c)| *c == ':').count()
 }
 
 /// The characters of a JSON text that are outside of its strings, with their positions.
-fn outside(text: &str) -> impl Iterator<Item = (usize, char)> {
+fn chars_outside_strings(text: &str) -> impl Iterator<Item = (usize, char)> {
     let (mut inside, mut escaped) = (false, false);
     text.char_indices().filter(move |(_, c)| {
         let quote = *c == '"' && !escaped;
@@ -186,8 +192,8 @@ fn outside(text: &str) -> impl Iterator<Item = (usize, char)> {
 }
 
 /// Puts places that are outside of JSON's strings into quotes.
-fn with_quotes(text: &str) -> String {
-    let starts = outside(text).filter(|(at, _)| text[*at..].starts_with("${"));
+fn quote_bare_placeholders(text: &str) -> String {
+    let starts = chars_outside_strings(text).filter(|(at, _)| text[*at..].starts_with("${"));
     let (mut out, mut done) = (String::new(), 0);
     for (at, _) in starts {
         let Some(end) = text[at..].find('}').map(|end| at + end + 1) else { break };

@@ -1,18 +1,18 @@
 //! Finds the requests that belong to the cluster. The text may have requests to other services,
 //! which must not be loaded.
 
-use super::Raw;
+use super::RawRequest;
 
 /// Last parts of paths that give a token. The service that is asked for it is usually another one.
-const LOGINS: [&str; 6] = ["login", "signin", "token", "oauth", "auth", "session"];
+const LOGIN_ENDPOINTS: [&str; 6] = ["login", "signin", "token", "oauth", "auth", "session"];
 
 /// Ends of the names of downloads.
-const DOWNLOADS: [&str; 7] = [".sh", ".gz", ".tgz", ".xz", ".zip", ".deb", ".rpm"];
+const DOWNLOAD_EXTENSIONS: [&str; 7] = [".sh", ".gz", ".tgz", ".xz", ".zip", ".deb", ".rpm"];
 /// Ports that many services have.
-const WEB_PORTS: [&str; 7] = ["", "3000", "5000", "8000", "8080", "8443", "8888"];
+const COMMON_WEB_PORTS: [&str; 7] = ["", "3000", "5000", "8000", "8080", "8443", "8888"];
 
 /// Words in the names of services that pages report to.
-const TRACKERS: [&str; 14] = [
+const TRACKER_HOST_KEYWORDS: [&str; 14] = [
     "amplitude",
     "analytics",
     "clarity",
@@ -31,17 +31,26 @@ const TRACKERS: [&str; 14] = [
 
 /// The requests of a recorded page to its own service: that of the page's site, if there are any;
 /// otherwise, the one that received most. `pages`: the origins of the recorded pages.
-pub(super) fn of_page(requests: Vec<Raw>, pages: &[String], notes: &mut Vec<String>) -> Vec<Raw> {
+pub(super) fn keep_page_service_requests(
+    requests: Vec<RawRequest>,
+    pages: &[String],
+    notes: &mut Vec<String>,
+) -> Vec<RawRequest> {
     let rank = |origin: &str| {
-        let same_site = pages.iter().any(|page| site(host(page)) == site(host(origin)));
-        let is_tracker = TRACKERS.iter().any(|word| host(origin).contains(word));
+        let same_site = pages.iter().any(|page| {
+            registrable_domain(origin_host(page)) == registrable_domain(origin_host(origin))
+        });
+        let is_tracker =
+            TRACKER_HOST_KEYWORDS.iter().any(|word| origin_host(origin).contains(word));
         if same_site { 2 } else { usize::from(!is_tracker) }
     };
-    keep(requests, notes, rank, |raw, origin, _| is_near(&raw.origin, origin))
+    keep_best_ranked_service(requests, notes, rank, |raw, origin, _| {
+        looks_like_same_cluster(&raw.origin, origin)
+    })
 }
 
 /// The name without subdomains: `shop.test` for `api.shop.test`.
-fn site(host: &str) -> &str {
+fn registrable_domain(host: &str) -> &str {
     if host.parse::<std::net::IpAddr>().is_ok() {
         return host;
     }
@@ -57,50 +66,56 @@ fn site(host: &str) -> &str {
 
 /// The requests to the service that received most of them. Its nodes have the same port of their
 /// own, similar names, or are sent requests for paths in the same folders.
-pub(super) fn of_one(requests: Vec<Raw>, notes: &mut Vec<String>) -> Vec<Raw> {
+pub(super) fn keep_main_service_requests(
+    requests: Vec<RawRequest>,
+    notes: &mut Vec<String>,
+) -> Vec<RawRequest> {
     let any = |_: &str| 0;
-    keep(requests, notes, any, |raw, origin, paths| {
+    keep_best_ranked_service(requests, notes, any, |raw, origin, paths| {
         raw.origin.is_empty()
-            || is_near(&raw.origin, origin)
-            || paths
-                .iter()
-                .any(|path| is_beside(path, &raw.path, host(&raw.origin) == host(origin)))
+            || looks_like_same_cluster(&raw.origin, origin)
+            || paths.iter().any(|path| {
+                are_sibling_paths(path, &raw.path, origin_host(&raw.origin) == origin_host(origin))
+            })
     })
 }
 
-fn keep(
-    mut requests: Vec<Raw>,
+fn keep_best_ranked_service(
+    mut requests: Vec<RawRequest>,
     notes: &mut Vec<String>,
     preference: impl Fn(&str) -> usize,
-    is_own: impl Fn(&Raw, &str, &[String]) -> bool,
-) -> Vec<Raw> {
-    join_names(&mut requests);
-    let counts = counted(&requests);
+    is_own: impl Fn(&RawRequest, &str, &[String]) -> bool,
+) -> Vec<RawRequest> {
+    unify_origin_aliases(&mut requests);
+    let counts = count_requests_by_origin(&requests);
     // Of two with as many requests, the one in the user's own network, then the first.
     let rank = |(origin, count): &(String, (usize, usize))| {
-        (preference(origin), count.0, is_local(origin), count.1)
+        (preference(origin), count.0, is_local_origin(origin), count.1)
     };
-    let most = counts.iter().map(rank).max().unwrap_or_default();
-    let Some(kept) = counts.iter().find(|entry| rank(entry) == most) else { return requests };
-    let kept = kept.0.clone();
-    let same_origin = requests.iter().filter(|raw| raw.origin == kept);
-    let paths: Vec<String> = same_origin.map(|raw| path(&raw.path).to_string()).collect();
-    let (kept_requests, others): (Vec<Raw>, Vec<Raw>) =
-        requests.into_iter().partition(|raw| is_own(raw, &kept, &paths));
-    for (origin, (_, count)) in counted(&others) {
+    let best_rank = counts.iter().map(rank).max().unwrap_or_default();
+    let Some(main_origin) = counts.iter().find(|entry| rank(entry) == best_rank) else {
+        return requests;
+    };
+    let main_origin = main_origin.0.clone();
+    let same_origin = requests.iter().filter(|raw| raw.origin == main_origin);
+    let paths: Vec<String> = same_origin.map(|raw| strip_query(&raw.path).to_string()).collect();
+    let (kept_requests, others): (Vec<RawRequest>, Vec<RawRequest>) =
+        requests.into_iter().partition(|raw| is_own(raw, &main_origin, &paths));
+    for (origin, (_, count)) in count_requests_by_origin(&others) {
         let requests = if count == 1 { "1 request" } else { &format!("{count} requests") };
-        notes.push(format!("Left out: {requests} to {origin}, another service than {kept}."));
+        notes
+            .push(format!("Left out: {requests} to {origin}, another service than {main_origin}."));
     }
     kept_requests
 }
 
 /// Gives each server one origin: `localhost` and `127.0.0.1` are the same, and so are addresses
 /// with and without the scheme's port.
-fn join_names(requests: &mut [Raw]) {
+fn unify_origin_aliases(requests: &mut [RawRequest]) {
     let mut known: Vec<(String, String)> = Vec::new();
     for raw in requests.iter_mut().filter(|raw| !raw.origin.is_empty()) {
-        let (scheme, port) = port(&raw.origin);
-        let host = host(&raw.origin).to_ascii_lowercase();
+        let (scheme, port) = scheme_and_port(&raw.origin);
+        let host = origin_host(&raw.origin).to_ascii_lowercase();
         let host =
             if ["localhost", "[::1]"].contains(&host.as_str()) { "127.0.0.1" } else { &host };
         let server = format!("{scheme}://{host}:{port}");
@@ -113,12 +128,12 @@ fn join_names(requests: &mut [Raw]) {
 
 /// For each origin, its requests that are not for a login or a download, and all its requests.
 /// Requests without an origin are not counted.
-fn counted(requests: &[Raw]) -> Vec<(String, (usize, usize))> {
+fn count_requests_by_origin(requests: &[RawRequest]) -> Vec<(String, (usize, usize))> {
     let mut counts: Vec<(String, (usize, usize))> = Vec::new();
     for raw in requests.iter().filter(|raw| !raw.origin.is_empty()) {
-        let last = super::last_part(&raw.path);
-        let is_download = DOWNLOADS.iter().any(|end| last.ends_with(end));
-        let work = usize::from(!LOGINS.contains(&last) && !is_download);
+        let last = super::last_path_segment(&raw.path);
+        let is_download = DOWNLOAD_EXTENSIONS.iter().any(|end| last.ends_with(end));
+        let work = usize::from(!LOGIN_ENDPOINTS.contains(&last) && !is_download);
         match counts.iter_mut().find(|(origin, _)| *origin == raw.origin) {
             Some((_, (others, all))) => (*others, *all) = (*others + work, *all + 1),
             None => counts.push((raw.origin.clone(), (work, 1))),
@@ -128,8 +143,8 @@ fn counted(requests: &[Raw]) -> Vec<(String, (usize, usize))> {
 }
 
 /// Whether an address is of this machine or of a private network.
-fn is_local(origin: &str) -> bool {
-    let host = host(origin);
+fn is_local_origin(origin: &str) -> bool {
+    let host = origin_host(origin);
     match host.parse::<std::net::Ipv4Addr>() {
         Ok(address) => address.is_loopback() || address.is_private(),
         Err(_) => !host.contains('.'),
@@ -138,13 +153,15 @@ fn is_local(origin: &str) -> bool {
 
 /// Whether two origins look like nodes of a cluster: they have the same port. If many services have
 /// that port, their names may differ in numbers and single letters only.
-fn is_near(a: &str, b: &str) -> bool {
-    let (port_a, port_b) = (port(a), port(b));
-    port_a == port_b && (!WEB_PORTS.contains(&port_a.1) || family(host(a)) == family(host(b)))
+fn looks_like_same_cluster(a: &str, b: &str) -> bool {
+    let (port_a, port_b) = (scheme_and_port(a), scheme_and_port(b));
+    port_a == port_b
+        && (!COMMON_WEB_PORTS.contains(&port_a.1)
+            || host_name_pattern(origin_host(a)) == host_name_pattern(origin_host(b)))
 }
 
 /// A host's name without numbers and single letters: `node-.test` for `node-a.test`.
-fn family(host: &str) -> String {
+fn host_name_pattern(host: &str) -> String {
     let mut name = String::new();
     for part in host.split_inclusive(['-', '.', '_']) {
         let word = part.trim_end_matches(['-', '.', '_']);
@@ -157,23 +174,24 @@ fn family(host: &str) -> String {
 
 /// Whether two paths are the same, or in the same folder. Many services have folders such as
 /// `/api/v1`, so these are compared on the same host only.
-fn is_beside(a: &str, b: &str, same_host: bool) -> bool {
-    let (a, b) = (path(a), path(b));
+fn are_sibling_paths(a: &str, b: &str, same_host: bool) -> bool {
+    let (a, b) = (strip_query(a), strip_query(b));
     let [folder_a, folder_b] =
         [a, b].map(|path| path.rsplit_once('/').map_or("", |(folder, _)| folder));
     let is_version =
         |part: &str| part.strip_prefix('v').is_some_and(|n| n.bytes().all(|b| b.is_ascii_digit()));
     let is_common = |part: &str| part.is_empty() || part == "api" || is_version(part);
-    let is_telling = folder_a.matches('/').count() > 1 && !folder_a.split('/').all(is_common);
-    a == b && a != "/" || folder_a == folder_b && !folder_a.is_empty() && (same_host || is_telling)
+    let is_distinctive = folder_a.matches('/').count() > 1 && !folder_a.split('/').all(is_common);
+    a == b && a != "/"
+        || folder_a == folder_b && !folder_a.is_empty() && (same_host || is_distinctive)
 }
 
 /// Removes the query.
-fn path(text: &str) -> &str {
+fn strip_query(text: &str) -> &str {
     text.split('?').next().unwrap_or_default()
 }
 
-fn host(origin: &str) -> &str {
+fn origin_host(origin: &str) -> &str {
     let rest = origin.split_once("://").map_or(origin, |(_, rest)| rest);
     match rest.rsplit_once(':') {
         Some((host, port)) if !port.ends_with(']') => host,
@@ -182,7 +200,7 @@ fn host(origin: &str) -> &str {
 }
 
 /// Scheme and port: `http` and 8080 for `http://a:8080`. The scheme's own port is empty.
-fn port(origin: &str) -> (&str, &str) {
+fn scheme_and_port(origin: &str) -> (&str, &str) {
     let (scheme, host) = origin.split_once("://").unwrap_or(("", origin));
     let port = host.rsplit_once(':').map(|(_, port)| port).filter(|port| !port.ends_with(']'));
     let default_port = if scheme == "https" { "443" } else { "80" };

@@ -2,13 +2,13 @@
 
 use serde::Serialize;
 
-use crate::run::view::{Carries, Correction, RunView, TimeSources};
-use fwit_quantities::sample::Outcome;
-use fwit_quantities::units::three_digits;
+use crate::run::view::{LatencyDetail, OmissionCorrection, RunView, TimeSourceCounts};
+use fwit_quantities::sample::RequestOutcome;
+use fwit_quantities::units::format_three_digits;
 
 /// A run's head in a comparison.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct Head {
+pub struct ComparedRunHeader {
     /// `A`, `B` …, or the user's name for it.
     pub label: String,
     /// The run's id.
@@ -31,7 +31,7 @@ pub struct Head {
 
 /// Whether the compared runs are real or simulated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Mixture {
+pub enum SimulationMix {
     /// All runs are real.
     Real,
     /// All runs are simulated.
@@ -40,33 +40,36 @@ pub enum Mixture {
     Both,
 }
 
-pub(super) fn mixture(heads: &[Head]) -> Mixture {
-    match (heads.iter().any(|h| h.simulated), heads.iter().any(|h| !h.simulated)) {
-        (false, _) => Mixture::Real,
-        (true, false) => Mixture::Simulated,
-        (true, true) => Mixture::Both,
+pub(super) fn classify_simulation_mix(headers: &[ComparedRunHeader]) -> SimulationMix {
+    match (headers.iter().any(|h| h.simulated), headers.iter().any(|h| !h.simulated)) {
+        (false, _) => SimulationMix::Real,
+        (true, false) => SimulationMix::Simulated,
+        (true, true) => SimulationMix::Both,
     }
 }
 
 /// The notes, one sentence each.
-pub(super) fn notes(runs: &[&RunView], heads: &[Head]) -> Vec<String> {
-    const HOUR: &str = "Weak evidence: these runs were made one after the other, so a difference may \
+pub(super) fn build_comparison_notes(
+    runs: &[&RunView],
+    headers: &[ComparedRunHeader],
+) -> Vec<String> {
+    const WEAK_EVIDENCE_NOTE: &str = "Weak evidence: these runs were made one after the other, so a difference may \
         come from the time instead of the change. An interval knows the noise within the runs, not \
         what changed between them: two runs of one setting can differ by more than their intervals, \
         so one that excludes no change is a hint, never a proof. An experiment alternates between \
         the settings and separates the two.";
-    const MODEL: &str = "These runs are simulated: the same plan and seed give the same run, so a \
+    const SIMULATED_RUNS_NOTE: &str = "These runs are simulated: the same plan and seed give the same run, so a \
         difference comes from what differs between the plans, or, with another seed, from chance. \
         It says nothing of a real cluster.";
     let labels_of = |simulated: bool| {
         let labels: Vec<&str> =
-            heads.iter().filter(|h| h.simulated == simulated).map(|h| h.label.as_str()).collect();
+            headers.iter().filter(|h| h.simulated == simulated).map(|h| h.label.as_str()).collect();
         labels.join(", ")
     };
-    let mut notes = match mixture(heads) {
-        Mixture::Real => vec![HOUR.to_string()],
-        Mixture::Simulated => vec![MODEL.to_string()],
-        Mixture::Both => vec![format!(
+    let mut notes = match classify_simulation_mix(headers) {
+        SimulationMix::Real => vec![WEAK_EVIDENCE_NOTE.to_string()],
+        SimulationMix::Simulated => vec![SIMULATED_RUNS_NOTE.to_string()],
+        SimulationMix::Both => vec![format!(
             "Simulated runs ({}) are compared with real ones ({}): a difference shows how far the \
              model is from the cluster, not what a setting changes. Compare a simulated run with \
              simulated ones, and a real run with real ones.",
@@ -74,13 +77,13 @@ pub(super) fn notes(runs: &[&RunView], heads: &[Head]) -> Vec<String> {
             labels_of(false)
         )],
     };
-    let heads_real = || heads.iter().filter(|h| !h.simulated);
-    if mixture(heads) == Mixture::Both && heads_real().count() > 1 {
-        notes.push(format!("{}: {HOUR}", labels_of(false)));
+    let real_headers = || headers.iter().filter(|h| !h.simulated);
+    if classify_simulation_mix(headers) == SimulationMix::Both && real_headers().count() > 1 {
+        notes.push(format!("{}: {WEAK_EVIDENCE_NOTE}", labels_of(false)));
     }
-    if two_clocks(runs) {
+    if have_different_clocks(runs) {
         let list: Vec<_> =
-            heads_real().map(|h| format!("{}: {}", h.label, h.time_source)).collect();
+            real_headers().map(|h| format!("{}: {}", h.label, h.time_source)).collect();
         notes.push(format!(
             "The latencies were not taken by the same clock ({}). So response times are compared, \
              which the page's clock takes for all: they include the wait for slots and the \
@@ -88,12 +91,12 @@ pub(super) fn notes(runs: &[&RunView], heads: &[Head]) -> Vec<String> {
             list.join("; ")
         ));
     }
-    notes.extend(sources(runs, heads));
+    notes.extend(imported_run_notes(runs, headers));
     let native: Vec<&str> = runs
         .iter()
-        .zip(heads)
+        .zip(headers)
         .filter(|(run, _)| run.is_native())
-        .map(|(_, head)| head.label.as_str())
+        .map(|(_, header)| header.label.as_str())
         .collect();
     if !native.is_empty() && native.len() < runs.len() {
         notes.push(format!(
@@ -102,36 +105,42 @@ pub(super) fn notes(runs: &[&RunView], heads: &[Head]) -> Vec<String> {
             native.join(", ")
         ));
     }
-    notes.extend(failover(runs, heads));
-    let lengths = heads.iter().map(|h| h.measured_s);
-    let (least, most) = lengths.fold((f64::INFINITY, 0.0_f64), |(a, b), s| (a.min(s), b.max(s)));
-    if most > 1.1 * least {
+    notes.extend(legacy_failover_note(runs, headers));
+    let lengths = headers.iter().map(|h| h.measured_s);
+    let (shortest, longest) =
+        lengths.fold((f64::INFINITY, 0.0_f64), |(a, b), s| (a.min(s), b.max(s)));
+    if longest > 1.1 * shortest {
         notes.push(format!(
             "The measured windows differ in length ({} s to {} s): the shorter has less to say \
              about high percentiles.",
-            three_digits(least),
-            three_digits(most)
+            format_three_digits(shortest),
+            format_three_digits(longest)
         ));
     }
-    for (run, head) in runs.iter().zip(heads) {
-        notes.extend(run.health.signs.iter().map(|sign| format!("{}: {sign}", head.label)));
+    for (run, header) in runs.iter().zip(headers) {
+        notes.extend(
+            run.health.timing_warnings.iter().map(|warning| format!("{}: {warning}", header.label)),
+        );
     }
     notes
 }
 
 /// Clients of earlier versions stayed at a node that could not be reached.
-fn failover(runs: &[&RunView], heads: &[Head]) -> Option<String> {
-    let failed =
-        |run: &&RunView| run.total.count(Outcome::Network) + run.total.count(Outcome::Timeout) > 0;
+fn legacy_failover_note(runs: &[&RunView], headers: &[ComparedRunHeader]) -> Option<String> {
+    let failed = |run: &&RunView| {
+        run.total.outcome_count(RequestOutcome::Network)
+            + run.total.outcome_count(RequestOutcome::Timeout)
+            > 0
+    };
     let is_earlier = |run: &&RunView| run.source.is_none() && run.plan.load.failover.is_none();
     if !runs.iter().any(failed) {
         return None;
     }
     let earlier: Vec<&str> = runs
         .iter()
-        .zip(heads)
+        .zip(headers)
         .filter(|(run, _)| is_earlier(run))
-        .map(|(_, head)| head.label.as_str())
+        .map(|(_, header)| header.label.as_str())
         .collect();
     (!earlier.is_empty() && earlier.len() < runs.len()).then(|| {
         format!(
@@ -144,7 +153,7 @@ fn failover(runs: &[&RunView], heads: &[Head]) -> Option<String> {
 }
 
 /// Why runs from other tools are hard to compare, one sentence each.
-fn sources(runs: &[&RunView], heads: &[Head]) -> Vec<String> {
+fn imported_run_notes(runs: &[&RunView], headers: &[ComparedRunHeader]) -> Vec<String> {
     let mut notes = Vec::new();
     let tool_of = |run: &RunView| run.source.as_ref().map(|s| (s.tool.clone(), s.form.clone()));
     if runs.iter().all(|run| run.source.is_none()) {
@@ -155,8 +164,10 @@ fn sources(runs: &[&RunView], heads: &[Head]) -> Vec<String> {
         None => "what the cluster took, redirects included; answers only".to_string(),
     };
     let list = |text: &dyn Fn(&RunView) -> String| {
-        let entry = |(run, head): (&&RunView, &Head)| format!("{}: {}", head.label, text(run));
-        runs.iter().zip(heads).map(entry).collect::<Vec<_>>().join("; ")
+        let entry = |(run, header): (&&RunView, &ComparedRunHeader)| {
+            format!("{}: {}", header.label, text(run))
+        };
+        runs.iter().zip(headers).map(entry).collect::<Vec<_>>().join("; ")
     };
     let differ =
         |text: &dyn Fn(&RunView) -> String| runs.iter().any(|run| text(run) != text(runs[0]));
@@ -171,9 +182,9 @@ fn sources(runs: &[&RunView], heads: &[Head]) -> Vec<String> {
         notes.push(format!("What a latency is differs. {}.", list(&latency)));
     }
     let corrected = |run: &RunView| match run.source.as_ref().map(|s| s.corrected) {
-        Some(Correction::Corrected) => "corrected for coordinated omission".to_string(),
-        Some(Correction::Uncorrected) => "not corrected".to_string(),
-        Some(Correction::Unknown) => "the file does not say it".to_string(),
+        Some(OmissionCorrection::Corrected) => "corrected for coordinated omission".to_string(),
+        Some(OmissionCorrection::Uncorrected) => "not corrected".to_string(),
+        Some(OmissionCorrection::Unknown) => "the file does not say it".to_string(),
         None => "from when each request was sent; response times are from when it was due".into(),
     };
     if differ(&corrected) {
@@ -198,16 +209,16 @@ fn sources(runs: &[&RunView], heads: &[Head]) -> Vec<String> {
                 .to_string(),
         );
     }
-    for (run, head) in runs.iter().zip(heads) {
+    for (run, header) in runs.iter().zip(headers) {
         match run.source.as_ref().map(|s| s.carries) {
-            Some(Carries::Means) => notes.push(format!(
+            Some(LatencyDetail::Means) => notes.push(format!(
                 "{}: its file has counts and means only, no percentiles and no spread.",
-                head.label
+                header.label
             )),
-            Some(Carries::Percentiles) => notes.push(format!(
+            Some(LatencyDetail::Percentiles) => notes.push(format!(
                 "{}: its file has some percentiles, taken by the tool's own rule; there are no \
                  intervals for it.",
-                head.label
+                header.label
             )),
             _ => {}
         }
@@ -216,6 +227,8 @@ fn sources(runs: &[&RunView], heads: &[Head]) -> Vec<String> {
 }
 
 /// Whether the runs were timed by different clocks.
-pub(super) fn two_clocks(runs: &[&RunView]) -> bool {
-    TimeSources::are_two_clocks(runs.iter().filter_map(|run| run.time_sources.page_share()))
+pub(super) fn have_different_clocks(runs: &[&RunView]) -> bool {
+    TimeSourceCounts::have_different_clocks(
+        runs.iter().filter_map(|run| run.time_sources.page_clock_fraction()),
+    )
 }

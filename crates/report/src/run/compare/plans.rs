@@ -16,23 +16,25 @@ pub struct PlanDifference {
 }
 
 /// The settings in which the plans differ, except for their names.
-pub(super) fn plan_differences(runs: &[&RunView]) -> Vec<PlanDifference> {
+pub(super) fn diff_run_plans(runs: &[&RunView]) -> Vec<PlanDifference> {
     // The plan of another tool's run is not known.
     if runs.iter().any(|run| run.source.is_some()) {
         return Vec::new();
     }
-    let plans: Vec<String> =
-        runs.iter().map(|run| fwit_model::json::write(&run.plan.with_defaults())).collect();
-    differences(&plans.iter().map(String::as_str).collect::<Vec<_>>())
+    let plans: Vec<String> = runs
+        .iter()
+        .map(|run| fwit_model::json::to_compact_string(&run.plan.with_defaults()))
+        .collect();
+    diff_plan_json(&plans.iter().map(String::as_str).collect::<Vec<_>>())
 }
 
 /// The settings in which plans (as JSON) differ, except for their names.
-pub fn differences(plans: &[&str]) -> Vec<PlanDifference> {
+pub fn diff_plan_json(plans: &[&str]) -> Vec<PlanDifference> {
     let fields = |plan: &&str| {
         let mut fields = Vec::new();
-        if let Ok(mut value) = fwit_model::json::read::<Value>(plan.as_bytes()) {
-            fwit_model::secret::without_secret_headers(&mut value);
-            flatten(&value, "", &mut fields);
+        if let Ok(mut value) = fwit_model::json::parse_json::<Value>(plan.as_bytes()) {
+            fwit_model::secret::redact_secret_headers(&mut value);
+            flatten_json(&value, "", &mut fields);
         }
         fields
     };
@@ -58,11 +60,11 @@ pub fn differences(plans: &[&str]) -> Vec<PlanDifference> {
             differ.then(|| PlanDifference { field: name.clone(), values })
         })
         .collect();
-    without_repeats(all)
+    without_implied_differences(all)
 }
 
 /// Leaves out the extra addresses of a node whose address differs: they follow from it.
-fn without_repeats(mut all: Vec<PlanDifference>) -> Vec<PlanDifference> {
+fn without_implied_differences(mut all: Vec<PlanDifference>) -> Vec<PlanDifference> {
     let nodes: Vec<String> = all
         .iter()
         .filter_map(|difference| difference.field.strip_suffix(".url"))
@@ -73,14 +75,17 @@ fn without_repeats(mut all: Vec<PlanDifference>) -> Vec<PlanDifference> {
 }
 
 /// The first setting in which two plans differ: its path, and both values as text.
-pub(in crate::run) fn difference(a: &PlanFile, b: &PlanFile) -> Option<(String, String, String)> {
+pub(in crate::run) fn first_plan_difference(
+    a: &PlanFile,
+    b: &PlanFile,
+) -> Option<(String, String, String)> {
     if a == b {
         return None;
     }
     let fields = |plan: &PlanFile| {
         let mut fields = Vec::new();
         if let Ok(value) = serde_json::to_value(plan) {
-            flatten(&value, "", &mut fields);
+            flatten_json(&value, "", &mut fields);
         }
         fields
     };
@@ -94,14 +99,19 @@ pub(in crate::run) fn difference(a: &PlanFile, b: &PlanFile) -> Option<(String, 
     Some((name.clone(), value(&a, name), value(&b, name)))
 }
 
-fn flatten(value: &Value, path: &str, out: &mut Vec<(String, String)>) {
-    let at = |key: &str| if path.is_empty() { key.to_string() } else { format!("{path}.{key}") };
+fn flatten_json(value: &Value, path: &str, out: &mut Vec<(String, String)>) {
+    let child_path =
+        |key: &str| if path.is_empty() { key.to_string() } else { format!("{path}.{key}") };
     match value {
-        Value::Object(map) => map.iter().for_each(|(key, v)| flatten(v, &at(key), out)),
+        Value::Object(map) => {
+            map.iter().for_each(|(key, v)| flatten_json(v, &child_path(key), out))
+        }
         Value::Array(list) => {
-            list.iter().enumerate().for_each(|(i, v)| flatten(v, &at(&i.to_string()), out));
+            list.iter()
+                .enumerate()
+                .for_each(|(i, v)| flatten_json(v, &child_path(&i.to_string()), out));
         }
         Value::String(text) => out.push((path.into(), text.clone())),
-        other => out.push((path.into(), fwit_model::json::write(other))),
+        other => out.push((path.into(), fwit_model::json::to_compact_string(other))),
     }
 }

@@ -14,43 +14,44 @@ mod words;
 
 use std::rc::Rc;
 
-pub use self::control::{same_setting, setting_key};
+pub use self::control::{have_same_settings, settings_hash};
 pub use self::view::{
-    LEVEL, RANKS, RatioSpread, RunIntervals, RunSpread, Scope, Spread, rank_place,
+    CONFIDENCE_LEVEL, INTERVAL_QUANTILES, IntervalEstimate, OperationIntervals,
+    RatioIntervalEstimates, RunIntervalEstimates, RunIntervals, interval_quantile_index,
 };
-pub use self::words::apply;
+pub use self::words::add_intervals_to_comparison;
 use super::view::Measure;
 use fwit_run::wire::RunFile;
-pub use fwit_stats::sections::FEWEST_SECONDS;
-use fwit_stats::sections::{Estimate, RunEstimates, SECTIONS};
-use fwit_stats::sparse::{Sparse, bucket, bucket_range};
+pub use fwit_stats::sections::MIN_SECONDS_FOR_INTERVAL;
+use fwit_stats::sections::{RunEstimates, SECTION_COUNT, SectionEstimate};
+use fwit_stats::sparse::{SparseHistogram, bucket_index, bucket_range};
 
 /// A run's latencies over the measured seconds: a sparse histogram per operation and second.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Seconds {
+pub struct PerSecondLatencies {
     /// Each operation, with its histogram for each second.
-    ops: Vec<(String, Vec<Sparse>)>,
+    ops: Vec<(String, Vec<SparseHistogram>)>,
     count: usize,
 }
 
-impl Seconds {
+impl PerSecondLatencies {
     /// The whole seconds of the measured window, with latencies at the cluster or response times.
-    pub fn of(file: &RunFile, measure: Measure) -> Seconds {
-        let inside = |t: u32| is_measured(file, t);
+    pub fn from_run(file: &RunFile, measure: Measure) -> PerSecondLatencies {
+        let inside = |t: u32| is_in_measured_window(file, t);
         let count = file.series.seconds.iter().filter(|s| inside(s.t_s)).count();
-        let mut out = Seconds { ops: Vec::new(), count };
+        let mut out = PerSecondLatencies { ops: Vec::new(), count };
         for (i, second) in file.series.seconds.iter().filter(|s| inside(s.t_s)).enumerate() {
             for (name, cell) in &second.ops {
                 let latencies =
                     if measure == Measure::Cluster { &cell.cluster } else { &cell.response };
-                let place = match out.ops.iter().position(|o| o.0 == *name) {
-                    Some(place) => place,
+                let op_index = match out.ops.iter().position(|o| o.0 == *name) {
+                    Some(op_index) => op_index,
                     None => {
-                        out.ops.push((name.clone(), vec![Sparse::default(); count]));
+                        out.ops.push((name.clone(), vec![SparseHistogram::default(); count]));
                         out.ops.len() - 1
                     }
                 };
-                if let Some(slot) = out.ops.get_mut(place).and_then(|o| o.1.get_mut(i)) {
+                if let Some(slot) = out.ops.get_mut(op_index).and_then(|o| o.1.get_mut(i)) {
                     slot.clone_from(latencies);
                 }
             }
@@ -69,13 +70,13 @@ impl Seconds {
     }
 
     /// Number of histogram cells in memory, 8 bytes each.
-    pub fn cells_held(&self) -> usize {
-        self.ops.iter().flat_map(|o| &o.1).map(|s| s.cells().len()).sum()
+    pub fn stored_cell_count(&self) -> usize {
+        self.ops.iter().flat_map(|o| &o.1).map(|s| s.bucket_counts().len()).sum()
     }
 
     /// The histogram of every second, for one operation or for all.
-    fn cells(&self, op: Option<&str>) -> Vec<Sparse> {
-        let mut out = vec![Sparse::default(); self.count];
+    fn histograms_per_second(&self, op: Option<&str>) -> Vec<SparseHistogram> {
+        let mut out = vec![SparseHistogram::default(); self.count];
         for (_, seconds) in self.ops.iter().filter(|o| op.is_none_or(|op| op == o.0)) {
             out.iter_mut().zip(seconds).for_each(|(sum, second)| sum.merge(second));
         }
@@ -84,7 +85,7 @@ impl Seconds {
 }
 
 /// Whether a whole second, counted from the start, is in the measured window.
-fn is_measured(file: &RunFile, t_s: u32) -> bool {
+fn is_in_measured_window(file: &RunFile, t_s: u32) -> bool {
     let (from, to) = (file.window.warmup_s, file.window.warmup_s + file.window.measured_s + 0.05);
     f64::from(t_s) >= from && f64::from(t_s) + 1.0 <= to
 }
@@ -92,33 +93,36 @@ fn is_measured(file: &RunFile, t_s: u32) -> bool {
 /// The intervals of a single run, from its own seconds: for all operations, latency at the cluster,
 /// and the percentiles of a summary. `None` if there are too few seconds. `times` are the latencies
 /// at the cluster in each second of the file.
-pub(super) fn of_run(file: &RunFile, times: &[Sparse]) -> Option<RunSpread> {
+pub(super) fn single_run_intervals(
+    file: &RunFile,
+    times: &[SparseHistogram],
+) -> Option<RunIntervalEstimates> {
     let seconds = file.series.seconds.iter().zip(times);
-    let measured = seconds.filter(|(second, _)| is_measured(file, second.t_s));
-    let cells: Vec<Sparse> = measured.map(|(_, histogram)| histogram.clone()).collect();
-    let of_summary = |p: f64| if SUMMARY.contains(&p) { p } else { f64::NAN };
-    let found = RunEstimates::new(&cells, &RANKS.map(of_summary));
-    scope(None, &[found]).runs.pop().flatten()
+    let measured = seconds.filter(|(second, _)| is_in_measured_window(file, second.t_s));
+    let cells: Vec<SparseHistogram> = measured.map(|(_, histogram)| histogram.clone()).collect();
+    let keep_summary_quantile = |p: f64| if SUMMARY_QUANTILES.contains(&p) { p } else { f64::NAN };
+    let estimates = RunEstimates::new(&cells, &INTERVAL_QUANTILES.map(keep_summary_quantile));
+    build_scope_intervals(None, &[estimates]).runs.pop().flatten()
 }
 
 /// The percentiles of [`of_run`].
-const SUMMARY: [f64; 3] = [0.5, 0.95, 0.99];
+const SUMMARY_QUANTILES: [f64; 3] = [0.5, 0.95, 0.99];
 
 /// A comparison in progress: first all operations together, then each one; within each, run by run.
 #[derive(Debug)]
-pub struct Job {
-    runs: Vec<Rc<Seconds>>,
+pub struct IntervalJob {
+    runs: Vec<Rc<PerSecondLatencies>>,
     /// The scopes in order; `None` means all operations.
     ops: Vec<Option<String>>,
-    at: usize,
+    scope_index: usize,
     /// Results of the finished runs in the current scope.
-    done: Vec<Option<RunEstimates>>,
-    out: RunIntervals,
+    finished_runs: Vec<Option<RunEstimates>>,
+    results: RunIntervals,
 }
 
-impl Job {
+impl IntervalJob {
     /// Prepares the comparison of these runs with the first one.
-    pub fn new(runs: Vec<Rc<Seconds>>, measure: Measure) -> Job {
+    pub fn new(runs: Vec<Rc<PerSecondLatencies>>, measure: Measure) -> IntervalJob {
         let measure = if measure == Measure::Cluster { measure } else { Measure::Response };
         let mut ops: Vec<Option<String>> = vec![None];
         for (op, _) in runs.iter().flat_map(|r| &r.ops) {
@@ -132,122 +136,153 @@ impl Job {
             scopes: Vec::new(),
             problems: Vec::new(),
         };
-        Job { runs, ops, at: 0, done: Vec::new(), out }
+        IntervalJob { runs, ops, scope_index: 0, finished_runs: Vec::new(), results: out }
     }
 
     /// Processes one more run. Returns true while there is more to do.
-    pub fn step(&mut self) -> bool {
-        let Some(op) = self.ops.get(self.at).cloned() else { return false };
-        if let Some(run) = self.runs.get(self.done.len()) {
-            let found = RunEstimates::new(&run.cells(op.as_deref()), &ranks(op.as_deref()));
+    pub fn process_next_run(&mut self) -> bool {
+        let Some(op) = self.ops.get(self.scope_index).cloned() else { return false };
+        if let Some(run) = self.runs.get(self.finished_runs.len()) {
+            let estimates = RunEstimates::new(
+                &run.histograms_per_second(op.as_deref()),
+                &quantiles_for_scope(op.as_deref()),
+            );
             if op.is_none() {
-                let label = super::compare::letter(self.done.len());
-                self.out.problems.extend(problem(&label, run.len(), found.as_ref()));
+                let label = super::compare::run_letter(self.finished_runs.len());
+                self.results.problems.extend(missing_interval_message(
+                    &label,
+                    run.len(),
+                    estimates.as_ref(),
+                ));
             }
-            self.done.push(found);
+            self.finished_runs.push(estimates);
         }
-        if self.done.len() >= self.runs.len() {
-            let done = std::mem::take(&mut self.done);
-            self.out.scopes.push(scope(op, &done));
-            self.at += 1;
+        if self.finished_runs.len() >= self.runs.len() {
+            let done = std::mem::take(&mut self.finished_runs);
+            self.results.scopes.push(build_scope_intervals(op, &done));
+            self.scope_index += 1;
         }
-        self.at < self.ops.len()
+        self.scope_index < self.ops.len()
     }
 
     /// Share of the work done, 0 to 1.
     pub fn progress(&self) -> f64 {
-        let runs = self.done.len() as f64 / self.runs.len().max(1) as f64;
-        ((self.at as f64 + runs) / self.ops.len() as f64).min(1.0)
+        let runs = self.finished_runs.len() as f64 / self.runs.len().max(1) as f64;
+        ((self.scope_index as f64 + runs) / self.ops.len() as f64).min(1.0)
     }
 
     /// The results so far, beginning with the scope of all operations.
-    pub fn so_far(&self) -> &RunIntervals {
-        &self.out
+    pub fn partial_results(&self) -> &RunIntervals {
+        &self.results
     }
 
     /// The complete results.
-    pub fn comparison(self) -> RunIntervals {
-        self.out
+    pub fn into_results(self) -> RunIntervals {
+        self.results
     }
 }
 
 /// The percentiles to compute: all of [`RANKS`] for the whole run, fewer for a single operation.
 /// NaN marks those that are not computed.
-fn ranks(op: Option<&str>) -> Vec<f64> {
-    let wanted = |p: f64| op.is_none() || [0.1, 0.5, 0.9, 0.99].contains(&p);
-    RANKS.iter().map(|p| if wanted(*p) { *p } else { f64::NAN }).collect()
+fn quantiles_for_scope(op: Option<&str>) -> Vec<f64> {
+    let is_needed = |p: f64| op.is_none() || [0.1, 0.5, 0.9, 0.99].contains(&p);
+    INTERVAL_QUANTILES.iter().map(|p| if is_needed(*p) { *p } else { f64::NAN }).collect()
 }
 
 /// Why a run has no intervals, or not all of them, and what to do about it.
-fn problem(label: &str, seconds: usize, found: Option<&RunEstimates>) -> Option<String> {
-    const DO: &str = "A longer run has intervals, and an interleaved experiment says more.";
+fn missing_interval_message(
+    label: &str,
+    seconds: usize,
+    estimates: Option<&RunEstimates>,
+) -> Option<String> {
+    const ADVICE: &str = "A longer run has intervals, and an interleaved experiment says more.";
     if seconds == 0 {
         return Some(format!(
             "{label} has no intervals: its file has no seconds, so its noise is unknown."
         ));
     }
-    let Some(found) = found else {
+    let Some(estimates) = estimates else {
         return Some(format!(
-            "{label} has no intervals: it measured {seconds} s, and {FEWEST_SECONDS} s are \
-             needed. {DO}"
+            "{label} has no intervals: it measured {seconds} s, and {MIN_SECONDS_FOR_INTERVAL} s are \
+             needed. {ADVICE}"
         ));
     };
-    let what = match (found.rates.factor, found.medians.factor) {
+    let affected = match (estimates.rate_correction.factor, estimates.median_correction.factor) {
         (Some(_), Some(_)) => return None,
         (None, Some(_)) => "throughput",
         (Some(_), None) => "latencies",
         (None, None) => "throughput and latencies",
     };
-    let r = [found.rates, found.medians]
+    let r = [estimates.rate_correction, estimates.median_correction]
         .iter()
         .filter(|w| w.factor.is_none())
         .fold(0.0, |most, w| f64::max(most, w.correlation));
     Some(format!(
-        "{label} has no intervals of {what}: it drifted too slowly for its {seconds} s to average \
+        "{label} has no intervals of {affected}: it drifted too slowly for its {seconds} s to average \
          that out (correlation of one second with the next {r:.2}, longer than a section of {} \
-         s). {DO}",
-        seconds / SECTIONS
+         s). {ADVICE}",
+        seconds / SECTION_COUNT
     ))
 }
 
-fn scope(op: Option<String>, done: &[Option<RunEstimates>]) -> Scope {
-    let run = |run: &RunEstimates| RunSpread {
+fn build_scope_intervals(op: Option<String>, done: &[Option<RunEstimates>]) -> OperationIntervals {
+    let run = |run: &RunEstimates| RunIntervalEstimates {
         count: run.count,
-        rate: run.rate.map(|e| spread(e.value, e.interval(LEVEL), 0.0)),
+        rate: run
+            .rate
+            .map(|e| widened_interval(e.value, e.confidence_interval(CONFIDENCE_LEVEL), 0.0)),
         at: run
-            .at
+            .percentiles
             .iter()
-            .map(|e| e.map(|e| spread(e.value, e.interval(LEVEL), grain(e.value))))
+            .map(|e| {
+                e.map(|e| {
+                    widened_interval(
+                        e.value,
+                        e.confidence_interval(CONFIDENCE_LEVEL),
+                        relative_bucket_width(e.value),
+                    )
+                })
+            })
             .collect(),
     };
-    let ratio = |i: usize| -> Option<RatioSpread> {
+    let ratio = |i: usize| -> Option<RatioIntervalEstimates> {
         let (a, b) = (done.first()?.as_ref()?, done.get(i)?.as_ref()?);
-        let over = |b: Option<Estimate>, a: Option<Estimate>, grained: bool| {
-            let (a, b) = (a?, b?);
-            let (value, ends) = b.over(&a, LEVEL);
-            Some(spread(
-                value,
-                ends,
-                if grained { grain(a.value).max(grain(b.value)) } else { 0.0 },
-            ))
-        };
-        let at = b.at.iter().zip(&a.at).map(|(b, a)| over(*b, *a, true)).collect();
-        Some(RatioSpread { rate: over(b.rate, a.rate, false), at })
+        let ratio_interval =
+            |b: Option<SectionEstimate>, a: Option<SectionEstimate>, is_bucketed: bool| {
+                let (a, b) = (a?, b?);
+                let (value, ends) = b.ratio_to(&a, CONFIDENCE_LEVEL);
+                Some(widened_interval(
+                    value,
+                    ends,
+                    if is_bucketed {
+                        relative_bucket_width(a.value).max(relative_bucket_width(b.value))
+                    } else {
+                        0.0
+                    },
+                ))
+            };
+        let at = b
+            .percentiles
+            .iter()
+            .zip(&a.percentiles)
+            .map(|(b, a)| ratio_interval(*b, *a, true))
+            .collect();
+        Some(RatioIntervalEstimates { rate: ratio_interval(b.rate, a.rate, false), at })
     };
     let ratios = (0..done.len()).map(|i| if i == 0 { None } else { ratio(i) }).collect();
-    Scope { op, ratios, runs: done.iter().map(|d| d.as_ref().map(run)).collect() }
+    OperationIntervals { op, ratios, runs: done.iter().map(|d| d.as_ref().map(run)).collect() }
 }
 
 /// Relative resolution of the seconds' histograms at a latency: the width of its bucket divided by
 /// the latency.
-fn grain(us: f64) -> f64 {
-    let (_, width) = bucket_range(bucket(us as u64));
+fn relative_bucket_width(us: f64) -> f64 {
+    let (_, width) = bucket_range(bucket_index(us as u64));
     width as f64 / us.max(1.0)
 }
 
 /// An interval, widened by the resolution of the buckets.
-fn spread(value: f64, [low, high]: [f64; 2], grain: f64) -> Spread {
-    Spread { value, low: low / (1.0 + grain), high: high * (1.0 + grain) }
+fn widened_interval(value: f64, [low, high]: [f64; 2], resolution: f64) -> IntervalEstimate {
+    IntervalEstimate { value, low: low / (1.0 + resolution), high: high * (1.0 + resolution) }
 }
 
 #[cfg(test)]

@@ -7,21 +7,23 @@
 //! day, other load). If delays of the machine that sent the load could explain the whole
 //! regression, the rule is not judged.
 
-use fwit_model::plan::threshold::{Metric, Stat, subject};
-use fwit_quantities::ratio::{ratio_range, ratio_signs};
+use fwit_model::plan::threshold::{LatencyStatistic, ThresholdMetric, parse_operation_and_metric};
+use fwit_quantities::ratio::{format_ratio_range, format_ratio_short};
 use fwit_quantities::sample::Measure;
-use fwit_quantities::units::{Micros, decimal};
-use fwit_stats::sections::{Estimate, FEWEST_SECONDS, RunEstimates, section_values};
+use fwit_quantities::units::{Micros, parse_decimal};
+use fwit_stats::sections::{
+    MIN_SECONDS_FOR_INTERVAL, RunEstimates, SectionEstimate, section_values,
+};
 
-use super::{Seconds, grain, problem};
-use crate::run::columns::Column;
-use crate::run::compare::FAILURES;
-use crate::run::view::{PERCENTILES, Row, RunView};
+use super::{PerSecondLatencies, missing_interval_message, relative_bucket_width};
+use crate::run::columns::StatColumn;
+use crate::run::compare::ERROR_SHARE_TOLERANCE;
+use crate::run::view::{PERCENTILES, RunView, StatsRow};
 use fwit_run::wire::RunFile;
 
 /// The number that a rule is about.
 #[derive(Clone, Copy, Debug, PartialEq)]
-enum What {
+enum RuleMetric {
     /// Answers per second.
     Rate,
     /// A percentile, 0 to 1, of one of the latencies.
@@ -30,96 +32,99 @@ enum What {
 
 /// How much worse than the baseline a metric may be.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Rule {
+pub struct BaselineRule {
     /// The rule's text, trimmed.
     pub text: String,
     op: Option<String>,
-    what: What,
+    metric: RuleMetric,
     /// The largest allowed ratio, or, if below 1, the smallest.
     limit: f64,
 }
 
 /// The result of a rule.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Judgement {
+pub enum RuleVerdict {
     /// The metric got worse by more than the limit.
-    Worse,
+    Regressed,
     /// The metric did not get worse by more than the limit.
-    Holds,
+    Passed,
     /// Noise alone could explain a change beyond the limit. Contains why that can't be decided.
-    Open(String),
+    Inconclusive(String),
     /// The rule can't be judged. Contains why, and what to do.
-    Unknown(String),
+    NotChecked(String),
 }
 
 /// A rule with its result.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Judged {
+pub struct RuleResult {
     /// The rule's text.
     pub text: String,
     /// Its result.
-    pub judgement: Judgement,
+    pub verdict: RuleVerdict,
     /// The change with its interval, as text; empty if it is not known.
-    pub words: String,
+    pub change_text: String,
 }
 
 /// Parses a rule for these operations: `[OPERATION.]MEASURE.PERCENTILE +N %`, or `rate -N %`.
-pub fn parse(text: &str, ops: &[&str]) -> Result<Rule, String> {
+pub fn parse_baseline_rule(text: &str, ops: &[&str]) -> Result<BaselineRule, String> {
     let text = text.trim();
-    let wrong = |why: &str| format!("“{text}”: {why}");
-    let Some(at) = text.find(['+', '-', '−']) else {
-        return Err(wrong("write how much worse it may be, such as “get.cluster.p95 +5 %”"));
+    let error = |reason: &str| format!("“{text}”: {reason}");
+    let Some(sign_index) = text.find(['+', '-', '−']) else {
+        return Err(error("write how much worse it may be, such as “get.cluster.p95 +5 %”"));
     };
-    let (left, right) = text.split_at(at);
-    let (op, metric) = subject(left.trim(), ops).map_err(|(_, why)| wrong(&why))?;
-    let what = match metric {
-        Metric::Rate => What::Rate,
-        Metric::Latency(Measure::Wait, _) => {
-            return Err(wrong("a wait is not kept by second: choose cluster or response"));
+    let (left, right) = text.split_at(sign_index);
+    let (op, metric) =
+        parse_operation_and_metric(left.trim(), ops).map_err(|(_, reason)| error(&reason))?;
+    let rule_metric = match metric {
+        ThresholdMetric::Rate => RuleMetric::Rate,
+        ThresholdMetric::Latency(Measure::Wait, _) => {
+            return Err(error("a wait is not kept by second: choose cluster or response"));
         }
-        Metric::Latency(measure, Stat::Percentile(p)) => What::Percentile(measure, p),
-        Metric::Latency(..) => {
-            return Err(wrong("a mean and a maximum have no interval: choose a percentile"));
+        ThresholdMetric::Latency(measure, LatencyStatistic::Percentile(p)) => {
+            RuleMetric::Percentile(measure, p)
         }
-        Metric::Errors => {
-            return Err(wrong(
+        ThresholdMetric::Latency(..) => {
+            return Err(error("a mean and a maximum have no interval: choose a percentile"));
+        }
+        ThresholdMetric::Errors => {
+            return Err(error(
                 "errors need no baseline: write a threshold into the plan, such as “errors < 1%”",
             ));
         }
-        Metric::LostEvents | Metric::LostEventShare => {
-            return Err(wrong("write a threshold into the plan, such as “events.lost = 0”"));
+        ThresholdMetric::LostEvents | ThresholdMetric::LostEventShare => {
+            return Err(error("write a threshold into the plan, such as “events.lost = 0”"));
         }
-        Metric::Health => return Err(wrong("health has no interval: write a threshold")),
+        ThresholdMetric::Health => return Err(error("health has no interval: write a threshold")),
     };
     let falls = !right.starts_with('+');
     let number = right.trim_start_matches(['+', '-', '−']).trim();
-    match (what, falls) {
-        (What::Rate, false) => {
+    match (rule_metric, falls) {
+        (RuleMetric::Rate, false) => {
             let better = format!("more is better: write “{} -{number}”", left.trim());
-            return Err(wrong(&better));
+            return Err(error(&better));
         }
-        (What::Percentile(..), true) => {
+        (RuleMetric::Percentile(..), true) => {
             let better = format!("less is better: write “{} +{number}”", left.trim());
-            return Err(wrong(&better));
+            return Err(error(&better));
         }
         _ => {}
     }
-    let share = number.strip_suffix('%').and_then(|n| decimal(n.trim())).map(|n| n / 100.0);
+    let share = number.strip_suffix('%').and_then(|n| parse_decimal(n.trim())).map(|n| n / 100.0);
     let share = share.filter(|s| *s >= 0.0 && (!falls || *s < 1.0));
-    let share = share.ok_or_else(|| wrong("the change is not a number of %, such as +5 %"))?;
+    let share = share.ok_or_else(|| error("the change is not a number of %, such as +5 %"))?;
     let limit = if falls { 1.0 - share } else { 1.0 + share };
-    Ok(Rule { text: text.into(), op, what, limit })
+    Ok(BaselineRule { text: text.into(), op, metric: rule_metric, limit })
 }
 
 /// A run to judge.
 #[derive(Clone, Copy, Debug)]
-pub struct Side<'a> {
+pub struct RunWithView<'a> {
     pub file: &'a RunFile,
     pub view: &'a RunView,
 }
 
-impl Side<'_> {
-    fn row(&self, op: Option<&str>) -> Option<&Row> {
+impl RunWithView<'_> {
+    fn operation_row(&self, op: Option<&str>) -> Option<&StatsRow> {
         match op {
             None => Some(&self.view.total),
             Some(op) => self.view.by_op.iter().find(|row| row.op.as_deref() == Some(op)),
@@ -128,38 +133,48 @@ impl Side<'_> {
 }
 
 /// Why a run can't be a baseline for rules, if it can't.
-pub fn unfit(run: Side<'_>) -> Option<String> {
-    let seconds = Seconds::of(run.file, Measure::Cluster);
-    if seconds.len() < FEWEST_SECONDS {
-        return Some(format!("rules need {FEWEST_SECONDS} s of measured time"));
+pub fn baseline_rejection_reason(run: RunWithView<'_>) -> Option<String> {
+    let seconds = PerSecondLatencies::from_run(run.file, Measure::Cluster);
+    if seconds.len() < MIN_SECONDS_FOR_INTERVAL {
+        return Some(format!("rules need {MIN_SECONDS_FOR_INTERVAL} s of measured time"));
     }
-    let found = RunEstimates::new(&seconds.cells(None), &[0.5]);
-    problem("It", seconds.len(), found.as_ref())
+    let found = RunEstimates::new(&seconds.histograms_per_second(None), &[0.5]);
+    missing_interval_message("It", seconds.len(), found.as_ref())
 }
 
 /// Percentiles of service times are judged by latencies at the cluster, as long as the redirected
 /// requests are at most this share of the requests above the percentile.
-const REDIRECTED_MAX: f64 = 0.1;
+const MAX_REDIRECTED_SHARE: f64 = 0.1;
 
 /// Judges a run by all rules.
-pub fn judge(rules: &[Rule], baseline: Side<'_>, run: Side<'_>) -> Vec<Judged> {
+pub fn evaluate_baseline_rules(
+    rules: &[BaselineRule],
+    baseline: RunWithView<'_>,
+    run: RunWithView<'_>,
+) -> Vec<RuleResult> {
     // Each rule gets an equal share of the 5 %.
     let level = 1.0 - 0.05 / rules.len().max(1) as f64;
-    let judged = |rule: &Rule| {
-        let (judgement, words) = match change(rule, baseline, run, level) {
-            Ok(change) => (change.judge(rule, baseline, run), change.words()),
-            Err(why) => (Judgement::Unknown(why), String::new()),
+    let evaluate = |rule: &BaselineRule| {
+        let (verdict, change_text) = match change_from_baseline(rule, baseline, run, level) {
+            Ok(change) => (change.evaluate_rule(rule, baseline, run), change.describe()),
+            Err(reason) => (RuleVerdict::NotChecked(reason), String::new()),
         };
-        Judged { text: rule.text.clone(), judgement, words }
+        RuleResult { text: rule.text.clone(), verdict, change_text }
     };
-    rules.iter().map(judged).collect()
+    rules.iter().map(evaluate).collect()
 }
 
 /// For rules on latencies: a text if more requests failed than in the baseline.
-fn failures(rule: &Rule, baseline: Side<'_>, run: Side<'_>) -> Option<String> {
-    let share = |side: Side<'_>| side.row(rule.op.as_deref()).map_or(0.0, Row::error_share);
+fn more_failures_caveat(
+    rule: &BaselineRule,
+    baseline: RunWithView<'_>,
+    run: RunWithView<'_>,
+) -> Option<String> {
+    let share = |side: RunWithView<'_>| {
+        side.operation_row(rule.op.as_deref()).map_or(0.0, StatsRow::error_share)
+    };
     let (before, now) = (share(baseline), share(run));
-    (rule.what != What::Rate && now > before + FAILURES).then(|| {
+    (rule.metric != RuleMetric::Rate && now > before + ERROR_SHARE_TOLERANCE).then(|| {
         let percent = |share: f64| format!("{:.1} %", 100.0 * share);
         format!(
             "{} of the requests failed instead of {}: those that fail are in no latency",
@@ -171,25 +186,28 @@ fn failures(rule: &Rule, baseline: Side<'_>, run: Side<'_>) -> Option<String> {
 
 /// A text if delays of the machine that sent the load could explain a whole regression: without
 /// those beyond the baseline's, the interval would not be beyond the limit.
-fn own_delay(
-    rule: &Rule,
+fn client_delay_caveat(
+    rule: &BaselineRule,
     [low, high]: [f64; 2],
-    baseline: Side<'_>,
-    run: Side<'_>,
+    baseline: RunWithView<'_>,
+    run: RunWithView<'_>,
 ) -> Option<String> {
     let before = baseline.file.health.own_delay_us.unwrap_or_default();
     let after = run.file.health.own_delay_us?;
     let delays = [0, 1].map(|i| after[i].saturating_sub(before[i]));
-    let row = run.row(rule.op.as_deref())?;
-    let (delay, value) = match rule.what {
-        What::Rate => (delays[0], row.response.at_us[0]),
-        What::Percentile(measure, p) => {
-            let place = PERCENTILES.iter().position(|known| *known == p)?;
-            (delays[usize::from(p > 0.5)], Column::Percentile(place).value(row, measure)? as u64)
+    let row = run.operation_row(rule.op.as_deref())?;
+    let (delay, value) = match rule.metric {
+        RuleMetric::Rate => (delays[0], row.response.at_us[0]),
+        RuleMetric::Percentile(measure, p) => {
+            let index = PERCENTILES.iter().position(|known| *known == p)?;
+            (
+                delays[usize::from(p > 0.5)],
+                StatColumn::Percentile(index).table_value(row, measure)? as u64,
+            )
         }
     };
-    let left = 1.0 - delay.min(value) as f64 / value.max(1) as f64;
-    let without = if rule.what == What::Rate { high / left } else { low * left };
+    let remaining = 1.0 - delay.min(value) as f64 / value.max(1) as f64;
+    let without = if rule.metric == RuleMetric::Rate { high / remaining } else { low * remaining };
     let explains = if rule.limit < 1.0 { without >= rule.limit } else { without <= rule.limit };
     explains.then(|| {
         format!(
@@ -200,67 +218,80 @@ fn own_delay(
 }
 
 /// A change from the baseline.
-struct Change {
+struct BaselineChange {
     ratio: f64,
     /// The interval of the ratio, or why there is none.
     interval: Result<[f64; 2], String>,
     /// The smallest and the largest ratio of a section of the run to one of the baseline.
-    sections: [f64; 2],
+    section_ratio_range: [f64; 2],
 }
 
-impl Change {
-    fn words(&self) -> String {
-        let [low, high] = *self.interval.as_ref().unwrap_or(&self.sections);
-        format!("{} ({})", ratio_signs(self.ratio), ratio_range(low, high))
+impl BaselineChange {
+    fn describe(&self) -> String {
+        let [low, high] = *self.interval.as_ref().unwrap_or(&self.section_ratio_range);
+        format!("{} ({})", format_ratio_short(self.ratio), format_ratio_range(low, high))
     }
 
     /// A regression is proven by the interval, or if each section of the run is worse than each of
     /// the baseline by more than the limit. In equal runs of a minute whose seconds have a
     /// correlation of 0.95, that happens in 0.5 % of pairs with a limit of 10 %, and in 1.7 % with
     /// 5 %.
-    fn judge(&self, rule: &Rule, baseline: Side<'_>, run: Side<'_>) -> Judgement {
+    fn evaluate_rule(
+        &self,
+        rule: &BaselineRule,
+        baseline: RunWithView<'_>,
+        run: RunWithView<'_>,
+    ) -> RuleVerdict {
         let interval = self.interval.as_ref().ok();
-        let proof = interval.into_iter().chain([&self.sections]);
-        let mut worse = proof.filter(|found| is_beyond(rule.limit, **found) == Some(true));
-        if let Some(found) = worse.next() {
-            return own_delay(rule, *found, baseline, run).map_or(Judgement::Worse, |why| {
-                Judgement::Unknown(format!("{}, but {why}", self.words()))
-            });
+        let proof = interval.into_iter().chain([&self.section_ratio_range]);
+        let mut worse = proof.filter(|bounds| is_beyond_limit(rule.limit, **bounds) == Some(true));
+        if let Some(bounds) = worse.next() {
+            return client_delay_caveat(rule, *bounds, baseline, run)
+                .map_or(RuleVerdict::Regressed, |reason| {
+                    RuleVerdict::NotChecked(format!("{}, but {reason}", self.describe()))
+                });
         }
-        if let Some(why) = failures(rule, baseline, run) {
-            return Judgement::Unknown(format!("{}, but {why}", self.words()));
+        if let Some(reason) = more_failures_caveat(rule, baseline, run) {
+            return RuleVerdict::NotChecked(format!("{}, but {reason}", self.describe()));
         }
         match &self.interval {
-            Err(why) => Judgement::Open(why.clone()),
-            Ok(found) if is_beyond(rule.limit, *found).is_none() => Judgement::Open(
-                "the interval is too wide to exclude the limit: a longer run, or `fwit \
+            Err(reason) => RuleVerdict::Inconclusive(reason.clone()),
+            Ok(bounds) if is_beyond_limit(rule.limit, *bounds).is_none() => {
+                RuleVerdict::Inconclusive(
+                    "the interval is too wide to exclude the limit: a longer run, or `fwit \
                  experiment`, can decide"
-                    .into(),
-            ),
-            Ok(_) => Judgement::Holds,
+                        .into(),
+                )
+            }
+            Ok(_) => RuleVerdict::Passed,
         }
     }
 }
 
 /// Whether an interval is beyond the limit; `None` if it includes the limit.
-fn is_beyond(limit: f64, [low, high]: [f64; 2]) -> Option<bool> {
+fn is_beyond_limit(limit: f64, [low, high]: [f64; 2]) -> Option<bool> {
     let (beyond, within) =
         if limit < 1.0 { (high < limit, low >= limit) } else { (low > limit, high <= limit) };
     (beyond || within).then_some(beyond)
 }
 
 /// How a metric changed from the baseline, or why it can't be compared.
-fn change(rule: &Rule, baseline: Side<'_>, run: Side<'_>, level: f64) -> Result<Change, String> {
+fn change_from_baseline(
+    rule: &BaselineRule,
+    baseline: RunWithView<'_>,
+    run: RunWithView<'_>,
+    level: f64,
+) -> Result<BaselineChange, String> {
     let op = rule.op.as_deref();
     let name = op.unwrap_or("all operations");
-    let measure = match rule.what {
-        What::Rate => Measure::Cluster,
-        What::Percentile(Measure::Service, p) => {
+    let measure = match rule.metric {
+        RuleMetric::Rate => Measure::Cluster,
+        RuleMetric::Percentile(Measure::Service, p) => {
             // For all other requests, both measures are equal. So the percentile's rank moves at
             // most by the number of redirected requests, which is a tenth of those above it.
-            let few = REDIRECTED_MAX * (1.0 - p);
-            let many = |row: &Row| row.redirected as f64 > few * row.issued as f64;
-            if [baseline, run].iter().any(|side| side.row(op).is_some_and(many)) {
+            let few = MAX_REDIRECTED_SHARE * (1.0 - p);
+            let many = |row: &StatsRow| row.redirected as f64 > few * row.issued as f64;
+            if [baseline, run].iter().any(|side| side.operation_row(op).is_some_and(many)) {
                 return Err(format!(
                     "Too many requests of {name} were redirected, and a run keeps by second what the \
                      cluster took with its redirects, not the last hop alone: write cluster \
@@ -269,20 +300,20 @@ fn change(rule: &Rule, baseline: Side<'_>, run: Side<'_>, level: f64) -> Result<
             }
             Measure::Cluster
         }
-        What::Percentile(measure, _) => measure,
+        RuleMetric::Percentile(measure, _) => measure,
     };
-    let percentile = match rule.what {
-        What::Rate => None,
-        What::Percentile(_, p) => Some(p),
+    let percentile = match rule.metric {
+        RuleMetric::Rate => None,
+        RuleMetric::Percentile(_, p) => Some(p),
     };
-    let sections = |label: &str, side: Side<'_>| -> Result<Sections, String> {
-        if side.row(op).is_none_or(|row| row.answers() == 0) {
+    let sections = |label: &str, side: RunWithView<'_>| -> Result<SectionValues, String> {
+        if side.operation_row(op).is_none_or(|row| row.successes() == 0) {
             return Err(format!("{label} has no answers of {name}."));
         }
-        let seconds = Seconds::of(side.file, measure);
-        let cells = seconds.cells(op);
+        let seconds = PerSecondLatencies::from_run(side.file, measure);
+        let cells = seconds.histograms_per_second(op);
         let found = RunEstimates::new(&cells, &percentile.map_or(Vec::new(), |p| vec![p]));
-        let problem = || problem(label, seconds.len(), found.as_ref());
+        let problem = || missing_interval_message(label, seconds.len(), found.as_ref());
         let values = section_values(&cells, percentile).ok_or_else(|| {
             problem().unwrap_or_else(|| {
                 format!(
@@ -293,58 +324,69 @@ fn change(rule: &Rule, baseline: Side<'_>, run: Side<'_>, level: f64) -> Result<
         })?;
         let estimate = found.as_ref().and_then(|found| match percentile {
             None => found.rate,
-            Some(_) => found.at.first().copied().flatten(),
+            Some(_) => found.percentiles.first().copied().flatten(),
         });
-        Ok(Sections { values, estimate: estimate.ok_or_else(|| problem().unwrap_or_default()) })
+        Ok(SectionValues {
+            values,
+            estimate: estimate.ok_or_else(|| problem().unwrap_or_default()),
+        })
     };
     let (first, second) = (sections("The baseline", baseline)?, sections("The run", run)?);
-    let grain = match rule.what {
-        What::Rate => 0.0,
-        What::Percentile(..) => grain(first.least()).max(grain(second.least())),
+    let resolution = match rule.metric {
+        RuleMetric::Rate => 0.0,
+        RuleMetric::Percentile(..) => {
+            relative_bucket_width(first.min()).max(relative_bucket_width(second.min()))
+        }
     };
-    let wider = |[low, high]: [f64; 2]| [low / (1.0 + grain), high * (1.0 + grain)];
-    let apart = wider([second.least() / first.most(), second.most() / first.least()]);
-    let shown = shown_ratio(rule, baseline, run);
+    let wider = |[low, high]: [f64; 2]| [low / (1.0 + resolution), high * (1.0 + resolution)];
+    let ratio_range_of_sections = wider([second.min() / first.max(), second.max() / first.min()]);
+    let displayed = displayed_ratio(rule, baseline, run);
     let (ratio, interval) = match (first.estimate, second.estimate) {
         (Ok(first), Ok(second)) => {
-            let (ratio, interval) = second.over(&first, level);
+            let (ratio, interval) = second.ratio_to(&first, level);
             // The histograms of whole runs have a higher resolution than those of seconds, so the
             // interval is moved to the ratio that is shown.
-            let shown = shown.unwrap_or(ratio);
-            let [low, high] = wider(interval).map(|end| end * shown / ratio);
-            (shown, Ok([low.min(shown), high.max(shown)]))
+            let displayed = displayed.unwrap_or(ratio);
+            let [low, high] = wider(interval).map(|end| end * displayed / ratio);
+            (displayed, Ok([low.min(displayed), high.max(displayed)]))
         }
-        (Err(why), _) | (_, Err(why)) => (shown.ok_or_else(|| why.clone())?, Err(why)),
+        (Err(reason), _) | (_, Err(reason)) => {
+            (displayed.ok_or_else(|| reason.clone())?, Err(reason))
+        }
     };
-    Ok(Change { ratio, interval, sections: apart })
+    Ok(BaselineChange { ratio, interval, section_ratio_range: ratio_range_of_sections })
 }
 
 /// A metric in the sections of a run.
-struct Sections {
+struct SectionValues {
     values: Vec<f64>,
     /// That of the whole run, or why it has no interval.
-    estimate: Result<Estimate, String>,
+    estimate: Result<SectionEstimate, String>,
 }
 
-impl Sections {
-    fn least(&self) -> f64 {
+impl SectionValues {
+    fn min(&self) -> f64 {
         self.values.iter().copied().fold(f64::MAX, f64::min)
     }
 
-    fn most(&self) -> f64 {
+    fn max(&self) -> f64 {
         self.values.iter().copied().fold(f64::MIN, f64::max)
     }
 }
 
 /// The ratio that tables and comparisons show.
-fn shown_ratio(rule: &Rule, baseline: Side<'_>, run: Side<'_>) -> Option<f64> {
-    let value = |side: Side<'_>| {
-        let row = side.row(rule.op.as_deref())?;
-        match rule.what {
-            What::Rate => Some(row.rate_per_s),
-            What::Percentile(measure, p) => {
+fn displayed_ratio(
+    rule: &BaselineRule,
+    baseline: RunWithView<'_>,
+    run: RunWithView<'_>,
+) -> Option<f64> {
+    let value = |side: RunWithView<'_>| {
+        let row = side.operation_row(rule.op.as_deref())?;
+        match rule.metric {
+            RuleMetric::Rate => Some(row.rate_per_s),
+            RuleMetric::Percentile(measure, p) => {
                 let i = PERCENTILES.iter().position(|known| *known == p)?;
-                Column::Percentile(i).value(row, measure)
+                StatColumn::Percentile(i).table_value(row, measure)
             }
         }
     };
@@ -359,13 +401,13 @@ mod tests {
     const OPS: [&str; 2] = ["get", "set"];
 
     #[test]
-    fn rules_are_read_or_refused_with_what_to_write() {
-        let rule = parse(" get.service.p95 +5 % ", &OPS).unwrap();
+    fn parses_rules_and_rejects_invalid_ones_with_advice() {
+        let rule = parse_baseline_rule(" get.service.p95 +5 % ", &OPS).unwrap();
         assert_eq!((rule.text.as_str(), rule.op.as_deref()), ("get.service.p95 +5 %", Some("get")));
-        assert_eq!(rule.what, What::Percentile(Measure::Service, 0.95));
+        assert_eq!(rule.metric, RuleMetric::Percentile(Measure::Service, 0.95));
         assert!((rule.limit - 1.05).abs() < 1e-9);
-        assert!((parse("rate −10%", &OPS).unwrap().limit - 0.9).abs() < 1e-9);
-        for (text, wanted) in [
+        assert!((parse_baseline_rule("rate −10%", &OPS).unwrap().limit - 0.9).abs() < 1e-9);
+        for (text, expected) in [
             ("get.service.p95", "+5 %"),
             ("get.service.p95 +5", "+5 %"),
             ("rate -100 %", "+5 %"),
@@ -376,18 +418,18 @@ mod tests {
             ("cluster.max +1 %", "choose a percentile"),
             ("errors +1 %", "threshold"),
         ] {
-            let error = parse(text, &OPS).unwrap_err();
-            assert!(error.contains(wanted), "{text}: {error}");
+            let error = parse_baseline_rule(text, &OPS).unwrap_err();
+            assert!(error.contains(expected), "{text}: {error}");
         }
     }
 
     #[test]
     fn only_an_interval_beyond_the_limit_is_a_regression() {
-        assert_eq!(is_beyond(1.05, [1.051, 1.2]), Some(true));
-        assert_eq!(is_beyond(1.05, [1.04, 1.2]), None);
-        assert_eq!(is_beyond(1.05, [0.9, 1.05]), Some(false));
-        assert_eq!(is_beyond(0.9, [0.8, 0.89]), Some(true));
-        assert_eq!(is_beyond(0.9, [0.85, 0.95]), None);
-        assert_eq!(is_beyond(0.9, [0.9, 1.1]), Some(false));
+        assert_eq!(is_beyond_limit(1.05, [1.051, 1.2]), Some(true));
+        assert_eq!(is_beyond_limit(1.05, [1.04, 1.2]), None);
+        assert_eq!(is_beyond_limit(1.05, [0.9, 1.05]), Some(false));
+        assert_eq!(is_beyond_limit(0.9, [0.8, 0.89]), Some(true));
+        assert_eq!(is_beyond_limit(0.9, [0.85, 0.95]), None);
+        assert_eq!(is_beyond_limit(0.9, [0.9, 1.1]), Some(false));
     }
 }

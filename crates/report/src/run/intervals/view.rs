@@ -6,14 +6,15 @@ use serde::{Deserialize, Serialize};
 use fwit_quantities::sample::Measure;
 
 /// The percentiles that have intervals.
-pub const RANKS: [f64; 12] = [0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.8, 0.9, 0.95, 0.99, 0.999];
+pub const INTERVAL_QUANTILES: [f64; 12] =
+    [0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.8, 0.9, 0.95, 0.99, 0.999];
 
 /// The confidence level of all intervals here.
-pub const LEVEL: f64 = 0.95;
+pub const CONFIDENCE_LEVEL: f64 = 0.95;
 
 /// A number with its interval.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Spread {
+pub struct IntervalEstimate {
     /// The number itself.
     pub value: f64,
     /// Lower end.
@@ -24,35 +25,35 @@ pub struct Spread {
 
 /// One run's intervals in a scope.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct RunSpread {
+pub struct RunIntervalEstimates {
     /// Answers in the seconds that were used.
     pub count: u64,
     /// Answers per second; `None` if its seconds have too little data.
-    pub rate: Option<Spread>,
+    pub rate: Option<IntervalEstimate>,
     /// Latency at each of [`RANKS`]; `None` if there is too little data, or if too few answers are
     /// above.
-    pub at: Vec<Option<Spread>>,
+    pub at: Vec<Option<IntervalEstimate>>,
 }
 
 /// The ratios of a run to the first one.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct RatioSpread {
+pub struct RatioIntervalEstimates {
     /// Ratio of the rates; `None` if one of the two is missing.
-    pub rate: Option<Spread>,
+    pub rate: Option<IntervalEstimate>,
     /// Ratio of the latencies at each of [`RANKS`]; `None` if one of the two is missing.
-    pub at: Vec<Option<Spread>>,
+    pub at: Vec<Option<IntervalEstimate>>,
 }
 
 /// The intervals of all runs, for all operations together or for one.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Scope {
+pub struct OperationIntervals {
     /// The operation, `None` for all.
     pub op: Option<String>,
     /// One entry per run; `None` if it has too little data.
-    pub runs: Vec<Option<RunSpread>>,
+    pub runs: Vec<Option<RunIntervalEstimates>>,
     /// One entry per run, compared with the first; `None` for the first, and if one of the two has
     /// too little data.
-    pub ratios: Vec<Option<RatioSpread>>,
+    pub ratios: Vec<Option<RatioIntervalEstimates>>,
 }
 
 /// The intervals of several runs, computed from the runs' seconds.
@@ -64,19 +65,19 @@ pub struct RunIntervals {
     /// Number of seconds that were used, for each run.
     pub seconds: Vec<u32>,
     /// First all operations together, then each one.
-    pub scopes: Vec<Scope>,
+    pub scopes: Vec<OperationIntervals>,
     /// Why runs have no intervals, one sentence each.
     pub problems: Vec<String>,
 }
 
 impl RunIntervals {
     /// The scope of an operation, or of all together.
-    pub fn scope(&self, op: Option<&str>) -> Option<&Scope> {
+    pub fn for_operation(&self, op: Option<&str>) -> Option<&OperationIntervals> {
         self.scopes.iter().find(|s| s.op.as_deref() == op)
     }
 }
 
 /// The index of a percentile in [`RANKS`].
-pub fn rank_place(p: f64) -> Option<usize> {
-    RANKS.iter().position(|r| (r - p).abs() < 1e-9)
+pub fn interval_quantile_index(p: f64) -> Option<usize> {
+    INTERVAL_QUANTILES.iter().position(|r| (r - p).abs() < 1e-9)
 }

@@ -3,23 +3,30 @@
 //! The wording is cautious: an interval from two separate runs never proves that a setting made a
 //! difference, and one that includes “no change” never proves that there is none.
 
-use super::view::{RunIntervals, Scope, Spread, rank_place};
-use crate::run::compare::{Comparison, Control, Metric, ShiftPoint, Tendency, Unit, letter};
+use super::view::{IntervalEstimate, OperationIntervals, RunIntervals, interval_quantile_index};
+use crate::run::compare::{
+    ChangeAssessment, ComparedMetric, ControlRun, RunComparison, ShiftPoint, ValueUnit, run_letter,
+};
 use crate::run::view::PERCENTILES;
-use fwit_quantities::ratio::{ratio_range, ratio_signs};
-use fwit_quantities::units::three_digits;
-use fwit_stats::verdict::{AgainstControl, against_control};
+use fwit_quantities::ratio::{format_ratio_range, format_ratio_short};
+use fwit_quantities::units::format_three_digits;
+use fwit_stats::verdict::{ChangeVersusControl, compare_with_control};
 
 /// The interval of a metric's ratio. For latencies, only if it was computed for the same measure.
-fn spread(scope: &Scope, metric: &Metric, run: usize, same_measure: bool) -> Option<Spread> {
+fn metric_ratio_interval(
+    scope: &OperationIntervals,
+    metric: &ComparedMetric,
+    run: usize,
+    same_measure: bool,
+) -> Option<IntervalEstimate> {
     let ratios = scope.ratios.get(run)?.as_ref()?;
     match metric.unit {
-        Unit::PerSecond => ratios.rate,
-        Unit::Micros if same_measure => {
+        ValueUnit::PerSecond => ratios.rate,
+        ValueUnit::Micros if same_measure => {
             let p = PERCENTILES
                 .into_iter()
                 .find(|p| crate::run::compare::percentile_name(*p) == metric.name)?;
-            *ratios.at.get(rank_place(p)?)?
+            *ratios.at.get(interval_quantile_index(p)?)?
         }
         _ => None,
     }
@@ -27,14 +34,19 @@ fn spread(scope: &Scope, metric: &Metric, run: usize, same_measure: bool) -> Opt
 
 /// Adds the intervals to the changes of a comparison, and sentences on what they and the control
 /// show. `intervals` has the comparison's runs, followed by the control if that is another run.
-pub fn apply(c: &mut Comparison, intervals: &RunIntervals, control: Option<Control>) {
+pub fn add_intervals_to_comparison(
+    c: &mut RunComparison,
+    intervals: &RunIntervals,
+    control: Option<ControlRun>,
+) {
     let (runs, same) = (c.runs.len(), intervals.measure == c.measure);
-    let control_at = control.as_ref().map(|control| control.run.unwrap_or(runs));
+    let control_index = control.as_ref().map(|control| control.run.unwrap_or(runs));
     for metric in &mut c.metrics {
-        let Some(scope) = intervals.scope(metric.op.as_deref()) else { continue };
-        let by_itself = control_at.and_then(|at| spread(scope, metric, at, same));
-        let spreads: Vec<Option<Spread>> =
-            (0..runs).map(|i| spread(scope, metric, i, same)).collect();
+        let Some(scope) = intervals.for_operation(metric.op.as_deref()) else { continue };
+        let control_ratio =
+            control_index.and_then(|at| metric_ratio_interval(scope, metric, at, same));
+        let spreads: Vec<Option<IntervalEstimate>> =
+            (0..runs).map(|i| metric_ratio_interval(scope, metric, i, same)).collect();
         for (change, spread) in metric.changes.iter_mut().zip(spreads) {
             let (Some(change), Some(spread)) = (change, spread) else { continue };
             // The histograms of whole runs have a higher resolution than those of seconds, so the
@@ -47,37 +59,39 @@ pub fn apply(c: &mut Comparison, intervals: &RunIntervals, control: Option<Contr
             if !ends.iter().all(|e| e.is_finite()) {
                 continue;
             }
-            if ends[0] <= 1.0 && ends[1] >= 1.0 && change.tendency != Tendency::Same {
-                change.tendency = Tendency::Neutral;
+            if ends[0] <= 1.0 && ends[1] >= 1.0 && change.tendency != ChangeAssessment::Same {
+                change.tendency = ChangeAssessment::Neutral;
             }
             change.interval = Some(ends);
-            change.control = by_itself.map(|s| s.value);
-            change.control_interval = by_itself.map(|s| [s.low, s.high]);
+            change.control = control_ratio.map(|s| s.value);
+            change.control_interval = control_ratio.map(|s| [s.low, s.high]);
         }
     }
-    c.shift = (0..runs).map(|i| shift(intervals, i)).collect();
-    c.findings = (1..runs).filter_map(|i| finding(c, i)).collect();
-    c.findings.extend(largest(c));
+    c.shift = (0..runs).map(|i| latency_shift_points(intervals, i)).collect();
+    c.findings = (1..runs).filter_map(|i| describe_run_difference(c, i)).collect();
+    c.findings.extend(describe_largest_difference(c));
     // The worker refers to the runs by letters.
-    let named = |problem: &String| {
-        let mut labels = c.runs.iter().enumerate().map(|(i, run)| (letter(i), &run.label));
+    let with_run_label = |problem: &String| {
+        let mut labels = c.runs.iter().enumerate().map(|(i, run)| (run_letter(i), &run.label));
         let labelled = labels.find_map(|(letter, label)| {
             problem.strip_prefix(&format!("{letter} ")).map(|rest| format!("{label} {rest}"))
         });
         labelled.unwrap_or_else(|| problem.clone())
     };
-    let problems: Vec<String> = intervals.problems.iter().map(named).collect();
+    let problems: Vec<String> = intervals.problems.iter().map(with_run_label).collect();
     c.findings.extend(problems);
-    c.control_says = control.as_ref().map(|control| control_says(c, control)).unwrap_or_default();
+    c.control_findings =
+        control.as_ref().map(|control| describe_control_run(c, control)).unwrap_or_default();
     c.control = control;
 }
 
 /// The ratio of the latencies at every percentile.
-fn shift(intervals: &RunIntervals, run: usize) -> Vec<ShiftPoint> {
-    let ratios = intervals.scope(None).and_then(|s| s.ratios.get(run)).and_then(Option::as_ref);
+fn latency_shift_points(intervals: &RunIntervals, run: usize) -> Vec<ShiftPoint> {
+    let ratios =
+        intervals.for_operation(None).and_then(|s| s.ratios.get(run)).and_then(Option::as_ref);
     ratios
         .into_iter()
-        .flat_map(|r| super::RANKS.iter().zip(&r.at))
+        .flat_map(|r| super::INTERVAL_QUANTILES.iter().zip(&r.at))
         .filter_map(|(p, s)| {
             s.map(|s| ShiftPoint { p: *p, ratio: s.value, interval: [s.low, s.high] })
         })
@@ -85,25 +99,31 @@ fn shift(intervals: &RunIntervals, run: usize) -> Vec<ShiftPoint> {
 }
 
 /// The metrics that the sentences mention.
-fn named(c: &Comparison) -> impl Iterator<Item = &Metric> {
+fn headline_metrics(c: &RunComparison) -> impl Iterator<Item = &ComparedMetric> {
     c.metrics
         .iter()
         .filter(|m| m.op.is_none() && matches!(m.name.as_str(), "throughput" | "p50" | "p99"))
 }
 
 /// `B against A: throughput 12% higher (95 % interval +10 % to +14 %), …`
-fn finding(c: &Comparison, run: usize) -> Option<String> {
+fn describe_run_difference(c: &RunComparison, run: usize) -> Option<String> {
     let (first, other) = (c.runs.first()?, c.runs.get(run)?);
-    let parts: Vec<String> = named(c)
+    let parts: Vec<String> = headline_metrics(c)
         .filter_map(|m| {
             let change = m.changes.get(run)?.as_ref()?;
             let [low, high] = change.interval?;
-            let held = if low <= 1.0 && high >= 1.0 { ", which also holds no change" } else { "" };
-            Some(format!("{} {} ({}{held})", m.name, change.words, m.unit.words().range(low, high)))
+            let no_change_note =
+                if low <= 1.0 && high >= 1.0 { ", which also holds no change" } else { "" };
+            Some(format!(
+                "{} {} ({}{no_change_note})",
+                m.name,
+                change.words,
+                m.unit.ratio_wording().describe_ratio_range(low, high)
+            ))
         })
         .collect();
     (!parts.is_empty()).then(|| {
-        let adds = browser_adds(c, run).unwrap_or_default();
+        let adds = describe_browser_overhead(c, run).unwrap_or_default();
         let parts = parts.join(", ");
         format!("{} against {}, with 95 % intervals: {parts}.{adds}", other.label, first.label)
     })
@@ -111,19 +131,19 @@ fn finding(c: &Comparison, run: usize) -> Option<String> {
 
 /// How much time the browser adds to a request, if one of two runs with the same plan was sent
 /// without a browser.
-fn browser_adds(c: &Comparison, run: usize) -> Option<String> {
+fn describe_browser_overhead(c: &RunComparison, run: usize) -> Option<String> {
     let native = c.runs.first()?.native;
     if native == c.runs.get(run)?.native || !c.plan_differences.is_empty() {
         return None;
     }
     let p50 = c.metrics.iter().find(|m| m.op.is_none() && m.name == "p50")?;
     let (first, change) = ((*p50.values.first()?)?, p50.changes.get(run)?.as_ref()?);
-    let more = |ratio: f64| (if native { ratio - 1.0 } else { 1.0 - ratio }) * first / 1e3;
-    let mut ends = change.interval?.map(more);
+    let overhead_ms = |ratio: f64| (if native { ratio - 1.0 } else { 1.0 - ratio }) * first / 1e3;
+    let mut ends = change.interval?.map(overhead_ms);
     ends.sort_by(f64::total_cmp);
-    let [least, most] = ends.map(three_digits);
+    let [least, most] = ends.map(format_three_digits);
     Some(if ends[0] > 0.0 {
-        let typical = three_digits(more(change.ratio?));
+        let typical = format_three_digits(overhead_ms(change.ratio?));
         format!(" The browser adds {typical} ms to a typical request ({least} to {most} ms).")
     } else {
         format!(
@@ -134,7 +154,7 @@ fn browser_adds(c: &Comparison, run: usize) -> Option<String> {
 
 /// A sentence on the largest difference whose interval excludes “no change”. It warns that a
 /// difference that was chosen for its size is overestimated on average (the winner's curse).
-fn largest(c: &Comparison) -> Option<String> {
+fn describe_largest_difference(c: &RunComparison) -> Option<String> {
     let all: Vec<(f64, String)> = c
         .metrics
         .iter()
@@ -147,10 +167,10 @@ fn largest(c: &Comparison) -> Option<String> {
             Some((size, format!("{} {op}{} {}", run.label, m.name, change.words)))
         })
         .collect();
-    let (size, words) = all.iter().max_by(|a, b| a.0.total_cmp(&b.0))?;
+    let (size, description) = all.iter().max_by(|a, b| a.0.total_cmp(&b.0))?;
     (*size > 0.0 && all.len() > 1).then(|| {
         format!(
-            "The largest of {} differences, {words}, was picked for its size: measured again, expect \
+            "The largest of {} differences, {description}, was picked for its size: measured again, expect \
              a smaller one.",
             all.len()
         )
@@ -159,17 +179,17 @@ fn largest(c: &Comparison) -> Option<String> {
 
 /// What the control shows: how much results vary with the same setting, and how the changes compare
 /// with that.
-fn control_says(c: &Comparison, control: &Control) -> Vec<String> {
+fn describe_control_run(c: &RunComparison, control: &ControlRun) -> Vec<String> {
     let Some(first) = c.runs.first() else { return Vec::new() };
     let name = match control.run.and_then(|i| c.runs.get(i)) {
         Some(run) => run.label.clone(),
         None => format!("“{}”, in this browser’s library,", control.name),
     };
-    let by_itself = |m: &Metric| {
+    let control_ratio = |m: &ComparedMetric| {
         m.changes.iter().flatten().find_map(|change| change.control.zip(change.control_interval))
     };
-    let moved: Vec<(&Metric, (f64, [f64; 2]))> =
-        named(c).filter_map(|m| by_itself(m).map(|moved| (m, moved))).collect();
+    let moved: Vec<(&ComparedMetric, (f64, [f64; 2]))> =
+        headline_metrics(c).filter_map(|m| control_ratio(m).map(|moved| (m, moved))).collect();
     if moved.is_empty() {
         return vec![format!(
             "{name} has the setting of {}, but too little of it was measured to serve as a \
@@ -180,7 +200,12 @@ fn control_says(c: &Comparison, control: &Control) -> Vec<String> {
     let list: Vec<String> = moved
         .iter()
         .map(|(m, (ratio, [low, high]))| {
-            format!("{} {} ({})", m.name, ratio_signs(*ratio), ratio_range(*low, *high))
+            format!(
+                "{} {} ({})",
+                m.name,
+                format_ratio_short(*ratio),
+                format_ratio_range(*low, *high)
+            )
         })
         .collect();
     let mut out = vec![format!(
@@ -199,20 +224,20 @@ fn control_says(c: &Comparison, control: &Control) -> Vec<String> {
             // The control may be similar by chance, so the end of its interval that is farther from
             // 1 is used.
             let far = ends.iter().map(|e| libm::log(*e).abs()).fold(0.0, f64::max);
-            let class = against_control(libm::log(ratio), far) as usize;
+            let class = compare_with_control(libm::log(ratio), far) as usize;
             if let Some(list) = classes.get_mut(class) {
                 list.push(&m.name);
             }
         }
-        let words = [
-            (AgainstControl::NoMore, "no further than its interval reaches"),
-            (AgainstControl::SameSize, "at most three times as far, which may be noise"),
+        let class_labels = [
+            (ChangeVersusControl::NotLarger, "no further than its interval reaches"),
+            (ChangeVersusControl::SameSize, "at most three times as far, which may be noise"),
             (
-                AgainstControl::Beyond,
+                ChangeVersusControl::MuchLarger,
                 "more than three times as far: a hint that the change did it, not a proof",
             ),
         ];
-        let parts: Vec<String> = words
+        let parts: Vec<String> = class_labels
             .iter()
             .filter_map(|(class, text)| {
                 classes.get(*class as usize).filter(|l| !l.is_empty()).map(|l| (l, text))

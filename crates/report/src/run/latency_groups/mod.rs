@@ -14,55 +14,58 @@ use std::collections::BTreeMap;
 use hdrhistogram::Histogram;
 
 pub use self::view::{
-    Evidence, GroupMean, Hills, Label, LabelGroup, LatencyGroup, LatencyGroupsView, Requests,
+    BimodalSplit, ExplanatoryLabel, GroupMean, GroupingEvidence, LabelGroup, LatencyGroup,
+    LatencyGroupsView, OperationGrouping,
 };
 use super::view::Measure;
-use fwit_model::protocol::Kind;
-use fwit_quantities::units::decimal;
+use fwit_model::protocol::OperationKind;
+use fwit_quantities::units::parse_decimal;
 use fwit_run::wire::RunFile;
-use fwit_stats::buckets::Buckets;
+use fwit_stats::buckets::BucketedSample;
 use fwit_stats::histogram::new_histogram;
-use fwit_stats::latency_groups::clients::{ClientMeans, Mean, OpKind, OpMean, client_groups};
-use fwit_stats::latency_groups::labels::{Labelling, explained};
-use fwit_stats::latency_groups::pipeline::{FEWEST_REQUESTS, request_groups};
-use fwit_stats::latency_groups::profile::profile;
+use fwit_stats::latency_groups::clients::{
+    ClientMeans, OperationAccess, OperationMean, PooledMean, cluster_clients,
+};
+use fwit_stats::latency_groups::labels::{LatenciesByLabel, label_effect};
+use fwit_stats::latency_groups::pipeline::{MIN_REQUESTS_FOR_MODES, find_request_modes};
+use fwit_stats::latency_groups::profile::profile_latency_groups;
 
 /// A client's mean is used only if it has at least this many answers. With five, skewed latencies
 /// would make equal clients differ by Cochran's Q in every second run (a test in `fwit_stats`).
-const FEWEST_ANSWERS: u64 = 30;
+const MIN_SAMPLES_PER_CLIENT: u64 = 30;
 /// The smallest number of clients that can form two groups of 3.
-pub(crate) const FEWEST_CLIENTS: usize = 6;
+pub(crate) const MIN_CLIENTS_FOR_GROUPS: usize = 6;
 
 /// The data in which latency groups are searched. Runs of fwit have all of it; for other sources,
 /// some lists are empty.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Material {
+pub struct LatencyGroupInput {
     /// The clients with their means.
     pub clients: Vec<ClientMeans>,
     /// The nodes whose role is known: name, and whether it leads.
     pub roles: Vec<(String, bool)>,
     /// The requests of each operation.
-    pub requests: Vec<OpRequests>,
+    pub requests: Vec<OperationLatencies>,
     /// The clock's resolution, µs; 0 if it is finer than that of the histograms.
-    pub tick_us: f64,
+    pub clock_resolution_us: f64,
     /// Share of the answers that used a new connection.
-    pub new_connections: Option<f64>,
+    pub new_connection_share: Option<f64>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct OpRequests {
+pub struct OperationLatencies {
     pub op: String,
     /// Latencies at the cluster, µs.
-    pub sample: Buckets,
+    pub sample: BucketedSample,
     /// The same latencies, split by known properties of the requests.
-    pub labels: Vec<Labelling>,
+    pub labels: Vec<LatenciesByLabel>,
 }
 
-type Histograms = BTreeMap<(String, String, bool), Histogram<u64>>;
+type HistogramsByOpAndNode = BTreeMap<(String, String, bool), Histogram<u64>>;
 
 /// The data of a run file.
-pub fn material(file: &RunFile) -> Material {
-    let mut histograms = Histograms::new();
+pub fn grouping_input_from_run(file: &RunFile) -> LatencyGroupInput {
+    let mut histograms = HistogramsByOpAndNode::new();
     for entry in file.latency.iter().filter(|l| l.measure == Measure::Cluster) {
         let key = (entry.op.clone(), entry.node.clone(), entry.redirected);
         entry.hist.add_to(histograms.entry(key).or_insert_with(new_histogram));
@@ -70,20 +73,22 @@ pub fn material(file: &RunFile) -> Material {
     let roles: Vec<(String, bool)> =
         file.nodes.iter().filter_map(|n| n.leads.map(|leads| (n.name.clone(), leads))).collect();
     let kind = |op: &str| {
-        file.operations.iter().find(|o| o.name == op).map_or(OpKind::Other, |o| match o.kind {
-            Kind::Read => OpKind::Read,
-            Kind::Write => OpKind::Write,
-            Kind::Publish => OpKind::Other,
+        file.operations.iter().find(|o| o.name == op).map_or(OperationAccess::Other, |o| {
+            match o.kind {
+                OperationKind::Read => OperationAccess::Read,
+                OperationKind::Write => OperationAccess::Write,
+                OperationKind::Publish => OperationAccess::Other,
+            }
         })
     };
-    let client = |e: &fwit_run::wire::ClientFile| ClientMeans {
+    let client = |e: &fwit_run::wire::ClientRecord| ClientMeans {
         name: e.name.clone(),
-        node: Some(e.latched.as_ref().unwrap_or(&e.home).clone()).filter(|n| !n.is_empty()),
+        node: Some(e.sticky_node.as_ref().unwrap_or(&e.home).clone()).filter(|n| !n.is_empty()),
         ops: file
             .operations
             .iter()
             .filter_map(|o| e.ops.get(&o.name).map(|m| (o, m)))
-            .map(|(o, m)| OpMean {
+            .map(|(o, m)| OperationMean {
                 op: o.name.clone(),
                 kind: kind(&o.name),
                 count: m.count,
@@ -92,29 +97,38 @@ pub fn material(file: &RunFile) -> Material {
             })
             .collect(),
     };
-    let requests: Vec<OpRequests> =
-        file.operations.iter().filter_map(|o| op_requests(&histograms, &o.name, &roles)).collect();
-    let answers: u64 = requests.iter().map(|r| r.sample.total()).sum();
+    let requests: Vec<OperationLatencies> = file
+        .operations
+        .iter()
+        .filter_map(|o| labelled_operation_latencies(&histograms, &o.name, &roles))
+        .collect();
+    let successes: u64 = requests.iter().map(|r| r.sample.total()).sum();
     let opened: u64 = file.nodes.iter().map(|n| n.new_connections).sum();
-    Material {
+    LatencyGroupInput {
         clients: file.clients.iter().map(client).collect(),
         roles,
-        tick_us: tick(file.environment.get("clock step").map_or("", String::as_str)),
-        new_connections: (answers > 0).then(|| opened as f64 / answers as f64),
+        clock_resolution_us: parse_clock_resolution_us(
+            file.environment.get("clock step").map_or("", String::as_str),
+        ),
+        new_connection_share: (successes > 0).then(|| opened as f64 / successes as f64),
         requests,
     }
 }
 
 /// The requests of an operation with their labels: node asked, its role, redirected or not.
-fn op_requests(histograms: &Histograms, op: &str, roles: &[(String, bool)]) -> Option<OpRequests> {
+fn labelled_operation_latencies(
+    histograms: &HistogramsByOpAndNode,
+    op: &str,
+    roles: &[(String, bool)],
+) -> Option<OperationLatencies> {
     let latencies_of = |wanted: &dyn Fn(&str, bool) -> bool| {
         let mut sum = new_histogram();
         for ((o, node, redirected), h) in histograms {
             if o == op && wanted(node, *redirected) {
-                fwit_run::hist::add(&mut sum, h);
+                fwit_run::hist::add_histogram(&mut sum, h);
             }
         }
-        Buckets::from_histogram(&sum)
+        BucketedSample::from_histogram(&sum)
     };
     let sample = latencies_of(&|_, _| true);
     if sample.total() == 0 {
@@ -128,7 +142,7 @@ fn op_requests(histograms: &Histograms, op: &str, roles: &[(String, bool)]) -> O
     }
     let leads = |node: &str| roles.iter().find(|r| r.0 == node).map(|r| r.1);
     let role = |wanted: bool| latencies_of(&|node, _| leads(node) == Some(wanted));
-    let label = |label: &str, groups| Labelling { label: label.into(), groups };
+    let label = |label: &str, groups| LatenciesByLabel { label: label.into(), groups };
     // If several explain equally much, the first is used.
     let labels = vec![
         label(
@@ -144,74 +158,80 @@ fn op_requests(histograms: &Histograms, op: &str, roles: &[(String, bool)]) -> O
             nodes.into_iter().map(|node| (node.clone(), latencies_of(&|n, _| n == node))).collect(),
         ),
     ];
-    Some(OpRequests { op: op.into(), sample, labels })
+    Some(OperationLatencies { op: op.into(), sample, labels })
 }
 
 /// Parses the clock's resolution from the run's environment: `100 µs`, `1.00 ms`; 0 if it is
 /// missing.
-fn tick(text: &str) -> f64 {
+fn parse_clock_resolution_us(text: &str) -> f64 {
     let (number, unit) = text.split_once(' ').unwrap_or((text, ""));
-    let number = decimal(number).unwrap_or(0.0);
+    let number = parse_decimal(number).unwrap_or(0.0);
     number * if unit == "ms" { 1_000.0 } else { 1.0 }
 }
 
 /// Finds the latency groups of a run file.
-pub fn of_file(file: &RunFile) -> LatencyGroupsView {
-    find(&material(file))
+pub fn run_latency_groups(file: &RunFile) -> LatencyGroupsView {
+    find_latency_groups(&grouping_input_from_run(file))
 }
 
 /// Finds the latency groups in any data.
-pub fn find(material: &Material) -> LatencyGroupsView {
+pub fn find_latency_groups(input: &LatencyGroupInput) -> LatencyGroupsView {
     let mut evidence = Vec::new();
-    let mut parted: Option<(&'static str, OpKind, Vec<Vec<usize>>)> = None;
-    for (operations, kind) in
-        [("reads", OpKind::Read), ("writes", OpKind::Write), ("other operations", OpKind::Other)]
-    {
-        let means: Vec<Option<Mean>> =
-            material.clients.iter().map(|e| sure_mean(e, kind)).collect();
-        let Ok(found) = client_groups(&means) else { continue };
+    let mut split: Option<(&'static str, OperationAccess, Vec<Vec<usize>>)> = None;
+    for (operations, kind) in [
+        ("reads", OperationAccess::Read),
+        ("writes", OperationAccess::Write),
+        ("other operations", OperationAccess::Other),
+    ] {
+        let means: Vec<Option<PooledMean>> =
+            input.clients.iter().map(|e| reliable_client_mean(e, kind)).collect();
+        let Ok(found) = cluster_clients(&means) else { continue };
         let clients = found.latency_groups.iter().map(Vec::len).sum::<usize>();
         let latency_groups = found.latency_groups.len();
-        evidence.push(words::evidence(operations, clients, &found));
-        if latency_groups > 1 && parted.is_none() {
-            parted = Some((operations, kind, found.latency_groups));
+        evidence.push(words::build_evidence(operations, clients, &found));
+        if latency_groups > 1 && split.is_none() {
+            split = Some((operations, kind, found.latency_groups));
         }
     }
-    let all: Vec<usize> = (0..material.clients.len()).collect();
-    let members = match &parted {
+    let all: Vec<usize> = (0..input.clients.len()).collect();
+    let members = match &split {
         Some((_, _, latency_groups)) => latency_groups.clone(),
         None if all.is_empty() => Vec::new(),
         None => vec![all],
     };
     let mut out = LatencyGroupsView {
-        by: parted.as_ref().map(|p| p.0.into()),
-        of_client: (0..material.clients.len())
+        by: split.as_ref().map(|p| p.0.into()),
+        of_client: (0..input.clients.len())
             .map(|i| members.iter().position(|c| c.contains(&i)).map(|c| c as u32))
             .collect(),
         evidence,
-        requests: material.requests.iter().map(|r| requests(r, material.tick_us)).collect(),
+        requests: input
+            .requests
+            .iter()
+            .map(|r| analyze_operation_latencies(r, input.clock_resolution_us))
+            .collect(),
         ..LatencyGroupsView::default()
     };
-    if let Ok(p) = profile(&material.clients, &members) {
+    if let Ok(p) = profile_latency_groups(&input.clients, &members) {
         (out.correlation, out.rank_correlation) = (p.pearson, p.spearman);
         out.ops = p.ops.iter().map(|o| o.0.clone()).collect();
-        out.groups = latency_groups(&p, &material.roles);
+        out.groups = groups_from_profile(&p, &input.roles);
     }
-    words::name(&mut out.groups);
-    words::say(&mut out, material, parted.map(|p| p.1));
+    words::assign_group_names(&mut out.groups);
+    words::fill_headline_and_details(&mut out, input, split.map(|p| p.1));
     out
 }
 
 /// The mean of a client's operations of one kind, if it has enough answers. A standard deviation
 /// below 1 µs is set to 1 µs.
-fn sure_mean(client: &ClientMeans, kind: OpKind) -> Option<Mean> {
-    let mean = client.mean(|o| o.kind == kind)?;
+fn reliable_client_mean(client: &ClientMeans, kind: OperationAccess) -> Option<PooledMean> {
+    let mean = client.pooled_mean(|o| o.kind == kind)?;
     let sd_us = mean.sd_us.map(|sd| sd.max(1.0));
-    (mean.count >= FEWEST_ANSWERS).then_some(Mean { sd_us, ..mean })
+    (mean.count >= MIN_SAMPLES_PER_CLIENT).then_some(PooledMean { sd_us, ..mean })
 }
 
-fn latency_groups(
-    p: &fwit_stats::latency_groups::profile::Profile,
+fn groups_from_profile(
+    p: &fwit_stats::latency_groups::profile::LatencyGroupProfiles,
     roles: &[(String, bool)],
 ) -> Vec<LatencyGroup> {
     // Uses the same mix for all groups: the operations that every group has, weighted by the total
@@ -221,9 +241,9 @@ fn latency_groups(
             p.latency_groups.iter().map(|c| c.ops.get(i).copied().flatten().map(|m| m.count));
         counts.sum::<Option<u64>>().map(|n| n as f64)
     };
-    let weights: Vec<(OpKind, Option<f64>)> =
+    let weights: Vec<(OperationAccess, Option<f64>)> =
         p.ops.iter().enumerate().map(|(i, o)| (o.1, weight(i))).collect();
-    let mixed = |ops: &[Option<Mean>], kind: OpKind| {
+    let mixed = |ops: &[Option<PooledMean>], kind: OperationAccess| {
         let (mut sum, mut all) = (0.0, 0.0);
         for (op, (op_kind, weight)) in ops.iter().zip(&weights) {
             if let (Some(mean), Some(weight), true) = (op, weight, *op_kind == kind) {
@@ -248,30 +268,34 @@ fn latency_groups(
                 .map(|m| {
                     m.map(|m| GroupMean {
                         count: m.count,
-                        mean_us: fwit_run::hist::short(m.mean_us),
+                        mean_us: fwit_run::hist::round_to_three_decimals(m.mean_us),
                     })
                 })
                 .collect(),
-            read_us: mixed(&c.ops, OpKind::Read),
-            write_us: mixed(&c.ops, OpKind::Write),
+            read_us: mixed(&c.ops, OperationAccess::Read),
+            write_us: mixed(&c.ops, OperationAccess::Write),
             ..LatencyGroup::default()
         }
     };
     p.latency_groups.iter().map(group).collect()
 }
 
-fn requests(r: &OpRequests, tick_us: f64) -> Requests {
-    let hills = request_groups(&r.sample, tick_us).map(|found| Hills {
-        cut_us: found.valley.cut,
-        below: found.valley.below,
-        medians_us: [found.medians.0, found.medians.1],
-        dip_p: found.dip.map(|d| d.p),
-    });
-    let mut labels: Vec<Label> = r
+fn analyze_operation_latencies(
+    r: &OperationLatencies,
+    clock_resolution_us: f64,
+) -> OperationGrouping {
+    let bimodal_split =
+        find_request_modes(&r.sample, clock_resolution_us).map(|found| BimodalSplit {
+            cut_us: found.valley.boundary,
+            below: found.valley.fraction_below,
+            medians_us: [found.medians.0, found.medians.1],
+            dip_p: found.dip.map(|d| d.p),
+        });
+    let mut labels: Vec<ExplanatoryLabel> = r
         .labels
         .iter()
-        .filter_map(explained)
-        .map(|e| Label {
+        .filter_map(label_effect)
+        .map(|e| ExplanatoryLabel {
             name: e.label,
             eta_squared: e.eta_squared,
             groups: e
@@ -294,9 +318,14 @@ fn requests(r: &OpRequests, tick_us: f64) -> Requests {
     if let Some(i) = simplest {
         labels[..=i].rotate_right(1);
     }
-    let mut out =
-        Requests { op: r.op.clone(), count: r.sample.total(), hills, labels, words: String::new() };
-    out.words = words::requests(&out, FEWEST_REQUESTS);
+    let mut out = OperationGrouping {
+        op: r.op.clone(),
+        count: r.sample.total(),
+        bimodal_split,
+        labels,
+        words: String::new(),
+    };
+    out.words = words::describe_operation_grouping(&out, MIN_REQUESTS_FOR_MODES);
     out
 }
 

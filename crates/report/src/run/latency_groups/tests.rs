@@ -1,25 +1,25 @@
 //! Tests of latency groups from data and from a run file, and of the sentences about them.
 
 use super::*;
-use fwit_stats::random::Stream;
+use fwit_stats::random::RandomStream;
 
-fn op(name: &str, kind: OpKind, mean_us: f64) -> OpMean {
-    OpMean { op: name.into(), kind, count: 400, mean_us, sd_us: Some(0.3 * mean_us) }
+fn operation_mean(name: &str, kind: OperationAccess, mean_us: f64) -> OperationMean {
+    OperationMean { op: name.into(), kind, count: 400, mean_us, sd_us: Some(0.3 * mean_us) }
 }
 
 /// Clients on nodes: (number, node, read mean, write mean).
-fn clients(groups: &[(usize, &str, f64, f64)]) -> Vec<ClientMeans> {
-    let mut s = Stream::new(3, "camps", 0);
+fn clients_on_nodes(groups: &[(usize, &str, f64, f64)]) -> Vec<ClientMeans> {
+    let mut s = RandomStream::new(3, "camps", 0);
     let mut out = Vec::new();
     for &(n, node, read, write) in groups {
         for _ in 0..n {
-            let near = |mean: f64, s: &mut Stream| mean * (1.0 + 0.01 * s.normal());
+            let near = |mean: f64, s: &mut RandomStream| mean * (1.0 + 0.01 * s.standard_normal());
             out.push(ClientMeans {
                 name: format!("entity-{}", out.len()),
                 node: Some(node.into()),
                 ops: vec![
-                    op("set", OpKind::Write, near(write, &mut s)),
-                    op("get", OpKind::Read, near(read, &mut s)),
+                    operation_mean("set", OperationAccess::Write, near(write, &mut s)),
+                    operation_mean("get", OperationAccess::Read, near(read, &mut s)),
                 ],
             });
         }
@@ -27,25 +27,25 @@ fn clients(groups: &[(usize, &str, f64, f64)]) -> Vec<ClientMeans> {
     out
 }
 
-fn three_nodes() -> Vec<(String, bool)> {
+fn three_node_roles() -> Vec<(String, bool)> {
     vec![("n1".into(), true), ("n2".into(), false), ("n3".into(), false)]
 }
 
-fn two_groups() -> Material {
-    Material {
-        clients: clients(&[
+fn input_with_two_groups() -> LatencyGroupInput {
+    LatencyGroupInput {
+        clients: clients_on_nodes(&[
             (16, "n1", 2_500.0, 10_000.0),
             (17, "n2", 1_200.0, 13_000.0),
             (17, "n3", 1_200.0, 13_000.0),
         ]),
-        roles: three_nodes(),
-        ..Material::default()
+        roles: three_node_roles(),
+        ..LatencyGroupInput::default()
     }
 }
 
 #[test]
-fn two_groups_are_told_with_place_role_and_speed() {
-    let view = find(&two_groups());
+fn describes_two_groups_with_nodes_role_and_speed() {
+    let view = find_latency_groups(&input_with_two_groups());
     assert_eq!(
         view.headline,
         "Two groups of clients: 34 on n2, n3 (followers) and 16 on n1 (leader)."
@@ -67,26 +67,28 @@ fn two_groups_are_told_with_place_role_and_speed() {
 }
 
 #[test]
-fn one_group_is_said_plainly_with_its_evidence() {
-    let mut material = two_groups();
-    material.clients = clients(&[(25, "n1", 2_000.0, 9_000.0), (25, "n2", 2_000.0, 9_000.0)]);
-    let view = find(&material);
+fn describes_a_single_group_with_its_evidence() {
+    let mut input = input_with_two_groups();
+    input.clients = clients_on_nodes(&[(25, "n1", 2_000.0, 9_000.0), (25, "n2", 2_000.0, 9_000.0)]);
+    let view = find_latency_groups(&input);
     assert!(view.headline.starts_with("All clients are about equally fast"), "{}", view.headline);
     assert!(
-        !view.found() && view.groups.len() == 1 && view.of_client.iter().all(|c| *c == Some(0))
+        !view.has_multiple_groups()
+            && view.groups.len() == 1
+            && view.of_client.iter().all(|c| *c == Some(0))
     );
     assert!(view.evidence[0].words.contains("no further apart than"), "{:?}", view.evidence);
 }
 
 #[test]
-fn three_groups_and_nodes_without_a_role() {
-    let view = find(&Material {
-        clients: clients(&[
+fn describes_three_groups_on_nodes_without_a_role() {
+    let view = find_latency_groups(&LatencyGroupInput {
+        clients: clients_on_nodes(&[
             (10, "n1", 500.0, 9e3),
             (10, "n2", 1_000.0, 9e3),
             (10, "n3", 2_000.0, 9e3),
         ]),
-        ..Material::default()
+        ..LatencyGroupInput::default()
     });
     assert_eq!(view.headline, "Three groups of clients: 10 on n1, 10 on n2 and 10 on n3.");
     assert!(view.sentences[0].starts_with("Reads: group on n1 0.5"), "{:?}", view.sentences);
@@ -97,43 +99,53 @@ fn three_groups_and_nodes_without_a_role() {
 }
 
 #[test]
-fn too_little_says_so() {
-    let none = find(&Material::default());
+fn reports_too_few_clients_or_samples() {
+    let none = find_latency_groups(&LatencyGroupInput::default());
     assert!(none.headline.contains("no clients") && none.groups.is_empty());
-    let few = find(&Material { clients: clients(&[(4, "n1", 1e3, 1e3)]), ..Material::default() });
+    let few = find_latency_groups(&LatencyGroupInput {
+        clients: clients_on_nodes(&[(4, "n1", 1e3, 1e3)]),
+        ..LatencyGroupInput::default()
+    });
     assert_eq!(
         few.headline,
         "Too few clients to fall into groups: 4, and two groups take 6 at least."
     );
-    let mut rare = two_groups();
+    let mut rare = input_with_two_groups();
     rare.clients.iter_mut().flat_map(|e| &mut e.ops).for_each(|o| o.count = 1);
-    assert!(find(&rare).headline.starts_with("Too few answers"), "{}", find(&rare).headline);
+    assert!(
+        find_latency_groups(&rare).headline.starts_with("Too few answers"),
+        "{}",
+        find_latency_groups(&rare).headline
+    );
 }
 
 #[test]
-fn requests_of_one_group_may_still_fall_into_two_groups() {
-    let mut s = Stream::new(5, "requests", 0);
-    let mut draw = |n: usize, median: f64| -> Buckets {
+fn detects_bimodal_requests_within_one_client_group() {
+    let mut s = RandomStream::new(5, "requests", 0);
+    let mut draw = |n: usize, median: f64| -> BucketedSample {
         let v: Vec<f64> = (0..n).map(|_| s.lognormal(median, 0.1).round()).collect();
-        Buckets::from_values(&v, 1.0).unwrap()
+        BucketedSample::from_values(&v, 1.0).unwrap()
     };
     let (near, far) = (draw(2_000, 1_200.0), draw(1_500, 2_500.0));
-    let both = Buckets::new([near.buckets(), far.buckets()].concat());
+    let both = BucketedSample::new([near.buckets(), far.buckets()].concat());
     // The two histograms do not overlap here, so their buckets can simply be concatenated.
     let sample = both.unwrap();
     let labels = vec![
-        Labelling {
+        LatenciesByLabel {
             label: "role".into(),
             groups: vec![("leader".into(), far.clone()), ("followers".into(), near.clone())],
         },
-        Labelling { label: "node".into(), groups: vec![("n1".into(), far), ("n2".into(), near)] },
+        LatenciesByLabel {
+            label: "node".into(),
+            groups: vec![("n1".into(), far), ("n2".into(), near)],
+        },
     ];
-    let material = Material {
-        clients: clients(&[(20, "n1", 1_700.0, 9e3)]),
-        requests: vec![OpRequests { op: "get".into(), sample, labels }],
-        ..Material::default()
+    let input = LatencyGroupInput {
+        clients: clients_on_nodes(&[(20, "n1", 1_700.0, 9e3)]),
+        requests: vec![OperationLatencies { op: "get".into(), sample, labels }],
+        ..LatencyGroupInput::default()
     };
-    let view = find(&material);
+    let view = find_latency_groups(&input);
     assert_eq!(view.headline, "One group of clients: the means of the 20 clients form no groups.");
     assert!(view.sentences[0].contains("two groups, at get"), "{:?}", view.sentences);
     assert!(
@@ -143,7 +155,7 @@ fn requests_of_one_group_may_still_fall_into_two_groups() {
     let get = &view.requests[0];
     assert!(
         get.words.starts_with("Two groups: 57 % around 1.2")
-            && get.hills.unwrap().dip_p.unwrap() < 0.01,
+            && get.bimodal_split.unwrap().dip_p.unwrap() < 0.01,
         "{get:?}"
     );
 }
@@ -151,7 +163,12 @@ fn requests_of_one_group_may_still_fall_into_two_groups() {
 #[test]
 fn the_clock_step_is_read_from_the_environment() {
     assert_eq!(
-        (tick("100 µs"), tick("1.00 ms"), tick("unknown"), tick("")),
+        (
+            parse_clock_resolution_us("100 µs"),
+            parse_clock_resolution_us("1.00 ms"),
+            parse_clock_resolution_us("unknown"),
+            parse_clock_resolution_us("")
+        ),
         (100.0, 1_000.0, 0.0, 0.0)
     );
 }

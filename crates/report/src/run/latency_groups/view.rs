@@ -24,9 +24,9 @@ pub struct LatencyGroupsView {
     #[serde(rename = "of_entity")]
     pub of_client: Vec<Option<u32>>,
     /// Results of the tests on the clients' means: for reads, writes, other operations.
-    pub evidence: Vec<Evidence>,
+    pub evidence: Vec<GroupingEvidence>,
     /// Results for the requests of each operation.
-    pub requests: Vec<Requests>,
+    pub requests: Vec<OperationGrouping>,
     /// Pearson's correlation of the clients' read and write means.
     pub correlation: Option<f64>,
     /// Spearman's rank correlation of these means.
@@ -35,7 +35,7 @@ pub struct LatencyGroupsView {
 
 impl LatencyGroupsView {
     /// Whether there are two or more groups of clients.
-    pub fn found(&self) -> bool {
+    pub fn has_multiple_groups(&self) -> bool {
         self.by.is_some()
     }
 }
@@ -72,9 +72,10 @@ pub struct GroupMean {
 
 /// The tests on the clients' means for one kind of operations.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Evidence {
+pub struct GroupingEvidence {
     /// `reads`, `writes`, `other operations`.
-    pub of: String,
+    #[serde(rename = "of")]
+    pub operations: String,
     /// Number of clients with a mean.
     #[serde(rename = "entities")]
     pub clients: u32,
@@ -99,21 +100,22 @@ pub struct Evidence {
 
 /// The requests of one operation.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Requests {
+pub struct OperationGrouping {
     pub op: String,
     /// Answers.
     pub count: u64,
     /// The two groups in its histogram, if there are two.
-    pub hills: Option<Hills>,
+    #[serde(rename = "hills")]
+    pub bimodal_split: Option<BimodalSplit>,
     /// Known labels, the one that explains most first.
-    pub labels: Vec<Label>,
+    pub labels: Vec<ExplanatoryLabel>,
     /// The same as text.
     pub words: String,
 }
 
 /// Two groups in a histogram of requests.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Hills {
+pub struct BimodalSplit {
     /// The latency that separates them, µs.
     pub cut_us: f64,
     /// Share of the answers below the cut.
@@ -127,7 +129,7 @@ pub struct Hills {
 
 /// How much a known label explains.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Label {
+pub struct ExplanatoryLabel {
     /// `node`, `role`, `redirect`.
     pub name: String,
     /// The share of the variation of ln(latency) that it explains.
@@ -136,16 +138,16 @@ pub struct Label {
     pub groups: Vec<LabelGroup>,
 }
 
-impl Label {
+impl ExplanatoryLabel {
     /// Whether it explains latency groups: it explains at least half of the variation, and has two
     /// groups, each with at least 5 % of the answers, whose medians differ by a factor of 1.25 or
     /// more.
-    pub fn explains(&self) -> bool {
+    pub fn is_explanatory(&self) -> bool {
         let all: u64 = self.groups.iter().map(|g| g.count).sum();
         let large =
             || self.groups.iter().filter(|g| g.count.saturating_mul(20) >= all).map(|g| g.p50_us);
         let (low, high) = large().fold((f64::INFINITY, 0.0_f64), |(a, b), v| (a.min(v), b.max(v)));
-        self.eta_squared >= fwit_stats::latency_groups::labels::EXPLAINS
+        self.eta_squared >= fwit_stats::latency_groups::labels::MIN_ETA_SQUARED
             && high >= 1.25 * low
             && low > 0.0
     }

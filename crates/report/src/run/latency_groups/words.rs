@@ -1,26 +1,28 @@
 //! Sentences about a run's latency groups and the evidence for them. There are no tests here.
 
-use super::view::{Evidence, Label, LatencyGroup, LatencyGroupsView, Requests};
-use super::{FEWEST_ANSWERS, FEWEST_CLIENTS, Material};
-use fwit_quantities::units::three_digits;
-use fwit_stats::latency_groups::clients::{ClientGroups, OpKind};
+use super::view::{
+    ExplanatoryLabel, GroupingEvidence, LatencyGroup, LatencyGroupsView, OperationGrouping,
+};
+use super::{LatencyGroupInput, MIN_CLIENTS_FOR_GROUPS, MIN_SAMPLES_PER_CLIENT};
+use fwit_quantities::units::format_three_digits;
+use fwit_stats::latency_groups::clients::{ClientClustering, OperationAccess};
 
 /// Below this ratio, latencies are called neither faster nor slower.
-const WORTH_SAYING: f64 = 1.1;
+const MIN_NOTABLE_RATIO: f64 = 1.1;
 
 /// Milliseconds with three digits, without the unit.
-fn ms(us: f64) -> String {
-    three_digits(us / 1_000.0)
+fn format_ms(us: f64) -> String {
+    format_three_digits(us / 1_000.0)
 }
 
-fn percent(share: f64) -> String {
+fn format_percent(share: f64) -> String {
     // Avoids rounding 99.96 % up to 100 %.
     let percent = (share * 100.0).clamp(0.0, 100.0);
     let rounded = if percent < 100.0 { percent.round().min(99.0) } else { 100.0 };
     format!("{rounded:.0} %")
 }
 
-fn small(share: f64) -> String {
+fn format_small_percent(share: f64) -> String {
     if share > 0.0 && share < 0.0005 {
         "under 0.1 %".into()
     } else {
@@ -28,7 +30,7 @@ fn small(share: f64) -> String {
     }
 }
 
-fn list(items: &[String]) -> String {
+fn join_with_and(items: &[String]) -> String {
     match items {
         [] => String::new(),
         [item] => item.clone(),
@@ -36,50 +38,54 @@ fn list(items: &[String]) -> String {
     }
 }
 
-fn clients(n: usize) -> String {
+fn format_client_count(n: usize) -> String {
     if n == 1 { "1 client".into() } else { format!("{n} clients") }
 }
 
-fn p_value(p: f64) -> String {
+fn format_p_value(p: f64) -> String {
     if p < 0.001 { "p < 0.001".into() } else { format!("p = {p:.3}") }
 }
 
 /// The results of the tests on the clients' means.
-pub(super) fn evidence(operations: &str, clients: usize, found: &ClientGroups) -> Evidence {
+pub(super) fn build_evidence(
+    operations: &str,
+    clients: usize,
+    found: &ClientClustering,
+) -> GroupingEvidence {
     let noise = found.heterogeneity;
     let number = |v: f64| v.is_finite().then_some(v);
-    let mut words = match noise {
-        Some(h) if h.beyond_noise() => format!(
+    let mut description = match noise {
+        Some(h) if h.is_significant() => format!(
             "The means of {operations} differ by more than chance (Cochran’s Q {}, {}, I² {})",
-            three_digits(h.q),
-            p_value(h.p),
-            percent(h.i_squared)
+            format_three_digits(h.q),
+            format_p_value(h.p),
+            format_percent(h.i_squared)
         ),
         Some(h) => format!(
             "The means of {operations} are no further apart than requests scatter by themselves \
              (Cochran’s Q {}, {}, I² {}; p below 0.001 and I² of 75 % are needed)",
-            three_digits(h.q),
-            p_value(h.p),
-            percent(h.i_squared)
+            format_three_digits(h.q),
+            format_p_value(h.p),
+            format_percent(h.i_squared)
         ),
         None => {
             format!("How much single {operations} scatter is unknown, so chance is not ruled out")
         }
     };
     let fit = match found.latency_groups.len() {
-        3.. => format!("; three groups explain {} of it", percent(found.gvf3)),
-        2 => format!("; two groups explain {} of it", percent(found.gvf2)),
-        _ if noise.is_some_and(|h| !h.beyond_noise()) => String::new(),
+        3.. => format!("; three groups explain {} of it", format_percent(found.gvf3)),
+        2 => format!("; two groups explain {} of it", format_percent(found.gvf2)),
+        _ if noise.is_some_and(|h| !h.is_significant()) => String::new(),
         _ => format!(
             ", but in no groups: the best cut in two explains {} of it (90 % are needed, 3 \
              clients and 5 % in each, 1.25 times apart)",
-            percent(found.gvf2)
+            format_percent(found.gvf2)
         ),
     };
-    words += &fit;
-    words.push('.');
-    Evidence {
-        of: operations.into(),
+    description += &fit;
+    description.push('.');
+    GroupingEvidence {
+        operations: operations.into(),
         clients: clients as u32,
         groups: found.latency_groups.len() as u32,
         q: noise.and_then(|h| number(h.q)),
@@ -88,23 +94,23 @@ pub(super) fn evidence(operations: &str, clients: usize, found: &ClientGroups) -
         fit2: found.gvf2,
         fit3: found.gvf3,
         dip_p: number(found.dip_p),
-        words,
+        words: description,
     }
 }
 
 /// `the node asked explains 93 % (n2 1.20 ms, n1 2.50 ms)`.
-fn explains(label: &Label) -> String {
+fn describe_label_effect(label: &ExplanatoryLabel) -> String {
     let groups: Vec<String> =
-        label.groups.iter().map(|g| format!("{} {} ms", g.name, ms(g.p50_us))).collect();
+        label.groups.iter().map(|g| format!("{} {} ms", g.name, format_ms(g.p50_us))).collect();
     format!(
         "{} explains {} of the variation ({})",
-        label_name(label),
-        percent(label.eta_squared),
+        label_phrase(label),
+        format_percent(label.eta_squared),
         groups.join(", ")
     )
 }
 
-fn label_name(label: &Label) -> &'static str {
+fn label_phrase(label: &ExplanatoryLabel) -> &'static str {
     match label.name.as_str() {
         "role" => "the role of the node asked",
         "redirect" => "whether it was redirected",
@@ -113,23 +119,28 @@ fn label_name(label: &Label) -> &'static str {
 }
 
 /// A sentence on the results for an operation's requests.
-pub(super) fn requests(r: &Requests, fewest: u64) -> String {
-    let mut out = match &r.hills {
+pub(super) fn describe_operation_grouping(r: &OperationGrouping, min_samples: u64) -> String {
+    let mut out = match &r.bimodal_split {
         Some(h) => format!(
             "Two groups: {} around {} ms, {} around {} ms",
-            percent(h.below),
-            ms(h.medians_us[0]),
-            percent(1.0 - h.below),
-            ms(h.medians_us[1])
+            format_percent(h.below),
+            format_ms(h.medians_us[0]),
+            format_percent(1.0 - h.below),
+            format_ms(h.medians_us[1])
         ),
-        None if r.count < fewest => {
-            format!("Too few answers to judge their histogram ({}; it takes {fewest})", r.count)
+        None if r.count < min_samples => {
+            format!(
+                "Too few answers to judge their histogram ({}; it takes {min_samples})",
+                r.count
+            )
         }
         None => "One group".into(),
     };
     match r.labels.first() {
-        Some(best) if best.explains() => out += &format!("; {}", explains(best)),
-        Some(_) if r.hills.is_some() => out += "; neither node nor role nor redirect explains them",
+        Some(best) if best.is_explanatory() => out += &format!("; {}", describe_label_effect(best)),
+        Some(_) if r.bimodal_split.is_some() => {
+            out += "; neither node nor role nor redirect explains them"
+        }
         _ => {}
     }
     out.push('.');
@@ -137,8 +148,8 @@ pub(super) fn requests(r: &Requests, fewest: u64) -> String {
 }
 
 /// Sets the place and the name of every group.
-pub(super) fn name(latency_groups: &mut [LatencyGroup]) {
-    let place = |c: &LatencyGroup| {
+pub(super) fn assign_group_names(latency_groups: &mut [LatencyGroup]) {
+    let node_list = |c: &LatencyGroup| {
         let role = match (c.role.as_deref(), c.nodes.len()) {
             (Some("leader"), _) => " (leader)",
             (Some(_), 1) => " (follower)",
@@ -149,75 +160,91 @@ pub(super) fn name(latency_groups: &mut [LatencyGroup]) {
         names.sort_by(Ord::cmp);
         format!("{}{role}", names.join(", "))
     };
-    let places: Vec<String> = latency_groups.iter().map(place).collect();
+    let node_lists: Vec<String> = latency_groups.iter().map(node_list).collect();
     let roles: Vec<Option<String>> = latency_groups.iter().map(|c| c.role.clone()).collect();
     let nodes: Vec<Vec<(String, u32)>> = latency_groups.iter().map(|c| c.nodes.clone()).collect();
     for (i, group) in latency_groups.iter_mut().enumerate() {
-        let alone = |is: &dyn Fn(usize) -> bool| (0..roles.len()).all(|j| j == i || !is(j));
-        let shares = |j: usize| {
+        let is_unique =
+            |predicate: &dyn Fn(usize) -> bool| (0..roles.len()).all(|j| j == i || !predicate(j));
+        let shares_a_node = |j: usize| {
             nodes
                 .get(j)
                 .is_some_and(|n| n.iter().any(|n| group.nodes.iter().any(|node| node.0 == n.0)))
         };
         group.name = match &group.role {
-            Some(role) if alone(&|j| roles.get(j) == Some(&group.role)) => format!("{role} group"),
-            _ if !group.nodes.is_empty() && alone(&shares) => {
+            Some(role) if is_unique(&|j| roles.get(j) == Some(&group.role)) => {
+                format!("{role} group")
+            }
+            _ if !group.nodes.is_empty() && is_unique(&shares_a_node) => {
                 let names: Vec<&str> = group.nodes.iter().map(|n| n.0.as_str()).collect();
                 format!("group on {}", names.join(", "))
             }
             _ => format!("group {}", i + 1),
         };
-        group.place = places.get(i).cloned().unwrap_or_default();
+        group.place = node_lists.get(i).cloned().unwrap_or_default();
     }
 }
 
 /// `reads 2.1 times faster (1.20 ms instead of 2.50)`.
-fn speed(verb: &str, mean: Option<f64>, other: Option<f64>) -> Option<String> {
+fn describe_relative_speed(verb: &str, mean: Option<f64>, other: Option<f64>) -> Option<String> {
     let (mean, other) = (mean.filter(|v| *v > 0.0)?, other.filter(|v| *v > 0.0)?);
     let ratio = (other / mean).max(mean / other);
-    if ratio < WORTH_SAYING {
-        return Some(format!("{verb} as fast ({} ms and {})", ms(mean), ms(other)));
+    if ratio < MIN_NOTABLE_RATIO {
+        return Some(format!("{verb} as fast ({} ms and {})", format_ms(mean), format_ms(other)));
     }
     let word = if mean < other { "faster" } else { "slower" };
     let times = if ratio < 9.95 { format!("{ratio:.1}") } else { format!("{ratio:.0}") };
-    Some(format!("{verb} {times} times {word} ({} ms instead of {})", ms(mean), ms(other)))
+    Some(format!(
+        "{verb} {times} times {word} ({} ms instead of {})",
+        format_ms(mean),
+        format_ms(other)
+    ))
 }
 
 /// Fills in the headline and the sentences.
-pub(super) fn say(view: &mut LatencyGroupsView, material: &Material, by: Option<OpKind>) {
-    let n = material.clients.len();
-    let grouped: Vec<&Requests> = view.requests.iter().filter(|r| r.hills.is_some()).collect();
-    let labelled: Vec<&Requests> =
-        view.requests.iter().filter(|r| r.labels.first().is_some_and(Label::explains)).collect();
-    let names =
-        |requests: &[&Requests]| list(&requests.iter().map(|r| r.op.clone()).collect::<Vec<_>>());
+pub(super) fn fill_headline_and_details(
+    view: &mut LatencyGroupsView,
+    input: &LatencyGroupInput,
+    by: Option<OperationAccess>,
+) {
+    let n = input.clients.len();
+    let grouped: Vec<&OperationGrouping> =
+        view.requests.iter().filter(|r| r.bimodal_split.is_some()).collect();
+    let labelled: Vec<&OperationGrouping> = view
+        .requests
+        .iter()
+        .filter(|r| r.labels.first().is_some_and(ExplanatoryLabel::is_explanatory))
+        .collect();
+    let names = |requests: &[&OperationGrouping]| {
+        join_with_and(&requests.iter().map(|r| r.op.clone()).collect::<Vec<_>>())
+    };
     let mut sentences = Vec::new();
     view.headline = if by.is_some() {
-        let who: Vec<String> = view.groups.iter().map(who).collect();
+        let members: Vec<String> = view.groups.iter().map(describe_group_members).collect();
         let count = if view.groups.len() == 2 { "Two" } else { "Three" };
-        format!("{count} groups of clients: {}.", list(&who))
+        format!("{count} groups of clients: {}.", join_with_and(&members))
     } else if n == 0 {
         "No groups of clients: this run has no clients’ means.".into()
-    } else if n < FEWEST_CLIENTS {
+    } else if n < MIN_CLIENTS_FOR_GROUPS {
         format!(
-            "Too few clients to fall into groups: {n}, and two groups take {FEWEST_CLIENTS} at \
+            "Too few clients to fall into groups: {n}, and two groups take {MIN_CLIENTS_FOR_GROUPS} at \
              least."
         )
     } else if view.evidence.is_empty() {
         format!(
             "Too few answers to look for groups: hardly any of the {n} clients has \
-             {FEWEST_ANSWERS} of one operation. A longer run brings more."
+             {MIN_SAMPLES_PER_CLIENT} of one operation. A longer run brings more."
         )
     } else if grouped.is_empty() && labelled.is_empty() {
         format!(
             "All clients are about equally fast: the means of the {} form no groups, and neither do their requests.",
-            clients(n)
+            format_client_count(n)
         )
     } else {
-        format!("One group of clients: the means of the {} form no groups.", clients(n))
+        format!("One group of clients: the means of the {} form no groups.", format_client_count(n))
     };
     if by.is_some() {
-        sentences.extend(compared(view, by));
+        sentences.extend(describe_group_differences(view, by));
     } else if !grouped.is_empty() {
         sentences.push(format!(
             "But requests fall into two groups, at {}. That is so when requests of the same client \
@@ -225,20 +252,21 @@ pub(super) fn say(view: &mut LatencyGroupsView, material: &Material, by: Option<
             names(&grouped)
         ));
     }
-    sentences.extend(why(&labelled));
-    let unexplained = grouped.iter().any(|r| !r.labels.first().is_some_and(Label::explains));
-    if let Some(share) = material.new_connections.filter(|_| unexplained) {
+    sentences.extend(describe_explanatory_labels(&labelled));
+    let unexplained =
+        grouped.iter().any(|r| !r.labels.first().is_some_and(ExplanatoryLabel::is_explanatory));
+    if let Some(share) = input.new_connection_share.filter(|_| unexplained) {
         sentences.push(if share < 0.05 {
             format!(
                 "New connections do not explain it: {} of the answers came over one, and a group \
                  holds at least 5 %.",
-                small(share)
+                format_small_percent(share)
             )
         } else {
             format!(
                 "{} of the answers came over a new connection; their latencies were not kept \
                  apart.",
-                small(share)
+                format_small_percent(share)
             )
         });
     }
@@ -260,21 +288,24 @@ pub(super) fn say(view: &mut LatencyGroupsView, material: &Material, by: Option<
 }
 
 /// `16 on n1 (leader)`.
-fn who(group: &LatencyGroup) -> String {
+fn describe_group_members(group: &LatencyGroup) -> String {
     let n = group.clients.len();
     if group.place.is_empty() { n.to_string() } else { format!("{n} on {}", group.place) }
 }
 
 /// How the groups differ, for reads and writes and for each operation.
-fn compared(view: &LatencyGroupsView, by: Option<OpKind>) -> Vec<String> {
+fn describe_group_differences(
+    view: &LatencyGroupsView,
+    by: Option<OperationAccess>,
+) -> Vec<String> {
     let [fast, slow] = view.groups.as_slice() else {
-        let line = |what: &str, mean_of: fn(&LatencyGroup) -> Option<f64>| {
+        let line = |kind_label: &str, mean_of: fn(&LatencyGroup) -> Option<f64>| {
             let each: Option<Vec<String>> = view
                 .groups
                 .iter()
-                .map(|c| mean_of(c).map(|us| format!("{} {} ms", c.name, ms(us))))
+                .map(|c| mean_of(c).map(|us| format!("{} {} ms", c.name, format_ms(us))))
                 .collect();
-            each.map(|each| format!("{what}: {}.", each.join(", ")))
+            each.map(|each| format!("{kind_label}: {}.", each.join(", ")))
         };
         return line("Reads", |c| c.read_us)
             .into_iter()
@@ -282,18 +313,23 @@ fn compared(view: &LatencyGroupsView, by: Option<OpKind>) -> Vec<String> {
             .collect();
     };
     let mut out = Vec::new();
-    let kinds =
-        [speed("reads", fast.read_us, slow.read_us), speed("writes", fast.write_us, slow.write_us)];
+    let kinds = [
+        describe_relative_speed("reads", fast.read_us, slow.read_us),
+        describe_relative_speed("writes", fast.write_us, slow.write_us),
+    ];
     let kinds: Vec<String> = kinds.into_iter().flatten().collect();
     if !kinds.is_empty() {
-        out.push(format!("The {} {}.", fast.name, list(&kinds)));
+        out.push(format!("The {} {}.", fast.name, join_with_and(&kinds)));
     }
     // With only one operation of each kind, this would repeat the sentence above.
-    if view.ops.len() > 2 || by == Some(OpKind::Other) {
+    if view.ops.len() > 2 || by == Some(OperationAccess::Other) {
         let parts: Vec<String> = [(true, "faster"), (false, "slower")]
             .into_iter()
             .filter_map(|(faster, word)| {
-                Some(format!("{word} at {}", by_operation(view, fast, slow, faster)?))
+                Some(format!(
+                    "{word} at {}",
+                    describe_speed_by_operation(view, fast, slow, faster)?
+                ))
             })
             .collect();
         if !parts.is_empty() {
@@ -305,7 +341,7 @@ fn compared(view: &LatencyGroupsView, by: Option<OpKind>) -> Vec<String> {
 
 /// `get and blob_get (1.9 to 2.1 times)`: the operations at which `group` is faster (or slower)
 /// than `other`.
-fn by_operation(
+fn describe_speed_by_operation(
     view: &LatencyGroupsView,
     group: &LatencyGroup,
     other: &LatencyGroup,
@@ -315,34 +351,36 @@ fn by_operation(
     for (op, pair) in view.ops.iter().zip(group.ops.iter().zip(&other.ops)) {
         let (Some(a), Some(b)) = pair else { continue };
         let ratio = if faster { b.mean_us / a.mean_us } else { a.mean_us / b.mean_us };
-        if ratio >= WORTH_SAYING {
+        if ratio >= MIN_NOTABLE_RATIO {
             names.push(op.clone());
             (least, most) = (least.min(ratio), most.max(ratio));
         }
     }
     let (least, most) = (format!("{least:.1}"), format!("{most:.1}"));
     let range = if least == most { least } else { format!("{least} to {most}") };
-    (!names.is_empty()).then(|| format!("{} ({range} times)", list(&names)))
+    (!names.is_empty()).then(|| format!("{} ({range} times)", join_with_and(&names)))
 }
 
 /// Which label explains the latencies of which operations. Operations with the same label are
 /// combined.
-fn why(labelled: &[&Requests]) -> Vec<String> {
+fn describe_explanatory_labels(labelled: &[&OperationGrouping]) -> Vec<String> {
     let mut out = Vec::new();
     for name in ["role", "node", "redirect"] {
-        let explained: Vec<(&str, &Label)> = labelled
+        let explained: Vec<(&str, &ExplanatoryLabel)> = labelled
             .iter()
             .filter_map(|r| Some((r.op.as_str(), r.labels.first().filter(|l| l.name == name)?)))
             .collect();
-        let ops: Vec<String> =
-            explained.iter().map(|(op, l)| format!("{op} ({})", percent(l.eta_squared))).collect();
+        let ops: Vec<String> = explained
+            .iter()
+            .map(|(op, l)| format!("{op} ({})", format_percent(l.eta_squared)))
+            .collect();
         if let Some((_, first)) = explained.first() {
-            let label = label_name(first);
+            let label = label_phrase(first);
             out.push(format!(
                 "{}{} explains most of the variation of {}.",
                 label.chars().next().map_or(' ', |c| c.to_ascii_uppercase()),
                 label.chars().skip(1).collect::<String>(),
-                list(&ops)
+                join_with_and(&ops)
             ));
         }
     }

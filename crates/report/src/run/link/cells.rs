@@ -10,7 +10,7 @@ use fwit_stats::histogram::new_histogram;
 
 /// The histograms.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Cells {
+pub(super) struct CompactHistograms {
     /// The last value of each cell, µs, as the difference from the previous one. The first cell
     /// begins at 0.
     ends: Vec<u64>,
@@ -22,74 +22,74 @@ pub(super) struct Cells {
 
 /// The ends of the cells.
 #[derive(Debug)]
-pub(super) struct Ends {
+pub(super) struct CellBoundaries {
     ends: BTreeSet<u64>,
     buckets: Histogram<u64>,
 }
 
-impl Ends {
+impl CellBoundaries {
     /// `a_decade` cells for each power of ten, up to `max` µs.
-    pub fn new(a_decade: u32, max: u64) -> Ends {
+    pub fn new(cells_per_decade: u32, max: u64) -> CellBoundaries {
         let buckets = new_histogram();
-        let at = |i: u32| 10_f64.powf(f64::from(i) / f64::from(a_decade)) as u64;
-        let ends = (0..).map(at).map(|us| buckets.highest_equivalent(us));
+        let boundary_at = |i: u32| 10_f64.powf(f64::from(i) / f64::from(cells_per_decade)) as u64;
+        let ends = (0..).map(boundary_at).map(|us| buckets.highest_equivalent(us));
         let mut ends: BTreeSet<u64> = ends.take_while(|us| *us < max).collect();
         ends.insert(buckets.highest_equivalent(max));
-        Ends { ends, buckets }
+        CellBoundaries { ends, buckets }
     }
 
     /// Creates a separate cell for a value's bucket.
-    pub fn keep(&mut self, us: u64) {
+    pub fn add_exact_value(&mut self, us: u64) {
         self.ends.insert(self.buckets.highest_equivalent(us));
         self.ends.extend(self.buckets.lowest_equivalent(us).checked_sub(1));
     }
 }
 
-impl Cells {
+impl CompactHistograms {
     /// Converts histograms to these cells.
-    pub fn new(ends: &Ends, histograms: &[Histogram<u64>]) -> Cells {
+    pub fn new(ends: &CellBoundaries, histograms: &[Histogram<u64>]) -> CompactHistograms {
         let ends: Vec<u64> = ends.ends.iter().copied().collect();
-        let counted: Vec<Vec<(usize, u64)>> =
-            histograms.iter().map(|histogram| counted(&ends, histogram)).collect();
+        let cell_counts: Vec<Vec<(usize, u64)>> =
+            histograms.iter().map(|histogram| count_per_cell(&ends, histogram)).collect();
         // Merges neighbouring cells that are empty in all histograms.
-        let used: BTreeSet<usize> = counted.iter().flatten().map(|(cell, _)| *cell).collect();
-        let kept: Vec<usize> =
+        let used: BTreeSet<usize> = cell_counts.iter().flatten().map(|(cell, _)| *cell).collect();
+        let retained: Vec<usize> =
             (0..ends.len()).filter(|i| used.contains(i) || used.contains(&(i + 1))).collect();
-        let place = |cell: usize| kept.partition_point(|i| *i < cell) as u64;
-        let histograms = counted.iter().map(|cells| {
+        let retained_index = |cell: usize| retained.partition_point(|i| *i < cell) as u64;
+        let histograms = cell_counts.iter().map(|cells| {
             let mut next = 0;
             let mut out = Vec::new();
             for (cell, count) in cells {
-                let gap = place(*cell) - next;
-                next = place(*cell) + 1;
+                let gap = retained_index(*cell) - next;
+                next = retained_index(*cell) + 1;
                 if *count == 1 { out.push(2 * gap + 1) } else { out.extend([2 * gap, *count]) }
             }
             out
         });
         let histograms = histograms.collect();
         let mut last = 0;
-        let distance = |i: usize| {
+        let delta = |i: usize| {
             let end = ends.get(i).copied().unwrap_or_default();
             end - std::mem::replace(&mut last, end)
         };
-        Cells { ends: kept.into_iter().map(distance).collect(), histograms }
+        CompactHistograms { ends: retained.into_iter().map(delta).collect(), histograms }
     }
 
     /// Converts back to histograms; `None` if the data is invalid.
-    pub fn histograms(&self) -> Option<Vec<Histogram<u64>>> {
+    pub fn to_histograms(&self) -> Option<Vec<Histogram<u64>>> {
         let mut ends = Vec::with_capacity(self.ends.len());
         let mut end = 0_u64;
-        for distance in &self.ends {
+        for delta in &self.ends {
             // At most about twelve days.
-            end = end.checked_add(*distance).filter(|end| *end < 1 << 40)?;
+            end = end.checked_add(*delta).filter(|end| *end < 1 << 40)?;
             ends.push(end);
         }
-        self.histograms.iter().map(|cells| unfolded(&ends, cells)).collect()
+        self.histograms.iter().map(|cells| decode_histogram(&ends, cells)).collect()
     }
 }
 
 /// The cells that are not empty, with their counts, in rising order.
-fn counted(ends: &[u64], histogram: &Histogram<u64>) -> Vec<(usize, u64)> {
+fn count_per_cell(ends: &[u64], histogram: &Histogram<u64>) -> Vec<(usize, u64)> {
     let mut cells: Vec<(usize, u64)> = Vec::new();
     for bucket in histogram.iter_recorded() {
         let value = histogram.lowest_equivalent(bucket.value_iterated_to());
@@ -102,7 +102,7 @@ fn counted(ends: &[u64], histogram: &Histogram<u64>) -> Vec<(usize, u64)> {
     cells
 }
 
-fn unfolded(ends: &[u64], cells: &[u64]) -> Option<Histogram<u64>> {
+fn decode_histogram(ends: &[u64], cells: &[u64]) -> Option<Histogram<u64>> {
     let mut histogram = new_histogram();
     let (mut next, mut numbers) = (0_usize, cells.iter());
     while let Some(gap) = numbers.next() {
@@ -112,21 +112,21 @@ fn unfolded(ends: &[u64], cells: &[u64]) -> Option<Histogram<u64>> {
             Some(before) => ends.get(before)? + 1,
             None => 0,
         };
-        spread(&mut histogram, first, *ends.get(cell)?, count)?;
+        record_evenly(&mut histogram, first, *ends.get(cell)?, count)?;
         next = cell + 1;
     }
     Some(histogram)
 }
 
 /// Adds `count` samples, evenly distributed from `first` to `last`.
-fn spread(histogram: &mut Histogram<u64>, first: u64, last: u64, count: u64) -> Option<()> {
+fn record_evenly(histogram: &mut Histogram<u64>, first: u64, last: u64, count: u64) -> Option<()> {
     let width = u128::from(last.checked_sub(first)? + 1);
     let (mut value, mut done) = (first, 0);
     while done < count && value <= last {
         let end = histogram.highest_equivalent(value).min(last);
-        let passed = u128::from(end - first + 1);
+        let covered = u128::from(end - first + 1);
         // Rounds to the nearest sample, so that a single sample is in the middle.
-        let until = (u128::from(count) * passed * 2 + width) / (width * 2);
+        let until = (u128::from(count) * covered * 2 + width) / (width * 2);
         let until = u64::try_from(until).ok()?;
         if until > done {
             histogram.record_n(value, until - done).ok()?;
@@ -142,7 +142,7 @@ mod tests {
 
     use super::*;
 
-    fn histogram_of(values: &[u64]) -> Histogram<u64> {
+    fn histogram_from_values(values: &[u64]) -> Histogram<u64> {
         let mut histogram = new_histogram();
         values.iter().for_each(|value| histogram.record(*value).unwrap());
         histogram
@@ -157,11 +157,11 @@ mod tests {
             b in proptest::collection::vec(0..60_000_u64, 0..300),
             p in 0.0..1.0_f64,
         ) {
-            let both = [histogram_of(&a), histogram_of(&b)];
+            let both = [histogram_from_values(&a), histogram_from_values(&b)];
             let exact = both[0].value_at_quantile(p);
-            let mut ends = Ends::new(20, both[0].max().max(both[1].max()));
-            ends.keep(exact);
-            let back = Cells::new(&ends, &both).histograms().unwrap();
+            let mut ends = CellBoundaries::new(20, both[0].max().max(both[1].max()));
+            ends.add_exact_value(exact);
+            let back = CompactHistograms::new(&ends, &both).to_histograms().unwrap();
             prop_assert_eq!(back[0].value_at_quantile(p), exact);
             for (before, after) in both.iter().zip(&back) {
                 prop_assert_eq!(before.len(), after.len());
@@ -179,7 +179,7 @@ mod tests {
             let small = |list: &[u64], shift: u32| list.iter().map(|n| n >> shift).collect::<Vec<_>>();
             for shift in [0, 30, 60] {
                 let histograms = vec![small(&cells, shift)];
-                let _ = Cells { ends: small(&ends, shift), histograms }.histograms();
+                let _ = CompactHistograms { ends: small(&ends, shift), histograms }.to_histograms();
             }
         }
     }

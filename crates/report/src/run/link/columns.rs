@@ -7,14 +7,14 @@
 use serde_json::{Map, Number, Value};
 
 /// The only field of a folded list.
-const MARK: &str = "|";
+const COLUMNAR_MARKER_KEY: &str = "|";
 
 /// Converts every list of objects to columns.
-pub(super) fn fold(value: Value) -> Value {
+pub(super) fn to_columnar(value: Value) -> Value {
     match value {
-        Value::Object(fields) => {
-            Value::Object(fields.into_iter().map(|(name, value)| (name, fold(value))).collect())
-        }
+        Value::Object(fields) => Value::Object(
+            fields.into_iter().map(|(name, value)| (name, to_columnar(value))).collect(),
+        ),
         Value::Array(list)
             if list.len() > 1
                 && list.iter().all(Value::is_object)
@@ -33,17 +33,23 @@ pub(super) fn fold(value: Value) -> Value {
                     }
                 }
             }
-            let columns = columns.into_iter().map(|(name, column)| (name, fold(column))).collect();
-            Value::Object(Map::from_iter([(MARK.to_string(), Value::Object(columns))]))
+            let columns =
+                columns.into_iter().map(|(name, column)| (name, to_columnar(column))).collect();
+            Value::Object(Map::from_iter([(
+                COLUMNAR_MARKER_KEY.to_string(),
+                Value::Object(columns),
+            )]))
         }
-        Value::Array(list) => Value::Array(list.into_iter().map(fold).collect()),
-        Value::Number(number) => whole(&number).map_or(Value::Number(number), Value::from),
+        Value::Array(list) => Value::Array(list.into_iter().map(to_columnar).collect()),
+        Value::Number(number) => {
+            as_whole_number(&number).map_or(Value::Number(number), Value::from)
+        }
         other => other,
     }
 }
 
 /// Returns 5 for `5.0`, because readers of decimal numbers treat both alike.
-fn whole(number: &Number) -> Option<i64> {
+fn as_whole_number(number: &Number) -> Option<i64> {
     let value = number.as_f64().filter(|value| number.is_f64() && value.abs() < 1e15)?;
     (value.fract() == 0.0).then_some(value as i64)
 }
@@ -53,33 +59,33 @@ fn has_fields(value: &Value) -> bool {
 }
 
 /// Restores folded lists. Other values are unchanged.
-pub(super) fn unfold(value: Value) -> Value {
+pub(super) fn from_columnar(value: Value) -> Value {
     match value {
         Value::Object(fields) => {
             let fields: Map<String, Value> =
-                fields.into_iter().map(|(name, value)| (name, unfold(value))).collect();
-            match rows(&fields) {
-                Some(rows) => of_columns(fields, rows),
+                fields.into_iter().map(|(name, value)| (name, from_columnar(value))).collect();
+            match columnar_row_count(&fields) {
+                Some(rows) => columns_to_objects(fields, rows),
                 None => Value::Object(fields),
             }
         }
-        Value::Array(list) => Value::Array(list.into_iter().map(unfold).collect()),
+        Value::Array(list) => Value::Array(list.into_iter().map(from_columnar).collect()),
         other => other,
     }
 }
 
 /// The number of rows of a folded list, which is the common length of its columns. `None` for other
 /// objects.
-fn rows(fields: &Map<String, Value>) -> Option<usize> {
-    let columns = fields.get(MARK).filter(|_| fields.len() == 1)?.as_object()?;
+fn columnar_row_count(fields: &Map<String, Value>) -> Option<usize> {
+    let columns = fields.get(COLUMNAR_MARKER_KEY).filter(|_| fields.len() == 1)?.as_object()?;
     let mut lengths = columns.values().map(|column| column.as_array().map(Vec::len));
     let first = lengths.next()??;
     lengths.all(|length| length == Some(first)).then_some(first)
 }
 
-fn of_columns(mut fields: Map<String, Value>, rows: usize) -> Value {
+fn columns_to_objects(mut fields: Map<String, Value>, rows: usize) -> Value {
     let mut list = vec![Map::new(); rows];
-    if let Some(Value::Object(columns)) = fields.remove(MARK) {
+    if let Some(Value::Object(columns)) = fields.remove(COLUMNAR_MARKER_KEY) {
         for (name, column) in columns {
             let Value::Array(column) = column else { continue };
             for (object, value) in list.iter_mut().zip(column) {
@@ -99,7 +105,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lists_of_objects_come_back() {
+    fn lists_of_objects_round_trip() {
         let value = json!({
             "seconds": [
                 { "t": 0, "ops": {} },
@@ -109,14 +115,14 @@ mod tests {
             "one": [{ "a": 1 }], "none": [], "empty": [{}, {}], "mixed": [{ "a": 1 }, 2],
             "|": { "n": 1 },
         });
-        let folded = fold(value.clone());
+        let folded = to_columnar(value.clone());
         assert_eq!(folded["seconds"]["|"]["t"], json!([0, 1, 2]));
-        assert_eq!(unfold(folded), value);
+        assert_eq!(from_columnar(folded), value);
     }
 
     #[test]
-    fn columns_of_two_lengths_are_no_list() {
+    fn columns_of_different_lengths_are_left_unchanged() {
         let odd = json!({ "|": { "a": [1], "b": [1, 2] } });
-        assert_eq!(unfold(odd.clone()), odd);
+        assert_eq!(from_columnar(odd.clone()), odd);
     }
 }

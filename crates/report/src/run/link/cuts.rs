@@ -2,41 +2,56 @@
 
 use super::super::summary;
 use super::super::view::Measure;
-use fwit_run::latencies::Latencies;
-use fwit_run::wire::{PartsFile, RunFile};
+use fwit_run::latencies::EncodedHistogram;
+use fwit_run::wire::{LatencyBreakdownRecord, RunFile};
 
 /// One kind of data that can be omitted.
-pub(super) struct Cut {
+pub(super) struct OmittableData {
     /// Its name, as an item of a list.
-    pub what: &'static str,
+    pub label: &'static str,
     /// Removes the data; returns whether there was any.
-    pub take: fn(&mut RunFile) -> bool,
+    pub remove: fn(&mut RunFile) -> bool,
 }
 
 /// All cuts, in the order in which they are applied. Tables, verdicts and percentile curves are
 /// never omitted.
-pub(super) const CUTS: [Cut; 11] = [
-    Cut { what: "the slowest requests", take: slowest },
-    Cut { what: "latencies by second but their p50 and p99", take: second_histograms },
-    Cut { what: "nodes and kinds of errors by second", take: second_details },
-    Cut { what: "the nodes’ vitals", take: |run| run.vitals.take().is_some() },
-    Cut { what: "samples of errors", take: error_samples },
-    Cut { what: "the tables’ service and waiting times", take: two_measures },
-    Cut { what: "what each client had", take: |run| emptied(&mut run.clients) },
-    Cut { what: "the seconds", take: |run| emptied(&mut run.series.seconds) },
-    Cut { what: "what happened when", take: events },
-    Cut { what: "browser and machine", take: environment },
-    Cut { what: "texts of errors", take: errors },
+pub(super) const OMISSION_ORDER: [OmittableData; 11] = [
+    OmittableData { label: "the slowest requests", remove: remove_slowest_requests },
+    OmittableData {
+        label: "latencies by second but their p50 and p99",
+        remove: remove_per_second_histograms,
+    },
+    OmittableData {
+        label: "nodes and kinds of errors by second",
+        remove: remove_per_second_details,
+    },
+    OmittableData { label: "the nodes’ vitals", remove: |run| run.vitals.take().is_some() },
+    OmittableData { label: "samples of errors", remove: remove_error_samples },
+    OmittableData {
+        label: "the tables’ service and waiting times",
+        remove: remove_secondary_latencies,
+    },
+    OmittableData {
+        label: "what each client had",
+        remove: |run| clear_if_nonempty(&mut run.clients),
+    },
+    OmittableData {
+        label: "the seconds",
+        remove: |run| clear_if_nonempty(&mut run.series.seconds),
+    },
+    OmittableData { label: "what happened when", remove: remove_events },
+    OmittableData { label: "browser and machine", remove: remove_environment },
+    OmittableData { label: "texts of errors", remove: remove_error_groups },
 ];
 
 /// Removes data that no view shows, so that links never include it: separate sums for redirected
 /// requests, and insignificant digits.
-pub(super) fn lighten(run: &mut RunFile) {
-    let mut parts: Vec<PartsFile> = Vec::new();
+pub(super) fn strip_undisplayed_data(run: &mut RunFile) {
+    let mut parts: Vec<LatencyBreakdownRecord> = Vec::new();
     for entry in std::mem::take(&mut run.parts) {
         match parts.iter_mut().find(|p| (&p.op, &p.node) == (&entry.op, &entry.node)) {
             Some(sum) => sum.sums.merge(&entry.sums),
-            None => parts.push(PartsFile { redirected: false, ..entry }),
+            None => parts.push(LatencyBreakdownRecord { redirected: false, ..entry }),
         }
     }
     run.parts = parts;
@@ -44,19 +59,20 @@ pub(super) fn lighten(run: &mut RunFile) {
     run.checks.iter_mut().for_each(|check| check.detail.clear());
     // Only merging needs these histograms.
     run.deliveries = None;
-    run.latency.iter_mut().for_each(|entry| entry.first_byte = Latencies::default());
+    run.latency.iter_mut().for_each(|entry| entry.first_byte = EncodedHistogram::default());
     for op in run.clients.iter_mut().flat_map(|client| client.ops.values_mut()) {
-        (op.mean_us, op.sd_us) = (digits(op.mean_us, 3), digits(op.sd_us, 2));
+        (op.mean_us, op.sd_us) =
+            (round_to_significant_digits(op.mean_us, 3), round_to_significant_digits(op.sd_us, 2));
     }
     for second in &mut run.series.seconds {
-        let short = |value: f32| digits(f64::from(value), 3) as f32;
+        let short = |value: f32| round_to_significant_digits(f64::from(value), 3) as f32;
         (second.in_flight, second.waiting) = (short(second.in_flight), short(second.waiting));
         second.littles_law_ratio = second.littles_law_ratio.map(short);
     }
 }
 
 /// Rounds a number to `count` significant digits.
-fn digits(value: f64, count: i32) -> f64 {
+fn round_to_significant_digits(value: f64, count: i32) -> f64 {
     if value == 0.0 || !value.is_finite() {
         return value;
     }
@@ -69,15 +85,15 @@ fn digits(value: f64, count: i32) -> f64 {
     format!("{value:.*}", places as usize).parse().unwrap_or(value)
 }
 
-fn emptied<T>(list: &mut Vec<T>) -> bool {
+fn clear_if_nonempty<T>(list: &mut Vec<T>) -> bool {
     !std::mem::take(list).is_empty()
 }
 
 /// Removes the histograms of the seconds, but keeps their p50 and p99.
-fn second_histograms(run: &mut RunFile) -> bool {
-    let (mut any, shown) = (false, summary::view(run).seconds);
-    for (second, shown) in run.series.seconds.iter_mut().zip(shown) {
-        second.given_us = shown.cluster_us;
+fn remove_per_second_histograms(run: &mut RunFile) -> bool {
+    let (mut any, displayed) = (false, summary::build_run_view(run).seconds);
+    for (second, displayed) in run.series.seconds.iter_mut().zip(displayed) {
+        second.given_us = displayed.cluster_us;
         any |= std::mem::take(&mut second.parts) != [0; 9];
         for op in second.ops.values_mut() {
             any |= !std::mem::take(&mut op.cluster).is_empty();
@@ -87,13 +103,13 @@ fn second_histograms(run: &mut RunFile) -> bool {
     any
 }
 
-fn slowest(run: &mut RunFile) -> bool {
+fn remove_slowest_requests(run: &mut RunFile) -> bool {
     let seconds = &mut run.series.seconds;
-    emptied(&mut run.slowest)
+    clear_if_nonempty(&mut run.slowest)
         | seconds.iter_mut().fold(false, |any, s| s.slowest.take().is_some() | any)
 }
 
-fn second_details(run: &mut RunFile) -> bool {
+fn remove_per_second_details(run: &mut RunFile) -> bool {
     let mut any = false;
     for second in &mut run.series.seconds {
         any |= !std::mem::take(&mut second.nodes).is_empty();
@@ -104,30 +120,30 @@ fn second_details(run: &mut RunFile) -> bool {
     any
 }
 
-fn error_samples(run: &mut RunFile) -> bool {
-    run.errors.iter_mut().fold(false, |any, group| emptied(&mut group.samples) | any)
+fn remove_error_samples(run: &mut RunFile) -> bool {
+    run.errors.iter_mut().fold(false, |any, group| clear_if_nonempty(&mut group.samples) | any)
 }
 
-fn two_measures(run: &mut RunFile) -> bool {
-    let stays = |measure: Measure| matches!(measure, Measure::Cluster | Measure::Response);
+fn remove_secondary_latencies(run: &mut RunFile) -> bool {
+    let is_retained = |measure: Measure| matches!(measure, Measure::Cluster | Measure::Response);
     let before = run.latency.len() + run.censored.len();
-    run.latency.retain(|entry| stays(entry.measure));
-    run.censored.retain(|entry| stays(entry.measure));
+    run.latency.retain(|entry| is_retained(entry.measure));
+    run.censored.retain(|entry| is_retained(entry.measure));
     run.latency.len() + run.censored.len() < before
 }
 
-fn events(run: &mut RunFile) -> bool {
-    emptied(&mut run.timeline)
+fn remove_events(run: &mut RunFile) -> bool {
+    clear_if_nonempty(&mut run.timeline)
         | run.leadership.take().is_some()
-        | emptied(&mut run.health.annotations)
+        | clear_if_nonempty(&mut run.health.annotations)
 }
 
-fn environment(run: &mut RunFile) -> bool {
+fn remove_environment(run: &mut RunFile) -> bool {
     !std::mem::take(&mut run.environment).is_empty()
 }
 
-fn errors(run: &mut RunFile) -> bool {
-    emptied(&mut run.errors)
+fn remove_error_groups(run: &mut RunFile) -> bool {
+    clear_if_nonempty(&mut run.errors)
 }
 
 #[cfg(test)]
@@ -135,7 +151,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_are_shortened() {
+    fn rounds_to_significant_digits() {
         for (value, count, short) in [
             (12_345.678, 4, 12_350.0),
             (0.012_345, 3, 0.0123),
@@ -144,9 +160,9 @@ mod tests {
             (7.0, 3, 7.0),
         ] {
             assert!(
-                (digits(value, count) - short).abs() < 1e-12,
+                (round_to_significant_digits(value, count) - short).abs() < 1e-12,
                 "{value}: {}",
-                digits(value, count)
+                round_to_significant_digits(value, count)
             );
         }
     }

@@ -1,13 +1,13 @@
 //! The actual concurrency of all browsers together.
 
-use super::exact::{mean, milli};
-use fwit_model::plan::{Model, Plan};
-use fwit_run::hist::short;
-use fwit_run::wire::ConcurrencyFile;
+use super::exact::{time_weighted_mean, to_thousandths};
+use fwit_model::plan::{LoadModel, Plan};
+use fwit_run::hist::round_to_three_decimals;
+use fwit_run::wire::ConcurrencyStats;
 
 /// Sums over the measured windows.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Load {
+pub(super) struct ConcurrencySums {
     in_flight: u64,
     waiting: u64,
     /// For Little's law: the recorded time.
@@ -19,13 +19,14 @@ pub(super) struct Load {
     offered: u64,
 }
 
-impl Load {
-    pub(super) fn add(&mut self, part: &ConcurrencyFile, measured_s: f64) {
-        let over = |mean: f64| milli(mean).saturating_mul(milli(measured_s));
-        let (in_flight, waiting) = (over(part.effective), over(part.waiting));
+impl ConcurrencySums {
+    pub(super) fn add_part(&mut self, part: &ConcurrencyStats, measured_s: f64) {
+        let integrate = |mean: f64| to_thousandths(mean).saturating_mul(to_thousandths(measured_s));
+        let (in_flight, waiting) = (integrate(part.effective), integrate(part.waiting));
         let counted = in_flight.saturating_add(waiting) / 1_000;
         if let Some(ratio) = part.littles_law_ratio {
-            self.recorded = self.recorded.saturating_add(counted.saturating_mul(milli(ratio)));
+            self.recorded =
+                self.recorded.saturating_add(counted.saturating_mul(to_thousandths(ratio)));
             self.counted = self.counted.saturating_add(counted.saturating_mul(1_000));
         }
         for (sum, more) in [
@@ -33,23 +34,23 @@ impl Load {
             (&mut self.waiting, waiting),
             (&mut self.due, part.due.unwrap_or_default()),
             (&mut self.dropped, part.dropped),
-            (&mut self.offered, over(part.offered_per_s.unwrap_or_default())),
+            (&mut self.offered, integrate(part.offered_per_s.unwrap_or_default())),
         ] {
             *sum = sum.saturating_add(more);
         }
     }
 
-    pub(super) fn finish(self, plan: &Plan, measured_s: f64) -> ConcurrencyFile {
-        let open = matches!(plan.load.model, Model::Open { .. });
-        let ratio = || short(self.recorded as f64 / self.counted as f64);
-        ConcurrencyFile {
+    pub(super) fn into_concurrency(self, plan: &Plan, measured_s: f64) -> ConcurrencyStats {
+        let open = matches!(plan.load.model, LoadModel::Open { .. });
+        let ratio = || round_to_three_decimals(self.recorded as f64 / self.counted as f64);
+        ConcurrencyStats {
             clients: plan.load.clients,
-            effective: mean(self.in_flight, measured_s),
-            waiting: mean(self.waiting, measured_s),
+            effective: time_weighted_mean(self.in_flight, measured_s),
+            waiting: time_weighted_mean(self.waiting, measured_s),
             littles_law_ratio: (self.counted > 0).then(ratio),
             due: open.then_some(self.due),
             dropped: self.dropped,
-            offered_per_s: open.then(|| mean(self.offered, measured_s)),
+            offered_per_s: open.then(|| time_weighted_mean(self.offered, measured_s)),
         }
     }
 }

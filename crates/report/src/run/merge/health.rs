@@ -4,41 +4,44 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::checks;
-use crate::run::view::Ended;
+use crate::run::view::RunEndReason;
 use crate::run::{settled, summary, threshold};
 use fwit_model::plan::Plan;
-use fwit_run::browsers::BrowserFile;
-use fwit_run::verdict::{HealthFile, HealthVerdict};
+use fwit_run::browsers::BrowserResult;
+use fwit_run::verdict::{GeneratorHealth, HealthVerdict};
 use fwit_run::warning::{WarningKind, WarningLevel};
-use fwit_run::wire::{NodeFile, RunFile};
+use fwit_run::wire::{NodeRecord, RunFile};
 
 /// If the browsers with a warning sent at most this share of the requests, they do not affect
 /// percentiles up to the p99. The warning becomes a hint then.
-const SHARE: f64 = 0.01;
+const NEGLIGIBLE_REQUEST_SHARE: f64 = 0.01;
 /// Differences of starts and clocks are reported above this value, s. Smaller ones do not matter,
 /// because data is aligned by whole seconds.
-const SECOND_HALF: f64 = 0.5;
+const MAX_UNREPORTED_SKEW_S: f64 = 0.5;
 
 /// Judges the browsers together.
-pub(super) fn health(browsers: &[BrowserFile]) -> HealthFile {
-    let mut health = HealthFile::default();
+pub(super) fn merge_browser_health(browsers: &[BrowserResult]) -> GeneratorHealth {
+    let mut health = GeneratorHealth::default();
     for level in [WarningLevel::Limit, WarningLevel::Warning] {
         merge_warnings(browsers, level, &mut health);
     }
     let has_requests = browsers.iter().any(|b| b.issued + b.completed > 0);
     health.verdict =
-        if has_requests { health.verdict_of_warnings() } else { HealthVerdict::NotJudged };
+        if has_requests { health.verdict_from_warnings() } else { HealthVerdict::NotJudged };
     health
 }
 
 /// How the merged run ended: like the browser that got furthest.
-pub(super) fn ended(browsers: &[BrowserFile]) -> Ended {
-    let any = |how| browsers.iter().any(|b| b.ended == Some(how));
-    [Ended::Completed, Ended::Stopped].into_iter().find(|how| any(*how)).unwrap_or(Ended::Recovered)
+pub(super) fn merged_end_state(browsers: &[BrowserResult]) -> RunEndReason {
+    let any = |ended| browsers.iter().any(|b| b.ended == Some(ended));
+    [RunEndReason::Completed, RunEndReason::Stopped]
+        .into_iter()
+        .find(|ended| any(*ended))
+        .unwrap_or(RunEndReason::Recovered)
 }
 
 /// The environment that all browsers have in common. Each browser's own is saved with that browser.
-pub(super) fn environment(browsers: &[BrowserFile]) -> BTreeMap<String, String> {
+pub(super) fn common_environment(browsers: &[BrowserResult]) -> BTreeMap<String, String> {
     let mut environments = browsers.iter().filter(|b| b.ended.is_some()).map(|b| &b.environment);
     let mut common = environments.next().cloned().unwrap_or_default();
     environments.for_each(|other| common.retain(|label, text| other.get(label) == Some(text)));
@@ -48,23 +51,24 @@ pub(super) fn environment(browsers: &[BrowserFile]) -> BTreeMap<String, String> 
 
 /// Hints on the browsers' starts and clocks, and on browsers whose writes were not checked.
 /// `unchecked` is `None` if the plan asks for no checks.
-pub(super) fn add_hints(
-    health: &mut HealthFile,
-    browsers: &[BrowserFile],
+pub(super) fn add_browser_hints(
+    health: &mut GeneratorHealth,
+    browsers: &[BrowserResult],
     unchecked: Option<&BTreeSet<u32>>,
 ) {
-    let most =
-        |value_of: fn(&BrowserFile) -> f64| browsers.iter().map(value_of).fold(0.0, f64::max);
-    let (apart, within) = (most(|b| b.started_s), most(|b| b.clock_within_s));
-    if apart > SECOND_HALF {
-        health.hint(WarningKind::BrowserStartSkew, format!(
-            "The browsers began up to {apart:.1} s apart: in the first and the last seconds the load \
+    let max_of =
+        |value_of: fn(&BrowserResult) -> f64| browsers.iter().map(value_of).fold(0.0, f64::max);
+    let (start_skew_s, clock_uncertainty_s) =
+        (max_of(|b| b.started_s), max_of(|b| b.clock_within_s));
+    if start_skew_s > MAX_UNREPORTED_SKEW_S {
+        health.add_hint(WarningKind::BrowserStartSkew, format!(
+            "The browsers began up to {start_skew_s:.1} s apart: in the first and the last seconds the load \
              was less."
         ));
     }
-    if within > SECOND_HALF {
-        health.hint(WarningKind::BrowserClockSkew, format!(
-            "The browsers' clocks are known to {within:.1} s only: their seconds may lie beside each \
+    if clock_uncertainty_s > MAX_UNREPORTED_SKEW_S {
+        health.add_hint(WarningKind::BrowserClockSkew, format!(
+            "The browsers' clocks are known to {clock_uncertainty_s:.1} s only: their seconds may lie beside each \
              other."
         ));
     }
@@ -75,19 +79,22 @@ pub(super) fn add_hints(
     if let Some(first) = lost.first() {
         let more =
             if lost.len() > 1 { format!(" and {} more", lost.len() - 1) } else { String::new() };
-        health
-            .hint(WarningKind::NotReadBack, format!("What {first}{more} wrote was not read back."));
+        health.add_hint(
+            WarningKind::NotReadBack,
+            format!("What {first}{more} wrote was not read back."),
+        );
     }
 }
 
 /// Judges the merged run by its numbers: thresholds, and whether the warm-up was long enough.
-pub(super) fn whole(plan: &Plan, file: &mut RunFile) {
-    let view = summary::view(file);
-    file.thresholds = plan.thresholds.iter().map(|t| threshold::check(t, (&view).into())).collect();
+pub(super) fn evaluate_merged_run(plan: &Plan, file: &mut RunFile) {
+    let view = summary::build_run_view(file);
+    file.thresholds =
+        plan.thresholds.iter().map(|t| threshold::evaluate_threshold(t, (&view).into())).collect();
     file.checks = checks::planned_checks(plan);
-    file.checks = checks::evaluate(file);
+    file.checks = checks::evaluate_checks(file);
     let sum =
-        |count_of: fn(&NodeFile) -> u64| file.nodes.iter().map(count_of).sum::<u64>().to_string();
+        |count_of: fn(&NodeRecord) -> u64| file.nodes.iter().map(count_of).sum::<u64>().to_string();
     file.health.facts = vec![
         ("new connections in the measured window".into(), sum(|node| node.new_connections)),
         ("redirected requests".into(), view.total.redirected.to_string()),
@@ -95,15 +102,16 @@ pub(super) fn whole(plan: &Plan, file: &mut RunFile) {
     if plan.load.stages.is_empty() {
         let end_s = file.window.warmup_s + file.window.measured_s;
         let whole = view.seconds.iter().filter(|s| f64::from(s.t_s) + 1.0 <= end_s + 1e-6).cloned();
-        if let Some(hint) = settled::hint(&Vec::from_iter(whole), file.window.warmup_s) {
-            file.health.hint(WarningKind::NotSettled, hint);
+        if let Some(hint) = settled::short_warmup_hint(&Vec::from_iter(whole), file.window.warmup_s)
+        {
+            file.health.add_hint(WarningKind::NotSettled, hint);
         }
     }
 }
 
 /// Adds one warning for each kind that the browsers have at this level, with their number.
-fn merge_warnings(browsers: &[BrowserFile], level: WarningLevel, health: &mut HealthFile) {
-    let mut kinds: BTreeMap<WarningKind, Vec<(&BrowserFile, &String)>> = BTreeMap::new();
+fn merge_warnings(browsers: &[BrowserResult], level: WarningLevel, health: &mut GeneratorHealth) {
+    let mut kinds: BTreeMap<WarningKind, Vec<(&BrowserResult, &String)>> = BTreeMap::new();
     for browser in browsers {
         for warning in browser.health.warnings.iter().filter(|warning| warning.level == level) {
             kinds.entry(warning.kind).or_default().push((browser, &warning.text));
@@ -120,7 +128,11 @@ fn merge_warnings(browsers: &[BrowserFile], level: WarningLevel, health: &mut He
             1 => format!("{}: {text}", browser.name),
             n => format!("{n} of {} browsers, {} first: {text}", browsers.len(), browser.name),
         };
-        health.warn(if share > SHARE { level } else { WarningLevel::Hint }, kind, text);
+        health.add_warning(
+            if share > NEGLIGIBLE_REQUEST_SHARE { level } else { WarningLevel::Hint },
+            kind,
+            text,
+        );
     }
 }
 
@@ -128,39 +140,40 @@ fn merge_warnings(browsers: &[BrowserFile], level: WarningLevel, health: &mut He
 mod tests {
     use super::*;
 
-    fn browser(name: &str, issued: u64, warnings: &[&str]) -> BrowserFile {
-        let mut health = HealthFile::default();
+    fn browser_with_warnings(name: &str, issued: u64, warnings: &[&str]) -> BrowserResult {
+        let mut health = GeneratorHealth::default();
         for (kind, text) in
             [WarningKind::LateTimers, WarningKind::CachedResponses].iter().zip(warnings)
         {
-            health.warn(WarningLevel::Warning, *kind, *text);
+            health.add_warning(WarningLevel::Warning, *kind, *text);
         }
-        BrowserFile { name: name.into(), issued, health, ..BrowserFile::default() }
+        BrowserResult { name: name.into(), issued, health, ..BrowserResult::default() }
     }
 
     #[test]
-    fn the_same_sign_of_several_browsers_is_one() {
+    fn merges_warnings_of_the_same_kind_across_browsers() {
         let late =
             ["Timers were late: p99 12.3 ms, at most 4.10 s.", "The same kind in other words."];
-        let health = health(&[
-            browser("browser 1", 1_000, &[]),
-            browser("browser 2", 900, &late[..1]),
-            browser("browser 3", 900, &late[1..]),
+        let health = merge_browser_health(&[
+            browser_with_warnings("browser 1", 1_000, &[]),
+            browser_with_warnings("browser 2", 900, &late[..1]),
+            browser_with_warnings("browser 3", 900, &late[1..]),
         ]);
         assert_eq!(health.verdict, HealthVerdict::Doubtful);
         assert_eq!(
-            health.signs,
+            health.timing_warnings,
             ["2 of 3 browsers, browser 2 first: Timers were late: p99 12.3 ms, at most 4.10 s."]
         );
     }
 
     #[test]
-    fn a_browser_among_a_thousand_makes_no_verdict() {
-        let mut browsers = vec![browser("browser 1", 5, &["Late.", "Cached."])];
-        browsers.extend((2..=1_000).map(|n| browser(&format!("browser {n}"), 5, &[])));
-        let health = health(&browsers);
-        assert_eq!((health.verdict, health.signs.len()), (HealthVerdict::Healthy, 0));
+    fn one_browser_in_a_thousand_does_not_affect_the_verdict() {
+        let mut browsers = vec![browser_with_warnings("browser 1", 5, &["Late.", "Cached."])];
+        browsers
+            .extend((2..=1_000).map(|n| browser_with_warnings(&format!("browser {n}"), 5, &[])));
+        let health = merge_browser_health(&browsers);
+        assert_eq!((health.verdict, health.timing_warnings.len()), (HealthVerdict::Healthy, 0));
         assert_eq!(health.hints, ["browser 1: Late.", "browser 1: Cached."]);
-        assert_eq!(super::health(&[]).verdict, HealthVerdict::NotJudged);
+        assert_eq!(super::merge_browser_health(&[]).verdict, HealthVerdict::NotJudged);
     }
 }

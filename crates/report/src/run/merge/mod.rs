@@ -20,5 +20,5 @@ mod part;
 mod seconds;
 mod sum;
 
-pub use part::{ClockOffset, MergeError, Part};
-pub use sum::Merge;
+pub use part::{ClockOffset, MergeError, RunPart};
+pub use sum::RunMerger;

@@ -3,59 +3,60 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use super::exact::{mean, milli};
+use super::exact::{time_weighted_mean, to_thousandths};
 use fwit_model::plan::wire::PlanFile;
 use fwit_quantities::sample::HttpVersion;
-use fwit_run::hist::short;
-use fwit_run::wire::{NodeFile, RunFile};
+use fwit_run::hist::round_to_three_decimals;
+use fwit_run::wire::{NodeRecord, RunFile};
 
 /// Decides whose report on the leader is used: that of the browser that asked most often, and of
 /// several such browsers, that of the first.
-type Rank = (u64, Reverse<u32>);
+type LeaderReportRank = (u64, Reverse<u32>);
 
 #[derive(Debug)]
-struct Node {
-    file: NodeFile,
+struct MergedNode {
+    file: NodeRecord,
     /// Requests in flight, multiplied by the time in seconds, in millionths.
     in_flight: u64,
     http_versions: BTreeSet<String>,
-    leads_rank: Option<Rank>,
+    leads_rank: Option<LeaderReportRank>,
 }
 
 /// The plan's nodes in its order, then those that were discovered.
 #[derive(Debug)]
-pub(super) struct Nodes(Vec<Node>);
+pub(super) struct MergedNodes(Vec<MergedNode>);
 
-impl Nodes {
+impl MergedNodes {
     /// The plan's nodes, without data.
-    pub(super) fn new(plan: &PlanFile) -> Nodes {
+    pub(super) fn new(plan: &PlanFile) -> MergedNodes {
         let nodes = plan.cluster.nodes.iter();
-        Nodes(nodes.map(|n| Node::new(n.name.clone(), n.url.clone(), false)).collect())
+        MergedNodes(nodes.map(|n| MergedNode::new(n.name.clone(), n.url.clone(), false)).collect())
     }
 
     /// Adds the data of a part.
-    pub(super) fn add(&mut self, part: u32, run: &RunFile) {
+    pub(super) fn add_part(&mut self, part: u32, run: &RunFile) {
         let polls = run.leadership.as_ref().map_or(0, |leadership| leadership.polls);
         for file in &run.nodes {
-            let at = self.0.iter().position(|n| n.file.name == file.name).unwrap_or(self.0.len());
-            if at == self.0.len() {
-                self.0.push(Node::new(file.name.clone(), file.url.clone(), true));
+            let index =
+                self.0.iter().position(|n| n.file.name == file.name).unwrap_or(self.0.len());
+            if index == self.0.len() {
+                self.0.push(MergedNode::new(file.name.clone(), file.url.clone(), true));
             }
-            if let Some(node) = self.0.get_mut(at) {
-                node.add(file, (polls, Reverse(part)), run.window.measured_s);
+            if let Some(node) = self.0.get_mut(index) {
+                node.add_report(file, (polls, Reverse(part)), run.window.measured_s);
             }
         }
     }
 
     /// The entries for the merged file, for a measured window of this length.
-    pub(super) fn finish(mut self, measured_s: f64) -> Vec<NodeFile> {
+    pub(super) fn into_node_files(mut self, measured_s: f64) -> Vec<NodeRecord> {
         // The plan's nodes keep their order, because the sort is stable.
         self.0.sort_by_key(|n| n.file.discovered.then(|| n.file.name.clone()));
-        let node_file = |node: Node| {
+        let node_file = |node: MergedNode| {
             let seen: Vec<String> = node.http_versions.into_iter().collect();
             let unknown = || HttpVersion::Unknown.label().to_string();
-            NodeFile {
-                in_flight: mean(node.in_flight, measured_s),
+            NodeRecord {
+                in_flight: time_weighted_mean(node.in_flight, measured_s),
                 http_version: if seen.is_empty() { unknown() } else { seen.join(", ") },
                 ..node.file
             }
@@ -64,9 +65,9 @@ impl Nodes {
     }
 }
 
-impl Node {
-    fn new(name: String, url: String, discovered: bool) -> Node {
-        let file = NodeFile {
+impl MergedNode {
+    fn new(name: String, url: String, discovered: bool) -> MergedNode {
+        let file = NodeRecord {
             name,
             url,
             addresses: Vec::new(),
@@ -78,13 +79,13 @@ impl Node {
             new_connections: 0,
             hops: 0,
             status_requests: 0,
-            away_us: None,
+            rtt_us: None,
             discovered,
         };
-        Node { file, in_flight: 0, http_versions: BTreeSet::new(), leads_rank: None }
+        MergedNode { file, in_flight: 0, http_versions: BTreeSet::new(), leads_rank: None }
     }
 
-    fn add(&mut self, more: &NodeFile, rank: Rank, measured_s: f64) {
+    fn add_report(&mut self, more: &NodeRecord, rank: LeaderReportRank, measured_s: f64) {
         let file = &mut self.file;
         for address in &more.addresses {
             if !file.addresses.contains(address) {
@@ -106,8 +107,9 @@ impl Node {
         file.new_connections = file.new_connections.saturating_add(more.new_connections);
         file.hops = file.hops.saturating_add(more.hops);
         file.status_requests = file.status_requests.saturating_add(more.status_requests);
-        file.away_us = file.away_us.into_iter().chain(more.away_us).min();
-        let time = milli(short(more.in_flight)).saturating_mul(milli(measured_s));
+        file.rtt_us = file.rtt_us.into_iter().chain(more.rtt_us).min();
+        let time = to_thousandths(round_to_three_decimals(more.in_flight))
+            .saturating_mul(to_thousandths(measured_s));
         self.in_flight = self.in_flight.saturating_add(time);
     }
 }

@@ -1,12 +1,12 @@
 //! A part of a merged run, and the errors of merging.
 
-use fwit_model::plan::split::SplitError;
-use fwit_run::RunError;
+use fwit_model::plan::split::PlanSplitError;
+use fwit_run::RunFileError;
 use fwit_run::wire::RunFile;
 
 /// One browser's run of its part of the plan.
 #[derive(Clone, Debug)]
-pub struct Part {
+pub struct RunPart {
     /// Index of the part in [`fwit_model::plan::split::Split::parts`].
     pub number: u32,
     /// Name of the browser: `browser 3`, with its host if there are several.
@@ -14,7 +14,7 @@ pub struct Part {
     /// Offset of its clock from the clock of the merging program.
     pub clock: ClockOffset,
     /// What went wrong with the browser, as text. Its part is used as far as it got.
-    pub trouble: Option<String>,
+    pub error: Option<String>,
     /// Its run. An interrupted run has to be recovered first, by
     /// [`crate::run::recovery::recovered`].
     pub run: RunFile,
@@ -27,7 +27,7 @@ pub struct ClockOffset {
     pub ahead_s: f64,
     /// Uncertainty of `ahead_s`, ± s. If the browser was asked for the time, this is half a round
     /// trip.
-    pub within_s: f64,
+    pub uncertainty_s: f64,
 }
 
 /// Why parts can't be merged.
@@ -35,24 +35,24 @@ pub struct ClockOffset {
 pub enum MergeError {
     /// The plan can't be split into this number of parts.
     #[error(transparent)]
-    Split(#[from] SplitError),
+    Split(#[from] PlanSplitError),
     /// There is no such part, or it was already added.
-    #[error("Part {number} of {of} is not wanted: {why}.")]
-    Unwanted {
+    #[error("Part {number} of {part_count} is not wanted: {reason}.")]
+    UnexpectedPart {
         /// Its number, from 1.
         number: u32,
         /// Number of parts.
-        of: u32,
+        part_count: u32,
         /// `it was added before`, `there is no such part`.
-        why: &'static str,
+        reason: &'static str,
     },
     /// The part does not belong to this run: plan, build, nodes or time differ.
-    #[error("{browser} did not take part in this run: {what}.")]
-    Contradicts {
+    #[error("{browser} did not take part in this run: {reason}.")]
+    Mismatch {
         /// The browser's name.
         browser: String,
         /// What differs, with both values.
-        what: String,
+        reason: String,
     },
     /// The part's file is damaged.
     #[error("What {browser} wrote can't be used. {error}")]
@@ -60,12 +60,12 @@ pub enum MergeError {
         /// The browser's name.
         browser: String,
         /// What is wrong with it.
-        error: RunError,
+        error: RunFileError,
     },
     /// A part was neither added nor reported as lost.
     #[error("Part {0} is missing: add its run, or say that it is lost.")]
-    Missing(u32),
+    MissingPart(u32),
     /// All parts are lost.
     #[error("None of the browsers gave a result.")]
-    Nothing,
+    NoResults,
 }

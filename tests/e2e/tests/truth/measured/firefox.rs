@@ -3,21 +3,21 @@
 use std::time::Duration;
 
 use fwit_e2e::Browser;
-use fwit_e2e::server::{Options, Pace};
+use fwit_e2e::server::{LatencyProfile, MockServerOptions};
 use serde_json::json;
 
-use super::super::beside_the_loop;
+use super::super::compare_with_reference_loop;
 
 #[test]
-fn firefox_measures_what_a_bare_loop_measures_there() {
-    let Some(browser) = Browser::firefox().unwrap() else { return };
-    let options = Options::paced(Pace::Fixed(Duration::from_millis(40)));
-    let beside = beside_the_loop(&browser, options, 0, 6, json!({}));
-    beside.last.assert_adds_up();
-    assert_eq!(beside.server.peak(), 6);
+fn engine_matches_reference_loop_in_firefox() {
+    let Some(browser) = Browser::start_firefox().unwrap() else { return };
+    let options = MockServerOptions::with_latency(LatencyProfile::Fixed(Duration::from_millis(40)));
+    let comparison = compare_with_reference_loop(&browser, options, 0, 6, json!({}));
+    comparison.last_run.assert_latency_parts_add_up();
+    assert_eq!(comparison.server.peak_concurrency(), 6);
     assert!(
-        beside.last.view.time_sources.label().starts_with("wire"),
+        comparison.last_run.view.time_sources.label().starts_with("wire"),
         "{:?}",
-        beside.last.view.time_sources
+        comparison.last_run.view.time_sources
     );
 }

@@ -2,59 +2,60 @@
 
 use std::time::Duration;
 
-use fwit_e2e::server::{Options, Pace, Record};
+use fwit_e2e::server::{LatencyProfile, MockServerOptions, RequestRecord};
 use fwit_report::run::view::Measure;
 use serde_json::json;
 
-use super::super::{CLOSE, percentile, run_against};
+use super::super::{RELATIVE_TOLERANCE, percentile, run_against_mock_server};
 
 /// Requests per second. This is low enough for a busy machine.
-const RATE: f64 = 60.0;
-const SECONDS: f64 = 5.0;
+const RATE_PER_S: f64 = 60.0;
+const DURATION_S: f64 = 5.0;
 
 /// The server does not answer for 1.5 of 5 seconds. Waiting times are compared with the server's
 /// records: the k-th request was due k intervals after the first one, and the server recorded its
 /// arrival and its answer.
 #[test]
-fn a_server_that_stops_is_seen_by_everybody_who_was_due() {
-    let pace = Pace::Stall {
+fn server_stall_delays_every_request_due_during_it() {
+    let pace = LatencyProfile::Stall {
         usual: Duration::from_millis(5),
         after: Duration::from_secs(2),
         length: Duration::from_millis(1_500),
     };
-    let load = json!({ "load": { "model": "open", "rate_per_s": RATE, "arrivals": "constant", "entities": 50,
-        "think_ms": null, "think_jitter_ms": null, "warmup_s": 0, "duration_s": SECONDS } });
-    let (told, _) = run_against(Options::paced(pace), 0, load);
-    let total = &told.view.total;
+    let load = json!({ "load": { "model": "open", "rate_per_s": RATE_PER_S, "arrivals": "constant", "entities": 50,
+        "think_ms": null, "think_jitter_ms": null, "warmup_s": 0, "duration_s": DURATION_S } });
+    let (recorded, _) = run_against_mock_server(MockServerOptions::with_latency(pace), 0, load);
+    let total = &recorded.view.total;
     // No request is issued before it is due. On a busy machine, the last few may still wait for a
     // connection when the run ends. `run_against` has already checked that the server recorded all
     // issued requests, except for those aborted at the end.
-    let due = told.file.concurrency.due.unwrap();
-    let all = (RATE * SECONDS) as u64;
+    let due = recorded.file.concurrency.due.unwrap();
+    let all = (RATE_PER_S * DURATION_S) as u64;
     assert!((all - 10..=all).contains(&due), "{due} due");
     assert!(total.issued <= due, "{} issued, {due} due", total.issued);
     println!("{due} due, {} issued", total.issued);
-    let mut records = told.all.0.clone();
+    let mut records = recorded.all_records.0.clone();
     records.sort_by_key(|r| r.arrived);
     // The start of the schedule, estimated from the request with the smallest delay.
-    let began = |(k, r): (usize, &Record)| r.arrived.as_secs_f64() - k as f64 / RATE;
+    let began = |(k, r): (usize, &RequestRecord)| r.arrived.as_secs_f64() - k as f64 / RATE_PER_S;
     let first = records.iter().enumerate().map(began).fold(f64::INFINITY, f64::min);
-    let since_due = |at: Duration, k: usize| 1e3 * (at.as_secs_f64() - first - k as f64 / RATE);
-    let truth = |measure: Measure| -> Vec<f64> {
+    let since_due =
+        |at: Duration, k: usize| 1e3 * (at.as_secs_f64() - first - k as f64 / RATE_PER_S);
+    let expected_ms = |measure: Measure| -> Vec<f64> {
         let times = records.iter().enumerate().map(|(k, r)| match measure {
             Measure::Cluster | Measure::Service | Measure::FirstByte => {
-                1e3 * r.took().as_secs_f64()
+                1e3 * r.response_time().as_secs_f64()
             }
             Measure::Wait => since_due(r.arrived, k),
-            Measure::Response => since_due(r.answered, k),
+            Measure::Response => since_due(r.responded, k),
         });
         times.collect()
     };
     for measure in Measure::ALL {
-        let (ours, theirs) = (total.measure(measure), truth(measure));
-        let places = [(1, 0.9), (2, 0.95), (3, 0.99)];
-        for (place, p) in places {
-            let (ours, theirs) = (ours.at_us[place] as f64 / 1e3, percentile(&theirs, p));
+        let (ours, theirs) = (total.latency(measure), expected_ms(measure));
+        let percentiles = [(1, 0.9), (2, 0.95), (3, 0.99)];
+        for (index, p) in percentiles {
+            let (ours, theirs) = (ours.at_us[index] as f64 / 1e3, percentile(&theirs, p));
             println!(
                 "{}, p{}: {ours:.1} ms, by the server's books {theirs:.1} ms",
                 measure.name(),
@@ -63,14 +64,20 @@ fn a_server_that_stops_is_seen_by_everybody_who_was_due() {
             // Three of ten requests became due while the server did not answer, and waited until it
             // did.
             if matches!(measure, Measure::Wait | Measure::Response) {
-                assert!((ours / theirs - 1.0).abs() < CLOSE, "{ours} ms, not {theirs} ms");
+                assert!(
+                    (ours / theirs - 1.0).abs() < RELATIVE_TOLERANCE,
+                    "{ours} ms, not {theirs} ms"
+                );
             }
         }
     }
     // When the server stopped, it had six requests. Only their service times include the pause.
-    let longest = percentile(&truth(Measure::Service), 1.0);
+    let longest = percentile(&expected_ms(Measure::Service), 1.0);
     let ours = total.service.max_us as f64 / 1e3;
-    assert!((ours / longest - 1.0).abs() < CLOSE, "at most {ours} ms, not {longest} ms");
+    assert!(
+        (ours / longest - 1.0).abs() < RELATIVE_TOLERANCE,
+        "at most {ours} ms, not {longest} ms"
+    );
     let first_byte = total.first_byte;
     assert!(first_byte.count > 0 && first_byte.max_us <= total.service.max_us, "{first_byte:?}");
 }

@@ -11,43 +11,46 @@ mod server;
 
 use serde_json::Value;
 
-use super::{Found, OWN_VALUE, Raw, VALUE, literal, service};
-use crate::protocol::words::Method;
-use parameter::{is_in, is_required, name};
-use refs::resolved;
+use super::{
+    RawRequest, RequestsAndNotes, VALUE_MARKER, VALUE_PLACEHOLDER, escape_placeholders, service,
+};
+use crate::protocol::words::HttpMethod;
+use parameter::{has_location, is_required, parameter_name};
+use refs::resolve_ref;
 
 /// Most operations that are read.
-const READ_MAX: usize = 65;
+const MAX_OPERATIONS_READ: usize = 65;
 
 /// Reads all operations of a document.
-pub(super) fn read(json: &Value) -> Result<Found, String> {
+pub(super) fn collect_openapi_requests(json: &Value) -> Result<RequestsAndNotes, String> {
     let paths = json.get("paths").and_then(Value::as_object);
     let paths = paths.ok_or("The OpenAPI document has no paths.")?;
-    let (mut requests, mut notes) = (Vec::new(), refs::missing(json));
+    let (mut requests, mut notes) = (Vec::new(), refs::external_file_notes(json));
     'all: for (path, item) in paths {
-        let Some(item) = resolved(json, item).as_object() else { continue };
-        for (word, operation) in item {
-            let method = Method::ALL.into_iter().find(|m| m.name().eq_ignore_ascii_case(word));
+        let Some(item) = resolve_ref(json, item).as_object() else { continue };
+        for (method_name, operation) in item {
+            let method =
+                HttpMethod::ALL.into_iter().find(|m| m.name().eq_ignore_ascii_case(method_name));
             let Some(method) = method else {
-                if ["options", "trace"].contains(&word.as_str()) {
-                    notes.push(format!("{word} {path} was left out."));
+                if ["options", "trace"].contains(&method_name.as_str()) {
+                    notes.push(format!("{method_name} {path} was left out."));
                 }
                 continue;
             };
-            if requests.len() >= READ_MAX {
+            if requests.len() >= MAX_OPERATIONS_READ {
                 break 'all;
             }
-            let parameters = parameter::all(json, item.get("parameters"), operation);
+            let parameters = parameter::merged_parameters(json, item.get("parameters"), operation);
             let servers = [operation.get("servers"), item.get("servers"), json.get("servers")];
-            let (origin, base) = server::chosen(json, servers, &mut notes);
+            let (origin, base) = server::origin_and_base_path(json, servers, &mut notes);
             let mut headers = Vec::new();
             let mut text = None;
             if method.has_body()
                 && let Some((body, kind)) =
-                    body::text_and_type(json, operation, &parameters, &mut notes)
+                    body::body_and_content_type(json, operation, &parameters, &mut notes)
             {
                 headers.push(("Content-Type".to_string(), kind));
-                text = Some(literal(&body).replace(OWN_VALUE, VALUE));
+                text = Some(escape_placeholders(&body).replace(VALUE_MARKER, VALUE_PLACEHOLDER));
             }
             // The specification says to ignore parameters with these names.
             let ignored = |name: &str| {
@@ -56,24 +59,24 @@ pub(super) fn read(json: &Value) -> Result<Found, String> {
             headers.extend(
                 parameters
                     .iter()
-                    .filter(|p| is_in(p, "header") && is_required(p))
-                    .filter_map(|p| Some((name(p)?, parameter::example(json, p))))
+                    .filter(|p| has_location(p, "header") && is_required(p))
+                    .filter_map(|p| Some((parameter_name(p)?, parameter::example_text(json, p))))
                     .filter(|(name, _)| !ignored(name))
-                    .map(|(name, text)| (name.to_string(), literal(&text))),
+                    .map(|(name, text)| (name.to_string(), escape_placeholders(&text))),
             );
             let name = operation.get("operationId").and_then(Value::as_str).unwrap_or_default();
-            requests.push(Raw {
+            requests.push(RawRequest {
                 method: Some(method),
                 origin,
-                path: format!("{base}{}", parameter::filled(json, path, &parameters)),
+                path: format!("{base}{}", parameter::fill_path_and_query(json, path, &parameters)),
                 headers,
                 body: text,
-                auth: security::auth(json, operation, &mut notes),
+                auth: security::operation_auth(json, operation, &mut notes),
                 name: name.to_string(),
             });
         }
     }
-    Ok((service::of_one(requests, &mut notes), notes))
+    Ok((service::keep_main_service_requests(requests, &mut notes), notes))
 }
 
 #[cfg(test)]

@@ -3,16 +3,16 @@
 use serde_json::Value;
 
 /// Most references that are followed one after another.
-const HOPS_MAX: u32 = 50;
+const MAX_REF_HOPS: u32 = 50;
 /// Most other files that are named.
-const FILES_MAX: usize = 5;
+const MAX_REPORTED_FILES: usize = 5;
 
 /// Follows a `$ref` within the document, also through other references.
-pub(super) fn resolved<'a>(json: &'a Value, value: &'a Value) -> &'a Value {
+pub(super) fn resolve_ref<'a>(json: &'a Value, value: &'a Value) -> &'a Value {
     let mut value = value;
-    for _ in 0..HOPS_MAX {
+    for _ in 0..MAX_REF_HOPS {
         let target = value.get("$ref").and_then(Value::as_str).and_then(|r| r.strip_prefix('#'));
-        match target.and_then(|pointer| json.pointer(&decoded(pointer))) {
+        match target.and_then(|pointer| json.pointer(&percent_decode(pointer))) {
             Some(next) => value = next,
             None => break,
         }
@@ -21,7 +21,7 @@ pub(super) fn resolved<'a>(json: &'a Value, value: &'a Value) -> &'a Value {
 }
 
 /// Decodes `%7B`: a `$ref` is a part of a URL.
-fn decoded(text: &str) -> String {
+fn percent_decode(text: &str) -> String {
     let (mut bytes, mut rest) = (Vec::new(), text.as_bytes());
     while let [first, after @ ..] = rest {
         let digit = |b: &u8| char::from(*b).to_digit(16);
@@ -37,18 +37,18 @@ fn decoded(text: &str) -> String {
 }
 
 /// Notes on the other files to which a document refers.
-pub(super) fn missing(json: &Value) -> Vec<String> {
-    let (mut files, mut open) = (Vec::new(), vec![json]);
-    while let Some(value) = open.pop() {
+pub(super) fn external_file_notes(json: &Value) -> Vec<String> {
+    let (mut files, mut pending) = (Vec::new(), vec![json]);
+    while let Some(value) = pending.pop() {
         match value {
-            Value::Array(list) => open.extend(list),
+            Value::Array(list) => pending.extend(list),
             Value::Object(fields) => {
                 let target = fields.get("$ref").and_then(Value::as_str).unwrap_or("#");
                 let file = target.split('#').next().unwrap_or_default();
-                if !file.is_empty() && !files.contains(&file) && files.len() < FILES_MAX {
+                if !file.is_empty() && !files.contains(&file) && files.len() < MAX_REPORTED_FILES {
                     files.push(file);
                 }
-                open.extend(fields.values());
+                pending.extend(fields.values());
             }
             _ => {}
         }

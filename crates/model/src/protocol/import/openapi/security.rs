@@ -2,15 +2,19 @@
 
 use serde_json::Value;
 
-use super::refs::resolved;
-use crate::protocol::file::AuthFile;
+use super::refs::resolve_ref;
+use crate::protocol::file::AuthSpec;
 
 /// How an operation's API key is sent. `None` if it needs none, or if fwit can't send it.
-pub(super) fn auth(json: &Value, operation: &Value, notes: &mut Vec<String>) -> Option<AuthFile> {
+pub(super) fn operation_auth(
+    json: &Value,
+    operation: &Value,
+    notes: &mut Vec<String>,
+) -> Option<AuthSpec> {
     let schemes = json.pointer("/components/securitySchemes").or(json.get("securityDefinitions"));
     let schemes = schemes.and_then(Value::as_object)?;
-    let wanted = operation.get("security").or(json.get("security")).and_then(Value::as_array);
-    let names: Vec<&String> = match wanted {
+    let requirements = operation.get("security").or(json.get("security")).and_then(Value::as_array);
+    let names: Vec<&String> = match requirements {
         Some(list) => list
             .iter()
             .filter_map(Value::as_object)
@@ -20,29 +24,29 @@ pub(super) fn auth(json: &Value, operation: &Value, notes: &mut Vec<String>) -> 
         None => schemes.keys().collect(),
     };
     let schemes = names.into_iter().filter_map(|name| schemes.get(name));
-    let (mut why, mut found) = (None, None);
-    for scheme in schemes.map(|scheme| resolved(json, scheme)) {
-        match read(scheme) {
+    let (mut first_note, mut found) = (None, None);
+    for scheme in schemes.map(|scheme| resolve_ref(json, scheme)) {
+        match parse_security_scheme(scheme) {
             Ok(auth) => found = found.or(Some(auth)),
-            Err(note) => why = why.or(Some(note)),
+            Err(note) => first_note = first_note.or(Some(note)),
         }
     }
     if found.is_none() {
-        notes.extend(why);
+        notes.extend(first_note);
     }
     found
 }
 
-fn read(scheme: &Value) -> Result<AuthFile, String> {
-    let word = |at: &str| scheme.get(at).and_then(Value::as_str).unwrap_or_default();
+fn parse_security_scheme(scheme: &Value) -> Result<AuthSpec, String> {
+    let get_str = |at: &str| scheme.get(at).and_then(Value::as_str).unwrap_or_default();
     let auth = |header: &str, prefix: &str, basic| {
-        Ok(AuthFile { header: header.into(), prefix: prefix.into(), basic })
+        Ok(AuthSpec { header: header.into(), prefix: prefix.into(), basic })
     };
-    match (word("type"), word("in"), word("scheme").to_ascii_lowercase().as_str()) {
-        ("apiKey", "header", _) => auth(word("name"), "", false),
-        ("apiKey", place, _) => Err(format!(
-            "The API wants its key as {} in the {place}: fwit sends it in a header only.",
-            word("name")
+    match (get_str("type"), get_str("in"), get_str("scheme").to_ascii_lowercase().as_str()) {
+        ("apiKey", "header", _) => auth(get_str("name"), "", false),
+        ("apiKey", location, _) => Err(format!(
+            "The API wants its key as {} in the {location}: fwit sends it in a header only.",
+            get_str("name")
         )),
         ("basic", ..) | ("http", _, "basic") => auth("Authorization", "", true),
         ("http", _, "bearer") | ("oauth2" | "openIdConnect", ..) => {

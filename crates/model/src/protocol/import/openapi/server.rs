@@ -2,27 +2,27 @@
 
 use serde_json::Value;
 
-use super::super::address::split_url;
+use super::super::address::split_origin_and_path;
 
-const NO_SERVER: &str = "The description does not name the cluster's address: type it.";
+const NO_SERVER_NOTE: &str = "The description does not name the cluster's address: type it.";
 
 /// Origin and base path of the first server. `servers`: those of the operation, of its path and of
 /// the document.
-pub(super) fn chosen(
+pub(super) fn origin_and_base_path(
     json: &Value,
     servers: [Option<&Value>; 3],
     notes: &mut Vec<String>,
 ) -> (String, String) {
     let list = servers.into_iter().flatten().find_map(Value::as_array);
     let server = list.and_then(|list| list.first());
-    let word = |at: &str| json.pointer(at).and_then(Value::as_str);
+    let get_str = |at: &str| json.pointer(at).and_then(Value::as_str);
     let Some(url) = server.and_then(|server| server.get("url")).and_then(Value::as_str) else {
-        let scheme = word("/schemes/0").unwrap_or("http");
-        let origin = word("/host").map(|host| format!("{scheme}://{host}")).unwrap_or_default();
+        let scheme = get_str("/schemes/0").unwrap_or("http");
+        let origin = get_str("/host").map(|host| format!("{scheme}://{host}")).unwrap_or_default();
         if origin.is_empty() {
-            notes.push(NO_SERVER.into());
+            notes.push(NO_SERVER_NOTE.into());
         }
-        return (origin, base(word("/basePath").unwrap_or_default()));
+        return (origin, normalize_base_path(get_str("/basePath").unwrap_or_default()));
     };
     let variables = server.and_then(|server| server.get("variables")).and_then(Value::as_object);
     let mut url = url.trim().to_string();
@@ -43,8 +43,8 @@ pub(super) fn chosen(
         url.insert_str(0, "http://");
     }
     if !url.contains("://") {
-        notes.push(NO_SERVER.into());
-        return (String::new(), base(url.trim_start_matches('.')));
+        notes.push(NO_SERVER_NOTE.into());
+        return (String::new(), normalize_base_path(url.trim_start_matches('.')));
     }
     let others = list.into_iter().flatten().skip(1);
     let others: Vec<&str> =
@@ -55,18 +55,18 @@ pub(super) fn chosen(
             others.join(" or ")
         ));
     }
-    match split_url(&url) {
+    match split_origin_and_path(&url) {
         Some((origin, path)) if origin.contains(['{', '}']) => {
             notes.push(format!("{origin} has a part to fill in: type the cluster's address."));
-            (String::new(), base(&path))
+            (String::new(), normalize_base_path(&path))
         }
-        Some((origin, path)) => (origin, base(&path)),
+        Some((origin, path)) => (origin, normalize_base_path(&path)),
         None => Default::default(),
     }
 }
 
 /// A path that begins with `/` and ends without one.
-fn base(path: &str) -> String {
+fn normalize_base_path(path: &str) -> String {
     let path = path.trim_matches('/');
     if path.is_empty() { String::new() } else { format!("/{path}") }
 }

@@ -2,8 +2,8 @@
 
 use serde_json::{Map, Value, json};
 
-use super::super::super::{Choice, compile};
-use super::super::{VALUE, import};
+use super::super::super::{OperationArgs, compile_protocol};
+use super::super::{VALUE_PLACEHOLDER, import_protocol};
 
 #[test]
 fn operations_of_a_document_become_requests() {
@@ -31,25 +31,25 @@ fn operations_of_a_document_become_requests() {
         }
     })
     .to_string();
-    let imported = import(&text).unwrap();
+    let imported = import_protocol(&text).unwrap();
     assert_eq!(
         (imported.file.title.as_str(), &imported.nodes[..]),
         ("Pets", &["https://pets.example".to_string()][..])
     );
-    let protocol = compile("custom", imported.file).unwrap();
+    let protocol = compile_protocol("custom", imported.file).unwrap();
     let names: Vec<&str> = protocol.operations().iter().map(|o| o.name.as_str()).collect();
     assert_eq!(names, ["get_pet", "put_pet", "get_pets"]);
-    let choice = Choice { key: "k-1", value: "v", version: "" };
-    let get = protocol.request(0, &choice);
+    let choice = OperationArgs { key: "k-1", value: "v", version: "" };
+    let get = protocol.build_request(0, &choice);
     assert_eq!(get.path, "/api/owners/o%2F1/pets/k-1?view=a%20b");
-    let put: Value = serde_json::from_str(&protocol.request(1, &choice).body).unwrap();
+    let put: Value = serde_json::from_str(&protocol.build_request(1, &choice).body).unwrap();
     assert_eq!(put["name"], "v");
     assert_eq!((&put["age"], &put["tags"]), (&json!(1), &json!(["v"])));
-    assert_eq!(protocol.request(2, &choice).path, "/api/pets");
+    assert_eq!(protocol.build_request(2, &choice).path, "/api/pets");
 }
 
 #[test]
-fn a_schema_of_itself_many_times_comes_to_an_end() {
+fn recursive_schema_gives_a_bounded_body() {
     let reference = json!({ "$ref": "#/s" });
     let fields: Map<String, Value> =
         (0..40).map(|i| (format!("f{i}"), reference.clone())).collect();
@@ -59,16 +59,16 @@ fn a_schema_of_itself_many_times_comes_to_an_end() {
             "parameters": [{ "name": "a", "in": "path", "schema": { "type": "string" } }],
             "post": { "requestBody": { "content": { "application/json": { "schema": reference } } } } } }
     });
-    let imported = import(&text.to_string()).unwrap();
+    let imported = import_protocol(&text.to_string()).unwrap();
     let request = &imported.file.operations[0].request;
     assert_eq!(request.path, "/x/text/${key}");
-    assert!(crate::json::write(&request.body).len() < 65_536);
+    assert!(crate::json::to_compact_string(&request.body).len() < 65_536);
 }
 
 /// References to references, variables of a server, types of version 3.1, forms, lists in a
 /// query.
 #[test]
-fn documents_say_one_thing_in_many_ways() {
+fn handles_alternative_openapi_notations() {
     let text = json!({
         "openapi": "3.1.0", "info": {},
         "servers": [{ "url": "http://{host}:{port}/{base}", "variables": {
@@ -92,37 +92,37 @@ fn documents_say_one_thing_in_many_ways() {
             "schemas": { "Name": { "$ref": "#/components/schemas/Text" }, "Text": { "type": "string" } }
         }
     });
-    let imported = import(&text.to_string()).unwrap();
+    let imported = import_protocol(&text.to_string()).unwrap();
     assert_eq!(imported.nodes, ["http://a:7101"]);
     let requests = imported.file.operations.iter().map(|o| &o.request);
     let requests: Vec<_> = requests.map(|r| json!([r.method.name(), r.path, r.body])).collect();
-    for wanted in [
+    for expected in [
         json!(["GET", "/v2/items/${key}", null]),
         json!(["DELETE", "/v2/items/${key}", null]),
         json!(["DELETE", "/v2/old/${key}", null]),
         json!(["GET", "/v2/find?status=open", null]),
-        json!(["POST", "/v2/notes", { "name": VALUE, "note": VALUE }]),
+        json!(["POST", "/v2/notes", { "name": VALUE_PLACEHOLDER, "note": VALUE_PLACEHOLDER }]),
         json!(["POST", "/v2/token", "scope=a+b&text=${value}"]),
     ] {
-        assert!(requests.contains(&wanted), "{wanted} is not in {requests:#?}");
+        assert!(requests.contains(&expected), "{expected} is not in {requests:#?}");
     }
 }
 
 #[test]
-fn the_older_form_is_read_too() {
+fn imports_swagger_2() {
     let text = json!({
         "swagger": "2.0", "info": {}, "host": "a:1", "basePath": "/v1",
         "paths": { "/x": { "post": { "parameters": [{ "in": "body", "name": "b",
             "schema": { "type": "object", "properties": { "n": { "type": "number" } } } }] } } }
     });
-    let imported = import(&text.to_string()).unwrap();
+    let imported = import_protocol(&text.to_string()).unwrap();
     assert_eq!(imported.nodes, ["http://a:1"]);
     let request = &imported.file.operations[0].request;
     assert_eq!((request.path.as_str(), request.body.clone()), ("/v1/x", Some(json!({ "n": 1 }))));
 }
 
 /// A document with these paths, and `more` fields.
-fn document(paths: &Value, more: Value) -> String {
+fn openapi_document_json(paths: &Value, more: Value) -> String {
     let mut whole = json!({ "openapi": "3.0.3", "info": {}, "paths": paths,
         "servers": [{ "url": "http://a:1" }] });
     if let (Value::Object(whole), Value::Object(more)) = (&mut whole, more) {
@@ -132,7 +132,7 @@ fn document(paths: &Value, more: Value) -> String {
 }
 
 #[test]
-fn schemas_give_values_that_fit() {
+fn generated_values_match_their_schemas() {
     let schemas = json!({
         "Status": { "type": "string", "enum": ["open", "paid"] },
         "Pet": { "properties": { "name": { "example": "Tom" } } },
@@ -142,7 +142,7 @@ fn schemas_give_values_that_fit() {
             "children": { "type": "array", "items": { "$ref": "#/components/schemas/Node" } } } },
     });
     let reference = |name: &str| json!({ "$ref": format!("#/components/schemas/{name}") });
-    for (schema, wanted) in [
+    for (schema, expected) in [
         (json!({ "allOf": [reference("Status")], "description": "x" }), json!("\"open\"")),
         (
             json!({ "allOf": [reference("Pet")], "properties": { "lives": { "default": 9 } } }),
@@ -167,9 +167,9 @@ fn schemas_give_values_that_fit() {
     ] {
         let body = json!({ "content": { "application/json": { "schema": schema } } });
         let paths = json!({ "/x": { "post": { "requestBody": body } } });
-        let text = document(&paths, json!({ "components": { "schemas": schemas } }));
-        let request = import(&text).unwrap().file.operations.remove(0).request;
-        assert_eq!(request.body, Some(wanted), "{schema}");
+        let text = openapi_document_json(&paths, json!({ "components": { "schemas": schemas } }));
+        let request = import_protocol(&text).unwrap().file.operations.remove(0).request;
+        assert_eq!(request.body, Some(expected), "{schema}");
     }
 }
 
@@ -177,7 +177,7 @@ fn schemas_give_values_that_fit() {
 fn queries_have_the_style_of_their_parameters() {
     let list = json!({ "type": "array", "example": [3, 4] });
     let fields = json!({ "properties": { "min": { "example": 5 }, "max": { "example": 9 } } });
-    for (path, parameter, wanted) in [
+    for (path, parameter, expected) in [
         ("/f", json!({ "schema": list }), "/f?q=3&q=4"),
         ("/f", json!({ "schema": list, "explode": false }), "/f?q=3%2C4"),
         ("/f", json!({ "schema": list, "style": "pipeDelimited", "explode": false }), "/f?q=3%7C4"),
@@ -203,13 +203,20 @@ fn queries_have_the_style_of_their_parameters() {
         parameter["required"] = json!(true);
         let of_path = json!([{ "name": "q", "in": "query", "required": true, "example": "old" }]);
         let get = json!({ "parameters": [parameter] });
-        let text = document(&json!({ path: { "parameters": of_path, "get": get } }), json!({}));
-        assert_eq!(import(&text).unwrap().file.operations[0].request.path, wanted, "{parameter}");
+        let text = openapi_document_json(
+            &json!({ path: { "parameters": of_path, "get": get } }),
+            json!({}),
+        );
+        assert_eq!(
+            import_protocol(&text).unwrap().file.operations[0].request.path,
+            expected,
+            "{parameter}"
+        );
     }
 }
 
 #[test]
-fn bodies_have_the_form_of_their_type() {
+fn bodies_are_encoded_in_their_content_type() {
     let fields = json!({ "properties": { "tag": { "example": ["a", "b"] },
         "file": { "type": "string", "format": "binary" } } });
     let file = "--fwit-form-part\r\nContent-Disposition: form-data; name=\"file\"; filename=\"file\"\r\n\
@@ -242,7 +249,9 @@ fn bodies_have_the_form_of_their_type() {
         let header =
             json!({ "name": "Content-Type", "in": "header", "required": true, "example": "x/y" });
         let post = json!({ "requestBody": body_of, "parameters": [header] });
-        let imported = import(&document(&json!({ "/x": { "post": post } }), json!({}))).unwrap();
+        let imported =
+            import_protocol(&openapi_document_json(&json!({ "/x": { "post": post } }), json!({})))
+                .unwrap();
         assert_eq!(
             imported.notes.len(),
             usize::from(kind == "application/xml"),
@@ -258,7 +267,7 @@ fn bodies_have_the_form_of_their_type() {
 }
 
 #[test]
-fn servers_and_keys_are_those_of_the_description() {
+fn imports_servers_and_security_schemes() {
     for (servers, node, path) in [
         (json!([{ "url": "api/v3" }]), None, "/api/v3/x"),
         (json!([{ "url": "//b:2/v1" }]), Some("http://b:2"), "/v1/x"),
@@ -270,8 +279,10 @@ fn servers_and_keys_are_those_of_the_description() {
         ),
     ] {
         // The operation's servers replace those of the document.
-        let imported =
-            import(&document(&json!({ "/x": { "get": { "servers": servers } } }), json!({})));
+        let imported = import_protocol(&openapi_document_json(
+            &json!({ "/x": { "get": { "servers": servers } } }),
+            json!({}),
+        ));
         let imported = imported.unwrap();
         assert_eq!(imported.nodes.first().map(String::as_str), node, "{servers}");
         assert_eq!(imported.file.operations[0].request.path, path, "{servers}");
@@ -293,26 +304,27 @@ fn servers_and_keys_are_those_of_the_description() {
         (json!({ "type": "apiKey", "in": "query", "name": "k" }), json!(null)),
     ] {
         let more = json!({ "components": { "securitySchemes": { "k": scheme } }, "security": [{ "k": [] }] });
-        let imported = import(&document(&json!({ "/x": { "get": {} } }), more)).unwrap();
+        let imported =
+            import_protocol(&openapi_document_json(&json!({ "/x": { "get": {} } }), more)).unwrap();
         assert_eq!((json!(imported.file.auth), imported.notes.len()), (auth, 1), "{scheme}");
     }
 }
 
 #[test]
-fn other_files_are_named() {
+fn notes_name_external_files() {
     let body = json!({ "$ref": "bodies.yaml#/Order" });
     let paths = json!({ "/x": { "$ref": "./x.yaml" }, "/y": { "post": { "requestBody": body } } });
-    let notes = import(&document(&paths, json!({}))).unwrap().notes.concat();
+    let notes = import_protocol(&openapi_document_json(&paths, json!({}))).unwrap().notes.concat();
     assert!(notes.contains("./x.yaml") && notes.contains("bodies.yaml"), "{notes}");
     let imported =
-        import("{openapi: 3.0.3, servers: [{url: 'http://a:1'}], paths: {/x: {get: {}}}}");
+        import_protocol("{openapi: 3.0.3, servers: [{url: 'http://a:1'}], paths: {/x: {get: {}}}}");
     assert_eq!(imported.unwrap().nodes, ["http://a:1"]);
 }
 
 /// Keys fit the schema of the last parameter, and don't take the place of a table's name.
 #[test]
-fn a_key_fits_its_parameter() {
-    for (path, schema, wanted) in [
+fn key_placeholder_matches_parameter_schema() {
+    for (path, schema, expected) in [
         ("/items/{id}", json!({ "type": "integer", "example": 10 }), "/items/${key|number}"),
         ("/items/{id}", json!({ "type": "string" }), "/items/${key}"),
         ("/items/{id}", json!({ "enum": ["a", "b"] }), "/items/a"),
@@ -325,10 +337,13 @@ fn a_key_fits_its_parameter() {
     ] {
         let name = path.split(['{', '}']).nth(1).unwrap();
         let parameter = json!({ "name": name, "in": "path", "required": true, "schema": schema });
-        let text = document(&json!({ path: { "get": { "parameters": [parameter] } } }), json!({}));
-        let imported = import(&text).unwrap();
-        assert_eq!(imported.file.operations[0].request.path, wanted);
-        assert!(compile("custom", imported.file).is_ok());
+        let text = openapi_document_json(
+            &json!({ path: { "get": { "parameters": [parameter] } } }),
+            json!({}),
+        );
+        let imported = import_protocol(&text).unwrap();
+        assert_eq!(imported.file.operations[0].request.path, expected);
+        assert!(compile_protocol("custom", imported.file).is_ok());
     }
 }
 
@@ -344,14 +359,15 @@ fn the_address_comes_from_the_first_server() {
             "and not https://b.test",
         ),
     ] {
-        let text = document(&json!({ "/x": { "get": {} } }), json!({ "servers": servers }));
-        let imported = import(&text).unwrap();
+        let text =
+            openapi_document_json(&json!({ "/x": { "get": {} } }), json!({ "servers": servers }));
+        let imported = import_protocol(&text).unwrap();
         assert_eq!(imported.nodes, nodes);
         assert!(imported.notes.concat().contains(note), "{:?}", imported.notes);
     }
     let text = "info:\n  title: X\n  description: Use curl to try it\nopenapi: 3.0.3\n\
                 servers: [{url: 'http://a:1'}]\npaths:\n  /x: {get: {}}\n";
-    assert_eq!(import(text).unwrap().file.title, "X");
+    assert_eq!(import_protocol(text).unwrap().file.title, "X");
 }
 
 #[test]
@@ -360,6 +376,6 @@ fn an_example_in_a_schema_may_be_json_text() {
     let body = json!({ "content": { "application/json": { "schema": schema } } });
     let document =
         json!({ "openapi": "3.0.3", "paths": { "/a": { "post": { "requestBody": body } } } });
-    let imported = import(&document.to_string()).unwrap();
+    let imported = import_protocol(&document.to_string()).unwrap();
     assert_eq!(json!(imported.file.operations[0].request.body), json!({ "most": 7 }));
 }

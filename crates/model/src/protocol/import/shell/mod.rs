@@ -7,31 +7,31 @@
 mod posix;
 mod windows;
 
-use super::MARKS;
-use super::curl::is_curl;
+use super::VARIABLE_MARKERS;
+use super::curl::is_curl_program;
 
 /// Most levels of commands in commands that are read.
-const DEPTH_MAX: u32 = 6;
+const MAX_NESTING_DEPTH: u32 = 6;
 
 /// A command: its words, and the text that it reads.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Command {
-    pub words: Vec<String>,
-    pub input: Option<String>,
+pub(super) struct ShellCommand {
+    pub args: Vec<String>,
+    pub stdin: Option<String>,
     /// The commands in its words: `$(…)`.
-    inner: Vec<Command>,
+    substitutions: Vec<ShellCommand>,
     /// Whether it reads what the command before it writes.
     piped: bool,
 }
 
 /// The name between marks for what a command writes.
-pub(super) const OUTPUT: &str = "…";
+pub(super) const COMMAND_OUTPUT_NAME: &str = "…";
 
 /// The shells whose rules for quotes differ.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Kind {
+enum ShellKind {
     Posix,
-    Prompt,
+    Cmd,
     PowerShell,
 }
 
@@ -39,37 +39,37 @@ enum Kind {
 ///
 /// # Errors
 /// A quote is not closed. The error is a full sentence.
-pub(super) fn commands(text: &str) -> Result<Vec<Command>, String> {
+pub(super) fn parse_shell_commands(text: &str) -> Result<Vec<ShellCommand>, String> {
     // The text may have marks only for places that this module finds.
-    let text = text.replace(MARKS, "");
-    let kind = kind(&text);
-    let text = without_prompts(&text);
+    let text = text.replace(VARIABLE_MARKERS, "");
+    let kind = detect_shell(&text);
+    let text = strip_prompts(&text);
     let found = match kind {
-        Kind::Posix => posix::read(&text, 0)?,
-        Kind::Prompt => windows::prompt(&text),
-        Kind::PowerShell => windows::powershell(&text)?,
+        ShellKind::Posix => posix::parse_posix_commands(&text, 0)?,
+        ShellKind::Cmd => windows::parse_cmd_commands(&text),
+        ShellKind::PowerShell => windows::parse_powershell_commands(&text)?,
     };
     let mut all = Vec::new();
-    flatten(found, 0, &mut all);
+    flatten_commands(found, 0, &mut all);
     Ok(all)
 }
 
 /// Adds commands to a list, each after those in its words. A word or a here-document may have
 /// commands for another shell: `ssh web 'curl …'`.
-fn flatten(found: Vec<Command>, depth: u32, all: &mut Vec<Command>) {
+fn flatten_commands(found: Vec<ShellCommand>, depth: u32, all: &mut Vec<ShellCommand>) {
     for mut command in found {
-        flatten(std::mem::take(&mut command.inner), depth, all);
-        let is_own = command.words.iter().any(|word| is_curl(word));
-        let input = command.input.as_ref().filter(|_| !command.piped);
-        let script = command.words.iter().chain(input).find(|text| {
-            text.contains(char::is_whitespace) && text.split_whitespace().any(is_curl)
+        flatten_commands(std::mem::take(&mut command.substitutions), depth, all);
+        let is_curl_command = command.args.iter().any(|word| is_curl_program(word));
+        let input = command.stdin.as_ref().filter(|_| !command.piped);
+        let script = command.args.iter().chain(input).find(|text| {
+            text.contains(char::is_whitespace) && text.split_whitespace().any(is_curl_program)
         });
         // In a sentence, a full stop may follow the quotes.
         let script = script.map(|text| text.trim_end_matches(['.', ',', ':']));
-        if let Some(script) = script.filter(|_| !is_own && depth < DEPTH_MAX)
-            && let Ok(inner) = posix::read(script, depth + 1)
+        if let Some(script) = script.filter(|_| !is_curl_command && depth < MAX_NESTING_DEPTH)
+            && let Ok(inner) = posix::parse_posix_commands(script, depth + 1)
         {
-            flatten(inner, depth + 1, all);
+            flatten_commands(inner, depth + 1, all);
         } else {
             all.push(command);
         }
@@ -78,7 +78,7 @@ fn flatten(found: Vec<Command>, depth: u32, all: &mut Vec<Command>) {
 
 /// The shell that a text is for. Texts in quotes may have any character, so only what this shell
 /// alone has at such places counts.
-fn kind(text: &str) -> Kind {
+fn detect_shell(text: &str) -> ShellKind {
     let has = |parts: &[&str]| parts.iter().any(|part| text.contains(part));
     let ends = |sign: &str| {
         text.lines().any(|line| {
@@ -89,29 +89,31 @@ fn kind(text: &str) -> Kind {
     let begins = |start: &str| text.lines().any(|line| line.trim_start().starts_with(start));
     let single = has(&[" '", "='"]);
     if ends("^") || has(&["curl ^\"", " ^\"^", "^\\^\""]) {
-        Kind::Prompt
+        ShellKind::Cmd
     } else if ends("`")
         || begins("PS ")
         || has(&["@'\n", "@\"\n", "@'\r\n", "@\"\r\n", "{`\"", "[`\""])
     {
-        Kind::PowerShell
+        ShellKind::PowerShell
     } else if ends("\\") || has(&["$'"]) {
-        Kind::Posix
+        ShellKind::Posix
     } else if has(&["curl.exe"]) && (single || has(&["`\"", "$env:"])) {
-        Kind::PowerShell
+        ShellKind::PowerShell
     } else if !single
         && (has(&["\"{\"\"", "\"[\"\"", "\"[{\"\"", "^&", "^%"])
-            || has_folder(text)
-            || text.match_indices('%').any(|(at, _)| windows::variable(&text[at..]).is_some()))
+            || has_windows_path(text)
+            || text
+                .match_indices('%')
+                .any(|(at, _)| windows::leading_cmd_variable(&text[at..]).is_some()))
     {
-        Kind::Prompt
+        ShellKind::Cmd
     } else {
-        Kind::Posix
+        ShellKind::Posix
     }
 }
 
 /// Whether a text has a folder of Windows: `C:\Users`.
-fn has_folder(text: &str) -> bool {
+fn has_windows_path(text: &str) -> bool {
     text.match_indices(":\\").any(|(at, sign)| {
         let (mut before, after) =
             (text[..at].chars().rev(), text[at + sign.len()..].chars().next());
@@ -123,9 +125,9 @@ fn has_folder(text: &str) -> bool {
 
 /// Removes what a terminal or a document puts before commands: prompts, also those of lines that
 /// go on, and the lines around code in Markdown.
-fn without_prompts(text: &str) -> String {
+fn strip_prompts(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
-    let mut goes_on = false;
+    let mut is_continued = false;
     for line in text.split_inclusive('\n') {
         let start = line.trim_start();
         if start.starts_with("```") || start.starts_with("~~~") {
@@ -133,12 +135,12 @@ fn without_prompts(text: &str) -> String {
             continue;
         }
         let more = [">> ", "> ", "More? "].iter().find_map(|prompt| start.strip_prefix(prompt));
-        if let Some(more) = more.filter(|_| goes_on) {
+        if let Some(more) = more.filter(|_| is_continued) {
             out += more;
             continue;
         }
-        let command = after_prompt(line);
-        goes_on = line.trim_end().ends_with(['\\', '`', '^']) && line.contains("curl")
+        let command = command_after_prompt(line);
+        is_continued = line.trim_end().ends_with(['\\', '`', '^']) && line.contains("curl")
             || command.is_some();
         out += command.unwrap_or(line);
     }
@@ -146,7 +148,7 @@ fn without_prompts(text: &str) -> String {
 }
 
 /// The command in a line with a prompt, such as `C:\>`, `$` or `/ #`.
-fn after_prompt(line: &str) -> Option<&str> {
+fn command_after_prompt(line: &str) -> Option<&str> {
     let (before, command) = line.split_at(line.find("curl")?);
     let before = before.trim();
     let prompt = before.strip_suffix(['>', '$', '%', '#', '❯'])?;
@@ -158,16 +160,16 @@ fn after_prompt(line: &str) -> Option<&str> {
     (!is_comment && !is_code).then_some(command)
 }
 
-fn unclosed(quote: &str) -> String {
+fn unclosed_quote_message(quote: &str) -> String {
     format!("A {quote} is not closed in the curl command.")
 }
 
 /// Puts the marks of a variable around its name.
-fn mark(word: &mut Option<String>, name: &str) {
+fn push_variable_marker(word: &mut Option<String>, name: &str) {
     let word = word.get_or_insert_default();
-    word.push(MARKS[0]);
+    word.push(VARIABLE_MARKERS[0]);
     word.push_str(name);
-    word.push(MARKS[1]);
+    word.push(VARIABLE_MARKERS[1]);
 }
 
 #[cfg(test)]
@@ -175,27 +177,27 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    fn words(text: &str) -> Vec<Vec<String>> {
-        let all = commands(text).unwrap().into_iter().map(|command| command.words);
+    fn parse_args_per_command(text: &str) -> Vec<Vec<String>> {
+        let all = parse_shell_commands(text).unwrap().into_iter().map(|command| command.args);
         all.filter(|words| !words.is_empty()).collect()
     }
 
     #[test]
-    fn escapes_of_bash_are_its_own() {
+    fn parses_bash_escapes_and_quotes() {
         let text = r"a $'\x27 \041 \t \u00e9 \ud83d\ude80 \U0001f680 \xc3\xa9 \xe9 \q'";
-        assert_eq!(words(text), [["a", "' ! \t é 🚀 🚀 é é \\q"]]);
-        assert_eq!(words(r"curl -da'b'\''c' # no"), [["curl", "-dab'c"]]);
+        assert_eq!(parse_args_per_command(text), [["a", "' ! \t é 🚀 🚀 é é \\q"]]);
+        assert_eq!(parse_args_per_command(r"curl -da'b'\''c' # no"), [["curl", "-dab'c"]]);
         for text in ["curl 'b", "curl \"b", "a $'b", "a “b", "a ‘b"] {
-            assert!(commands(text).unwrap_err().contains("not closed"), "{text}");
+            assert!(parse_shell_commands(text).unwrap_err().contains("not closed"), "{text}");
         }
     }
 
     #[test]
     fn here_documents_belong_to_their_command() {
         let text = "a <<'E' | b\nit's\nE\nc <<-E; d <<<\"x y\"\n\tz\n\tE\n";
-        let all = commands(text).unwrap();
+        let all = parse_shell_commands(text).unwrap();
         let input_of = |name: &str| {
-            all.iter().find(|c| c.words == [name]).and_then(|c| c.input.clone()).unwrap_or_default()
+            all.iter().find(|c| c.args == [name]).and_then(|c| c.stdin.clone()).unwrap_or_default()
         };
         assert_eq!(
             [input_of("a"), input_of("b"), input_of("c"), input_of("d")],
@@ -205,14 +207,14 @@ mod tests {
 
     #[test]
     fn variables_are_marked() {
-        let [a, b] = MARKS;
-        let wanted = format!("http://h/{a}ID{b}x{a}N{b}${a}…{b}");
-        assert_eq!(words("\"http://h/${ID}x$N$$(cat f)\""), [[wanted]]);
-        assert_eq!(words("'${ID}'"), [["${ID}"]]);
+        let [a, b] = VARIABLE_MARKERS;
+        let expected = format!("http://h/{a}ID{b}x{a}N{b}${a}…{b}");
+        assert_eq!(parse_args_per_command("\"http://h/${ID}x$N$$(cat f)\""), [[expected]]);
+        assert_eq!(parse_args_per_command("'${ID}'"), [["${ID}"]]);
     }
 
     #[test]
-    fn windows_quotes_in_its_own_way() {
+    fn parses_cmd_and_powershell_quoting() {
         let json = r#"{"a":"5 % b"}"#;
         for text in [
             "c ^\"^{^\\^\"a^\\^\":^\\^\"5 ^%^ b^\\^\"^}^\"",
@@ -221,18 +223,18 @@ mod tests {
             "c `\n '{\"a\":\"5 % b\"}'",
             "c `\n \"{`\"a`\":\\\"5 % b\"\"}\"",
         ] {
-            assert_eq!(words(text), [["c", json]], "{text}");
+            assert_eq!(parse_args_per_command(text), [["c", json]], "{text}");
         }
     }
 
     proptest! {
         #[test]
-        fn what_is_quoted_comes_back(text in "[^\u{e000}-\u{f8ff}\0]{0,20}") {
+        fn single_quoted_text_round_trips(text in "[^\u{e000}-\u{f8ff}\0]{0,20}") {
             let quoted = format!("a '{}'", text.replace('\'', r"'\''"));
-            let all = commands(&quoted);
+            let all = parse_shell_commands(&quoted);
             // Text that looks like Windows' quoting is parsed as such.
             if !text.contains(['^', '`', '"']) {
-                let words = all.unwrap().remove(0).words;
+                let words = all.unwrap().remove(0).args;
                 prop_assert_eq!(words, ["a".to_string(), text]);
             }
         }

@@ -3,45 +3,48 @@
 use std::iter::Peekable;
 use std::str::Chars;
 
-use super::{Command, DEPTH_MAX, MARKS, OUTPUT, is_curl, mark, unclosed};
+use super::{
+    COMMAND_OUTPUT_NAME, MAX_NESTING_DEPTH, ShellCommand, VARIABLE_MARKERS, is_curl_program,
+    push_variable_marker, unclosed_quote_message,
+};
 
 /// A here-document that begins after this line.
-struct Document {
+struct PendingHeredoc {
     /// The index of its command.
     command: usize,
-    last: String,
+    delimiter: String,
     /// Whether tabs at the beginning of its lines are removed.
-    tabs: bool,
+    strip_tabs: bool,
     /// Whether variables in it are replaced.
     has_variables: bool,
 }
 
-struct Shell<'t> {
+struct PosixParser<'t> {
     chars: Peekable<Chars<'t>>,
-    all: Vec<Command>,
+    commands: Vec<ShellCommand>,
     word: Option<String>,
     /// The index of the word “curl” in the last command.
-    curl: Option<usize>,
+    curl_index: Option<usize>,
     /// The next word is a here-string.
-    is_input: bool,
-    documents: Vec<Document>,
+    is_here_string_next: bool,
+    pending_heredocs: Vec<PendingHeredoc>,
     /// Open parentheses of subshells.
-    open: u32,
+    open_subshells: u32,
     depth: u32,
 }
 
 /// Reads all commands of a text.
-pub(super) fn read(text: &str, depth: u32) -> Result<Vec<Command>, String> {
-    let mut shell = Shell::new(text.chars().peekable(), depth);
-    shell.read(false)?;
-    Ok(shell.finished())
+pub(super) fn parse_posix_commands(text: &str, depth: u32) -> Result<Vec<ShellCommand>, String> {
+    let mut shell = PosixParser::new(text.chars().peekable(), depth);
+    shell.read_commands(false)?;
+    Ok(shell.into_commands())
 }
 
 /// What a command writes, if its words say it.
-fn output(command: &Command) -> Option<String> {
-    let words: Vec<&str> = command.words.iter().map(String::as_str).collect();
+fn static_output(command: &ShellCommand) -> Option<String> {
+    let words: Vec<&str> = command.args.iter().map(String::as_str).collect();
     match words.as_slice() {
-        ["cat"] | ["cat", "-"] => command.input.clone(),
+        ["cat"] | ["cat", "-"] => command.stdin.clone(),
         ["echo", "-n", rest @ ..] => Some(rest.join(" ")),
         ["echo", "-e", rest @ ..] | ["echo", rest @ ..] => Some(rest.join(" ") + "\n"),
         ["printf", "%s", text] => Some((*text).to_string()),
@@ -51,46 +54,46 @@ fn output(command: &Command) -> Option<String> {
     }
 }
 
-impl<'t> Shell<'t> {
-    fn new(chars: Peekable<Chars<'t>>, depth: u32) -> Shell<'t> {
-        Shell {
+impl<'t> PosixParser<'t> {
+    fn new(chars: Peekable<Chars<'t>>, depth: u32) -> PosixParser<'t> {
+        PosixParser {
             chars,
-            all: vec![Command::default()],
+            commands: vec![ShellCommand::default()],
             word: None,
-            curl: None,
-            is_input: false,
-            documents: Vec::new(),
-            open: 0,
+            curl_index: None,
+            is_here_string_next: false,
+            pending_heredocs: Vec::new(),
+            open_subshells: 0,
             depth,
         }
     }
 
     /// The commands, each with what the command before it writes for it.
-    fn finished(mut self) -> Vec<Command> {
+    fn into_commands(mut self) -> Vec<ShellCommand> {
         self.end_word();
         let mut before: Option<String> = None;
-        for command in &mut self.all {
-            if command.piped && command.input.is_none() {
-                command.input = before.take();
+        for command in &mut self.commands {
+            if command.piped && command.stdin.is_none() {
+                command.stdin = before.take();
             }
-            before = output(command);
+            before = static_output(command);
         }
-        self.all
+        self.commands
     }
 
-    fn push(&mut self, c: char) {
+    fn push_char(&mut self, c: char) {
         self.word.get_or_insert_default().push(c);
     }
 
     fn end_word(&mut self) {
-        if let (Some(word), Some(command)) = (self.word.take(), self.all.last_mut()) {
-            if std::mem::take(&mut self.is_input) {
-                command.input = Some(word + "\n");
+        if let (Some(word), Some(command)) = (self.word.take(), self.commands.last_mut()) {
+            if std::mem::take(&mut self.is_here_string_next) {
+                command.stdin = Some(word + "\n");
             } else {
-                if is_curl(&word) {
-                    self.curl.get_or_insert(command.words.len());
+                if is_curl_program(&word) {
+                    self.curl_index.get_or_insert(command.args.len());
                 }
-                command.words.push(word);
+                command.args.push(word);
             }
         }
     }
@@ -98,96 +101,100 @@ impl<'t> Shell<'t> {
     fn end_command(&mut self) {
         self.end_word();
         // A command may be in the line after `|`.
-        if self.all.last().is_none_or(|command| !command.words.is_empty()) {
-            self.all.push(Command::default());
-            self.curl = None;
+        if self.commands.last().is_none_or(|command| !command.args.is_empty()) {
+            self.commands.push(ShellCommand::default());
+            self.curl_index = None;
         }
     }
 
     /// Reads commands, up to the `)` that ends them if they are `nested`.
-    fn read(&mut self, nested: bool) -> Result<(), String> {
+    fn read_commands(&mut self, nested: bool) -> Result<(), String> {
         while let Some(c) = self.chars.next() {
             let begins = self.word.is_none();
             match c {
-                '\\' => self.escaped(),
-                '\'' if self.opens(c) => self.quoted(|c| c == '\'', "'")?,
-                '"' if self.opens(c) => self.double()?,
+                '\\' => self.read_backslash_escape(),
+                '\'' if self.is_opening_quote(c) => self.read_quoted(|c| c == '\'', "'")?,
+                '"' if self.is_opening_quote(c) => self.read_double_quoted()?,
                 // Word processors replace quotes and dashes.
-                '“' | '”' | '„' if self.may_quote() => {
-                    self.quoted(|c| matches!(c, '“' | '”'), "”")?;
+                '“' | '”' | '„' if self.accepts_typographic_quote() => {
+                    self.read_quoted(|c| matches!(c, '“' | '”'), "”")?;
                 }
-                '‘' | '’' | '‚' if self.may_quote() => self.typographic()?,
-                '–' | '—' | '−' if begins => self.dash(),
-                '$' => self.variable()?,
-                '`' => self.backticks(),
+                '‘' | '’' | '‚' if self.accepts_typographic_quote() => {
+                    self.read_typographic_quoted()?
+                }
+                '–' | '—' | '−' if begins => self.read_typographic_dash(),
+                '$' => self.read_dollar_expansion()?,
+                '`' => self.read_backtick_substitution(),
                 '#' if begins => while self.chars.next_if(|c| *c != '\n').is_some() {},
                 '(' if begins => {
-                    self.open += 1;
+                    self.open_subshells += 1;
                     self.end_command();
                 }
                 // `/Items(7)` has both in one word.
-                ')' if !self.in_parentheses() => {
-                    if nested && self.open == 0 {
+                ')' if !self.word_has_open_parenthesis() => {
+                    if nested && self.open_subshells == 0 {
                         return Ok(());
                     }
-                    self.open = self.open.saturating_sub(1);
+                    self.open_subshells = self.open_subshells.saturating_sub(1);
                     self.end_command();
                 }
-                '<' if self.chars.next_if_eq(&'<').is_some() => self.document(),
+                '<' if self.chars.next_if_eq(&'<').is_some() => self.read_heredoc_start(),
                 '<' if self.chars.next_if_eq(&'(').is_some() => {
                     // The command reads this as a file.
-                    let text = self.substituted()?;
-                    if let (Some(text), Some(command)) = (text, self.all.last_mut()) {
-                        command.input = Some(text);
-                        self.push('-');
+                    let text = self.read_command_substitution()?;
+                    if let (Some(text), Some(command)) = (text, self.commands.last_mut()) {
+                        command.stdin = Some(text);
+                        self.push_char('-');
                     } else {
-                        mark(&mut self.word, OUTPUT);
+                        push_variable_marker(&mut self.word, COMMAND_OUTPUT_NAME);
                     }
                 }
-                '<' if !begins && self.is_place() => self.push(c),
-                '>' if self.word.as_ref().is_some_and(|word| word.contains('<')) => self.push(c),
-                '>' | '<' => self.redirected(),
+                '<' if !begins && self.is_angle_placeholder() => self.push_char(c),
+                '>' if self.word.as_ref().is_some_and(|word| word.contains('<')) => {
+                    self.push_char(c)
+                }
+                '>' | '<' => self.skip_redirection(),
                 '\n' => {
                     self.end_command();
-                    self.read_documents();
+                    self.read_heredoc_bodies();
                 }
                 ';' => self.end_command(),
                 '|' => {
                     let piped = self.chars.next_if_eq(&'|').is_none();
                     self.chars.next_if_eq(&'&');
                     self.end_command();
-                    if let Some(command) = self.all.last_mut() {
+                    if let Some(command) = self.commands.last_mut() {
                         command.piped = piped;
                     }
                 }
-                '&' if self.ends_at_and() => self.end_command(),
+                '&' if self.ampersand_ends_command() => self.end_command(),
                 c if c.is_whitespace() => self.end_word(),
-                c => self.push(c),
+                c => self.push_char(c),
             }
         }
         Ok(())
     }
 
     /// Whether the last words are a curl command, or the beginning of one.
-    fn in_curl(&self) -> bool {
-        let words = self.all.last().map(|command| command.words.as_slice()).unwrap_or_default();
-        self.curl.is_some_and(|at| {
+    fn is_in_curl_command(&self) -> bool {
+        let words = self.commands.last().map(|command| command.args.as_slice()).unwrap_or_default();
+        self.curl_index.is_some_and(|at| {
             let next = words.get(at + 1).or(self.word.as_ref());
             next.is_none_or(|next| {
-                next.starts_with(['-', MARKS[0]]) || next.contains(['.', ':', '/'])
+                next.starts_with(['-', VARIABLE_MARKERS[0]]) || next.contains(['.', ':', '/'])
             })
         })
     }
 
     /// Whether a quote begins a text in quotes. In the text around commands it may be an
     /// apostrophe.
-    fn opens(&self, quote: char) -> bool {
+    fn is_opening_quote(&self, quote: char) -> bool {
         let word = self.word.as_deref().unwrap_or_default();
         let next = self.chars.clone().next().is_some_and(char::is_alphabetic);
         if quote == '\'' && next && !word.is_empty() && word.chars().all(char::is_alphabetic) {
             return false;
         }
-        if self.in_curl() {
+        if self.is_in_curl_command() {
             return true;
         }
         if quote == '\'' && word.ends_with(char::is_alphanumeric) {
@@ -202,7 +209,7 @@ impl<'t> Shell<'t> {
                 None => break false,
             }
         };
-        let words = self.all.last().map(|command| command.words.as_slice()).unwrap_or_default();
+        let words = self.commands.last().map(|command| command.args.as_slice()).unwrap_or_default();
         // `sh -c '…'` has commands of several lines in quotes.
         let is_script =
             words.last().is_some_and(|word| word.starts_with('-') && word.ends_with('c'));
@@ -210,13 +217,13 @@ impl<'t> Shell<'t> {
     }
 
     /// Whether a quote of a word processor stands where a plain one would.
-    fn may_quote(&self) -> bool {
+    fn accepts_typographic_quote(&self) -> bool {
         self.word
             .as_deref()
             .is_none_or(|word| word.starts_with('-') && (word.len() == 2 || word.ends_with('=')))
     }
 
-    fn dash(&mut self) {
+    fn read_typographic_dash(&mut self) {
         let mut ahead = self.chars.clone();
         let letter = ahead.next().is_some_and(char::is_alphabetic);
         let is_short = letter && ahead.next().is_none_or(char::is_whitespace);
@@ -225,7 +232,7 @@ impl<'t> Shell<'t> {
     }
 
     /// Reads what follows a backslash outside of quotes.
-    fn escaped(&mut self) {
+    fn read_backslash_escape(&mut self) {
         let mut ahead = self.chars.clone();
         while ahead.next_if(|c| c.is_whitespace() && *c != '\n').is_some() {}
         match ahead.next() {
@@ -233,14 +240,14 @@ impl<'t> Shell<'t> {
             Some('\n') | None => self.chars = ahead,
             Some(_) => {
                 if let Some(c) = self.chars.next() {
-                    self.push(c);
+                    self.push_char(c);
                 }
             }
         }
     }
 
     /// Whether `<` begins a place such as `<id>`.
-    fn is_place(&self) -> bool {
+    fn is_angle_placeholder(&self) -> bool {
         let mut ahead = self.chars.clone();
         let mut length = 0;
         while ahead.next_if(|c| c.is_alphanumeric() || "-_".contains(*c)).is_some() {
@@ -250,7 +257,7 @@ impl<'t> Shell<'t> {
     }
 
     /// Skips a redirection to or from a file, also `2>` and `>>`. It does not affect the request.
-    fn redirected(&mut self) {
+    fn skip_redirection(&mut self) {
         if self.word.as_ref().is_some_and(|word| word.bytes().all(|b| b.is_ascii_digit())) {
             self.word = None;
         }
@@ -268,31 +275,31 @@ impl<'t> Shell<'t> {
     }
 
     /// Whether the word has a `(` that is still open.
-    fn in_parentheses(&self) -> bool {
+    fn word_has_open_parenthesis(&self) -> bool {
         let word = self.word.as_deref().unwrap_or_default();
         word.rfind(['(', ')']).is_some_and(|at| word[at..].starts_with('('))
     }
 
     /// Whether `&` ends a command. In an address without quotes it is probably meant as a part.
-    fn ends_at_and(&mut self) -> bool {
+    fn ampersand_ends_command(&mut self) -> bool {
         self.chars.next_if_eq(&'&').is_some()
             || self.chars.peek().is_none_or(|c| c.is_whitespace())
             || !self.word.as_ref().is_some_and(|word| word.contains('?'))
     }
 
-    fn quoted(&mut self, ends: impl Fn(char) -> bool, quote: &str) -> Result<(), String> {
+    fn read_quoted(&mut self, ends: impl Fn(char) -> bool, quote: &str) -> Result<(), String> {
         self.word.get_or_insert_default();
         loop {
             match self.chars.next() {
                 Some(c) if ends(c) => return Ok(()),
-                Some(c) => self.push(c),
-                None => return Err(unclosed(quote)),
+                Some(c) => self.push_char(c),
+                None => return Err(unclosed_quote_message(quote)),
             }
         }
     }
 
     /// Reads `‘…’`, in which an apostrophe may look like the closing quote.
-    fn typographic(&mut self) -> Result<(), String> {
+    fn read_typographic_quoted(&mut self) -> Result<(), String> {
         self.word.get_or_insert_default();
         loop {
             match self.chars.next() {
@@ -301,13 +308,13 @@ impl<'t> Shell<'t> {
                 {
                     return Ok(());
                 }
-                Some(c) => self.push(c),
-                None => return Err(unclosed("’")),
+                Some(c) => self.push_char(c),
+                None => return Err(unclosed_quote_message("’")),
             }
         }
     }
 
-    fn double(&mut self) -> Result<(), String> {
+    fn read_double_quoted(&mut self) -> Result<(), String> {
         self.word.get_or_insert_default();
         loop {
             match self.chars.next() {
@@ -316,25 +323,25 @@ impl<'t> Shell<'t> {
                     Some('\n') | None => {}
                     Some(c) => {
                         if !['"', '\\', '$', '`', '!'].contains(&c) {
-                            self.push('\\');
+                            self.push_char('\\');
                         }
-                        self.push(c);
+                        self.push_char(c);
                     }
                 },
-                Some('$') if self.chars.peek() != Some(&'\'') => self.variable()?,
-                Some('`') => self.backticks(),
-                Some(c) => self.push(c),
-                None => return Err(unclosed("\"")),
+                Some('$') if self.chars.peek() != Some(&'\'') => self.read_dollar_expansion()?,
+                Some('`') => self.read_backtick_substitution(),
+                Some(c) => self.push_char(c),
+                None => return Err(unclosed_quote_message("\"")),
             }
         }
     }
 
     /// Reads what follows a `$`.
-    fn variable(&mut self) -> Result<(), String> {
+    fn read_dollar_expansion(&mut self) -> Result<(), String> {
         match self.chars.peek().copied() {
             Some('\'') => {
                 self.chars.next();
-                return self.ansi();
+                return self.read_ansi_c_quoted();
             }
             Some('{') => {
                 let name: String =
@@ -346,83 +353,87 @@ impl<'t> Shell<'t> {
                 let default = rest.strip_prefix(':').unwrap_or(rest).strip_prefix(['-', '=']);
                 match default.filter(|text| !text.is_empty() && !text.contains('$')) {
                     Some(text) => self.word.get_or_insert_default().push_str(text),
-                    None => mark(&mut self.word, variable),
+                    None => push_variable_marker(&mut self.word, variable),
                 }
             }
             Some('(') => {
                 self.chars.next();
-                match self.substituted()? {
+                match self.read_command_substitution()? {
                     Some(text) => {
                         let word = self.word.get_or_insert_default();
                         word.push_str(text.trim_end_matches('\n'));
                     }
-                    None => mark(&mut self.word, OUTPUT),
+                    None => push_variable_marker(&mut self.word, COMMAND_OUTPUT_NAME),
                 }
             }
             Some(c) if c.is_ascii_alphabetic() || c == '_' => {
                 let is_name = |c: &char| c.is_ascii_alphanumeric() || *c == '_';
                 let name: String = std::iter::from_fn(|| self.chars.next_if(is_name)).collect();
-                mark(&mut self.word, &name);
+                push_variable_marker(&mut self.word, &name);
             }
             Some(c) if c.is_ascii_digit() || c == '@' || c == '*' => {
                 self.chars.next();
-                mark(&mut self.word, &c.to_string());
+                push_variable_marker(&mut self.word, &c.to_string());
             }
-            _ => self.push('$'),
+            _ => self.push_char('$'),
         }
         Ok(())
     }
 
     /// Reads the commands up to `)`. Returns what they write, if that is known.
-    fn substituted(&mut self) -> Result<Option<String>, String> {
-        let mut inner = Shell::new(self.chars.clone(), self.depth + 1);
-        if self.depth < DEPTH_MAX {
-            inner.read(true)?;
+    fn read_command_substitution(&mut self) -> Result<Option<String>, String> {
+        let mut inner = PosixParser::new(self.chars.clone(), self.depth + 1);
+        if self.depth < MAX_NESTING_DEPTH {
+            inner.read_commands(true)?;
         } else {
             while inner.chars.next().is_some_and(|c| c != ')') {}
         }
         self.chars = inner.chars.clone();
-        Ok(self.with(inner.finished()))
+        Ok(self.record_substitution(inner.into_commands()))
     }
 
     /// Reads `` `…` ``.
-    fn backticks(&mut self) {
+    fn read_backtick_substitution(&mut self) {
         let text: String = std::iter::from_fn(|| self.chars.next_if(|c| *c != '`')).collect();
         self.chars.next();
         if text.trim_start().starts_with('#') {
             return;
         }
-        let inner =
-            if self.depth < DEPTH_MAX { read(&text, self.depth + 1) } else { Ok(Vec::new()) };
-        match self.with(inner.unwrap_or_default()) {
+        let inner = if self.depth < MAX_NESTING_DEPTH {
+            parse_posix_commands(&text, self.depth + 1)
+        } else {
+            Ok(Vec::new())
+        };
+        match self.record_substitution(inner.unwrap_or_default()) {
             Some(text) => self.word.get_or_insert_default().push_str(text.trim_end_matches('\n')),
-            None => mark(&mut self.word, OUTPUT),
+            None => push_variable_marker(&mut self.word, COMMAND_OUTPUT_NAME),
         }
     }
 
     /// Keeps the commands of a substitution. Returns what they write, if that is known.
-    fn with(&mut self, mut inner: Vec<Command>) -> Option<String> {
-        inner.retain(|command| !command.words.is_empty());
-        let text = inner.last().and_then(output).filter(|_| inner.len() == 1);
+    fn record_substitution(&mut self, mut inner: Vec<ShellCommand>) -> Option<String> {
+        inner.retain(|command| !command.args.is_empty());
+        let text = inner.last().and_then(static_output).filter(|_| inner.len() == 1);
         inner.retain(|command| {
-            !command.inner.is_empty() || command.words.iter().any(|word| word.contains("curl"))
+            !command.substitutions.is_empty()
+                || command.args.iter().any(|word| word.contains("curl"))
         });
-        if let Some(command) = self.all.last_mut() {
-            command.inner.append(&mut inner);
+        if let Some(command) = self.commands.last_mut() {
+            command.substitutions.append(&mut inner);
         }
         text
     }
 
     /// Reads the rest of `$'…'`. Its escapes are for bytes and for characters.
-    fn ansi(&mut self) -> Result<(), String> {
+    fn read_ansi_c_quoted(&mut self) -> Result<(), String> {
         let mut bytes = Vec::new();
         let mut high = None;
         loop {
             let c = match self.chars.next() {
                 Some('\'') => break,
-                Some('\\') => self.escape(&mut bytes, &mut high),
+                Some('\\') => self.read_ansi_c_escape(&mut bytes, &mut high),
                 Some(c) => Some(c),
-                None => return Err(unclosed("$'")),
+                None => return Err(unclosed_quote_message("$'")),
             };
             if let Some(c) = c {
                 bytes.extend(c.encode_utf8(&mut [0; 4]).bytes());
@@ -438,11 +449,11 @@ impl<'t> Shell<'t> {
 
     /// Reads an escape. Returns its character, or adds its byte to `bytes`. Browsers write a
     /// character above U+FFFF as two escapes; `high` is the first of them.
-    fn escape(&mut self, bytes: &mut Vec<u8>, high: &mut Option<u32>) -> Option<char> {
+    fn read_ansi_c_escape(&mut self, bytes: &mut Vec<u8>, high: &mut Option<u32>) -> Option<char> {
         let letter = self.chars.next()?;
-        let mut digits = |radix: u32, most: usize| {
+        let mut digits = |radix: u32, max_digits: usize| {
             let mut code = None;
-            for _ in 0..most {
+            for _ in 0..max_digits {
                 let Some(c) = self.chars.next_if(|c| c.is_digit(radix)) else { break };
                 code = Some(code.unwrap_or(0) * radix + c.to_digit(radix).unwrap_or_default());
             }
@@ -493,11 +504,11 @@ impl<'t> Shell<'t> {
     }
 
     /// Reads what follows `<<`: the name of a here-document's last line, or a here-string.
-    fn document(&mut self) {
+    fn read_heredoc_start(&mut self) {
         self.end_word();
         if self.chars.next_if_eq(&'<').is_some() {
             while self.chars.next_if_eq(&' ').is_some() {}
-            self.is_input = true;
+            self.is_here_string_next = true;
             return;
         }
         let tabs = self.chars.next_if_eq(&'-').is_some();
@@ -511,12 +522,19 @@ impl<'t> Shell<'t> {
         if let Some(quote) = quote {
             self.chars.next_if_eq(&quote);
         }
-        let command = self.all.len() - 1;
-        self.documents.push(Document { command, last, tabs, has_variables: quote.is_none() });
+        let command = self.commands.len() - 1;
+        self.pending_heredocs.push(PendingHeredoc {
+            command,
+            delimiter: last,
+            strip_tabs: tabs,
+            has_variables: quote.is_none(),
+        });
     }
 
-    fn read_documents(&mut self) {
-        for Document { command, last, tabs, has_variables } in std::mem::take(&mut self.documents) {
+    fn read_heredoc_bodies(&mut self) {
+        for PendingHeredoc { command, delimiter: last, strip_tabs: tabs, has_variables } in
+            std::mem::take(&mut self.pending_heredocs)
+        {
             let mut text = String::new();
             while self.chars.peek().is_some() {
                 let line: String =
@@ -529,16 +547,16 @@ impl<'t> Shell<'t> {
                 text.push_str(if tabs { line.trim_start_matches('\t') } else { line });
                 text.push('\n');
             }
-            let text = if has_variables { self.expanded(&text) } else { text };
-            if let Some(command) = self.all.get_mut(command) {
-                command.input = Some(text);
+            let text = if has_variables { self.expand_heredoc(&text) } else { text };
+            if let Some(command) = self.commands.get_mut(command) {
+                command.stdin = Some(text);
             }
         }
     }
 
     /// A here-document's text with marks for its variables.
-    fn expanded(&self, text: &str) -> String {
-        let mut inner = Shell::new(text.chars().peekable(), self.depth + 1);
+    fn expand_heredoc(&self, text: &str) -> String {
+        let mut inner = PosixParser::new(text.chars().peekable(), self.depth + 1);
         while let Some(c) = inner.chars.next() {
             let next = inner.chars.peek().copied();
             match (c, next) {
@@ -548,11 +566,11 @@ impl<'t> Shell<'t> {
                     inner.word.get_or_insert_default().extend(next);
                 }
                 ('$', Some(next)) if next != '\'' => {
-                    if inner.variable().is_err() {
+                    if inner.read_dollar_expansion().is_err() {
                         return text.to_string();
                     }
                 }
-                _ => inner.push(c),
+                _ => inner.push_char(c),
             }
         }
         inner.word.unwrap_or_default()

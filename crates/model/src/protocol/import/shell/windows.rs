@@ -3,20 +3,23 @@
 
 use std::iter::Peekable;
 
-use super::{Command, MARKS, OUTPUT, mark, unclosed};
+use super::{
+    COMMAND_OUTPUT_NAME, ShellCommand, VARIABLE_MARKERS, push_variable_marker,
+    unclosed_quote_message,
+};
 
 /// Parses commands of Windows' command prompt. `^` escapes a character.
-pub(super) fn prompt(text: &str) -> Vec<Command> {
+pub(super) fn parse_cmd_commands(text: &str) -> Vec<ShellCommand> {
     let mut lines = vec![String::new()];
     let mut quoted = false;
     let text = text.replace('\r', "");
     let mut rest = text.as_str();
     while let Some(c) = rest.chars().next() {
         let Some(line) = lines.last_mut() else { break };
-        if let Some(name) = variable(rest) {
-            line.extend([MARKS[0]]);
+        if let Some(name) = leading_cmd_variable(rest) {
+            line.extend([VARIABLE_MARKERS[0]]);
             line.push_str(name);
-            line.push(MARKS[1]);
+            line.push(VARIABLE_MARKERS[1]);
             rest = rest.get(name.len() + 2..).unwrap_or_default();
             continue;
         }
@@ -46,12 +49,15 @@ pub(super) fn prompt(text: &str) -> Vec<Command> {
             }
         }
     }
-    lines.iter().map(|line| Command { words: arguments(line), ..Command::default() }).collect()
+    lines
+        .iter()
+        .map(|line| ShellCommand { args: split_arguments(line), ..ShellCommand::default() })
+        .collect()
 }
 
 /// The name of the variable with which a text begins: `%NAME%`. Not a part of an encoded address:
 /// `%C3%`, `%BCber%20`.
-pub(super) fn variable(text: &str) -> Option<&str> {
+pub(super) fn leading_cmd_variable(text: &str) -> Option<&str> {
     let name = text.strip_prefix('%')?;
     let end = name.bytes().take(64).position(|b| !b.is_ascii_alphanumeric() && b != b'_')?;
     let (name, after) = name.split_at(end);
@@ -65,7 +71,7 @@ pub(super) fn variable(text: &str) -> Option<&str> {
 
 /// Reads the backslashes after a first one. Before a quote, each pair is one backslash, and a
 /// single one makes the quote a part of the text.
-fn backslashes(chars: &mut Peekable<impl Iterator<Item = char>>, word: &mut String) {
+fn read_backslashes(chars: &mut Peekable<impl Iterator<Item = char>>, word: &mut String) {
     let mut count = 1;
     while chars.next_if_eq(&'\\').is_some() {
         count += 1;
@@ -81,12 +87,12 @@ fn backslashes(chars: &mut Peekable<impl Iterator<Item = char>>, word: &mut Stri
 }
 
 /// Splits a line into words like programs on Windows.
-fn arguments(line: &str) -> Vec<String> {
+fn split_arguments(line: &str) -> Vec<String> {
     let (mut words, mut word, mut quoted) = (Vec::new(), None::<String>, false);
     let mut chars = line.chars().peekable();
     while let Some(c) = chars.next() {
         match c {
-            '\\' => backslashes(&mut chars, word.get_or_insert_default()),
+            '\\' => read_backslashes(&mut chars, word.get_or_insert_default()),
             '"' if quoted && chars.next_if_eq(&'"').is_some() => {
                 word.get_or_insert_default().push('"');
             }
@@ -104,13 +110,13 @@ fn arguments(line: &str) -> Vec<String> {
 
 /// Parses PowerShell commands. A backtick escapes a character, and a quote within quotes is
 /// doubled. `\"` is a quote too, because older versions need it to pass quotes to programs.
-pub(super) fn powershell(text: &str) -> Result<Vec<Command>, String> {
-    let (mut all, mut word) = (vec![Command::default()], None::<String>);
+pub(super) fn parse_powershell_commands(text: &str) -> Result<Vec<ShellCommand>, String> {
+    let (mut all, mut word) = (vec![ShellCommand::default()], None::<String>);
     let text = text.replace('\r', "");
     let mut chars = text.chars().peekable();
-    let end = |all: &mut Vec<Command>, word: &mut Option<String>| {
+    let end = |all: &mut Vec<ShellCommand>, word: &mut Option<String>| {
         if let (Some(word), Some(command)) = (word.take(), all.last_mut()) {
-            command.words.push(word);
+            command.args.push(word);
         }
     };
     while let Some(c) = chars.next() {
@@ -123,7 +129,7 @@ pub(super) fn powershell(text: &str) -> Result<Vec<Command>, String> {
                 let last = format!("\n{}@", chars.next().unwrap_or('\''));
                 let mut text = String::new();
                 while !text.ends_with(&last) {
-                    text.push(chars.next().ok_or_else(|| unclosed("@'"))?);
+                    text.push(chars.next().ok_or_else(|| unclosed_quote_message("@'"))?);
                 }
                 word = text.strip_suffix(&last).map(|text| text.trim_start().to_string());
             }
@@ -140,18 +146,20 @@ pub(super) fn powershell(text: &str) -> Result<Vec<Command>, String> {
                             None => break,
                         },
                         Some('`') if c == '"' => word.get_or_insert_default().extend(chars.next()),
-                        Some('$') if c == '"' => dollar(&mut chars, &mut word),
-                        Some('\\') => backslashes(&mut chars, word.get_or_insert_default()),
+                        Some('$') if c == '"' => read_dollar_expansion(&mut chars, &mut word),
+                        Some('\\') => read_backslashes(&mut chars, word.get_or_insert_default()),
                         Some(other) => word.get_or_insert_default().push(other),
-                        None => return Err(unclosed(if c == '"' { "\"" } else { "'" })),
+                        None => {
+                            return Err(unclosed_quote_message(if c == '"' { "\"" } else { "'" }));
+                        }
                     }
                 }
             }
-            '$' => dollar(&mut chars, &mut word),
+            '$' => read_dollar_expansion(&mut chars, &mut word),
             '#' if word.is_none() => while chars.next_if(|c| *c != '\n').is_some() {},
             '\n' | ';' | '|' => {
                 end(&mut all, &mut word);
-                all.push(Command::default());
+                all.push(ShellCommand::default());
             }
             c if c.is_whitespace() => end(&mut all, &mut word),
             c => word.get_or_insert_default().push(c),
@@ -168,14 +176,14 @@ fn is_here_string(chars: &Peekable<std::str::Chars<'_>>) -> bool {
 }
 
 /// Reads what follows a `$`: `name`, `env:NAME`, `{name}` or `(…)`.
-fn dollar(chars: &mut Peekable<std::str::Chars<'_>>, word: &mut Option<String>) {
+fn read_dollar_expansion(chars: &mut Peekable<std::str::Chars<'_>>, word: &mut Option<String>) {
     let is_name = |c: &char| c.is_ascii_alphanumeric() || matches!(c, '_' | ':');
     match chars.peek().copied() {
         Some('{') => {
             let name: String =
                 std::iter::from_fn(|| chars.next_if(|c| *c != '}')).skip(1).collect();
             chars.next();
-            mark(word, &name);
+            push_variable_marker(word, &name);
         }
         Some('(') => {
             let mut depth = 0;
@@ -185,7 +193,7 @@ fn dollar(chars: &mut Peekable<std::str::Chars<'_>>, word: &mut Option<String>) 
                     break;
                 }
             }
-            mark(word, OUTPUT);
+            push_variable_marker(word, COMMAND_OUTPUT_NAME);
         }
         Some(c) if c.is_ascii_alphabetic() || c == '_' => {
             let name: String = std::iter::from_fn(|| chars.next_if(is_name)).collect();
@@ -193,12 +201,12 @@ fn dollar(chars: &mut Peekable<std::str::Chars<'_>>, word: &mut Option<String>) 
             let scoped = ["env:", "script:", "global:"].iter().any(|s| name.starts_with(s));
             match name.split_once(':').filter(|_| !scoped) {
                 Some((name, after)) => {
-                    mark(word, name);
+                    push_variable_marker(word, name);
                     let word = word.get_or_insert_default();
                     word.push(':');
                     word.push_str(after);
                 }
-                None => mark(word, &name),
+                None => push_variable_marker(word, &name),
             }
         }
         _ => word.get_or_insert_default().push('$'),
