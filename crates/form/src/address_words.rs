@@ -1,6 +1,4 @@
-//! Texts about extra addresses and connections in the plan's form.
-//!
-//! Tests: beside the code.
+//! Messages about extra addresses and connections in the plan form.
 
 use fwit_engine::addresses::{
     AddressSearchError, CONNECTIONS_PER_ORIGIN, MAX_BROWSER_CONNECTIONS, max_clients_per_node,
@@ -71,7 +69,6 @@ fn not_found_message_template(reason: &AddressSearchError) -> String {
 /// How many connections a plan opens.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConnectionSummary {
-    /// In words.
     pub text: String,
     /// Whether requests will wait for connections.
     pub is_insufficient: bool,

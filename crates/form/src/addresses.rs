@@ -1,10 +1,11 @@
-//! Extra addresses in the plan's form: which nodes get them, and whether the page or the user
-//! decided that.
+//! Tracks which nodes in the plan form have extra addresses, and whether the page or the user chose
+//! them.
 //!
-//! May not enter: sending requests (the page does it), the number needed
-//! (`fwit_engine::addresses`), texts ([`address_words`](super::address_words)). Invariant: extra
-//! addresses that the user wrote, and those in a plan that was opened, change only when the user
-//! asks for it. Tests: beside the code.
+//! Extra addresses that the user typed, and those of an opened plan, change only at the user's
+//! request.
+//!
+//! The page sends the probe requests, `fwit_engine::addresses` computes how many addresses are
+//! needed, and [`address_messages`](super::address_messages) has the messages.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +16,7 @@ use fwit_engine::addresses::{
 use fwit_engine::check::NodeConnectionCheck;
 use fwit_model::plan::{BaseUrl, NodeConfig, NodeDraft, Plan, PlanDraft};
 
-/// Number of extra addresses that a click adds to a node, if the form is not a valid plan yet.
+/// Number of extra addresses that one click adds while the form is not a valid plan.
 pub const DEFAULT_LOOPBACK_ADDRESS_COUNT: usize = 9;
 
 /// What is known about a node's extra addresses, in addition to the form.
@@ -29,10 +30,10 @@ pub enum ExtraAddressState {
     ChosenByUser,
 }
 
-/// What is known about extra addresses, by the node's own address.
+/// The state of each node's extra addresses, by the node's own address.
 pub type ExtraAddressStates = BTreeMap<BaseUrl, ExtraAddressState>;
 
-/// Who searches for extra addresses, and when.
+/// What started a search for extra addresses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AddressSearchTrigger {
     /// The page, once the user has entered a node's address.
@@ -43,7 +44,7 @@ pub enum AddressSearchTrigger {
     UserRequest,
 }
 
-/// The addresses to check in a search: [`to_ask`] for the nodes that may get extra addresses.
+/// A plan with the addresses to probe in a search, for the nodes that may get extra addresses.
 pub fn plan_address_probes(
     plan: &Plan,
     states: &ExtraAddressStates,
@@ -72,7 +73,7 @@ fn may_get_extra_addresses(
     }
 }
 
-/// Writes the extra addresses that were found into the form, and notes which nodes have none.
+/// Writes the extra addresses that were found into the form, and records which nodes have none.
 pub fn apply_search_results(
     draft: &mut PlanDraft,
     states: &mut ExtraAddressStates,
@@ -126,8 +127,8 @@ pub fn resize_found_addresses(draft: &mut PlanDraft, states: &mut ExtraAddressSt
     changed
 }
 
-/// Leaves one address for every node. For a node on this machine, it is written into the form. So
-/// the page does not search for others, neither now nor when the plan is used again.
+/// Leaves one address for every node. For a node on this machine, that address is written into the
+/// form, so that the page does not search for others, now or when the plan is used again.
 pub fn remove_extra_addresses(draft: &mut PlanDraft, states: &mut ExtraAddressStates) {
     for node in &mut draft.nodes {
         let url = BaseUrl::parse(&node.url).ok();
@@ -153,7 +154,7 @@ pub fn set_node_address(node: &mut NodeDraft, text: &str) {
     node.url = text.to_string();
 }
 
-/// Notes that the user has decided on the extra addresses of these nodes.
+/// Records that the user has chosen the extra addresses of these nodes.
 pub fn mark_chosen_by_user(states: &mut ExtraAddressStates, nodes: &[NodeConfig]) {
     states.extend(nodes.iter().map(|n| (n.url.clone(), ExtraAddressState::ChosenByUser)));
 }
@@ -216,7 +217,7 @@ mod tests {
         PlanDraft::from_plan(&preset_plan("quick").unwrap())
     }
 
-    /// The answers of all nodes to a search. `name_answers`: whether the other names reach them.
+    /// The probe results of all nodes. `aliases_respond` is whether the extra addresses reach them.
     fn mock_probe_results(probe_plan: &Plan, aliases_respond: bool) -> Vec<NodeConnectionCheck> {
         let facts = |url: &BaseUrl, readable: bool| AddressProbeResult {
             url: url.to_string(),

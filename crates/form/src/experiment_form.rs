@@ -3,7 +3,6 @@
 use fwit_model::plan::{PlanField, PlanFieldKind, ValidationProblem};
 use fwit_present::form;
 
-/// The label of a field.
 pub fn experiment_field_label(field: &str) -> String {
     let parts: Vec<&str> = field.splitn(3, '.').collect();
     let variant = |i: &str| i.parse::<usize>().map_or_else(|_| "Variant".into(), variant_label);

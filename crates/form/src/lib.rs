@@ -1,8 +1,7 @@
-//! The state and the texts of the forms that start a load.
+//! The state and messages of the forms that start a load: what is known about a plan's nodes before
+//! a start, and the advice that follows from it.
 //!
-//! Owns: what is known about a plan's nodes before a start, and the advice that follows from it.
-//! May not enter: the browser, Leptos, results.
-//! Tests: beside the code.
+//! The browser, Leptos and results are out of scope.
 
 pub mod address_words;
 pub mod addresses;

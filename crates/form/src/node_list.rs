@@ -1,4 +1,4 @@
-//! The nodes in the plan's form as one text, and their answers to a check.
+//! The plan form's node list as a single text, and the results of probing those nodes.
 
 use std::collections::BTreeMap;
 
@@ -23,7 +23,7 @@ pub enum NodeProbeState {
     Unusable,
 }
 
-/// The latest question to a node.
+/// The latest probe of a node.
 #[derive(Clone, Debug, Default, PartialEq)]
 struct NodeProbe {
     sequence: u32,
@@ -46,20 +46,20 @@ impl NodeProbe {
     }
 }
 
-/// What the nodes have answered, by their own addresses.
+/// The latest probe of each node, by the node's own address.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct NodeProbeResults(BTreeMap<BaseUrl, NodeProbe>);
 
 impl NodeProbeResults {
-    /// Notes that a node is asked. Returns the number of the question.
+    /// Records that a node is being probed. Returns the probe's sequence number.
     pub fn begin_probe(&mut self, url: &BaseUrl) -> u32 {
         let probe = self.0.entry(url.clone()).or_default();
-        // The last answer stays in view, so that the form does not jump.
+        // The previous result stays visible, so that the form does not jump.
         probe.sequence += 1;
         probe.sequence
     }
 
-    /// Notes an answer, unless the node was asked again in the meantime.
+    /// Records a result, unless the node was probed again in the meantime.
     pub fn record_result(
         &mut self,
         url: &BaseUrl,
@@ -72,12 +72,12 @@ impl NodeProbeResults {
         }
     }
 
-    /// `None` if the node was never asked.
+    /// `None` if the node was never probed.
     pub fn probe_state(&self, url: &BaseUrl) -> Option<NodeProbeState> {
         self.0.get(url).map(NodeProbe::state)
     }
 
-    /// The asked nodes of a draft. A simulated cluster has none.
+    /// The probed nodes of a draft. A simulated cluster has none.
     fn probed_nodes<'a>(
         &'a self,
         draft: &'a PlanDraft,
@@ -94,7 +94,7 @@ impl NodeProbeResults {
             .collect()
     }
 
-    /// Each node's state, and what to do. Neighbours with the same advice share it.
+    /// Each node's state, with advice. Consecutive nodes with the same advice show it once.
     pub fn status_lines(&self, draft: &PlanDraft) -> Vec<NodeStatusRow> {
         let nearest = self.probed_nodes(draft).filter_map(|(_, probe)| probe.rtt_us()).min();
         let mut lines: Vec<NodeStatusRow> = Vec::new();

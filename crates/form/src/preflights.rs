@@ -1,4 +1,4 @@
-//! CORS preflights in words: the forecast in the plan's form, and how to avoid them.
+//! Messages about CORS preflights: the forecast in the plan form, and how to avoid them.
 
 use fwit_engine::check::NodeConnectionCheck;
 use fwit_engine::preflights::{
@@ -9,9 +9,9 @@ use fwit_quantities::units::Micros;
 
 use fwit_present::figure::format_percent;
 
-/// The values that determine the number of preflights, from a connection check: the shortest time
-/// for which a permission is cached, and the longest round trip. If a node does not report the
-/// time, it is the browsers' default. `browser`: the browser's name for itself.
+/// Derives the inputs of the preflight forecast from a connection check: the shortest time for
+/// which a preflight is cached, and the longest round trip. If a node does not report the time, the
+/// browsers' default is used. `user_agent` identifies the browser.
 pub fn preflight_assumptions_from_checks(
     checked: &[NodeConnectionCheck],
     user_agent: &str,
@@ -31,7 +31,7 @@ pub fn preflight_assumptions_from_checks(
     }
 }
 
-/// The forecast in words. `None` if no request in the measured window needs a preflight.
+/// `None` if no request in the measured window needs a preflight.
 pub fn describe_preflight_forecast(
     list: &[OperationPreflights],
     has_key: bool,

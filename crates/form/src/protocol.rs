@@ -1,4 +1,4 @@
-//! Protocols in words: the options in the form, and notes on the selected one.
+//! The protocol section of the plan form: its options, notes on the selected protocol, and imports.
 
 use fwit_model::plan::{BaseUrl, NodeDraft, PlanDraft, default_nodes};
 use fwit_model::protocol::import::import_protocol;
@@ -34,7 +34,7 @@ pub fn describe_protocol(name: &str) -> String {
     format!("{tried} {}", file.notes).trim_end().into()
 }
 
-/// The text of a built-in protocol, as a start for the user's own.
+/// The JSON of a built-in protocol, as a starting point for a custom one.
 pub fn custom_protocol_json_from_built_in(name: &str) -> Option<String> {
     let mut file = built_in_protocol(name)?.source_file().clone();
     // Only the original was tested.
@@ -42,7 +42,7 @@ pub fn custom_protocol_json_from_built_in(name: &str) -> Option<String> {
     Some(fwit_model::json::to_pretty_string(&file))
 }
 
-/// The first text for the user's own protocol: a plain key-value API.
+/// The initial JSON of a custom protocol: a plain key-value API.
 pub fn default_custom_protocol_json() -> String {
     include_str!("first_custom.json").trim_end().into()
 }

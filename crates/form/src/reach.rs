@@ -15,7 +15,7 @@ pub enum IpAddressSpace {
     Loopback,
     /// A private network.
     Local,
-    /// All other addresses, and names: it is not known here where they lead.
+    /// All other addresses, and host names, which are not resolved here.
     Public,
 }
 
@@ -85,9 +85,9 @@ impl PermissionState {
 /// What may prevent a page from reaching a plan's nodes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ReachabilityReport {
-    /// Reasons why the load can't start: sentences.
+    /// Reasons why the load can't start, one sentence each.
     pub blocked: Vec<String>,
-    /// Possible problems: sentences.
+    /// Possible problems, one sentence each.
     pub notes: Vec<String>,
     /// Nodes to send a request to before the start, so that the browser asks for permission before
     /// the run. A name may lead to the local network, so all hosts with names are included.

@@ -5,7 +5,7 @@
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-/// Why a text could not be read.
+/// A JSON parse error with its location.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{message} at {location}")]
 pub struct JsonError {
@@ -15,8 +15,8 @@ pub struct JsonError {
     pub message: String,
 }
 
-/// Reads a file, which must be a JSON object. From a list, serde would read the items as the fields
-/// of a struct, in their order.
+/// Parses a file, which must be a JSON object. An array is rejected, because serde would read its
+/// items as the struct's fields, in order.
 pub fn parse_object<'de, T: Deserialize<'de>>(text: &'de [u8]) -> Result<T, JsonError> {
     if text.trim_ascii_start().first() == Some(&b'[') {
         let message = "invalid type: a list, expected an object".to_string();
@@ -25,7 +25,7 @@ pub fn parse_object<'de, T: Deserialize<'de>>(text: &'de [u8]) -> Result<T, Json
     parse_json(text)
 }
 
-/// Reads a whole JSON text.
+/// Parses a complete JSON text.
 pub fn parse_json<'de, T: Deserialize<'de>>(text: &'de [u8]) -> Result<T, JsonError> {
     serde_json::from_slice(text).map_err(|error| {
         let (line, column) = (error.line(), error.column());
@@ -36,7 +36,7 @@ pub fn parse_json<'de, T: Deserialize<'de>>(text: &'de [u8]) -> Result<T, JsonEr
     })
 }
 
-/// Converts a JSON value.
+/// Deserializes a JSON value.
 pub fn from_value<T: DeserializeOwned>(value: &serde_json::Value) -> Result<T, JsonError> {
     let text = to_compact_string(value);
     // `from_str` would compile a second reader for each type.
@@ -55,12 +55,11 @@ pub fn to_compact_string<T: Serialize + ?Sized>(value: &T) -> String {
 
 /// Returns indented JSON text, with one field per line.
 pub fn to_pretty_string<T: Serialize + ?Sized>(value: &T) -> String {
-    // As in `write`.
+    // As in `to_compact_string`.
     serde_json::to_string_pretty(value).unwrap_or_default()
 }
 
-/// For serde's attribute `with`: a value as its JSON text, in messages whose format has no names
-/// for fields.
+/// For `#[serde(with)]`: stores a value as a JSON string, for message formats without field names.
 pub mod as_json_string {
     use serde::de::{DeserializeOwned, Error};
     use serde::{Deserialize, Deserializer, Serialize, Serializer};

@@ -1,13 +1,12 @@
-//! What to run: the plan, and the protocols that turn its operations into requests.
+//! Describes what to run: the plan, and the protocols that turn its operations into requests.
 //!
-//! Owns: [`plan`] (its model, file form, draft for the form, presets and link; a `Plan` is always
-//! valid), [`protocol`] (operations as requests, answers as outcomes), [`json`] (reading and
-//! writing all of fwit's files) and [`packed`] (compressed text for links).
+//! - [`plan`]: the validated `Plan`, its file format, form draft, presets and link encoding.
+//! - [`protocol`]: builds requests from operations, and classifies responses.
+//! - [`json`]: reads and writes all of fwit's files.
+//! - [`link_compression`]: compresses text for links.
 //!
-//! May not enter: running a plan, clocks, statistics, anything about browsers. Imports only
-//! `fwit-quantities`.
-//!
-//! Tests: beside the code, `cargo test -p fwit-model`.
+//! Running a plan, clocks, statistics and browsers are out of scope. Of fwit's crates, this one
+//! depends only on `fwit-quantities`.
 
 pub mod json;
 pub mod packed;

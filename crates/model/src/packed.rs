@@ -8,7 +8,7 @@ use flate2::Compression;
 use flate2::read::DeflateDecoder;
 use flate2::write::DeflateEncoder;
 
-/// Why a text can't be unpacked.
+/// Why a text can't be decompressed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DecompressError {
     /// The text is damaged or cut off.
@@ -27,7 +27,7 @@ pub fn compress_for_url(text: &str) -> String {
     URL_SAFE_NO_PAD.encode(packed)
 }
 
-/// Decompresses a text from [`pack`]. `max`: the largest accepted size, bytes.
+/// Decompresses a text from [`compress_for_url`]. `max_bytes` limits the decompressed size.
 pub fn decompress_from_url(packed: &str, max_bytes: usize) -> Result<String, DecompressError> {
     let packed = URL_SAFE_NO_PAD
         .decode(strip_paste_artifacts(packed))
@@ -42,7 +42,7 @@ pub fn decompress_from_url(packed: &str, max_bytes: usize) -> Result<String, Dec
     read.map(|_| text).map_err(|_| DecompressError::Corrupt)
 }
 
-/// A link's data without the line breaks and the final punctuation that a message may add.
+/// Removes the line breaks and trailing punctuation that a chat or email may add to a link's data.
 pub fn strip_paste_artifacts(data: &str) -> String {
     let data: String = data.split_whitespace().collect();
     data.trim_end_matches(['.', ',', ';', ':', '!', '?', ')', ']', '>', '"', '\'']).to_string()

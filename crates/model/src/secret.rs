@@ -1,4 +1,5 @@
-//! Checks API keys, and removes them from texts of nodes and of the browser.
+//! Validates API keys, and redacts secrets from plans and from text that nodes or the browser
+//! return.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -9,13 +10,13 @@ use serde_json::Value;
 
 /// Replaces the key.
 const REDACTED_KEY: &str = "…";
-/// Shorter keys are only searched for as they are: their encoded forms would match by chance.
+/// Shorter keys are only searched for verbatim, because their encoded forms would match by chance.
 const MIN_KEY_BYTES_FOR_ENCODED_MATCH: usize = 6;
 
 /// Replaces the value of a header.
 const REDACTED_HEADER_VALUE: &str = "left out";
 
-/// Words before `key` or `token` with which it is data, not a secret.
+/// Words that, before `key` or `token`, indicate data rather than a secret.
 const NON_SECRET_QUALIFIERS: [&str; 30] = [
     "cache",
     "continuation",
@@ -97,9 +98,9 @@ fn split_into_lowercase_words(name: &str) -> Vec<String> {
     words
 }
 
-/// Replaces the values of headers that contain secrets in the JSON of a plan or run. Only protocols
-/// of the user's own can have such values. Places (`${…}`) are kept. Returns whether there were
-/// any secrets.
+/// Redacts the values of secret headers in the JSON of a plan or run. Only custom protocols can
+/// have such values. Values with placeholders (`${…}`) are kept. Returns whether there were any
+/// secrets.
 pub fn redact_secret_headers(json: &mut Value) -> bool {
     match json {
         Value::Array(list) => {
@@ -118,7 +119,7 @@ pub fn redact_secret_headers(json: &mut Value) -> bool {
     }
 }
 
-/// Like [`without_secret_headers`], for JSON text. Text without secrets is returned unchanged.
+/// Like [`redact_secret_headers`], for JSON text. Text without secrets is returned unchanged.
 pub fn redact_secrets_in_json(text: &str) -> Cow<'_, str> {
     let json = crate::json::parse_json::<Value>(text.as_bytes()).ok();
     let clean = json.and_then(|mut json| redact_secret_headers(&mut json).then_some(json));
@@ -203,7 +204,7 @@ impl ApiKeyRedactor {
         out
     }
 
-    /// Like [`Redactor::clean`], for an owned text.
+    /// Like [`ApiKeyRedactor::redact`], for an owned text.
     pub fn redact_owned(&self, text: String) -> String {
         match self.redact(&text) {
             Cow::Owned(clean) => clean,

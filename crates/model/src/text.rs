@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-/// The file's UTF-16 is invalid, from this position.
+/// Invalid UTF-16, with the byte offset of the error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("it says that it is UTF-16, and is not from byte {0} on")]
 pub struct InvalidUtf16Error(pub usize);

@@ -1,12 +1,9 @@
-//! Basic types that all of fwit's crates use: durations, formatted numbers, outcomes, samples.
+//! Basic types that all of fwit's crates use: [`units`] (durations in whole microseconds, number
+//! formatting), [`ratio`] (formatting of relative changes) and [`sample`] (one finished request:
+//! its timings, the responding node and its outcome).
 //!
-//! Owns: [`units`] (durations in whole microseconds, formatted numbers), [`ratio`] (changes as
-//! text) and [`sample`] (one finished request: its times, the node that answered, its outcome).
-//!
-//! May not enter: clocks, statistics, files, anything specific to one protocol or one view. Imports
-//! no other crate of fwit.
-//!
-//! Tests: next to the code, `cargo test -p fwit-quantities`.
+//! Clocks, statistics, files and anything specific to one protocol or view are out of scope. This
+//! crate depends on no other fwit crate.
 
 pub mod ratio;
 pub mod sample;

@@ -1,9 +1,7 @@
-//! Changes as text: how a value compares with another one.
+//! Formats relative changes: how one value compares with another.
 //!
-//! May not enter: which value is better, how intervals are computed, whole sentences.
-//! Invariant: words never have a factor below 1, because “0.48 times as long” is hard to read.
-//! Shares are compared by their difference in percentage points, not by a ratio.
-//! Tests: next to the code.
+//! Descriptions never use a factor below 1, because “0.48 times as long” is hard to read. Fractions
+//! are compared by their difference in percentage points, not by a ratio.
 
 use crate::units::{format_thousands, format_three_digits};
 
@@ -12,7 +10,7 @@ const MIN_FACTOR_RATIO: f64 = 1.5;
 /// Below this ratio, a decrease is shown as a fraction: −95 % and −99 % look too similar.
 const MAX_FRACTION_RATIO: f64 = 0.0995;
 
-/// The words for a kind of value.
+/// The comparatives that describe a change in one kind of metric.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ChangeWording {
     /// "12.3 % *slower*".
@@ -35,7 +33,7 @@ impl ChangeWording {
         self == ChangeWording::LATENCY && ratio > 0.0 && ratio * MIN_FACTOR_RATIO <= 1.0
     }
 
-    /// A range of ratios in the unit of [`ratio_words`]: `1.92 to 2.22 times as fast`.
+    /// Formats a range of ratios in the style of [`describe_ratio`]: `1.92 to 2.22 times as fast`.
     pub fn describe_ratio_range(self, low: f64, high: f64) -> String {
         if self.is_large_speedup(low) && high < 1.0 {
             format!(
@@ -74,7 +72,7 @@ pub fn describe_ratio(ratio: f64, kind: ChangeWording) -> String {
     if is_zero(&size) { "the same".into() } else { format!("{size} % {word}") }
 }
 
-/// A ratio in short form, where words are too long: `+12 %`, `−52 %`, `0 %`, `2.00 times`, `1/21`.
+/// Formats a ratio compactly: `+12 %`, `−52 %`, `0 %`, `2.00 times`, `1/21`.
 pub fn format_ratio_short(ratio: f64) -> String {
     match ratio {
         _ if !ratio.is_finite() || ratio < 0.0 => "–".into(),
@@ -94,7 +92,8 @@ pub fn format_ratio_range(low: f64, high: f64) -> String {
     }
 }
 
-/// The difference of two shares (0 to 1) in percentage points: `+2.10 points`, `the same`.
+/// Formats the difference of two fractions (0 to 1) in percentage points: `+2.10 points`, `the
+/// same`.
 pub fn format_percentage_points(difference: f64) -> String {
     let (points, sign) = (difference.abs() * 100.0, if difference < 0.0 { "−" } else { "+" });
     if points == 0.0 {
@@ -116,7 +115,7 @@ fn format_percent_change(ratio: f64) -> String {
     format!("{}{size} %", if percent < 0.0 { "−" } else { "+" })
 }
 
-/// A factor from 1 on: `2.00`, `21`.
+/// Formats a factor of at least 1: `2.00`, `21`.
 fn format_multiple(factor: f64) -> String {
     if factor < 9.995 { format!("{factor:.2}") } else { format_thousands(factor.round() as i64) }
 }

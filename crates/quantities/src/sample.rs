@@ -1,8 +1,7 @@
-//! One finished request: the time of each step, the node that answered, and the outcome.
+//! One finished request: the time of each step, the responding node, and the outcome.
 //!
-//! May not enter: how a protocol evaluates an answer, how samples are aggregated.
-//! Invariant: a failed request is a sample with an outcome, never an `Err`.
-//! Tests: next to the code, and those of `fwit-engine`.
+//! A failed request is a sample with an outcome, never an `Err`. The tests of `fwit-engine` also
+//! cover this module.
 
 use serde::{Deserialize, Serialize};
 
@@ -14,9 +13,10 @@ use crate::units::Micros;
 pub enum RequestOutcome {
     /// The operation succeeded.
     Ok,
-    /// The node answered that the key does not exist.
+    /// The node responded that the key does not exist.
     NotFound,
-    /// The node answered that another writer was first (compare-and-set failed, or the key exists).
+    /// The node responded that another writer was first (compare-and-set failed, or the key
+    /// exists).
     Conflict,
     /// The node is not the leader, and no redirect led to the leader.
     NotLeader,
@@ -26,9 +26,9 @@ pub enum RequestOutcome {
     Rejected,
     /// The node or its cluster can't serve now (5xx).
     Unavailable,
-    /// No readable answer: connection refused or broken, blocked by CORS.
+    /// No readable response: connection refused or broken, or blocked by CORS.
     Network,
-    /// No answer within the plan's timeout.
+    /// No response within the plan's timeout.
     Timeout,
     /// Aborted by the end of the run, or because this machine lacked open files, ports or memory.
     /// It says nothing about the cluster.
@@ -74,7 +74,7 @@ impl RequestOutcome {
         }
     }
 
-    /// The name in text for people.
+    /// The display name.
     pub fn label(self) -> &'static str {
         match self {
             RequestOutcome::NotFound => "not found",
@@ -91,12 +91,12 @@ impl RequestOutcome {
     }
 
     /// Whether the cluster processed the request, so that its latency counts. "Not found" and
-    /// "conflict" are answers too.
+    /// "conflict" count as successful too.
     pub fn is_success(self) -> bool {
         matches!(self, RequestOutcome::Ok | RequestOutcome::NotFound | RequestOutcome::Conflict)
     }
 
-    /// Whether it counts as an error. Aborted requests are neither answers nor errors.
+    /// Whether it counts as an error. Aborted requests are neither successes nor errors.
     pub fn is_error(self) -> bool {
         !self.is_success() && self != RequestOutcome::Aborted
     }
@@ -117,15 +117,15 @@ pub enum TimeSource {
 pub struct NetworkTiming {
     /// The request was sent (Resource Timing's `requestStart`).
     pub request_start: Micros,
-    /// The first byte of the answer arrived; `None` in a simulation, which has no bytes.
+    /// The first byte of the response arrived; `None` in a simulation, which has no bytes.
     pub response_start: Option<Micros>,
-    /// The last byte of the answer arrived.
+    /// The last byte of the response arrived.
     pub response_end: Micros,
     /// Connection set-up (DNS, TCP, TLS); zero on a reused connection.
     pub connect: Micros,
     /// Whether a new connection was opened.
     pub new_connection: bool,
-    /// Whether the answer came from the browser's cache, not from the node.
+    /// Whether the response came from the browser's cache, not from the node.
     pub from_cache: bool,
     /// The node's processing time, if it reports one (`Server-Timing`).
     pub server: Option<Micros>,
@@ -182,9 +182,9 @@ impl HttpVersion {
 /// them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BodyBytes {
-    /// Of requests, once for each hop.
+    /// Request bodies, counted once per hop.
     pub sent: u64,
-    /// Of answers, once for each hop.
+    /// Response bodies, counted once per hop.
     pub received: u64,
 }
 
@@ -194,7 +194,6 @@ impl BodyBytes {
         *self = self.saturating_add(other);
     }
 
-    /// The sum of both.
     pub fn saturating_add(self, other: BodyBytes) -> BodyBytes {
         BodyBytes {
             sent: self.sent.saturating_add(other.sent),
@@ -203,8 +202,8 @@ impl BodyBytes {
     }
 }
 
-/// One finished request. It may have several hops: a node that redirected it, or that answered that
-/// it is not the leader, and the node that it was sent to next.
+/// One finished request. It may have several hops: a node that redirected it or responded that it
+/// is not the leader, and the node that it was sent to next.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RequestSample {
     /// Index of the client that sent it.
@@ -213,7 +212,7 @@ pub struct RequestSample {
     pub op: u8,
     /// Index of the node of its first hop.
     pub first_node: u16,
-    /// Index of the node that answered, where known.
+    /// Index of the node that responded, if known.
     pub responding_node: Option<u16>,
     /// Whether it had more than one hop.
     pub redirected: bool,
@@ -223,10 +222,9 @@ pub struct RequestSample {
     pub issued: Micros,
     /// When its last hop got a connection and was handed to the network stack.
     pub sent: Micros,
-    /// Time before `sent` that was spent in hops that did not answer, and in looking for the
-    /// leader.
+    /// Time before `sent` that was spent in earlier hops and in leader discovery.
     pub redirect: Micros,
-    /// When our code received the answer, or learned of the failure.
+    /// When fwit received the response or learned of the failure.
     pub done: Micros,
     /// How it ended.
     pub outcome: RequestOutcome,
@@ -235,7 +233,7 @@ pub struct RequestSample {
 }
 
 impl RequestSample {
-    /// Time in our own queue: waiting for a connection, over all hops.
+    /// Time in the client-side queue: waiting for a connection, over all hops.
     pub fn wait_time(&self) -> Micros {
         self.sent.since(self.due) - self.redirect
     }
@@ -276,14 +274,14 @@ impl RequestSample {
 pub struct LatencyBreakdown {
     /// Waiting for a connection: before the first hop, and before each later one.
     pub wait: Micros,
-    /// Hops that did not answer, from connection to callback, and looking for the leader.
+    /// Earlier hops, from connection to callback, and leader discovery.
     pub redirect: Micros,
     /// From handing over the last hop until its request starts: the browser's queue, connection,
     /// preflight.
     pub browser_queue: Micros,
     /// Request start to last byte.
     pub service: Micros,
-    /// From the last byte until our code has the answer.
+    /// From the last byte until fwit has the response.
     pub page_processing: Micros,
     /// The part of the service time before the first byte; `None` without times from the network
     /// stack.
@@ -296,25 +294,25 @@ impl LatencyBreakdown {
         self.wait + self.redirect + self.browser_queue + self.service + self.page_processing
     }
 
-    /// The latency at the cluster: hops that did not answer, and the one that did.
+    /// The latency at the cluster: earlier hops plus the last one.
     pub fn cluster_latency(&self) -> Micros {
         self.redirect + self.service
     }
 }
 
-/// The latencies that have percentiles, never mixed.
+/// The kinds of latency for which percentiles are computed. They are never mixed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Measure {
-    /// The latency at the cluster: redirects, looking for the leader, and service.
+    /// The latency at the cluster: redirects, leader discovery and service.
     Cluster,
     /// Last hop's request start to last byte.
     Service,
-    /// Time in our own queue.
+    /// Time in the client-side queue.
     Wait,
     /// From due to done: what a user of the cluster would have waited.
     Response,
-    /// Last hop's request start to first byte, for answers timed by the network stack.
+    /// Last hop's request start to first byte, for responses timed by the network stack.
     FirstByte,
 }
 
@@ -336,7 +334,7 @@ impl Measure {
         }
     }
 
-    /// Name in text for people.
+    /// The display name.
     pub fn label(self) -> &'static str {
         match self {
             Measure::FirstByte => "first byte",
@@ -344,7 +342,7 @@ impl Measure {
         }
     }
 
-    /// What it is, as the end of a sentence.
+    /// A definition, phrased as the end of a sentence.
     pub fn description(self) -> &'static str {
         match self {
             Measure::Cluster => "redirects and service, what the cluster took in all",
@@ -361,17 +359,17 @@ impl Measure {
 /// How many service times come from each clock.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct TimeSourceCounts {
-    /// Answers timed by the browser's network stack.
+    /// Responses timed by the browser's network stack.
     pub wire: u64,
-    /// Answers timed by the page's clock.
+    /// Responses timed by the page's clock.
     pub page_clock: u64,
 }
 
-/// Compared runs may differ by this much in their share of answers timed by the page's clock.
+/// Compared runs may differ by this much in the fraction of responses timed by the page's clock.
 const MAX_PAGE_CLOCK_FRACTION_GAP: f64 = 0.01;
 
 impl TimeSourceCounts {
-    /// Counts one more answer.
+    /// Counts one more response.
     pub fn increment(&mut self, source: TimeSource) {
         match source {
             TimeSource::Wire => self.wire += 1,
@@ -385,21 +383,21 @@ impl TimeSourceCounts {
         self.page_clock = self.page_clock.saturating_add(other.page_clock);
     }
 
-    /// The share of answers timed by the page's clock (0 to 1); `None` without answers.
+    /// The fraction of responses timed by the page's clock (0 to 1); `None` without responses.
     pub fn page_clock_fraction(&self) -> Option<f64> {
         let all = self.wire.saturating_add(self.page_clock);
         (all > 0).then(|| self.page_clock as f64 / all as f64)
     }
 
-    /// Whether runs with these shares of answers on the page's clock were timed by different
-    /// clocks. Only their response times can be compared then: the page's clock measures those for
-    /// all answers.
+    /// Whether runs with these page-clock fractions were timed by different clocks. If so, only
+    /// their response times are comparable, because the page's clock measures those for all
+    /// requests.
     pub fn have_different_clocks(shares: impl Iterator<Item = f64>) -> bool {
         let (least, most) = shares.fold((1.0_f64, 0.0_f64), |(a, b), s| (a.min(s), b.max(s)));
         most - least > MAX_PAGE_CLOCK_FRACTION_GAP
     }
 
-    /// `wire`, `page clock`, or a mix of both with its share; `none` without answers.
+    /// `wire`, `page clock`, or a mix of both with its percentage; `none` without responses.
     pub fn label(&self) -> String {
         match (self.wire, self.page_clock) {
             (0, 0) => "none".into(),

@@ -1,9 +1,7 @@
-//! Quantities with their units: the newtypes that public signatures use instead of bare numbers.
+//! The duration newtype that public signatures use instead of bare numbers, and number formatting.
 //!
-//! May not enter: clocks, formatting for one particular view.
-//! Invariant: durations and instants inside the program are whole microseconds; milliseconds exist
-//! only in text for people, in plan files and in JavaScript timers.
-//! Tests: next to the code.
+//! Durations and instants are always whole microseconds. Milliseconds appear only in display text,
+//! plan files and JavaScript timers.
 
 use std::fmt;
 use std::ops::{Add, AddAssign, Sub};
@@ -71,7 +69,7 @@ impl Sub for Micros {
     }
 }
 
-/// Rounded, halves up. wasm has no instruction for it, and `f64::round` is a call.
+/// Rounds half up. wasm has no instruction for this, and `f64::round` is a function call.
 fn round_half_up(value: f64) -> u64 {
     let below = value as u64;
     below.saturating_add(u64::from(value - below as f64 >= 0.5))

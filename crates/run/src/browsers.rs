@@ -1,7 +1,7 @@
-//! The browsers of a run that several browsers ran: the results of each, and its warnings about
-//! itself. Files and views use the same types.
+//! The per-browser results and warnings of a run that was split across several browsers.
 //!
-//! Invariant: plain data, sent between worker and page, and written to the run file unchanged.
+//! These types are plain data: files and views share them, and they are sent between worker and
+//! page.
 
 use std::collections::BTreeMap;
 
@@ -37,7 +37,7 @@ pub struct BrowserResult {
     pub clients: u32,
     /// Requests issued in the measured window.
     pub issued: u64,
-    /// Answers that arrived in the measured window.
+    /// Successful requests that completed in the measured window.
     pub completed: u64,
     /// Failed requests of the measured window.
     pub errors: u64,
@@ -45,13 +45,14 @@ pub struct BrowserResult {
     pub in_flight: f64,
     /// Requests waiting for a connection, averaged over its measured window.
     pub waiting: f64,
-    /// Service times of its answers.
+    /// Service times of its successful requests.
     pub service: LatencySummary,
     /// The clocks that they come from.
     pub time_sources: TimeSourceCounts,
     /// Browser and machine: label to text.
     pub environment: BTreeMap<String, String>,
-    /// Its warnings about itself. Their times are in the run's own annotations.
+    /// Warnings about this browser as a load generator. Their times are in the run's own
+    /// annotations.
     pub health: GeneratorHealth,
 }
 
@@ -61,7 +62,7 @@ impl BrowserResult {
         self.trouble.is_none() && self.ended.is_some_and(|ended| ended != RunEndReason::Recovered)
     }
 
-    /// Answers a second.
+    /// Successful requests per second.
     pub fn rate_per_s(&self) -> f64 {
         if self.measured_s > 0.0 { self.completed as f64 / self.measured_s } else { 0.0 }
     }

@@ -1,4 +1,4 @@
-//! The capacity of a cluster: the highest rate at which a limit still holds.
+//! The capacity of a cluster: the highest rate at which a limit is still met.
 
 use fwit_quantities::sample::RequestOutcome;
 use serde::{Deserialize, Serialize};
@@ -13,7 +13,7 @@ pub struct CapacityResult {
     pub found: CapacityFinding,
     /// The estimate. For `at_least` and `missed`, the rate that was tried.
     pub per_s: f64,
-    /// The 95 % interval of `between`.
+    /// The 95 % confidence interval for `between`.
     pub interval_per_s: Option<[f64; 2]>,
     /// What was late or failed first at higher rates.
     #[serde(rename = "gave_way")]
@@ -33,9 +33,9 @@ pub enum CapacityFinding {
     Nothing,
     /// The capacity is in the interval.
     Between,
-    /// The limit held at the highest rate, or up to what this client can send.
+    /// The limit was met at the highest rate, or up to what the load generator can send.
     AtLeast,
-    /// The limit did not even hold at the lowest rate.
+    /// The limit was missed even at the lowest rate.
     Missed,
 }
 
@@ -43,7 +43,7 @@ pub enum CapacityFinding {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Bottleneck {
-    /// This machine could not send that many requests.
+    /// The load generator could not send that many requests.
     Client,
     /// Requests failed with this outcome.
     Errors(RequestOutcome),

@@ -1,7 +1,7 @@
 //! The checks of a run or an experiment, and the verdict that follows from them.
 //!
-//! Invariant: a check begins as [`CheckStatus::NotChecked`], and only evidence changes that. Every
-//! verdict that fwit shows or returns comes from [`verdict`].
+//! A check begins as [`CheckStatus::NotChecked`], and only evidence changes that. Every verdict
+//! that fwit shows or returns comes from [`overall_status`].
 
 use serde::{Deserialize, Serialize};
 
@@ -144,7 +144,6 @@ impl Check {
         }
     }
 
-    /// Whether it failed or was not checked.
     pub fn is_failed_or_unchecked(&self) -> bool {
         self.status >= CheckStatus::NotChecked
     }

@@ -1,6 +1,6 @@
-//! Counts in sentences.
+//! Formats counts for messages.
 
-/// With commas between the thousands.
+/// Formats a number with commas as thousands separators.
 pub fn format_with_commas(n: u64) -> String {
     let digits = n.to_string();
     let mut out = String::with_capacity(digits.len() + digits.len() / 3);

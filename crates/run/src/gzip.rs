@@ -1,20 +1,18 @@
-//! Unpacks gzip (RFC 1952) up to a maximum size. A file may have several members, as written by
-//! `bgzip` or `cat a.gz b.gz`.
+//! Decompresses gzip (RFC 1952) up to a maximum size. A file may have several members, as written
+//! by `bgzip` or `cat a.gz b.gz`.
 
 use std::io::{self, Read};
 
 use flate2::bufread::GzDecoder;
 
-/// Why a file can't be unpacked.
+/// Why a file can't be decompressed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum GzipError {
-    /// It ends too early.
     #[error("it is cut off")]
     Truncated,
-    /// It is damaged.
     #[error("{0}")]
     Damaged(String),
-    /// The unpacked data is larger than allowed.
+    /// The decompressed data exceeds the limit.
     #[error("it is too large")]
     TooLarge,
 }
@@ -33,7 +31,7 @@ pub fn is_gzip(bytes: &[u8]) -> bool {
     bytes.starts_with(&[0x1f, 0x8b])
 }
 
-/// Unpacks all members, up to `max` bytes in total. Data after the last member is ignored.
+/// Decompresses all members, up to `max_bytes` in total. Data after the last member is ignored.
 pub fn decompress_gzip(mut bytes: &[u8], max_bytes: usize) -> Result<Vec<u8>, GzipError> {
     let mut plain = Vec::new();
     loop {

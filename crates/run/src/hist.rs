@@ -13,7 +13,7 @@ use hdrhistogram::serialization::{Deserializer, Serializer, V2DeflateSerializer}
 /// Magic number of the compressed format, then of the format inside it.
 const COOKIE_DEFLATE: u32 = 0x1c84_9314;
 const COOKIE_PLAIN: u32 = 0x1c84_9313;
-/// Most bytes of a decompressed histogram. One with three digits for times up to ten minutes takes
+/// Size limit of a decompressed histogram. One with three digits for times up to ten minutes takes
 /// 40 kB at most.
 const MAX_DECOMPRESSED_BYTES: u64 = 4 * 1024 * 1024;
 
@@ -40,7 +40,6 @@ pub fn round_to_three_decimals(value: f64) -> f64 {
     (value * 1e3).round() / 1e3
 }
 
-/// A histogram as text.
 pub fn encode_histogram(histogram: &Histogram<u64>) -> String {
     let mut bytes = Vec::new();
     // This fails only for counts above 2^63 and for a writer that fails. Neither happens here.
@@ -50,7 +49,6 @@ pub fn encode_histogram(histogram: &Histogram<u64>) -> String {
     }
 }
 
-/// A histogram from text.
 pub fn decode_histogram(text: &str) -> Result<Histogram<u64>, String> {
     let bytes = STANDARD.decode(text.trim()).map_err(|e| format!("its base64 is broken ({e})"))?;
     let read_u32 = |bytes: &[u8], at: usize| {
@@ -85,7 +83,7 @@ pub fn decode_histogram(text: &str) -> Result<Histogram<u64>, String> {
         .map_err(|e| format!("its counts can't be read ({e})"))
 }
 
-/// p50 and p99 of a second.
+/// p50 and p99 of one second's latencies.
 pub fn p50_and_p99(sparse: &SparseHistogram) -> Option<[u32; 2]> {
     let at = |p| sparse.value_at_quantile(p).map(|v| u32::try_from(v).unwrap_or(u32::MAX));
     Some([at(0.5)?, at(0.99)?])

@@ -1,16 +1,12 @@
 //! A user's labels of a run or an experiment: tags to find it by, and a note.
 //!
-//! Invariant: their size is limited, also in a file ([`Labels::problem`]). Typed text is normalized
-//! first.
-//! Tests: next to the code; for files in `rename` and docs.
+//! Their size is limited, also in files ([`UserLabels::limit_violation`]). User input is normalized
+//! first. The module `relabel` tests labels in files.
 
 use serde::{Deserialize, Serialize};
 
-/// Most tags of one run.
 pub const MAX_TAGS: usize = 20;
-/// Most characters of a tag.
 pub const MAX_TAG_CHARS: usize = 40;
-/// Most characters of a note.
 pub const MAX_NOTE_CHARS: usize = 2_000;
 
 /// Tags and a note. They are sent between worker and page, so each field is always serialized. A
@@ -49,12 +45,11 @@ impl UserLabels {
         self.tags.is_empty() && self.note.is_empty()
     }
 
-    /// The tags as they are typed.
     pub fn comma_separated_tags(&self) -> String {
         self.tags.join(", ")
     }
 
-    /// The limit that they exceed, as a sentence.
+    /// A message about the limit that the labels exceed, if any.
     pub fn limit_violation(&self) -> Option<String> {
         if self.tags.len() > MAX_TAGS {
             return Some(format!("{} tags: up to {MAX_TAGS} are possible.", self.tags.len()));

@@ -14,12 +14,11 @@ use super::hist;
 pub struct EncodedHistogram {
     /// HdrHistogram V2, deflate, base64; µs. Empty if there are no latencies.
     text: String,
-    /// The lowest value of each bucket in use, µs, and its count; rising.
+    /// The lowest value of each bucket in use, µs, and its count, in ascending order.
     buckets: Vec<(u64, u64)>,
 }
 
 impl EncodedHistogram {
-    /// From a histogram.
     pub fn from_histogram(histogram: &Histogram<u64>) -> EncodedHistogram {
         EncodedHistogram::from_text_and_histogram(hist::encode_histogram(histogram), histogram)
     }
@@ -55,7 +54,7 @@ impl EncodedHistogram {
         self.buckets.iter().fold(0, |sum, (_, count)| sum.saturating_add(*count))
     }
 
-    /// Adds them to a histogram that grows.
+    /// Adds the counts to an auto-resizing histogram.
     pub fn add_to(&self, sum: &mut Histogram<u64>) {
         // The largest goes first, so that the histogram grows only once. Recording can't fail,
         // because it may grow.
@@ -64,12 +63,10 @@ impl EncodedHistogram {
         }
     }
 
-    /// As a histogram.
     pub fn to_histogram(&self) -> Histogram<u64> {
         EncodedHistogram::sum_histograms([self])
     }
 
-    /// The sum of several histograms.
     pub fn sum_histograms<'a>(
         all: impl IntoIterator<Item = &'a EncodedHistogram>,
     ) -> Histogram<u64> {

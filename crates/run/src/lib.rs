@@ -1,11 +1,11 @@
-//! The saved run: its file format, how files are read, checked and upgraded.
+//! The saved run: every type in a run file, the encoding of histograms, and how files are read,
+//! validated and upgraded.
 //!
-//! Owns: every type in a run file, the upgrade steps, and the encoding of histograms.
-//! May not enter: views. The fields of views may be renamed; the fields of the types here are the
-//! file format.
-//! Invariant: files of every version can be read. Files are untrusted input and are validated
-//! before use.
-//! Tests: next to the code; files of every version in crates/runner/tests/.
+//! The fields of these types are the file format. Views, whose fields may be renamed freely, are
+//! out of scope.
+//!
+//! Files of every version can be read. They are untrusted input and are validated before use.
+//! crates/runner/tests/ has files of every version.
 
 pub mod browsers;
 pub mod capacity;

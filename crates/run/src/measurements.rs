@@ -1,8 +1,8 @@
-//! The counts and latencies of a run while they are added up. The recorder and the importers fill
-//! them, runs are merged in them, and tables are computed from them. [`Measurements::write`] puts
-//! them into a run.
+//! Accumulates the counts and latencies of a run. The recorder and the importers fill them, runs
+//! are merged in them, and tables are computed from them. [`Measurements::write_to_run`] stores
+//! them in a run.
 //!
-//! Invariant: the sums do not depend on the order in which they were added.
+//! The sums do not depend on the order in which they were added.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -43,9 +43,9 @@ pub struct RequestCounts {
     pub redirected: u64,
     /// CORS preflights that the browser sent for them.
     pub preflights: u64,
-    /// Answers received in the window, even if their requests were issued before it.
+    /// Successful responses received in the window, even if their requests were issued before it.
     pub completed: u64,
-    /// Size of the bodies of these answers and their requests.
+    /// Size of the bodies of these responses and their requests.
     pub bytes: BodyBytes,
     /// Whether `bytes` is unknown for some of them.
     pub lacks_bytes: bool,
@@ -54,9 +54,9 @@ pub struct RequestCounts {
 /// The requests of one operation whose first hop was to one node.
 #[derive(Clone, Debug, Default)]
 pub struct OperationNodeStats {
-    /// By [`Window`].
+    /// Indexed by [`RunPhase`].
     counts: [RequestCounts; 2],
-    /// Those with one hop, and redirected ones.
+    /// For direct requests, then for redirected ones.
     times: [Option<Box<LatencyHistograms>>; 2],
 }
 
@@ -65,7 +65,7 @@ pub struct OperationNodeStats {
 pub struct Measurements {
     /// Names of the operations.
     pub operations: Vec<String>,
-    /// Names of the nodes asked.
+    /// Names of the nodes that received the first hop.
     pub nodes: Vec<String>,
     /// By operation, then by node. Created when needed.
     cells: Vec<Vec<Option<Box<OperationNodeStats>>>>,
@@ -73,7 +73,7 @@ pub struct Measurements {
     pub time_sources: TimeSourceCounts,
 }
 
-/// Selects places by the names of operation and node.
+/// Selects requests by the names of operation and node.
 pub type OperationNodeFilter<'a> = &'a dyn Fn(&str, &str) -> bool;
 
 impl RequestCounts {
@@ -100,12 +100,10 @@ impl RequestCounts {
         self.lacks_bytes |= more.lacks_bytes;
     }
 
-    /// Requests that were answered.
     pub fn successes(&self) -> u64 {
         self.count_outcomes_where(RequestOutcome::is_success)
     }
 
-    /// Requests that failed.
     pub fn errors(&self) -> u64 {
         self.count_outcomes_where(RequestOutcome::is_error)
     }
@@ -148,7 +146,6 @@ impl OperationNodeStats {
 }
 
 impl Measurements {
-    /// The sums of a run.
     pub fn from_run(run: &RunFile) -> Measurements {
         let mut sums = Measurements::default();
         sums.add_run(run);
@@ -160,7 +157,7 @@ impl Measurements {
         Measurements { operations, ..Measurements::default() }
     }
 
-    /// The place of an operation and a node, by their indexes in the lists of names.
+    /// The statistics of an operation and a node, by their indexes in the lists of names.
     pub fn stats_mut(&mut self, op: usize, node: usize) -> &mut OperationNodeStats {
         if self.cells.len() <= op {
             self.cells.resize_with(op + 1, Vec::new);
@@ -172,7 +169,7 @@ impl Measurements {
         nodes[node].get_or_insert_default()
     }
 
-    /// The place of an operation and a node, by their names.
+    /// The statistics of an operation and a node, by their names.
     pub fn stats_by_name_mut(&mut self, op: &str, node: &str) -> &mut OperationNodeStats {
         let index = |names: &mut Vec<String>, name: &str| {
             names.iter().position(|known| known == name).unwrap_or_else(|| {
@@ -184,7 +181,6 @@ impl Measurements {
         self.stats_mut(op, node)
     }
 
-    /// Adds a run.
     pub fn add_run(&mut self, run: &RunFile) {
         self.time_sources.merge(run.time_sources);
         for (op, counts) in &run.warmup_totals {
@@ -216,7 +212,7 @@ impl Measurements {
         }
     }
 
-    /// The places with their operation and node, in the order of the names.
+    /// All statistics with their operation and node, in the order of the name lists.
     fn iter_stats(&self) -> impl Iterator<Item = (&str, &str, &OperationNodeStats)> {
         self.operations.iter().zip(&self.cells).flat_map(|(op, nodes)| {
             let some = self.nodes.iter().zip(nodes);
@@ -231,7 +227,7 @@ impl Measurements {
         self.iter_stats().filter(|(op, node, _)| is_selected(op, node)).map(|(.., stats)| stats)
     }
 
-    /// The sum of some counts.
+    /// The sum of the selected counts.
     pub fn total_counts(
         &self,
         window: RunPhase,
@@ -243,7 +239,7 @@ impl Measurements {
         })
     }
 
-    /// The sum of some parts of response times.
+    /// The sum of the selected latency breakdowns.
     pub fn total_breakdown(&self, is_selected: OperationNodeFilter<'_>) -> LatencyBreakdownSums {
         let times =
             self.filtered_stats(is_selected).flat_map(OperationNodeStats::latencies_by_redirect);
@@ -262,7 +258,7 @@ impl Measurements {
             .sum()
     }
 
-    /// Some latencies of answers.
+    /// The latencies of the selected successful requests.
     pub fn success_histogram(
         &self,
         measure: Measure,
@@ -271,8 +267,8 @@ impl Measurements {
         self.merged_histogram(is_selected, |times| times.observed_histogram(measure))
     }
 
-    /// Some lower bounds of latencies that are not known exactly: of timeouts, of requests that
-    /// were aborted at the end of the run, and of requests that never got a connection.
+    /// The selected lower bounds of latencies that are not known exactly: of timeouts, of requests
+    /// that were aborted at the end of the run, and of requests that never got a connection.
     pub fn censored_histogram(
         &self,
         measure: Measure,
@@ -315,7 +311,7 @@ impl Measurements {
         sorted
     }
 
-    /// Writes the sums into a run, in place of those that it has.
+    /// Writes the sums into a run, replacing those that it has.
     pub fn write_to_run(&self, run: &mut RunFile) {
         run.time_sources = self.time_sources;
         (run.totals, run.warmup_totals) = (BTreeMap::new(), BTreeMap::new());

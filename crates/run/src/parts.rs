@@ -1,29 +1,30 @@
-//! The parts of response times: waiting, redirects, the browser, the cluster, the page.
+//! The breakdown of response times: connection wait, redirects, browser queue, service, page
+//! processing.
 
 use serde::{Deserialize, Serialize};
 
 use fwit_quantities::sample::{LatencyBreakdown, TimeSource};
 use fwit_quantities::units::Micros;
 
-/// Exact sums over some answers. The five parts add up to the response times.
+/// Exact sums over successful requests. The five parts add up to the response times.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LatencyBreakdownSums {
-    /// Number of answers.
+    /// Number of successful requests.
     pub answers: u64,
-    /// Answers that were not timed by the network stack. Their service time includes the browser's
-    /// and the page's part.
+    /// Requests that were not timed by the network stack. Their service time includes the browser
+    /// queue and page processing.
     pub not_split: u64,
     /// Waiting for connections, µs.
     pub wait_us: u64,
-    /// Hops that did not answer, and looking for the leader, µs.
+    /// Earlier hops and leader discovery, µs.
     pub redirect_us: u64,
     /// From handing the request to the browser until it starts, µs.
     pub browser_us: u64,
     /// Request start to last byte, µs.
     pub service_us: u64,
-    /// Last byte to our code, µs.
+    /// From the last byte until fwit has the response, µs.
     pub page_us: u64,
-    /// Answers whose node reported its processing time (`Server-Timing`).
+    /// Responses whose node reported its processing time (`Server-Timing`).
     pub server_answers: u64,
     /// Sum of these processing times, µs.
     pub server_us: u64,
@@ -45,7 +46,7 @@ impl LatencyBreakdownSums {
         ]
     }
 
-    /// The inverse of [`PartSums::to_list`].
+    /// The inverse of [`LatencyBreakdownSums::to_array`].
     pub fn from_array(list: [u64; 9]) -> LatencyBreakdownSums {
         let [answers, not_split, wait_us, redirect_us, browser_us, service_us, page_us, ..] = list;
         let [.., server_answers, server_us] = list;
@@ -62,7 +63,7 @@ impl LatencyBreakdownSums {
         }
     }
 
-    /// Adds an answer.
+    /// Adds one successful request.
     pub fn add_request(
         &mut self,
         parts: LatencyBreakdown,

@@ -23,12 +23,12 @@ pub struct LatencySummary {
     /// Censored requests, if there were any.
     #[serde(default)]
     pub censored: Option<CensoredLatencies>,
-    /// Which of the figures are known, if another tool reported figures but no distribution.
+    /// Which statistics are known, if another tool reported statistics but no distribution.
     #[serde(default)]
     pub given: Option<ReportedStatistics>,
 }
 
-/// Which figures of a latency are known. The others are 0.
+/// Which statistics of a latency are known. The others are 0.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReportedStatistics {
     pub mean: bool,
@@ -48,12 +48,12 @@ pub struct CensoredLatencies {
     pub beyond: [bool; 5],
     /// Whether the longest request is one of them: the true maximum is higher than `max_us`.
     pub max_beyond: bool,
-    /// Values at [`PERCENTILES`] of answers alone, µs.
+    /// Values at [`PERCENTILES`] of successful requests alone, µs.
     pub answers_at_us: [u64; 5],
 }
 
 impl LatencySummary {
-    /// Number of samples behind the percentiles: answers and censored requests.
+    /// Number of samples behind the percentiles: successful and censored requests.
     pub fn sample_count(&self) -> u64 {
         self.count.saturating_add(self.censored.map_or(0, |c| c.count))
     }

@@ -141,7 +141,7 @@ fn validate_reported_summary(
     Ok(())
 }
 
-/// Checks that a stretch of time lies within a run and does not end before it begins.
+/// Checks that a time range lies within a run and does not end before it begins.
 fn validate_time_range(
     location: &str,
     from_s: f64,

@@ -14,7 +14,7 @@ use crate::wire::{RUN_FORMAT_VERSION, RunFile};
 /// The `format` field of a run file.
 const RUN_FORMAT_NAME: &str = "fwit-run";
 
-/// Largest run file, unpacked, in bytes.
+/// Size limit of a run file after decompression.
 pub const MAX_RUN_FILE_BYTES: usize = 256 * 1024 * 1024;
 
 /// Why a file can't be opened as a run.
@@ -31,7 +31,7 @@ pub enum RunFileError {
     TooNew {
         /// The file's version.
         found: u64,
-        /// The newest this program knows.
+        /// The newest version that this release supports.
         known: u32,
     },
     /// It is larger than anything fwit writes.
@@ -39,11 +39,7 @@ pub enum RunFileError {
     TooLarge,
     /// It is a damaged run.
     #[error("This run is damaged at {location}: {message}.")]
-    Corrupt {
-        /// Where.
-        location: String,
-        message: String,
-    },
+    Corrupt { location: String, message: String },
 }
 
 impl From<ImplausibleValue> for RunFileError {
@@ -52,10 +48,10 @@ impl From<ImplausibleValue> for RunFileError {
     }
 }
 
-/// Reads a run file; gzip is unpacked.
+/// Reads a run file, which may be gzipped.
 pub fn read_run_file(bytes: &[u8]) -> Result<RunFile, RunFileError> {
     let mut file = parse_run(&decompress_and_decode(bytes)?)?;
-    // Not in `parsed`: links are in UTC already, and their first screen loads no date library.
+    // Not in `parse_run`: links are in UTC already, and their first screen loads no date library.
     crate::moment::convert_to_utc(&mut file.started_at);
     crate::moment::convert_to_utc(&mut file.finished_at);
     into_validated_run(file)
@@ -67,8 +63,8 @@ pub fn into_validated_run(file: RunFile) -> Result<RunFile, RunFileError> {
     Ok(file)
 }
 
-/// A file's text as UTF-8, at most [`FILE_MAX`] bytes. Gzip is unpacked, UTF-16 is converted, and a
-/// byte order mark is removed.
+/// A file's text as UTF-8, at most [`MAX_RUN_FILE_BYTES`] bytes. Gzip is decompressed, UTF-16 is
+/// converted, and a byte order mark is removed.
 ///
 /// # Errors
 /// If it is too large, or its gzip or UTF-16 is damaged.
@@ -98,7 +94,7 @@ pub fn decompress_and_decode(bytes: &[u8]) -> Result<Cow<'_, [u8]>, RunFileError
     if plain.len() > MAX_RUN_FILE_BYTES { Err(RunFileError::TooLarge) } else { Ok(plain) }
 }
 
-/// A run of any version, before its numbers are checked.
+/// Parses and upgrades a run of any version, without validating its numbers.
 pub fn parse_run(bytes: &[u8]) -> Result<RunFile, RunFileError> {
     let file = json::parse_object::<RunFile>(bytes);
     if !file

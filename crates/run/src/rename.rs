@@ -14,13 +14,13 @@ pub fn replace_name_in_json(json: &str, name: &str) -> Option<String> {
     replace_top_level_string(json, NAME_KEY, name)
 }
 
-/// The run file with another top-level `id`; `None` as for [`rename`].
+/// The run file with another top-level `id`; `None` as for [`replace_name_in_json`].
 pub fn replace_id_in_json(json: &str, id: &str) -> Option<String> {
     replace_top_level_string(json, ID_KEY, id)
 }
 
 /// The file with its labels replaced by these, or removed if these are empty. `None` as for
-/// [`rename`].
+/// [`replace_name_in_json`].
 pub fn replace_labels_in_json(json: &str, labels: &UserLabels) -> Option<String> {
     let json = remove_labels_from_json(json)?;
     if labels.is_empty() {
@@ -104,7 +104,6 @@ impl JsonMemberSpan {
     }
 }
 
-/// Finds a top-level key.
 fn find_top_level_member(json: &str, key: &[u8]) -> Option<JsonMemberSpan> {
     let bytes = json.as_bytes();
     let (mut at, mut depth, mut is_key) = (0, 0_usize, false);
@@ -140,7 +139,7 @@ fn find_top_level_member(json: &str, key: &[u8]) -> Option<JsonMemberSpan> {
     None
 }
 
-/// The place after the value that starts at `at`.
+/// The offset after the value that starts at `at`.
 fn value_end(bytes: &[u8], at: usize) -> Option<usize> {
     let (mut i, mut depth) = (at, 0_usize);
     loop {
@@ -175,7 +174,7 @@ fn skip_space(bytes: &[u8], mut at: usize) -> usize {
     at
 }
 
-/// The place after the string that starts at `at`.
+/// The offset after the string that starts at `at`.
 fn string_end(bytes: &[u8], at: usize) -> Option<usize> {
     let mut i = at + 1;
     while let Some(byte) = bytes.get(i) {

@@ -17,7 +17,7 @@ pub fn sample_run() -> RunFile {
     sample_run_with_slowdown("r1", 1.0)
 }
 
-/// A made-up run of 1,000 reads and as many writes in 10 s, `factor` times slower than usual.
+/// A synthetic run of 1,000 reads and as many writes in 10 s, with latencies scaled by `factor`.
 pub fn sample_run_with_slowdown(id: &str, factor: f64) -> RunFile {
     let mut latency = Vec::new();
     for (op, median) in [("get", 2_000.0), ("set", 9_000.0)] {

@@ -10,15 +10,15 @@ pub struct SlowRequest {
     pub op: String,
     /// When it was sent, µs since the start of the run.
     pub at_us: u64,
-    /// The latency at the cluster, µs; without an answer, how long the client waited.
+    /// The latency at the cluster, µs; without a response, how long the client waited.
     pub took_us: u64,
     /// The client's number; `None` if another tool does not report it.
     #[serde(default)]
     pub client: Option<u32>,
-    /// The node asked.
+    /// The node of the first hop.
     #[serde(default)]
     pub node: String,
-    /// The node that answered, if it is another one.
+    /// The node that responded, if it is another one.
     #[serde(default)]
     pub answered: String,
     #[serde(default)]
@@ -28,8 +28,8 @@ pub struct SlowRequest {
     /// The request's id, as reported by the node.
     #[serde(default)]
     pub id: String,
-    /// Where its time went, µs: waiting for a connection, redirects, the browser before it was
-    /// sent, the node and the network, the page afterwards. Zeros if that is not known.
+    /// The latency breakdown, µs: connection wait, redirects, browser queue, network and server,
+    /// page processing. Zeros if it is unknown.
     #[serde(default)]
     pub parts_us: [u64; 5],
 }
@@ -38,5 +38,5 @@ fn default_outcome() -> RequestOutcome {
     RequestOutcome::Ok
 }
 
-/// The slowest request that ended in a second: operation, node asked, and µs.
+/// The slowest request that ended in a second: operation, node of the first hop, and µs.
 pub type SlowestOfSecond = (String, String, u32);

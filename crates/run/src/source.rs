@@ -26,9 +26,9 @@ pub struct ImportSource {
     pub corrected: OmissionCorrection,
     /// The tool's definition of latency: from when to when, and for which requests.
     pub latency: String,
-    /// What was skipped or is doubtful, one sentence each.
+    /// What was skipped or may be inaccurate, one sentence each.
     pub warnings: Vec<String>,
-    /// Alternatives for what the file does not specify, by name: `us`, `day-first` …
+    /// Alternative interpretations of what the file does not specify, by name: `us`, `day-first` …
     #[serde(default)]
     pub readings: Vec<String>,
 }
@@ -61,12 +61,12 @@ pub enum OmissionCorrection {
     Unknown,
 }
 
-/// Latencies for which a file has figures, but no distribution.
+/// Latencies for which a file has summary statistics, but no distribution.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ReportedSummary {
     /// The operation, null for all.
     pub op: Option<String>,
-    /// The node asked, null for all.
+    /// The node of the first hop, null for all.
     pub node: Option<String>,
     /// Number of requests.
     pub count: u64,
@@ -74,7 +74,7 @@ pub struct ReportedSummary {
     pub mean_us: Option<f64>,
     /// Largest, µs; null if the file has none.
     pub max_us: Option<u64>,
-    /// Percentile (0 to 1) and value in µs, both rising.
+    /// Percentile (0 to 1) and value in µs, both ascending.
     pub percentiles: Vec<(f64, u64)>,
 }
 
@@ -85,7 +85,7 @@ impl ReportedSummary {
     }
 }
 
-/// The figures for a table.
+/// Converts reported statistics to the summary that tables show.
 pub fn to_latency_summary(reported: &ReportedSummary) -> LatencySummary {
     // The tool may have rounded them up.
     let longest = reported.max_us.unwrap_or(u64::MAX);

@@ -9,7 +9,7 @@ use crate::percentiles::LatencySummary;
 pub struct SubscriberResults {
     /// One for each subscriber.
     pub list: Vec<SubscriberStats>,
-    /// Events whose publishing was answered with success.
+    /// Events whose publish request succeeded.
     pub published: u64,
     /// Time from publishing to receipt, µs, over all subscribers.
     pub delivery: LatencySummary,

@@ -2,11 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The kind of an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum TimelineEventKind {
-    /// A fault, even if causing it failed.
+    /// A fault, even if injecting it failed.
     Fault,
     /// A note of the user.
     Note,
@@ -22,7 +21,6 @@ pub struct TimelineEvent {
     /// Its end, s since the start; for a single moment, the same as `at_s`.
     pub until_s: f64,
     pub kind: TimelineEventKind,
-    /// Description.
     #[serde(rename = "words")]
     pub description: String,
 }

@@ -1,4 +1,4 @@
-//! The latencies of some requests, while they are added up.
+//! Accumulates the latency histograms of a group of requests.
 
 use hdrhistogram::Histogram;
 
@@ -10,19 +10,19 @@ use fwit_stats::histogram::{new_histogram, record_latency};
 /// Latencies in the order of [`Measure::ALL`]. Each histogram is created for its first value.
 #[derive(Clone, Debug, Default)]
 pub struct LatencyHistograms {
-    /// [`Measure::Cluster`] has no histogram until an answer spent time on redirects. Until then,
-    /// it equals [`Measure::Service`].
+    /// [`Measure::Cluster`] has no histogram until a request has spent time on redirects. Until
+    /// then, it equals [`Measure::Service`].
     observed: [Option<Histogram<u64>>; Measure::COUNT],
-    /// Lower bounds of the times of requests without an answer (right-censored).
+    /// Lower bounds of the latencies of requests without a response (right-censored).
     censored: [Option<Histogram<u64>>; Measure::COUNT],
-    /// The parts of the response times.
+    /// The breakdown of the response times.
     pub breakdown: LatencyBreakdownSums,
-    /// Sum and maximum of the answers' latencies, µs, where the histogram is less exact.
+    /// Sum and maximum of the observed latencies, µs, where the histogram is less exact.
     exact: [Option<(f64, u64)>; Measure::COUNT],
 }
 
 impl LatencyHistograms {
-    /// The times of answers; `None` if there are none.
+    /// The fully observed (uncensored) latencies; `None` if there are none.
     pub fn observed_histogram(&self, measure: Measure) -> Option<&Histogram<u64>> {
         let histogram_of = |measure: Measure| self.observed[measure as usize].as_ref();
         match measure {
@@ -33,17 +33,15 @@ impl LatencyHistograms {
         }
     }
 
-    /// The times of answers, to add some.
     pub fn observed_histogram_mut(&mut self, measure: Measure) -> &mut Histogram<u64> {
         self.observed[measure as usize].get_or_insert_with(new_histogram)
     }
 
-    /// Exact sum and maximum of the answers' latencies, µs.
+    /// Exact sum and maximum of the observed latencies, µs.
     pub fn exact_sum_and_max(&self, measure: Measure) -> Option<(f64, u64)> {
         self.exact[measure as usize]
     }
 
-    /// Exact sum and maximum of the answers' latencies, µs, to be changed.
     pub fn exact_sum_and_max_mut(&mut self, measure: Measure) -> &mut (f64, u64) {
         self.exact[measure as usize].get_or_insert_default()
     }
@@ -62,7 +60,6 @@ impl LatencyHistograms {
         self.censored[measure as usize].as_ref()
     }
 
-    /// The lower bounds, to add some.
     pub fn censored_histogram_mut(&mut self, measure: Measure) -> &mut Histogram<u64> {
         self.censored[measure as usize].get_or_insert_with(new_histogram)
     }
@@ -72,7 +69,7 @@ impl LatencyHistograms {
         self.observed.iter_mut().chain(&mut self.censored).flatten()
     }
 
-    /// Adds an answer to a request that was issued in the measured window.
+    /// Records a successful request that was issued in the measured window.
     pub fn record_service_time(&mut self, parts: LatencyBreakdown) {
         let [cluster, service, ..] = &mut self.observed;
         if parts.redirect > Micros::ZERO && cluster.is_none() {
@@ -87,7 +84,7 @@ impl LatencyHistograms {
         }
     }
 
-    /// Adds an answer to a request that was due in the measured window.
+    /// Records a successful request that was due in the measured window.
     pub fn record_response_time(
         &mut self,
         parts: LatencyBreakdown,
@@ -99,7 +96,7 @@ impl LatencyHistograms {
         self.breakdown.add_request(parts, server, source);
     }
 
-    /// Adds a request that ended without an answer, `last_hop` after its last hop was sent.
+    /// Records a request that ended without a response, `last_hop` after its last hop was sent.
     /// `issued` and `due` are whether it was issued, and due, in the measured window. Its wait for
     /// connections is known exactly.
     pub fn record_without_response(

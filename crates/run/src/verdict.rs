@@ -1,13 +1,14 @@
-//! The load generator's verdict on its own run, disturbances over time, and the results of
+//! The health of the load generator during a run, its disturbances over time, and the results of
 //! thresholds.
 //!
-//! Invariant: plain data, sent between worker and page, and written to the run file unchanged.
+//! These types are plain data: they are sent between worker and page, and written to the run file
+//! unchanged.
 
 use serde::{Deserialize, Serialize};
 
 use crate::warning::{RunWarning, WarningKind, WarningLevel};
 
-/// What can disturb the instrument.
+/// An event that can distort the load generator's measurements.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum DisturbanceKind {
@@ -65,7 +66,7 @@ pub enum HealthVerdict {
     /// Two warnings or more, or less concurrency than the plan asks for: the browser limited the
     /// numbers.
     ClientLimited,
-    /// There was no data to judge.
+    /// There was no data to evaluate.
     NotJudged,
 }
 
@@ -86,34 +87,34 @@ impl HealthVerdict {
 pub struct GeneratorHealth {
     #[serde(default)]
     pub verdict: HealthVerdict,
-    /// Warnings: what makes the numbers doubtful, one sentence each. Empty for a healthy run.
+    /// Warnings that the timing may be inaccurate, one sentence each. Empty for a healthy run.
     #[serde(rename = "signs")]
     pub timing_warnings: Vec<String>,
-    /// The warnings among `signs` that the cluster can't cause: a suspended page, late timers, CPU
+    /// The `timing_warnings` that the cluster can't cause: a suspended page, late timers, CPU
     /// pressure.
     #[serde(default)]
     #[serde(rename = "instrument")]
     pub client_side_warnings: Vec<String>,
-    /// How the load was less than the plan asks for, one sentence each. This does not make its
-    /// latencies doubtful.
+    /// Ways in which the load fell short of the plan, one sentence each. The latencies are still
+    /// accurate.
     #[serde(default)]
     pub limits: Vec<String>,
-    /// How long fwit itself was delayed, µs: mean and p99 of how late its timers were, without the
-    /// part that is always there. Absent in older files.
+    /// Client-side delay, µs: mean and p99 of how late fwit's timers fired, without the constant
+    /// part. Absent in older files.
     #[serde(default)]
     pub own_delay_us: Option<[u64; 2]>,
-    /// Figures to display: label and text.
+    /// Values to display: label and text.
     pub facts: Vec<(String, String)>,
     /// Disturbances, with their times.
     #[serde(default)]
     pub annotations: Vec<DisturbanceSpan>,
-    /// Suggestions for the next run. They do not make the numbers doubtful.
+    /// Suggestions for the next run. They do not affect the verdict.
     #[serde(default)]
     pub hints: Vec<String>,
     /// How fast this browser is, if that was measured.
     #[serde(default)]
     pub calibration: Option<BrowserCalibration>,
-    /// All of `limits`, `signs` and `hints`, with their kinds.
+    /// All of `limits`, `timing_warnings` and `hints`, with their kinds.
     #[serde(default)]
     pub warnings: Vec<RunWarning>,
 }
@@ -155,9 +156,7 @@ pub struct DisturbanceSpan {
     pub at_s: f64,
     /// Its end, s; for a single moment, the same as `at_s`.
     pub until_s: f64,
-    /// What.
     pub kind: DisturbanceKind,
-    /// For people.
     #[serde(rename = "words")]
     pub description: String,
 }
@@ -166,13 +165,12 @@ pub struct DisturbanceSpan {
 pub struct ThresholdResult {
     /// As the plan has it.
     pub text: String,
-    /// The value: ms, share (0 to 1), answers a second, or 0, 1, 2 for the verdicts. `None` without
-    /// enough samples.
+    /// The value: ms, a fraction (0 to 1), successful requests per second, or 0, 1, 2 for the
+    /// health verdicts. `None` without enough samples.
     pub value: Option<f64>,
-    /// The value as text.
     #[serde(rename = "words")]
     pub value_text: String,
-    /// Whether the run kept it; `None` without a value.
+    /// Whether the threshold was met; `None` without a value.
     pub pass: Option<bool>,
     /// Whether it ended the run.
     #[serde(default)]
@@ -180,7 +178,7 @@ pub struct ThresholdResult {
 }
 
 impl DisturbanceKind {
-    /// A disturbance in a few words.
+    /// A short display name.
     pub fn label(self) -> &'static str {
         match self {
             DisturbanceKind::Hidden => "tab hidden",

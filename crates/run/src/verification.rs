@@ -6,7 +6,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::counted::format_with_commas;
 
-/// Most findings of each kind that are kept.
 pub const MAX_FINDINGS_PER_KIND: usize = 20;
 
 /// What can be wrong with a key, a counter or a read.
@@ -171,7 +170,7 @@ pub struct VerificationResult {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CounterVerification {
     /// Counters that rose by the acknowledged increments, or by more, up to the increments that
-    /// were sent without an answer.
+    /// were sent without a response.
     pub right: u64,
     /// Counters that rose by less.
     pub low: u64,
@@ -221,25 +220,25 @@ pub struct HistoryOperation {
     pub value: String,
     /// The client that sent it.
     pub client: u32,
-    /// The node that answered, or was asked.
+    /// The node that responded, or that received the request.
     pub node: String,
     /// When it was sent, µs since the start of the run.
     pub began_us: u64,
-    /// When its answer came, µs since the start of the run; null without one.
+    /// When its response arrived, µs since the start of the run; null without one.
     pub ended_us: Option<u64>,
 }
 
-/// Reads under load, for one operation and the node that answered.
+/// Reads under load, for one operation and responding node.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ReadVerification {
     pub op: String,
-    /// The node that answered.
+    /// The node that responded.
     pub node: String,
     /// Reads of keys that this run had written, if they could be checked.
     pub checked: u64,
     /// How many of `checked` found a value that had been replaced before the read began.
     pub stale: u64,
-    /// How many of `stale` break a guarantee: the leader answered, or the operation promises the
+    /// How many of `stale` break a guarantee: the leader responded, or the operation promises the
     /// newest value from any node.
     #[serde(default)]
     pub broken: u64,
@@ -267,16 +266,16 @@ pub struct VerificationFinding {
     pub key: String,
     /// The operation that found it.
     pub op: String,
-    /// The node that answered.
+    /// The node that responded.
     pub node: String,
-    /// The client that asked; null for the read-back after the load.
+    /// The client that sent the read; null for the read-back after the load.
     #[serde(rename = "entity")]
     pub client: Option<u32>,
     /// When the read began, µs since the start of the run.
     pub at_us: u64,
     /// For a stale read: how long ago the value had been replaced, at least, µs.
     pub stale_us: Option<u64>,
-    /// What was found, for people.
+    /// A description of what was found.
     #[serde(rename = "words")]
     pub message: String,
     /// The write or delete that the result contradicts. Absent in older files.
@@ -336,7 +335,7 @@ impl VerificationResult {
         wrong.into_iter().fold(self.present, u64::saturating_add)
     }
 
-    /// That only the existence of keys was checked, and why.
+    /// Explains that only the existence of keys was checked, and why.
     pub fn existence_only_message(&self) -> String {
         let (not_compared, all) =
             (format_with_commas(self.not_compared), format_with_commas(self.present));

@@ -1,11 +1,11 @@
-//! The nodes' vitals (CPU, memory, threads, open files) during a run, for files and views.
+//! The nodes' metrics (CPU, memory, threads, open files) during a run, for files and views.
 
 use serde::{Deserialize, Serialize};
 
-/// The vitals of all nodes that reported any.
+/// The metrics of all nodes that reported any.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ServerMetrics {
-    /// When they were read, s since the start, rising.
+    /// When they were read, s since the start, ascending.
     pub t_s: Vec<f64>,
     /// One entry per node. Its lists have a value, or null, for each time in `t_s`.
     pub nodes: Vec<NodeMetricSeries>,
@@ -36,8 +36,8 @@ pub struct MemoryTrend {
     pub to: f64,
 }
 
-/// Growth is reported only with at least this many readings over at least this time, s, if a
-/// straight line fits them at least this well, and for at least this change per minute.
+/// A trend is reported only if the readings are numerous enough, span enough time, fit a straight
+/// line well enough, and change by a large enough fraction per minute.
 const MIN_READINGS: usize = 10;
 const MIN_DURATION_S: f64 = 45.0;
 const MIN_R_SQUARED: f64 = 0.8;

@@ -75,7 +75,7 @@ pub struct RunFile {
     pub totals: BTreeMap<String, OutcomeCounts>,
     /// Operation to counts, of the warm-up.
     pub warmup_totals: BTreeMap<String, OutcomeCounts>,
-    /// The measured window's counts by operation and node asked.
+    /// The measured window's counts by operation and node of the first hop.
     pub counts: Vec<NodeCountsRecord>,
     pub latency: Vec<LatencyRecord>,
     /// Latencies of another tool that reports no distribution.
@@ -84,8 +84,8 @@ pub struct RunFile {
     /// Latencies that have only a lower bound.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub censored: Vec<CensoredLatencyRecord>,
-    /// The parts of the response times of the measured window's answers. Empty in files of version
-    /// 1, which do not have them.
+    /// The latency breakdown of the measured window's successful requests. Empty in files of
+    /// version 1.
     #[serde(default)]
     pub parts: Vec<LatencyBreakdownRecord>,
     pub series: TimeSeriesRecord,
@@ -120,7 +120,7 @@ pub struct RunFile {
     /// Faults, notes, changes of the load; absent in older files.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub timeline: Vec<TimelineEvent>,
-    /// The nodes' vitals; absent in older files, and if no node reported any.
+    /// The nodes' metrics; absent in older files, and if no node reported any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub vitals: Option<ServerMetrics>,
     /// The result of the capacity search, if the run was one.
@@ -248,11 +248,10 @@ pub struct NodeRecord {
     /// Hops that reached it in the measured window, redirected requests included.
     #[serde(default)]
     pub hops: u64,
-    /// Requests for its status (who leads?) in the whole run. They are not part of the load.
+    /// Status requests (leader polls) in the whole run. They are not part of the load.
     #[serde(default)]
     pub status_requests: u64,
-    /// Round-trip time: the shortest time of an answer to a status request, µs. Absent in older
-    /// files.
+    /// Round-trip time: the shortest latency of a status request, µs. Absent in older files.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[serde(rename = "away_us")]
     pub rtt_us: Option<u64>,
@@ -327,13 +326,11 @@ impl OutcomeCounts {
         *self = OutcomeCounts::new(self.issued.saturating_add(more.issued), outcomes);
     }
 
-    /// Requests that were answered.
     pub fn successes(&self) -> u64 {
         let all = RequestOutcome::ALL.into_iter().zip(self.outcomes());
         all.filter(|(o, _)| o.is_success()).fold(0_u64, |sum, (_, n)| sum.saturating_add(n))
     }
 
-    /// Requests that failed.
     pub fn errors(&self) -> u64 {
         let all = RequestOutcome::ALL.into_iter().zip(self.outcomes());
         all.filter(|(o, _)| o.is_error()).fold(0_u64, |sum, (_, n)| sum.saturating_add(n))
@@ -353,11 +350,11 @@ pub struct NodeCountsRecord {
     /// CORS preflights of these requests' hops, by the rules of browsers.
     #[serde(default)]
     pub preflights: u64,
-    /// Answers that arrived in the measured window, whenever their requests were issued. Without
-    /// this field, the answers to requests that were issued in the window are used.
+    /// Successful responses that arrived in the measured window, whenever their requests were
+    /// issued. Without this field, the successes among the requests issued in the window are used.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub completed: Option<u64>,
-    /// Size of the bodies of those answers and their requests. Absent in older files.
+    /// Size of the bodies of those responses and their requests. Absent in older files.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bytes: Option<BodyBytes>,
     #[serde(flatten)]
@@ -367,7 +364,7 @@ pub struct NodeCountsRecord {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct LatencyRecord {
     pub op: String,
-    /// The node asked.
+    /// The node of the first hop.
     pub node: String,
     pub redirected: bool,
     pub measure: Measure,
@@ -389,7 +386,7 @@ impl LatencyRecord {
 }
 
 impl NodeCountsRecord {
-    /// The answers that the rate of the measured window is computed from.
+    /// The successful requests that the rate of the measured window is computed from.
     pub fn completed_count(&self) -> u64 {
         self.completed.unwrap_or_else(|| self.counts.successes())
     }
@@ -400,7 +397,7 @@ impl NodeCountsRecord {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct CensoredLatencyRecord {
     pub op: String,
-    /// The node asked.
+    /// The node of the first hop.
     pub node: String,
     pub redirected: bool,
     pub measure: Measure,
@@ -409,11 +406,11 @@ pub struct CensoredLatencyRecord {
     pub hist: EncodedHistogram,
 }
 
-/// Sums over some answers, in microseconds. The five parts add up to the response times.
+/// Sums over successful requests, in microseconds. The five parts add up to the response times.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LatencyBreakdownRecord {
     pub op: String,
-    /// The node asked.
+    /// The node of the first hop.
     pub node: String,
     pub redirected: bool,
     #[serde(flatten)]
@@ -445,14 +442,15 @@ pub struct PerSecondRecord {
     pub given_us: Option<[u32; 2]>,
     /// Operations with requests that ended in this second.
     pub ops: BTreeMap<String, OperationSecondStats>,
-    /// Nodes whose requests ended in this second, by the node asked: answers, failures, and mean
-    /// latency at the cluster, µs. Absent in older files.
+    /// Requests that ended in this second, by the node of their first hop: successes, failures, and
+    /// mean latency at the cluster, µs. Absent in older files.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub nodes: BTreeMap<String, [u32; 3]>,
     /// Its slowest request. Absent in older files.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub slowest: Option<SlowestOfSecond>,
-    /// The parts of its answers' response times: [`PartSums`] as a list. Zeros in older files.
+    /// The latency breakdown of its successful requests: [`LatencyBreakdownSums`] as an array.
+    /// Zeros in older files.
     #[serde(default, skip_serializing_if = "is_all_zeros")]
     pub parts: [u64; 9],
 }
@@ -473,7 +471,7 @@ pub struct NodeSecondStats {
     pub successes: u32,
     /// Failed requests.
     pub errors: u32,
-    /// Sum of the latencies of these answers at the cluster, µs.
+    /// Sum of the successful requests' latencies at the cluster, µs.
     pub cluster_us: u64,
 }
 
@@ -483,7 +481,7 @@ impl NodeSecondStats {
         NodeSecondStats { successes, errors, cluster_us: u64::from(successes) * u64::from(mean_us) }
     }
 
-    /// The numbers in a file: answers, failures, and mean latency, µs.
+    /// The numbers in a file: successes, failures, and mean latency, µs.
     pub fn to_array(self) -> [u32; 3] {
         let mean_us = self.cluster_us / u64::from(self.successes.max(1));
         [self.successes, self.errors, u32::try_from(mean_us).unwrap_or(u32::MAX)]
@@ -599,7 +597,7 @@ pub struct ClientRecord {
     #[serde(rename = "latched")]
     pub sticky_node: Option<String>,
     pub errors: u64,
-    /// Operations that it got answers for.
+    /// The operations with at least one successful request.
     pub ops: BTreeMap<String, ClientOperationStats>,
 }
 
@@ -636,7 +634,7 @@ pub struct ErrorGroup {
     /// How the requests ended.
     pub outcome: RequestOutcome,
     pub op: String,
-    /// The node asked.
+    /// The node of the first hop.
     pub node: String,
     /// The message of the node or the browser, shortened.
     pub text: String,

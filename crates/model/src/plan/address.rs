@@ -21,7 +21,7 @@ impl BaseUrl {
     /// space around it is ignored. `host:port` without a scheme is read as `http`.
     ///
     /// # Errors
-    /// A sentence with what is wrong and what to write instead.
+    /// A message that says what is wrong and what to write instead.
     pub fn parse(text: &str) -> Result<BaseUrl, String> {
         let text = text.trim();
         if text.is_empty() {
@@ -52,9 +52,9 @@ impl BaseUrl {
         Ok(BaseUrl { secure, host, port, path: parse_base_path(path)? })
     }
 
-    /// The base URL of the node that answered a request: the answer's URL (after redirects) without
-    /// the request's path at its end. Queries are ignored, because a redirect may drop them. `None`
-    /// if the URL does not end with that path.
+    /// The base URL of the node that responded: the response URL (after redirects) without the
+    /// request path at its end. Queries are ignored, because a redirect may drop them. `None` if
+    /// the URL does not end with that path.
     pub fn from_response_url(
         response_url: &str,
         request_path: &str,

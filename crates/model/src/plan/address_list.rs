@@ -10,7 +10,7 @@ pub struct AddressListEntry {
     pub address: String,
 }
 
-/// The addresses in a text. They are not checked here, but in the form.
+/// Extracts the addresses from a text. The form validates them later.
 pub fn parse_address_list(text: &str) -> Vec<AddressListEntry> {
     let is_separator = |c: char| c.is_whitespace() || ",;\"'`“”‘’()<>".contains(c);
     let tokens = text.split(is_separator).map(|token| token.trim_matches(['[', ']', '{', '}']));

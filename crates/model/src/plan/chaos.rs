@@ -6,18 +6,18 @@
 //! followed by `for TIME` if the fault can be undone; or `remove a client [for TIME]` (older plans
 //! have `remove an entity`); or `say WORDS`.
 //!
-//! A fault that the protocol does not have is an [`FaultId::Outside`]: a command of the command
-//! line may cause it. Plans never contain commands. Whoever runs a plan checks with
-//! [`Plan::impossible_faults`] that all of its faults can be caused.
+//! A fault that the protocol does not define is a [`FaultId::External`]: a shell command passed to
+//! the CLI may inject it. Plans never contain commands. Before running a plan, check with
+//! [`Plan::unsupported_fault_problems`] that all of its faults can be injected.
 
 use fwit_quantities::units::{Micros, parse_decimal};
 
 use super::{Plan, ValidationProblem};
 use crate::protocol::{Protocol, check_fault_name};
 
-/// Latest time, and longest duration: a day.
+/// Upper limit of times and durations: one day.
 const MAX_TIME_S: f64 = 86_400.0;
-/// Longest text of `say`, characters.
+/// Maximum length of a `say` message.
 const MAX_MESSAGE_CHARS: usize = 200;
 
 /// One line: an action, and when to do it.
@@ -31,7 +31,7 @@ pub struct ChaosRule {
     pub action: ChaosAction,
 }
 
-/// When to do something, from the start of the load.
+/// When an action runs, measured from the start of the load.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum ChaosSchedule {
     /// Once.
@@ -44,7 +44,6 @@ pub enum ChaosSchedule {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ChaosAction {
     Fault {
-        /// Which one.
         fault: FaultId,
         /// The node that it affects.
         target: FaultTarget,
@@ -53,16 +52,16 @@ pub enum ChaosAction {
     },
     /// Removes a client. If a time is given, a client returns after it.
     RemoveClient(Option<Micros>),
-    /// Asks the user to do something.
+    /// Prompts the user to do something.
     Prompt(String),
 }
 
-/// Which fault.
+/// Identifies a fault.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FaultId {
-    /// One of the protocol, by its index among the protocol's faults.
+    /// A fault of the protocol, by its index in the protocol's list.
     Protocol(usize),
-    /// One that the protocol does not have, by its name.
+    /// A fault that the protocol does not define, by name.
     External(String),
 }
 
@@ -186,7 +185,7 @@ pub fn parse_chaos_action(
     Ok(ChaosAction::Fault { fault, target, duration })
 }
 
-/// Says that the protocol has no fault of this name, and what to write instead.
+/// The error for a fault that the protocol does not define, with what to write instead.
 pub fn unknown_fault_message(name: &str, protocol: &Protocol) -> String {
     let known: Vec<&str> = protocol.faults().iter().map(|f| f.name.as_str()).collect();
     let known = if known.is_empty() {
@@ -198,8 +197,8 @@ pub fn unknown_fault_message(name: &str, protocol: &Protocol) -> String {
 }
 
 impl Plan {
-    /// The problems of faults that can't be caused. `outside` says whether a fault that the
-    /// protocol does not have can be undone, and returns `None` if nothing causes it.
+    /// Reports the faults that can't be injected. For a fault that the protocol does not define,
+    /// `external_undo` returns whether it can be undone, or `None` if no command injects it.
     pub fn unsupported_fault_problems(
         &self,
         external_undo: impl Fn(&str) -> Option<bool>,

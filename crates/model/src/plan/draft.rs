@@ -1,5 +1,5 @@
-//! The texts in the plan's form. They are checked together, so that all invalid fields can be
-//! marked at once.
+//! The unparsed contents of the plan form. All fields are validated together, so that every invalid
+//! one can be marked at once.
 
 use super::fields::{CLOSED_MODEL, OPEN_MODEL, PlanField, find_plan_field, scalar_fields};
 use super::wire::{self, ClusterSection, LoadSection, NodeEntry, PlanFile, StageEntry};
@@ -91,10 +91,7 @@ impl PlanDraft {
         }
     }
 
-    /// The plan that the form describes.
-    ///
-    /// # Errors
-    /// All problems: first texts that are not numbers, then numbers that are not valid.
+    /// Parses and validates the form's contents.
     pub fn to_plan(&self) -> Result<Plan, Vec<ValidationProblem>> {
         let mut problems = Vec::new();
         let file = self.to_plan_file(&mut problems);
@@ -102,7 +99,7 @@ impl PlanDraft {
             problems.iter().map(|p: &ValidationProblem| p.field.clone()).collect();
         match validate_plan(&file) {
             Ok(plan) => {
-                // A page runs no commands.
+                // The page can't run shell commands.
                 problems.extend(plan.unsupported_fault_problems(|_| None));
                 if problems.is_empty() { Ok(plan) } else { Err(problems) }
             }
@@ -149,7 +146,6 @@ impl PlanDraft {
         self.load_model() == OPEN_MODEL
     }
 
-    /// The load model.
     pub fn load_model(&self) -> &str {
         self.texts.get("load.model").map_or(CLOSED_MODEL, String::as_str)
     }
@@ -190,8 +186,8 @@ impl PlanDraft {
         self.mix = names.map(|o| (o.1.to_string(), weight(o))).collect();
     }
 
-    /// Like [`PlanDraft::follow_protocol`], after the user has chosen another protocol. Also
-    /// removes the subscribers if the protocol has no events.
+    /// Like [`PlanDraft::sync_mix_with_protocol`], for when the user has chosen another protocol.
+    /// Also removes the subscribers if the protocol has no events.
     pub fn apply_protocol_change(&mut self) {
         self.sync_mix_with_protocol();
         if self.resolve_protocol().is_some_and(|protocol| !protocol.has_events()) {
@@ -288,7 +284,7 @@ fn split_on_whitespace(text: &str) -> Vec<String> {
     text.split_whitespace().map(ToString::to_string).collect()
 }
 
-/// A draft in the storage of a tab, which may be of an earlier fwit.
+/// A draft from a tab's session storage, possibly written by an earlier version.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 struct StoredDraft {
@@ -303,7 +299,7 @@ struct StoredDraft {
     thresholds: String,
     chaos: String,
     texts: BTreeMap<String, String>,
-    /// The fields of earlier versions, each by a name of its own.
+    /// Fields that earlier versions stored under individual names.
     #[serde(flatten)]
     legacy_fields: BTreeMap<String, Value>,
 }

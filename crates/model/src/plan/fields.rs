@@ -1,5 +1,5 @@
-//! The fields of a plan with a single value. Form, messages, defaults, ranges and the table in
-//! docs/plan.md are made of this table.
+//! The table of a plan's scalar fields. The form, error messages, defaults, ranges and the table in
+//! docs/plan.md are all derived from it.
 
 use std::borrow::Cow;
 
@@ -13,19 +13,19 @@ use fwit_quantities::units::parse_decimal;
 pub struct PlanField {
     /// Its path in the plan file.
     pub path: Cow<'static, str>,
-    /// The section of the form that has the field. Empty if the form does not have it.
+    /// The form section that shows the field. Empty if it is not in the form.
     pub group: &'static str,
-    /// The load model that has the field. Empty if both have it.
+    /// The load model that the field applies to. Empty if it applies to both.
     pub model: &'static str,
     pub label: Cow<'static, str>,
     /// Empty if it has none.
     pub unit: &'static str,
-    /// What it does: a sentence for the form and the manual.
+    /// One sentence for the form and the manual.
     pub description: &'static str,
     pub kind: PlanFieldKind,
     /// The text of its default.
     pub default: &'static str,
-    /// The least and the largest number.
+    /// The minimum and the maximum.
     pub range: [f64; 2],
 }
 
@@ -34,7 +34,6 @@ pub struct PlanField {
 pub enum PlanFieldKind {
     /// Any text.
     Text,
-    /// A whole number.
     Integer,
     Number,
     /// A number of seconds. Its text may have a unit: `2m`.
@@ -73,7 +72,7 @@ const fn define_field(
     PlanField { path, group, model, label, unit, description, kind, default, range }
 }
 
-/// The fields in the form's order. The weights of operations are not listed here, see [`weight`].
+/// The fields in the form's order. For the weights of operations, see [`weight_field`].
 static FIELDS: [PlanField; 22] = [
     define_field(
         ("load.entities", SECTION_LOAD, ""),
@@ -277,7 +276,7 @@ pub fn fields_in_section(group: &str, model: &str) -> impl Iterator<Item = &'sta
     FIELDS.iter().filter(has)
 }
 
-/// The least and the largest number that a field takes.
+/// The minimum and maximum of a numeric field.
 pub(super) fn field_range(path: &str) -> [f64; 2] {
     find_plan_field(path).map_or(NO_RANGE, |field| field.range)
 }
@@ -329,12 +328,12 @@ pub fn find_plan_field(path: &str) -> Option<PlanField> {
 }
 
 impl PlanField {
-    /// The sentence for the form. Options explain themselves.
+    /// The hint shown in the form. Choices need none.
     pub fn form_hint(&self) -> &'static str {
         if matches!(self.kind, Choice(_)) { "" } else { self.description }
     }
 
-    /// Whether a load of this model has the field.
+    /// Whether the field applies to this load model.
     pub fn applies_to_model(&self, model: &str) -> bool {
         self.model.is_empty() || self.model == model
     }
@@ -342,7 +341,7 @@ impl PlanField {
     /// Parses a text to the field's value in the plan file.
     ///
     /// # Errors
-    /// What is wrong with it, in the same words as in the plan's form.
+    /// The same message that the plan form shows.
     pub fn parse_value(&self, text: &str) -> Result<Value, String> {
         match self.kind {
             Text => Ok(text.into()),
@@ -367,14 +366,13 @@ impl PlanField {
     }
 }
 
-/// Parses a whole number. The error has what is wrong with the text.
 fn parse_integer(field: &str, text: &str) -> Result<u64, String> {
     let limit = if field == "seed" { u64::MAX } else { u64::from(u32::MAX) };
     let number = text.trim().parse::<u64>().ok().filter(|n| *n <= limit);
     number.ok_or_else(|| format!("“{}” is not a whole number from 0 up", text.trim()))
 }
 
-/// Parses a number. The error has what is wrong with the text.
+/// Parses a number. A decimal comma is accepted.
 fn parse_number(text: &str) -> Result<f64, String> {
     parse_decimal(&text.replace(',', "."))
         .ok_or_else(|| format!("“{}” is not a number", text.trim()))
@@ -442,7 +440,7 @@ mod tests {
         }
     }
 
-    /// The table of the manual. `UPDATE_GOLDEN=1` writes it.
+    /// Compares the table in the manual. `UPDATE_GOLDEN=1` rewrites it.
     #[test]
     fn the_manual_has_the_table_of_fields() {
         let mut table =

@@ -1,8 +1,4 @@
-//! The file form of a plan: JSON, with units in the names of durations.
-//!
-//! A plan is written with the lowest version that can express it, so that earlier releases read it
-//! whenever they can. Missing fields get the values of the preset `fwit-t`. Unknown fields are
-//! errors, so that misspelt ones are noticed.
+//! The plan file format: JSON, with units in the names of durations.
 
 use std::collections::BTreeMap;
 
@@ -13,17 +9,17 @@ use super::sim::SimCluster;
 use super::threshold;
 use crate::protocol::file::ProtocolFile;
 
-/// The newest version of the plan's file form.
+/// The newest version of the plan file format.
 pub const PLAN_FORMAT_VERSION: u32 = 2;
 
-/// A plan in its file form, see docs/plan.md.
+/// A plan as stored in a file, not yet validated. See docs/plan.md.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct PlanFile {
     /// Always `fwit-plan`.
     #[serde(default = "plan_format_name")]
     pub format: String,
-    /// Version of the form.
+    /// Version of the format.
     #[serde(default = "default_version")]
     pub version: u32,
     #[serde(default)]

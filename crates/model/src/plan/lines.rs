@@ -1,11 +1,11 @@
-//! The parts of a plan that are lines of text: thresholds, and actions during the load.
+//! Parses the parts of a plan that are lines of text: thresholds and chaos rules.
 
 use super::file::PlanFile;
 use super::problem::ProblemCollector;
 use super::{ChaosRule, NodeConfig, Threshold, chaos, threshold};
 use crate::protocol::Protocol;
 
-/// Most lines of each kind.
+/// Maximum number of lines of each kind.
 const MAX_LINES: usize = 50;
 
 pub(super) fn parse_thresholds(

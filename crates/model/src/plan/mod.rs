@@ -1,9 +1,8 @@
-//! The plan: what to run. Its model, its file form, the form's draft, its presets and its link.
+//! The plan, which describes what to run: its types, file format, form draft, presets and link
+//! encoding.
 //!
-//! May not enter: running a plan, clocks, anything of one protocol.
-//! Invariant: a `Plan` is always valid. Every way to make one uses [`validate`], which returns all
+//! A `Plan` is always valid. Every constructor goes through [`validate_plan`], which reports all
 //! problems at once. Secrets (API keys) are not part of a plan.
-//! Tests: beside the code.
 
 mod address;
 pub mod address_list;
@@ -73,7 +72,7 @@ pub struct Plan {
     /// Clients keep sending requests to their own node, and follow each redirect, instead of going
     /// to the leader directly.
     pub disable_leader_stickiness: bool,
-    /// Leader-sticky clients send everything to the leader that the nodes name, also if no node
+    /// Leader-sticky clients send everything to the leader that the nodes report, even if no node
     /// redirects.
     pub send_to_leader: bool,
     /// Number of listeners to the events topic.
@@ -132,7 +131,7 @@ impl NodeConfig {
     }
 }
 
-/// The default of [`Load::queue_max`]. A full queue takes about 100 MB.
+/// The default of [`LoadConfig::queue_max`]. A full queue takes about 100 MB.
 pub const DEFAULT_QUEUE_CAPACITY: u32 = 100_000;
 
 /// How much load, for how long.
@@ -149,8 +148,8 @@ pub struct LoadConfig {
     pub duration: Micros,
     /// Longest time that a request may take. After it, the request is cancelled.
     pub timeout: Micros,
-    /// Open model: most due requests that may wait for a connection. Further ones are dropped and
-    /// counted.
+    /// Open model: the maximum number of due requests that may wait for a connection. Further ones
+    /// are dropped and counted.
     pub queue_max: u32,
     /// After a failed connection, clients pause, and use another node if the protocol has no
     /// leader.
@@ -180,15 +179,15 @@ impl LoadConfig {
 /// What determines when the next request is due.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum LoadModel {
-    /// The clients: each sends its next request a think time after the last answer.
+    /// Each client sends its next request a think time after its last response.
     Closed {
         /// Shortest think time.
         think: Micros,
         /// Largest random addition to the think time; uniformly distributed.
         jitter: Micros,
     },
-    /// A schedule fixed before the start: requests are due whether or not earlier ones were
-    /// answered.
+    /// A schedule fixed before the start: requests are due whether or not earlier ones have
+    /// finished.
     Open {
         /// Arrivals per second, over all nodes.
         rate_per_s: f64,

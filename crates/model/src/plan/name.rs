@@ -1,4 +1,4 @@
-//! Names for plans without a name. They describe what is run.
+//! Generates descriptive names for unnamed plans.
 
 use super::presets::PRESET_PLAN_NAME;
 use super::{LoadModel, LoadStage, Plan, SIM_PRESETS, SimCluster, preset_sim_cluster};
@@ -20,7 +20,6 @@ pub struct PlanNameParts {
 }
 
 impl PlanNameParts {
-    /// The parts of a plan's name.
     pub fn from_plan(plan: &Plan) -> PlanNameParts {
         let load = &plan.load;
         let level = match load.model {
@@ -67,7 +66,7 @@ pub fn format_load_label(open: bool, level: &str, stages: &[LoadStage]) -> Strin
     }
 }
 
-/// The simulated scenario: a preset's name, or [`OWN_SCENARIO`].
+/// The simulated scenario: a preset's name, or [`CUSTOM_SCENARIO_NAME`].
 pub fn scenario_name(sim: &SimCluster) -> String {
     SIM_PRESETS
         .iter()

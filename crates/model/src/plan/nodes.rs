@@ -1,4 +1,4 @@
-//! Checks the plan's nodes: names, addresses and extra addresses, which must be unique.
+//! Validates the plan's nodes: names, addresses and extra addresses, which must be unique.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,12 +6,11 @@ use super::file::NodeEntry;
 use super::problem::{MAX_NAME_CHARS, ProblemCollector};
 use super::{BaseUrl, NodeConfig};
 
-/// Most nodes of a plan.
 pub const MAX_NODES: usize = 64;
-/// Most extra addresses of a node.
+/// Limit per node.
 const MAX_EXTRA_ADDRESSES: usize = 64;
 
-/// Addresses so far, each with its node's name. The names of this machine are treated as one.
+/// The addresses seen so far, each with its node's name. Loopback aliases are treated as one host.
 #[derive(Default)]
 struct UsedAddresses {
     taken: BTreeMap<BaseUrl, Vec<(BaseUrl, String)>>,
@@ -50,7 +49,6 @@ impl UsedAddresses {
     }
 }
 
-/// Checks the nodes of a plan file.
 pub(super) fn validate_nodes(
     files: &[NodeEntry],
     problems: &mut ProblemCollector,
@@ -114,7 +112,7 @@ mod tests {
     use super::*;
 
     /// Returns the nodes for these addresses and extra addresses, and the problems as field and
-    /// sentence.
+    /// message.
     fn validate_addresses(list: &[(&str, &[&str])]) -> (Vec<NodeConfig>, Vec<(String, String)>) {
         let files: Vec<NodeEntry> = list
             .iter()

@@ -17,7 +17,7 @@ pub(super) const PRESET_PLAN_NAME: &str = "50 clients, sticky";
 /// A named plan to start from.
 #[derive(Clone, Copy, Debug)]
 pub struct PlanPreset {
-    /// Its name in [`preset`] and in the form.
+    /// Its name in [`preset_plan`] and in the form.
     pub name: &'static str,
     /// Its purpose, in one sentence.
     pub description: &'static str,
@@ -54,8 +54,8 @@ pub fn default_nodes() -> Vec<NodeConfig> {
 /// cluster, the preset `fwit-t` with that cluster.
 pub fn preset_plan(name: &str) -> Option<Plan> {
     let sim = preset_sim_cluster(name);
-    // This preset shows what the check of writes finds. A few keys that many clients share make it
-    // visible.
+    // This preset demonstrates write verification. Lost writes show best when many clients share a
+    // few keys.
     let loses = name == LOSES_VALUES_PRESET;
     let space = if loses { 100 } else { 1_000 };
     let weight = |op: &str| match op {

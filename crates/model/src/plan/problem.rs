@@ -1,9 +1,9 @@
-//! The problems of a plan.
+//! Validation errors of a plan.
 
 use std::fmt;
 
-/// One problem of a plan: a field (its path in the file, such as `load.entities` or
-/// `cluster.nodes.0.url`; empty for the whole plan), and a sentence.
+/// One validation error: a field (its path in the file, such as `load.entities` or
+/// `cluster.nodes.0.url`; empty for the whole plan), and a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ValidationProblem {
     /// Path of the field.
@@ -13,7 +13,6 @@ pub struct ValidationProblem {
 }
 
 impl ValidationProblem {
-    /// A problem of a field.
     pub fn new(field: impl Into<String>, message: impl Into<String>) -> ValidationProblem {
         ValidationProblem { field: field.into(), message: message.into() }
     }
@@ -29,10 +28,9 @@ impl fmt::Display for ValidationProblem {
     }
 }
 
-/// Longest name of a plan or a node, characters.
+/// Maximum length of the name of a plan or node.
 pub const MAX_NAME_CHARS: usize = 200;
 
-/// Collects problems.
 #[derive(Default)]
 pub(super) struct ProblemCollector {
     pub(super) list: Vec<ValidationProblem>,
@@ -43,7 +41,7 @@ impl ProblemCollector {
         self.list.push(ValidationProblem::new(field, message));
     }
 
-    /// Checks the number of a field of the form ([`super::fields`]).
+    /// Checks a value against the field's range in [`super::fields`].
     pub(super) fn check_field_range(&mut self, field: &str, value: f64) {
         let [min, max] = super::fields::field_range(field);
         self.check_range(field, value, min, max);

@@ -4,17 +4,17 @@
 //! are exact. Faults must happen only once, so only the first part has them. No part has
 //! thresholds: they are evaluated on the merged run (`fwit_report::run::merge`).
 //!
-//! Tests: beside the code, and in crates/runner/tests/merge/.
+//! More tests are in crates/runner/tests/merge/.
 
 use super::problem::MAX_NAME_CHARS;
 use super::{ArrivalDistribution, LoadModel, LoadStage, Plan};
 
-/// Seeds have at most this many bits: JavaScript has exact integers up to there.
+/// Seeds have at most this many bits, so that JavaScript represents them exactly.
 const SEED_BITS: u32 = 53;
-/// Position of a part's number in its seed. It is above the seeds that users usually choose.
+/// Bit position of a part's index in its seed. It is above the seeds that users usually choose.
 const PART_INDEX_SHIFT: u32 = 33;
 
-/// The result of [`split`].
+/// The result of [`split_plan`].
 #[derive(Clone, Debug, PartialEq)]
 pub struct PlanSplit {
     /// A valid plan for each browser, in order.

@@ -11,7 +11,6 @@ use super::file::LoadSection;
 use super::problem::ProblemCollector;
 use fwit_quantities::units::{Micros, parse_decimal};
 
-/// Most stages of a plan.
 const MAX_STAGES: usize = 100;
 
 /// How a stage reaches its target.
@@ -34,7 +33,7 @@ pub struct LoadStage {
     pub ramp: StageRamp,
 }
 
-/// Stages with the level at which each starts: `(start µs, from, stage)`.
+/// Yields `(start time, start level, stage)` for each stage.
 fn stages_with_start(stages: &[LoadStage]) -> impl Iterator<Item = (Micros, f64, &LoadStage)> {
     let (mut at, mut level) = (Micros::ZERO, 0.0);
     stages.iter().map(move |stage| {
@@ -59,7 +58,6 @@ pub fn level_at(stages: &[LoadStage], at: Micros) -> f64 {
     current_level
 }
 
-/// Duration of all stages.
 pub fn total_duration(stages: &[LoadStage]) -> Micros {
     stages.iter().fold(Micros::ZERO, |sum, s| sum + s.duration)
 }
@@ -133,7 +131,7 @@ pub(super) fn parse_seconds(text: &str) -> Option<f64> {
     parse_decimal(number).filter(|n| (0.0..=1e9).contains(n)).map(|n| n * factor)
 }
 
-/// Stages in the notation that [`parse`] reads.
+/// Formats stages in the notation that [`parse_stages`] reads.
 pub fn format_stages(stages: &[LoadStage]) -> String {
     let part = |(_, from, stage): (Micros, f64, &LoadStage)| {
         let length = StageDurationDisplay(stage.duration);
@@ -158,7 +156,8 @@ impl fmt::Display for StageDurationDisplay {
     }
 }
 
-/// Checks the stages of a plan file. Problems refer to `load.stages`, and have the stage's number.
+/// Validates the stages of a plan file. Problems refer to `load.stages` and name the stage's
+/// number.
 pub(super) fn validate_stages(
     file: &LoadSection,
     problems: &mut ProblemCollector,

@@ -18,10 +18,9 @@ pub struct Threshold {
     pub op: Option<String>,
     /// The metric that is compared with the limit.
     pub metric: ThresholdMetric,
-    /// The comparison.
     pub operator: ComparisonOperator,
-    /// The limit: µs, a share (0 to 1), a count, answers per second, or 0, 1, 2 for healthy,
-    /// doubtful, client-limited.
+    /// The limit: µs, a fraction (0 to 1), a count, successful requests per second, or 0, 1, 2 for
+    /// `healthy`, `doubtful`, `client-limited`.
     pub limit: f64,
 }
 
@@ -30,15 +29,15 @@ pub struct Threshold {
 pub enum ThresholdMetric {
     /// A latency, µs.
     Latency(Measure, LatencyStatistic),
-    /// Failed requests as a share of all that were not cancelled.
+    /// Failed requests as a fraction of all that were not aborted.
     Errors,
-    /// Answers per second.
+    /// Successful requests per second.
     Rate,
     /// The health of the measurement.
     Health,
     /// Acknowledged events that a subscriber did not receive, summed over all subscribers.
     LostEvents,
-    /// The same as a share of all events that the subscribers should have received.
+    /// The same as a fraction of all events that the subscribers should have received.
     LostEventShare,
 }
 
@@ -54,7 +53,6 @@ pub enum LatencyStatistic {
     /// One of the percentiles in the tables, 0 to 1.
     Percentile(f64),
     Mean,
-    /// The largest.
     Max,
 }
 
@@ -69,7 +67,7 @@ pub enum ComparisonOperator {
 }
 
 impl ComparisonOperator {
-    /// Whether `value SIGN limit` is true.
+    /// Evaluates `value OPERATOR limit`.
     pub fn is_satisfied(self, value: f64, limit: f64) -> bool {
         match self {
             ComparisonOperator::Less => value < limit,

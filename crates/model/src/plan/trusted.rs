@@ -6,7 +6,6 @@ use super::file::ClusterSection;
 use super::problem::ProblemCollector;
 use super::{BaseUrl, ClusterConfig, ValidationProblem};
 
-/// Most trusted origins of a plan.
 const MAX_TRUSTED_ORIGINS: usize = 64;
 /// The field's path in the plan file.
 const FIELD_PATH: &str = "cluster.trusted_origins";
@@ -34,8 +33,8 @@ impl ClusterConfig {
     }
 }
 
-/// Checks the trusted origins of a plan file. Base URLs are reduced to their origins, without
-/// duplicates.
+/// Validates the trusted origins of a plan file. Base URLs are reduced to their origins, and
+/// duplicates are removed.
 pub(super) fn validate_trusted_origins(
     file: &ClusterSection,
     simulated: bool,

@@ -1,4 +1,4 @@
-//! Converts a plan's file form to a valid plan, or lists all problems.
+//! Converts a plan file to a valid plan, or lists all problems.
 
 use std::sync::Arc;
 
@@ -19,7 +19,6 @@ use fwit_quantities::units::Micros;
 /// Number of connections that a browser opens to an origin over HTTP/1.1.
 const CONNECTIONS_PER_ORIGIN: usize = 6;
 
-/// Checks a plan file.
 pub fn validate_plan(file: &PlanFile) -> Result<Plan, Vec<ValidationProblem>> {
     let mut problems = ProblemCollector::default();
     if file.name.chars().count() > MAX_NAME_CHARS {
@@ -91,9 +90,9 @@ pub fn validate_plan(file: &PlanFile) -> Result<Plan, Vec<ValidationProblem>> {
     }
 }
 
-/// Most listeners, if each stream uses a connection. They are assigned to the nodes in turn, and
-/// there to the addresses in turn. Each address keeps one connection for requests. Addresses with
-/// the same origin share its six connections.
+/// The maximum number of subscribers if each stream occupies a connection. Subscribers are assigned
+/// round-robin to nodes, and within a node to its addresses. Each address keeps one connection for
+/// requests. Addresses with the same origin share its six connections.
 fn max_subscribers(nodes: &[NodeConfig]) -> u32 {
     let extra_addresses: Vec<Vec<&BaseUrl>> =
         nodes.iter().map(|n| n.address_urls().collect()).collect();

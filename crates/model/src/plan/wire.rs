@@ -54,7 +54,6 @@ struct FormatHeader {
     version: Option<serde_json::Value>,
 }
 
-/// The plan in its file form.
 pub fn to_plan_file(plan: &Plan) -> PlanFile {
     let (model, think, jitter, rate, arrivals) = match plan.load.model {
         LoadModel::Closed { think, jitter } => {
@@ -131,7 +130,6 @@ pub fn plan_to_json(plan: &Plan) -> String {
 }
 
 impl StageEntry {
-    /// A stage in its file form.
     pub fn from_stage(stage: &LoadStage, open: bool) -> StageEntry {
         StageEntry {
             duration_s: stage.duration.as_secs(),

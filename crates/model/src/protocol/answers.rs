@@ -1,6 +1,4 @@
-//! Rules for reading answers: conditions on a body, the class of an answer, and values in it.
-//!
-//! May not enter: requests.
+//! Interprets responses: conditions on a body, classification rules, and value extraction.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -64,7 +62,7 @@ pub struct BodyCondition {
     test: ConditionTest,
 }
 
-/// A body, with its JSON after the first use.
+/// A response body whose JSON is parsed lazily.
 #[derive(Debug)]
 pub struct ResponseBody<'a> {
     bytes: u64,
@@ -93,10 +91,7 @@ impl<'a> ResponseBody<'a> {
 }
 
 impl BodyCondition {
-    /// Compiles a condition from its file form.
-    ///
-    /// # Errors
-    /// It does not have exactly one test, or a pointer is invalid. The error is a full sentence.
+    /// Compiles a condition from its definition in the file.
     pub fn compile(file: &BodyConditionSpec) -> Result<BodyCondition, String> {
         let pointer = file.pointer.as_deref().map(JsonPointer::parse).transpose()?;
         let mut tests = Vec::new();
@@ -158,7 +153,7 @@ impl BodyCondition {
         }
     }
 
-    /// Like [`Condition::holds`], but `None` if there is no value at the pointer.
+    /// Like [`BodyCondition::matches`], but `None` if there is no value at the pointer.
     pub fn matches_if_present(&self, body: &mut ResponseBody) -> Option<bool> {
         if let (Some(pointer), false) =
             (&self.pointer, matches!(self.test, ConditionTest::Present(_)))
@@ -203,7 +198,7 @@ impl StatusRanges {
     }
 }
 
-/// A rule: gives its class to answers that match it.
+/// Assigns an outcome to the responses that match it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ResponseRule {
     statuses: StatusRanges,
@@ -211,7 +206,7 @@ pub struct ResponseRule {
     class: RequestOutcome,
 }
 
-/// Classes that a rule may give: the outcomes of answers.
+/// The outcomes that a rule may assign.
 pub const RULE_OUTCOMES: [RequestOutcome; 7] = [
     RequestOutcome::Ok,
     RequestOutcome::NotFound,
@@ -223,7 +218,7 @@ pub const RULE_OUTCOMES: [RequestOutcome; 7] = [
 ];
 
 impl ResponseRule {
-    /// Compiles a rule from its file form.
+    /// Compiles a rule. An error has the name of the invalid field and a message.
     pub fn compile(file: &ResponseRuleSpec) -> Result<ResponseRule, (&'static str, String)> {
         let statuses = StatusRanges::parse(file.status.as_deref()).map_err(|e| ("status", e))?;
         let when =
@@ -236,12 +231,12 @@ impl ResponseRule {
         Ok(ResponseRule { statuses, when, class })
     }
 
-    /// Whether the rule needs the body's text for answers with this status.
+    /// Whether the rule needs the body text for responses with this status.
     pub fn needs_body_text(&self, status: u16) -> bool {
         self.statuses.contains(status) && self.when.as_ref().is_some_and(BodyCondition::needs_text)
     }
 
-    /// The class, if the answer matches the rule.
+    /// The rule's outcome, if the response matches.
     pub fn classify(&self, status: u16, body: &mut ResponseBody) -> Option<RequestOutcome> {
         (self.statuses.contains(status) && self.when.as_ref().is_none_or(|when| when.matches(body)))
             .then_some(self.class)
@@ -256,24 +251,18 @@ pub struct ValueExtractor {
 }
 
 impl ValueExtractor {
-    /// Compiles it from its file form.
-    ///
-    /// # Errors
-    /// The pointer is invalid. The error is a full sentence.
+    /// Compiles an extractor from its definition in the file.
     pub fn compile(file: &ValueExtractorSpec) -> Result<ValueExtractor, String> {
         Ok(ValueExtractor { pointer: JsonPointer::parse(&file.pointer)?, decode: file.decode })
     }
 
-    /// The value at a pointer, without any encoding.
-    ///
-    /// # Errors
-    /// The pointer is invalid. The error is a full sentence.
+    /// An extractor for the unencoded value at a pointer.
     pub fn from_pointer(pointer: &str) -> Result<ValueExtractor, String> {
         Ok(ValueExtractor { pointer: JsonPointer::parse(pointer)?, decode: ValueEncoding::Plain })
     }
 
-    /// Where a text has this value: it is the whole text, or a string in its JSON, plain or in
-    /// Base64.
+    /// Finds a value in a body, and returns the extractor for it. The value may be the whole text
+    /// or a string in its JSON, plain or in Base64.
     pub fn infer_from_example(value: &str, text: &str) -> Option<ValueExtractor> {
         let extractor = |pointer: String, decode| {
             Some(ValueExtractor { pointer: JsonPointer(pointer), decode })
@@ -313,7 +302,7 @@ impl ValueExtractor {
         self.extract(&mut ResponseBody::new(text.len() as u64, Some(text)))
     }
 
-    /// Whether the value is the unchanged body: then every answer has one.
+    /// Whether the value is the unchanged body, in which case every response has one.
     pub fn is_whole_body(&self) -> bool {
         self.pointer.0.is_empty() && self.decode == ValueEncoding::Plain
     }

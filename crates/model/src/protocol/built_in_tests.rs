@@ -1,4 +1,5 @@
-//! Tests of the built-in protocols: their requests, and how they judge answers of the real systems.
+//! Tests of the built-in protocols: their requests, and how they classify responses of the real
+//! systems.
 
 use super::super::{
     EventStreamKind, KeyPool, KeySelection, NodeStatus, OperationArgs, OperationKind,
@@ -250,7 +251,7 @@ fn parses_leader_status_of_other_systems() {
     }
 }
 
-/// Answers of Vault 2.0.1, Consul 1.7.3, Nomad 1.11.3, CouchDB 3.3.1, OpenSearch 3.5.0 and
+/// Responses of Vault 2.0.1, Consul 1.7.3, Nomad 1.11.3, CouchDB 3.3.1, OpenSearch 3.5.0 and
 /// SeaweedFS 4.18, three nodes each. Long ones are shortened.
 #[test]
 fn classifies_responses_recorded_from_real_systems() {

@@ -17,20 +17,20 @@ use super::template::{
 use super::words::{HeaderSet, HttpMethod, HttpStatusSet, KeyPool, KeySelection, OperationKind};
 use super::{LeaderDiscovery, Operation, Protocol, RequestTemplate};
 
-/// Most operations: an operation's index must fit into a byte, and tables must stay readable.
+/// An operation's index must fit into a byte, and tables must stay readable.
 const MAX_OPERATIONS: usize = 64;
-/// Most rules in one place.
+/// Maximum number of rules in one list.
 const MAX_RULES: usize = 64;
-/// Longest path or body, bytes.
+/// Maximum length of a path or body.
 const MAX_TEMPLATE_BYTES: usize = 65_536;
 
-/// Longest title or name, characters.
+/// Maximum length of a title or name.
 const MAX_NAME_CHARS: usize = 60;
 
 /// Compiles a protocol from its JSON text.
 ///
 /// # Errors
-/// All problems: each has the path of a field and a sentence.
+/// All problems, each as a field path and a message.
 pub fn parse_protocol(name: &str, json: &str) -> Result<Protocol, Vec<(String, String)>> {
     let file = crate::json::parse_object::<ProtocolFile>(json.as_bytes())
         .map_err(|error| vec![(String::new(), format!("The dialect does not fit: {error}."))])?;
@@ -40,7 +40,7 @@ pub fn parse_protocol(name: &str, json: &str) -> Result<Protocol, Vec<(String, S
 /// Compiles a protocol that plans refer to as `name`.
 ///
 /// # Errors
-/// All problems: each has the path of a field and a sentence.
+/// All problems, each as a field path and a message.
 pub fn compile_protocol(name: &str, file: ProtocolFile) -> Result<Protocol, Vec<(String, String)>> {
     let mut compiler = ProtocolCompiler::default();
     let protocol = compiler.compile_file(name, file);
@@ -300,7 +300,7 @@ impl ProtocolCompiler {
         Some(leader)
     }
 
-    /// A protocol without a leader: a request for `/` shows whether a node answers.
+    /// For a protocol without a leader, a request for `/` shows whether a node responds.
     fn leaderless_discovery(&mut self) -> Option<LeaderDiscovery> {
         let root = RequestSpec {
             method: HttpMethod::Get,

@@ -1,10 +1,10 @@
-//! Receives a protocol's events: how to listen, and how to resume after an interruption.
+//! Event subscriptions of a protocol: how to subscribe, and how to resume after an interruption.
 
 use super::answers::{ResponseBody, ValueExtractor};
 use super::template::{TemplateValues, TextTemplate};
 use super::words::{EventStreamKind, EventSubscription, HeaderSet, PublishedEvent};
 
-/// How to listen to events.
+/// The compiled definition of a protocol's event stream.
 #[derive(Clone, Debug)]
 pub(super) struct EventStreamConfig {
     pub(super) kind: EventStreamKind,
@@ -16,7 +16,7 @@ pub(super) struct EventStreamConfig {
     pub(super) resume: Option<ResumeConfig>,
 }
 
-/// How to resume listening.
+/// How to resume a subscription.
 #[derive(Clone, Debug)]
 pub(super) struct ResumeConfig {
     /// Where messages have the position. `None` if the stream has it outside its messages.
@@ -89,7 +89,7 @@ impl EventStreamConfig {
         self.resume.as_ref().is_some_and(|resume| resume.position.is_none())
     }
 
-    /// How to listen to a topic's events from a position on.
+    /// The subscription to a topic that resumes from a position.
     pub(super) fn resumed_subscription(
         &self,
         topic: &str,
@@ -117,7 +117,7 @@ impl EventStreamConfig {
         stream
     }
 
-    /// How to listen to a topic's events.
+    /// The subscription to a topic.
     pub(super) fn subscription(&self, topic: &str, key: Option<&str>) -> EventSubscription {
         let values = TemplateValues {
             key: topic,
@@ -134,7 +134,7 @@ impl EventStreamConfig {
         }
     }
 
-    /// The events sent by fwit in a message of the stream.
+    /// The events published by fwit that a stream message contains.
     pub(super) fn extract_published_events(&self, message: &str) -> Vec<PublishedEvent> {
         let texts =
             self.event.extract_all(&mut ResponseBody::new(message.len() as u64, Some(message)));

@@ -5,12 +5,9 @@ use super::compile::ProtocolCompiler;
 use super::file::FaultSpec;
 use super::template::{TemplateVariable, TextTemplate};
 
-/// Most faults.
 const MAX_FAULTS: usize = 16;
-/// Longest name, characters.
 const MAX_NAME_CHARS: usize = 30;
 
-/// Checks the name of a fault.
 pub fn validate_fault_name(name: &str) -> Result<(), String> {
     let is_name_char = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
     let begins = name.starts_with(|c: char| c.is_ascii_lowercase());
@@ -23,14 +20,14 @@ pub fn validate_fault_name(name: &str) -> Result<(), String> {
     ))
 }
 
-/// A fault that can be caused.
+/// A fault that the protocol can inject.
 #[derive(Clone, Debug)]
 pub struct ProtocolFault {
     /// Its name in plans.
     pub name: String,
     /// The request goes to the current leader.
     pub at_leader: bool,
-    /// The node does not answer this request.
+    /// The node does not respond to this request.
     pub expects_no_response: bool,
     pub(super) request: RequestTemplate,
     pub(super) undo: Option<RequestTemplate>,

@@ -1,6 +1,4 @@
-//! The file form of a protocol, version 1: JSON, described in docs/dialects.md.
-//!
-//! Unknown fields are errors, so that misspelt ones are noticed.
+//! The protocol file format, version 1: JSON, described in docs/dialects.md.
 
 use std::collections::BTreeMap;
 
@@ -9,17 +7,17 @@ use serde_json::Value;
 
 use super::words::{EventStreamKind, HttpMethod, KeyPool, OperationKind};
 
-/// The newest version of the form.
+/// The newest version of the format.
 pub const PROTOCOL_FORMAT_VERSION: u32 = 1;
 
-/// A protocol as its file has it.
+/// A protocol as stored in a file, not yet compiled.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ProtocolFile {
     /// Always `fwit-dialect`.
     #[serde(default = "protocol_format_name")]
     pub format: String,
-    /// Version of the form.
+    /// Version of the format.
     #[serde(default = "default_version")]
     pub version: u32,
     /// Its name, as shown to users.
@@ -42,22 +40,22 @@ pub struct ProtocolFile {
     /// Rules that apply to all operations, after their own.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub answers: Vec<ResponseRuleSpec>,
-    /// Where an answer of the class `not_leader` has the leader's address.
+    /// Where a `not_leader` response has the leader's address.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hint: Option<LeaderHintSpec>,
-    /// The header with the request's ID in an answer; `X-Request-Id` if left out.
+    /// The response header with the request's ID; `X-Request-Id` if omitted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub request_id: Option<String>,
     /// How to find the leader; left out if the protocol has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub leader: Option<LeaderDiscoverySpec>,
-    /// How to listen to events.
+    /// How to subscribe to events.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub events: Option<EventStreamSpec>,
     /// Where nodes report their metrics.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub vitals: Option<ServerMetricsSpec>,
-    /// Faults that can be caused at a node, to see how the cluster reacts.
+    /// Faults that can be injected at a node, to see how the cluster reacts.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub faults: Vec<FaultSpec>,
 }
@@ -83,7 +81,7 @@ pub struct ServerMetricsSpec {
     pub open_files: Option<String>,
 }
 
-/// A fault that can be caused.
+/// A fault that can be injected.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct FaultSpec {
@@ -91,7 +89,7 @@ pub struct FaultSpec {
     /// The request goes to the current leader.
     #[serde(default, skip_serializing_if = "is_false")]
     pub at_leader: bool,
-    /// The node does not answer this request.
+    /// The node does not respond to this request.
     #[serde(default, skip_serializing_if = "is_false")]
     pub unanswered: bool,
     /// Sent to the node. `${target}` is the ID of another node.
@@ -127,13 +125,13 @@ pub struct OperationSpec {
     pub request: RequestSpec,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub answers: Vec<ResponseRuleSpec>,
-    /// Where a successful answer has the value.
+    /// Where a successful response has the value.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub value: Option<ValueExtractorSpec>,
     /// Whether a read returns the newest value at every node.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub linearizable: bool,
-    /// Where a successful answer has the key's version.
+    /// Where a successful response has the key's version.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub version_at: Option<String>,
 }
@@ -166,7 +164,7 @@ pub struct RequestSpec {
     pub headers: BTreeMap<String, String>,
 }
 
-/// A rule: gives its class to answers that match it. The first rule that matches is used.
+/// Assigns its class to the responses that match it. The first matching rule is used.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ResponseRuleSpec {
@@ -204,7 +202,7 @@ pub struct BodyConditionSpec {
     pub empty: Option<bool>,
 }
 
-/// Where a value is in an answer.
+/// Where a value is in a response.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ValueExtractorSpec {
@@ -216,7 +214,7 @@ pub struct ValueExtractorSpec {
     pub decode: ValueEncoding,
 }
 
-/// How a text is encoded in an answer.
+/// How a text is encoded in a response.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ValueEncoding {
@@ -226,7 +224,7 @@ pub enum ValueEncoding {
     Base64,
 }
 
-/// Where an answer has the leader's address: in one of the two.
+/// Where a response has the leader's address. Exactly one field is set.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct LeaderHintSpec {
@@ -242,13 +240,13 @@ pub struct LeaderHintSpec {
 pub struct LeaderDiscoverySpec {
     /// The request for a node's status.
     pub request: RequestSpec,
-    /// A condition that only answers of this system meet.
+    /// A condition that only responses of this system meet.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub recognized: Option<BodyConditionSpec>,
     /// A pointer to the node's own name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name_at: Option<String>,
-    /// A condition that the answer of the leader meets.
+    /// A condition that the leader's response meets.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub leads: Option<BodyConditionSpec>,
     /// A pointer to the leader's URL.
@@ -268,7 +266,7 @@ pub struct LeaderDiscoverySpec {
     pub redirected: Option<RequestSpec>,
 }
 
-/// How to listen to events.
+/// How to subscribe to events.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct EventStreamSpec {
@@ -297,7 +295,7 @@ pub struct StreamResumeSpec {
     /// outside its messages: server-sent events in their `id`, long polling in `position_header`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub position_at: Option<String>,
-    /// `poll`: the header of an answer that has the position.
+    /// `poll`: the response header that has the position.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub position_header: Option<String>,
     /// A pointer to the stream's current position in the first message, which has no events.

@@ -31,8 +31,8 @@ pub fn is_forbidden_header(name: &str) -> bool {
     FORBIDDEN_HEADERS.contains(&name) || name.starts_with("proxy-") || name.starts_with("sec-")
 }
 
-/// The problems of a header, one sentence each: whether it is valid in HTTP, and whether a browser
-/// lets a page set it.
+/// Checks that a header is valid in HTTP and that a browser lets a page set it. Returns one message
+/// per problem.
 pub fn header_problems(name: &str, value: &str) -> Vec<String> {
     let mut problems = Vec::new();
     let token = |b: u8| b.is_ascii_alphanumeric() || b"!#$%&'*+-.^_`|~".contains(&b);

@@ -1,4 +1,4 @@
-//! Compiles how to listen to a protocol's events.
+//! Compiles the event stream section of a protocol file.
 
 use super::answers::{JsonPointer, ValueExtractor};
 use super::compile::ProtocolCompiler;

@@ -1,10 +1,10 @@
-//! Dialects: how operations become requests of one system's protocol, and how its answers are
-//! judged. A protocol is data (docs/dialects.md), which this module interprets.
+//! Protocols: how operations become requests for one system, and how its responses are classified.
+//! A protocol is data (docs/dialects.md), which this module interprets. It uses no time or
+//! randomness, and sends nothing.
 //!
-//! May not enter: time, randomness, sending.
-//! Invariant: a [`Protocol`] is compiled once. Making a request only fills templates, and parses
-//! nothing.
-//! Tests: beside the code; each built-in protocol against its own system in tests/e2e.
+//! A [`Protocol`] is compiled once. Building a request only fills templates and parses nothing.
+//!
+//! tests/e2e runs each built-in protocol against its real system.
 
 mod answers;
 mod built_in;
@@ -41,9 +41,9 @@ pub use words::{
     PublishedEvent,
 };
 
-/// In files, the protocol of a plan that contains its own.
+/// The protocol name in files for a plan that embeds its own protocol.
 pub const CUSTOM_PROTOCOL: &str = "custom";
-/// In files, the protocol of the simulated cluster. It answers like insi.
+/// The protocol name in files for the simulated cluster, which responds like insi.
 pub const SIMULATED_PROTOCOL: &str = "sim";
 
 /// One system's protocol, ready for use.
@@ -69,7 +69,7 @@ pub struct Operation {
     pub key: KeySelection,
     /// Whether its request contains a value.
     pub takes_value: bool,
-    /// Whether its request or its answer contains the key's version.
+    /// Whether its request or its response contains the key's version.
     pub has_version: bool,
     /// Whether its request contains the key's version.
     pub sends_version: bool,
@@ -78,7 +78,7 @@ pub struct Operation {
     pub linearizable: bool,
     request: RequestTemplate,
     rules: Vec<ResponseRule>,
-    /// Statuses whose answers can only be judged with their text.
+    /// Statuses whose responses can only be classified with their body text.
     statuses_needing_body: HttpStatusSet,
     value: Option<ValueExtractor>,
     version: Option<ValueExtractor>,
@@ -161,7 +161,7 @@ impl RequestTemplate {
         }
     }
 
-    /// The request, if it asks for something that needs no key.
+    /// Renders a read-only request that has no placeholders to fill.
     fn render_read_only(&self) -> ProtocolRequest<'_> {
         ProtocolRequest { safe: true, ..self.render(&TemplateValues::default()) }
     }
@@ -199,15 +199,15 @@ impl Protocol {
         }
     }
 
-    /// Whether the body's text is needed to judge an answer with this status.
+    /// Whether the body text is needed to classify a response with this status.
     pub fn needs_body_text(&self, op: usize, status: u16) -> bool {
         let Some(operation) = self.operations.get(op) else { return status >= 400 };
         let checks_markup = (200..300).contains(&status) && self.forbids_markup_response(operation);
         status >= 400 || checks_markup || operation.statuses_needing_body.contains(status)
     }
 
-    /// The outcome of a request, from its answer: by the operation's rules, then by the protocol's,
-    /// then by the meaning of the status in plain HTTP.
+    /// Classifies a response: by the operation's rules, then by the protocol's, then by the
+    /// standard meaning of the HTTP status.
     pub fn classify_response(&self, op: usize, response: &ProtocolResponse) -> RequestOutcome {
         let mut body = ResponseBody::new(response.bytes, response.text);
         let operation = self.operations.get(op);
@@ -233,8 +233,8 @@ impl Protocol {
         }
     }
 
-    /// Whether an answer with a successful status is not of this protocol: the value is missing, or
-    /// the answer to a write is a web page.
+    /// Whether a response with a success status is not from this protocol: the value is missing, or
+    /// a write returned a web page.
     fn is_unexpected_body(&self, operation: &Operation, body: &mut ResponseBody) -> bool {
         let Some(text) = body.text() else { return false };
         match &operation.value {
@@ -243,39 +243,39 @@ impl Protocol {
         }
     }
 
-    /// Whether an answer must not be HTML or XML: built-in protocols answer writes with JSON or
-    /// plain text.
+    /// Whether a response must not be HTML or XML. Built-in protocols respond to writes with JSON
+    /// or plain text.
     fn forbids_markup_response(&self, operation: &Operation) -> bool {
         self.name != CUSTOM_PROTOCOL && operation.kind != OperationKind::Read
     }
 
-    /// Whether a successful answer of the operation has the value.
+    /// Whether a successful response to the operation contains the value.
     pub fn response_has_value(&self, op: usize) -> bool {
         self.operations.get(op).is_some_and(|o| o.value.is_some())
     }
 
-    /// The value in a successful answer, if the operation has one.
+    /// The value in a successful response, if the operation has one.
     pub fn extract_value(&self, op: usize, text: &str) -> Option<String> {
         self.operations.get(op)?.value.as_ref()?.extract_from_text(text)
     }
 
-    /// The key's version in a successful answer, if the operation has one.
+    /// The key's version in a successful response, if the operation has one.
     pub fn extract_version(&self, op: usize, text: Option<&str>) -> Option<String> {
         let version = self.operations.get(op)?.version.as_ref()?;
         version.extract(&mut ResponseBody::new(0, Some(text?)))
     }
 
-    /// The leader in the text of an answer of the class `not_leader`: a URL, or host and port.
+    /// The leader named in the body of a `not_leader` response: a URL, or host and port.
     pub fn extract_leader_hint(&self, text: Option<&str>) -> Option<String> {
         self.leader_hint.as_ref()?.extract(&mut ResponseBody::new(0, Some(text?)))
     }
 
-    /// The header that has the leader in such an answer.
+    /// The header that names the leader in a `not_leader` response.
     pub fn leader_hint_header(&self) -> Option<&str> {
         self.file.hint.as_ref()?.header.as_deref()
     }
 
-    /// The header that has the request's ID in an answer.
+    /// The response header with the request's ID.
     pub fn request_id_header(&self) -> &str {
         self.file.request_id.as_deref().unwrap_or("X-Request-Id")
     }
@@ -286,9 +286,9 @@ impl Protocol {
         leader.is_leader.is_some() || leader.url.is_some() || leader.host.is_some()
     }
 
-    /// A request that changes nothing and that followers redirect to the leader. After the
-    /// redirect, the URL of the answer shows the leader. It is sent without the API key, if the
-    /// nodes' statuses do not show the leader. `None` if the protocol has no such request.
+    /// A request that changes nothing and that followers redirect to the leader, so the response
+    /// URL reveals the leader. It is sent without the API key, if the nodes' statuses do not show
+    /// the leader. `None` if the protocol has no such request.
     pub fn leader_probe_request(&self) -> Option<ProtocolRequest<'_>> {
         Some(self.leader.redirect_probe.as_ref()?.render_read_only())
     }
@@ -298,7 +298,7 @@ impl Protocol {
         self.leader.request.render_read_only()
     }
 
-    /// Reads the answer to [`Protocol::status_request`]. `None` if it is not from this system.
+    /// Parses the response to [`Protocol::status_request`]. `None` if it is not from this system.
     pub fn parse_node_status(&self, text: &str) -> Option<NodeStatus> {
         let leader = &self.leader;
         let body = &mut ResponseBody::new(text.len() as u64, Some(text));
@@ -325,17 +325,17 @@ impl Protocol {
         Some(self.metrics_request.as_ref()?.render_read_only())
     }
 
-    /// The names of the metrics, in the order of [`VITALS`].
+    /// The names of the metrics, in the order of [`DEFAULT_SERVER_METRIC_NAMES`].
     pub fn server_metric_names(&self) -> Option<[&str; DEFAULT_SERVER_METRIC_NAMES.len()]> {
         Some(self.file.vitals.as_ref()?.metric_names())
     }
 
-    /// The faults that can be caused at a node.
+    /// The faults that can be injected at a node.
     pub fn faults(&self) -> &[ProtocolFault] {
         &self.faults
     }
 
-    /// The request that causes a fault. `target`: the ID of another node. `None` if there is no
+    /// The request that injects a fault. `target` is the ID of another node. `None` if there is no
     /// such fault.
     pub fn fault_request(&self, fault: usize, target: &str) -> Option<ProtocolRequest<'_>> {
         Some(
@@ -374,8 +374,8 @@ impl Protocol {
         Some((header, value))
     }
 
-    /// Whether a listener uses one of the browser's few connections to an origin. WebSockets do
-    /// not.
+    /// Whether a subscriber occupies one of the browser's few connections to an origin. WebSockets
+    /// do not.
     pub fn stream_occupies_connection(&self) -> bool {
         self.events.as_ref().is_some_and(|events| events.kind != EventStreamKind::Websocket)
     }
@@ -387,7 +387,7 @@ impl Protocol {
             .position(|op| op.kind == OperationKind::Read && op.key == KeySelection::Known(pool))
     }
 
-    /// Whether events can be listened to.
+    /// Whether the protocol supports event subscriptions.
     pub fn has_events(&self) -> bool {
         self.events.is_some()
     }
@@ -411,7 +411,7 @@ impl Protocol {
         self.events.as_ref().is_some_and(EventStreamConfig::has_out_of_band_position)
     }
 
-    /// How to listen to a topic's events from a position on.
+    /// The subscription to a topic that resumes from a position.
     pub fn resumed_subscription(
         &self,
         topic: &str,
@@ -421,12 +421,12 @@ impl Protocol {
         Some(self.events.as_ref()?.resumed_subscription(topic, key, position))
     }
 
-    /// How to listen to a topic's events.
+    /// The subscription to a topic.
     pub fn subscription(&self, topic: &str, key: Option<&str>) -> Option<EventSubscription> {
         Some(self.events.as_ref()?.subscription(topic, key))
     }
 
-    /// The events sent by fwit in a message of the stream.
+    /// The events published by fwit that a stream message contains.
     pub fn extract_published_events(&self, message: &str) -> Vec<PublishedEvent> {
         self.events
             .as_ref()
@@ -435,7 +435,7 @@ impl Protocol {
     }
 }
 
-/// The outcome that a status means in plain HTTP, for answers that match no rule.
+/// The standard meaning of an HTTP status, for responses that match no rule.
 pub fn outcome_for_http_status(status: u16) -> RequestOutcome {
     match status {
         200..=299 => RequestOutcome::Ok,

@@ -1,14 +1,13 @@
-//! Splits an event stream, which arrives in pieces, into messages: JSON values one after another,
-//! server-sent events, or one answer of a long poll.
+//! Splits an event stream, which arrives in chunks, into messages: consecutive JSON values,
+//! server-sent events, or one long-poll response.
 
 use super::words::EventStreamKind;
 
-/// Longest message, bytes.
 const MAX_MESSAGE_BYTES: usize = 1 << 20;
-/// Longest answer of a long poll, bytes: it has all events since the last one.
+/// A long-poll response may be larger, because it has all events since the previous one.
 const MAX_POLL_RESPONSE_BYTES: usize = 16 << 20;
 
-/// A part of a stream's text.
+/// A complete item of a stream.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SplitterOutput {
     Message(String),
@@ -16,14 +15,14 @@ pub enum SplitterOutput {
     Position(String),
 }
 
-/// Joins pieces to messages.
+/// Assembles chunks into messages.
 #[derive(Debug)]
 pub struct StreamSplitter {
     kind: EventStreamKind,
     buffer: String,
-    /// An answer of a long poll was too long.
+    /// A long-poll response was too long.
     too_long: bool,
-    /// JSON: bytes of `rest` that were examined.
+    /// JSON: bytes of `buffer` that were already scanned.
     scanned_bytes: usize,
     depth: u32,
     in_string: bool,
@@ -43,7 +42,7 @@ impl StreamSplitter {
         }
     }
 
-    /// Adds a piece, and returns the messages that it completes. If a message gets too long, it is
+    /// Adds a chunk, and returns the messages that it completes. If a message gets too long, it is
     /// dropped, and the text after it is read as a new one.
     pub fn push_chunk(&mut self, chunk: &str) -> Vec<SplitterOutput> {
         self.buffer.push_str(chunk);
@@ -68,10 +67,7 @@ impl StreamSplitter {
         messages
     }
 
-    /// The message that ends with the answer: that of a long poll.
-    ///
-    /// # Errors
-    /// It was too long. The error is the end of a sentence.
+    /// Ends the response. For a long poll, returns it as the message.
     pub fn finish_response(&mut self) -> Result<Option<String>, String> {
         if self.kind == EventStreamKind::Poll && self.too_long {
             return Err(format!("an answer is longer than {} MiB", MAX_POLL_RESPONSE_BYTES >> 20));
@@ -131,7 +127,7 @@ impl StreamSplitter {
             let end = line + length;
             let next = match self.buffer.as_bytes().get(end..) {
                 Some([b'\r', b'\n', ..]) => end + 2,
-                // A line feed may follow in the next piece.
+                // A line feed may follow in the next chunk.
                 Some([b'\r']) => break,
                 _ => end + 1,
             };

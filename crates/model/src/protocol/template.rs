@@ -1,14 +1,14 @@
-//! Texts with places for a key, a value and a version: `/get?key=${key}`. `${$}` is a plain `$`.
+//! Text templates with placeholders for a key, a value and a version: `/get?key=${key}`. `${$}` is
+//! a literal `$`.
 //!
-//! A template is parsed once, when its protocol is compiled. Filling it only copies pieces.
-//! May not enter: what a text is for.
+//! A template is parsed once, when its protocol is compiled. Rendering only copies its segments.
 
 use std::borrow::Cow;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 
-/// What is inserted at a place.
+/// What a placeholder stands for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TemplateVariable {
     /// The key; for events, the topic.
@@ -76,11 +76,11 @@ enum TemplateSegment {
     Placeholder(TemplateVariable, PlaceholderEncoding),
 }
 
-/// A text with places to fill.
+/// A text with placeholders.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TextTemplate {
     segments: Vec<TemplateSegment>,
-    /// Length of its texts, bytes.
+    /// Total length of its literal segments, bytes.
     literal_length: usize,
 }
 
@@ -88,7 +88,7 @@ impl TextTemplate {
     /// Parses a template. `default` is the encoder for places that have none (`${key}`).
     ///
     /// # Errors
-    /// A place is not closed, or has an unknown name. The error is a full sentence.
+    /// A placeholder is not closed, or has an unknown name. The error is a full sentence.
     pub fn parse(text: &str, default: PlaceholderEncoding) -> Result<TextTemplate, String> {
         let mut template = TextTemplate::default();
         let mut rest = text;
@@ -122,7 +122,7 @@ impl TextTemplate {
         }
     }
 
-    /// The texts between its places.
+    /// The text between its placeholders.
     pub fn literal_segments(&self) -> impl Iterator<Item = &str> {
         self.segments.iter().filter_map(|segment| match segment {
             TemplateSegment::Text(text) => Some(text.as_str()),
@@ -130,7 +130,7 @@ impl TextTemplate {
         })
     }
 
-    /// Its text, if it has no places.
+    /// Its text, if it has no placeholders.
     pub fn as_literal(&self) -> Option<&str> {
         match self.segments.as_slice() {
             [] => Some(""),
@@ -139,19 +139,17 @@ impl TextTemplate {
         }
     }
 
-    /// Whether it has a place for this variable.
     pub fn uses_variable(&self, variable: TemplateVariable) -> bool {
         self.segments
             .iter()
             .any(|segment| matches!(segment, TemplateSegment::Placeholder(v, _) if *v == variable))
     }
 
-    /// Whether it has any place.
     pub fn has_placeholders(&self) -> bool {
         self.segments.iter().any(|segment| matches!(segment, TemplateSegment::Placeholder(..)))
     }
 
-    /// The text with its places filled. Without places, nothing is copied.
+    /// Substitutes the placeholders. Without any, nothing is copied.
     pub fn render(&self, values: &TemplateValues) -> Cow<'_, str> {
         if let Some(text) = self.as_literal() {
             return Cow::Borrowed(text);

@@ -1,4 +1,4 @@
-//! Where nodes report their metrics, and the names of these.
+//! The endpoint at which nodes report their metrics, and the metrics' names.
 
 use super::RequestTemplate;
 use super::compile::ProtocolCompiler;
@@ -36,7 +36,7 @@ impl ProtocolCompiler {
 }
 
 impl ServerMetricsSpec {
-    /// The names of the metrics, in the order of [`VITALS`].
+    /// The names of the metrics, in the order of [`DEFAULT_SERVER_METRIC_NAMES`].
     pub fn metric_names(&self) -> [&str; DEFAULT_SERVER_METRIC_NAMES.len()] {
         let names = [&self.cpu_seconds, &self.memory_bytes, &self.tasks, &self.open_files];
         std::array::from_fn(|i| names[i].as_deref().unwrap_or(DEFAULT_SERVER_METRIC_NAMES[i]))

@@ -1,4 +1,4 @@
-//! Types shared by protocols and their users: kinds of operations, keys, requests, answers.
+//! Types shared by protocols and their users: kinds of operations, keys, requests, responses.
 
 use std::borrow::Cow;
 use std::sync::LazyLock;
@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum OperationKind {
-    /// Changes nothing; a follower may answer it.
+    /// Changes nothing; a follower may serve it.
     Read,
     /// Goes through the leader.
     Write,
@@ -166,14 +166,14 @@ pub struct OperationArgs<'a> {
     pub version: &'a str,
 }
 
-/// The parts of an answer that a protocol needs.
+/// The parts of a response that a protocol needs.
 #[derive(Clone, Copy, Debug)]
 pub struct ProtocolResponse<'a> {
     /// HTTP status.
     pub status: u16,
     /// Bytes of the body.
     pub bytes: u64,
-    /// The body's text, if [`super::Protocol::wants_text`] returned true.
+    /// The body's text, if [`super::Protocol::needs_body_text`] returned true.
     pub text: Option<&'a str>,
 }
 
@@ -217,12 +217,12 @@ pub enum EventStreamKind {
     Json,
     /// Server-sent events.
     Sse,
-    /// Repeated requests, each of which is answered once there is something new (long polling).
-    /// Each answer is one message.
+    /// Long polling: repeated requests, each of which returns once there is something new. Each
+    /// response is one message.
     Poll,
 }
 
-/// How to listen to the events of a topic.
+/// How to subscribe to the events of a topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EventSubscription {
     /// How events are transferred.
@@ -233,7 +233,7 @@ pub struct EventSubscription {
     pub headers: HeaderSet,
     /// The first message of a WebSocket, or the body of a POST. Empty if there is none.
     pub send: String,
-    /// For [`StreamKind::Poll`], the header of an answer that has the stream's position. Empty if
+    /// For [`EventStreamKind::Poll`], the response header that has the stream's position. Empty if
     /// there is none.
     pub position_header: String,
     /// The value of the header `Last-Event-ID`. Empty if it is not sent.

@@ -1,4 +1,4 @@
-//! Checks `cluster.sim`: returns parameters that can be simulated, or adds all problems.
+//! Validates `cluster.sim`: returns parameters that can be simulated, or reports all problems.
 
 use std::collections::BTreeSet;
 
@@ -7,9 +7,8 @@ use super::{
     DistributionShape, SIM_PRESETS, ServiceTime, SimCluster, SimDelay, preset_sim_cluster,
 };
 
-/// Most nodes of a simulated cluster.
 const MAX_SIM_NODES: usize = 64;
-/// Longest duration in any parameter, ms.
+/// Upper limit of every duration parameter.
 const MAX_DURATION_MS: f64 = 600_000.0;
 
 /// The parameters of a plan's simulated cluster, or those of the first preset if the plan has none.

@@ -1,8 +1,8 @@
 //! The simulated cluster of a plan (`cluster.sim`): its parameters.
 //!
-//! The same types are used for the model and for its file form: every value is a number with its
-//! unit in its name, and is used unchanged after the check. Times are milliseconds, unless a name
-//! says seconds.
+//! The same types serve as the model and as the file format: every value is a number with its unit
+//! in its name, and is used unchanged after validation. Times are milliseconds, unless a name says
+//! seconds.
 
 mod check;
 mod presets;
@@ -20,8 +20,8 @@ pub use presets::{SIM_PRESETS, SimPreset, preset_sim_cluster};
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct SimCluster {
-    /// In files, the name of a preset may replace the parameters. It is empty in a checked plan,
-    /// which has the parameters.
+    /// In files, a preset's name may replace the parameters. It is empty in a validated plan, which
+    /// has the parameters.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub preset: String,
     /// The members: at least one, with distinct names.
@@ -42,15 +42,15 @@ pub struct SimCluster {
     pub election: SimDelay,
     /// Nodes that crash, and may return.
     pub outages: Vec<SimOutage>,
-    /// The leader answers reads with writes that are not committed yet. If it crashes, values that
-    /// clients have read are lost.
+    /// The leader serves reads from uncommitted writes. If it crashes, values that clients have
+    /// read are lost.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub uncommitted_reads: bool,
-    /// The rate above which a node answers 429. `None` for no limit.
+    /// The rate above which a node responds with 429. `None` for no limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rate_limit: Option<SimRateLimit>,
-    /// Most requests that a client has in flight at a node. Further ones wait, as they do for a
-    /// browser's six connections. `None` for no limit.
+    /// Maximum number of requests that a client has in flight at a node. Further ones wait, as they
+    /// do for a browser's six connections. `None` for no limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub connections: Option<u32>,
     /// How events reach subscribers.
@@ -188,9 +188,9 @@ pub struct SimNodeLink {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum FollowerReadMode {
-    /// Answers from its own copy, which is behind the leader's by the network delay.
+    /// Serves its own copy, which lags the leader's by the network delay.
     Local,
-    /// Asks the leader, and passes on its answer.
+    /// Forwards the request to the leader, and relays the response.
     Forward,
     /// Redirects the client to the leader (307).
     Leader,
@@ -202,7 +202,7 @@ pub enum FollowerReadMode {
 pub enum FollowerWriteMode {
     /// Redirects the client to the leader (307).
     Redirect,
-    /// Asks the leader, and passes on its answer.
+    /// Forwards the request to the leader, and relays the response.
     Forward,
 }
 

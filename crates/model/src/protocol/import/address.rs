@@ -1,12 +1,12 @@
-//! Addresses: their parts, their encoding, and the places in them.
+//! URLs in imported requests: splitting, encoding, glob expansion and placeholders.
 
 use super::VARIABLE_MARKERS;
 use crate::protocol::template::{encode_query, is_url_safe_char};
 use crate::secret::is_secret_name;
 
-/// Most requests that are made from one address with lists or ranges.
+/// Maximum number of requests generated from one URL with lists or ranges.
 const MAX_GLOB_EXPANSIONS: usize = 10;
-/// Longest text of a list or a range in an address, characters.
+/// Maximum length of a list or range in a URL.
 const MAX_GLOB_CHARS: usize = 200;
 
 /// Splits an absolute URL into its origin and its path with query. `None` if it is not one.
@@ -47,7 +47,7 @@ pub(super) fn strip_credentials(url: &str) -> (String, bool) {
     (format!("{scheme}{sign}{host}{path}"), true)
 }
 
-/// Puts marks around Postman's variables, which have double braces.
+/// Replaces the double braces of Postman's variables by variable markers.
 pub(super) fn mark_postman_variables(text: &str) -> String {
     let is_name = |name: &str| {
         (1..60).contains(&name.len())
@@ -72,7 +72,7 @@ pub(super) fn mark_postman_variables(text: &str) -> String {
     out
 }
 
-/// Whether a word looks like an address: it has a scheme, or begins with the name of a host.
+/// Whether a token looks like a URL: it has a scheme, or begins with a host name.
 pub(super) fn looks_like_url(word: &str) -> bool {
     if word.contains("://") {
         return !word.starts_with("://");
@@ -98,7 +98,7 @@ pub(super) fn looks_like_url(word: &str) -> bool {
 }
 
 /// Encodes a path and its query like a URL parser, and removes the values of secret parameters.
-/// Places `${…}` are kept.
+/// Placeholders `${…}` are kept.
 pub(super) fn sanitize_path(path: &str, notes: &mut Vec<String>) -> String {
     let (path, query) = path.split_once('?').map_or((path, None), |(p, q)| (p, Some(q)));
     // InfluxDB 1 has user and password in `u` and `p`.
@@ -122,8 +122,8 @@ pub(super) fn sanitize_path(path: &str, notes: &mut Vec<String>) -> String {
     out
 }
 
-/// Whether a parameter whose name may also be data has an API key as its value: a long mix of
-/// letters and digits. IDs have letters of one case.
+/// Whether a parameter with an ambiguous name has an API key as its value: a long mix of letters
+/// and digits. IDs have letters of only one case.
 fn looks_like_api_key(name: &str, value: &str) -> bool {
     let has = |is: fn(&u8) -> bool| value.bytes().any(|b| is(&b));
     let is_random = value.len() >= 24
@@ -138,8 +138,8 @@ fn looks_like_api_key(name: &str, value: &str) -> bool {
         }
 }
 
-/// Whether a place in a path names what holds keys, such as a table. A key in its place would make
-/// a new table for each key.
+/// Whether a path variable names a container of keys, such as a table. Substituting the key there
+/// would create a new table for each key.
 pub(super) fn is_container_name(name: &str) -> bool {
     const CONTAINERS: [&str; 14] = [
         "account",
@@ -190,9 +190,9 @@ fn percent_encode_url(text: &str) -> String {
     out
 }
 
-/// The addresses that curl and shells make from `{a,b}`, `{1..3}` and `[1-3]`. A place of another
-/// tool, such as `{}`, `{id}` or `<id>`, becomes a mark with its name, and a list that is too long
-/// one without.
+/// Expands `{a,b}`, `{1..3}` and `[1-3]` as curl and shells do. Another tool's placeholder, such as
+/// `{}`, `{id}` or `<id>`, becomes a named variable marker. A list that is too long becomes an
+/// unnamed one.
 pub(super) fn expand_url_globs(url: &str) -> Vec<String> {
     let mut urls = vec![String::new()];
     let mut rest = url;
@@ -205,7 +205,7 @@ pub(super) fn expand_url_globs(url: &str) -> Vec<String> {
         };
         let end = from.char_indices().take(MAX_GLOB_CHARS).find(|(_, c)| *c == close);
         let inside = end.and_then(|(end, _)| from.get(1..end));
-        // `${key}` is a place already.
+        // `${key}` is already a placeholder.
         let inside = inside.filter(|_| !before.ends_with('$'));
         let choices = inside.and_then(|inside| glob_alternatives(inside, close));
         let (choices, length) = match (choices, inside) {
@@ -229,7 +229,7 @@ pub(super) fn expand_url_globs(url: &str) -> Vec<String> {
     urls.into_iter().map(|start| start + rest).collect()
 }
 
-/// The texts that a list or a range stands for; a mark for a place. `None` if it is neither.
+/// The alternatives of a list or range, or a marker for a placeholder. `None` if it is neither.
 fn glob_alternatives(inside: &str, close: char) -> Option<Vec<String>> {
     let mark = || vec![format!("{}{}{}", VARIABLE_MARKERS[0], inside.trim(), VARIABLE_MARKERS[1])];
     if !inside.chars().all(|c| c.is_alphanumeric() || "_-.,: ".contains(c)) {

@@ -2,7 +2,7 @@
 
 use crate::protocol::file::AuthSpec;
 
-/// Kinds of credentials that stand before the key, in other headers than `Authorization` too.
+/// Authentication schemes that precede the key, in `Authorization` and in other headers.
 const AUTH_SCHEMES: [&str; 6] = ["basic", "bearer", "token", "apikey", "jwt", "key"];
 
 /// The headers with secrets, and the number of requests that send each.
@@ -48,7 +48,8 @@ fn dropped_header_note(other: &AuthSpec, key: &AuthSpec) -> String {
 /// How a header sends its secret.
 pub(super) fn auth_spec_from_header(name: &str, value: &str) -> AuthSpec {
     let name = name.trim();
-    // A variable after the kind is left out already. The first word of a key must not be kept.
+    // A variable after the scheme has already been removed. The first word of a key must not be
+    // mistaken for a scheme and kept.
     let is_scheme =
         |scheme: &str| scheme.len() < 20 && scheme.bytes().all(|b| b.is_ascii_alphabetic());
     let scheme = value.split_whitespace().next().filter(|scheme| {

@@ -1,4 +1,4 @@
-//! curl's options, and their effects on a request.
+//! Imports curl commands: parses curl's options and applies them to a request.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,7 @@ use crate::secret::is_secret_name;
 
 /// Variables that are set in the text, and their values.
 type ShellVariables = BTreeMap<String, String>;
-/// Before the names of variables that a loop sets. Their values are used in hosts only.
+/// Prefix for the names of loop variables. Their values are only substituted in hosts.
 const LOOP_VARIABLE_PREFIX: char = '@';
 
 /// Reads all curl commands of a text.
@@ -25,7 +25,7 @@ pub(super) fn import_curl_commands(text: &str) -> Result<RequestsAndNotes, Strin
     if let Some(found) = collect_requests(text)? {
         return Ok(found);
     }
-    // The prompt of root looks like the beginning of a comment.
+    // The root prompt `#` looks like the start of a comment.
     if let Some(found) = collect_requests(&text.replace("# curl ", "curl "))? {
         return Ok(found);
     }
@@ -61,7 +61,7 @@ fn collect_requests(text: &str) -> Result<Option<RequestsAndNotes>, String> {
     Ok(has_command.then(|| (service::keep_main_service_requests(requests, &mut notes), notes)))
 }
 
-/// Whether a word names curl: with its folder, or as an image with its version.
+/// Whether a token names curl, possibly with a directory, or as a container image with a version.
 pub(super) fn is_curl_program(word: &str) -> bool {
     // Makefiles have `@` before commands.
     let name = word.trim_start_matches('@').rsplit(['/', '\\']).next().unwrap_or_default();
@@ -72,8 +72,8 @@ pub(super) fn is_curl_program(word: &str) -> bool {
     name.eq_ignore_ascii_case("curl") || name.eq_ignore_ascii_case("curl.exe")
 }
 
-/// The options of a curl command. A prompt, `sudo`, `time`, variables or `docker exec web` may come
-/// before it. In a sentence, other words than options and addresses follow the word “curl”.
+/// The arguments of a curl command. A prompt, `sudo`, `time`, variables or `docker exec web` may
+/// precede it. `None` for prose, where “curl” is followed by neither an option nor a URL.
 fn extract_curl_args(args: &[String]) -> Option<Vec<String>> {
     // A list as in a container's health check: `["CMD", "curl", "-f", "http://…"]`.
     let of_list = |word: &String| {
@@ -98,7 +98,7 @@ fn extract_curl_args(args: &[String]) -> Option<Vec<String>> {
     args.get(at + 1..).map(<[String]>::to_vec)
 }
 
-/// Keeps the variables that a command sets: `NAME=value`, also in PowerShell with a `$`.
+/// Records the variables that a command sets: `NAME=value`, or with a `$` in PowerShell.
 fn record_assignments(args: &[String], variables: &mut ShellVariables) {
     let name = |text: &str| {
         let name = text.trim_matches(VARIABLE_MARKERS).to_string();
@@ -111,7 +111,7 @@ fn record_assignments(args: &[String], variables: &mut ShellVariables) {
         variables.extend(name(variable).map(|name| (name, value.clone())));
         return;
     }
-    // The addresses of a loop are written like those of a list: `{a,b}`.
+    // A loop's values are stored in list syntax: `{a,b}`.
     if let [first, variable, within, values @ ..] = args
         && (first.as_str(), within.as_str()) == ("for", "in")
     {
@@ -128,7 +128,7 @@ fn record_assignments(args: &[String], variables: &mut ShellVariables) {
     }
 }
 
-/// Longest text with the values of its variables, bytes.
+/// Maximum length of a text after variable substitution.
 const MAX_EXPANDED_BYTES: usize = 1 << 20;
 
 /// Letters of short options that take a value.
@@ -191,7 +191,7 @@ struct CurlOptions {
     form: Vec<MultipartField>,
     upload: Option<String>,
     query: Vec<String>,
-    /// The path that is asked for instead of the address's.
+    /// The request target that replaces the URL's path.
     target: Option<String>,
     /// Whether braces and brackets in addresses are plain characters.
     no_globs: bool,
@@ -464,15 +464,14 @@ fn substitute_loop_variables(url: &str, variables: &ShellVariables) -> String {
     host + path
 }
 
-/// Origin and path of an address. Variables that are set in the text are replaced in it if they are
-/// a part of the host.
+/// The origin and path of a URL. Variables that the text sets are substituted in the host.
 fn resolve_origin_and_path(
     url: &str,
     variables: &ShellVariables,
     notes: &mut Vec<String>,
 ) -> Option<(String, String)> {
     let mut url = url.to_string();
-    // A variable's value may have another one.
+    // A variable's value may contain another variable.
     for _ in 0..4 {
         let (host, path) = split_before_path(&url);
         let Some((start, rest)) = host.split_once(VARIABLE_MARKERS[0]) else { break };
@@ -496,7 +495,7 @@ fn resolve_origin_and_path(
 /// Replaces the variables that are set in the text by their values, except secrets.
 fn substitute_variables(text: &str, variables: &ShellVariables) -> String {
     let mut text = text.to_string();
-    // A variable's value may have another one.
+    // A variable's value may contain another variable.
     for _ in 0..4 {
         let mut out = String::new();
         for (i, part) in text.split(VARIABLE_MARKERS[0]).enumerate() {
@@ -525,8 +524,8 @@ fn substitute_variables(text: &str, variables: &ShellVariables) -> String {
     text
 }
 
-/// The path with its places filled. The last one becomes the key, unless it names what holds keys.
-/// Others get their values or, if these are not known, their own names.
+/// Resolves the variables of a path. The last one becomes the key placeholder, unless it names a
+/// container. Others get their values or, if these are unknown, their own names.
 fn resolve_path_variables(
     path: &str,
     variables: &ShellVariables,
@@ -564,7 +563,8 @@ fn resolve_path_variables(
     out + &variables_to_placeholders(&substitute_variables(query, variables), |_| "${key}", notes)
 }
 
-/// Replaces the variables in a text by places, and escapes places that are already in it.
+/// Replaces the variables in a text by placeholders, and escapes placeholders that are already in
+/// it.
 fn variables_to_placeholders(
     text: &str,
     placeholder: impl Fn(&str) -> &'static str,
@@ -592,7 +592,7 @@ fn variables_to_placeholders(
     out
 }
 
-/// A text as the user typed it.
+/// Turns variable markers back into `$NAME`, as the user typed it.
 fn restore_variable_syntax(text: &str) -> String {
     text.replace(VARIABLE_MARKERS[0], "$").replace(VARIABLE_MARKERS[1], "")
 }
@@ -609,7 +609,8 @@ fn unreadable_file_note(file: &str) -> String {
     )
 }
 
-/// A value. If it begins with `@`, a mark for the content of a file.
+/// Resolves a data argument. `@FILE` becomes the value marker, and `@-` the standard input, if
+/// known.
 fn resolve_data_argument(value: &str, input: Option<&str>, notes: &mut Vec<String>) -> String {
     match (value.strip_prefix('@'), input) {
         (None, _) => value.into(),

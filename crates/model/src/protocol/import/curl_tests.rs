@@ -396,7 +396,8 @@ fn loop_over_hosts_yields_all_nodes() {
     );
 }
 
-/// Variables with values get them. The last one in a path is the key, except the name of a table.
+/// Variables with values are substituted. The last one in a path is the key, unless it names a
+/// table.
 #[test]
 fn maps_variables_to_values_or_placeholders() {
     assert_imported_requests(&[

@@ -1,4 +1,4 @@
-//! Bodies of forms with files (`multipart/form-data`).
+//! Builds `multipart/form-data` bodies.
 
 /// The boundary between parts.
 pub(super) const MULTIPART_BOUNDARY: &str = "fwit-form-part";
@@ -8,13 +8,11 @@ pub(super) const MULTIPART_BOUNDARY: &str = "fwit-form-part";
 pub(super) struct MultipartField {
     pub name: String,
     pub text: String,
-    /// The file's name, if the part is a file.
     pub file_name: Option<String>,
-    /// Its content type; if missing, that of the file's name.
+    /// If `None`, it is guessed from the file name.
     pub content_type: Option<String>,
 }
 
-/// The body with these parts.
 pub(super) fn build_multipart_body(parts: &[MultipartField], boundary: &str) -> String {
     let mut out = String::new();
     for MultipartField { name, text, file_name: file, content_type: kind } in parts {
@@ -30,7 +28,6 @@ pub(super) fn build_multipart_body(parts: &[MultipartField], boundary: &str) -> 
     out + &format!("--{boundary}--\r\n")
 }
 
-/// The content type of such a body.
 pub(super) fn multipart_content_type() -> String {
     format!("multipart/form-data; boundary={MULTIPART_BOUNDARY}")
 }

@@ -1,4 +1,4 @@
-//! HAR files (HTTP Archive 1.2): what a browser's developer tools save.
+//! Imports HAR files (HTTP Archive 1.2), which a browser's developer tools save.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -12,10 +12,10 @@ use super::{
 use crate::protocol::template::encode_query;
 use crate::protocol::words::HttpMethod;
 
-/// Types of requests that are not an API's, as browsers name them. The answers to some never end.
+/// Resource types that are not API calls, as browsers name them. Some of their responses never end.
 const NON_API_RESOURCE_TYPES: [&str; 5] =
     ["preflight", "ping", "eventsource", "websocket", "csp-violation-report"];
-/// Ends of the names of pages' parts.
+/// File extensions of page assets.
 const ASSET_EXTENSIONS: [&str; 25] = [
     "avif",
     "css",
@@ -44,7 +44,7 @@ const ASSET_EXTENSIONS: [&str; 25] = [
     "woff2",
 ];
 
-/// Reads all requests of an archive, except those for parts of pages.
+/// Reads all requests of an archive, except those for page assets.
 pub(super) fn import_har(json: &Value) -> Result<RequestsAndNotes, String> {
     let entries = json.pointer("/log/entries").and_then(Value::as_array);
     let entries = entries.ok_or("The HAR file's log.entries is no list.")?;
@@ -62,7 +62,7 @@ pub(super) fn import_har(json: &Value) -> Result<RequestsAndNotes, String> {
             get_str("/_resourceType") == Some("document") || mime.starts_with("text/html");
         let page = if is_page { Some(url) } else { request_header(entry, "referer") };
         pages.extend(page.and_then(split_origin_and_path).map(|(origin, _)| origin));
-        // Only a GET can be for a part of a page. Only some browsers record what it was for.
+        // Only a GET can load a page asset. Only some browsers record the resource type.
         let skipped = match get_str("/_resourceType").unwrap_or_default() {
             "xhr" | "fetch" => false,
             kind if NON_API_RESOURCE_TYPES.contains(&kind) => true,
@@ -118,8 +118,7 @@ fn request_header<'a>(entry: &'a Value, name: &str) -> Option<&'a str> {
     headers.iter().find(named)?.get("value")?.as_str()
 }
 
-/// Whether an answer is probably a part of a page: by its type, or by the address if the type does
-/// not say it.
+/// Whether a response is probably a page asset: by its MIME type, or else by the URL's extension.
 fn is_page_asset(mime: &str, url: &str) -> bool {
     let mime = mime.split(';').next().unwrap_or_default().trim();
     let types =
@@ -249,7 +248,7 @@ mod tests {
         assert_eq!(imported.notes.len(), 5, "{:?}", imported.notes);
     }
 
-    /// Whether each request is an operation. Pages load their parts with GET only.
+    /// Whether each request becomes an operation. Pages load their assets with GET only.
     #[test]
     fn skips_page_assets() {
         for (method, url, kind, mime, is_call) in [
@@ -315,7 +314,7 @@ mod tests {
         }
     }
 
-    /// A page also sends requests to services that count its visitors.
+    /// A page also sends requests to analytics services.
     #[test]
     fn prefers_the_site_of_the_page_over_trackers() {
         let nodes = |page: &str, urls: &[&str]| {

@@ -1,8 +1,7 @@
-//! Makes a protocol from curl commands, a HAR file or an OpenAPI document.
+//! Builds a protocol from curl commands, a HAR file or an OpenAPI document.
 //!
-//! The result is a draft for the user to edit: operations, each with its request. Places for keys
-//! and values are inserted where it is clear that they belong there. Otherwise the request is not
-//! changed.
+//! The result is a draft for the user to edit: operations, each with its request. Placeholders for
+//! keys and values are inserted where they clearly belong. Otherwise the request is unchanged.
 
 mod address;
 mod auth;
@@ -25,20 +24,21 @@ use super::file::{
 };
 use super::words::{HttpMethod, KeyPool, OperationKind};
 
-/// Most operations that are imported: a protocol can't have more.
+/// A protocol can't have more operations, so no more are imported.
 const MAX_OPERATIONS: usize = 64;
 /// Limits of a JSON document. A parsed object needs about 650 bytes, another value up to 100.
 const MAX_JSON_OBJECTS: usize = 1_000_000;
 const MAX_JSON_VALUES: usize = 4_000_000;
 
-/// Last parts of paths that read with POST, because the request has a body. Those that begin with
-/// `_` take GET as well, and are Elasticsearch's.
+/// Final path segments of endpoints that read with POST, because the request has a body. Those that
+/// begin with `_` are Elasticsearch's, and accept GET as well.
 const SEARCH_ENDPOINTS: [&str; 9] =
     ["_count", "_mget", "_msearch", "_search", "count", "find", "query", "range", "search"];
 
-/// Marks around the name of a variable. Texts do not contain these characters.
+/// Private-use characters that enclose a variable's name. Input is assumed not to contain them.
 const VARIABLE_MARKERS: [char; 2] = ['\u{e000}', '\u{e001}'];
-/// The place of the request's value, and the marks used for it until all other places are escaped.
+/// The value placeholder, and the marker that stands in for it until other placeholders are
+/// escaped.
 const VALUE_PLACEHOLDER: &str = "${value}";
 const VALUE_MARKER: &str = "\u{e000}\u{e001}";
 
@@ -62,14 +62,14 @@ struct RawRequest {
     path: String,
     headers: Vec<(String, String)>,
     body: Option<String>,
-    /// How a description says that the API key is sent.
+    /// How the API key is sent, according to an API description.
     auth: Option<AuthSpec>,
     /// The operation's name in the source, if any.
     name: String,
 }
 
-/// Makes a protocol from curl commands, a HAR file's JSON, or an OpenAPI document (JSON or YAML).
-/// Recognizes the format by the text.
+/// Builds a protocol from curl commands, a HAR file's JSON, or an OpenAPI document (JSON or YAML).
+/// The format is detected from the text.
 ///
 /// # Errors
 /// The text has none of these formats, or no request. The error is a full sentence.
@@ -104,7 +104,7 @@ pub fn import_protocol(text: &str) -> Result<ImportedProtocol, String> {
         })?;
         return import_openapi(&document);
     }
-    // A description may begin with other fields, whose texts name curl.
+    // An OpenAPI document may begin with other fields whose text mentions curl.
     let is_version_line = |line: &str| line.starts_with("openapi:") || line.starts_with("swagger:");
     if text.lines().any(is_version_line)
         && let Some(document) = yaml::yaml_to_json(text).ok().filter(is_openapi_document)
@@ -114,7 +114,7 @@ pub fn import_protocol(text: &str) -> Result<ImportedProtocol, String> {
     build_protocol("From curl", curl::import_curl_commands(text)?)
 }
 
-/// Refuses a document before it is parsed if its values would need more than about 1 GB.
+/// Rejects a document before parsing if its values would need more than about 1 GB.
 fn check_json_size(text: &str) -> Result<(), String> {
     let (mut objects, mut values, mut in_string) = (0, 0, false);
     let mut bytes = text.bytes();
@@ -140,8 +140,8 @@ fn is_openapi_document(document: &Value) -> bool {
     document.get("openapi").is_some() || document.get("swagger").is_some()
 }
 
-/// Whether a text is an API description in YAML. A command may send one, so the description has to
-/// begin before the first command.
+/// Whether a text is an OpenAPI document in YAML. A curl command may send one as its body, so the
+/// document has to begin before the first command.
 fn is_openapi_yaml(text: &str) -> bool {
     let mut lines = text.lines().filter(|line| !line.starts_with('#'));
     let first = lines.find(|line| {
@@ -256,13 +256,13 @@ fn build_protocol(
     Ok(ImportedProtocol { file, nodes, notes })
 }
 
-/// What seems to be the only key, if no operation has a place for one: the last part of a path that
-/// ends in a number, or that several methods use.
+/// The apparent hard-coded key, if no operation has a key placeholder: the last segment of a path
+/// that ends in a number, or that several methods use.
 fn find_hard_coded_key(operations: &[OperationSpec]) -> Option<&str> {
     if operations.iter().any(|operation| operation.pool != KeyPool::None) {
         return None;
     }
-    // GET and POST share the address of a list.
+    // GET and POST share the URL of a collection.
     let item_operations = operations.iter().filter(|o| o.request.method != HttpMethod::Post);
     let paths: Vec<&str> = item_operations.map(|o| o.request.path.as_str()).collect();
     let is_key = |path: &&&str| {
@@ -276,7 +276,7 @@ fn find_hard_coded_key(operations: &[OperationSpec]) -> Option<&str> {
     paths.iter().find(is_key).map(|path| last_path_segment(path))
 }
 
-/// The last part of a path, without the query.
+/// The last segment of a path, without the query.
 fn last_path_segment(path: &str) -> &str {
     let path = path.split('?').next().unwrap_or_default();
     path.rsplit('/').next().unwrap_or_default()
@@ -322,8 +322,8 @@ fn unique_operation_name(
     free
 }
 
-/// Escapes `${` in a text, so that it is not read as a place. Users write `${key}` and `${value}`
-/// themselves.
+/// Escapes `${` so that it is not read as a placeholder. `${key}` and `${value}` are kept, because
+/// users write them on purpose.
 fn escape_placeholders(text: &str) -> String {
     let escaped = text.replace("${", "${$}{");
     escaped.replace("${$}{key}", "${key}").replace("${$}{value}", VALUE_PLACEHOLDER)
@@ -410,7 +410,7 @@ mod tests {
                 0..14,
             )
         ) {
-            // Headers or places from the source may be invalid. The form then reports them.
+            // Headers or placeholders from the source may be invalid. The form then reports them.
             if let Ok(imported) = import_protocol(&words.join(" "))
                 && let Err(problems) = compile_protocol("custom", imported.file)
             {

@@ -1,5 +1,5 @@
-//! Makes a protocol's request from one that was found: which headers stay, and whether the body is
-//! JSON.
+//! Converts an imported request to a protocol's request: decides which headers stay, and whether
+//! the body is JSON.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,8 @@ use crate::protocol::headers::is_forbidden_header;
 use crate::protocol::words::HttpMethod;
 use crate::secret::is_secret_name;
 
-/// Headers that a browser sends itself. The answer to a conditional request has no content.
+/// Headers that a browser sends itself. Conditional headers are included, because their responses
+/// have no content.
 const BROWSER_MANAGED_HEADERS: [&str; 8] = [
     "accept-language",
     "cache-control",
@@ -24,7 +25,7 @@ const BROWSER_MANAGED_HEADERS: [&str; 8] = [
     "user-agent",
 ];
 
-/// The request. Its secrets are left out, and their headers added to `keys`.
+/// Converts a request. Its secrets are removed, and their headers are added to `auth_headers`.
 pub(super) fn to_request_spec(
     method: HttpMethod,
     raw: &RawRequest,
@@ -144,9 +145,9 @@ fn is_browser_managed_header(name: &str, value: &str) -> bool {
     any || BROWSER_MANAGED_HEADERS.contains(&name) || is_forbidden_header(name)
 }
 
-/// The list or the object that a text stands for, if it does. Quotes that a word processor has
-/// replaced are read as plain ones, and a place without quotes gets them. An object with two
-/// members of one name stays a text, because a value can't have both.
+/// Parses a text as a JSON array or object. Typographic quotes are read as plain ones, and unquoted
+/// placeholders get quotes. An object with duplicate member names gives `None`, because a `Value`
+/// can't represent it.
 fn parse_lenient_json(text: &str) -> Option<Value> {
     if !text.trim_start().starts_with(['{', '[']) {
         return None;
@@ -191,7 +192,7 @@ fn chars_outside_strings(text: &str) -> impl Iterator<Item = (usize, char)> {
     })
 }
 
-/// Puts places that are outside of JSON's strings into quotes.
+/// Quotes the placeholders that are outside of JSON strings.
 fn quote_bare_placeholders(text: &str) -> String {
     let starts = chars_outside_strings(text).filter(|(at, _)| text[*at..].starts_with("${"));
     let (mut out, mut done) = (String::new(), 0);

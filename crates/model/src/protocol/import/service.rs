@@ -3,15 +3,14 @@
 
 use super::RawRequest;
 
-/// Last parts of paths that give a token. The service that is asked for it is usually another one.
+/// Final path segments of login endpoints, which usually belong to another service.
 const LOGIN_ENDPOINTS: [&str; 6] = ["login", "signin", "token", "oauth", "auth", "session"];
 
-/// Ends of the names of downloads.
 const DOWNLOAD_EXTENSIONS: [&str; 7] = [".sh", ".gz", ".tgz", ".xz", ".zip", ".deb", ".rpm"];
-/// Ports that many services have.
+/// Ports that many unrelated services use.
 const COMMON_WEB_PORTS: [&str; 7] = ["", "3000", "5000", "8000", "8080", "8443", "8888"];
 
-/// Words in the names of services that pages report to.
+/// Parts of the host names of analytics and monitoring services.
 const TRACKER_HOST_KEYWORDS: [&str; 14] = [
     "amplitude",
     "analytics",
@@ -29,8 +28,8 @@ const TRACKER_HOST_KEYWORDS: [&str; 14] = [
     "sentry",
 ];
 
-/// The requests of a recorded page to its own service: that of the page's site, if there are any;
-/// otherwise, the one that received most. `pages`: the origins of the recorded pages.
+/// Keeps a recorded page's requests to its own service: the one on the page's site, if any;
+/// otherwise the one that received the most. `pages` are the origins of the recorded pages.
 pub(super) fn keep_page_service_requests(
     requests: Vec<RawRequest>,
     pages: &[String],
@@ -55,7 +54,7 @@ fn registrable_domain(host: &str) -> &str {
         return host;
     }
     let dots: Vec<usize> = host.rmatch_indices('.').map(|(at, _)| at).collect();
-    // Some countries have names such as `co.uk` in place of one ending.
+    // Some countries have two-level suffixes such as `co.uk`.
     let is_short = |from: usize, to: usize| to - from <= 4;
     let last = match dots.as_slice() {
         [end, name, ..] if host.len() - end == 3 && is_short(*name, *end) => dots.get(2),
@@ -64,8 +63,8 @@ fn registrable_domain(host: &str) -> &str {
     last.and_then(|at| host.get(at + 1..)).unwrap_or(host)
 }
 
-/// The requests to the service that received most of them. Its nodes have the same port of their
-/// own, similar names, or are sent requests for paths in the same folders.
+/// Keeps the requests to the service that received the most. Its nodes share an uncommon port, have
+/// similar names, or receive requests for paths in the same directories.
 pub(super) fn keep_main_service_requests(
     requests: Vec<RawRequest>,
     notes: &mut Vec<String>,
@@ -88,7 +87,7 @@ fn keep_best_ranked_service(
 ) -> Vec<RawRequest> {
     unify_origin_aliases(&mut requests);
     let counts = count_requests_by_origin(&requests);
-    // Of two with as many requests, the one in the user's own network, then the first.
+    // On a tie, prefer the origin in the local network, then the first.
     let rank = |(origin, count): &(String, (usize, usize))| {
         (preference(origin), count.0, is_local_origin(origin), count.1)
     };
@@ -186,7 +185,6 @@ fn are_sibling_paths(a: &str, b: &str, same_host: bool) -> bool {
         || folder_a == folder_b && !folder_a.is_empty() && (same_host || is_distinctive)
 }
 
-/// Removes the query.
 fn strip_query(text: &str) -> &str {
     text.split('?').next().unwrap_or_default()
 }
@@ -199,7 +197,7 @@ fn origin_host(origin: &str) -> &str {
     }
 }
 
-/// Scheme and port: `http` and 8080 for `http://a:8080`. The scheme's own port is empty.
+/// Scheme and port: `http` and 8080 for `http://a:8080`. The scheme's default port is empty.
 fn scheme_and_port(origin: &str) -> (&str, &str) {
     let (scheme, host) = origin.split_once("://").unwrap_or(("", origin));
     let port = host.rsplit_once(':').map(|(_, port)| port).filter(|port| !port.ends_with(']'));

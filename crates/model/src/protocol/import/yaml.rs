@@ -6,9 +6,8 @@ use std::collections::HashMap;
 use saphyr_parser::{Event, Parser, ScalarStyle};
 use serde_json::{Map, Number, Value};
 
-/// Most values in a document, including copies made by aliases.
+/// Limit per document, including copies made by aliases.
 const MAX_VALUES: usize = 500_000;
-/// Deepest nesting of lists and maps.
 const MAX_NESTING_DEPTH: usize = 100;
 
 /// A list or a map that is not closed yet.

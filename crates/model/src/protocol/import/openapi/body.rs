@@ -1,4 +1,4 @@
-//! Bodies: JSON, forms, and forms with files.
+//! Generates request bodies: JSON, URL-encoded forms and multipart forms.
 
 use serde_json::{Map, Value};
 
@@ -13,7 +13,7 @@ const JSON_TYPE: &str = "application/json";
 const FORM_TYPE: &str = "application/x-www-form-urlencoded";
 const MULTIPART_TYPE: &str = "multipart/form-data";
 
-/// The body's text with marks for the request's value, and its content type.
+/// The body's text, with markers for the request's value, and its content type.
 pub(super) fn body_and_content_type(
     json: &Value,
     operation: &Value,
@@ -49,7 +49,7 @@ pub(super) fn body_and_content_type(
     Some(render_body(json, kind, schema, None, notes))
 }
 
-/// JSON first, then forms, then what has to be written by hand.
+/// Lower is preferred: JSON first, then forms, then types whose body the user has to write.
 fn content_type_rank(kind: &str) -> usize {
     let is_any = kind.contains('*') || kind.is_empty();
     let matching = [
@@ -67,7 +67,7 @@ fn is_json_content_type(kind: &str) -> bool {
     kind.ends_with("/json") || kind.ends_with("+json")
 }
 
-/// The body in its content type.
+/// Encodes an example or generated body in a content type.
 fn render_body(
     json: &Value,
     kind: &str,
@@ -131,12 +131,11 @@ fn render_body(
     }
 }
 
-/// A name as a part of a JSON pointer.
 fn escape_json_pointer_segment(name: &str) -> String {
     name.replace('~', "~0").replace('/', "~1")
 }
 
-/// The items of a list, each of which is a field of its own; otherwise the value.
+/// The items of an array, each of which becomes its own field; otherwise the value itself.
 fn array_items_or_self(value: &Value) -> &[Value] {
     value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice)
 }

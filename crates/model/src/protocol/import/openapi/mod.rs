@@ -18,7 +18,7 @@ use crate::protocol::words::HttpMethod;
 use parameter::{has_location, is_required, parameter_name};
 use refs::resolve_ref;
 
-/// Most operations that are read.
+/// One more than a protocol can have, so that the caller notices the excess.
 const MAX_OPERATIONS_READ: usize = 65;
 
 /// Reads all operations of a document.

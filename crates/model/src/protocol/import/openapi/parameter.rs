@@ -41,7 +41,7 @@ pub(super) fn merged_parameters<'a>(
     found
 }
 
-/// An example of a parameter. Parameters can't have the place for the request's value.
+/// An example value for a parameter. Parameters can't contain the value placeholder.
 fn example_value(json: &Value, parameter: &Value) -> Value {
     let schema = parameter.get("schema").unwrap_or(parameter);
     let content = parameter.get("content").and_then(Value::as_object);
@@ -57,7 +57,7 @@ fn example_value(json: &Value, parameter: &Value) -> Value {
     )
 }
 
-/// Replaces the places for the request's value.
+/// Replaces the value markers by literal text.
 fn replace_value_markers(value: Value) -> Value {
     match value {
         Value::String(text) => Value::String(text.replace(VALUE_MARKER, "text")),
@@ -84,8 +84,8 @@ pub(super) fn example_text(json: &Value, parameter: &Value) -> String {
     }
 }
 
-/// The path with examples for its parameters. The last one becomes the key, unless it names what
-/// holds keys, or keys don't fit its schema. Required query parameters are appended.
+/// The path with examples for its parameters. The last one becomes the key, unless it names a
+/// container, or keys don't fit its schema. Required query parameters are appended.
 pub(super) fn fill_path_and_query(json: &Value, path: &str, parameters: &[&Value]) -> String {
     let mut out = path.to_string();
     let variables: Vec<&str> =
@@ -111,7 +111,7 @@ pub(super) fn fill_path_and_query(json: &Value, path: &str, parameters: &[&Value
     out
 }
 
-/// The place for a key that fits the parameter's schema, if there is one.
+/// The key placeholder that fits the parameter's schema, if any.
 fn key_placeholder(json: &Value, parameter: &Value) -> Option<&'static str> {
     let schema = resolve_ref(json, parameter.get("schema").unwrap_or(parameter));
     let format = schema.get("format").and_then(Value::as_str).unwrap_or_default();

@@ -2,9 +2,9 @@
 
 use serde_json::Value;
 
-/// Most references that are followed one after another.
+/// Maximum length of a chain of references.
 const MAX_REF_HOPS: u32 = 50;
-/// Most other files that are named.
+/// Maximum number of external files that notes mention.
 const MAX_REPORTED_FILES: usize = 5;
 
 /// Follows a `$ref` within the document, also through other references.

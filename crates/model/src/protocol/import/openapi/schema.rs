@@ -1,21 +1,18 @@
-//! Makes a value that matches a schema.
+//! Generates a sample value that matches a schema.
 
 use serde_json::{Map, Value, json};
 
 use super::super::VALUE_MARKER;
 use super::refs::resolve_ref;
 
-/// Deepest level to which a schema is followed.
 const MAX_SCHEMA_DEPTH: usize = 12;
-/// Most values that are made from one schema.
+/// Limit per schema.
 const MAX_GENERATED_VALUES: u32 = 500;
-/// Most items of a list.
 const MAX_ARRAY_ITEMS: u64 = 10;
 
 /// Usual length of the request's value, characters.
 const TYPICAL_VALUE_CHARS: u64 = 18;
 
-/// Makes values from one schema.
 struct SampleGenerator<'a> {
     json: &'a Value,
     /// The schemas that contain the one being read.
@@ -23,15 +20,14 @@ struct SampleGenerator<'a> {
     remaining_values: u32,
 }
 
-/// A value that matches a schema: its example, its default, or a made-up one. Texts of any form
-/// become the place for the request's value.
+/// A value that matches a schema: its example, its default, or a generated one. Free-form strings
+/// become the value marker.
 pub(super) fn generate_sample(json: &Value, schema: &Value) -> Value {
     let mut generator =
         SampleGenerator { json, ancestors: Vec::new(), remaining_values: MAX_GENERATED_VALUES };
     generator.generate(schema).unwrap_or_else(|| json!({}))
 }
 
-/// Whether a schema is of a file.
 pub(super) fn is_file_schema(json: &Value, schema: &Value) -> bool {
     let schema = resolve_ref(json, schema);
     let schema = schema.get("items").map_or(schema, |items| resolve_ref(json, items));
@@ -92,7 +88,7 @@ impl<'a> SampleGenerator<'a> {
         value
     }
 
-    /// Joins what a schema says itself with what its parts say.
+    /// Merges a schema's own properties with those of its `allOf`, `oneOf` and `anyOf` parts.
     fn generate_composed(&mut self, schema: &'a Value) -> Option<Value> {
         let list = |name: &str| schema.get(name).and_then(Value::as_array).into_iter().flatten();
         let json = self.json;
@@ -159,7 +155,7 @@ impl<'a> SampleGenerator<'a> {
     }
 }
 
-/// The value that a schema names itself.
+/// The schema's example, default, constant or first enum value.
 fn declared_value(json: &Value, schema: &Value) -> Option<Value> {
     let named = ["default", "const"].iter().find_map(|name| schema.get(name));
     let first = || schema.pointer("/enum/0").or_else(|| schema.pointer("/examples/0"));
@@ -170,7 +166,7 @@ fn declared_value(json: &Value, schema: &Value) -> Option<Value> {
 fn sample_number(schema: &Value) -> Value {
     let limit = |name: &str| schema.get(name).and_then(Value::as_f64);
     let step = limit("multipleOf").filter(|step| *step > 0.0);
-    // Version 3.0 has `true` beside the limit, and 3.1 another limit.
+    // In version 3.0 `exclusiveMinimum` is a flag beside `minimum`; in 3.1 it is the limit itself.
     let is_exclusive = |name: &str| schema.get(name) == Some(&Value::Bool(true));
     let distance = |exclusive: bool| if exclusive { step.unwrap_or(1.0) } else { 0.0 };
     let low = limit("minimum").map(|low| low + distance(is_exclusive("exclusiveMinimum")));
@@ -208,7 +204,7 @@ fn sample_string(schema: &Value) -> String {
     .into()
 }
 
-/// A text for a schema that allows only shorter ones than the request's value.
+/// A string for a schema whose `maxLength` is below the typical length of the request's value.
 fn string_within_max_length(schema: &Value) -> Option<String> {
     let limit = |name: &str| schema.get(name).and_then(Value::as_u64);
     let max_length = limit("maxLength").filter(|max_length| *max_length < TYPICAL_VALUE_CHARS)?;

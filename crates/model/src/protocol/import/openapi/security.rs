@@ -1,4 +1,4 @@
-//! How an API wants its key.
+//! Maps OpenAPI security schemes to the header that carries the API key.
 
 use serde_json::Value;
 

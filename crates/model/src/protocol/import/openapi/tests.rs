@@ -1,4 +1,4 @@
-//! Tests with descriptions of APIs, and the requests that they describe.
+//! Tests with OpenAPI documents, and the requests that they describe.
 
 use serde_json::{Map, Value, json};
 
@@ -321,7 +321,7 @@ fn notes_name_external_files() {
     assert_eq!(imported.unwrap().nodes, ["http://a:1"]);
 }
 
-/// Keys fit the schema of the last parameter, and don't take the place of a table's name.
+/// Keys fit the schema of the last parameter, and don't replace a table's name.
 #[test]
 fn key_placeholder_matches_parameter_schema() {
     for (path, schema, expected) in [

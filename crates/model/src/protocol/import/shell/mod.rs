@@ -1,8 +1,8 @@
-//! Splits pasted commands into words, for a POSIX shell, Windows' command prompt, or PowerShell.
+//! Splits pasted commands into shell words, for a POSIX shell, the Windows command prompt, or
+//! PowerShell.
 //!
 //! No command is run. A variable, or a command in `$(…)`, is replaced by its name between two
-//! marks.
-//! Tests: beside the code, and those of `curl`.
+//! variable markers. The tests of `curl` also cover this module.
 
 mod posix;
 mod windows;
@@ -10,24 +10,24 @@ mod windows;
 use super::VARIABLE_MARKERS;
 use super::curl::is_curl_program;
 
-/// Most levels of commands in commands that are read.
+/// Maximum depth of nested commands.
 const MAX_NESTING_DEPTH: u32 = 6;
 
-/// A command: its words, and the text that it reads.
+/// A command: its arguments, including the program, and its standard input.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct ShellCommand {
     pub args: Vec<String>,
     pub stdin: Option<String>,
-    /// The commands in its words: `$(…)`.
+    /// The command substitutions in its arguments: `$(…)`.
     substitutions: Vec<ShellCommand>,
-    /// Whether it reads what the command before it writes.
+    /// Whether it reads the previous command's output.
     piped: bool,
 }
 
-/// The name between marks for what a command writes.
+/// The variable name that stands for a command's unknown output.
 pub(super) const COMMAND_OUTPUT_NAME: &str = "…";
 
-/// The shells whose rules for quotes differ.
+/// The shells, whose quoting rules differ.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ShellKind {
     Posix,
@@ -40,7 +40,7 @@ enum ShellKind {
 /// # Errors
 /// A quote is not closed. The error is a full sentence.
 pub(super) fn parse_shell_commands(text: &str) -> Result<Vec<ShellCommand>, String> {
-    // The text may have marks only for places that this module finds.
+    // Only this module may insert variable markers.
     let text = text.replace(VARIABLE_MARKERS, "");
     let kind = detect_shell(&text);
     let text = strip_prompts(&text);
@@ -54,8 +54,8 @@ pub(super) fn parse_shell_commands(text: &str) -> Result<Vec<ShellCommand>, Stri
     Ok(all)
 }
 
-/// Adds commands to a list, each after those in its words. A word or a here-document may have
-/// commands for another shell: `ssh web 'curl …'`.
+/// Appends commands to a list, each after its substitutions. An argument or a here-document may
+/// contain commands for another shell: `ssh web 'curl …'`.
 fn flatten_commands(found: Vec<ShellCommand>, depth: u32, all: &mut Vec<ShellCommand>) {
     for mut command in found {
         flatten_commands(std::mem::take(&mut command.substitutions), depth, all);
@@ -76,8 +76,8 @@ fn flatten_commands(found: Vec<ShellCommand>, depth: u32, all: &mut Vec<ShellCom
     }
 }
 
-/// The shell that a text is for. Texts in quotes may have any character, so only what this shell
-/// alone has at such places counts.
+/// Detects the shell that a text was written for. Quoted text may contain any character, so only
+/// patterns that are unique to one shell count.
 fn detect_shell(text: &str) -> ShellKind {
     let has = |parts: &[&str]| parts.iter().any(|part| text.contains(part));
     let ends = |sign: &str| {
@@ -112,7 +112,7 @@ fn detect_shell(text: &str) -> ShellKind {
     }
 }
 
-/// Whether a text has a folder of Windows: `C:\Users`.
+/// Whether a text contains a Windows path: `C:\Users`.
 fn has_windows_path(text: &str) -> bool {
     text.match_indices(":\\").any(|(at, sign)| {
         let (mut before, after) =
@@ -123,8 +123,7 @@ fn has_windows_path(text: &str) -> bool {
     })
 }
 
-/// Removes what a terminal or a document puts before commands: prompts, also those of lines that
-/// go on, and the lines around code in Markdown.
+/// Removes prompts, including continuation prompts, and Markdown code fences.
 fn strip_prompts(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     let mut is_continued = false;
@@ -164,7 +163,7 @@ fn unclosed_quote_message(quote: &str) -> String {
     format!("A {quote} is not closed in the curl command.")
 }
 
-/// Puts the marks of a variable around its name.
+/// Appends a variable's name between variable markers.
 fn push_variable_marker(word: &mut Option<String>, name: &str) {
     let word = word.get_or_insert_default();
     word.push(VARIABLE_MARKERS[0]);

@@ -33,14 +33,13 @@ struct PosixParser<'t> {
     depth: u32,
 }
 
-/// Reads all commands of a text.
 pub(super) fn parse_posix_commands(text: &str, depth: u32) -> Result<Vec<ShellCommand>, String> {
     let mut shell = PosixParser::new(text.chars().peekable(), depth);
     shell.read_commands(false)?;
     Ok(shell.into_commands())
 }
 
-/// What a command writes, if its words say it.
+/// A command's output, if its arguments determine it.
 fn static_output(command: &ShellCommand) -> Option<String> {
     let words: Vec<&str> = command.args.iter().map(String::as_str).collect();
     match words.as_slice() {
@@ -68,7 +67,7 @@ impl<'t> PosixParser<'t> {
         }
     }
 
-    /// The commands, each with what the command before it writes for it.
+    /// The commands, with known output passed along pipes.
     fn into_commands(mut self) -> Vec<ShellCommand> {
         self.end_word();
         let mut before: Option<String> = None;
@@ -186,7 +185,7 @@ impl<'t> PosixParser<'t> {
         })
     }
 
-    /// Whether a quote begins a text in quotes. In the text around commands it may be an
+    /// Whether a quote character opens a quoted string. In the prose around commands it may be an
     /// apostrophe.
     fn is_opening_quote(&self, quote: char) -> bool {
         let word = self.word.as_deref().unwrap_or_default();
@@ -216,7 +215,7 @@ impl<'t> PosixParser<'t> {
         closed && (is_script || !text.contains('\n') || !text.contains("curl"))
     }
 
-    /// Whether a quote of a word processor stands where a plain one would.
+    /// Whether a typographic quote here stands for a plain one.
     fn accepts_typographic_quote(&self) -> bool {
         self.word
             .as_deref()
@@ -236,7 +235,7 @@ impl<'t> PosixParser<'t> {
         let mut ahead = self.chars.clone();
         while ahead.next_if(|c| c.is_whitespace() && *c != '\n').is_some() {}
         match ahead.next() {
-            // The command goes on, also if the line ends in spaces.
+            // The command continues, even if the line ends in spaces.
             Some('\n') | None => self.chars = ahead,
             Some(_) => {
                 if let Some(c) = self.chars.next() {
@@ -246,7 +245,7 @@ impl<'t> PosixParser<'t> {
         }
     }
 
-    /// Whether `<` begins a place such as `<id>`.
+    /// Whether `<` begins a placeholder such as `<id>`.
     fn is_angle_placeholder(&self) -> bool {
         let mut ahead = self.chars.clone();
         let mut length = 0;
@@ -280,7 +279,7 @@ impl<'t> PosixParser<'t> {
         word.rfind(['(', ')']).is_some_and(|at| word[at..].starts_with('('))
     }
 
-    /// Whether `&` ends a command. In an address without quotes it is probably meant as a part.
+    /// Whether `&` ends a command. In an unquoted URL it probably separates query parameters.
     fn ampersand_ends_command(&mut self) -> bool {
         self.chars.next_if_eq(&'&').is_some()
             || self.chars.peek().is_none_or(|c| c.is_whitespace())
@@ -380,7 +379,7 @@ impl<'t> PosixParser<'t> {
         Ok(())
     }
 
-    /// Reads the commands up to `)`. Returns what they write, if that is known.
+    /// Reads the commands up to `)`. Returns their output, if it is known.
     fn read_command_substitution(&mut self) -> Result<Option<String>, String> {
         let mut inner = PosixParser::new(self.chars.clone(), self.depth + 1);
         if self.depth < MAX_NESTING_DEPTH {
@@ -410,7 +409,7 @@ impl<'t> PosixParser<'t> {
         }
     }
 
-    /// Keeps the commands of a substitution. Returns what they write, if that is known.
+    /// Records the commands of a substitution. Returns their output, if it is known.
     fn record_substitution(&mut self, mut inner: Vec<ShellCommand>) -> Option<String> {
         inner.retain(|command| !command.args.is_empty());
         let text = inner.last().and_then(static_output).filter(|_| inner.len() == 1);
@@ -503,7 +502,7 @@ impl<'t> PosixParser<'t> {
         })
     }
 
-    /// Reads what follows `<<`: the name of a here-document's last line, or a here-string.
+    /// Reads what follows `<<`: a here-document's delimiter, or a here-string.
     fn read_heredoc_start(&mut self) {
         self.end_word();
         if self.chars.next_if_eq(&'<').is_some() {
@@ -554,7 +553,7 @@ impl<'t> PosixParser<'t> {
         }
     }
 
-    /// A here-document's text with marks for its variables.
+    /// A here-document's text with its variables replaced by markers.
     fn expand_heredoc(&self, text: &str) -> String {
         let mut inner = PosixParser::new(text.chars().peekable(), self.depth + 1);
         while let Some(c) = inner.chars.next() {

@@ -1,5 +1,5 @@
-//! Commands of Windows' command prompt and of PowerShell. Both pass a command's text on, and
-//! programs split it into words themselves.
+//! Parses commands of the Windows command prompt and of PowerShell. Both pass the command line on
+//! as text, and programs split it into arguments themselves.
 
 use std::iter::Peekable;
 
@@ -86,7 +86,7 @@ fn read_backslashes(chars: &mut Peekable<impl Iterator<Item = char>>, word: &mut
     }
 }
 
-/// Splits a line into words like programs on Windows.
+/// Splits a line into arguments as Windows programs do.
 fn split_arguments(line: &str) -> Vec<String> {
     let (mut words, mut word, mut quoted) = (Vec::new(), None::<String>, false);
     let mut chars = line.chars().peekable();
@@ -169,7 +169,7 @@ pub(super) fn parse_powershell_commands(text: &str) -> Result<Vec<ShellCommand>,
     Ok(all)
 }
 
-/// Whether `@` begins a text of several lines.
+/// Whether `@` begins a here-string.
 fn is_here_string(chars: &Peekable<std::str::Chars<'_>>) -> bool {
     let mut ahead = chars.clone();
     ahead.next_if(|c| matches!(c, '\'' | '"')).is_some() && ahead.next() == Some('\n')
