@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use crate::error::BrowserRunError;
 
-/// How long it may take to report its port.
+/// How long the driver may take to report its port.
 const STARTUP_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// How often to try to start it. The driver picks a port that is free for IPv6, and exits if the

@@ -2,7 +2,7 @@
 
 use fwit_model::plan::split::PlanSplitError;
 
-/// The cause if there is no result, and the remedy.
+/// Why there is no result. Each message includes the remedy.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum BrowserRunError {
     /// There is no driver on this machine.
@@ -30,7 +30,7 @@ pub enum BrowserRunError {
         server: String,
         /// ` 3 of 4`, if several were requested.
         which: String,
-        /// Its answer.
+        /// The server's response.
         why: String,
     },
     /// A browser can't load the page.
@@ -76,7 +76,7 @@ pub enum BrowserRunError {
     BrowserLost {
         /// `browser 1`.
         browser: String,
-        /// Why, as text.
+        /// The reason.
         why: String,
     },
 }

@@ -31,7 +31,6 @@ use fwit_report::run::watch::{PeriodProgress, RemoteProgress};
 /// analysis at the end.
 const EXPERIMENT_TIME_ALLOWANCE: Duration = Duration::from_secs(600);
 
-/// Checks the experiment's file.
 pub(crate) fn validate_experiment(file: &ExperimentFile) -> Result<Experiment, BrowserRunError> {
     let rejected = |problems: Vec<fwit_model::plan::ValidationProblem>| {
         BrowserRunError::Rejected(problems.iter().map(ToString::to_string).collect())
@@ -55,7 +54,6 @@ pub(crate) async fn add_extra_addresses_to_experiment(
     validate_experiment(&ExperimentFile { base, ..experiment.file.clone() }).unwrap_or(experiment)
 }
 
-/// Runs it in one browser.
 pub(crate) async fn run_experiment_in_one_browser(
     experiment: &Experiment,
     browser: &ReadyBrowser,
@@ -97,8 +95,8 @@ pub(crate) async fn run_experiment_in_one_browser(
     })
 }
 
-/// Runs it in several browsers. Each period is one run, which all browsers begin together, and
-/// whose parts are merged.
+/// Runs the experiment in several browsers. Each period is one run, which all browsers begin
+/// together, and whose parts are merged.
 pub(crate) async fn run_experiment_in_several_browsers(
     experiment: &Experiment,
     fleet: &BrowserFleet,

@@ -9,7 +9,7 @@ use crate::error::BrowserRunError;
 use crate::session::{BrowserCommandError, BrowserSession, COMMAND_TIMEOUT, RequestedBrowser};
 use crate::settings::{BrowserSettings, BrowserSource};
 
-/// Waits for the page, and returns what is wrong with it.
+/// Waits for the page to load. Returns an error message, or null if the page is ready.
 const WAIT_FOR_PAGE_SCRIPT: &str = "const until = Date.now() + 50000;
     while (!document.documentElement.dataset.fwit) {
         const said = document.querySelector('[role=alert]')?.innerText;

@@ -16,16 +16,14 @@ use crate::states::BrowserStates;
 use crate::stop::BrowserStopHandle;
 use fwit_report::run::watch::RemoteBrowserState;
 
-/// Time between two polls.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// How long a poll may take.
 const POLL_TIMEOUT: Duration = Duration::from_secs(10);
-/// After this many consecutive polls without an answer, the browser is considered lost.
+/// After this many consecutive polls without a response, the browser is considered lost.
 const MAX_MISSED_POLLS: u32 = 3;
-/// How long a page may take after Stop for its last events, its checks and its file.
+/// How long a page may take after a stop request for its last events, its checks and its file.
 const STOP_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Starts the work. Its outcome is saved on `window`.
+/// Starts the job. Its outcome is saved on `window`.
 const START_JOB_SCRIPT: &str = "const part = window.fwitPart = { over: null };
     fwit[args.what](args.text, args.options).then(
         (file) => { part.over = { file }; },
@@ -33,8 +31,8 @@ const START_JOB_SCRIPT: &str = "const part = window.fwitPart = { over: null };
             error?.problems?.map((p) => p.field ? `${p.field}: ${p.message}` : p.message) ??
             [String(error)] }; });";
 
-/// Returns news: the outcome, or the current numbers and those saved parts that are not known here
-/// yet.
+/// Returns the job's outcome, or else its current statistics and the checkpoint parts that have not
+/// been fetched yet.
 const POLL_SCRIPT: &str = "const over = window.fwitPart.over;
     if (over) return { over: over.problems ?? [] , done: !!over.file };
     const live = fwit.live();
@@ -90,10 +88,10 @@ impl SavedBrowserData {
     }
 }
 
-/// Runs the work in one browser. If the browser is lost, the result is what was saved until then.
+/// Runs the job in one browser. If the browser is lost, the result is what was saved until then.
 ///
 /// # Errors
-/// If the page rejected it before any browser's load had begun.
+/// If the page rejected the job before any browser's load had begun.
 pub(crate) async fn run_job_in_browser(
     (number, browser): (usize, &ReadyBrowser),
     job: &BrowserJob,
@@ -183,7 +181,6 @@ async fn start_and_poll_job(
     }
 }
 
-/// Processes the answer to a poll.
 fn apply_poll_response(
     number: usize,
     mut update: Value,

@@ -19,16 +19,15 @@
 //! # Ok(()) }
 //! ```
 //!
-//! Owns: drivers that it starts, browser sessions, their simultaneous start, the saved parts of a
-//! run in progress.
+//! This crate manages the drivers that it starts, the browser sessions, their simultaneous start,
+//! and the checkpoints of a run in progress. It drives the page through `window.fwit`
+//! (docs/automation.md). Splitting a plan and merging runs (`fwit-model`, `fwit-report`) and
+//! terminal output are out of scope.
 //!
-//! May not enter: how a plan is split and how runs are merged (`fwit-model`, `fwit-report`),
-//! terminal output, the page itself: it is driven through `window.fwit` (docs/automation.md).
+//! Invariant: when a call ends, even with an error or a dropped future, no browser or driver that
+//! it started is left running. All futures need a tokio runtime with I/O and time.
 //!
-//! Invariant: when a call ends, also by an error or a dropped future, no browser or driver that it
-//! started is left running. All futures need a tokio runtime with I/O and time.
-//!
-//! Tests: next to the code; with browsers in tests/e2e/tests/drive.rs; `cargo xtask prove grid`.
+//! Tests with browsers are in tests/e2e/tests/drive.rs and `cargo xtask prove grid`.
 
 mod addresses;
 mod driver;
@@ -63,15 +62,15 @@ pub use outcome::{
 pub use settings::{BrowserSettings, BrowserSource};
 pub use stop::BrowserStopHandle;
 
-/// After Stop, how long to wait for browsers that are still starting, so that they can be closed
-/// properly.
+/// After a stop request, how long to wait for browsers that are still starting, so that they can be
+/// closed properly.
 const STARTUP_STOP_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Runs a plan, and returns one run. `tell` is called about once a second with the progress.
+/// Runs a plan, and returns one run. `on_progress` is called about once a second.
 ///
 /// # Errors
 /// If it could not begin in all browsers, or if no browser's part could be saved. Losing a browser
-/// during the run is not an error: it is reported in [`Outcome::browsers`].
+/// during the run is not an error: it is reported in [`BrowserRunOutcome::browsers`].
 pub async fn run_plan_in_browsers(
     plan: &Plan,
     settings: &BrowserSettings,
@@ -79,7 +78,7 @@ pub async fn run_plan_in_browsers(
     on_progress: &mut dyn FnMut(&RemoteProgress),
 ) -> Result<BrowserRunOutcome, BrowserRunError> {
     let plan = plan.clone().with_generated_name();
-    // A plan that can't be shared is an error before any browser starts.
+    // A plan that can't be split is an error before any browser starts.
     split_plan(&plan, settings.browsers)?;
     let fleet = start_browsers(settings, stop).await?;
     let plan = addresses::add_extra_addresses(plan, &fleet, settings).await;
@@ -91,9 +90,9 @@ pub async fn run_plan_in_browsers(
     outcome
 }
 
-/// Runs an experiment. `tell` is called about once a second with the progress. Several browsers
-/// share each period's plan and begin it together. If one is lost, the experiment ends with the
-/// pairs until then.
+/// Runs an experiment. `on_progress` is called about once a second. Several browsers share each
+/// period's plan and begin it together. If one is lost, the experiment ends with the pairs
+/// completed so far.
 pub async fn run_experiment_in_browsers(
     file: &ExperimentFile,
     settings: &BrowserSettings,
@@ -133,7 +132,7 @@ pub async fn run_experiment_in_browsers(
     outcome
 }
 
-/// Starts the browsers.
+/// Starts the browsers, unless a stop is requested first.
 async fn start_browsers(
     settings: &BrowserSettings,
     stop: &BrowserStopHandle,

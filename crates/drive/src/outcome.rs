@@ -32,7 +32,6 @@ pub struct BrowserSessionResult {
     pub description: String,
     /// How far its clock is ahead of this machine's.
     pub clock_offset: ClockOffset,
-    /// How it ended.
     pub completion: BrowserCompletion,
     /// If there were several browsers: its own run's file, complete or as far as it was saved.
     pub run: Option<String>,
@@ -45,7 +44,6 @@ pub enum BrowserCompletion {
     Complete,
     /// It was lost. Its part counts up to that moment of the run.
     Recovered {
-        /// Why, as text.
         reason: String,
         /// The saved length of its part, warm-up included.
         until: Micros,

@@ -22,7 +22,6 @@ use crate::states::BrowserStates;
 use crate::stop::BrowserStopHandle;
 use fwit_report::run::watch::RemoteProgress;
 
-/// Time between two progress reports.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 /// Time before the common start of several browsers, s, in which they look for the leader.
 const START_DELAY_S: f64 = 3.0;
@@ -32,7 +31,7 @@ const EXTRA_START_DELAY_S: f64 = 3.0;
 /// all writes, and the file.
 const RUN_TIME_ALLOWANCE: Duration = Duration::from_secs(300);
 
-/// Time from the call of [`carry_out`] to the common start of several browsers, s.
+/// Time from the call of [`run_split_plan`] to the common start of several browsers, in seconds.
 pub(crate) fn common_start_delay_s(plan: &Plan) -> f64 {
     START_DELAY_S + if plan.subscribers > 0 || plan.verify { EXTRA_START_DELAY_S } else { 0.0 }
 }

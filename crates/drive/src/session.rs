@@ -15,11 +15,10 @@ use tokio::time::timeout;
 /// 4.27 may open a session up to 300 s after its client has disconnected, and nobody would close
 /// it.
 const BROWSER_START_TIMEOUT: Duration = Duration::from_secs(310);
-/// How long the page may take to load, and a script to answer.
+/// How long the page may take to load, and a script to return.
 pub(crate) const COMMAND_TIMEOUT: Duration = Duration::from_secs(60);
-/// How long a browser may take to close.
 const BROWSER_CLOSE_TIMEOUT: Duration = Duration::from_secs(10);
-/// How often a browser is asked for the time.
+/// Number of requests for a browser's time.
 const CLOCK_SAMPLES: usize = 9;
 
 /// Headless, able to run as root in a container, and not throttled in the background. The other
@@ -42,12 +41,11 @@ const CHROMIUM_ARGS: [&str; 13] = [
 /// With this argument, a browser ends when its driver ends for any reason.
 const DEBUGGING_PIPE_ARG: &str = "--remote-debugging-pipe";
 
-/// The requested browser.
 #[derive(Clone, Debug)]
 pub(crate) struct RequestedBrowser {
     /// Firefox rather than Chromium.
     pub(crate) firefox: bool,
-    /// Path of its program, on this machine.
+    /// Path of its executable, on this machine.
     pub(crate) binary: Option<String>,
     /// Whether its driver runs on this machine, and ends with this process.
     pub(crate) local: bool,
@@ -85,16 +83,15 @@ impl RequestedBrowser {
 /// Why a command to a browser failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum BrowserCommandError {
-    /// The page reported errors, one sentence each.
+    /// The page reported errors, one message each.
     Page(Vec<String>),
     /// The browser is lost, for this reason.
     BrowserLost(String),
-    /// It did not answer, or gave an unexpected answer. It may recover.
+    /// The browser did not respond, or gave an unexpected response. It may recover.
     Unresponsive(String),
 }
 
 impl BrowserCommandError {
-    /// The reason, as text.
     pub(crate) fn into_message(self) -> String {
         match self {
             BrowserCommandError::Page(list) => list.join(" "),
@@ -149,7 +146,6 @@ impl BrowserSession {
         }
     }
 
-    /// Loads a page.
     pub(crate) async fn load_page(&self, url: &str) -> Result<(), BrowserCommandError> {
         run_command_with_timeout(COMMAND_TIMEOUT, self.client.goto(url)).await
     }
@@ -281,7 +277,7 @@ fn driver_error_summary(error: &WebDriver) -> String {
     line.map_or_else(|| error.error(), |line| line.trim().to_string())
 }
 
-/// An error with its causes.
+/// An error's message, followed by those of its causes.
 fn format_error_chain(error: &dyn Error) -> String {
     let mut text = error.to_string();
     let mut cause = error.source();

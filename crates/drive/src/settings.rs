@@ -10,7 +10,7 @@ pub enum BrowserSource {
     Local {
         /// Path of chromedriver or geckodriver; if `None`, the first of them on PATH.
         driver: Option<PathBuf>,
-        /// Path of the browser's program; if `None`, the driver finds it.
+        /// Path of the browser's executable; if `None`, the driver finds it.
         browser: Option<PathBuf>,
     },
     /// From a running WebDriver server, a driver or a Selenium Grid: `http://host:4444`.

@@ -25,7 +25,7 @@ struct TrackedBrowser {
     head: Option<Arc<RunFile>>,
 }
 
-/// The state of all browsers. Each browser updates its own line.
+/// The state of all browsers. Each browser updates its own entry.
 #[derive(Debug)]
 pub(crate) struct BrowserStates {
     browsers: RefCell<Vec<TrackedBrowser>>,

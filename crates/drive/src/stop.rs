@@ -21,12 +21,10 @@ impl BrowserStopHandle {
         self.requested.send_replace(true);
     }
 
-    /// Whether a stop was requested.
     pub fn is_stop_requested(&self) -> bool {
         *self.requested.borrow()
     }
 
-    /// Waits until a stop is requested.
     pub async fn wait_for_stop_request(&self) {
         // This can't fail: the sender lives as long as `self`.
         let _ = self.requested.subscribe().wait_for(|requested| *requested).await;

@@ -1,9 +1,11 @@
-//! Extra addresses (`lanes` in files): how many a plan needs, which names of this machine can be
-//! used, and whether those names reach the node.
+//! Extra addresses (`lanes` in files): how many a plan needs, which local host names can be used,
+//! and whether those names reach the node.
 //!
-//! May not enter: sending (the page's `worker::check` does it), words (`fwit-present` has them).
-//! Invariant: a name becomes an extra address only after it has answered like the node itself.
-//! Tests: next to the code.
+//! Does not send requests (see the worker's connection check) or format messages (see
+//! `fwit-present`).
+//!
+//! Invariant: a host name becomes an extra address only after it has responded like the node
+//! itself.
 
 use std::iter;
 
@@ -22,15 +24,15 @@ pub const MAX_BROWSER_CONNECTIONS: u32 = ConcurrencyLimits::BROWSER.total;
 /// Why a node got no extra addresses.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AddressSearchError {
-    /// Its own address does not answer like a node. The connection check shows the reason.
+    /// The node's own address does not respond like a node. The connection check shows the reason.
     NodeUnreachable,
     /// Its status needs an API key, and the search had none.
     NeedsKey,
     /// It uses HTTP/2 or HTTP/3, where one connection has many requests at a time.
     Multiplexed,
-    /// This address did not answer.
+    /// This address did not respond.
     AliasUnreachable(BaseUrl),
-    /// Another server answers at this address, or it can't be ruled out.
+    /// A different server responds at this address, or that can't be ruled out.
     DifferentServer(BaseUrl),
 }
 
@@ -81,9 +83,9 @@ pub fn candidate_addresses(plan: &Plan, node: &NodeConfig, count: usize) -> Vec<
     iter::once(node.url.clone()).chain(more).take(count).collect()
 }
 
-/// The plan for the connection check that searches for extra addresses. It has the wanted nodes on
-/// this machine, each with the first and the last name that it would get. `None` if there is
-/// nothing to check.
+/// The plan for the connection check that searches for extra addresses. It contains the selected
+/// local nodes, each with its first and last candidate address. `None` if there is nothing to
+/// check.
 pub fn address_probe_plan(plan: &Plan, is_selected: impl Fn(&NodeConfig) -> bool) -> Option<Plan> {
     let count = addresses_needed_per_node(plan);
     if count < 2 || plan.cluster.sim.is_some() {
@@ -99,7 +101,7 @@ pub fn address_probe_plan(plan: &Plan, is_selected: impl Fn(&NodeConfig) -> bool
     (!probe_plan.cluster.nodes.is_empty()).then_some(probe_plan)
 }
 
-/// The results, for each node of the plan that was checked.
+/// The search result for each node of the plan that was checked.
 pub fn address_search_results(
     plan: &Plan,
     checks: &[NodeConnectionCheck],
@@ -118,7 +120,7 @@ pub fn address_search_results(
         .collect()
 }
 
-/// Checks that the names reach the node.
+/// Checks that the candidate addresses reach the node.
 fn verify_addresses_reach_node(
     node: &NodeConfig,
     facts: &[AddressProbeResult],
@@ -151,7 +153,7 @@ fn verify_addresses_reach_node(
     Ok(())
 }
 
-/// Whether the address itself answered with a status of the protocol.
+/// Whether the address itself returned a valid status response for the protocol.
 fn responds_as_node(facts: &AddressProbeResult) -> bool {
     facts.readable && facts.protocol_fits && facts.redirects_to.is_none() && !facts.hidden_redirect
 }

@@ -1,4 +1,5 @@
-//! The highest rate at which a limit holds: the question, the search and its result.
+//! Capacity search: finds the highest rate at which a limit is met. Defines its options, state and
+//! result.
 
 mod gave_way;
 mod steps;
@@ -20,29 +21,27 @@ use gave_way::{StepMeasurements, find_bottleneck};
 const DEFAULT_MAX_RATE_FACTOR: f64 = 10.0;
 /// The same default for closed loads, which have no rate, in requests per second.
 const DEFAULT_CLOSED_MAX_RATE: f64 = 10_000.0;
-/// The default limit.
 pub const DEFAULT_CAPACITY_LIMIT: &str = "cluster.p99 < 500ms";
-/// The default length of a search.
 pub const DEFAULT_SEARCH_DURATION: Micros = Micros(180_000_000);
-/// Length of the measured part of a rough step, and the bounds for other steps, s.
+/// Measured duration of a coarse step, and the minimum and maximum for other steps, in seconds.
 const COARSE_STEP_S: f64 = 3.0;
 const STEP_BOUNDS_S: [f64; 2] = [5.0, 20.0];
 /// Length of a step as a multiple of the latency limit. An overload of 4 % then exceeds the limit
 /// before the step ends.
 const STEP_TO_LIMIT_RATIO: f64 = 25.0;
-/// Fewest requests in a step, unless that would take too long.
+/// Minimum number of requests in a step, unless that would take too long.
 const MIN_REQUESTS_PER_STEP: f64 = 300.0;
-/// The search ends when at least this share of the requests fails.
+/// The search ends when at least this fraction of the requests fails.
 const MAX_FAILURE_FRACTION: f64 = 0.5;
 
-/// What the user wants to know.
+/// The user's settings for a capacity search.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct CapacityOptions {
     /// A threshold: `cluster.p99 < 200ms`.
     pub limit: String,
     /// The highest rate that may be sent, requests per second. The default is ten times the plan's.
     pub at_most: Option<f64>,
-    /// Length of the search.
+    /// Duration of the search.
     pub length: Micros,
 }
 
@@ -52,7 +51,7 @@ pub struct CapacitySearch {
     limit: Threshold,
     measure: Measure,
     max_rate: f64,
-    /// The plan's thresholds and faults.
+    /// The plan's thresholds and faults, which a search skips.
     skipped_checks: Vec<String>,
     state: RefCell<(CapacityEstimator, Vec<StepMeasurements>)>,
     /// Updated after each step. The fit takes milliseconds, which is too long for a snapshot.
@@ -60,17 +59,17 @@ pub struct CapacitySearch {
 }
 
 impl CapacityOptions {
-    /// The question that a run with this plan has answered.
+    /// The options that repeat the search of an earlier run with this plan.
     pub fn from_previous_search(previous: &CapacityResult, plan: &Plan) -> CapacityOptions {
         let at_most = Some(previous.at_most_per_s);
         CapacityOptions { limit: previous.limit.clone(), at_most, length: plan.load.duration }
     }
 
-    /// The plan for the search, and the search. The plan has no thresholds, stages or faults,
-    /// because they are for another load.
+    /// Returns the plan for the search, and the search itself. Thresholds, stages and faults are
+    /// removed from the plan, because they were written for a different load.
     ///
     /// # Errors
-    /// When the limit or the rate is wrong. The text says what to write instead.
+    /// If the limit or the rate is invalid. The message says what to write instead.
     pub fn prepare_search(&self, mut plan: Plan) -> Result<(Plan, CapacitySearch), String> {
         let ops: Vec<&str> = plan.mix.iter().map(|(op, _)| op.as_str()).collect();
         let limit =
@@ -121,7 +120,7 @@ impl CapacityOptions {
     }
 }
 
-/// The latency that a limit is about, and the share of requests that may be late or fail.
+/// The latency that a limit applies to, and the fraction of requests that may be late or fail.
 fn measure_and_allowed_fraction(limit: &Threshold) -> Result<(Measure, f64), String> {
     let help = "Write a percentile of the cluster's or the response time, or the share of errors: \
                 cluster.p99 < 200ms, set.response.p95 < 1s, errors < 1%.";

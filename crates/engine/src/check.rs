@@ -1,13 +1,13 @@
 //! The connection check: the findings for each node, with advice for each problem.
 //!
-//! May not enter: sending (the page's `worker::check` does it). Invariant: every finding that is
-//! not good has advice that a user can follow. Tests: next to the code.
+//! Does not send requests (the worker does). Invariant: every finding that is not good has advice
+//! that a user can follow.
 
 use fwit_model::plan::BaseUrl;
 use fwit_quantities::units::Micros;
 use serde::{Deserialize, Serialize};
 
-/// The facts that the check found for one address of a node.
+/// What the connection check observed at one address of a node.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct AddressProbeResult {
     /// The address (base URL).
@@ -20,7 +20,7 @@ pub struct AddressProbeResult {
     pub page_is_secure: bool,
     /// The page was loaded from this machine.
     pub page_is_loopback: bool,
-    /// Something answered, even if the page could not read it.
+    /// Something responded, even if the page could not read the response.
     pub reachable: bool,
     /// The page may read the responses (CORS).
     pub readable: bool,
@@ -40,13 +40,13 @@ pub struct AddressProbeResult {
     /// The response fits the protocol.
     #[serde(rename = "dialect_fits")]
     pub protocol_fits: bool,
-    /// The URL that answered after a redirect.
+    /// The URL that responded after a redirect.
     pub redirects_to: Option<String>,
     /// It redirects, but the browser hides the target or can't reach it.
     pub hidden_redirect: bool,
     /// How long the check waited for a response that did not come, µs.
     pub waited_us: Option<u64>,
-    /// How long the browser may cache the permission for requests with a key, s
+    /// How long the browser may cache the CORS preflight for requests with an API key, in seconds
     /// (`Access-Control-Max-Age`), if the page may read that header.
     pub max_age_s: Option<u32>,
     /// The browser's error message.
@@ -56,7 +56,7 @@ pub struct AddressProbeResult {
 /// How serious a finding is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum FindingSeverity {
-    /// As it should be.
+    /// No problem.
     Good,
     /// It works, with a limitation.
     Limited,
@@ -67,7 +67,6 @@ pub enum FindingSeverity {
 /// One line of the check's report.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ConnectionFinding {
-    /// How serious.
     pub grade: FindingSeverity,
     /// What was found: `reachable`, `CORS` …
     pub what: String,
@@ -75,7 +74,7 @@ pub struct ConnectionFinding {
     pub advice: String,
 }
 
-/// One node's check.
+/// The connection check's results for one node.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct NodeConnectionCheck {
     /// The node's name.

@@ -10,7 +10,7 @@ use fwit_model::protocol::{KeyPool, KeySelection, Operation, OperationArgs};
 use fwit_quantities::units::{Micros, append_integer};
 use fwit_stats::random::RandomStream;
 
-/// Most counters that the clients of a plan share.
+/// Maximum number of counters that the clients of a plan share.
 pub const MAX_COUNTERS: u32 = 100;
 const COUNTER_KEY_PREFIX: &str = "stress-counter-";
 
@@ -48,15 +48,13 @@ struct RememberedKeys {
     oldest: usize,
 }
 
-/// The chosen request. [`Chooser::pick`] and [`Chooser::choose`] fill it, and it is reused for the
-/// next request.
+/// The parameters of one request. [`RequestGenerator::pick_operation`] and
+/// [`RequestGenerator::fill_key_and_value`] fill it, and it is reused for the next request.
 #[derive(Debug, Default)]
 pub struct GeneratedRequest {
     /// Index of the operation.
     pub op: usize,
-    /// The key's text.
     pub key: String,
-    /// The value's text.
     pub value: String,
     /// The remembered version of the key, or `0`.
     pub version: String,
@@ -66,14 +64,14 @@ pub struct GeneratedRequest {
 }
 
 impl GeneratedRequest {
-    /// The form that a protocol takes.
+    /// Key, value and version in the form that a protocol takes.
     pub fn as_choice(&self) -> OperationArgs<'_> {
         OperationArgs { key: &self.key, value: &self.value, version: &self.version }
     }
 }
 
 impl RequestGenerator {
-    /// The choices of a client in a run.
+    /// Creates the generator for one client of a run.
     pub fn new(plan: &Plan, client: u32, run: &str) -> RequestGenerator {
         let stream = |label| RandomStream::new(plan.seed, label, u64::from(client));
         let (think, jitter) = match plan.load.model {
@@ -109,9 +107,9 @@ impl RequestGenerator {
         self.think + Micros(spread)
     }
 
-    /// The delay of the client's first request. It is a random part of a cycle (think time and
-    /// round trip, as far as that is known). Otherwise the clients would run in step, and in a
-    /// short window all of them could end one request more, or one less.
+    /// The delay of the client's first request: a random fraction of a cycle (think time plus round
+    /// trip, if known). Otherwise the clients would run in lockstep, and in a short window all of
+    /// them could complete one request more, or one less.
     pub fn initial_delay(&mut self, round_trip: Micros) -> Micros {
         Micros(
             (self.think_time_rng.uniform_unit() * (self.think + self.jitter + round_trip).0 as f64)
@@ -239,7 +237,7 @@ impl RequestGenerator {
         }
     }
 
-    /// Another client has changed the key, so its remembered version is wrong.
+    /// Forgets the key's version after a conflict, because another client has changed the key.
     pub fn record_conflict(&mut self, operations: &[Operation], chosen: &GeneratedRequest) {
         let key = operations.get(chosen.op).filter(|o| o.sends_version).map(|o| o.key);
         if let Some(pool) = key.and_then(pool_for_key_use).and_then(|pool| self.key_pool_mut(pool))
@@ -379,7 +377,7 @@ mod tests {
                 counts[op] += 1;
             }
         }
-        // 30,000 draws: each key has a ninth, within five standard deviations.
+        // 30,000 draws: each operation has a ninth, within five standard deviations.
         assert!(counts.iter().all(|c| (3_333_i32 - *c).abs() < 275), "{counts:?}");
     }
 

@@ -1,4 +1,5 @@
-//! One simulated client. It repeats: choose an operation, wait for a slot, send, record, think.
+//! One simulated client. In a loop it chooses an operation, waits for a connection permit, sends
+//! the request, records the result, and waits for its think time.
 
 use std::cell::{Cell, RefCell};
 use std::pin::pin;
@@ -23,44 +24,45 @@ use fwit_quantities::units::Micros;
 use fwit_stats::errors::ErrorKey;
 use fwit_stats::random::RandomStream;
 
-/// Most hops of a request after the first one, each after a redirect or a refusal.
+/// Maximum number of hops after a request's first one. Each follows a redirect or a rejection.
 const MAX_REDIRECTS: u32 = 5;
 /// Longest pause that a node's `Retry-After` can cause.
 const MAX_RETRY_AFTER: Micros = Micros(60_000_000);
 /// Pause after a search that found no leader, because an election is probably in progress.
 const NO_LEADER_PAUSE: Micros = Micros(250_000);
 
-/// A simulated client.
 #[derive(Debug)]
 pub struct SimulatedClient<T, C> {
     shared: Rc<SharedRunState<T, C>>,
     pub number: u32,
     /// The node that it chose at random when it was created. It never changes.
     pub home: u16,
-    /// The leader that it sticks to. Without a leader, the node that it uses instead of its home.
+    /// The leader that the client sticks to. If the protocol has no leader, the node that it uses
+    /// instead of its home node.
     pub sticky_node: Cell<Option<u16>>,
     /// When its leader or home node failed, if no leader has been found since.
     leader_lost_at: Cell<Option<Micros>>,
-    /// It sends no request before this time, and why.
+    /// The client sends no request before this time, and the reason.
     not_before: Cell<(Micros, PauseReason)>,
-    /// How long it paused for that reason.
+    /// Time spent in those pauses.
     pub pauses: PauseTracker,
     /// Failed connections since the last response.
     consecutive_failures: Cell<u32>,
-    /// Nodes that it has left, if the protocol has no leader.
+    /// Nodes that the client has failed over from, if the protocol has no leader.
     abandoned_nodes: RefCell<AbandonedNodes>,
-    /// The random lengths of its pauses.
+    /// Source of the jitter of its backoff pauses.
     backoff_rng: RefCell<RandomStream>,
     generator: RefCell<RequestGenerator>,
-    /// The last request's choice. Its strings are reused.
+    /// The previous request's parameters, kept to reuse their string buffers.
     reusable_request: RefCell<GeneratedRequest>,
     /// The address that it uses at each node.
     addresses: RefCell<Vec<Option<usize>>>,
 }
 
-/// A request, from the time at which it is due. If it is dropped before it ended, because the run
-/// was stopped, it is counted as aborted. So every issued request is counted exactly once. A
-/// request without a slot was never issued, and only its waiting time is recorded.
+/// Tracks a request from the time at which it is due. If it is dropped before it has ended, because
+/// the run was stopped, it is counted as aborted, so every issued request is counted exactly once.
+/// A request that never got a connection permit was never issued, and only its waiting time is
+/// recorded.
 struct PendingRequest<'a, T: Transport, C: Clock> {
     client: &'a SimulatedClient<T, C>,
     sample: RequestSample,
@@ -79,7 +81,7 @@ impl<T: Transport, C: Clock> PendingRequest<'_, T, C> {
         }
     }
 
-    /// Records that it got its slot and is being sent.
+    /// Records that the request got its permit and is being sent.
     fn record_issued(&mut self) {
         let shared = &self.client.shared;
         let now = shared.clock.now();
@@ -115,7 +117,7 @@ impl<T: Transport, C: Clock> PendingRequest<'_, T, C> {
         recorder.record_ended(self.sample, self.current_node, known, pending_ticket);
     }
 
-    /// Records that it never got a slot.
+    /// Records that the request never got a permit.
     fn record_never_issued(&mut self) {
         self.is_pending = false;
         self.sample.done = self.client.shared.clock.now();
@@ -173,8 +175,8 @@ impl<T: Transport, C: Clock> SimulatedClient<T, C> {
         }
     }
 
-    /// Runs the closed loop of requests and think times, until the slots are closed or it is
-    /// dropped.
+    /// Runs the closed loop of requests and think times, until the connection pool is closed or the
+    /// future is dropped.
     pub async fn run_closed_loop(&self) {
         let shared = &*self.shared;
         shared.parking.wait_until_active(self.number).await;
@@ -204,8 +206,8 @@ impl<T: Transport, C: Clock> SimulatedClient<T, C> {
         }
     }
 
-    /// Before a request: returns to its node if that answers again, or goes to the current leader
-    /// if the plan says so.
+    /// Before a request, switches back to an abandoned node that responds again, or to the current
+    /// leader if the plan asks for that.
     fn update_sticky_node(&self) {
         let shared = &*self.shared;
         if !self.abandoned_nodes.borrow().is_empty() {
@@ -223,8 +225,9 @@ impl<T: Transport, C: Clock> SimulatedClient<T, C> {
         }
     }
 
-    /// After a failed connection, pauses. If the protocol has no leader, leaves a node that can't
-    /// be reached. Also pauses if this machine lacks something, because it is needed elsewhere.
+    /// Backs off after a failed connection and, if the protocol has no leader, abandons an
+    /// unreachable node. Also backs off when this machine has run out of a resource, to leave it to
+    /// other clients.
     fn back_off_after_failure(&self, node: u16, outcome: RequestOutcome) {
         let shared = &*self.shared;
         let is_local_failure = outcome == RequestOutcome::Aborted;
@@ -337,8 +340,8 @@ impl<T: Transport, C: Clock> SimulatedClient<T, C> {
             if hop_result.outcome != RequestOutcome::NotLeader {
                 break (reply, hop_result, Some(permit));
             }
-            // The node has answered, so another request can use the slot while this one looks for
-            // the next node.
+            // The node has responded, so another request can use the permit while this one looks
+            // for the next node.
             pending.record_hop_end();
             drop(permit);
             match self.find_next_hop_node(node, hop, &pending.sample, &reply).await {
@@ -358,7 +361,7 @@ impl<T: Transport, C: Clock> SimulatedClient<T, C> {
             let redirect = queued.since(pending.sample.sent);
             let Some(next) = self.acquire_permit(node, true).await else { return };
             permit = next;
-            // The plan's timeout applies to the cluster, not to the wait for a slot.
+            // The plan's timeout applies to the cluster, not to the wait for a permit.
             deadline += shared.clock.now().since(queued);
             pending.record_next_hop(node, redirect);
             hop += 1;
@@ -376,10 +379,11 @@ impl<T: Transport, C: Clock> SimulatedClient<T, C> {
         drop(permit);
     }
 
-    /// The next node for a request that a node redirected, or refused because it does not lead.
+    /// The next node for a request that a node redirected, or rejected because it is not the
+    /// leader.
     ///
     /// # Errors
-    /// When there is no next node. Contains the reason, if the node's response does not have it.
+    /// If there is no next node. Contains the reason, if the node's response does not state it.
     async fn find_next_hop_node(
         &self,
         node: u16,
@@ -418,7 +422,8 @@ impl<T: Transport, C: Clock> SimulatedClient<T, C> {
         }
     }
 
-    /// Where a node redirects to, if that is no node of the plan. `but`: why it can't be found.
+    /// Error message for a redirect whose target is not a node of the plan. `suffix` explains why
+    /// the target can't be found.
     fn unknown_redirect_message(
         &self,
         name: &str,
@@ -438,7 +443,7 @@ impl<T: Transport, C: Clock> SimulatedClient<T, C> {
         )
     }
 
-    /// The leader that a node names in its refusal.
+    /// The leader that a node names in its rejection.
     fn hinted_leader(
         &self,
         node: u16,
@@ -451,8 +456,8 @@ impl<T: Transport, C: Clock> SimulatedClient<T, C> {
         shared.resolve_leader_url(&hint, node).filter(|leader| *leader != node)
     }
 
-    /// Waits for a slot of the client's address at a node. `onward` means a further hop of a
-    /// request. `None` if no new requests may be issued.
+    /// Waits for a connection permit for the client's address at a node. `is_next_hop` is set for
+    /// every hop after a request's first. `None` if no new requests may be issued.
     async fn acquire_permit(&self, node: u16, is_next_hop: bool) -> Option<ConnectionPermit> {
         let address = self.address_for_node(node)?;
         let slots = &self.shared.permits;
@@ -612,7 +617,7 @@ impl<T: Transport, C: Clock> SimulatedClient<T, C> {
             shared.leader_cache.invalidate(hop_result.node);
         }
         // A node that accepts writes is as good as the leader. If no node has ever reported that it
-        // leads, any node that answers is.
+        // is the leader, so is any node that responds.
         let writes = |o: &Operation| o.kind != OperationKind::Read;
         let writes = shared.protocol.operations().get(chosen.op).is_some_and(writes);
         if outcome.is_success() && (writes || !shared.leader_cache.leader_ever_reported.get()) {

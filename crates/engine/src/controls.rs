@@ -19,10 +19,10 @@ pub enum RunControl {
     SetLoad(f64),
     /// Adds a note.
     Note(String),
-    /// Causes a fault. The text has the form of a plan's line: `pause leader for 5s`.
+    /// Injects a fault. The text has the form of a plan's line: `pause leader for 5s`.
     #[serde(rename = "Act")]
     InjectFault(String),
-    /// The user has done what they were asked. The index of that request.
+    /// The user has performed the manual action with this index.
     #[serde(rename = "Done")]
     ConfirmManualAction(u32),
 }
@@ -31,7 +31,7 @@ pub enum RunControl {
 const MAX_RATE_PER_S: f64 = 100_000.0;
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
-    /// Most clients of a run, including those that the user may add to a closed load.
+    /// Maximum number of clients in a run, including those that the user may add to a closed load.
     pub fn max_clients(&self) -> u32 {
         let clients = self.plan.load.clients;
         let may_grow = matches!(self.plan.load.model, LoadModel::Closed { .. })
@@ -89,7 +89,6 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
     }
 
-    /// Changes the load.
     fn set_load_level(&self, level: f64) {
         if !level.is_finite() || level < 0.0 {
             return;
@@ -110,7 +109,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         self.add_timeline_event(TimelineEventKind::Level, &message);
     }
 
-    /// The current load that the plan or the user wants: clients, or requests per second.
+    /// The current target load, from the plan or the user: clients, or requests per second.
     pub fn target_load(&self) -> f64 {
         let (start, _, _) = self.windows.get();
         let planned = || self.plan.load.target_level_at(self.clock.now().since(start));

@@ -1,5 +1,5 @@
-//! The traits `Clock` and `Transport`, through which the engine reaches the outside. The browser
-//! and the simulation each implement both.
+//! The `Clock` and `Transport` traits, through which the engine does all I/O. The browser, the
+//! native transport and the simulation each implement both.
 
 use std::fmt::Debug;
 use std::future::Future;
@@ -35,12 +35,13 @@ pub struct TransportRequest<'a> {
     /// Whether the response's text is needed, by status.
     pub wants_text: &'a dyn Fn(u16) -> bool,
     /// Whether the transport follows redirects. It then omits the API key. The load never uses
-    /// this, because each of its hops needs a slot, is timed, and is counted.
+    /// this, because each of its hops needs a connection permit, is timed, and is counted.
     pub follow_redirects: bool,
 }
 
 impl TransportRequest<'_> {
-    /// The lowest status whose text may be needed: the first hundred with a status whose text is.
+    /// The start of the lowest status class (200, 300, 400 or 500) with a status whose body text is
+    /// needed. 600 if there is none.
     pub fn min_status_needing_text(&self) -> u16 {
         let status_classes = [(200, 206), (300, 308), (400, 431), (500, 511)];
         let first_class =
@@ -64,7 +65,7 @@ pub struct TransportResponse {
     pub bytes: u64,
     /// The body's text, if it was requested.
     pub text: Option<String>,
-    /// The body was not read to its end, because it is longer than [`BODY_MAX`].
+    /// The body was not read to its end, because it is longer than [`MAX_BODY_BYTES`].
     pub too_long: bool,
     /// The URL of the leader, if fwit-gateway reports that the node redirects there. The node does
     /// not lead then.
@@ -73,13 +74,13 @@ pub struct TransportResponse {
     pub leader_hint: Option<String>,
     /// `Retry-After`, if the response has it and the page may read it.
     pub retry_after: Option<Micros>,
-    /// The URL that answered after a followed redirect.
+    /// The URL that responded after a followed redirect.
     pub final_url: Option<String>,
-    /// The name of the node that answered (`X-Served-By`), if the response has it.
+    /// The name of the node that responded (`X-Served-By`), if the response has it.
     pub served_by: Option<String>,
     /// The node's id for this request, if the response has one.
     pub id: Option<String>,
-    /// How long the browser may cache the CORS permission (`Access-Control-Max-Age`), if the text
+    /// How long the browser may cache the CORS preflight (`Access-Control-Max-Age`), if the text
     /// was requested and the page may read the header.
     pub max_age: Option<Micros>,
     /// The browser sent a CORS preflight first, which is one more request.
@@ -118,14 +119,14 @@ pub(crate) async fn next_or_never<F: Future>(list: &mut FuturesUnordered<F>) -> 
 pub enum TimingAvailability {
     /// The timing is known.
     Known(NetworkTiming),
-    /// [`Transport::take_wire`] will return it later with this ticket.
+    /// [`Transport::drain_resource_timings`] will return it later with this ticket.
     Pending(u64),
     /// Not available: the node does not send `Timing-Allow-Origin`.
     #[default]
     Absent,
 }
 
-/// Why there is no response: the browser's error message.
+/// Why there is no response: the transport's error message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TransportError(pub String);
 
@@ -149,11 +150,11 @@ pub trait Transport {
     type Events: EventStream;
 
     /// Sends a request and reads the response to its last byte. Dropping the future aborts the
-    /// request. It always waits, even if it fails at once: a client without a pause would otherwise
-    /// keep everything else from running.
+    /// request. The future always yields, even if it fails immediately: a client without think time
+    /// would otherwise starve all other tasks.
     ///
     /// # Errors
-    /// When there is no readable response: the connection was refused, broke off, or was blocked.
+    /// If there is no readable response: the connection was refused, interrupted, or blocked.
     fn send(
         &self,
         call: &TransportRequest,
@@ -189,22 +190,22 @@ pub trait Transport {
         true
     }
 
-    /// What causes faults that the protocol does not have. A browser has nothing for them.
+    /// The injector for faults that the protocol does not define. A browser has none.
     fn fault_injector(&self) -> Option<&dyn FaultInjector> {
         None
     }
 }
 
-/// Time limit of [`Faults::carry_out`]: starting a machine takes longer than a request.
+/// Timeout of [`FaultInjector::inject_or_undo`]. Starting a machine takes longer than a request.
 pub const EXTERNAL_FAULT_TIMEOUT: Micros = Micros(30_000_000);
 
-/// Causes faults that the protocol does not have, such as by commands.
+/// Injects faults that the protocol does not define, for example by running commands.
 pub trait FaultInjector: Debug {
     /// Whether the fault can be undone. `None` if there is no fault of this name.
     fn can_undo(&self, name: &str) -> Option<bool>;
 
-    /// Causes the fault at a node of the plan, or with `undo` ends it. If it fails, or takes
-    /// longer than [`FAULT_MAX`], the output is why.
+    /// Injects the fault at a node of the plan, or with `undo` ends it. Returns an error message if
+    /// that fails or takes longer than [`EXTERNAL_FAULT_TIMEOUT`].
     fn inject_or_undo<'a>(
         &'a self,
         name: &'a str,
@@ -240,7 +241,7 @@ pub trait EventStream {
     fn next(&mut self) -> impl Future<Output = Result<StreamItem, TransportError>>;
 }
 
-/// A future's output, or `None` if it takes longer than `patience`.
+/// A future's output, or `None` if it takes longer than `timeout`.
 pub async fn with_timeout<C: Clock, F: Future>(
     clock: &C,
     timeout: Micros,

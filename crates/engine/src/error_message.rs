@@ -4,9 +4,9 @@ use serde_json::Value;
 
 use super::environment::{MAX_BODY_BYTES, TransportError, TransportResponse};
 
-/// Most characters of a response that does not fit the protocol.
+/// Maximum number of characters quoted from a response that does not fit the protocol.
 const MAX_EXAMPLE_CHARS: usize = 100;
-/// Most characters of any other message.
+/// Maximum number of characters of any other message.
 const MAX_MESSAGE_CHARS: usize = 240;
 /// Longer bodies are not parsed, bytes.
 const MAX_PARSED_BYTES: usize = 16 * 1024;

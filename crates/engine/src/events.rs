@@ -9,7 +9,7 @@ use crate::excused_times::ExcusedTimeRanges;
 use fwit_quantities::units::Micros;
 use fwit_stats::histogram::{MAX_LATENCY_US, new_histogram};
 
-/// Most interruptions of a stream that are kept.
+/// Maximum number of stored interruptions per stream.
 const MAX_STORED_INTERRUPTIONS: usize = 10_000;
 /// A node may confirm a stream this long before it has registered the subscription.
 const SUBSCRIBE_GRACE: Micros = Micros(1_000_000);
@@ -63,9 +63,9 @@ struct SubscriberState {
     /// The start of the current interruption, and all earlier interruptions.
     interrupted_since: Option<Micros>,
     interruptions: Vec<(Micros, Micros)>,
-    /// Events that were sent at these times may be lost without a fault of the cluster.
+    /// Events that were sent at these times may be lost through no fault of the cluster.
     excused: ExcusedTimeRanges,
-    /// The start of the interruptions for which it has not shown yet that resuming has worked.
+    /// The start of the interruptions after which no event has yet confirmed that resuming worked.
     unconfirmed_since: Option<Micros>,
     /// When it last subscribed without a position, until the first event arrives after that.
     subscribed_at: Option<Micros>,
@@ -91,7 +91,7 @@ pub struct DeliveryCounts {
     pub lost: u64,
     /// Lost events that were sent while its stream was interrupted.
     pub missed: u64,
-    /// Lost events that it should have received by now: see [`Ledger::of_publisher`].
+    /// Lost events that should have arrived by now: see [`EventLedger::counts_for_publisher`].
     pub overdue: u64,
 }
 
@@ -139,7 +139,7 @@ impl EventLedger {
         self.prune_delivered_events(publisher as usize, seq);
     }
 
-    /// If `seq` is the publisher's oldest open event, removes the oldest events that are
+    /// If `seq` is the publisher's oldest pending event, removes the oldest events that are
     /// acknowledged and were received by all subscribers.
     fn prune_delivered_events(&mut self, publisher: usize, seq: u64) {
         let Some(state) = self.publishers.get_mut(publisher) else { return };
@@ -184,7 +184,7 @@ impl EventLedger {
         }
     }
 
-    /// Records that a subscriber's stream broke off.
+    /// Records that a subscriber's stream was interrupted.
     pub fn record_stream_error(&mut self, subscriber: usize, error: String, now: Micros) {
         if let Some(s) = self.subscribers.get_mut(subscriber) {
             // A failed attempt to open the stream again is not another disconnect.
@@ -300,7 +300,7 @@ impl EventLedger {
         self.publishers.iter().map(count_acknowledged).sum()
     }
 
-    /// Whether no subscriber misses an acknowledged event.
+    /// Whether every subscriber has received all acknowledged events.
     pub fn is_delivery_complete(&self) -> bool {
         (0..self.subscribers.len()).all(|s| self.counts_for_subscriber(s, Micros::ZERO).lost == 0)
     }
@@ -326,7 +326,8 @@ impl EventLedger {
             .fold(Micros::ZERO, |sum, (a, b)| sum + b.since(a))
     }
 
-    /// How often a subscriber's stream broke off, its last error, and whether it was ever open.
+    /// The number of a subscriber's disconnects, its last error, and whether its stream was ever
+    /// open.
     pub fn stream_status(&self, subscriber: usize) -> (u32, Option<&str>, bool) {
         self.subscribers.get(subscriber).map_or((0, None, false), |s| {
             (s.disconnects, s.last_error.as_deref(), s.first_opened_at.is_some())

@@ -1,11 +1,11 @@
-//! The times at which a subscriber may lose events without a fault of the cluster.
+//! The time ranges in which a subscriber may lose events through no fault of the cluster.
 
 use fwit_quantities::units::Micros;
 
-/// Most spans that are kept apart. Further ones extend the last span, which only excuses more.
+/// Maximum number of separate ranges. Further ones extend the last range, which only excuses more.
 const MAX_SPANS: usize = 1_000;
 
-/// A set of times, as spans that include both ends.
+/// A set of inclusive time ranges.
 #[derive(Clone, Debug, Default)]
 pub struct ExcusedTimeRanges {
     spans: Vec<(Micros, Micros)>,

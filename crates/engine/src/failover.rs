@@ -1,7 +1,8 @@
-//! What clients do if a node can't be reached, as client libraries do. They pause after a failed
-//! connection. If the protocol has no leader, they use another node until their own answers again.
+//! What clients do when a node is unreachable, modelled on client libraries. They back off after a
+//! failed connection. If the protocol has no leader, they use another node until their own responds
+//! again.
 //!
-//! They never repeat a write whose outcome is unknown.
+//! They never retry a write whose outcome is unknown.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -12,13 +13,12 @@ use super::environment::{Clock, Transport, TransportRequest, with_timeout};
 use super::shared::SharedRunState;
 use fwit_quantities::units::Micros;
 
-/// The first pause after a failed connection. It doubles with each further failure, up to the
-/// longest one. Each pause is between half of that and all of it, at random, so that clients don't
-/// return at the same time.
+/// The backoff after the first failed connection. It doubles with each further failure, up to the
+/// maximum. Each pause is a random 50 to 100 % of that, so that clients don't retry at the same
+/// time.
 const INITIAL_BACKOFF: Micros = Micros(100_000);
 const MAX_BACKOFF: Micros = Micros(1_000_000);
-/// Interval at which nodes that clients have left are asked whether they answer again, and the time
-/// limit for their response.
+/// Interval and timeout of the probes that check whether an abandoned node responds again.
 const PROBE_INTERVAL: Micros = Micros(1_000_000);
 const PROBE_TIMEOUT: Micros = Micros(3_000_000);
 
@@ -80,27 +80,27 @@ impl PauseTracker {
     }
 }
 
-/// Nodes that a client has left, and when.
+/// Nodes that a client has failed over from, and when.
 pub type AbandonedNodes = BTreeMap<u16, Micros>;
 
-/// Nodes that clients have left, and since when they answer again.
+/// Nodes that clients have abandoned, each with the time since which it responds again.
 #[derive(Debug, Default)]
 pub struct UnreachableNodes(RefCell<BTreeMap<u16, Option<Micros>>>);
 
 impl UnreachableNodes {
-    /// Records that a client leaves a node.
+    /// Records that a client has abandoned a node.
     pub fn mark_unreachable(&self, node: u16) {
         self.0.borrow_mut().insert(node, None);
     }
 
-    /// Whether a node has answered since this time.
+    /// Whether a node has responded since this time.
     pub fn has_recovered_since(&self, node: u16, since: Micros) -> bool {
         self.0.borrow().get(&node).is_some_and(|back| back.is_some_and(|back| back > since))
     }
 }
 
-/// The node that a client uses if the protocol has no leader: its home, or else the first other one
-/// that it has not left. `number` spreads the clients of a node over the others.
+/// The node that a client uses if the protocol has no leader: its home node, or else the first
+/// other one that it has not abandoned. `number` spreads the clients of a node over the others.
 pub fn failover_node(home: u16, number: u32, nodes: u16, abandoned: &AbandonedNodes) -> u16 {
     let others = u32::from(nodes.saturating_sub(1));
     let other = |i: u32| {
@@ -112,7 +112,7 @@ pub fn failover_node(home: u16, number: u32, nodes: u16, abandoned: &AbandonedNo
 }
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
-    /// Whether a node answers, with any response.
+    /// Whether a node sends any response to a status request.
     pub async fn is_node_reachable(&self, node: u16) -> bool {
         let Some((address, base)) = self.topology.borrow().first_address(node) else {
             return false;
@@ -133,7 +133,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         with_timeout(&self.clock, PROBE_TIMEOUT, probe).await == Some(true)
     }
 
-    /// Asks nodes that clients have left until they answer again. Never returns.
+    /// Probes abandoned nodes until they respond again. Never returns.
     pub(crate) async fn probe_unreachable_nodes(&self) {
         loop {
             self.clock.sleep_until(self.clock.now() + PROBE_INTERVAL).await;

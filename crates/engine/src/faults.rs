@@ -1,4 +1,4 @@
-//! Faults that a plan or the user causes in the cluster during a run, and undoing them.
+//! Injects the faults that a plan or the user requests during a run, and undoes them.
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
@@ -16,25 +16,25 @@ use fwit_run::faults::FaultResult;
 use fwit_run::timeline::TimelineEventKind;
 use fwit_stats::random::RandomStream;
 
-/// Time limit for the request of a fault.
+/// Timeout of the request that injects or undoes a fault.
 const FAULT_REQUEST_TIMEOUT: Micros = Micros(10_000_000);
 /// How long the end of a run waits until its faults are undone.
 const UNDO_TIMEOUT: Micros = Micros(3_000_000);
-/// The same for faults that the protocol does not have: up to two of [`FAULT_MAX`], because a fault
-/// may still be being caused.
+/// The same for faults that the protocol does not define: twice [`EXTERNAL_FAULT_TIMEOUT`], because
+/// the injection may still be in progress.
 const EXTERNAL_UNDO_TIMEOUT: Micros = Micros(2 * EXTERNAL_FAULT_TIMEOUT.0 + 1_000_000);
-/// How many times undoing a fault is tried during the load, and the pause between the tries.
+/// Number of attempts to undo a fault during the load, and the pause between them.
 const MAX_UNDO_ATTEMPTS: u32 = 3;
 const UNDO_RETRY_INTERVAL: Micros = Micros(1_000_000);
-/// How long a fault waits for a leader during an election, and the pause between two looks.
+/// How long a fault waits for a leader during an election, and the poll interval.
 const LEADER_WAIT_TIMEOUT: Micros = Micros(5_000_000);
 const LEADER_POLL_INTERVAL: Micros = Micros(50_000);
-/// Most open requests to the user at a time.
+/// Maximum number of manual actions that the user is prompted for at a time.
 const MAX_PENDING_PROMPTS: usize = 20;
-/// Most characters of a refusal that are shown.
+/// Maximum number of characters shown of a rejection's body.
 const MAX_REJECTION_CHARS: usize = 80;
 
-/// Most faults whose results are kept apart.
+/// Maximum number of faults with a separate result.
 const MAX_FAULT_RESULTS: usize = 200;
 
 /// The results of the plan's faults before any of them is due.
@@ -50,14 +50,11 @@ pub(crate) fn initial_fault_results(plan: &Plan) -> Vec<FaultResult> {
     results
 }
 
-/// A fault that lasts, and must be undone before the end of the run.
+/// A fault that is in effect, and must be undone before the end of the run.
 #[derive(Debug)]
 pub struct ActiveFault {
-    /// Identifies the fault.
     pub id: u64,
-    /// Its index in the timeline.
     pub timeline_index: usize,
-    /// Which fault.
     pub fault: FaultId,
     pub node: u16,
     /// The line that it comes from, and when it began.
@@ -68,29 +65,29 @@ pub struct ActiveFault {
     /// A connection that is reserved for undoing the fault, because a paused node blocks all
     /// others.
     pub reserved_permit: Option<ConnectionPermit>,
-    /// Why it could not be undone, when that was last tried.
+    /// The error of the last attempt to undo the fault.
     pub undo_error: Option<String>,
 }
 
-/// Why causing or undoing a fault failed.
+/// Why injecting or undoing a fault failed.
 #[derive(Debug, thiserror::Error)]
 enum FaultError {
     /// The node is not in the plan.
     #[error("it is no node of the plan")]
     UntrustedLeader,
-    /// There was no response, and why.
+    /// There was no response. Contains the reason.
     #[error("no answer came ({0})")]
     NoResponse(String),
-    /// A fault that the protocol does not have failed, and why.
+    /// A fault that the protocol does not define failed. Contains the reason.
     #[error("{0}")]
     External(String),
-    /// The node refused: its status and text.
+    /// The node rejected the request: HTTP status and body text.
     #[error("refused with HTTP {0}{colon}{1}", colon = if _1.is_empty() { "" } else { ": " })]
     Rejected(u16, String),
 }
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
-    /// Causes the plan's faults, each at its time.
+    /// Injects the plan's faults, each at its time.
     pub async fn run_planned_faults(&self) {
         let mut lines: FuturesUnordered<_> =
             (0..).zip(&self.plan.chaos).map(|(i, line)| self.run_fault_schedule(i, line)).collect();
@@ -117,7 +114,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
     }
 
-    /// The random stream for faults that the user causes.
+    /// The random stream for faults that the user injects.
     pub(crate) fn manual_fault_rng(&self) -> RandomStream {
         RandomStream::new(self.plan.seed, "by hand", self.clock.now().0)
     }
@@ -129,7 +126,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         action: &ChaosAction,
         random: &mut RandomStream,
     ) {
-        // After the load, no more faults are caused.
+        // No faults are injected after the load.
         if self.permits.is_closed() {
             return;
         }
@@ -289,7 +286,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
     }
 
-    /// Undoes a fault, and returns whether that succeeded. Until then, the fault stays open.
+    /// Undoes a fault, and returns whether that succeeded. Until then, the fault stays active.
     async fn undo_fault(&self, number: u64) -> bool {
         let found = |open: &&ActiveFault| open.id == number;
         let details =
@@ -297,8 +294,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let open = self.active_faults.borrow().iter().find(found).map(details);
         let Some((timeline_index, fault, node, began)) = open else { return true };
         self.record_node_downtime(node, began);
-        // The node has the same fault from another action that still lasts. Undoing that one undoes
-        // both.
+        // Another action has injected the same fault at this node, and is still active. Undoing
+        // that one undoes both.
         let same = |o: &ActiveFault| {
             o.is_injected && o.id != number && (&o.fault, o.node) == (&fault, node)
         };
@@ -318,8 +315,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         true
     }
 
-    /// Undoes all open faults at the end of the load. With `last`, reports those that can't be
-    /// undone.
+    /// Undoes all active faults at the end of the load. With `is_last_attempt`, reports those that
+    /// can't be undone.
     pub(crate) async fn undo_all_faults(&self, is_last_attempt: bool) {
         let open: Vec<u64> = self.active_faults.borrow().iter().map(|open| open.id).collect();
         let outside = |open: &ActiveFault| matches!(open.fault, FaultId::External(_));
@@ -349,7 +346,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
     }
 
-    /// Asks the user to do something, unless the same request is open already.
+    /// Prompts the user for a manual action, unless the same prompt is already pending.
     fn prompt_manual_action(&self, message: &str) {
         let mut prompts = self.manual_actions.borrow_mut();
         let open = prompts.iter().flatten();
@@ -360,11 +357,11 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
     }
 
-    /// Causes a fault at a node, with the id of another node if the fault needs one. Without
-    /// `target`, undoes the fault.
+    /// Injects a fault at a node. `target` is the id of another node, if the fault needs one. With
+    /// `None`, undoes the fault.
     ///
     /// # Errors
-    /// When the node refused or did not answer, or a command failed.
+    /// If the node rejected the request or did not respond, or a command failed.
     async fn inject_or_undo_fault(
         &self,
         fault: &FaultId,
@@ -395,7 +392,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
     }
 
-    /// The problem of the first fault in the plan that can't be caused here.
+    /// The error message for the first fault in the plan that can't be injected with this
+    /// transport.
     pub(crate) fn unsupported_fault_message(&self) -> Option<String> {
         let outside = |name: &str| self.transport.fault_injector()?.can_undo(name);
         self.plan
@@ -448,7 +446,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         random: &mut RandomStream,
     ) -> Option<u16> {
         let deadline = self.clock.now() + LEADER_WAIT_TIMEOUT;
-        // After the load, no more faults are caused.
+        // No faults are injected after the load.
         while !self.permits.is_closed() {
             let node = self.resolve_fault_target(target_node, random);
             if node.is_some() || self.clock.now() >= deadline {
@@ -498,7 +496,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         None
     }
 
-    /// Records that the user has done what they were asked.
+    /// Records that the user has performed a manual action.
     pub(crate) fn confirm_manual_action(&self, index: usize) {
         let message = self.manual_actions.borrow_mut().get_mut(index).and_then(Option::take);
         if let Some(message) = message {

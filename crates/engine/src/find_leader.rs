@@ -18,18 +18,19 @@ use super::shared::SharedRunState;
 use fwit_model::protocol::NodeStatus;
 use fwit_quantities::units::Micros;
 
-/// How long a search waits for further statuses after the first one. If the first one took long,
-/// three times as long as that.
+/// How long a search waits for further statuses after the first one, or three times the first one's
+/// response time if that is longer.
 const STATUS_GRACE_PERIOD: Micros = Micros(1_000_000);
-/// Interval at which all nodes are asked for their role during a run, and the time limit of one
-/// request. With distant nodes, the interval is five times their response time, so that the
-/// requests use at most a fifth of a slot.
+/// Interval and timeout of the status requests that poll all nodes for their role during a run.
+/// With a high round-trip time, the interval is five times the response time, so that polling uses
+/// at most a fifth of a connection.
 pub const ROLE_POLL_INTERVAL: Micros = Micros(1_000_000);
 const ROLE_POLL_TIMEOUT: Micros = Micros(2_000_000);
 /// Interval at which the leader is updated while requests are redirected to it.
 const LEADER_REFRESH_INTERVAL: Micros = Micros(1_000_000);
 
-/// Ends a search, even if it is dropped before its end.
+/// Ends a search and wakes the waiting clients when it is dropped, even if the search was
+/// cancelled.
 struct LeaderSearchGuard<'a> {
     finder: &'a LeaderCache,
 }
@@ -42,9 +43,10 @@ impl Drop for LeaderSearchGuard<'_> {
 }
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
-    /// The next node for a request that `from` redirected, or refused because it does not lead.
-    /// After the first hop, this is the last known leader, unless that is `from`. Otherwise, a
-    /// search that ended after the hop was `sent` counts, or a new search. `None` if no node leads.
+    /// The next node for a request that `from` redirected, or rejected because it is not the
+    /// leader. After the first hop, this is the last known leader, unless that is `from`. Otherwise
+    /// it is the result of a search that ended after the hop was `sent`, or of a new search. `None`
+    /// if there is no leader.
     pub async fn find_leader_after_redirect(
         &self,
         from: u16,
@@ -76,8 +78,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
     }
 
-    /// Asks all nodes for their role repeatedly, to record who led when. Without a leader, asks the
-    /// nodes that clients have left. Never returns.
+    /// Polls all nodes for their role, to record which node was the leader when. If the protocol
+    /// has no leader, probes the nodes that clients have abandoned instead. Never returns.
     pub async fn poll_node_roles(&self) {
         if !self.protocol.supports_leader_discovery() {
             return self.probe_unreachable_nodes().await;
@@ -86,7 +88,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             let sent = self.clock.now();
             let response =
                 with_timeout(&self.clock, ROLE_POLL_TIMEOUT, self.fetch_node_status(node)).await;
-            // The request may only have waited for a slot, because the node is busy.
+            // The request may only have waited for a permit, because the node is busy.
             let responded_recently =
                 self.leadership.borrow().has_responded_recently(node, self.clock.now());
             if response.is_none() && !responded_recently {
@@ -96,13 +98,13 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             (node, response.flatten().map(|_| self.clock.now().since(sent)))
         };
         // The shortest response time of each node, because a single slow response does not mean
-        // that the node is distant.
+        // that the round-trip time is high.
         let mut min_latency: BTreeMap<u16, Micros> = BTreeMap::new();
         let mut requests = FuturesUnordered::new();
         let mut busy = BTreeSet::new();
         loop {
             self.leadership.borrow_mut().polls += 1;
-            // A silent node does not delay the others.
+            // An unresponsive node does not delay the others.
             let nodes = self.topology.borrow().nodes.len() as u16;
             for node in (0..nodes).filter(|node| busy.insert(*node)).collect::<Vec<_>>() {
                 requests.push(poll_node(node));
@@ -123,7 +125,6 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
     }
 
-    /// Records that a node did not send its status.
     fn record_missing_status(&self, node: u16) {
         self.leadership.borrow_mut().record_leader_report(node, None, None, self.clock.now());
     }
@@ -209,10 +210,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         Some(leader).filter(|leader| *leader != node)
     }
 
-    /// Asks every node for its status, and records the responses. Returns the node that reports
-    /// that it leads, or else a leader that a status names. With `hurry`, does not wait for the
-    /// other nodes. Waits at most for the plan's timeout, and shorter for silent nodes once others
-    /// have answered.
+    /// Requests the status of every node, and records the responses. Returns the node that reports
+    /// that it is the leader, or else a leader that a status names. With `stop_at_leader`, does not
+    /// wait for the other nodes. Waits at most for the plan's timeout, and less once some nodes
+    /// have responded.
     pub async fn fetch_all_statuses(&self, stop_at_leader: bool) -> Option<u16> {
         let nodes = self.topology.borrow().nodes.len() as u16;
         let mut requests: FuturesUnordered<_> = (0..nodes)
@@ -254,7 +255,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         })
     }
 
-    /// Asks one node for its status. The request gets the next free slot, before all waiting
+    /// Requests one node's status. The request gets the next free permit, ahead of all waiting
     /// requests, because they may depend on the result.
     pub async fn fetch_node_status(&self, node: u16) -> Option<NodeStatus> {
         let (address, base) = self.topology.borrow().first_address(node)?;

@@ -3,7 +3,7 @@
 use super::environment::{Clock, Transport};
 use super::shared::SharedRunState;
 
-/// Counts a client as waiting for a slot.
+/// Counts a client as waiting for a connection permit.
 pub(super) struct WaitingClientGuard<'a, T: Transport, C: Clock>(&'a SharedRunState<T, C>);
 
 impl<'a, T: Transport, C: Clock> WaitingClientGuard<'a, T, C> {

@@ -19,17 +19,16 @@ use super::value_places::ValueLocator;
 use super::verify::{ConsistencyFinding, ConsistencyFindings, ReadCheckCounts};
 use fwit_run::verification::ViolationKind;
 
-/// Most keys that are remembered and read back.
+/// Maximum number of keys that are tracked and read back.
 const MAX_TRACKED_KEYS: usize = 100_000;
-/// Most writes that are remembered, for all keys together: about 32 MB.
+/// Maximum number of tracked writes, for all keys together: about 32 MB.
 const MAX_TRACKED_WRITES: usize = 1_000_000;
-/// Most keys that are read back although no value was stored in them.
+/// Maximum number of keys that are read back although no value was stored in them.
 const MAX_UNSTORED_KEYS: usize = 1_000;
 
 /// Inherited writes have the start time zero, and all others a later one.
 const MIN_OWN_WRITE_START: Micros = Micros(1);
 
-/// The hash of a value.
 pub fn hash_value(value: &str) -> u64 {
     // This hasher has fixed keys, so the hashes are the same in each run.
     let mut hasher = DefaultHasher::new();
@@ -57,20 +56,20 @@ pub struct OperationHistory {
     values: BTreeMap<String, KeyWriteHistory>,
     blobs: BTreeMap<String, KeyWriteHistory>,
     counters: BTreeMap<String, CounterHistory>,
-    /// The number of remembered writes, and the number of the next write.
+    /// The number of tracked writes, and the number of the next write.
     tracked_writes: usize,
     next_write_number: u32,
     /// Reads under load whose value was compared with the writes.
     pub values_compared: u64,
-    /// Acknowledged writes to keys beyond [`KEYS_MAX`].
+    /// Acknowledged writes to keys beyond [`MAX_TRACKED_KEYS`].
     pub(crate) untracked_writes: u64,
     reads: BTreeMap<(u8, u16), ReadCheckCounts>,
-    /// The check whether each key is linearizable.
+    /// Checks whether each key is linearizable.
     pub linearizability: LinearizabilityChecker,
-    /// Where responses have the value.
+    /// Where in a response the value is located.
     pub value_locations: ValueLocator,
-    /// Whether a refused value that is read is an error: values are unique, and no browser may have
-    /// sent the write twice.
+    /// Whether reading the value of a rejected write is a violation. It is if values are unique,
+    /// and no browser may have sent the write twice.
     rejections_are_final: bool,
     /// The violations that were found.
     pub findings: ConsistencyFindings,
@@ -85,7 +84,7 @@ pub struct CounterHistory {
     pub acknowledged: u64,
     /// Increments whose outcome is unknown.
     pub unacknowledged: u64,
-    /// The same, of the previous period of an experiment.
+    /// Increments with an unknown outcome from the previous period of an experiment.
     pub inherited: u64,
 }
 
@@ -105,12 +104,12 @@ pub struct WriteInProgress {
     value: Option<u64>,
 }
 
-/// A read, for a finding.
+/// The details of a read that a finding reports.
 #[derive(Clone, Copy, Debug)]
 pub struct ReadContext<'a> {
     /// Index of its operation.
     pub op: u8,
-    /// The node that answered.
+    /// The node that responded.
     pub node: u16,
     /// Whether that node was the leader.
     pub is_leader: bool,
@@ -127,8 +126,8 @@ pub struct ReadContext<'a> {
 }
 
 impl OperationHistory {
-    /// A history that only stores data if `on`. `resends`: writes may be sent twice, as browsers
-    /// do. `value_bytes`: the length of the values.
+    /// Creates a history, which only stores data if `is_enabled`. `resends` means that writes may
+    /// be sent twice, as browsers do. `value_bytes` is the length of the values.
     pub fn new(is_enabled: bool, resends: bool, value_bytes: u32) -> OperationHistory {
         OperationHistory {
             is_enabled,
@@ -154,7 +153,7 @@ impl OperationHistory {
         }
     }
 
-    /// Records that a write is being sent. `None` if it is not remembered.
+    /// Records that a write is being sent. `None` if it is not tracked.
     pub fn record_write_start(
         &mut self,
         operation: &Operation,
@@ -372,8 +371,8 @@ impl OperationHistory {
         stored.map(|(pool, key, _)| (pool, key.clone())).collect()
     }
 
-    /// Some keys that were only deleted, or whose writes were all refused. They can show a
-    /// violation, but are no evidence that writes are kept.
+    /// Some keys that were only deleted, or whose writes were all rejected. They can reveal a
+    /// violation, but are no evidence that writes are durable.
     pub(crate) fn unstored_keys(&self) -> Vec<(KeyPool, String)> {
         let can_be_wrong = |r: &KeyWriteHistory| {
             r.has_acknowledged_write() || self.rejections_are_final && r.has_rejected_write()
@@ -602,7 +601,7 @@ mod tests {
             s.classify_final_value("k", ObservedValue::Value(hash_value("one"))),
             ReadVerdict::Allowed
         );
-        // A browser may have sent it twice, and only the second one was refused.
+        // A browser may have sent it twice, and only the second attempt was rejected.
         assert_eq!(
             s.classify_final_value("k", ObservedValue::Value(hash_value("two"))),
             ReadVerdict::Allowed

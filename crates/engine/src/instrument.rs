@@ -1,11 +1,10 @@
-//! Monitors the browser and the machine during a run: a heartbeat, and disturbances with their
-//! times.
+//! Monitors the browser and the machine during a run, with a heartbeat and a list of disturbances.
 //!
-//! A heartbeat is due every 25 ms in the same thread as the clients. If it is late, the clients'
-//! timers are late too. While the thread does not run, there is no heartbeat. So a late heartbeat
-//! also counts for all that were due in the meantime. Otherwise, a long stall would be one value
-//! among many (coordinated omission). States that the page and the browser report (hidden, frozen,
-//! CPU pressure) are stored as spans of time.
+//! A heartbeat is due every 25 ms on the same thread as the clients. If it is late, the clients'
+//! timers are late too. No heartbeat runs while the thread is blocked, so a late heartbeat also
+//! counts for all that were due in the meantime. Otherwise, a long stall would be one value among
+//! many (coordinated omission). States that the page and the browser report (hidden, frozen, CPU
+//! pressure) are stored as time ranges.
 
 use hdrhistogram::Histogram;
 
@@ -13,7 +12,6 @@ use fwit_quantities::units::Micros;
 use fwit_run::verdict::DisturbanceKind;
 use fwit_stats::histogram::new_histogram;
 
-/// Time between two heartbeats.
 pub const HEARTBEAT_INTERVAL: Micros = Micros(25_000);
 /// A heartbeat that is later than this is recorded as a disturbance.
 const LATE_HEARTBEAT_THRESHOLD: Micros = Micros(100_000);
@@ -24,13 +22,12 @@ pub const STALL_THRESHOLD: Micros = Micros(1_000_000);
 const CLOCK_STEP_THRESHOLD_US: i64 = 1_000_000;
 /// Spans of one kind that are closer than this are merged.
 const SPAN_MERGE_GAP: Micros = Micros(1_000_000);
-/// Most spans that are kept.
+/// Maximum number of stored spans.
 const MAX_SPANS: usize = 500;
 
 /// A disturbance, with times of the engine's clock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RecordedDisturbance {
-    /// What.
     pub kind: DisturbanceKind,
     pub from: Micros,
     pub until: Micros,
@@ -40,7 +37,7 @@ pub struct RecordedDisturbance {
 #[derive(Debug)]
 pub struct DisturbanceMonitor {
     lag: Histogram<u64>,
-    /// Only of the heartbeats that ran, without the missed ones.
+    /// The lag of the heartbeats that ran, without the missed ones.
     observed_lag: Histogram<u64>,
     window: (Micros, Micros),
     spans: Vec<RecordedDisturbance>,
@@ -100,7 +97,7 @@ impl DisturbanceMonitor {
         }
     }
 
-    /// Records the begin or the end of a disturbance.
+    /// Records the start or the end of a disturbance.
     pub fn set_disturbance_active(&mut self, kind: DisturbanceKind, is_active: bool, now: Micros) {
         let at = self.ongoing.iter().position(|(t, _)| *t == kind);
         match (is_active, at) {
@@ -135,8 +132,8 @@ impl DisturbanceMonitor {
         }
     }
 
-    /// How late the heartbeats of the measured window were, µs, including the missed ones. A share
-    /// of these values is the same share of the time.
+    /// How late the heartbeats of the measured window were, in µs, including the missed ones. A
+    /// fraction of these values corresponds to the same fraction of the time.
     pub fn heartbeat_lag(&self) -> &Histogram<u64> {
         &self.lag
     }

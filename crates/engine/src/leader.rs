@@ -1,4 +1,4 @@
-//! The search for the leader that all clients share, and its last result.
+//! The state of the leader search that all clients share, and its cached result.
 
 use std::cell::{Cell, RefCell};
 use std::task::Waker;
@@ -13,7 +13,7 @@ pub struct LeaderCache {
     /// When the last search ended, and its result.
     pub(crate) last_result: Cell<Option<(Micros, Option<u16>)>>,
     pub(crate) search_count: Cell<u32>,
-    /// Whether a node has ever reported that it leads.
+    /// Whether a node has ever reported that it is the leader.
     pub(crate) leader_ever_reported: Cell<bool>,
     /// The node that has redirected a request since the last search. The request went to the last
     /// known leader, because the target of the redirect is hidden. So the node is asked again.
@@ -21,7 +21,6 @@ pub struct LeaderCache {
 }
 
 impl LeaderCache {
-    /// The number of searches.
     pub fn search_count(&self) -> u32 {
         self.search_count.get()
     }

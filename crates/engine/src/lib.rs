@@ -1,18 +1,18 @@
-//! The load engine: the simulated clients, the slots that they wait for, the leader that they use,
-//! and the events that they publish.
+//! The load engine: simulated clients, the connection permits that they wait for, leader tracking,
+//! and published events.
 //!
-//! Owns: a run in progress, on any transport; [`recorder`], what it measures; [`sim`], the
-//! simulated cluster on a virtual clock; [`check`], the results of the connection check, with
-//! advice; and [`addresses`], how many extra addresses a plan needs.
+//! This crate executes a run on any transport. It also contains [`recorder`] (what a run measures),
+//! [`sim`] (a simulated cluster on a virtual clock), [`check`] (results of the connection check,
+//! with advice) and [`addresses`] (how many extra addresses a plan needs).
 //!
-//! May not enter: fetch, timers, wall clocks. The engine only uses the traits `Clock` and
-//! `Transport`, which the browser and the simulation implement.
+//! Fetch, timers and wall clocks are out of scope. The engine only uses the `Clock` and `Transport`
+//! traits, which the browser, the native transport and the simulation implement.
 //!
 //! Invariant: every request is counted when it is issued, and again when it ends. At the end of a
 //! run, `issued` is the sum of the outcomes, even if the run was stopped early.
 //!
-//! Tests: next to the code; whole runs on a virtual clock in crates/runner/tests/engine; `cargo
-//! test -p fwit-engine -p fwit-runner`.
+//! Whole runs are tested on a virtual clock in crates/runner/tests/engine: `cargo test -p
+//! fwit-engine -p fwit-runner`.
 
 pub mod addresses;
 pub mod arrivals;

@@ -1,4 +1,4 @@
-//! A whole run: connections, load, end, and the last events.
+//! Executes a whole run: connecting, load, draining, and waiting for the last events.
 
 use std::cell::{Cell, RefCell};
 use std::future::{Future, poll_fn};
@@ -31,18 +31,16 @@ use fwit_run::wire::RunEndReason;
 
 type BoxedTask<'a> = Pin<Box<dyn Future<Output = ()> + 'a>>;
 
-/// Time between two ticks.
 pub const TICK_INTERVAL: Micros = Micros(250_000);
-/// Ticks between two snapshots.
 const TICKS_PER_SNAPSHOT: u64 = 4;
 /// How long the start waits for subscribers to connect.
 const SUBSCRIBE_TIMEOUT: Micros = Micros(3_000_000);
 /// How long the end of a run waits for requests in flight, beyond the plan's timeout.
 const FINISH_GRACE_PERIOD: Micros = Micros(1_000_000);
-/// How long the end waits for the last events and wire timings.
+/// How long the end of a run waits for the last events and network timings.
 const DRAIN_TIMEOUT: Micros = Micros(3_000_000);
 
-/// Time limit for the check after the load, once Stop was pressed.
+/// Timeout of the verification after the load, once a stop was requested.
 const VERIFY_AFTER_STOP_TIMEOUT: Micros = Micros(2_000_000);
 
 /// Ends a run from outside.
@@ -65,17 +63,15 @@ impl StopHandle {
         self.inner.wakers.take().into_iter().for_each(Waker::wake);
     }
 
-    /// Whether [`Stop::stop`] was called.
+    /// Whether [`StopHandle::request_stop`] was called.
     pub fn is_stop_requested(&self) -> bool {
         self.inner.is_requested.get()
     }
 
-    /// Marks the run as over.
     pub fn mark_run_finished(&self) {
         self.inner.is_finished.set(true);
     }
 
-    /// Whether the run is over.
     pub fn is_run_finished(&self) -> bool {
         self.inner.is_finished.get()
     }
@@ -101,9 +97,7 @@ impl StopHandle {
 pub struct LiveRun<T, C> {
     /// The state that all clients share.
     pub shared: Rc<SharedRunState<T, C>>,
-    /// The simulated clients.
     pub clients: Vec<Rc<SimulatedClient<T, C>>>,
-    /// The current phase.
     pub phase: Cell<LiveRunPhase>,
     /// The result of the check after the load.
     pub read_back: RefCell<Option<ReadBackResult>>,
@@ -133,20 +127,20 @@ pub struct LiveRun<T, C> {
 /// Why a run could not start.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RunStartError {
-    /// No node answers.
+    /// No node responds.
     #[error("None of the plan's nodes answers. Are they running, and are their addresses right?")]
     NoNodeResponds,
-    /// The nodes refuse the API key, with this text.
+    /// The nodes reject the API key. Contains their message.
     #[error(
         "The nodes refuse the API key (HTTP 401{}). If it is a token, it may have ended: get a new \
          one.",
         if .0.is_empty() { String::new() } else { format!(": {}", .0) }
     )]
     KeyRejected(String),
-    /// The variants of an experiment can't differ, and why.
+    /// The variants of an experiment would not differ. Contains the reason.
     #[error("Both variants would send the same requests, because {0}. Compare something else.")]
     IdenticalVariants(String),
-    /// Nothing here can cause a fault of the plan, and what would.
+    /// A fault of the plan can't be injected with this transport. The message says what is needed.
     #[error("{0}")]
     UnsupportedFault(String),
     /// The leader is only known at an origin to which no requests may go.
@@ -201,7 +195,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         }
     }
 
-    /// Ends the run early, like Stop.
+    /// Ends the run early, like the Stop button.
     pub fn request_stop(&self) {
         self.stop.request_stop();
     }
@@ -360,7 +354,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             }
             ended
         };
-        // Undo the faults that are still open: because the run was stopped, or undoing them has
+        // Undo the faults that are still active, because the run was stopped or an earlier attempt
         // failed.
         shared.undo_all_faults(true).await;
         self.wait_until(DRAIN_TIMEOUT, || {
@@ -385,8 +379,8 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         Ok(ended)
     }
 
-    /// Waits for missing events until the request timeout, so that a late event is not taken for a
-    /// lost one.
+    /// Waits for missing events until the request timeout, so that a late event is not mistaken for
+    /// a lost one.
     async fn await_overdue_events(&self) {
         let shared = &self.shared;
         let end = shared.clock.now() + shared.plan.load.timeout;
@@ -478,7 +472,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         while in_flight.next().await.is_some() {}
     }
 
-    /// Waits until `holds` returns true, at most for `patience`.
+    /// Waits until `condition` returns true, at most for `timeout`.
     async fn wait_until(&self, timeout: Micros, condition: impl Fn() -> bool) {
         let shared = &self.shared;
         let end = shared.clock.now() + timeout;
@@ -490,10 +484,11 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
 }
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
-    /// Asks all nodes for the first time, and returns the leader, if there is one.
+    /// Requests the status of all nodes for the first time, and returns the leader, if there is
+    /// one.
     ///
     /// # Errors
-    /// When a leader is only known at an origin to which no requests may go.
+    /// If a leader is only known at an origin to which no requests may go.
     pub async fn find_initial_leader(&self) -> Result<Option<u16>, RunStartError> {
         let leader = self.fetch_all_statuses(false).await;
         let untrusted_leaders = self.trust.borrow().untrusted_leaders().to_vec();
@@ -503,7 +498,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         Ok(leader)
     }
 
-    /// Whether no node answers on any of its addresses within the plan's timeout.
+    /// Whether no node responds on any of its addresses within the plan's timeout.
     async fn are_all_nodes_unreachable(&self) -> bool {
         if self.any_node_responded.get() {
             return false;

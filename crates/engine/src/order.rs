@@ -16,14 +16,14 @@ use std::collections::{BTreeSet, HashMap, VecDeque};
 
 use fwit_quantities::units::Micros;
 
-/// Most values that are remembered per key.
+/// Maximum number of tracked values per key.
 const MAX_VALUES_PER_KEY: usize = 1_024;
-/// Most values that are remembered for all keys: about 25 MB.
+/// Maximum number of tracked values for all keys: about 25 MB.
 const MAX_TOTAL_VALUES: usize = 200_000;
-/// Most contradictions that are kept. There is at most one per key.
+/// Maximum number of stored contradictions. There is at most one per key.
 const MAX_CONTRADICTIONS: usize = 20;
-/// A read at the leader is accepted as such only after this time without a change of leader,
-/// because the node may have lost its leadership unnoticed.
+/// A read only counts as served by the leader after this time without a change of leader, because
+/// the node may have lost its leadership unnoticed.
 const LEADER_CONFIRMATION_DELAY: Micros = Micros(4_000_000);
 
 /// The end of a write without a response.
@@ -32,11 +32,10 @@ const NEVER_ENDED: Micros = Micros(u64::MAX);
 /// A write, or a read that found a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TimedOperation {
-    /// Whether it is the write.
     pub is_write: bool,
     /// Index of its operation.
     pub op: u8,
-    /// The node that answered, or was asked.
+    /// The node that responded, or else the one that the request was sent to.
     pub node: u16,
     /// The client that sent it.
     pub client: u32,
@@ -74,7 +73,7 @@ pub enum ReadGuarantee {
     None,
 }
 
-/// When a key had a value.
+/// The time range in which a key had a value: a zone in the terms of Gibbons and Korach.
 #[derive(Clone, Copy, Debug)]
 struct ValueZone {
     write: TimedOperation,
@@ -92,12 +91,10 @@ impl ValueZone {
         }
     }
 
-    /// The earliest end.
     fn earliest_end(&self) -> Micros {
         self.ended_first.ended
     }
 
-    /// The latest start.
     fn latest_start(&self) -> Micros {
         self.began_last.began
     }
@@ -160,7 +157,7 @@ fn find_conflicting_zones<'z>(
     None
 }
 
-/// A read at the leader, until it is known whether the node still led.
+/// A read at the leader, pending until it is known whether the node was still the leader.
 #[derive(Debug)]
 struct UnconfirmedLeaderRead {
     key: String,
@@ -185,7 +182,7 @@ pub struct LinearizabilityChecker {
     pub checked: u64,
     /// Checked reads that found a value of this run.
     pub reads_of_own_values: u64,
-    /// Of these, reads that promise the newest value.
+    /// Of these, the reads that are guaranteed to return the newest value.
     pub linearizable_reads: u64,
     /// Operations on values that were no longer remembered.
     pub forgotten: u64,
@@ -196,7 +193,7 @@ pub struct LinearizabilityChecker {
 }
 
 impl LinearizabilityChecker {
-    /// No operations yet. `resends`: a write may be sent twice, as browsers do.
+    /// Creates an empty checker. `resends` means that a write may be sent twice, as browsers do.
     pub fn new(resends: bool) -> LinearizabilityChecker {
         LinearizabilityChecker { resends, ..LinearizabilityChecker::default() }
     }
@@ -270,8 +267,8 @@ impl LinearizabilityChecker {
         }
     }
 
-    /// Decides the reads at the leader that have waited long enough. `leader` is the current
-    /// leader, and since when it leads.
+    /// Resolves the reads at the leader that have waited long enough. `leader` is the current
+    /// leader, and since when it has been the leader.
     pub fn confirm_leader_reads(&mut self, now: Micros, leader: Option<(u16, Micros)>) {
         while let Some(first) = self.unconfirmed_reads.front() {
             if now.since(first.read.ended) < LEADER_CONFIRMATION_DELAY {
@@ -293,7 +290,7 @@ impl LinearizabilityChecker {
         }
     }
 
-    /// Checks all keys after the load. `leader` comes from asking the nodes again.
+    /// Checks all keys after the load. `leader` comes from a fresh status request to the nodes.
     pub fn check_all_keys(&mut self, leader: Option<(u16, Micros)>) {
         while !self.unconfirmed_reads.is_empty() {
             self.resolve_oldest_leader_read(leader);
@@ -313,7 +310,7 @@ impl LinearizabilityChecker {
         self.violating_keys.len() as u64
     }
 
-    /// The contradictions that are kept, at most one per key.
+    /// The stored contradictions, at most one per key.
     pub fn contradictions(&self) -> &[LinearizabilityViolation] {
         &self.contradictions
     }
@@ -338,7 +335,7 @@ impl LinearizabilityChecker {
         }
     }
 
-    /// Checks a key, and then forgets all but its `left` newest values. Of the older ones, it keeps
+    /// Checks a key, and then forgets all but its `keep` newest values. Of the older ones, it keeps
     /// the two that a later operation would contradict first.
     fn forget_old_values(&mut self, key: &str, keep: usize) {
         self.check_key(key);

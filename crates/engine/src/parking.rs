@@ -19,7 +19,7 @@ impl Default for ClientParking {
 }
 
 impl ClientParking {
-    /// Activates all clients with a number below `wanted`, and pauses the others.
+    /// Activates all clients with a number below `active_count`, and pauses the others.
     pub fn set_active_count(&self, active_count: u32) {
         if self.active_count.replace(active_count) < active_count {
             let (resumed, still_parked): (Vec<_>, Vec<_>) =
@@ -29,12 +29,10 @@ impl ClientParking {
         }
     }
 
-    /// Whether a client is active.
     pub fn is_active(&self, client: u32) -> bool {
         client < self.active_count.get()
     }
 
-    /// Waits until the client is active.
     pub async fn wait_until_active(&self, client: u32) {
         poll_fn(|cx| {
             if self.is_active(client) {

@@ -1,10 +1,10 @@
 //! CORS preflights: which requests need one. A model of the browser's preflight cache forecasts
 //! them before a run, and counts them during it.
 //!
-//! A browser sends a preflight before a request that is not simple (Fetch standard): one with
-//! another method than GET, HEAD or POST, with another content type than a form's or plain text, or
-//! with a custom header such as the API key's. It caches the permission by the whole URL, including
-//! the fragment, for as long as the node allows (`Access-Control-Max-Age`, by default 5 s). A page
+//! A browser sends a preflight before any request that is not simple (Fetch standard): one with a
+//! method other than GET, HEAD or POST, with a content type other than a form's or plain text, or
+//! with a custom header such as the API key's. It caches the result by the whole URL, including the
+//! fragment, for as long as the node allows (`Access-Control-Max-Age`, by default 5 s). A page
 //! can't see preflights, so tests compare this model with a server that counts them.
 
 use std::cmp::Reverse;
@@ -17,12 +17,12 @@ use fwit_model::protocol::{OperationArgs, OperationKind, Protocol};
 use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
 
-/// How long a permission is cached if the node does not send a time.
+/// How long a preflight is cached if the node does not send `Access-Control-Max-Age`.
 pub const DEFAULT_PREFLIGHT_AGE: Micros = Micros(5_000_000);
-/// The longest time for which Chromium caches a permission.
+/// The longest time for which Chromium caches a preflight.
 pub const MAX_PREFLIGHT_AGE: Micros = PreflightCacheLimits::CHROMIUM.max_age;
-/// Most requests that a forecast simulates, because it is repeated at every edit of the plan. If
-/// they end before the measured window, the second half of them counts instead.
+/// Maximum number of requests that a forecast simulates, because it is repeated at every edit of
+/// the plan. If they end before the measured window, the second half of them counts instead.
 const MAX_SIMULATED_REQUESTS: u64 = 20_000;
 /// The response time in a forecast, if none is known.
 pub const DEFAULT_RESPONSE_TIME: Micros = Micros(20_000);
@@ -30,11 +30,11 @@ pub const DEFAULT_RESPONSE_TIME: Micros = Micros(20_000);
 /// The limits of a browser's preflight cache.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PreflightCacheLimits {
-    /// Most URLs.
+    /// Maximum number of cached URLs.
     pub max_urls: usize,
-    /// How many URLs it drops when the cache is full.
+    /// How many URLs are evicted when the cache is full.
     pub eviction_batch: usize,
-    /// The longest time for which a permission is cached.
+    /// The longest time for which a preflight is cached.
     pub max_age: Micros,
 }
 
@@ -87,7 +87,6 @@ impl Default for PreflightCache {
 }
 
 impl PreflightCache {
-    /// An empty cache.
     pub fn new(limits: PreflightCacheLimits) -> PreflightCache {
         PreflightCache {
             limits,
@@ -96,8 +95,8 @@ impl PreflightCache {
         }
     }
 
-    /// Whether the browser sends a preflight before a request to `url` at `now` that is not simple.
-    /// If so, the permission is cached for `max_age`.
+    /// Records a non-simple request to `url` at `now`, and returns whether the browser sends a
+    /// preflight first. If so, the preflight is cached for `max_age`.
     pub fn needs_preflight(&mut self, url: &str, now: Micros, max_age: Micros) -> bool {
         if self.expires_at.get(url).is_some_and(|until| *until > now) {
             return false;
@@ -122,9 +121,8 @@ impl PreflightCache {
 /// Assumptions of a forecast about the nodes and the browser.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ForecastAssumptions {
-    /// How long a permission is cached.
+    /// How long a preflight is cached.
     pub max_age: Micros,
-    /// The response time.
     pub response_time: Micros,
     /// The limits of this browser's preflight cache.
     pub limits: PreflightCacheLimits,
@@ -154,7 +152,6 @@ pub struct OperationPreflights {
 }
 
 impl OperationPreflights {
-    /// Preflights per request.
     pub fn preflights_per_request(&self) -> f64 {
         if self.requests == 0 { 0.0 } else { self.preflights as f64 / self.requests as f64 }
     }
@@ -199,7 +196,7 @@ struct PreflightSimulation<'a> {
     has_key: bool,
     assumed: ForecastAssumptions,
     cache: PreflightCache,
-    /// For each address, the time until which each of its slots is in use.
+    /// For each address, the time until which each of its connections is in use.
     connections: Vec<Vec<Micros>>,
     /// The addresses of each node.
     addresses: Vec<Vec<usize>>,
@@ -304,8 +301,8 @@ impl<'a> PreflightSimulation<'a> {
         }
     }
 
-    /// Simulates a hop at a node, with the first free slot of the client's address and a free
-    /// fragment. Returns when it ends.
+    /// Simulates a hop at a node, with the first free connection of the client's address and a free
+    /// fragment. Returns the time at which it ends.
     fn simulate_hop(
         &mut self,
         node: usize,
@@ -423,7 +420,7 @@ mod tests {
         );
         let long_max_age =
             ForecastAssumptions { max_age: MAX_PREFLIGHT_AGE, ..ForecastAssumptions::default() };
-        // The six slots of a URL need one preflight each, before the measured window.
+        // The six connections of a URL need one preflight each, before the measured window.
         assert_eq!(
             forecast_preflights(&plan_with_only_operation("set"), true, long_max_age),
             Vec::new()

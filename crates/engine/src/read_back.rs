@@ -1,6 +1,7 @@
-//! The check after the load: reads every key that the run wrote, and every counter. It asks the
-//! leader, because other nodes may not have the last writes yet. Without a leader, it asks every
-//! node that answers. It uses the same slots as the load. Counters are also read before the load.
+//! Verification after the load: reads back every key that the run wrote, and every counter. It
+//! reads from the leader, because other nodes may not have the last writes yet. If the protocol has
+//! no leader, it reads from every reachable node. It uses the same connections as the load.
+//! Counters are also read before the load.
 
 use std::future::Future;
 use std::pin::pin;
@@ -39,12 +40,10 @@ const SETTLE_TIME: Micros = Micros(2_000_000);
 const SETTLE_TIME_WITHOUT_LEADER: Micros = Micros(30_000_000);
 /// The pause between two rounds.
 const ROUND_INTERVAL: Micros = Micros(1_000_000);
-/// Time limit for the whole check.
 const READ_BACK_TIMEOUT: Micros = Micros(120_000_000);
-/// How many responses are read to find out where they have the value.
+/// How many responses are read to find out where the value is located in them.
 const MAX_LOCATION_PROBES: usize = 8;
 
-/// An item to read back.
 enum ReadBackItem {
     Key(KeyPool, String),
     /// A key in which no value was stored. Only a violation is reported.
@@ -61,7 +60,7 @@ impl ReadBackItem {
     }
 }
 
-/// How far the check of an item has come.
+/// The progress of an item's check.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ReadBackItemState {
     Unread,
@@ -92,7 +91,7 @@ type KeyReadResult = (ObservedValue, Option<String>);
 
 /// The result for an item.
 enum ItemVerdict {
-    /// It is as the acknowledged writes leave it.
+    /// It matches the acknowledged writes.
     Correct(ObservedValue),
     Unknown(UncheckedReason),
     /// This node has something else.
@@ -289,7 +288,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         items
     }
 
-    /// The leader, or every node that answers if the protocol has no leader.
+    /// The leader, or every reachable node if the protocol has no leader.
     async fn find_read_back_nodes(&self) -> Vec<u16> {
         if !self.protocol.supports_leader_discovery() {
             return self.find_reachable_nodes().await;
@@ -303,7 +302,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         Vec::new()
     }
 
-    /// The nodes that answer any request.
+    /// The nodes that respond to a status request.
     pub(crate) async fn find_reachable_nodes(&self) -> Vec<u16> {
         let nodes = 0..self.topology.borrow().nodes.len() as u16;
         let reachable =
@@ -316,7 +315,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             .collect()
     }
 
-    /// Reads some keys one by one, if it is not known yet where responses have the value.
+    /// Reads some keys one by one, if the location of the value in responses is not known yet.
     async fn discover_value_location(&self, node: u16) {
         let op = self.protocol.read_back_operation_index(KeyPool::Values);
         let Some(op) = op.filter(|op| self.must_discover_value_location(*op)) else { return };
@@ -524,7 +523,7 @@ struct ReadRoundCounts {
 }
 
 impl ReadBackProgress {
-    /// The result, with the items that have none. `end` is why the check has ended.
+    /// The final result, in which unfinished items are unchecked. `end` is why the check has ended.
     fn into_read_back(mut self, items: &[ReadBackItem], end: UncheckedReason) -> ReadBackResult {
         for (item, state) in items.iter().zip(&self.states) {
             let reason = match state {

@@ -1,4 +1,4 @@
-//! Checks before the load whether the nodes refuse the API key, for example because a token has
+//! Checks before the load whether the nodes reject the API key, for example because a token has
 //! expired since the last run.
 
 use fwit_model::protocol::OperationKind;
@@ -7,11 +7,11 @@ use super::choice::{GeneratedRequest, RequestGenerator};
 use super::environment::{Clock, Transport, TransportRequest, with_timeout};
 use super::shared::SharedRunState;
 
-/// Most characters of the node's response that are shown.
+/// Maximum number of characters shown of the node's response.
 const MAX_REJECTION_CHARS: usize = 100;
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
-    /// Sends one read. If the node answers 401, returns the text of its response. Nothing is
+    /// Sends one read. If the node responds with 401, returns the text of its response. Nothing is
     /// written, so a plan without reads is not checked.
     pub(super) async fn probe_api_key_rejection(&self) -> Option<String> {
         let operations = self.protocol.operations();

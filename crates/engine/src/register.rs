@@ -9,10 +9,9 @@ use std::collections::VecDeque;
 
 use fwit_quantities::units::Micros;
 
-/// Most writes of a key that are remembered. If there are more, the oldest replaced ones are
-/// forgotten.
+/// Maximum number of tracked writes per key. Beyond it, the oldest replaced writes are forgotten.
 const MAX_WRITES_PER_KEY: usize = 1_024;
-/// Most refused values of a key that are remembered.
+/// Maximum number of tracked rejected values per key.
 const MAX_REJECTED_VALUES: usize = 16;
 
 /// What a read found.
@@ -29,14 +28,13 @@ pub enum ObservedValue {
 /// Whether the result of a read is allowed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReadVerdict {
-    /// It is allowed.
     Allowed,
     /// The value was certainly replaced, at least this long before the read began.
     Stale(Micros),
     /// This run did not write it. If it is from before the run, it was replaced at least this long
     /// before the read began.
     Foreign(Micros),
-    /// The cluster had refused its write.
+    /// The cluster had rejected the write of this value.
     Rejected,
     /// Unknown, because writes were forgotten.
     Forgotten,
@@ -51,7 +49,7 @@ pub struct KeyWriteHistory {
     was_stored: bool,
     /// Writes with an unknown outcome were forgotten, so any value is possible.
     lost_track: bool,
-    /// Values of refused writes.
+    /// Values of rejected writes.
     rejected_values: VecDeque<u64>,
 }
 
@@ -64,7 +62,7 @@ struct TrackedWrite {
     /// The value's hash. `None` for a delete.
     value: Option<u64>,
     begun: Micros,
-    /// When it was acknowledged, or [`NEVER`] if it was not.
+    /// When it was acknowledged, or [`NEVER_ACKNOWLEDGED`].
     ended: Micros,
 }
 
@@ -80,8 +78,8 @@ pub struct WriteAcknowledgement {
 const NEVER_ACKNOWLEDGED: Micros = Micros(u64::MAX);
 
 impl KeyWriteHistory {
-    /// Records the start of a write. `None` as the value is a delete. Returns the change of the
-    /// number of remembered writes.
+    /// Records the start of a write. `None` as the value is a delete. Returns the change in the
+    /// number of tracked writes.
     pub fn record_write_start(
         &mut self,
         number: u32,
@@ -130,12 +128,13 @@ impl KeyWriteHistory {
         1
     }
 
-    /// Whether any write was acknowledged. Before that, any value is possible, except refused ones.
+    /// Whether any write was acknowledged. Before that, any value is possible, except rejected
+    /// ones.
     pub fn has_acknowledged_write(&self) -> bool {
         self.has_forgotten_writes || self.writes.iter().any(|w| w.ended != NEVER_ACKNOWLEDGED)
     }
 
-    /// Whether a value was stored. If not, finding nothing is no evidence that writes are kept.
+    /// Whether a value was stored. If not, finding nothing is no evidence that writes are durable.
     pub fn has_stored_value(&self) -> bool {
         self.was_stored
     }
@@ -155,7 +154,6 @@ impl KeyWriteHistory {
             .map(|w| w.value)
     }
 
-    /// Whether a write was refused.
     pub fn has_rejected_write(&self) -> bool {
         !self.rejected_values.is_empty()
     }
@@ -197,7 +195,7 @@ impl KeyWriteHistory {
         self.writes.iter().filter(|w| w.ended < before).map(|w| w.begun).max()
     }
 
-    /// Forgets up to `most` writes that are certainly replaced. Returns how many.
+    /// Forgets up to `limit` writes that are certainly replaced. Returns how many.
     pub fn forget_replaced_writes(&mut self, now: Micros, limit: usize) -> usize {
         let Some(latest) = self.latest_acknowledged_start(now) else { return 0 };
         let before = self.writes.len();

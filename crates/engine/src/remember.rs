@@ -62,7 +62,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 _ => history.value_locations.forget_key(&chosen.key),
             }
         }
-        // These responses are not real refusals: the write may have happened.
+        // These responses are not real rejections: the write may have happened.
         let is_outcome_unknown = reply.is_some_and(|r| r.too_long || r.status == 408);
         let ended = if is_outcome_unknown { RequestOutcome::Timeout } else { outcome };
         history.record_write_end(operation, &chosen.key, started_write, ended, node, sample.done);

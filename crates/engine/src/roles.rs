@@ -1,20 +1,21 @@
-//! Who led when, according to the nodes' statuses, and when no write was acknowledged.
+//! Tracks which node was the leader when, according to the nodes' statuses, and the gaps in which
+//! no write was acknowledged.
 
 use fwit_quantities::units::Micros;
 
-/// Most changes of the leader that are kept.
+/// Maximum number of stored leader changes.
 const MAX_LEADER_SPANS: usize = 4_000;
 /// Shortest pause between two acknowledged writes that can count as a gap.
 const MIN_WRITE_GAP: Micros = Micros(250_000);
-/// A node is not considered silent until this time after its last response, plus the time that its
-/// responses take.
+/// A node is not considered unresponsive until this time after its last response, plus the time
+/// that its responses take.
 const RESPONSIVENESS_WINDOW: Micros = Micros(1_000_000);
 /// A new leader may need this long to apply the writes of the previous one.
 const NEW_LEADER_GRACE: Micros = Micros(4_000_000);
-/// Most pauses that are kept. If there are more, the longest ones are kept.
+/// Maximum number of stored gaps. Beyond it, the longest ones are kept.
 const MAX_WRITE_GAPS: usize = 500;
 
-/// A time in which one node led, or no leader was known.
+/// A time range in which one node was the leader, or no leader was known.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ObservedLeaderSpan {
     /// When it was first seen.
@@ -32,7 +33,7 @@ struct NodeLeaderReport {
     term: Option<u64>,
     /// Since when it reports this leader.
     since: Micros,
-    /// When it last answered any request.
+    /// When it last responded to any request.
     last_response_at: Option<Micros>,
     /// The recent maximum of its response times. It decreases by an eighth with each response.
     recent_max_latency: Micros,
@@ -49,7 +50,7 @@ pub struct WriteRoutingCounts {
     pub unknown: u64,
 }
 
-/// Who led when.
+/// The history of leader changes and of gaps between acknowledged writes.
 #[derive(Clone, Debug, Default)]
 pub struct LeadershipTracker {
     reports: Vec<NodeLeaderReport>,
@@ -58,7 +59,7 @@ pub struct LeadershipTracker {
     spans: Vec<ObservedLeaderSpan>,
     /// Changes that were not stored.
     pub forgotten: u64,
-    /// How often the nodes were asked.
+    /// How often the nodes were polled.
     pub polls: u64,
     /// Writes of the measured window.
     pub writes: WriteRoutingCounts,
@@ -83,7 +84,7 @@ impl LeadershipTracker {
         self.last_write = Some(now);
     }
 
-    /// Records the leader that a node reports. `None` if it names no leader, or is silent.
+    /// Records the leader that a node reports. `None` if it names no leader, or does not respond.
     pub fn record_leader_report(
         &mut self,
         node: u16,
@@ -132,7 +133,7 @@ impl LeadershipTracker {
             latency.max(report.recent_max_latency - Micros(report.recent_max_latency.0 / 8));
     }
 
-    /// Whether a node answered recently: within the time of its slow responses plus a second.
+    /// Whether a node responded recently: within the time of its slow responses plus a second.
     pub fn has_responded_recently(&self, node: u16, now: Micros) -> bool {
         let report = self.reports.get(usize::from(node));
         report.is_some_and(|w| {
@@ -159,7 +160,7 @@ impl LeadershipTracker {
         Some((span.leader?, span.from + catch_up))
     }
 
-    /// Who led when, in order. Each span lasts until the next one begins.
+    /// The leaders in chronological order. Each span lasts until the next one begins.
     pub fn leader_spans(&self) -> &[ObservedLeaderSpan] {
         &self.spans
     }
@@ -206,8 +207,8 @@ impl LeadershipTracker {
     /// Times without an acknowledged write that are too long to be random. `load` is the duration
     /// of the load. If writes were acknowledged independently at their mean rate (a Poisson
     /// process), the longest pause would exceed the limit in one of 150 runs. Gaps are at least
-    /// half a second long, and twice as long as a write takes: clients that start together wait
-    /// for their first answers together.
+    /// half a second long, and twice as long as a write takes, because clients that start together
+    /// wait for their first responses together.
     pub fn significant_write_gaps(&self, load: Micros) -> Vec<(Micros, Micros)> {
         let n = self.acknowledged as f64;
         if n < 10.0 {
@@ -289,7 +290,7 @@ mod tests {
             roles.has_responded_recently(1, seconds_to_micros(3.5))
                 && !roles.has_responded_recently(1, seconds_to_micros(3.6))
         );
-        // A node that needs four seconds for a response is not silent after two.
+        // A node that needs four seconds for a response is not unresponsive after two.
         roles.record_response(1, seconds_to_micros(4.0), seconds_to_micros(4.0));
         assert!(
             roles.has_responded_recently(1, seconds_to_micros(9.0))

@@ -26,8 +26,8 @@ use fwit_quantities::units::Micros;
 use fwit_run::faults::FaultResult;
 use fwit_stats::errors::ErrorKey;
 
-/// Slots of an address with HTTP/2 or HTTP/3. Browsers assume a limit of 100 streams until the
-/// server sends another one.
+/// Concurrent requests per address with HTTP/2 or HTTP/3. Browsers assume a limit of 100 streams
+/// until the server sends another one.
 pub const MAX_MULTIPLEXED_STREAMS: u32 = 100;
 
 /// The state that the clients of a run share. Borrows are never held across an `await`.
@@ -35,10 +35,8 @@ pub const MAX_MULTIPLEXED_STREAMS: u32 = 100;
 pub struct SharedRunState<T, C> {
     pub plan: Plan,
     pub protocol: Arc<Protocol>,
-    /// The transport to the nodes.
     pub transport: T,
     pub clock: C,
-    /// The run's id.
     pub run_id: String,
     /// The topic that this run publishes to.
     pub topic: String,
@@ -54,19 +52,19 @@ pub struct SharedRunState<T, C> {
     pub ledger: RefCell<EventLedger>,
     /// Writes and reads, for the checks.
     pub history: RefCell<OperationHistory>,
-    /// Nodes that clients have left, if the protocol has no leader.
+    /// Nodes that clients have abandoned, if the protocol has no leader.
     pub unreachable_nodes: UnreachableNodes,
     /// The search for the leader, and its last result.
     pub leader_cache: LeaderCache,
-    /// Who led when, and when no write was acknowledged.
+    /// Leader changes, and gaps between acknowledged writes.
     pub leadership: RefCell<LeadershipTracker>,
-    /// Whether any node has answered.
     pub any_node_responded: Cell<bool>,
-    /// The longest response time of a status so far: about the round trip to the most distant node.
+    /// The longest response time of a status request so far: roughly the highest round-trip time to
+    /// a node.
     pub max_rtt: Cell<Micros>,
-    /// Nodes of status requests whose wire timing is expected, by ticket.
+    /// Nodes of status requests whose network timing is expected, by ticket.
     pub status_tickets: RefCell<HashMap<u64, u16>>,
-    /// Whether each node reported that it leads, in its last status.
+    /// Whether each node reported that it is the leader, in its last status.
     pub leader_claims: RefCell<Vec<Option<bool>>>,
     /// Heartbeats and disturbances of this browser and machine.
     pub disturbances: RefCell<DisturbanceMonitor>,
@@ -78,9 +76,8 @@ pub struct SharedRunState<T, C> {
     pub active_faults: RefCell<Vec<ActiveFault>>,
     /// Whether each fault was injected and undone.
     pub fault_results: RefCell<Vec<FaultResult>>,
-    /// The number of the next fault.
     pub next_fault_id: Cell<u64>,
-    /// What the user is asked to do. `None` if it is done.
+    /// The manual actions that the user is prompted for. `None` once an action is done.
     pub manual_actions: RefCell<Vec<Option<String>>>,
     /// The number of clients, or the rate, that the user has set.
     pub load_override: Cell<Option<f64>>,
@@ -88,7 +85,8 @@ pub struct SharedRunState<T, C> {
     pub removed_clients: Cell<u32>,
     /// The nodes' own metrics.
     pub server_metrics: RefCell<ServerMetricsLog>,
-    /// What this machine lacked for requests of the measured window, and for how many.
+    /// Requests of the measured window that failed because this machine ran out of a resource, by
+    /// error message.
     pub resource_errors: RefCell<BTreeMap<String, u64>>,
     /// Start of the warm-up, start and end of the measured window.
     pub windows: Cell<(Micros, Micros, Micros)>,
@@ -180,7 +178,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         self.recorder.replace(recorder);
     }
 
-    /// Activates as many clients as the plan or the user wants now.
+    /// Activates as many clients as the current target load requires.
     pub fn update_active_clients(&self) {
         if matches!(self.plan.load.model, LoadModel::Closed { .. }) {
             let target = self.target_load().round() as u32;
@@ -207,7 +205,6 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         self.find_or_add_leader_node(&base, served_by, from)
     }
 
-    /// The name of a node.
     pub fn node_name(&self, node: u16) -> String {
         let topology = self.topology.borrow();
         topology.nodes.get(usize::from(node)).map_or_else(String::new, |n| n.name.clone())
@@ -236,8 +233,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         Some(node)
     }
 
-    /// Regular tasks, a few times per second: records wire timings, and adapts the slots to the
-    /// protocol.
+    /// Periodic tasks, a few times per second: records network timings, and adapts the connection
+    /// limits to the HTTP version.
     pub fn run_periodic_tasks(&self) {
         self.update_active_clients();
         let now = self.clock.now();
@@ -247,8 +244,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             .confirm_leader_reads(now, self.leadership.borrow().leader_and_start_time());
         self.record_resource_timings();
         let mut recorder = self.recorder.borrow_mut();
-        // If a wire timing has not arrived two seconds after the response, the browser has dropped
-        // it.
+        // If a network timing has not arrived two seconds after the response, the browser has
+        // dropped it.
         recorder.expire_pending_timings(now - Micros(2_000_000));
         recorder.advance_gauges(now);
         let topology = self.topology.borrow();
@@ -263,7 +260,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
     }
 
-    /// Records the wire timings that have arrived.
+    /// Records the network timings that have arrived.
     pub fn record_resource_timings(&self) {
         let mut recorder = self.recorder.borrow_mut();
         for (ticket, timing) in self.transport.drain_resource_timings() {
@@ -278,14 +275,14 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// this reason, and returns the reason.
     pub fn record_untrusted_leader_failure(&self, issued: Micros) -> Option<String> {
         let mut trust = self.trust.borrow_mut();
-        // Only the program `fwit` has this flag.
+        // Only the CLI has this flag.
         let remedy = if self.transport.restricts_origins() { " (--trust)" } else { "" };
         let message = format!("{}{remedy}", trust.last_untrusted_leader()?);
         trust.failed_requests += u64::from(issued >= self.windows.get().1);
         Some(message)
     }
 
-    /// Counts a request that failed because this machine lacks something.
+    /// Counts a request that failed because this machine ran out of a resource.
     pub(crate) fn record_resource_error(&self, message: String, issued: Micros) {
         if issued >= self.windows.get().1 {
             *self.resource_errors.borrow_mut().entry(message).or_default() += 1;

@@ -1,10 +1,10 @@
-//! Slots limit the requests in flight. A slot is the permission to have one request in flight on a
-//! address. They are granted first come, first served. So requests wait here, where the wait can be
-//! measured, and not inside the browser.
+//! Limits the requests in flight. A permit allows one request in flight on an address. Permits are
+//! granted first come, first served. So requests wait here, where the wait can be measured, and not
+//! inside the browser.
 //!
-//! There is a limit per address, and one for all addresses together. A free slot goes to the
-//! request that has waited longest, among those whose address has a free slot. Permits and places
-//! in the queue are released on drop.
+//! There is a limit per address, and one for all addresses together. A free permit goes to the
+//! request that has waited longest, among those whose address is below its limit. Permits and queue
+//! entries are released on drop.
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
@@ -13,7 +13,7 @@ use std::pin::Pin;
 use std::rc::Rc;
 use std::task::{Context, Poll, Waker};
 
-/// The slots of all addresses.
+/// The connection permits of all addresses.
 #[derive(Clone, Debug)]
 pub struct PermitPool {
     inner: Rc<RefCell<PermitPoolState>>,
@@ -27,11 +27,11 @@ struct PermitPoolState {
     next_ticket: u64,
     /// Number of waiting requests, on all addresses.
     waiting: usize,
-    /// New requests no longer get slots.
+    /// New requests no longer get permits.
     closed: bool,
 }
 
-/// The kind of request that needs a slot.
+/// The kind of request that needs a permit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum RequestKind {
     /// A status request. Other requests may depend on it, so it goes first, even before those of
@@ -47,7 +47,7 @@ enum RequestKind {
 struct AddressQueue {
     limit: u32,
     in_use: u32,
-    /// The most that were in use at a time.
+    /// The highest number of permits that were in use at a time.
     peak_in_use: u32,
     /// Status requests, the newest one first.
     urgent: VecDeque<QueuedRequest>,
@@ -65,7 +65,7 @@ struct QueuedRequest {
 #[derive(Debug, Default)]
 struct WaiterState {
     granted: bool,
-    /// It gets no slot, because the slots were closed.
+    /// It gets no permit, because the pool was closed.
     rejected: bool,
     waker: Option<Waker>,
 }
@@ -93,7 +93,8 @@ impl PermitPool {
         inner.addresses.len() - 1
     }
 
-    /// Changes an address's limit, when its protocol is known. Requests in flight are not affected.
+    /// Changes an address's limit, when its HTTP version is known. Requests in flight are not
+    /// affected.
     pub fn set_address_limit(&self, address: usize, limit: u32) {
         let mut inner = self.inner.borrow_mut();
         if let Some(address) = inner.addresses.get_mut(address) {
@@ -102,29 +103,28 @@ impl PermitPool {
         inner.grant_free_permits();
     }
 
-    /// An address's limit.
     pub fn address_limit(&self, address: usize) -> u32 {
         self.inner.borrow().addresses.get(address).map_or(0, |l| l.limit)
     }
 
-    /// Waits for a slot of an address, before all others. For status requests, on which other
-    /// requests may depend.
+    /// Waits for a permit of an address, ahead of all other requests. For status requests, on which
+    /// other requests may depend.
     pub fn acquire_with_priority(&self, address: usize) -> PermitFuture {
         self.enqueue(address, RequestKind::Status)
     }
 
-    /// Waits for a slot of an address, for a further hop of a request that was already issued.
+    /// Waits for a permit of an address, for a further hop of a request that was already issued.
     pub fn acquire_for_next_hop(&self, address: usize) -> PermitFuture {
         self.enqueue(address, RequestKind::NextHop)
     }
 
-    /// Waits for a slot of an address, for a new request. If the address does not exist, it waits
+    /// Waits for a permit of an address, for a new request. If the address does not exist, it waits
     /// forever.
     pub fn acquire(&self, address: usize) -> PermitFuture {
         self.enqueue(address, RequestKind::NewRequest)
     }
 
-    /// Stops granting slots to new requests. Those that are waiting get `None` immediately.
+    /// Stops granting permits to new requests. Those that are waiting get `None` immediately.
     pub fn close(&self) {
         let mut inner = self.inner.borrow_mut();
         inner.closed = true;
@@ -143,7 +143,7 @@ impl PermitPool {
         inner.grant_free_permits();
     }
 
-    /// Whether [`Slots::close`] was called.
+    /// Whether [`PermitPool::close`] was called.
     pub fn is_closed(&self) -> bool {
         self.inner.borrow().closed
     }
@@ -174,8 +174,8 @@ impl PermitPool {
         PermitFuture { pool: self.clone(), address, ticket, state, taken: false }
     }
 
-    /// The most requests that were in flight at a time, summed over the addresses. So many
-    /// connections are needed.
+    /// The sum of each address's peak number of requests in flight: the number of connections
+    /// needed.
     pub fn peak_connections(&self) -> u32 {
         self.inner.borrow().addresses.iter().map(|address| address.peak_in_use).sum()
     }
@@ -211,7 +211,7 @@ impl AddressQueue {
         self.peak_in_use = self.peak_in_use.max(self.in_use);
     }
 
-    /// The order of the next request, if the address has a free slot.
+    /// The sort key of the next waiting request, if the address has a free permit.
     fn next_waiter_priority(&self) -> Option<(bool, u64)> {
         let next = self.urgent.front().or(self.queue.front());
         let next = next.filter(|_| self.in_use < self.limit)?;
@@ -220,7 +220,7 @@ impl AddressQueue {
 }
 
 impl PermitPoolState {
-    /// Takes a slot of an address that has a free one and no queue. No request of another address
+    /// Takes a permit of an address that has a free one and no queue. No request of another address
     /// can be waiting for it.
     fn try_take_permit(&mut self, address: usize) -> bool {
         let Some(address) = self
@@ -238,7 +238,7 @@ impl PermitPoolState {
         free
     }
 
-    /// Gives free slots to the requests that have waited longest. Wakers are called while this is
+    /// Gives free permits to the requests that have waited longest. Wakers are called while this is
     /// borrowed, which works because a waker only schedules its task.
     fn grant_free_permits(&mut self) {
         while self.waiting > 0 && self.in_use < self.total {
@@ -270,20 +270,20 @@ impl WaiterState {
     }
 }
 
-/// A place in an address's queue. Resolves to the permit, or to `None` if the slots are closed for
+/// An entry in an address's queue. Resolves to the permit, or to `None` if the pool is closed for
 /// new requests.
 #[derive(Debug)]
 pub struct PermitFuture {
     pool: PermitPool,
     address: usize,
     ticket: u64,
-    /// `None` if there was a free slot immediately.
+    /// `None` if a permit was free immediately.
     state: Option<Rc<RefCell<WaiterState>>>,
     taken: bool,
 }
 
 impl PermitFuture {
-    /// Whether it already has a slot.
+    /// Whether it already has a permit.
     pub fn is_granted(&self) -> bool {
         self.state.as_ref().is_none_or(|waiter| waiter.borrow().granted)
     }
@@ -332,7 +332,7 @@ impl Drop for PermitFuture {
     }
 }
 
-/// The permission to have one request in flight. Released on drop.
+/// Allows one request in flight. Released on drop.
 #[derive(Debug)]
 pub struct ConnectionPermit {
     pool: PermitPool,
@@ -431,8 +431,8 @@ mod tests {
     }
 
     proptest! {
-        /// With any sequence of steps, no limit is exceeded, slots of an address are granted in the
-        /// order of the requests, and no request waits while there is a free slot.
+        /// With any sequence of steps, no limit is exceeded, permits of an address are granted in
+        /// the order of the requests, and no request waits while there is a free permit.
         #[test]
         fn first_come_first_served_and_never_above_the_limits(
             limits in proptest::array::uniform3(1..4_u32), total in 1..6_u32, steps in proptest::collection::vec(any_pool_action(), 0..200),
@@ -459,11 +459,11 @@ mod tests {
                 prop_assert_eq!(inner.in_use, inner.addresses.iter().map(|l| l.in_use).sum::<u32>());
                 for (address, limit) in inner.addresses.iter().zip(limits) {
                     prop_assert!(address.in_use <= limit);
-                    // No request waits while there is a free slot.
+                    // No request waits while there is a free permit.
                     prop_assert!(address.queue.is_empty() || address.in_use == limit || inner.in_use == total);
                 }
                 drop(inner);
-                // Requests with a slot came before all requests of the address that still wait.
+                // Requests with a permit came before all requests of the address that still wait.
                 for (address, acquire) in waiting.iter().filter(|(_, a)| a.is_granted()) {
                     for (other, later) in waiting.iter().filter(|(_, a)| !a.is_granted()) {
                         prop_assert!(address != other || acquire.ticket < later.ticket);

@@ -1,5 +1,5 @@
-//! A subscriber: listens to the run's events at one node, and reopens its stream when it breaks
-//! off.
+//! A subscriber: listens to the run's events at one node, and reopens its stream when it is
+//! interrupted.
 
 use std::rc::Rc;
 
@@ -21,8 +21,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         subscriber % self.plan.cluster.nodes.len().max(1)
     }
 
-    /// Records that a node was paused or did not respond from `since` until now, so that its
-    /// subscribers may lack events.
+    /// Records that a node was paused or did not respond from `since` until now, so its subscribers
+    /// may have missed events.
     pub(crate) fn record_node_downtime(&self, node: u16, since: Micros) {
         self.excuse_event_losses_at_node(node, since, self.clock.now());
     }
@@ -105,17 +105,16 @@ pub async fn run_subscriber<T: Transport, C: Clock>(
 
 /// How an open stream ended.
 enum StreamEnd {
-    /// It broke, and why.
+    /// It was interrupted. Contains the reason.
     Interrupted(String),
     /// A long poll got its response.
     PollCompleted,
 }
 
-/// What a subscriber has received.
+/// Reads a subscriber's stream, and tracks what it has received.
 struct SubscriptionReader<'a, T: Transport, C: Clock> {
     shared: &'a SharedRunState<T, C>,
     subscriber: usize,
-    /// Its stream is a long poll.
     is_long_poll: bool,
     /// The position in its stream, if it can continue from there.
     position: Option<StreamPosition>,
@@ -183,7 +182,8 @@ impl<T: Transport, C: Clock> SubscriptionReader<'_, T, C> {
         for event in events.iter().filter(|e| e.run == shared.run_id) {
             let sent = Micros(event.sent_us);
             let mut ledger = shared.ledger.borrow_mut();
-            // A duplicate is not new. A node that repeats events answers polls immediately.
+            // A duplicate is not progress. A node that repeats events responds to polls
+            // immediately.
             self.has_progress |=
                 ledger.record_received(self.subscriber, event.publisher, event.seq, sent, at);
         }

@@ -3,32 +3,29 @@
 use fwit_quantities::units::Micros;
 use fwit_run::timeline::TimelineEventKind;
 
-/// Most entries per run.
+/// Maximum number of entries per run.
 const MAX_ENTRIES: usize = 1_000;
-/// Longest text of an entry, in characters.
 const MAX_MESSAGE_CHARS: usize = 200;
 
-/// An entry of the timeline.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RunTimelineEntry {
-    /// When.
+    /// When it began.
     pub at: Micros,
     /// When it ended. `None` while it lasts.
     pub until: Option<Micros>,
     pub kind: TimelineEventKind,
-    /// Its text.
     pub message: String,
 }
 
-/// All that was done, in order.
+/// The faults, notes and load changes of a run, in order.
 #[derive(Clone, Debug, Default)]
 pub struct RunTimeline {
     entries: Vec<RunTimelineEntry>,
 }
 
 impl RunTimeline {
-    /// Adds an entry that begins at `at` and lasts until [`Timeline::end`]. Returns its index.
-    /// After a thousand entries, no more are stored.
+    /// Adds an entry that begins at `at` and lasts until [`RunTimeline::end_entry`]. Returns its
+    /// index. After a thousand entries, no more are stored.
     pub fn begin_entry(&mut self, kind: TimelineEventKind, message: &str, at: Micros) -> usize {
         if self.entries.len() < MAX_ENTRIES {
             let message = message.trim().chars().take(MAX_MESSAGE_CHARS).collect();
@@ -44,7 +41,7 @@ impl RunTimeline {
         self.end_entry(index, at, None);
     }
 
-    /// Ends an entry, and adds `more` to its text.
+    /// Ends an entry, and appends `detail` to its message.
     pub fn end_entry(&mut self, index: usize, at: Micros, detail: Option<&str>) {
         if let Some(entry) = self.entries.get_mut(index) {
             entry.until = Some(at);
@@ -54,7 +51,7 @@ impl RunTimeline {
         }
     }
 
-    /// Adds to the text of an entry that lasts.
+    /// Appends to the message of an entry that has not ended.
     pub fn append_to_message(&mut self, index: usize, detail: &str) {
         if let Some(entry) = self.entries.get_mut(index) {
             entry.message = format!("{}: {detail}", entry.message);
@@ -66,7 +63,6 @@ impl RunTimeline {
         self.entries.clear();
     }
 
-    /// All that was done, in order.
     pub fn entries(&self) -> &[RunTimelineEntry] {
         &self.entries
     }

@@ -7,7 +7,7 @@ use std::rc::Rc;
 use fwit_model::plan::{BaseUrl, ClusterConfig};
 use fwit_model::protocol::NodeStatus;
 
-/// Most nodes that a run adds after redirects.
+/// Maximum number of nodes that a run adds after redirects.
 const MAX_DISCOVERED_NODES: usize = 64;
 
 /// The nodes and addresses of a run.
@@ -15,7 +15,7 @@ const MAX_DISCOVERED_NODES: usize = 64;
 pub struct ClusterTopology {
     /// The nodes. Samples use these indices.
     pub nodes: Vec<TopologyNode>,
-    /// The addresses. `Slots` uses these indices.
+    /// The addresses. `PermitPool` uses these indices.
     pub addresses: Vec<TopologyAddress>,
 }
 
@@ -29,7 +29,7 @@ pub struct TopologyNode {
     pub addresses: Vec<usize>,
     /// Whether it was added during the run.
     pub discovered: bool,
-    /// Whether it has ever answered. `Some(false)` after a failure without any response.
+    /// Whether it has ever responded. `Some(false)` after a failure without any response.
     has_responded: Option<bool>,
     /// How many clients have got an address.
     assigned_clients: usize,
@@ -83,22 +83,21 @@ impl ClusterTopology {
         }
     }
 
-    /// Records that a node answered.
     pub fn mark_responded(&mut self, node: u16) {
         if let Some(entry) = self.nodes.get_mut(usize::from(node)) {
             entry.has_responded = Some(true);
         }
     }
 
-    /// Records that a node did not answer.
+    /// Records that a node did not respond.
     pub fn mark_no_response(&mut self, node: u16) {
         if let Some(entry) = self.nodes.get_mut(usize::from(node)) {
             entry.has_responded.get_or_insert(false);
         }
     }
 
-    /// Whether a node can be the leader that others name. Not if the plan does not have it, and its
-    /// address has never answered, for example because it only exists inside a container.
+    /// Whether a node can be the leader that others name. Not if it is missing from the plan and
+    /// its address has never responded, for example because it only exists inside a container.
     pub fn can_be_leader(&self, node: u16) -> bool {
         let entry = self.nodes.get(usize::from(node));
         entry.is_some_and(|entry| !entry.discovered || entry.has_responded != Some(false))
@@ -120,8 +119,8 @@ impl ClusterTopology {
         Some((address, self.addresses.get(address)?.base.clone()))
     }
 
-    /// The slots of every address, if a browser opens `connections` connections to an origin.
-    /// Addresses with the same origin share them evenly, with at least one each.
+    /// The connection limit of every address, if a browser opens `connections` connections to an
+    /// origin. Addresses with the same origin share them evenly, with at least one each.
     pub fn connection_limits(&self, connections: u32) -> Vec<u32> {
         let mut sharing: BTreeMap<BaseUrl, u32> = BTreeMap::new();
         for address in &self.addresses {
@@ -133,8 +132,8 @@ impl ClusterTopology {
         self.addresses.iter().map(|address| (connections / share(address)).max(1)).collect()
     }
 
-    /// The base URL of the node that answered a request, from the URL after redirects. It is the
-    /// URL without the request's own path. If the URL does not end with that path, it is the
+    /// The base URL of the node that responded to a request, from the URL after redirects. It is
+    /// the URL without the request's own path. If the URL does not end with that path, it is the
     /// longest base URL of a known node that contains the URL, or else the URL's origin.
     pub fn base_url_from_response_url(
         &self,
@@ -185,8 +184,8 @@ impl ClusterTopology {
         on_host.next().is_none().then_some(node)
     }
 
-    /// Like [`Topology::find`], but adds the node if it is unknown. Returns the node, and whether
-    /// it is new.
+    /// Like [`ClusterTopology::find_node`], but adds the node if it is unknown. Returns the node,
+    /// and whether it is new.
     pub fn find_or_add_node(&mut self, base: &BaseUrl, name: Option<&str>) -> Option<(u16, bool)> {
         if let Some(node) = self.find_node(base, name) {
             return Some((node, false));

@@ -14,12 +14,11 @@ use fwit_model::protocol::{NodeStatus, ProtocolRequest};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 
-/// Most characters of a text that are shown.
+/// Maximum number of characters shown of a text.
 const MAX_EXCERPT_CHARS: usize = 600;
-/// Time limit for a node's status.
 const STATUS_TIMEOUT: Micros = Micros(2_000_000);
 
-/// One request and its answer.
+/// One trial request and its response.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TrialStep {
     pub op: String,
@@ -155,7 +154,7 @@ async fn find_trial_leader<T: Transport, C: Clock>(
     statuses.iter().flatten().find_map(|status| topology.leader_named_in_status(status))
 }
 
-/// The beginning of a text.
+/// The beginning of a text, with an ellipsis if it is truncated.
 fn text_excerpt(text: &str) -> String {
     let mut short: String = text.chars().take(MAX_EXCERPT_CHARS).collect();
     if short.len() < text.len() {
@@ -164,7 +163,7 @@ fn text_excerpt(text: &str) -> String {
     short
 }
 
-/// The parts of a request because of which a browser sends a preflight (Fetch standard).
+/// The parts of a request that make a browser send a preflight (Fetch standard).
 fn preflight_reasons(
     request: &ProtocolRequest,
     has_key: bool,

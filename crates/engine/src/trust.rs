@@ -1,12 +1,12 @@
-//! The origins to which a run's API key may be sent, and leaders that were named at other origins
-//! (strangers).
+//! The origins to which a run's API key may be sent, and the untrusted leaders that nodes named at
+//! other origins.
 
 use std::collections::BTreeSet;
 use std::fmt;
 
 use fwit_model::plan::{BaseUrl, ClusterConfig};
 
-/// Most strangers that are stored, because a node may name a new one each time.
+/// Maximum number of stored untrusted leaders, because a node may name a new one each time.
 const MAX_UNTRUSTED_LEADERS: usize = 16;
 
 /// A leader at an origin that the plan neither names nor trusts.
@@ -28,22 +28,22 @@ impl fmt::Display for UntrustedLeader {
     }
 }
 
-/// The allowed origins, and the strangers that were named.
+/// The allowed origins, and the untrusted leaders that nodes have named.
 #[derive(Clone, Debug, Default)]
 pub struct OriginTrust {
     /// `None` if all origins are allowed: in a page without an API key.
     origins: Option<BTreeSet<BaseUrl>>,
     untrusted_leaders: Vec<UntrustedLeader>,
-    /// The first stranger that the current search has found.
+    /// The first untrusted leader that the current search has found.
     in_current_search: Option<UntrustedLeader>,
-    /// The first stranger that the last search has found.
+    /// The first untrusted leader that the last search has found.
     in_last_search: Option<UntrustedLeader>,
-    /// Requests of the measured window that failed because the leader was a stranger.
+    /// Requests of the measured window that failed because the leader was not trusted.
     pub failed_requests: u64,
 }
 
 impl OriginTrust {
-    /// For a run on this cluster. With `stays`, only the plan's origins are allowed.
+    /// For a run on this cluster. With `restricts_origins`, only the plan's origins are allowed.
     pub fn new(cluster: &ClusterConfig, restricts_origins: bool) -> OriginTrust {
         OriginTrust {
             origins: restricts_origins.then(|| cluster.api_key_origins()),
@@ -56,13 +56,13 @@ impl OriginTrust {
         self.origins.as_ref().is_none_or(|origins| origins.contains(&base.without_path()))
     }
 
-    /// Begins a search for the leader.
     pub fn begin_leader_search(&mut self) {
         self.in_current_search = None;
     }
 
-    /// Ends a search for the leader. With `tells`, the search found a leader or was caused by a
-    /// redirect. Without it, and without a new stranger, the last stranger is kept.
+    /// Ends a search for the leader. It `is_conclusive` if it found a leader or was caused by a
+    /// redirect. Otherwise the previous untrusted leader is kept, unless this search found a new
+    /// one.
     pub fn end_leader_search(&mut self, is_conclusive: bool) {
         if is_conclusive || self.in_current_search.is_some() {
             self.in_last_search = self.in_current_search.take();
@@ -79,17 +79,17 @@ impl OriginTrust {
         self.in_current_search.get_or_insert(untrusted);
     }
 
-    /// Whether the current search has found a stranger.
+    /// Whether the current search has found an untrusted leader.
     pub fn has_seen_untrusted_leader(&self) -> bool {
         self.in_current_search.is_some()
     }
 
-    /// The stranger that the last search for the leader has found.
+    /// The untrusted leader that the last search has found.
     pub fn last_untrusted_leader(&self) -> Option<&UntrustedLeader> {
         self.in_last_search.as_ref()
     }
 
-    /// The first 16 strangers, one per origin.
+    /// The first 16 untrusted leaders, one per origin.
     pub fn untrusted_leaders(&self) -> &[UntrustedLeader] {
         &self.untrusted_leaders
     }

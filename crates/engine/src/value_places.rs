@@ -1,23 +1,23 @@
-//! Finds where responses have the value, if the protocol does not say it: in the response to a
-//! read, it looks for the value that was written last.
+//! Finds the location of the value in responses, if the protocol does not specify it. It searches
+//! the response to a read for the value that was written last.
 
 use std::collections::{BTreeMap, HashMap};
 
 use fwit_model::protocol::ValueExtractor;
 
-/// Most written values that are kept for the search, and most bytes of them.
+/// Maximum number and total size of the written values that are kept for the search.
 const MAX_KNOWN_VALUES: usize = 256;
 const MAX_KNOWN_VALUE_BYTES: usize = 2 * 1024 * 1024;
 /// How many responses of an operation are searched. Another client may have replaced the value.
 const MAX_SEARCH_ATTEMPTS: u32 = 500;
 
-/// The places that were found, and the values to look for.
+/// The locations that were found, and the values to search for.
 #[derive(Debug, Default)]
 pub struct ValueLocator {
     /// Key and value of recent acknowledged writes.
     written: HashMap<String, String>,
     bytes: usize,
-    /// By operation: the place, or how many responses were searched.
+    /// By operation: the location, or how many responses were searched.
     locations: BTreeMap<usize, Result<ValueExtractor, u32>>,
 }
 
@@ -45,7 +45,7 @@ impl ValueLocator {
         self.written.keys()
     }
 
-    /// Whether the place is known for an operation.
+    /// Whether the value's location is known for an operation.
     pub fn has_location(&self, op: usize) -> bool {
         matches!(self.locations.get(&op), Some(Ok(_)))
     }
@@ -55,7 +55,7 @@ impl ValueLocator {
         !matches!(self.locations.get(&op), Some(Err(MAX_SEARCH_ATTEMPTS..)))
     }
 
-    /// The value in the response to a read. Finds its place first, if that is not known.
+    /// The value in the response to a read. Finds its location first, if that is not known.
     pub fn extract_value(&mut self, op: usize, key: &str, text: &str) -> Option<String> {
         let location = self.locations.entry(op).or_insert(Err(0));
         if let Err(tries) = location

@@ -8,12 +8,11 @@ use crate::register::WriteAcknowledgement;
 /// A violation that was found.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConsistencyFinding {
-    /// What is wrong.
     pub violation: ViolationKind,
     pub key: String,
     /// Index of the operation that found it.
     pub op: u8,
-    /// The node that answered.
+    /// The node that responded.
     pub node: u16,
     /// The client that read. `None` for the read-back.
     pub client: Option<u32>,
@@ -29,7 +28,7 @@ pub struct ConsistencyFinding {
     pub is_allowed: bool,
 }
 
-/// The findings that are kept: the first of each kind.
+/// The stored findings: the first ones of each kind.
 #[derive(Clone, Debug, Default)]
 pub struct ConsistencyFindings {
     list: Vec<ConsistencyFinding>,
@@ -45,7 +44,7 @@ impl ConsistencyFindings {
         }
     }
 
-    /// Whether a refused write took effect.
+    /// Whether a rejected write took effect.
     pub fn has_applied_rejected_write(&self) -> bool {
         let refused = |f: &ConsistencyFinding| {
             matches!(f.violation, ViolationKind::Refused | ViolationKind::RefusedRead)
@@ -53,13 +52,12 @@ impl ConsistencyFindings {
         self.list.iter().any(refused)
     }
 
-    /// All stored findings.
     pub fn as_slice(&self) -> &[ConsistencyFinding] {
         &self.list
     }
 }
 
-/// Reads of one operation during the load that one node answered.
+/// Counts of one operation's reads during the load that one node responded to.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ReadCheckCounts {
     /// Reads that were checked.
@@ -72,7 +70,7 @@ pub struct ReadCheckCounts {
     pub stale_foreign: u64,
     /// Reads that found a value that this run did not write, although it had written the key.
     pub foreign: u64,
-    /// Reads that found a value whose write the cluster had refused.
+    /// Reads that found a value whose write the cluster had rejected.
     pub rejected: u64,
     /// Sum of the times since the stale values had been replaced, µs.
     pub stale_sum_us: u64,
@@ -95,7 +93,7 @@ pub struct ReadBackResult {
     pub outdated: u64,
     /// Keys with a value that this run did not write.
     pub foreign: u64,
-    /// Keys with a value whose write the cluster had refused.
+    /// Keys with a value whose write the cluster had rejected.
     pub rejected: u64,
     /// Keys of which the nodes have different values.
     pub differs: u64,

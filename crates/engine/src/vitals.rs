@@ -6,9 +6,9 @@
 use fwit_model::protocol::DEFAULT_SERVER_METRIC_NAMES;
 use fwit_quantities::units::Micros;
 
-/// A node that has never answered is not asked again after this many failures.
+/// A node that has never responded is no longer scraped after this many failures.
 const MAX_SCRAPE_FAILURES: u32 = 3;
-/// Most rounds that are kept. If there are more, every other one is removed.
+/// Maximum number of stored rounds. Beyond it, every other one is removed.
 const MAX_ROUNDS: usize = 2_000;
 
 /// The values of one node in one round, in the order of [`VITALS`]: CPU seconds so far, resident
@@ -23,7 +23,7 @@ pub struct ServerMetricsSample {
     pub values: ServerMetricValues,
 }
 
-/// All that was read.
+/// The server metrics of all nodes, by scrape round.
 #[derive(Clone, Debug, Default)]
 pub struct ServerMetricsLog {
     /// When each round began.
@@ -68,7 +68,7 @@ impl ServerMetricsLog {
         }
     }
 
-    /// Whether to ask a node again. If it has answered before, it may only be down for a while.
+    /// Whether to scrape a node again. If it has responded before, it may only be down for a while.
     pub(crate) fn should_scrape(&self, node: u16) -> bool {
         let index = usize::from(node);
         self.has_responded.get(index).is_some_and(|responded| *responded)
@@ -162,7 +162,7 @@ mod tests {
         }
         assert!(vitals.round_start_times().len() <= MAX_ROUNDS);
         assert_eq!(vitals.nodes[0].len(), vitals.round_start_times().len());
-        // A node that has answered once is asked again. One that never has is not.
+        // A node that has responded once is scraped again. One that never has is not.
         assert!(
             vitals.should_scrape(1)
                 && !vitals.should_scrape(2)

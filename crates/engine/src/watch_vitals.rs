@@ -1,4 +1,4 @@
-//! Reads the nodes' own metrics during a run.
+//! Scrapes the nodes' own metrics during a run.
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
@@ -8,12 +8,11 @@ use super::shared::SharedRunState;
 use super::vitals::{ServerMetricsSample, parse_prometheus_metrics};
 use fwit_quantities::units::Micros;
 
-/// Time between two rounds. The second value applies if a node's text is longer than [`LONG`]
-/// bytes.
+/// Time between two rounds. The second interval applies if a node's response is longer than
+/// [`LARGE_RESPONSE_BYTES`].
 const SCRAPE_INTERVAL: Micros = Micros(2_000_000);
 const LARGE_SCRAPE_INTERVAL: Micros = Micros(10_000_000);
 const LARGE_RESPONSE_BYTES: u64 = 32_768;
-/// Time limit for one request.
 const SCRAPE_TIMEOUT: Micros = Micros(2_000_000);
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// Reads the nodes' metrics repeatedly. Returns only if the protocol has none, or the cluster

@@ -1,13 +1,13 @@
-//! Messages between page and worker.
+//! The messages between the page and its workers: their types and their encoding, without any
+//! behaviour.
 //!
-//! They have no version: the page refuses a worker of another [`BUILD`].
+//! Messages have no version. The page rejects a worker with a different [`BUILD_ID`].
 //!
-//! Owns: their types and their encoding.
-//! May not enter: behaviour.
 //! Invariant: the worker sends the first message ([`FromWorker::Ready`]), and the page sends
 //! nothing before it. A worker does one thing at a time. The engine and the analysis are two
-//! workers with the same program.
-//! Tests: beside the code; both ends in tests/e2e.
+//! workers with the same WebAssembly module.
+//!
+//! Both ends are tested together in tests/e2e.
 
 pub mod run_cache;
 
@@ -32,7 +32,7 @@ pub const BUILD_ID: &str = env!("FWIT_MESSAGES");
 /// Messages from the page to a worker.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum ToWorker {
-    /// A question with one answer, which has the same number.
+    /// A query with a single response, which has the same number.
     Query { number: u32, question: Question },
     /// Run a plan.
     Start(Box<StartRequest>),
@@ -42,36 +42,37 @@ pub enum ToWorker {
     Stop,
     /// An action of the user on the current run.
     Control(RunControl),
-    /// A disturbance of the run begins or ends in the page.
+    /// The page reports that a disturbance of the run begins or ends.
     Disturbance {
         kind: DisturbanceKind,
-        /// Whether it begins.
+        /// Whether it begins (`true`) or ends.
         is_active: bool,
     },
-    /// Send the next [`FromWorker::RunKept`] from the first second on.
+    /// Send the next [`FromWorker::RunCheckpoint`] from the first second on.
     RequestFullCheckpoint,
-    /// Read the file that comes with the message, of any tool and in any packing. Messages about
-    /// the progress and the items follow. The last one is [`FromWorker::ImportOver`].
+    /// Import the file that comes with the message. It may be from any tool, and compressed or
+    /// archived. Messages about the progress and the items follow. The last one is
+    /// [`FromWorker::ImportFinished`].
     Import {
         /// The file's name.
         name: String,
-        /// How to read what the file leaves open: names of [`fwit_import::Reading`].
+        /// How to interpret what the file leaves ambiguous: names of [`fwit_import::Reading`].
         readings: Vec<String>,
     },
-    /// Compute the intervals of these runs. The others are compared with the first.
+    /// Compute the confidence intervals of these runs. The others are compared with the first.
     CompareRuns {
-        /// The answers have the same number.
+        /// The responses have the same number.
         request: u32,
         /// The kind of latency to compare.
         measure: Measure,
-        /// The runs. The worker asks for those that it has not cached.
+        /// The runs. The worker requests those that it has not cached.
         runs: Vec<RunKey>,
     },
-    /// A run that the worker asked for. There is one message per run.
+    /// A run that the worker requested. There is one message per run.
     ProvideRun {
         /// The number of the comparison.
         request: u32,
-        /// Its place among the runs.
+        /// Its index among the runs.
         index: u32,
         /// The run file.
         json: String,
@@ -83,18 +84,18 @@ pub enum ToWorker {
     },
 }
 
-/// A question to a worker.
+/// A query to a worker, with the type of its reply.
 pub trait WorkerQuery: Into<Question> {
-    /// What the worker answers if it does not fail.
+    /// The worker's reply if the query succeeds.
     type Reply;
 
     fn wrap_reply(reply: Result<Self::Reply, String>) -> Answer;
 
-    /// `None` if it is the answer to another question.
+    /// `None` if it is the response to another kind of query.
     fn unwrap_reply(answer: Answer) -> Option<Result<Self::Reply, String>>;
 }
 
-/// Defines questions with their fields and their replies.
+/// Defines queries with their fields and their replies.
 macro_rules! questions {
     ($($(#[$about:meta])* $name:ident { $($(#[$note:meta])* $field:ident: $ty:ty,)* } -> $reply:ty;)+) => {
         #[derive(Clone, Serialize, Deserialize)]
@@ -159,7 +160,7 @@ questions! {
         /// Only if the user asked for extra addresses. Never saved.
         api_key: Option<String>,
     } -> Vec<NodeConnectionCheck>;
-    /// Ask the only node of a plan for its status, for a few seconds at most.
+    /// Request the status of the only node of a plan, for a few seconds at most.
     Identify {
         plan_json: String,
         /// Never saved.
@@ -171,8 +172,8 @@ questions! {
         /// Never saved.
         api_key: Option<String>,
     } -> Vec<TrialStep>;
-    /// Make a protocol from curl commands, a HAR file or an OpenAPI document. The reply has the new
-    /// form, and a sentence about it.
+    /// Create a protocol from curl commands, a HAR file or an OpenAPI document. The reply has the
+    /// new form, and a message that describes it.
     ImportProtocol {
         draft_json: String,
         text: String,
@@ -192,7 +193,7 @@ questions! {
         /// Its parts, in the order in which they were saved.
         parts: Vec<String>,
     } -> Box<OpenedRun>;
-    /// Compute the numbers of a part of a run.
+    /// Compute the statistics of a part of a run.
     Select {
         run: RunKey,
         /// The run's file, if the worker has not cached it ([`crate::run_cache`]).
@@ -244,7 +245,7 @@ impl RunKey {
     }
 }
 
-/// The format of [`Export`] that is not a file: the run as a part of an address.
+/// The format of [`Export`] that is not a file: the run encoded as part of a URL.
 pub const LINK_FORMAT: &str = "link";
 
 /// A run in another format.
@@ -266,7 +267,7 @@ pub struct StartRequest {
     pub run_id: String,
     /// Wall clock at the start, RFC 3339.
     pub started_at: String,
-    /// Labels and texts about the browser and the machine.
+    /// Labels and values that describe the browser and the machine.
     pub environment: Vec<(String, String)>,
     /// How fast this browser is, if that was measured.
     pub calibration: Option<BrowserCalibration>,
@@ -286,7 +287,7 @@ impl std::fmt::Debug for StartRequest {
 /// Why a run could not start or continue.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RunFailure {
-    /// All problems, one sentence each.
+    /// One message per problem.
     pub messages: Vec<String>,
     /// Reported origins of the leader. The run could start if the plan trusted them.
     pub untrusted_origins: Vec<String>,
@@ -313,7 +314,8 @@ impl From<&str> for RunFailure {
 /// Messages from a worker to the page.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum FromWorker {
-    /// The worker runs and listens. This variant stays the first, so that every build can read it.
+    /// The worker is running and listening. This variant must stay the first, so that every build
+    /// can read it.
     Ready { build: String },
     /// The load has started.
     Started {
@@ -335,13 +337,10 @@ pub enum FromWorker {
     ExperimentFinished(Box<OpenedExperiment>),
     /// The run could not start or continue.
     Failed(RunFailure),
-    /// The answer to a [`ToWorker::Ask`].
+    /// The response to a [`ToWorker::Query`].
     QueryResponse { number: u32, answer: Answer },
     /// The progress of a [`ToWorker::Import`].
-    ImportProgress {
-        /// Bytes of the file that were read.
-        bytes_read: u64,
-    },
+    ImportProgress { bytes_read: u64 },
     /// An item that a [`ToWorker::Import`] found.
     Imported {
         /// The name of the file, or of the file in the archive.
@@ -355,24 +354,24 @@ pub enum FromWorker {
     RunsNeeded {
         /// The number of the request.
         request: u32,
-        /// Their places in the list of runs.
+        /// Their indices in the list of runs.
         indices: Vec<u32>,
     },
     /// The progress of a [`ToWorker::CompareRuns`].
     ComparisonProgress {
         /// The number of the request.
         request: u32,
-        /// The share that is done, 0 to 1.
+        /// From 0 to 1.
         fraction_done: f64,
     },
-    /// Answer to [`ToWorker::CompareRuns`]. The first answer has only all operations together, the
-    /// last one has each operation too.
+    /// Response to [`ToWorker::CompareRuns`]. The first response has only all operations together,
+    /// the last one has each operation too.
     ComparisonResult {
         /// The number of the request.
         request: u32,
-        /// The intervals, or why there are none.
+        /// The confidence intervals, or why there are none.
         result: Result<Box<RunIntervals>, String>,
-        /// Whether it is the last answer.
+        /// Whether it is the last response.
         is_final: bool,
     },
 }
@@ -399,7 +398,6 @@ pub struct OpenedRun {
 }
 
 impl OpenedRun {
-    /// A run with this file.
     pub fn new(json: String, view: RunView) -> OpenedRun {
         let mut hash = DefaultHasher::new();
         json.hash(&mut hash);
@@ -438,7 +436,6 @@ pub fn encode_message<T: Serialize>(message: &T) -> Result<Vec<u8>, MessageCodec
     Ok(postcard::to_stdvec(message)?)
 }
 
-/// Decodes a message.
 pub fn decode_message<T: for<'a> Deserialize<'a>>(bytes: &[u8]) -> Result<T, MessageCodecError> {
     Ok(postcard::from_bytes(bytes)?)
 }

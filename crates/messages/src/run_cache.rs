@@ -6,7 +6,7 @@ use crate::RunKey;
 /// Maximum size of the cached files together, bytes. The last file is always kept.
 const MAX_CACHE_BYTES: usize = 24 * 1024 * 1024;
 
-/// A list of runs. The last one was used most recently.
+/// A least-recently-used cache of runs. The last entry was used most recently.
 #[derive(Debug)]
 pub struct RunCache<T> {
     entries: Vec<(RunKey, usize, T)>,
@@ -19,8 +19,8 @@ impl<T> Default for RunCache<T> {
 }
 
 impl<T> RunCache<T> {
-    /// Caches the value of a run whose file has `size` bytes. The runs that were not used for the
-    /// longest time are removed if there is no room.
+    /// Caches the value of a run whose file has `size` bytes. Evicts the least recently used runs
+    /// if the cache is full.
     pub fn insert(&mut self, key: RunKey, size: usize, value: T) {
         self.remove(&key);
         self.entries.push((key, size, value));

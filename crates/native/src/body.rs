@@ -1,4 +1,4 @@
-//! Texts of responses: decompressed, and kept within limits.
+//! Decompresses response bodies, within memory limits.
 
 use std::io::{self, Write};
 use std::sync::Arc;
@@ -9,25 +9,24 @@ use flate2::write::{DeflateDecoder, MultiGzDecoder, ZlibDecoder};
 use fwit_engine::environment::{MAX_BODY_BYTES, TransportError};
 use hyper::header::{self, HeaderMap};
 
-/// Most bytes of responses that all threads keep at a time.
+/// Maximum number of response bytes that all threads buffer at a time.
 pub(crate) const MAX_BUFFERED_BYTES: u64 = 256 * 1024 * 1024;
-/// Size of a decoder's own buffer, bytes.
 const DECODER_BUFFER_BYTES: usize = 4096;
 
-/// Counts the bytes of the responses that are kept. Clones share the count.
+/// Counts the bytes of all buffered responses. Clones share the count.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct BodyMemoryBudget(Arc<AtomicU64>);
 
-/// Why a text ended early.
+/// Why a body was truncated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ExceededBodyLimit {
-    /// It is longer than [`BODY_MAX`].
+    /// It is longer than [`MAX_BODY_BYTES`].
     TooLong,
-    /// All texts together need more than [`KEPT_MAX`].
+    /// All bodies together need more than [`MAX_BUFFERED_BYTES`].
     Memory,
 }
 
-/// Bytes that count as kept until they are dropped.
+/// A buffer that counts against the memory budget until it is dropped.
 #[derive(Debug)]
 pub(crate) struct BudgetedBuffer {
     bytes: Vec<u8>,
@@ -46,7 +45,7 @@ impl BudgetedBuffer {
         }
     }
 
-    /// Makes room for more bytes.
+    /// Reserves space for more bytes.
     fn reserve(&mut self, additional: usize) -> Result<(), ExceededBodyLimit> {
         let needed = self.bytes.len() + additional;
         if needed as u64 > MAX_BODY_BYTES {
@@ -100,7 +99,7 @@ enum ContentDecoder {
     /// Some servers send `deflate` without the header of zlib. Browsers read both.
     Deflate(Box<DeflateDecoder<BudgetedBuffer>>),
     Brotli(Box<DecompressorWriter<BudgetedBuffer>>),
-    /// The packed bytes, and the text. It is decoded at the end.
+    /// The compressed bytes, and the text. It is decoded at the end.
     Zstd(BudgetedBuffer, BudgetedBuffer),
 }
 
@@ -175,7 +174,7 @@ impl ContentDecoder {
     }
 }
 
-/// The text of a response while it arrives.
+/// Decodes the text of a response while it arrives.
 pub(crate) struct BodyTextReader {
     memory: BodyMemoryBudget,
     encoding: String,
@@ -208,7 +207,7 @@ impl BodyTextReader {
         self.handle_decode_result(pushed)
     }
 
-    /// Ends the body. Afterwards, [`Text::take`] returns the rest.
+    /// Ends the body. Afterwards, [`BodyTextReader::take_decoded`] returns the rest.
     pub(crate) fn finish(&mut self) -> Result<(), TransportError> {
         let ended = self.decoder.as_mut().map_or(Ok(()), ContentDecoder::finish);
         self.handle_decode_result(ended)
@@ -227,12 +226,13 @@ impl BodyTextReader {
         Ok(())
     }
 
-    /// Why it ended early.
+    /// The limit that truncated the text, if any.
     pub(crate) fn exceeded_limit(&self) -> Option<ExceededBodyLimit> {
         self.exceeded_limit
     }
 
-    /// The bytes that were decoded since the last call, and what counts them as kept.
+    /// The bytes that were decoded since the last call, and the guard that counts them against the
+    /// budget.
     pub(crate) fn take_decoded(&mut self) -> (Vec<u8>, BudgetedBuffer) {
         let mut buffer = BudgetedBuffer::new(&self.memory);
         if let Some(decoder) = &mut self.decoder {

@@ -29,7 +29,7 @@ use crate::origin::OriginEndpoint;
 
 /// Time after which the next address of a name is tried, too.
 const NEXT_ADDRESS_DELAY: Duration = Duration::from_millis(300);
-/// Most bytes that an HTTP/1.1 connection buffers.
+/// Maximum number of bytes that an HTTP/1.1 connection buffers.
 const MAX_HTTP1_BUFFER_BYTES: usize = 64 * 1024;
 
 /// TCP, with or without TLS.
@@ -53,7 +53,7 @@ impl<F: Future<Output = ()> + 'static> hyper::rt::Executor<F> for LocalExecutor 
     }
 }
 
-/// Why a request has no answer.
+/// Why a request has no response.
 pub(crate) struct SendFailure {
     pub(crate) error: TransportError,
     /// Whether the node may have received it.
@@ -63,8 +63,8 @@ pub(crate) struct SendFailure {
 /// Connects. The second value is whether the connection uses HTTP/2.
 ///
 /// # Errors
-/// If nothing listens at the address, the certificate is not trusted, or this machine lacks
-/// something.
+/// If nothing listens at the address, the certificate is not trusted, or this machine has run out
+/// of a resource.
 pub(crate) async fn connect_socket(
     origin: &OriginEndpoint,
     tls: Option<&Arc<ClientConfig>>,
@@ -113,7 +113,7 @@ fn certificate_advice(error: &std::io::Error) -> &'static str {
     }
 }
 
-/// Connects to the first address that answers. If one takes long, the next one is tried too, as in
+/// Connects to the first address that responds. If one takes long, the next one is tried too, as in
 /// a browser.
 async fn connect_to_first_reachable(addresses: &[SocketAddr]) -> std::io::Result<TcpStream> {
     let mut rest = addresses.iter();
@@ -215,7 +215,7 @@ impl HttpConnection {
     }
 }
 
-/// An error with its causes.
+/// An error's message, followed by those of its causes.
 pub(crate) fn format_error_chain(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut cause = error.source();

@@ -20,9 +20,9 @@ use crate::connection::{self, HttpConnection, format_error_chain};
 use crate::headers;
 use crate::transport::ThreadHttpClient;
 
-/// Most items that wait to be counted. At this limit, reading from the node pauses.
+/// Maximum number of items that wait to be counted. At this limit, reading from the node pauses.
 const MAX_QUEUED_ITEMS: usize = 10_000;
-/// How long to wait for a node's answer to the first message.
+/// How long to wait for a node's response to the first message.
 const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(2);
 
 type StreamItemResult = Result<StreamItem, TransportError>;

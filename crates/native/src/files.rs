@@ -1,6 +1,7 @@
 //! This process's limit of open files, which limits its connections.
 
-/// Files that are kept free: for events, results, names and the machine's CPU usage …
+/// File descriptors that are reserved for events, results, name lookups and the machine's CPU
+/// usage, and those reserved per thread.
 const RESERVED_FILES: u64 = 24;
 const FILES_PER_THREAD: u64 = 4;
 /// The most that macOS accepts if its hard limit is “unlimited” (`OPEN_MAX`).

@@ -41,7 +41,6 @@ pub(crate) fn build_request_headers(
     Ok(headers)
 }
 
-/// A header's text.
 pub(crate) fn header_as_string(headers: &HeaderMap, name: &str) -> Option<String> {
     Some(headers.get(name)?.to_str().ok()?.to_owned())
 }

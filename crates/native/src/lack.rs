@@ -1,10 +1,11 @@
-//! Requests that fail because this machine lacks something. They say nothing about the node.
+//! Requests that fail because this machine has run out of a resource. Such failures say nothing
+//! about the node.
 
 use std::io;
 
 use fwit_engine::environment::TransportError;
 
-/// What this machine lacks.
+/// A resource that this machine has run out of.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ExhaustedResource {
     Files,
@@ -34,8 +35,9 @@ impl ExhaustedResource {
         }
     }
 
-    /// What was lacking, if a connection failed for this reason. `is_known`: the address was
-    /// reached before. Otherwise, the same error means that this machine has no route to it.
+    /// The exhausted resource, if a connection failed for that reason. `was_reached` means that the
+    /// address was reached before. Otherwise, the same error means that this machine has no route
+    /// to it.
     pub(crate) fn from_error(error: &io::Error, was_reached: bool) -> Option<ExhaustedResource> {
         #[cfg(unix)]
         {
@@ -57,7 +59,7 @@ impl ExhaustedResource {
         TransportError(self.error_message().into())
     }
 
-    /// Whether a request failed for want of something.
+    /// Whether a request failed because a resource was exhausted.
     pub(crate) fn is_cause_of(error: &TransportError) -> bool {
         ExhaustedResource::ALL.iter().any(|resource| resource.error_message() == error.0)
     }

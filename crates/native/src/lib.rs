@@ -1,14 +1,14 @@
 //! Load without a browser: the engine's clock and transport over this machine's own network.
 //!
-//! Owns: connections to nodes, one request at a time on each; the threads that use them; event
-//! streams; the machine's CPU usage; the compiled engine for them.
-//!
-//! May not enter: what a request means, and which client sends it when.
+//! This crate manages the connections to nodes (one request at a time on each), the threads that
+//! use them, and event streams. It also measures the machine's CPU usage, and instantiates the
+//! engine for this transport. What a request means, and which client sends it when, is up to the
+//! engine.
 //!
 //! Invariant: nothing is sent to an origin that the plan neither names nor trusts. In a page, CORS
 //! protects other hosts; here, only this check does.
 //!
-//! Tests: crates/native/tests.
+//! Integration tests are in crates/native/tests.
 
 mod body;
 pub mod clock;

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::fs;
 
-/// Reads the CPU times of all cores (`/proc/stat`) and of this program's threads.
+/// Reads the CPU times of all cores (`/proc/stat`) and of this process's threads.
 #[derive(Debug, Default)]
 pub struct CpuUsageSampler {
     /// The previous reading.
@@ -21,7 +21,7 @@ struct CpuTicks {
 }
 
 impl CpuUsageSampler {
-    /// CPU usage since the last call, from 0 to 1: that of all cores, or that of this program's
+    /// CPU usage since the last call, from 0 to 1: that of all cores, or that of this process's
     /// busiest thread if it is higher, because a thread can't use more than one core. `None` at the
     /// first call, and if the system does not report it.
     pub fn sample_cpu_usage(&mut self) -> Option<f64> {

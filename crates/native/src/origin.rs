@@ -12,7 +12,7 @@ use hyper::header::{HeaderMap, HeaderValue};
 use crate::connection::HttpConnection;
 use crate::lack::ExhaustedResource;
 
-/// A parsed base URL.
+/// A parsed base URL, with its idle connections.
 #[derive(Debug)]
 pub(crate) struct OriginEndpoint {
     pub(crate) base: BaseUrl,

@@ -1,7 +1,7 @@
-//! The engine with this crate's clock and transport.
+//! Instantiates the engine with this crate's clock and transport.
 //!
 //! Generic code is compiled in the crate that calls it. These boxed futures keep it here, so that
-//! it is fully optimized although the program `fwit` is not (see Cargo.toml).
+//! it is fully optimized although the `fwit` binary is not (see Cargo.toml).
 
 use futures_util::future::LocalBoxFuture;
 use fwit_engine::live_run::{LiveRun, RunStartError};
@@ -15,7 +15,7 @@ use crate::transport::NativeTransport;
 /// A run without a browser.
 pub type NativeRun = LiveRun<NativeTransport, NativeClock>;
 
-/// [`LiveRun::carry_out`].
+/// Executes a run: see [`LiveRun::execute`].
 pub fn execute_native_run<'a>(
     run: &'a NativeRun,
     on_snapshot: &'a dyn Fn(&NativeRun),
@@ -23,7 +23,7 @@ pub fn execute_native_run<'a>(
     Box::pin(run.execute(on_snapshot))
 }
 
-/// [`carry_out`] of an experiment.
+/// Executes an experiment.
 pub fn execute_native_experiment<'a>(
     experiment: &'a Experiment,
     environment: ExperimentEnvironment<'a, NativeTransport, NativeClock>,

@@ -30,7 +30,6 @@ use crate::origin::{IdleConnection, OriginEndpoint};
 use crate::threads::SenderThreadPool;
 use crate::{headers, trace};
 
-/// Most redirects that are followed.
 const MAX_REDIRECTS: usize = 5;
 /// After this time without a request, the runtime may not have noticed yet that the node has closed
 /// a connection.
@@ -48,31 +47,32 @@ pub struct NativeTransport {
     fault_injector: Option<Arc<dyn FaultInjector + Send + Sync>>,
 }
 
-/// How requests are sent, and what causes faults.
+/// How requests are sent, and how faults are injected.
 #[derive(Clone, Debug)]
 pub struct NativeTransportConfig {
     /// The run's clock.
     pub clock: NativeClock,
     /// TLS settings, with the trusted certificates. `None` if no address uses https.
     pub tls: Option<Arc<ClientConfig>>,
-    /// Most connections to an address. If `None`, there are as many as requests in flight.
+    /// Maximum number of connections to an address. If `None`, there are as many as requests in
+    /// flight.
     pub max_connections_per_address: Option<u32>,
-    /// Most connections in all, because each one is an open file.
+    /// Maximum number of connections in total, because each one is an open file.
     pub max_total_connections: Option<u32>,
     /// Number of threads that send requests; 0 to use the caller's thread.
     pub threads: usize,
-    /// Causes faults that the protocol does not have.
+    /// Injects faults that the protocol does not define.
     pub fault_injector: Option<Arc<dyn FaultInjector + Send + Sync>>,
 }
 
-/// What each thread needs.
+/// The settings that each sender thread needs.
 #[derive(Clone, Debug)]
 pub(crate) struct HttpClientSettings {
     pub(crate) clock: NativeClock,
     pub(crate) tls: Option<Arc<ClientConfig>>,
     /// The same for WebSockets, which need HTTP/1.1.
     pub(crate) websocket_tls: Option<Arc<ClientConfig>>,
-    /// Counts the responses that all threads keep.
+    /// Counts the response bytes that all threads buffer.
     pub(crate) memory: BodyMemoryBudget,
     /// Redacts the API key.
     pub(crate) redactor: ApiKeyRedactor,
@@ -88,7 +88,7 @@ pub(crate) struct HttpClientSettings {
     allowed_origins: BTreeSet<BaseUrl>,
 }
 
-/// The connections of a thread.
+/// The HTTP client of one thread, with its connections.
 #[derive(Debug)]
 pub(crate) struct ThreadHttpClient {
     pub(crate) settings: HttpClientSettings,
@@ -106,7 +106,7 @@ struct OutgoingRequest<'a> {
     trace: Option<HeaderValue>,
 }
 
-/// An answer whose body has not been read yet, with its times.
+/// A response whose body has not been read yet, with its times.
 struct UnreadResponse {
     response: Response<Incoming>,
     connection: HttpConnection,
@@ -115,11 +115,11 @@ struct UnreadResponse {
     first_byte_at: Micros,
 }
 
-/// An answer that was read.
+/// A response that was read to its end.
 #[derive(Debug)]
 pub(crate) struct CompletedResponse {
     pub(crate) reply: TransportResponse,
-    /// Counts the text as kept.
+    /// Counts the text against the memory budget.
     _memory_guard: Option<BudgetedBuffer>,
     /// There was no memory for the text.
     is_out_of_memory: bool,
@@ -171,7 +171,7 @@ impl ThreadHttpClient {
         ThreadHttpClient { settings, origins: RefCell::default() }
     }
 
-    /// The origin for a base URL.
+    /// The endpoint for a base URL. Fails if the plan neither names nor trusts its origin.
     pub(crate) fn get_allowed_origin(
         &self,
         base: &str,
@@ -207,7 +207,6 @@ impl ThreadHttpClient {
         Ok(new)
     }
 
-    /// The request as HTTP has it.
     fn build_http_request(
         &self,
         outgoing: &OutgoingRequest<'_>,
@@ -245,7 +244,7 @@ impl ThreadHttpClient {
                 continue;
             }
             if now.since(since) > IDLE_RECHECK_THRESHOLD {
-                // The runtime looks at all connections before this continues.
+                // Lets the runtime poll all connections before this continues.
                 tokio::task::yield_now().await;
             }
             if connection.is_ready().await {
@@ -278,9 +277,9 @@ impl ThreadHttpClient {
         closed.sum::<usize>() > 0
     }
 
-    /// Sends a request on an idle or a new connection, and waits for the first byte of the answer.
-    /// If the node closes an idle connection at that moment, the request is sent again on another
-    /// one, unless the node may already have done a write.
+    /// Sends a request on an idle or a new connection, and waits for the first byte of the
+    /// response. If the node closes an idle connection at that moment, the request is sent again on
+    /// another one, unless the node may already have executed a write.
     async fn start_request(
         &self,
         outgoing: &OutgoingRequest<'_>,
@@ -320,7 +319,7 @@ impl ThreadHttpClient {
         }
     }
 
-    /// Reads an answer to its last byte. Its connection is idle afterwards.
+    /// Reads a response to its last byte. Its connection is idle afterwards.
     async fn read_response_body(
         &self,
         unread: UnreadResponse,
@@ -408,7 +407,7 @@ impl ThreadHttpClient {
         })
     }
 
-    /// Sends a request, and returns its answer and where it is redirected to.
+    /// Sends a request, and returns its response and the redirect target, if any.
     async fn send_hop(
         &self,
         origin: &OriginEndpoint,
@@ -496,7 +495,7 @@ fn is_same_node_redirect(
     is_here && !names_base && keeps_method
 }
 
-/// The absolute URL for the `Location` header of a request's answer.
+/// The absolute URL for the `Location` header of a response.
 fn resolve_location(to: &str, from: &OriginEndpoint, path: &str) -> String {
     if to.starts_with("http://") || to.starts_with("https://") {
         return to.to_owned();

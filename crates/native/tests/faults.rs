@@ -36,7 +36,7 @@ async fn put_test_item(
     common::send_request(transport, node, &request, false).await
 }
 
-/// Runs a test with the requests on its own thread, and on two others.
+/// Runs a test twice: with the requests on its own thread, and on two sender threads.
 async fn run_with_and_without_threads(
     fault: ServerFault,
     test: impl AsyncFn(&NativeTransport, &str, &FaultyServerState),

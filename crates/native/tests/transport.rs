@@ -67,7 +67,8 @@ fn expect_error_message(reply: Result<TransportResponse, TransportError>) -> Str
     reply.unwrap_err().0
 }
 
-/// A server that redirects all requests to another one, that server, and its count of requests.
+/// Starts a server that redirects all requests to a second one. Returns both URLs, and the second
+/// server's request count.
 async fn start_redirect_to_untrusted_server() -> (String, String, Arc<AtomicU32>) {
     let seen = Arc::new(AtomicU32::new(0));
     let counter = seen.clone();
@@ -187,7 +188,7 @@ async fn reuses_connections_and_closes_cancelled_requests() {
                 () = asked.notified() => {}
                 reply = send_get(&transport, &node, "/hang", false) => panic!("{reply:?}"),
             }
-            // The server does not answer, so only the client can end the request.
+            // The server does not respond, so only the client can end the request.
             timeout(Duration::from_secs(60), ended.notified()).await.unwrap();
         };
         LocalSet::new().run_until(work).await;
@@ -196,7 +197,7 @@ async fn reuses_connections_and_closes_cancelled_requests() {
     }
 }
 
-/// Resets each connection, every second one after sending half of an answer.
+/// Starts a server that resets each connection, every second one after sending half of a response.
 async fn start_resetting_server() -> String {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());

@@ -9,10 +9,8 @@
 //! start time decides, among requests with the same URL, which are requests of the same operation
 //! to the same node.
 //!
-//! This module is outside `browser/`, so that it can be tested without a browser.
-//!
-//! Does not contain: calls to the browser.
-//! Tests: beside the code.
+//! This module makes no calls to the browser. It is outside `browser/`, so that it can be tested
+//! natively.
 
 use std::collections::{HashMap, VecDeque};
 
@@ -20,9 +18,9 @@ use std::collections::{HashMap, VecDeque};
 /// If there are more, the browser is dropping entries.
 const MAX_PENDING_PER_URL: usize = 256;
 /// How much earlier than its request an entry may start, in ms. Both times are rounded to the same
-/// steps of the clock …
+/// steps of the clock.
 const START_TOLERANCE_MS: f64 = 0.001;
-/// … except in WebKit, whose entries come from another process with a clock of 1 ms.
+/// The same for WebKit, whose entries come from another process with a clock resolution of 1 ms.
 const WEBKIT_START_TOLERANCE_MS: f64 = 1.0;
 
 /// The requests of each URL that are in flight or wait for their entry.
@@ -68,9 +66,9 @@ pub struct EntryMatch {
 
 impl TimingEntryMatcher {
     /// Returns the name for a request to `url` that is sent at `now` (ms). Pass it to
-    /// [`over`](Self::over) when the request has ended. Also returns the ticket of an earlier
-    /// request that no longer needs to wait for its entry. If a request to the URL is in flight,
-    /// the name has a fragment, or the query parameter `parameter`.
+    /// [`end_request`](Self::end_request) when the request has ended. Also returns the ticket of an
+    /// earlier request that no longer needs to wait for its entry. If a request to the URL is in
+    /// flight, the name has a fragment, or the query parameter `parameter`.
     pub fn register_request(
         &mut self,
         url: String,
@@ -227,7 +225,7 @@ mod tests {
         let first = register_test_request(&mut matcher, 1, 5.0);
         let second = register_test_request(&mut matcher, 2, 6.0);
         assert_eq!(matched_ticket(&mut matcher, &second, 6.1), Some(2));
-        // Fragments are kept, so this entry belongs to another program.
+        // Fragments are preserved, so this entry belongs to a request of some other code.
         assert_eq!(matched_ticket(&mut matcher, &first, 4.9), None);
         assert_eq!(matched_ticket(&mut matcher, &first, 5.0), Some(1));
     }
@@ -272,7 +270,7 @@ mod tests {
         }
     }
 
-    /// A server that was paused answers a hundred requests at once (HTTP/2). A hundred more are
+    /// A server that was paused responds to a hundred requests at once (HTTP/2). A hundred more are
     /// sent before the browser reports the first entry.
     #[test]
     fn a_burst_loses_no_entry() {

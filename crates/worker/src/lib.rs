@@ -1,8 +1,8 @@
-//! The code of the page's workers. It is not in the page's program, so that a result is shown
-//! before it has arrived.
+//! The code of the page's workers: clock and transport in a browser, and the handlers for the
+//! page's messages. It is a separate WebAssembly module, so that the page can show a result before
+//! this one has been downloaded.
 //!
-//! Owns: clock and transport in a browser, and the answers to the page's messages.
-//! May not enter: Leptos, the document. Tests: beside the code; tests/e2e.
+//! Leptos and the DOM are out of scope. Browser tests are in tests/e2e.
 
 #[cfg(target_arch = "wasm32")]
 mod browser;

@@ -1,4 +1,4 @@
-//! Finds what is late or fails first above the capacity.
+//! Identifies the bottleneck: what becomes slow or fails first above the capacity.
 
 use fwit_quantities::sample::RequestOutcome;
 
@@ -7,7 +7,8 @@ use super::{Bottleneck, CapacityStep, to_search_step};
 /// If requests are not sent in time, but the median latency grows by less than this factor, the
 /// client is the bottleneck.
 const SLOWDOWN_FACTOR: f64 = 2.0;
-/// A node or operation is named if it causes more than this share of the additional latency.
+/// A node or operation is the bottleneck if it causes more than this fraction of the additional
+/// latency.
 const DOMINANT_FRACTION: f64 = 0.8;
 
 /// The requests of a step at one node, or of one operation.
@@ -78,8 +79,8 @@ pub(super) fn find_bottleneck(
             }
         })
     };
-    // A result for an operation needs a second one in the mix. A node can be the only one with
-    // requests, if the plan has several.
+    // An operation can only be the bottleneck if the mix has a second one. A node can be the
+    // bottleneck even if it alone got requests, provided that the plan has several nodes.
     let dominant_part = |parts_of: fn(&StepMeasurements) -> &[LatencyTotals], min_parts: usize| {
         let parts = above.iter().map(|j| parts_of(j).len()).max().unwrap_or_default();
         let grown: Vec<(usize, f64)> = (0..parts)

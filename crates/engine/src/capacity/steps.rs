@@ -13,10 +13,11 @@ use fwit_run::verdict::DisturbanceKind;
 
 /// The start of a step, in which the cluster adapts to the rate, s. It is not measured.
 const SETTLE_TIME_S: u64 = 1;
-/// Requests per second while the cluster answers the rest of an overload.
+/// Requests per second while the cluster drains the backlog of an overload.
 const DRAIN_RATE: f64 = 0.01;
 
-/// How many values reach the limit. Counts a part of the bucket that contains it.
+/// The number of values at or above the limit. The bucket that contains the limit counts
+/// proportionally.
 fn count_above_limit(times: &SparseHistogram, limit_us: f64) -> f64 {
     let share = |&(bucket, count): &(u16, u32)| {
         let (low, width) = bucket_range(bucket);

@@ -2,15 +2,15 @@
 //!
 //! Every request is counted when it is issued, and again when it ends. Both counts belong to the
 //! window (warm-up or measured) in which it was issued, so `issued` equals the sum of the outcomes
-//! in each window. Rates count the answers received in a window, even if their requests were issued
-//! before it. Service times are from requests issued in the measured window; waits and response
-//! times are from requests due in it.
+//! in each window. Rates count the successful responses received in a window, even if their
+//! requests were issued before it. Service times are from requests issued in the measured window;
+//! waits and response times are from requests due in it.
 //!
-//! For a request without an answer (a timeout, an abort, or no connection before the end), only a
+//! For a request without a response (a timeout, an abort, or no connection before the end), only a
 //! lower bound of its time is known. These times are right-censored, and have their own histograms.
 //!
-//! Times from the network stack can arrive after the answer. Until then, the request has a pending
-//! entry. If they never arrive, the page's clock is used instead.
+//! Times from the network stack can arrive after the response. Until then, the request has a
+//! pending entry. If they never arrive, the page's clock is used instead.
 
 use std::collections::HashMap;
 
@@ -32,8 +32,9 @@ use fwit_stats::moments::Moments;
 use fwit_stats::slowest::SlowestRequestTracker;
 use fwit_stats::sparse::SparseHistogram;
 
-/// The maximum time between an answer's last byte and our code. If it takes longer, the page was
-/// not running (a suspended tab, a long task), and the excess does not count as time in the system.
+/// The maximum time from a response's last byte until our code runs. If it takes longer, the page
+/// was not running (a suspended tab, a long task), and the excess does not count as time in the
+/// system.
 const MAX_PAGE_PROCESSING: Micros = Micros(100_000);
 
 /// The aggregated data of a run: its measurements, and what only a running load needs.
@@ -187,7 +188,7 @@ impl Recorder {
         self.increment_in_flight(node, now);
     }
 
-    /// A hop of a request ended without an answer, and the request continues at another node.
+    /// A hop of a request was redirected or rejected, and the request continues at another node.
     pub fn record_hop_end(&mut self, node: u16, now: Micros) {
         self.decrement_in_flight(node, now);
     }
@@ -203,21 +204,21 @@ impl Recorder {
         self.counts_mut(window, node, op).preflights += 1;
     }
 
-    /// A node is asked which node is the leader.
+    /// A status request, which asks for the leader, was sent to a node.
     pub fn record_status_request(&mut self, node: u16) {
         if let Some(node) = self.nodes.get_mut(usize::from(node)) {
             node.status_requests += 1;
         }
     }
 
-    /// A node answered which node is the leader. `took` is the time until its answer.
+    /// A node responded to a status request after `latency`.
     pub fn record_status_response(&mut self, node: u16, latency: Micros) {
         if let Some(node) = self.nodes.get_mut(usize::from(node)) {
             node.update_min_rtt(latency);
         }
     }
 
-    /// Records the connection of an answer to a request that is not part of the load.
+    /// Records the connection details from the response to a request that is not part of the load.
     pub fn record_connection_info(&mut self, node: u16, timing: &NetworkTiming) {
         if let Some(node) = self.nodes.get_mut(usize::from(node)) {
             node.timing_header = true;
@@ -232,9 +233,9 @@ impl Recorder {
         }
     }
 
-    /// A request ended. `at` is the node of its last hop, if that hop is still in flight. `wire`
-    /// has the times from the network stack, if they have arrived. Otherwise, `late` is the ticket
-    /// with which they will arrive.
+    /// A request ended. `last_hop_node` is the node of its last hop, if that hop is still in
+    /// flight. `wire` has the times from the network stack, if they have arrived. Otherwise,
+    /// `timing_ticket` is the ticket with which they will arrive.
     pub fn record_ended(
         &mut self,
         sample: RequestSample,
@@ -276,7 +277,7 @@ impl Recorder {
                 }
             }
             self.add_time_in_system(sample.due, sample.done);
-            // The answer would have taken longer than this, so the time is a lower bound.
+            // The response would have taken longer than this, so the time is a lower bound.
             if matches!(sample.outcome, RequestOutcome::Timeout | RequestOutcome::Aborted) {
                 let last_hop = sample.done.since(sample.sent);
                 let (issued, due) = (self.is_measured(sample.issued), self.is_measured(sample.due));
@@ -326,7 +327,7 @@ impl Recorder {
     }
 
     /// The times of a request arrived from the network stack. The transport delivers them only
-    /// after [`Recorder::ended`].
+    /// after [`Recorder::record_ended`].
     pub fn record_network_timing(&mut self, ticket: u64, timing: Option<&NetworkTiming>) {
         if let Some(pending) = self.pending_timings.remove(&ticket) {
             self.record_latencies(&pending.sample, timing);
@@ -370,7 +371,7 @@ impl Recorder {
             parts.cluster_latency().0,
         );
         self.record_node_success(sample.done, sample.first_node, parts.cluster_latency());
-        // These times are of the node that answered.
+        // These times belong to the node that responded.
         let responder = sample.responding_node.unwrap_or(sample.first_node);
         if let Some(node) = self.nodes.get_mut(usize::from(responder)) {
             if !wire.is_some_and(|wire| wire.from_cache) {

@@ -8,7 +8,7 @@ use fwit_run::wire::NodeSecondStats;
 const CELLS_PER_NODE_SECOND: usize = 4;
 
 impl Recorder {
-    /// Counts an answer to a request whose first hop was to this node.
+    /// Counts a successful request whose first hop was to this node.
     pub(super) fn record_node_success(&mut self, at: Micros, node: u16, cluster: Micros) {
         if let Some(second) = self.node_second_mut(at, node) {
             second.successes += 1;

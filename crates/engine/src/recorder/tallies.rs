@@ -26,7 +26,7 @@ pub struct SecondTally {
 /// Sums of one client over the measured window.
 #[derive(Clone, Debug, Default)]
 pub struct ClientTally {
-    /// Latencies of answers at the cluster (redirects and service), one entry per operation.
+    /// Cluster latencies (redirects and service) of successful requests, one entry per operation.
     pub ops: Vec<Moments>,
     /// Failed requests.
     pub errors: u64,
@@ -37,18 +37,18 @@ pub struct ClientTally {
 pub struct NodeTally {
     /// The most recent HTTP version.
     pub http_version: HttpVersion,
-    /// Answers by the clock that timed them.
+    /// Successful requests by the clock that timed them.
     pub sources: TimeSourceCounts,
-    /// Whether the browser has ever reported the times of an answer from this node.
+    /// Whether the browser has ever reported the times of a response from this node.
     pub timing_header: bool,
-    /// Answers in the measured window that came from the browser's cache.
+    /// Responses in the measured window that came from the browser's cache.
     pub cached: u64,
     /// Hops to this node in the measured window, including redirected requests.
     pub hops: u64,
-    /// Requests that asked this node for the leader, in the whole run.
+    /// Status requests sent to this node in the whole run.
     pub status_requests: u64,
-    /// The shortest time from sending a request to the first byte of its answer; `None` if there
-    /// were no answers.
+    /// The shortest time from sending a request to the first byte of its response; `None` if there
+    /// were no responses.
     pub min_rtt: Option<Micros>,
     /// New connections in the measured window.
     pub new_connections: u64,

@@ -63,7 +63,7 @@ fn single_client_recorder() -> Recorder {
     recorder_with_clients(1)
 }
 
-/// The latencies of all answers.
+/// The latencies of all successful requests.
 fn latency_histogram(r: &Recorder, measure: Measure) -> Histogram<u64> {
     r.measurements().success_histogram(measure, &|_, _| true).into_owned()
 }
@@ -132,7 +132,7 @@ fn redirected_request_parts_sum_to_response_time() {
     near(Measure::Wait, 11_005);
     near(Measure::Response, redirected.response_time().0);
     assert_eq!(r.client_tallies()[0].ops[0].mean(), 47_000.0);
-    // The second node sent the answer, and each node had one hop.
+    // The second node sent the response, and each node had one hop.
     assert!(!r.node_tallies()[0].timing_header && r.node_tallies()[1].timing_header);
     assert_eq!((r.node_tallies()[0].hops, r.node_tallies()[1].hops), (1, 1));
     assert_eq!(
@@ -180,7 +180,7 @@ fn effective_concurrency_is_the_integral() {
 
 proptest! {
     /// For all outcomes and in each window, the number of issued requests equals the sum of the
-    /// outcomes, and the number of answers equals the number of latencies.
+    /// outcomes, and the number of successes equals the number of latencies.
     #[test]
     fn every_request_is_counted_exactly_once(requests in proptest::collection::vec((0..2_u8, 0..10_usize, 0..9_000_000_u64, 0..2_000_000_u64, any::<bool>()), 0..200)) {
         let mut r = recorder_with_clients(9);
@@ -209,7 +209,7 @@ proptest! {
         }
         let answers = r.counts_in_window(RunPhase::Measured).successes();
         // Service times count by time of issue; waits and response times count by due time. For
-        // requests without an answer, the wait is known exactly, and the response time has a lower
+        // requests without a response, the wait is known exactly, and the response time has a lower
         // bound.
         for (measure, expected) in [
             (Measure::Service, answers),

@@ -3,7 +3,7 @@
 use super::store::{self, StoredValue};
 use fwit_model::protocol::ProtocolRequest;
 
-/// What a request asks for.
+/// A parsed request to the simulated cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SimRequest {
     /// The node's role.
@@ -30,14 +30,13 @@ pub enum SimWrite {
     Publish,
 }
 
-/// The names of the operations in plans. [`read`] returns their indices.
+/// The names of the operations in plans. [`parse_request`] returns their indices.
 const OPERATION_NAMES: [&str; 9] =
     ["set", "get", "delete", "cache_set", "publish", "bump", "blob_set", "blob_get", "blob_delete"];
 
-/// Number of operations.
 pub const OPERATION_COUNT: usize = OPERATION_NAMES.len();
 
-/// The name in plans of an operation from [`read`].
+/// The name in plans of an operation index from [`parse_request`].
 pub fn operation_name(index: usize) -> &'static str {
     OPERATION_NAMES.get(index).copied().unwrap_or_default()
 }
@@ -93,7 +92,7 @@ fn multipart_file_text(body: &str) -> &str {
     part.split_once("\r\n").map_or("", |(file, _)| file)
 }
 
-/// The text after `start` and before `end`, an ASCII letter (or to the end of the text).
+/// The text after `start` and before the ASCII character `end` (or to the end of the text).
 pub fn substring_between<'a>(text: &'a str, start: &str, end: u8) -> &'a str {
     // `start` is nearly always at the beginning of the text, which is faster to check.
     let rest = text.strip_prefix(start).or_else(|| text.split_once(start).map(|(_, rest)| rest));

@@ -29,7 +29,7 @@ struct VirtualClockState {
 /// small.
 #[derive(Debug, Default)]
 struct TimerQueue {
-    /// The next timer is on top, see [`entry`].
+    /// The next timer is on top, see [`pack_timer`].
     heap: BinaryHeap<u128>,
     sleepers: Vec<WaitingTask>,
     free: Vec<u32>,
@@ -38,7 +38,7 @@ struct TimerQueue {
     cancelled: usize,
 }
 
-/// A reusable place for a task that waits.
+/// A reusable slot for a waiting task.
 #[derive(Debug)]
 struct WaitingTask {
     /// The number of its timer. Heap entries with another number are obsolete.
@@ -48,13 +48,13 @@ struct WaitingTask {
 }
 
 /// Packs a timer into one number, which is greater for earlier timers: its time, its order number
-/// and its sleeper's place. Timers of the same time fire in the order in which they were set. The
-/// order number has 40 bits, which is enough for any run.
+/// and the index of its waiting task. Timers of the same time fire in the order in which they were
+/// set. The order number has 40 bits, which is enough for any run.
 fn pack_timer(at: Micros, order: u64, index: u32) -> u128 {
     !(u128::from(at.0) << 64 | u128::from(order << 24 | u64::from(index)))
 }
 
-/// The parts of an [`entry`].
+/// The inverse of [`pack_timer`].
 fn unpack_timer(entry: u128) -> (Micros, u64, u32) {
     let (at, rest) = ((!entry >> 64) as u64, !entry as u64);
     (Micros(at), rest >> 24, (rest & 0xff_ffff) as u32)
@@ -81,7 +81,7 @@ impl TimerQueue {
         index
     }
 
-    /// Frees the place of a sleeper, whether or not its timer has fired.
+    /// Frees the slot of a waiting task, whether or not its timer has fired.
     fn remove_timer(&mut self, index: u32) {
         let Some(sleeper) = self.sleepers.get_mut(index as usize) else { return };
         let fired = sleeper.fired;
@@ -188,10 +188,10 @@ impl Wake for WakeFlag {
 pub struct SimulationStuck(pub Micros);
 
 impl VirtualClock {
-    /// Runs a future to its end.
+    /// Runs a future to completion.
     ///
     /// # Errors
-    /// [`Stuck`] if it waits for something that no timer causes.
+    /// [`SimulationStuck`] if it waits for something that no timer causes.
     pub fn block_on<F: Future>(&self, future: F) -> Result<F::Output, SimulationStuck> {
         let mut future = pin!(future);
         let mut task = RootTask::default();
@@ -202,9 +202,9 @@ impl VirtualClock {
         }
     }
 
-    /// Runs a future to its end in slices. After each slice, it awaits `rest`, so that a page's
-    /// worker can receive messages. `over` is called regularly and returns whether the slice is
-    /// long enough.
+    /// Runs a future to completion in slices. After each slice, it awaits `yield_now`, so that a
+    /// page's worker can receive messages. `is_slice_over` is called regularly and returns whether
+    /// the slice is long enough.
     pub async fn run_in_slices<F: Future, R: Future>(
         &self,
         future: F,
@@ -255,7 +255,7 @@ impl VirtualClock {
     }
 }
 
-/// Steps between two calls of `over`: a few hundred microseconds.
+/// Steps between two calls of `is_slice_over`: a few hundred microseconds.
 const STEPS_PER_SLICE_CHECK: u32 = 500;
 
 /// The task that is run, and whether it can continue.

@@ -35,7 +35,6 @@ pub struct SimClusterState {
     acks: Vec<u64>,
 }
 
-/// A node.
 #[derive(Debug)]
 struct SimNodeState {
     name: String,
@@ -70,7 +69,7 @@ pub enum RequestDisposition {
         at: Micros,
         to: usize,
     },
-    /// The node crashes before it has answered.
+    /// The node crashes before it has responded.
     Crash {
         at: Micros,
     },
@@ -134,17 +133,15 @@ impl SimClusterState {
         }
     }
 
-    /// Name of a node.
     pub fn node_name(&self, node: usize) -> &str {
         self.nodes.get(node).map_or("", |n| &n.name)
     }
 
-    /// Most requests in flight per node, if the plan limits them.
+    /// Maximum number of requests in flight per node, if the plan limits them.
     pub fn connection_limit(&self) -> Option<u32> {
         self.sim.connections
     }
 
-    /// How many nodes there are.
     pub fn node_count(&self) -> usize {
         self.nodes.len()
     }
@@ -165,8 +162,8 @@ impl SimClusterState {
         sample_one_way_delay(delay, &mut self.link_random)
     }
 
-    /// Processes a request that arrives now at a node that is up. `hop` means that another node has
-    /// forwarded it.
+    /// Processes a request that arrives now at a node that is up. `is_forwarded` means that another
+    /// node has forwarded it.
     pub fn handle_request(
         &mut self,
         node: usize,
@@ -296,7 +293,7 @@ impl SimClusterState {
         if crashes_at > until { Ok(()) } else { Err(RequestDisposition::Crash { at: crashes_at }) }
     }
 
-    /// Like `is_there`. If the node crashes, its queue is cleared.
+    /// Like `check_no_crash`. If the node crashes, its queue is cleared.
     fn check_crash_and_clear_queue(
         &mut self,
         node: usize,

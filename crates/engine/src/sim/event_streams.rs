@@ -65,7 +65,6 @@ impl SubscriberInbox {
 }
 
 impl SimEventStreams {
-    /// Without open streams.
     pub fn new(events: SimEventDelivery, seed: u64) -> SimEventStreams {
         SimEventStreams {
             events,
@@ -75,12 +74,10 @@ impl SimEventStreams {
         }
     }
 
-    /// Adds a stream.
     pub fn add_stream(&mut self, inbox: &Rc<SubscriberInbox>) {
         self.streams.push(inbox.clone());
     }
 
-    /// Removes a stream.
     pub fn remove_stream(&mut self, inbox: &Rc<SubscriberInbox>) {
         self.streams.retain(|s| !Rc::ptr_eq(s, inbox));
     }
@@ -92,8 +89,8 @@ impl SimEventStreams {
         matching.map(|(i, s)| (i, s.node)).collect()
     }
 
-    /// Sends an event to the stream with index `place`. It arrives at `at`, plus the simulated
-    /// delay, and can be lost or duplicated.
+    /// Sends an event to the stream at `index`. It arrives at `at`, plus the simulated delay, and
+    /// can be lost or duplicated.
     pub fn deliver_event(&mut self, index: usize, text: &str, at: Micros) {
         let Some(stream) = self.streams.get(index) else { return };
         let SimEventDelivery { delay, loss, duplication } = self.events;
@@ -102,7 +99,7 @@ impl SimEventStreams {
         }
         let copies = 1 + u32::from(duplication > 0.0 && self.random.bernoulli(duplication));
         for _ in 0..copies {
-            // `one_way` returns half of a delay, but this one is given in full.
+            // `sample_one_way_delay` returns half of a delay, but this one is given in full.
             let at = at
                 + sample_one_way_delay(delay, &mut self.random)
                 + sample_one_way_delay(delay, &mut self.random);

@@ -1,9 +1,10 @@
 //! The simulated cluster on virtual time.
 //!
-//! May not enter: browser types, real clocks, random numbers without a seed, the platform's own
-//! logarithm or cosine. Invariant: the same plan and seed give the same bytes on native and on
-//! wasm. Tests: next to the code; whole runs, and comparisons with queueing theory, in
-//! crates/runner/tests/engine.
+//! Invariant: the same plan and seed give the same bytes natively and on wasm. So this module must
+//! not use browser types, real clocks, unseeded random numbers, or the platform's own logarithm or
+//! cosine.
+//!
+//! Whole runs, and comparisons with queueing theory, are tested in crates/runner/tests/engine.
 
 pub mod clock;
 pub mod transport;

@@ -55,8 +55,8 @@ pub struct SimKeyValueStore {
     counters: HashMap<u64, u64, BuildHasherDefault<PrehashedKeyHasher>>,
 }
 
-/// A hasher for names, which are hashes already. The hash table uses the upper bits too, and only
-/// the lower bits of a name are random enough.
+/// A hasher for keys that are hashes already. The hash table uses the upper bits too, and only the
+/// lower bits of a key hash are random enough.
 #[derive(Clone, Copy, Debug, Default)]
 struct PrehashedKeyHasher(u64);
 
@@ -111,7 +111,6 @@ impl SimKeyValueStore {
         now.map(|(value, ..)| value).or_else(|| self.read_committed(key_hash, as_of))
     }
 
-    /// Increments a counter by one.
     pub fn increment_counter(&mut self, key_hash: u64) {
         *self.counters.entry(key_hash).or_default() += 1;
     }

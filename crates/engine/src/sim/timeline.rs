@@ -64,7 +64,7 @@ impl OutageTimeline {
             if !majority {
                 due = None;
             } else if leader.is_none() && due.is_none() {
-                // `one_way` returns half of a delay, but this one is given in full.
+                // `sample_one_way_delay` returns half of a delay, but this one is given in full.
                 let wait = sample_one_way_delay(sim.election, &mut random)
                     + sample_one_way_delay(sim.election, &mut random);
                 due = Some(change + wait);

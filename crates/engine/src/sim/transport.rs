@@ -23,7 +23,7 @@ use fwit_model::protocol::EventSubscription;
 use fwit_quantities::sample::{HttpVersion, NetworkTiming};
 use fwit_quantities::units::Micros;
 
-/// Most hops of one request.
+/// Maximum number of hops of one request.
 const MAX_HOPS: usize = 5;
 
 /// A simulated cluster and the connections to it. Clones share the cluster, so several runs, in
@@ -67,7 +67,6 @@ impl SimTransport {
         &self.clock
     }
 
-    /// The current leader.
     pub fn current_leader(&self) -> Option<usize> {
         self.inner.borrow().cluster.timeline.leader_at(self.clock.now())
     }

@@ -1,4 +1,4 @@
-//! Reads a file or blob in a worker, piece by piece, with `FileReaderSync`.
+//! Reads a file or blob in a worker, chunk by chunk, with `FileReaderSync`.
 
 use std::io::{Error, Read, Seek, SeekFrom};
 
@@ -8,14 +8,14 @@ use web_sys::{Blob, FileReaderSync};
 /// Bytes that are read at a time.
 const CHUNK_BYTES: u64 = 1024 * 1024;
 
-/// A blob, read piece by piece.
+/// Implements `Read` and `Seek` for a blob, with one chunk in memory.
 #[derive(Debug)]
 pub struct BlobReader {
     blob: Blob,
     reader: FileReaderSync,
     size: u64,
     position: u64,
-    /// The piece in memory, and its offset in the blob.
+    /// The chunk in memory, and its offset in the blob.
     chunk: Vec<u8>,
     chunk_start: u64,
 }

@@ -18,7 +18,6 @@ use fwit_quantities::units::Micros;
 /// How long a node may take to confirm the first message, ms.
 const CONFIRMATION_TIMEOUT_MS: u32 = 2_000;
 
-/// A stream of events.
 #[allow(missing_debug_implementations, reason = "the socket has none")]
 pub enum BrowserEventStream {
     Socket(WebSocketEventStream),

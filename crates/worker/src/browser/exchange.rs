@@ -1,10 +1,10 @@
-//! Requests in flight. Each uses a slot, from the call that sends it to the call that delivers its
-//! response. The JavaScript part is `fetch.js`.
+//! The bridge to `fetch.js`, which sends the requests. Each request in flight uses a slot of a
+//! table, from the call that sends it to the call that delivers its response.
 //!
-//! Does not contain: the meaning of requests.
 //! Invariant: a slot has one request at a time. A late response to an earlier request is ignored,
 //! because its generation differs from the slot's.
-//! Tests: tests/e2e/tests/engine.rs.
+//!
+//! Tested in tests/e2e/tests/engine.rs.
 
 use std::cell::RefCell;
 use std::collections::HashMap;
@@ -111,8 +111,8 @@ pub(super) struct FetchRequest<'a> {
     pub(super) min_status_needing_text: u16,
     /// Whether redirects are followed.
     pub(super) follow: bool,
-    /// Whether the browser may cache: the permission from a preflight, and the response to a GET as
-    /// far as the node allows.
+    /// Whether the browser may cache the preflight, and the response to a GET as far as the node
+    /// allows.
     pub(super) allows_caching: bool,
 }
 
@@ -129,7 +129,6 @@ pub(super) struct FetchBridge {
 /// Maximum number of cached URLs: a run has a thousand keys, nine operations and a few extra
 /// addresses.
 const MAX_CACHED_URLS: usize = 8_192;
-/// Maximum length of a cached URL, bytes.
 const MAX_CACHED_URL_BYTES: usize = 300;
 
 #[derive(Debug, Default)]

@@ -1,7 +1,8 @@
-//! The engine's clock and transport in a browser, and files that are read in pieces.
+//! The engine's clock and transport in a browser, and a reader for large files.
 //!
-//! Invariant: every browser resource is a handle that releases it on drop.
-//! Tests: tests/e2e, in a real browser.
+//! Invariant: every browser resource is wrapped in a handle that releases it on drop.
+//!
+//! Tested in a real browser, in tests/e2e.
 
 mod alarms;
 pub mod blob;
@@ -13,7 +14,6 @@ pub mod pressure;
 mod resource_timing;
 pub mod transport;
 
-/// The message of an exception.
 fn js_error_message(error: &wasm_bindgen::JsValue) -> String {
     let message = js_sys::Reflect::get(error, &"message".into()).ok().and_then(|m| m.as_string());
     message.unwrap_or_else(|| "it gave no reason".into())

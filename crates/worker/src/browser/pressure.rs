@@ -26,8 +26,9 @@ fn get_js_method(object: &JsValue, name: &str) -> Option<Function> {
 }
 
 impl CpuPressureObserver {
-    /// Calls `call` with whether the pressure is critical, and when (ms of this thread's clock),
-    /// about once per second while it changes. Returns `None` if the browser does not report it.
+    /// Calls `on_change` with whether the pressure is critical, and when (ms of this thread's
+    /// clock), about once per second while it changes. Returns `None` if the browser does not
+    /// report it.
     pub fn observe(mut on_change: impl FnMut(bool, f64) + 'static) -> Option<CpuPressureObserver> {
         let global = js_sys::global();
         let class = get_js_method(&global, "PressureObserver")?;
@@ -47,7 +48,8 @@ impl CpuPressureObserver {
         let promise =
             get_js_method(&observer, "observe")?.call2(&observer, &"cpu".into(), &options).ok()?;
         // Without this handler, a refusal would be an unhandled rejection. It may come after the
-        // end: a watch that ends before it began is refused.
+        // observer was dropped, because disconnecting before the observation began rejects the
+        // promise.
         let ignore_rejection = Closure::once_into_js(|_: JsValue| {});
         if let Some(catch) = get_js_method(&promise, "catch") {
             let _ = catch.call1(&promise, &ignore_rejection);

@@ -37,7 +37,7 @@ struct ResourceTimingState {
     /// Tickets of requests in flight. Their timings are held back until the requests have ended.
     in_flight: HashSet<u64>,
     entries_since_clear: u32,
-    /// Whether the browser may answer some requests from its cache.
+    /// Whether the browser may serve some requests from its cache.
     may_be_cached: bool,
     /// The last protocol of a connection to each origin.
     http_versions: HashMap<String, HttpVersion>,

@@ -53,7 +53,7 @@ struct FetchTransportState {
 #[derive(Debug)]
 struct PreflightModel {
     cache: PreflightCache,
-    /// How long the responses of each base URL allow the permission to be cached.
+    /// How long the responses of each base URL allow a preflight to be cached.
     max_ages: HashMap<String, Micros>,
 }
 
@@ -169,8 +169,8 @@ impl Transport for FetchTransport {
         let inner = &*self.inner;
         let headers = inner.cached_js_headers(call.request.headers, !call.follow_redirects)?;
         let url = inner.build_url(call.base, &call.request.path);
-        // The browser caches the permission from a preflight only in the default cache mode. In
-        // that mode, a GET needs a unique URL, or it would wait for the responses to others.
+        // The browser caches a preflight only in the default cache mode. In that mode, a GET needs
+        // a unique URL, or it would wait for the responses to others.
         let get = call.request.method == HttpMethod::Get;
         let unique_parameter =
             inner.spare_parameter.as_deref().filter(|_| get && (headers.is_some() || inner.traces));

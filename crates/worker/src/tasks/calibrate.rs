@@ -32,10 +32,9 @@ const SEQUENTIAL_DURATION: Micros = Micros(1_200_000);
 const CONCURRENT_DURATION: Micros = Micros(2_500_000);
 /// How late timing entries may come.
 const TIMING_ENTRY_DELAY: Micros = Micros(300_000);
-/// How long one request may take.
 const REQUEST_TIMEOUT: Micros = Micros(2_000_000);
 
-/// Runs the calibration with a plan that was not read yet.
+/// Parses a plan, and runs the calibration with it.
 pub(super) async fn calibrate_from_plan_json(
     port: PagePort,
     plan_json: String,
@@ -47,7 +46,7 @@ pub(super) async fn calibrate_from_plan_json(
 /// protocol.
 ///
 /// # Errors
-/// When the page does not come from this machine, or its server does not answer.
+/// If the page does not come from this machine, or its server does not respond.
 pub(super) async fn calibrate_browser(
     port: &PagePort,
     plan: &Plan,

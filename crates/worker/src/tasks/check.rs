@@ -1,5 +1,5 @@
-//! The connection check: asks every address of a plan for the facts that a load test depends on.
-//! The search for extra addresses sends fewer requests, and waits for less time.
+//! The connection check: probes every address of a plan for the properties that a load test depends
+//! on. The search for extra addresses sends fewer requests, and has a shorter timeout.
 
 use std::cell::RefCell;
 use std::collections::HashMap;
@@ -32,11 +32,11 @@ const SLOW_RESPONSE_THRESHOLD: Micros = Micros(1_000_000);
 /// How many requests an address gets, and how long each may take.
 #[derive(Clone, Copy)]
 struct ProbeOptions {
-    /// Maximum number of requests.
     max_requests: usize,
-    /// How long each may take.
+    /// Timeout of each request.
     timeout: Micros,
-    /// Whether an address whose responses can't be read gets a request to see if it answers at all.
+    /// Whether an address whose responses can't be read gets a `no-cors` request, to see if it
+    /// responds at all.
     tries_no_cors: bool,
 }
 
@@ -70,7 +70,7 @@ pub(super) async fn probe_extra_addresses(
     Ok(probe_all_nodes(&port, &plan_json, api_key, options).await.unwrap_or_default())
 }
 
-/// Asks twice, because the first round trip includes the connection's start.
+/// Requests a node's status twice, because the first round trip includes the connection setup.
 pub(super) async fn identify_node(
     port: PagePort,
     plan_json: String,
@@ -216,7 +216,7 @@ async fn wait_for_timing(
     None
 }
 
-/// Returns whether the address answers at all. The page may not read the response to this request.
+/// Returns whether the address responds at all. The page may not read the response to this request.
 async fn responds_to_no_cors_request(scope: &DedicatedWorkerGlobalScope, url: &str) -> bool {
     let init = RequestInit::new();
     init.set_mode(RequestMode::NoCors);

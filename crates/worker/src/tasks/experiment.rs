@@ -24,7 +24,7 @@ use fwit_report::experiment::{
 use fwit_report::run::view::{BrowserCalibration, RunEndReason};
 use fwit_runner::experiment::ExperimentEnvironment;
 
-/// Runs an experiment, from its start to its file.
+/// Runs an experiment, and reports a failure to the page.
 pub(super) async fn run_experiment_task(port: PagePort, start: StartRequest, running: RunHandle) {
     if let Err(failure) = execute_experiment(&port, start, &running).await {
         port.send_message(&FromWorker::Failed(failure));
@@ -160,7 +160,7 @@ fn first_variant_cluster(experiment: &Experiment) -> Option<&ClusterConfig> {
     experiment.variants.first().map(|variant| &variant.plan.cluster)
 }
 
-/// Returns a calibration for the experiment's file, as labels and texts.
+/// Returns a calibration for the experiment's file, as labels and values.
 fn describe_calibration(calibration: &Result<BrowserCalibration, String>) -> Vec<(String, String)> {
     let mut list = match calibration {
         Ok(c) => vec![

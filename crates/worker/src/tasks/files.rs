@@ -1,4 +1,4 @@
-//! Selections and exports of the runs that the user looks at. Each file is read only once.
+//! Selections and exports of the runs that the user views. Each file is parsed only once.
 
 use std::cell::RefCell;
 
@@ -19,10 +19,7 @@ pub struct RunFileCache {
 }
 
 impl RunFileCache {
-    /// The numbers of a part of a run.
-    ///
-    /// # Errors
-    /// When the file is invalid, or it is neither here nor in the request.
+    /// The statistics of a part of a run.
     pub fn summarize_selection(
         &self,
         key: &RunKey,
@@ -32,7 +29,7 @@ impl RunFileCache {
         self.with_cached_run(key, json, |file| Ok(view_selection(file, selection)))
     }
 
-    /// A part of a run as a run.
+    /// Extracts a part of a run as a new run.
     pub fn extract_partial_run(
         &self,
         key: &RunKey,
@@ -59,7 +56,7 @@ impl RunFileCache {
     /// A run in another format.
     ///
     /// # Errors
-    /// As [`Files::select`]; or the run lacks the data for the format.
+    /// As [`RunFileCache::summarize_selection`]; or the run lacks the data for the format.
     pub fn export_run(
         &self,
         key: &RunKey,

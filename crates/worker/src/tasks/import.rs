@@ -1,4 +1,5 @@
-//! Reads a file that the user picked, piece by piece: the worker has the blob, not its content.
+//! Imports a file that the user picked. It is read in chunks, because the worker has the blob, not
+//! its content.
 
 use web_sys::Blob;
 

@@ -24,10 +24,11 @@ use fwit_report::run::view::LiveRunPhase;
 use fwit_runner::early_stop::EarlyStopState;
 use fwit_runner::report::{RunMetadata, RunReport};
 
-/// Time between two saved states of a run. Snapshots are sent once per second.
+/// Time between two checkpoints of a run. They are sent with the next snapshot, which comes once
+/// per second.
 const CHECKPOINT_INTERVAL: Micros = Micros(4_500_000);
 
-/// Runs a plan, from its start to its file.
+/// Runs a plan, and reports a failure to the page.
 pub(super) async fn run_plan_task(
     port: PagePort,
     start: StartRequest,
@@ -144,12 +145,13 @@ async fn execute_plan(
     Ok(())
 }
 
-/// Sends the page the state of a running load, which it saves, every five seconds.
+/// Sends the page a checkpoint of a running load every five seconds. The page saves it for
+/// recovery.
 struct CheckpointSender {
     about: RefCell<RunMetadata>,
-    /// Whether the load has begun.
     has_load_started: Cell<bool>,
-    /// Whether the next state must have all seconds again, because the page lacks the earlier ones.
+    /// Whether the next checkpoint must have all seconds again, because the page lacks the earlier
+    /// ones.
     needs_full_checkpoint: Rc<Cell<bool>>,
     last_sent_at: Cell<Micros>,
     /// Number of seconds that the page has.

@@ -1,9 +1,10 @@
-//! The worker: receives a message, calls the code that does the work, and sends the answer.
+//! The worker's message loop: receives a message, calls the code that does the work, and sends the
+//! response. Policy, statistics, parsing and views are in other crates.
 //!
-//! Does not contain: policy, statistics, parsing, views.
-//! Invariant: the worker sends the first message ([`FromWorker::Ready`]). It answers every message,
-//! with an error if necessary.
-//! Tests: tests/e2e.
+//! Invariant: the worker sends the first message ([`FromWorker::Ready`]). It responds to every
+//! message, with an error if necessary.
+//!
+//! Tested in tests/e2e.
 
 mod calibrate;
 mod check;
@@ -39,7 +40,6 @@ use fwit_report::run::{self};
 use fwit_run::RunFileError;
 use fwit_run::wire::RunFile;
 
-/// Capacity of the control channel.
 const CONTROL_CHANNEL_CAPACITY: usize = 64;
 
 /// The worker's end of the connection to the page.
@@ -48,7 +48,7 @@ struct PagePort {
     scope: DedicatedWorkerGlobalScope,
 }
 
-/// The page must not wait for a message that is too large. A small one can still be sent.
+/// Sent instead of a message that is too large, so that the page does not wait forever.
 const TOO_LARGE_MESSAGE: &str =
     "The worker could not hand its result to the page: it is too large.";
 
@@ -77,7 +77,7 @@ impl PagePort {
         }
     }
 
-    /// Answers when the work is done.
+    /// Sends the reply when the work is done.
     fn spawn_and_reply<Q: WorkerQuery>(
         &self,
         number: u32,
@@ -131,7 +131,7 @@ struct RunHandle {
     /// Sends the user's actions to the run.
     controls: Rc<RefCell<Sender<RunControl>>>,
     disturbances: DisturbanceQueue,
-    /// Whether to send the run's saved state from its first second on.
+    /// Whether the next checkpoint must start at the run's first second.
     needs_full_checkpoint: Rc<Cell<bool>>,
 }
 

@@ -1,7 +1,7 @@
-//! Computes the intervals of separate runs in the worker.
+//! Computes the confidence intervals that compare separate runs.
 //!
-//! The seconds of recently opened runs are cached. The page is asked for other runs. The work is
-//! done in slices, so that the worker can read a message that cancels it.
+//! The per-second histograms of recently opened runs are cached, and other runs are requested from
+//! the page. The work is done in slices, so that the worker can read a message that cancels it.
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
@@ -20,7 +20,7 @@ const SLICE_MS: f64 = 50.0;
 /// Maximum number of cached cells of histograms, 8 bytes each: two dozen runs of ten minutes.
 const MAX_CACHED_CELLS: usize = 16_000_000;
 
-/// A run's seconds with latencies and with response times.
+/// A run's per-second histograms: cluster latency first, then response time.
 type SecondsByMeasure = [Rc<PerSecondLatencies>; 2];
 
 /// Comparisons in progress, and the seconds of the last runs.
@@ -102,7 +102,7 @@ impl RunComparisonQueue {
         }
     }
 
-    /// Adds a run that the page was asked for.
+    /// Adds a run that was requested from the page.
     pub(super) fn add_requested_run(&self, port: &PagePort, request: u32, index: u32, json: &str) {
         let key = self
             .inner
@@ -161,7 +161,7 @@ impl RunComparisonQueue {
         });
     }
 
-    /// Returns the complete intervals; `None` when the comparison was cancelled.
+    /// Returns the complete confidence intervals; `None` if the comparison was cancelled.
     async fn compute_in_slices(
         &self,
         port: &PagePort,

@@ -1,4 +1,4 @@
-//! Watches the page and the machine during a run, and reports disturbances to the run's instrument.
+//! Watches the page and the machine during a run, and reports disturbances to the run's monitor.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -27,7 +27,7 @@ impl DisturbanceWatcher {
         DisturbanceWatcher { queue: Rc::clone(queue), ongoing: RefCell::default(), pressure }
     }
 
-    /// Reports to an instrument what happened since the last call.
+    /// Reports to a monitor what has happened since the last call.
     pub(super) fn flush_to_monitor(&self, monitor: &mut DisturbanceMonitor, now: Micros) {
         monitor.reports_cpu_pressure = self.pressure.is_some();
         let mut ongoing = self.ongoing.borrow_mut();
