@@ -1,12 +1,11 @@
-//! Results: saved runs, experiments, comparisons and verdicts, and their texts.
+//! Analysis of results: views, comparisons and verdicts of saved runs and experiments.
 //!
-//! Owns: [`run`] (saved runs: files, views, comparisons) and [`experiment`] (runs variants in
-//! alternating periods, and compares them pair by pair).
+//! [`run`] computes the views of saved runs, compares and merges them, and encodes them in links.
+//! [`experiment`] runs variants in alternating periods and compares them pair by pair. [`checks`]
+//! plans and evaluates the checks of a run.
 //!
-//! May not enter: browser types, real clocks, drawing, statistical formulas (`fwit-stats` has
-//! them).
-//!
-//! Tests: next to the code; whole runs and experiments in crates/runner/tests.
+//! Browser types, real clocks, drawing and statistical formulas (see `fwit-stats`) are out of
+//! scope. Tests of whole runs and experiments are in crates/runner/tests.
 
 pub mod checks;
 pub mod experiment;

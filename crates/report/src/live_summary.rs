@@ -19,14 +19,14 @@ pub struct LiveSummary {
     pub elapsed_s: f64,
     /// Warm-up and measured window, s.
     pub total_s: f64,
-    /// Answers in the measured window so far, or, during the warm-up, in the warm-up. This also
-    /// applies to the fields below.
+    /// Successful requests so far in the measured window, or in the warm-up while that is running.
+    /// The same scope applies to the fields below.
     pub answers: u64,
-    /// Answers per second.
+    /// Successful requests per second.
     pub rate_per_s: f64,
     /// Requests that failed.
     pub errors: u64,
-    /// p50 of the latency at the cluster, µs. `None` without answers.
+    /// p50 of the cluster latency, µs. `None` if there are no samples.
     pub p50_us: Option<u64>,
     /// The same, p99.
     pub p99_us: Option<u64>,
@@ -39,7 +39,6 @@ pub struct LiveSummary {
 }
 
 impl LiveSummary {
-    /// The numbers of a snapshot.
     pub fn from_snapshot(
         id: String,
         live: &LiveSnapshot,

@@ -3,7 +3,7 @@
 //! The rule is HdrHistogram's: the p-quantile is the smallest recorded value such that at least
 //! `ceil(p * n)` samples are at or below it, and a value is reported as the highest value of its
 //! bucket. p = 0 reports the lowest value of the first bucket. Every table, file and chart of
-//! single runs uses this; comparisons of periods use [`between`].
+//! single runs uses this rule. Comparisons of periods use [`median_unbiased_quantile`].
 //!
 //! Values are in any one unit (microseconds in a run). A bucket is the half-open interval `[low,
 //! low + width)`, and its samples are assumed to be spread evenly over it. If they were all at one
@@ -128,7 +128,8 @@ impl BucketedSample {
         (self.total > 0).then(|| sum / self.total as f64)
     }
 
-    /// The p-quantile by the rule above; `None` when empty or `p` is not in [0, 1].
+    /// The p-quantile by HdrHistogram's rule (see the module comment). `None` when empty or `p` is
+    /// not in [0, 1].
     pub fn quantile(&self, p: f64) -> Option<f64> {
         if !(0.0..=1.0).contains(&p) {
             return None;
@@ -142,7 +143,7 @@ impl BucketedSample {
         Some(if p == 0.0 { found.low } else { found.reported })
     }
 
-    /// The p-quantile between two samples, for comparisons: see [`between`].
+    /// The interpolated p-quantile, for comparisons: see [`median_unbiased_quantile`].
     pub fn interpolated_quantile(&self, p: f64) -> Option<f64> {
         median_unbiased_quantile(
             self.buckets.iter().map(|b| (b.low, b.width, b.count)),
@@ -151,7 +152,7 @@ impl BucketedSample {
         )
     }
 
-    /// Share of the samples below `x`, linear within a bucket; 0 when empty.
+    /// Fraction of the samples below `x`, linear within a bucket; 0 when empty.
     pub fn cdf(&self, x: f64) -> f64 {
         let mut below = 0.0;
         for b in &self.buckets {

@@ -1,42 +1,43 @@
-//! The highest rate at which no more than an allowed share of the requests is late.
+//! Estimates the capacity: the highest rate at which at most an allowed fraction of the requests is
+//! late.
 //!
-//! Load is sent in short steps, with alternating rates around the capacity. The share of late
+//! Load is sent in short steps, at rates that alternate around the capacity. The fraction of late
 //! requests is fitted as a logistic function of the rate's logarithm. Latencies within a step are
-//! not independent, so the interval is a jackknife over steps.
+//! not independent, so the confidence interval comes from a jackknife over steps.
 
-/// Factor between the first rates, until one is too high. It is less than 2, so that a cluster that
-/// refuses the excess still answers more than half of the requests.
+/// Factor by which the rate grows until one is too high. It is less than 2, so that a cluster that
+/// rejects the excess still serves more than half of the requests.
 const RAMP_UP_FACTOR: f64 = 1.7;
-/// Factor between the first rates if the first one is too high, and lower ones are tried.
+/// Factor by which the rate shrinks if the first one is too high.
 const RAMP_DOWN_FACTOR: f64 = 3.0;
-/// When the lowest rate that was too high and the highest one that was not are closer than this log
-/// ratio, the rates alternate around the estimate.
+/// Once the lowest failing and the highest passing rate are closer than this log ratio, the rates
+/// alternate around the estimate.
 const BRACKET_TOLERANCE: f64 = 0.04;
-/// Distance of both rates from the estimate, in units of the curve's logit.
+/// Distance of the two alternating rates from the estimate, in logits of the fitted curve.
 const PROBE_OFFSET_LOGITS: f64 = 0.9;
-/// Higher shares are reduced to this one, because the degree of an overload says nothing about the
-/// capacity.
+/// Higher fractions are capped at this one, because the degree of an overload says nothing about
+/// the capacity.
 const MAX_LATE_FRACTION: f64 = 0.3;
-/// Slopes of the fitted curve, logits per log rate.
+/// Candidate slopes of the fitted curve, in logits per log rate.
 const CANDIDATE_SLOPES: [f64; 7] = [6.0, 12.0, 25.0, 50.0, 100.0, 200.0, 400.0];
-/// Only steps within this log ratio of the estimate affect the interval's length.
+/// Only steps within this log ratio of the estimate affect the width of the confidence interval.
 const JACKKNIFE_WINDOW: f64 = 0.25;
-/// Half the interval's length in standard errors. It is more than the usual 2.0, because the slope
-/// is estimated from few steps. Determined by simulation with queues of known capacity.
+/// Half-width of the confidence interval in standard errors. It is more than the usual 2.0, because
+/// the slope is estimated from few steps. Determined by simulating queues of known capacity.
 const CRITICAL_VALUE: f64 = 3.0;
 
-/// The result of a step.
+/// The result of one step of load at a constant rate.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct RateStepResult {
     /// Requests per second.
     pub rate: f64,
     /// Number of requests.
     pub requests: f64,
-    /// The share of them that was late, 0 to 1.
+    /// The fraction of them that was late, 0 to 1.
     pub late_fraction: f64,
 }
 
-/// The capacity and its 95 % interval, requests per second.
+/// The estimated capacity and its 95 % confidence interval, in requests per second.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct CapacityInterval {
     pub low: f64,
@@ -44,13 +45,14 @@ pub struct CapacityInterval {
     pub high: f64,
 }
 
-/// A search between two rates.
+/// Chooses the rates of a capacity search within two bounds, and estimates the capacity from the
+/// results.
 #[derive(Clone, Debug, PartialEq)]
 pub struct CapacityEstimator {
     first_rate: f64,
     min_rate: f64,
     max_rate: f64,
-    /// The share of late requests that is allowed, above 0 and below 1.
+    /// The fraction of late requests that is allowed, above 0 and below 1.
     allowed_late_fraction: f64,
     steps: Vec<RateStepResult>,
 }
@@ -67,8 +69,8 @@ impl CapacityEstimator {
         }
     }
 
-    /// Adds the result of a step. The first rate that is too high is repeated immediately. If the
-    /// limit then holds, the earlier step was disturbed, and is removed.
+    /// Adds the result of a step. The first rate that fails is repeated immediately. If it then
+    /// passes, the earlier step is treated as an outlier and removed.
     pub fn add_step(&mut self, step: RateStepResult) {
         if self.is_within_limit(&step) && self.rate_to_repeat() == Some(step.rate) {
             self.steps.pop();
@@ -85,12 +87,11 @@ impl CapacityEstimator {
             .map(|last| last.rate)
     }
 
-    /// Whether the limit held in a step.
     pub fn is_within_limit(&self, step: &RateStepResult) -> bool {
         step.late_fraction <= self.allowed_late_fraction
     }
 
-    /// The highest rate at which the limit held, and the lowest at which it did not.
+    /// The highest rate that passed, and the lowest rate that failed.
     fn passing_and_failing_rates(&self) -> (Option<f64>, Option<f64>) {
         let rates = |passed| {
             self.steps.iter().filter(move |s| self.is_within_limit(s) == passed).map(|s| s.rate)
@@ -103,8 +104,8 @@ impl CapacityEstimator {
         matches!(self.passing_and_failing_rates(), (None, _) | (_, None))
     }
 
-    /// The next rate. `None` if the limit held twice at the highest rate, or failed twice at the
-    /// lowest.
+    /// The next rate to try. `None` if the highest rate passed twice, or the lowest rate failed
+    /// twice.
     pub fn next_rate(&self) -> Option<f64> {
         if let Some(rate) = self.rate_to_repeat() {
             return Some(rate);
@@ -132,8 +133,9 @@ impl CapacityEstimator {
         }
     }
 
-    /// The estimate so far. `None` until one rate was too high and one was not. `unseen` is the
-    /// share of overload that is too small to be noticed within a step.
+    /// The estimate so far. `None` until one rate has failed and one has passed.
+    /// `undetectable_overload` is the fraction of overload that is too small to be noticed within a
+    /// step.
     pub fn estimate(&self, undetectable_overload: f64) -> Option<CapacityInterval> {
         let (Some(passed), Some(failed)) = self.passing_and_failing_rates() else { return None };
         let (best, _) = self.fit_logistic(None);
@@ -158,8 +160,8 @@ impl CapacityEstimator {
         })
     }
 
-    /// Fits the curve, optionally without one of the steps. Returns the logarithm of the rate at
-    /// which the share of late requests is the allowed one, and the slope.
+    /// Fits the curve, optionally leaving out one step. Returns the logarithm of the rate at which
+    /// the fraction of late requests equals the allowed one, and the slope.
     fn fit_logistic(&self, without: Option<usize>) -> (f64, f64) {
         let offset = libm::log(self.allowed_late_fraction / (1.0 - self.allowed_late_fraction));
         let steps = || self.steps.iter().enumerate().filter(|(i, _)| Some(*i) != without);

@@ -48,9 +48,9 @@ pub fn williams_square(variants: usize) -> Vec<Vec<usize>> {
     rows
 }
 
-/// Orders for `blocks` blocks of `variants` variants each. They are rows of [`williams`] in random
-/// order, with randomly permuted variants. Every further square has a new permutation. For two
-/// variants, use `pair_orders`, although this function works too.
+/// Orders for `blocks` blocks of `variants` variants each. They are rows of [`williams_square`] in
+/// random order, with randomly permuted variants. Every further square has a new permutation. For
+/// two variants, use `balanced_pair_orders`, although this function works too.
 pub fn balanced_block_orders(variants: usize, blocks: usize, seed: u64) -> Vec<Vec<usize>> {
     let square = williams_square(variants);
     let mut out = Vec::with_capacity(blocks);

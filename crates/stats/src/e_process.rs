@@ -1,14 +1,15 @@
-//! A test that can be evaluated after every pair: a sign-flip e-process.
+//! An anytime-valid test that can be evaluated after every pair: a sign-flip e-process.
 //!
 //! If the variants don't differ, and a fair coin decides which one runs first, a pair's log ratio
 //! is as likely to be `x` as `-x`, whatever the earlier pairs were. Each factor `exp(lambda x) /
-//! cosh(lambda x)` then has mean 1 at most, and their product over the pairs exceeds `1 / alpha` at
-//! any time with probability `alpha` at most (Ville's inequality). So evaluating it early,
-//! stopping, and adding pairs don't increase the error rate. The e-value is the mean of such
-//! products for both signs and three `lambda`. `x` is the log ratio divided by the root mean square
-//! of the earlier ones (for the first one, divided by the margin). So that a single bad pair can't
-//! rule the result, `x` is at most 2, and each earlier log ratio counts at most as three times
-//! their median.
+//! cosh(lambda x)` then has a mean of at most 1, and the probability that their product over the
+//! pairs ever exceeds `1 / alpha` is at most `alpha` (Ville's inequality). So interim analyses,
+//! early stopping and adding pairs don't increase the error rate.
+//!
+//! The e-value is the mean of such products for both signs and three values of `lambda`. `x` is the
+//! log ratio divided by the root mean square of the earlier ones (the first one is divided by the
+//! margin). So that a single outlier can't dominate the result, `|x|` is at most 2, and the earlier
+//! log ratios are winsorized at three times their median magnitude.
 //!
 //! Sources: Ramdas, Grünwald, Vovk and Shafer, "Game-theoretic statistics and safe anytime-valid
 //! inference", Statistical Science 38, 2023; de la Peña, Ann. Probab. 27, 1999, for the factor.
@@ -19,12 +20,12 @@ use super::paired::LogRatioInterval;
 /// The values of `lambda` that are averaged.
 pub const LAMBDAS: [f64; 3] = [0.5, 1.0, 2.0];
 
-/// The largest `x`.
+/// The largest magnitude of `x`.
 const MAX_SCALED_LOG_RATIO: f64 = 2.0;
-/// An earlier log ratio counts at most as this multiple of their median.
+/// Earlier log ratios are winsorized at this multiple of their median magnitude.
 const WINSORIZE_MEDIAN_MULTIPLE: f64 = 3.0;
 
-/// The direction of the difference.
+/// The direction of the alternative hypothesis.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Alternative {
     TwoSided,
@@ -60,20 +61,20 @@ pub fn log_e_values_for_equivalence(
         .collect())
 }
 
-/// The largest of the logarithms, or 0 if it is empty or all are negative.
+/// The largest log e-value, or 0 if there is none or all are negative.
 pub fn max_log_e_value(log_e: &[f64]) -> f64 {
     log_e.iter().copied().fold(0.0, f64::max)
 }
 
-/// The interval that contains the true log ratio with probability `1 - alpha`, at all times
-/// together. It has every difference whose e-value never reached `1 / alpha`. `None` while there
-/// are too few pairs for an interval.
+/// A confidence interval for the true log ratio with coverage `1 - alpha` at all times
+/// simultaneously (a confidence sequence). It contains every difference whose e-value never reached
+/// `1 / alpha`. `None` while there are too few pairs for an interval.
 pub fn anytime_valid_interval(
     log_ratios: &[f64],
     first_scale: f64,
     alpha: f64,
 ) -> Result<Option<LogRatioInterval>, StatsError> {
-    /// Number of steps in the search for an end, from far outside to the mean.
+    /// Number of steps in the search for a bound, from far outside to the mean.
     const GRID_STEPS: i32 = 400;
     validate_inputs(log_ratios, first_scale)?;
     require_in_range("the error rate", alpha, 1e-9, 0.5)?;
@@ -111,7 +112,8 @@ fn validate_inputs(log_ratios: &[f64], first_scale: f64) -> Result<(), StatsErro
     require_in_range("the first pair's scale", first_scale, f64::MIN_POSITIVE, f64::MAX)
 }
 
-/// The root mean square of sorted sizes, each at most [`OF_MEDIAN`] times their median.
+/// The root mean square of sorted magnitudes, winsorized at [`WINSORIZE_MEDIAN_MULTIPLE`] times
+/// their median.
 fn winsorized_rms(magnitudes: &[f64]) -> f64 {
     let cap = WINSORIZE_MEDIAN_MULTIPLE
         * magnitudes.get(magnitudes.len() / 2).copied().unwrap_or_default();
@@ -133,7 +135,7 @@ fn log_wealth_process(
     let bets: Vec<f64> =
         signs.iter().flat_map(|sign| LAMBDAS.map(|lambda| sign * lambda)).collect();
     let mut logs = vec![0.0_f64; bets.len()];
-    // The sizes of the earlier values, sorted.
+    // The magnitudes of the earlier values, sorted.
     let mut magnitudes: Vec<f64> = Vec::new();
     values.map(move |value| {
         let scale = if magnitudes.is_empty() { first_scale } else { winsorized_rms(&magnitudes) };

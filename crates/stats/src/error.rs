@@ -1,6 +1,6 @@
-//! Why a statistic could not be computed.
+//! The error type of this crate, input validation, and a few basic helpers for samples.
 
-/// The input of a statistic is not sufficient or not valid. The text names the method, the position
+/// The input of a statistic is insufficient or invalid. The message names the method, the position
 /// and the requirement.
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
 pub enum StatsError {
@@ -11,12 +11,12 @@ pub enum StatsError {
     TooFewValues {
         /// The method.
         what: &'static str,
-        /// Its smallest sample.
+        /// Its minimum sample size.
         needed: usize,
-        /// The sample it was given.
+        /// The size of the sample it was given.
         found: usize,
     },
-    /// A value that is not a number of the wanted kind.
+    /// A value that does not meet the method's requirement.
     #[error(
         "{what}: value {value} at position {index} is not {wanted}; leave it out or correct it"
     )]

@@ -6,14 +6,13 @@ use serde::{Deserialize, Serialize};
 
 use fwit_quantities::sample::RequestOutcome;
 
-/// Most groups. After that, requests with new texts are counted in one group per outcome, operation
-/// and node.
+/// Maximum number of groups. Beyond it, requests with new messages are counted in one overflow
+/// group per outcome, operation and node.
 pub const MAX_ERROR_GROUPS: usize = 400;
-/// Samples that are kept per group: the first ones.
+/// Number of samples retained per group: the first ones.
 pub const MAX_SAMPLES_PER_GROUP: usize = 5;
-/// The text of these common groups.
+/// The message of the overflow groups.
 pub const OVERFLOW_GROUP_MESSAGE: &str = "(more kinds of errors)";
-/// Most characters of a text.
 const MAX_MESSAGE_CHARS: usize = 240;
 
 /// The key of a group.
@@ -22,7 +21,7 @@ pub struct ErrorKey {
     /// How the requests ended.
     pub outcome: RequestOutcome,
     pub op: u8,
-    /// Node asked.
+    /// The node that the request was sent to.
     pub node: u16,
     /// The error text of the node or the browser.
     pub text: String,
@@ -31,13 +30,13 @@ pub struct ErrorKey {
 /// A group's counts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ErrorTally {
-    /// How many.
+    /// Number of failed requests.
     pub count: u64,
-    /// First, µs since the start of the run.
+    /// Time of the first failure, µs since the start of the run.
     pub first_us: u64,
-    /// Last, µs since the start of the run.
+    /// Time of the last failure, µs since the start of the run.
     pub last_us: u64,
-    /// A few of them.
+    /// The first few failures.
     pub samples: Vec<ErrorSample>,
 }
 
@@ -54,7 +53,7 @@ pub struct ErrorSample {
     pub took_us: u64,
 }
 
-/// All groups.
+/// Collects failed requests into groups.
 #[derive(Clone, Debug, Default)]
 pub struct ErrorAggregator {
     groups: BTreeMap<ErrorKey, ErrorTally>,
@@ -90,7 +89,7 @@ impl ErrorAggregator {
     }
 }
 
-/// The first line, without control characters, cut at a character's edge.
+/// The first line, without control characters, truncated to [`MAX_MESSAGE_CHARS`].
 fn normalize_message(text: &str) -> String {
     let line = text.trim().lines().next().unwrap_or_default();
     let clean: String =

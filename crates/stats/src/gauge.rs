@@ -8,7 +8,7 @@ pub struct TimeWeightedGauge {
     start: Micros,
     value: u32,
     last_update: Micros,
-    /// End of the second that `since` lies in.
+    /// End of the second that `last_update` lies in.
     second_ends: Micros,
     /// Value times microseconds, for each second since the start. The last second is incomplete.
     by_second: Vec<f64>,
@@ -31,13 +31,12 @@ impl TimeWeightedGauge {
         self.value
     }
 
-    /// One more from `now` on.
     pub fn increment(&mut self, now: Micros) {
         self.advance_to(now);
         self.value += 1;
     }
 
-    /// One more from `from` on, which is told at `now` only.
+    /// Records at `now` an increment that took effect earlier, at `from`.
     pub fn increment_backdated(&mut self, from: Micros, now: Micros) {
         self.advance_to(now);
         let start = self.start;
@@ -53,7 +52,6 @@ impl TimeWeightedGauge {
         self.value += 1;
     }
 
-    /// One less from `now` on.
     pub fn decrement(&mut self, now: Micros) {
         self.advance_to(now);
         self.value = self.value.saturating_sub(1);
@@ -80,7 +78,7 @@ impl TimeWeightedGauge {
     }
 }
 
-/// A gauge's integral over a window only.
+/// A gauge that is integrated over one time window only.
 #[derive(Clone, Copy, Debug)]
 pub struct WindowedGauge {
     value: u32,
@@ -104,12 +102,11 @@ impl WindowedGauge {
         self.value = value;
     }
 
-    /// One more from `now` on.
     pub fn increment(&mut self, now: Micros) {
         self.set(self.value + 1, now);
     }
 
-    /// One more from `from` on, which is told at `now` only.
+    /// Records at `now` an increment that took effect earlier, at `from`.
     pub fn increment_backdated(&mut self, from: Micros, now: Micros) {
         self.increment(now);
         self.area += now.min(self.to).since(from.max(self.from)).0 as f64;
@@ -121,7 +118,6 @@ impl WindowedGauge {
         self.to = self.to.min(to).max(self.from);
     }
 
-    /// One less from `now` on.
     pub fn decrement(&mut self, now: Micros) {
         self.set(self.value.saturating_sub(1), now);
     }

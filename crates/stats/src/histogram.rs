@@ -15,7 +15,7 @@ pub fn new_histogram() -> Histogram<u64> {
     Histogram::new(3).expect("three significant digits")
 }
 
-/// Counts a latency. Recording can't fail, because the histogram grows.
+/// Records a latency in µs. This can't fail, because the histogram grows.
 pub fn record_latency(histogram: &mut Histogram<u64>, value: u64) {
     histogram.record(value.min(MAX_LATENCY_US)).ok();
 }

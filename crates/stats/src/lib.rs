@@ -1,17 +1,14 @@
-//! Statistics: histograms and gauges, comparing runs, and finding latency groups.
+//! Statistics: histograms, counters and gauges; quantiles, hypothesis tests and confidence
+//! intervals; and latency groups of clients and requests.
 //!
-//! Owns: histograms, counters and gauges; quantiles, tests and intervals; latency groups of clients
-//! and requests.
-//!
-//! May not enter: clocks, browser types, file formats, randomness without a seed argument. Depends
-//! only on `fwit-quantities`.
+//! Clocks, browser types, file formats and unseeded randomness are out of scope. The only crate of
+//! fwit that this one depends on is `fwit-quantities`.
 //!
 //! Invariant: every function is pure. The same input and seed give the same bits natively and on
-//! wasm: transcendental functions come from the `libm` crate, never from the platform. Sums do not
-//! depend on the order of their parts.
+//! wasm, because transcendental functions come from the `libm` crate, never from the platform. Sums
+//! do not depend on the order of their terms.
 //!
-//! Tests: next to the code, with published reference values in tests/fixtures/vectors.json; `cargo
-//! test -p fwit-stats`.
+//! Published reference values for the tests are in tests/fixtures/vectors.json.
 
 pub mod error;
 pub mod errors;

@@ -17,14 +17,14 @@ impl Moments {
         self.squares = self.squares.saturating_add(u128::from(value) * u128::from(value));
     }
 
-    /// Adds all values of another one.
+    /// Adds all values of `other`.
     pub fn merge(&mut self, other: &Moments) {
         self.count += other.count;
         self.sum += other.sum;
         self.squares = self.squares.saturating_add(other.squares);
     }
 
-    /// How many.
+    /// Number of values.
     pub fn count(&self) -> u64 {
         self.count
     }

@@ -14,12 +14,12 @@ pub const MAX_PAIRS_FOR_EXACT_FLIPS: usize = 12;
 /// Number of random flips for more pairs.
 pub const RANDOM_FLIP_COUNT: u32 = 10_000;
 
-/// An interval of log ratios.
+/// A confidence interval for a log ratio.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct LogRatioInterval {
-    /// Lower end.
+    /// Lower bound.
     pub low: f64,
-    /// Upper end.
+    /// Upper bound.
     pub high: f64,
     /// Actual coverage. For exact intervals, it is slightly above the requested level.
     pub coverage: f64,

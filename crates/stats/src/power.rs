@@ -8,7 +8,7 @@
 use super::error::{StatsError, require_in_range};
 use super::special::{chi2_upper_tail, normal_quantile};
 
-/// The true difference that the number of pairs is planned for, in margins.
+/// The effect size that the number of pairs is planned for, as a multiple of the margin.
 pub const PLANNED_EFFECT_IN_MARGINS: f64 = 1.5;
 /// The probability that an experiment reports this difference.
 pub const TARGET_POWER: f64 = 0.8;
@@ -24,9 +24,8 @@ pub struct RequiredPairs {
 }
 
 /// The total number of pairs needed to report a true log ratio of `effect` with probability 0.8 at
-/// the two-sided `level`. `sd` is the standard deviation of the log ratios, estimated with
-/// `freedom` degrees of freedom. `fewest` is the minimum number of pairs for reporting any
-/// difference.
+/// the two-sided `level`. `sd` is the standard deviation of the log ratios, estimated with `df`
+/// degrees of freedom. `min_pairs` is the minimum number of pairs for reporting any difference.
 ///
 /// The formula is the normal approximation with Guenther's correction for the t-distribution,
 /// `((z(1 - level / 2) + z(0.8)) sd / effect)^2 + z(1 - level / 2)^2 / 2`. Using an upper limit of
@@ -35,8 +34,8 @@ pub struct RequiredPairs {
 /// Sources: Guenther, Amer. Statist. 35, 1981; Browne, Statist. Med. 14, 1995.
 ///
 /// # Errors
-/// If `sd` is negative or not finite, `effect` is not positive, `level` is outside (0, 1), or
-/// `freedom` is 0.
+/// If `sd` is negative or not finite, `effect` is not positive, `level` is outside (0, 1), or `df`
+/// is 0.
 pub fn pairs_needed(
     sd: f64,
     df: usize,

@@ -14,8 +14,8 @@
 //! * **Sign flips** (fewer pairs, for which there are too few orders to show a difference): each
 //!   log ratio could have had the other sign. The estimate is the mean.
 //!
-//! A single bad pair can't rule the result: values far from the others are moved to a limit. The
-//! limit is the same for all orders, so the test stays exact.
+//! So that a single outlier can't dominate the result, the values are winsorized. The limits are
+//! the same for all orders, so the test stays exact.
 //!
 //! p, interval and verdict use the same statistic: a 95 % interval excludes 0 exactly if p is at
 //! most 0.05. Several metrics are tested together, with the same orders.
@@ -54,17 +54,17 @@ pub fn smallest_attainable_p(pairs: usize, ab: usize) -> f64 {
     (0..ab).fold(2.0, |p, i| p * (i + 1) as f64 / (pairs - i) as f64)
 }
 
-/// Values further from the median than this many standard deviations (estimated from the median
-/// absolute deviation) are moved to that distance. For normal values, the estimate is 95 % as
-/// precise as the mean (Huber).
+/// Values are winsorized at this many standard deviations (estimated from the median absolute
+/// deviation) from the median. For normal values, the estimate is 95 % as efficient as the mean
+/// (Huber).
 const HUBER_K: f64 = 1.345;
 /// The standard deviation of normal values, divided by their median absolute deviation.
 const MAD_TO_SD: f64 = 1.4826;
-/// Steps of the search for the estimate and the ends of intervals. Each halves the error.
+/// Steps of the bisection for the estimate and the interval bounds. Each halves the error.
 const BISECTION_STEPS: u32 = 30;
 
-/// Degrees of freedom of [`Comparison::sd`] for this number of pairs. The deviations are from the
-/// mean of each order, or from the common mean if there are fewer than four pairs.
+/// Degrees of freedom of [`PairedComparison::sd`] for this number of pairs. The deviations are from
+/// the mean of each order, or from the common mean if there are fewer than four pairs.
 pub fn degrees_of_freedom(pairs: usize) -> usize {
     pairs.saturating_sub(if pairs < 4 { 1 } else { 2 })
 }
@@ -95,7 +95,7 @@ impl PairedComparison {
     }
 }
 
-/// The orders that the pairs could have had.
+/// A randomization test over the orders that the pairs could have had.
 #[derive(Debug, Clone)]
 pub struct RandomizationTest {
     /// +1 if A ran first (AB), -1 if B did.
@@ -106,7 +106,7 @@ pub struct RandomizationTest {
     weight_rows: Vec<Vec<f64>>,
 }
 
-/// One metric's values and their scale.
+/// One metric's winsorized values and their scale.
 struct WinsorizedMetric {
     values: Vec<f64>,
     /// Square root of the sum of squares of the values. It is the same for all orders.
@@ -173,7 +173,7 @@ impl RandomizationTest {
     }
 
     /// The values that do not depend on the order: the log ratios of the second period to the first
-    /// if orders are tested, otherwise the log ratios ln(B / A). Outliers are moved to the limit.
+    /// if orders are permuted, otherwise the log ratios ln(B / A). Outliers are winsorized.
     fn winsorized_metric(&self, log_ratios: &[f64], shift: f64) -> WinsorizedMetric {
         let shifted = log_ratios.iter().map(|d| d - shift);
         if !self.permutes_orders {
@@ -227,8 +227,8 @@ impl RandomizationTest {
         bisect_boundary(low, high, above)
     }
 
-    /// The share of orders whose statistic is at least, or at most, that of the actual order, if
-    /// the true difference is `shift`.
+    /// The fractions of orders whose statistic is at least, and at most, that of the actual order,
+    /// if the true difference is `shift`.
     fn one_sided_p_values(&self, log_ratios: &[f64], shift: f64) -> [f64; 2] {
         let prepared = self.winsorized_metric(log_ratios, shift);
         let mut statistics = self.weight_rows.iter().map(|row| weighted_sum(row, &prepared));
@@ -295,10 +295,10 @@ impl RandomizationTest {
         Ok(self.step_down_max_t(&prepared, |estimate, _| estimate.abs()))
     }
 
-    /// p of equivalence of each metric, corrected for testing several metrics. The hypothesis is
-    /// that the difference is at least as large as the margin (a log ratio above 0). Each metric is
-    /// tested against the nearer of its two margins, together with the others as in
-    /// [`Redraws::family`].
+    /// p of equivalence of each metric, corrected for testing several metrics. The null hypothesis
+    /// is that the difference is at least as large as the margin (a log ratio above 0). Each metric
+    /// is tested against the nearer of its two margins, together with the others as in
+    /// [`RandomizationTest::adjusted_p_values`].
     ///
     /// Source: Schuirmann, J. Pharmacokin. Biopharm. 15, 1987, for the two one-sided tests. The
     /// nearer margin has the larger p of the two.
@@ -366,7 +366,7 @@ impl RandomizationTest {
     }
 }
 
-/// Moves values that are far from the centre to the limit.
+/// Clamps values to [`HUBER_K`] robust standard deviations around `center`.
 fn winsorize(values: &mut [f64], center: f64) {
     let distances: Vec<f64> = values.iter().map(|v| (v - center).abs()).collect();
     let max_distance = HUBER_K * MAD_TO_SD * median_of_sorted(&sorted_copy(&distances));
@@ -375,14 +375,13 @@ fn winsorize(values: &mut [f64], center: f64) {
     }
 }
 
-/// The smallest and the largest value.
 fn min_max(values: &[f64]) -> (f64, f64) {
     values
         .iter()
         .fold((f64::INFINITY, f64::NEG_INFINITY), |(low, high), v| (low.min(*v), high.max(*v)))
 }
 
-/// The place between two ends up to which a condition holds.
+/// The point between `low` and `high` up to which `condition` is true.
 fn bisect_boundary(mut low: f64, mut high: f64, condition: impl Fn(f64) -> bool) -> f64 {
     for _ in 0..BISECTION_STEPS {
         let middle = f64::midpoint(low, high);
@@ -391,8 +390,8 @@ fn bisect_boundary(mut low: f64, mut high: f64, condition: impl Fn(f64) -> bool)
     f64::midpoint(low, high)
 }
 
-/// Like [`search`], with a result on the side of 0 that the condition at 0 demands. Because of the
-/// limit for outliers, a test may reject 0 and accept a difference just beyond it.
+/// Like [`bisect_boundary`], but the result is on the side of 0 that `condition(0)` implies.
+/// Because of winsorizing, a test may reject 0 and accept a difference just beyond it.
 fn bisect_consistently_with_zero(low: f64, high: f64, condition: impl Fn(f64) -> bool) -> f64 {
     let found = bisect_boundary(low, high, &condition);
     match (low < 0.0 && 0.0 < high).then(|| condition(0.0)) {
@@ -402,7 +401,6 @@ fn bisect_consistently_with_zero(low: f64, high: f64, condition: impl Fn(f64) ->
     }
 }
 
-/// The weighted sum of a metric's values.
 fn weighted_sum(row: &[f64], prepared: &WinsorizedMetric) -> f64 {
     row.iter().zip(&prepared.values).map(|(w, v)| w * v).sum()
 }

@@ -62,7 +62,8 @@ fn sign_flips_match_brute_force() {
     let lists: Vec<&[f64]> = far.iter().map(Vec::as_slice).collect();
     assert_eq!(test.adjusted_p_values(&lists).unwrap(), [2.0 / 64.0; 3]);
     assert_eq!(smallest_attainable_p(6, 3), 2.0 / 64.0);
-    // `smallest_p` matches the number of orders. With fewer than two pairs in either order, p is 1.
+    // `smallest_attainable_p` matches the number of orders. With fewer than two pairs in either
+    // order, p is 1.
     for (pairs, ab) in [(6, 2), (7, 3), (8, 4), (8, 2), (10, 5), (6, 1), (9, 9)] {
         let drawn = [vec![Ab; ab], vec![Ba; pairs - ab]].concat();
         let all = RandomizationTest::new(&drawn, 1).weight_rows.len() as f64;

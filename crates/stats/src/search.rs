@@ -1,25 +1,25 @@
-//! Finds the version that changed a value, although measurements are noisy.
+//! Finds the version that changed a value, by bisection with noisy measurements.
 //!
 //! Each tested version is compared with the first one, in pairs of periods, until it is clear
-//! whether the difference is more or less than half of the whole change. All steps and looks
-//! together have the error probability [`WRONG`] (Bonferroni). If the last look is still unclear,
-//! the search continues with the more likely result, so the version that it finds must be confirmed
-//! against its predecessor with new pairs.
+//! whether the difference is more or less than half of the whole change. All steps and interim
+//! analyses together have the error probability [`FAMILYWISE_ALPHA`] (Bonferroni). If the final
+//! analysis is still inconclusive, the search continues with the more likely result, so the version
+//! that it finds must be confirmed against its predecessor with new pairs.
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use super::special::t_quantile;
 
-/// The maximum share of searches in which a result that counts as proven is wrong.
+/// The maximum fraction of searches in which a result that counts as proven is wrong.
 const FAMILYWISE_ALPHA: f64 = 0.1;
-/// The probability that a version without any change is confirmed, over all looks.
+/// The probability that a version without any change is confirmed, over all interim analyses.
 const CONFIRMATION_ALPHA: f64 = 0.025;
-/// Numbers of pairs after which a version is tested. After the last one, the more likely result is
-/// used.
+/// The numbers of pairs after which the data are analysed. After the last one, the more likely
+/// result is used.
 pub const PAIRS_AT_ANALYSES: [u32; 7] = [6, 9, 14, 21, 32, 48, 72];
 
-/// Statistics of the pairs of a version and the first one.
+/// Summary statistics of the pairs that compare two versions.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct LogRatioSummary {
     /// Mean of the log ratios.
@@ -32,7 +32,7 @@ pub struct LogRatioSummary {
 
 impl LogRatioSummary {
     /// Half the width of the confidence interval of the mean. `alpha` is the error probability of
-    /// each side, over all looks.
+    /// each side, over all interim analyses.
     fn half_width(self, alpha: f64) -> Option<f64> {
         let n = f64::from(self.pairs);
         let quantile = || t_quantile(1.0 - alpha / PAIRS_AT_ANALYSES.len() as f64, n - 1.0);
@@ -67,7 +67,7 @@ pub fn classify_version(
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct VersionEffectEstimate {
     pub mean: f64,
-    /// The 95 % confidence interval. It is valid at every look.
+    /// The 95 % confidence interval. It is valid at every interim analysis.
     pub interval: [f64; 2],
     /// Whether the whole interval is on the side of the change.
     pub is_confirmed: bool,
@@ -90,7 +90,7 @@ pub fn confirm_change(
     })
 }
 
-/// A binary search.
+/// The state of a binary search over versions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VersionBisection {
     /// The last version known to be without the change.
@@ -189,7 +189,7 @@ mod tests {
         );
     }
 
-    /// Simulated searches.
+    /// Counts over simulated searches.
     #[derive(Debug, Default)]
     struct SimulationTally {
         searches: u64,
@@ -215,7 +215,7 @@ mod tests {
         for seed in 0..study.searches {
             let mut random = RandomStream::new(seed, "search", 0);
             let culprit = 1 + random.uniform_below(versions as u32) as usize;
-            // Adds pairs until `decide` has a result, and returns the statistics at that look.
+            // Adds pairs until `decide` has a result, and returns the statistics at that analysis.
             let mut measure = |effect: f64, decide: &dyn Fn(LogRatioSummary, bool) -> bool| {
                 let mut ratios = Vec::new();
                 let summary = PAIRS_AT_ANALYSES.into_iter().find_map(|pairs| {

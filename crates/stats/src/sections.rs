@@ -1,11 +1,12 @@
-//! Confidence intervals from a single run. The measured window is divided into six sections of
-//! equal length. The interval follows from the deviations of their values from the whole run's
-//! value, with the t-distribution (five degrees of freedom).
+//! Confidence intervals from a single run, by sectioning (a variant of batch means). The measured
+//! window is divided into six sections of equal length. The interval follows from the deviations of
+//! their values from the whole run's value, with the t-distribution (five degrees of freedom).
 //!
 //! There are only six sections, because neighbouring ones have to be almost independent: they have
-//! to be long compared with the correlation time of the seconds. [`widening`] corrects for the
-//! remaining correlation, and detects runs whose correlation is too long for an interval. All
-//! calculations use logarithms, because the values are positive and runs are compared by ratios.
+//! to be long compared with the correlation time of the seconds. [`autocorrelation_correction`]
+//! corrects for the remaining correlation, and detects runs whose correlation lasts too long for an
+//! interval. All calculations use logarithms, because the values are positive and runs are compared
+//! by ratios.
 //!
 //! Sources: batch means, Conway, Management Science 10, 1963, and Law and Kelton, Simulation
 //! Modeling and Analysis; bias of the lag-1 correlation, Marriott and Pope, Biometrika 41, 1954;
@@ -18,7 +19,6 @@ use super::series::autocorrelation;
 use super::sparse::SparseHistogram;
 use super::special::t_quantile;
 
-/// The number of sections.
 pub const SECTION_COUNT: usize = 6;
 /// The minimum length of a run for an interval, in seconds.
 pub const MIN_SECONDS_FOR_INTERVAL: usize = 60;
@@ -81,7 +81,7 @@ fn ar1_variance_of_mean(phi: f64, n: f64) -> f64 {
     (1.0 + phi) / (apart * n) - 2.0 * phi * (1.0 - libm::pow(phi, n)) / (n * apart).powi(2)
 }
 
-/// A value of a run and its standard error.
+/// A statistic of a run, with its standard error from the sections.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct SectionEstimate {
     pub value: f64,
@@ -90,8 +90,8 @@ pub struct SectionEstimate {
 }
 
 impl SectionEstimate {
-    /// Calculates the standard error from the sections' values and the factor of [`widening`].
-    /// `None` if a value is not positive or a section is missing.
+    /// Calculates the standard error from the sections' values and the factor of
+    /// [`autocorrelation_correction`]. `None` if a value is not positive or a section is missing.
     pub fn new(value: f64, sections: &[f64], factor: f64) -> Option<Self> {
         let is_positive = |v: &f64| v.is_finite() && *v > 0.0;
         if sections.len() != SECTION_COUNT
@@ -111,7 +111,7 @@ impl SectionEstimate {
         log_t_interval(self.value, self.log_standard_error, SECTION_COUNT as f64 - 1.0, level)
     }
 
-    /// The ratio of this value to `first`, of another run, and its confidence interval.
+    /// The ratio of this value to that of another run, and its confidence interval.
     pub fn ratio_to(&self, baseline: &SectionEstimate, level: f64) -> (f64, [f64; 2]) {
         let ratio = self.value / baseline.value;
         let (a, b) = (self.log_standard_error.powi(2), baseline.log_standard_error.powi(2));
@@ -124,16 +124,16 @@ impl SectionEstimate {
 /// Throughput and percentiles of a run, with their standard errors.
 #[derive(Debug, Clone, PartialEq)]
 pub struct RunEstimates {
-    /// Number of answers.
+    /// Number of successful requests.
     pub count: u64,
-    /// Correlation of the numbers of answers per second.
+    /// Correction for the correlation of the per-second request counts.
     pub rate_correction: AutocorrelationCorrection,
-    /// Correlation of the seconds' medians.
+    /// Correction for the correlation of the per-second medians.
     pub median_correction: AutocorrelationCorrection,
-    /// Answers per second; `None` if the correlation lasts too long.
+    /// Successful requests per second; `None` if the correlation lasts too long.
     pub rate: Option<SectionEstimate>,
     /// One estimate per percentile; `None` if the correlation lasts too long, or a section has too
-    /// few answers.
+    /// few samples.
     pub percentiles: Vec<Option<SectionEstimate>>,
 }
 
@@ -188,13 +188,13 @@ fn merge_into_sections(seconds: &[SparseHistogram]) -> Vec<(usize, SparseHistogr
     section_ranges(seconds.len()).map(part).collect()
 }
 
-/// Answers per second of a section.
+/// Successful requests per second in a section.
 fn section_rate((seconds, cells): &(usize, SparseHistogram)) -> f64 {
     cells.count() as f64 / *seconds as f64
 }
 
-/// The values of a run's sections: of a percentile, or without one, answers per second. `None` if
-/// the run is too short, or a section has too few answers.
+/// The value of each section of a run: a percentile or, without one, successful requests per
+/// second. `None` if the run is too short, or a section has too few samples.
 pub fn section_values(seconds: &[SparseHistogram], percentile: Option<f64>) -> Option<Vec<f64>> {
     if seconds.len() + 1 < MIN_SECONDS_FOR_INTERVAL {
         return None;

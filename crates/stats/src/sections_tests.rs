@@ -101,7 +101,7 @@ fn percentile_needs_tail_samples_in_every_section() {
             && run.percentiles[2].is_none()
     );
     assert!(RunEstimates::new(&seconds[..58], &[0.5]).is_none());
-    // A second without answers has no median, and a section without answers has no percentiles.
+    // A second without samples has no median, and a section without samples has no percentiles.
     let mut quiet = seconds;
     quiet[..10].fill(SparseHistogram::default());
     let run = RunEstimates::new(&quiet, &[0.5]).unwrap();

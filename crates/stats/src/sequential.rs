@@ -1,11 +1,11 @@
-//! Confidence bounds that remain valid although a run is checked every second. They decide whether
-//! a run ends early.
+//! Confidence bounds that remain valid although a run is analysed every second. They decide whether
+//! a run ends early. Each such interim analysis is called a look.
 //!
 //! The requests of a run are correlated, and so are its seconds. So the bounds are based on the
 //! variation between batches (a batch is the time between two looks), and are never narrower than
-//! for the same number of independent requests. All figures are ratios of sums over batches:
-//! requests above a limit to answers, errors to requests, latency to answers, or answers to
-//! seconds.
+//! for the same number of independent requests. All statistics are ratios of sums over batches:
+//! requests above a limit to successful requests, errors to requests, latency to successful
+//! requests, or successful requests to seconds.
 //!
 //! Sources: ratio estimator, Cochran, *Sampling Techniques*, 3rd ed., 6.3; correlation of batches,
 //! Geyer 1992 ([`super::series::effective_size`]); effective sample size of a share, Korn and
@@ -17,7 +17,7 @@ use hdrhistogram::Histogram;
 use super::series::effective_sample_size;
 use super::special::{beta_quantile, binomial_cdf, normal_quantile, t_quantile};
 
-/// The maximum share of runs that are ended wrongly, over all looks and thresholds.
+/// The maximum fraction of runs that are stopped wrongly, over all looks and thresholds.
 pub const MAX_FALSE_STOP_RATE: f64 = 0.01;
 /// The maximum number of batches, an even number. When it is reached, neighbouring batches are
 /// merged in pairs.
@@ -26,12 +26,12 @@ const MAX_BATCHES: usize = 120;
 const MIN_ALPHA: f64 = 1e-12;
 
 /// The one-sided error probability of each of `looks` looks at each of `tests` thresholds, so that
-/// their total is at most [`WRONG_STOPS`] (Bonferroni).
+/// their total is at most [`MAX_FALSE_STOP_RATE`] (Bonferroni).
 pub fn bonferroni_alpha_per_look(looks: u64, tests: usize) -> f64 {
     (MAX_FALSE_STOP_RATE / looks.max(1) as f64 / tests.max(1) as f64).max(MIN_ALPHA)
 }
 
-/// A lower and an upper bound in the unit of the figure, each one-sided at the requested level.
+/// A lower and an upper bound in the unit of the statistic, each one-sided at the requested level.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct ConfidenceBounds {
     /// Lower bound.
@@ -40,7 +40,7 @@ pub struct ConfidenceBounds {
     pub high: f64,
 }
 
-/// The increases of two sums from one look to the next.
+/// The increases of a ratio's numerator and denominator from one look to the next.
 #[derive(Clone, Debug)]
 pub struct RatioBatches {
     list: Vec<[f64; 2]>,
@@ -62,8 +62,7 @@ impl RatioBatches {
         self.last_sums = [numerator, denominator];
     }
 
-    /// Adds a look. `above` and `below` are the current sums: the ratio's numerator and
-    /// denominator.
+    /// Records a look, with the current cumulative sums.
     pub fn record_sums(&mut self, numerator: f64, denominator: f64) {
         let new = [numerator - self.last_sums[0], denominator - self.last_sums[1]];
         // A batch needs a denominator above 0. Without one, this increase becomes part of the next
@@ -110,8 +109,8 @@ impl RatioBatches {
     }
 }
 
-/// The share, and the number of independent requests that would give the same precision as these
-/// batches. That number is at most the actual number of requests.
+/// The proportion, and the number of independent requests that would give the same precision as
+/// these batches. That number is at most the actual number of requests.
 fn proportion_and_effective_size(batches: &RatioBatches, alpha: f64) -> Option<(f64, f64)> {
     let (share, variance, df) = batches.ratio_estimate()?;
     let [_, n] = batches.sums();
@@ -121,8 +120,8 @@ fn proportion_and_effective_size(batches: &RatioBatches, alpha: f64) -> Option<(
     Some((share, n / design_effect * small_sample_factor * small_sample_factor))
 }
 
-/// Bounds of a share (0 to 1), from batches of hits and trials: Clopper and Pearson's bounds for
-/// the effective number of independent trials. `None` if there are fewer than two batches.
+/// Bounds of a proportion (0 to 1), from batches of hits and trials: Clopper and Pearson's bounds
+/// for the effective number of independent trials. `None` if there are fewer than two batches.
 ///
 /// Source: Korn and Graubard, *Survey Methodology* 24, 1998.
 pub fn proportion_bounds(batches: &RatioBatches, alpha: f64) -> Option<ConfidenceBounds> {
@@ -175,8 +174,8 @@ pub fn mean_bounds(
     Some(t_bounds(mean, variance.max(independent), alpha, df))
 }
 
-/// Bounds of a rate, 1/s. The batches count answers and seconds. The variance is at least that of
-/// random arrivals (Poisson). `None` if there are fewer than two batches.
+/// Bounds of a rate, 1/s. The batches count successful requests and seconds. The variance is at
+/// least that of Poisson arrivals. `None` if there are fewer than two batches.
 pub fn rate_bounds(batches: &RatioBatches, alpha: f64) -> Option<ConfidenceBounds> {
     let (rate, variance, df) = batches.ratio_estimate()?;
     let [successes, seconds] = batches.sums();

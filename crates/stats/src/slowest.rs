@@ -3,17 +3,17 @@
 use fwit_quantities::sample::{LatencyBreakdown, RequestSample};
 use fwit_quantities::units::Micros;
 
-/// The number of requests kept for each operation.
+/// The number of requests retained for each operation.
 pub const SLOWEST_PER_OPERATION: usize = 20;
-/// The maximum length of a key or an id, in bytes. Longer ones are cut.
+/// The maximum length of a key or an id. Longer ones are truncated.
 const MAX_TEXT_BYTES: usize = 100;
 
 /// One of the slowest requests of an operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SlowRequestRecord {
     pub sample: RequestSample,
-    /// The parts of its response time; `None` if it had no answer, or its times have not arrived
-    /// yet.
+    /// The parts of its response time; `None` if it did not succeed, or its timings have not
+    /// arrived yet.
     pub parts: Option<LatencyBreakdown>,
     pub key: String,
     /// The request's id at the node, if the node reports one.
@@ -21,13 +21,14 @@ pub struct SlowRequestRecord {
 }
 
 impl SlowRequestRecord {
-    /// The latency at the cluster. For a request without an answer, the time until it was given up.
+    /// The latency at the cluster. For a failed request, the time until it was given up.
     pub fn latency(&self) -> Micros {
         self.parts.map_or_else(|| sample_latency(&self.sample), |parts| parts.cluster_latency())
     }
 }
 
-/// An answer's latency by the page's clock. The search for the leader may begin before `issued`.
+/// A request's latency by the page's clock. For a successful one it includes the search for the
+/// leader, which may begin before `issued`.
 fn sample_latency(sample: &RequestSample) -> Micros {
     if sample.outcome.is_success() {
         sample.redirect + sample.done.since(sample.sent)
@@ -46,14 +47,15 @@ pub struct SlowestRequestTracker {
 }
 
 impl SlowestRequestTracker {
-    /// Whether a request is slow enough to be kept. This runs for every request, and most are not.
+    /// Whether a request is slow enough to be retained. This runs for every request, and most are
+    /// not.
     pub fn should_retain(&self, sample: &RequestSample) -> bool {
         self.ops
             .get(usize::from(sample.op))
             .is_none_or(|(cutoff, _)| sample_latency(sample) > *cutoff)
     }
 
-    /// Keeps a request.
+    /// Retains a request.
     pub fn add(&mut self, sample: RequestSample, key: &str, id: Option<&str>) {
         let op = usize::from(sample.op);
         if self.ops.len() <= op {
@@ -78,7 +80,8 @@ impl SlowestRequestTracker {
         }
     }
 
-    /// Records the parts of a request. They can arrive before or after [`Slowest::add`].
+    /// Records the latency parts of a request. They can arrive before or after
+    /// [`SlowestRequestTracker::add`].
     pub fn record_parts(&mut self, sample: &RequestSample, parts: LatencyBreakdown) {
         self.last_timed = Some((sample.client, sample.issued, parts));
         let Some((cutoff, list)) = self.ops.get_mut(usize::from(sample.op)) else { return };
@@ -93,7 +96,7 @@ impl SlowestRequestTracker {
         }
     }
 
-    /// All kept requests by operation, the slowest first.
+    /// All retained requests by operation, the slowest first.
     pub fn slowest_first(&self) -> Vec<&SlowRequestRecord> {
         let mut all: Vec<&SlowRequestRecord> = self.ops.iter().flat_map(|(_, list)| list).collect();
         all.sort_by_key(|slow| {

@@ -96,7 +96,7 @@ impl SparseHistogram {
     }
 
     /// The p-quantile for comparisons, interpolated between two samples
-    /// ([`super::buckets::Buckets::interpolated`]).
+    /// ([`super::buckets::BucketedSample::interpolated_quantile`]).
     pub fn interpolated_quantile(&self, p: f64) -> Option<f64> {
         let cell = |&(bucket, count): &(u16, u32)| {
             let (low, width) = bucket_range(bucket);
@@ -105,8 +105,8 @@ impl SparseHistogram {
         super::buckets::median_unbiased_quantile(self.cells.iter().map(cell), self.count(), p)
     }
 
-    /// The numbers for a file. Each bucket has two: the difference from the previous bucket's
-    /// index, and the count.
+    /// Encodes the histogram for a file. Each bucket becomes two numbers: the difference from the
+    /// previous bucket's index, and the count.
     pub fn to_delta_encoded(&self) -> Vec<u32> {
         let mut last = 0;
         let mut out = Vec::with_capacity(2 * self.cells.len());
@@ -117,7 +117,8 @@ impl SparseHistogram {
         out
     }
 
-    /// The inverse of [`Sparse::to_gaps`]. `None` if the numbers are not a valid histogram.
+    /// The inverse of [`SparseHistogram::to_delta_encoded`]. `None` if the numbers are not a valid
+    /// histogram.
     pub fn from_delta_encoded(gaps: &[u32]) -> Option<SparseHistogram> {
         if !gaps.len().is_multiple_of(2) {
             return None;

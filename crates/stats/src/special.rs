@@ -141,9 +141,8 @@ pub fn beta_quantile(a: f64, b: f64, p: f64) -> f64 {
     f64::midpoint(low, high)
 }
 
-/// Clopper and Pearson's interval of the share `hits` / `trials`. Its coverage is at least `level`.
-///
-/// Source: Clopper and Pearson, Biometrika 26, 1934.
+/// Clopper and Pearson's interval of the proportion `hits` / `trials`. Its coverage is at least
+/// `level`.
 pub fn clopper_pearson_interval(hits: u64, trials: u64, level: f64) -> [f64; 2] {
     let (k, rest) = (hits as f64, trials.saturating_sub(hits) as f64);
     let half = (1.0 - level) / 2.0;

@@ -1,10 +1,10 @@
 //! Percentiles of times of which some have only a lower bound, with Kaplan and Meier's
 //! product-limit estimator (1958).
 //!
-//! A request without an answer (a timeout, or the end of the run) is right-censored: its answer
-//! would have taken longer than the time until then. It counts as at risk until that time. It is
-//! neither a fast answer nor missing. If the rank of a percentile falls among such requests, only a
-//! lower bound of the percentile is known: the longest time waited.
+//! A request without a response (a timeout, or the end of the run) is right-censored: its response
+//! would have taken longer than the time until then. It counts as at risk until that time, so it is
+//! treated neither as a fast response nor as missing. If the rank of a percentile falls among such
+//! requests, only a lower bound of the percentile is known: the longest time waited.
 //!
 //! Values have the unit of the histograms, which is microseconds for runs. Without censored times,
 //! the percentiles equal HdrHistogram's.
@@ -34,7 +34,7 @@ impl CensoredEstimate {
     }
 }
 
-/// The p-quantiles (0 to 1, ascending) of requests. `events` has the times of answers, `censored`
+/// The p-quantiles (0 to 1, ascending) of requests. `events` has the times of responses, `censored`
 /// the lower bounds for requests without one. `None` if both are empty.
 pub fn kaplan_meier_quantiles(
     events: &Histogram<u64>,
@@ -62,7 +62,7 @@ pub fn kaplan_meier_quantiles(
     let mut pending = ps.iter().peekable();
     let mut found = Vec::with_capacity(ps.len());
     for (value, count) in events {
-        // At equal times, answers come before censored requests.
+        // At equal times, responses come before censored requests.
         while let Some((_, n)) = censored_steps.next_if(|(time, _)| *time < value) {
             at_risk -= n;
         }
@@ -78,8 +78,8 @@ pub fn kaplan_meier_quantiles(
 }
 
 /// The p-quantile for comparisons, interpolated between two times. The rank is that of
-/// [`super::buckets::Buckets::interpolated`] among all requests. `None` if there are no requests,
-/// or if one of the two times has only a lower bound.
+/// [`super::buckets::BucketedSample::interpolated_quantile`] among all requests. `None` if there
+/// are no requests, or if one of the two times has only a lower bound.
 pub fn interpolated_censored_quantile(
     events: &Histogram<u64>,
     censored: &Histogram<u64>,

@@ -2,17 +2,14 @@
 
 use serde_json::Value;
 
-/// The whole file.
 pub(crate) fn load_reference_values() -> Value {
     serde_json::from_str(include_str!("../../../tests/fixtures/vectors.json")).unwrap()
 }
 
-/// A JSON array of numbers.
 pub(crate) fn as_f64_list(v: &Value) -> Vec<f64> {
     v.as_array().unwrap().iter().map(as_f64).collect()
 }
 
-/// A JSON number.
 pub(crate) fn as_f64(v: &Value) -> f64 {
     v.as_f64().unwrap()
 }

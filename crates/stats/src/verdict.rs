@@ -14,7 +14,7 @@
 //! because equivalence has to be shown (two one-sided tests; Schuirmann 1987). Margins are set
 //! before the run.
 //!
-//! If pairs were added after a look at the results, or the experiment stopped as soon as it was
+//! If pairs were added after an interim analysis, or the experiment stopped as soon as it was
 //! decided, the e-process replaces both p-values: see [`super::e_process`].
 
 use super::e_process;
@@ -86,7 +86,7 @@ pub struct VariantNames<'a> {
 pub enum ComparisonVerdict {
     /// B differs from A by more than the margin.
     LargerThanMargin,
-    /// B differs from A, but it is open whether by more than the margin.
+    /// B differs from A, but it is undecided whether by more than the margin.
     MarginUndecided,
     /// B differs from A by less than the margin.
     SmallerThanMargin,
@@ -127,8 +127,8 @@ pub struct MetricVerdict {
     pub p_equivalence: f64,
     /// ln of the largest e-value so far, if all orders were random.
     pub log_e: Option<f64>,
-    /// The 95 % interval that matches the verdict. If there was a look at the results before the
-    /// end, it is the interval that is valid at any time.
+    /// The 95 % confidence interval that matches the verdict. After an interim analysis, it is the
+    /// anytime-valid one.
     pub interval: Option<LogRatioInterval>,
     /// The number of additional pairs that would show a difference which this experiment is too
     /// small for, based on the spread of its pairs. `None` if there are too few pairs to calculate
@@ -148,15 +148,15 @@ pub struct InferenceDesign {
     pub comparisons: usize,
     /// Whether the order of each pair was random, as by a fair coin. Only then are there e-values.
     pub random_order: bool,
-    /// Whether pairs were added after a look at the results, or the experiment stopped as soon as
-    /// it was decided. If so, only e-values are used.
+    /// Whether pairs were added after an interim analysis, or the experiment stopped as soon as it
+    /// was decided. If so, only e-values are used.
     pub is_sequential: bool,
     /// The minimum number of pairs that can show a difference.
     pub min_pairs: u64,
 }
 
 impl InferenceDesign {
-    /// One comparison with a fixed number of pairs, and no look before the end.
+    /// One comparison with a fixed number of pairs, and no interim analysis.
     pub const FIXED_SAMPLE: InferenceDesign =
         InferenceDesign { comparisons: 1, random_order: false, is_sequential: false, min_pairs: 6 };
 }
@@ -170,8 +170,9 @@ pub fn log_e_threshold(metrics: usize, comparisons: usize) -> f64 {
 /// Calculates the verdicts for all metrics of one comparison. A difference is reported only if its
 /// p is at most 0.05. This p is corrected for the other metrics by testing them with the same
 /// random orders, and multiplied by the number of comparisons. If only e-values are used (see
-/// [`Basis::looked`]), the e-value has to be large enough instead. Without a correction, about
-/// every fifth experiment with five metrics would report a difference where there is none.
+/// [`InferenceDesign::is_sequential`]), the e-value has to be large enough instead. Without a
+/// correction, about every fifth experiment with five metrics would report a difference where there
+/// is none.
 pub fn evaluate_metric_family(
     test: &RandomizationTest,
     family: &[(&ComparedMetric, &PairedComparison)],
@@ -252,12 +253,12 @@ fn select_verdict(
     }
 }
 
-/// Plans with more additional pairs than this are not shown.
+/// Advice to add more pairs than this is not shown.
 const MAX_ADVISED_PAIRS: u64 = 50;
 
 /// The additional pairs needed to show a difference of 1.5 margins, or the observed difference if
-/// that is larger. If there are enough pairs for this already, the plan is for 1 margin, then for
-/// half a margin. `None` if more than [`WORTH_WAITING`] pairs are needed.
+/// that is larger. If there are enough pairs for this already, the advice is for 1 margin, then for
+/// half a margin. `None` if more than [`MAX_ADVISED_PAIRS`] pairs are needed.
 fn advise_sample_size(
     metric: &ComparedMetric,
     comparison: &PairedComparison,

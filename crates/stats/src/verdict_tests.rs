@@ -149,7 +149,7 @@ fn too_few_pairs_are_inconclusive() {
     assert!(five_pairs.text.contains("about 1 more pair would show"), "{}", five_pairs.text);
 }
 
-/// After a look at the results, only e-values are used. Without random orders, there is neither an
+/// After an interim analysis, only e-values are used. Without random orders, there is neither an
 /// interval nor a difference.
 #[test]
 fn sequential_design_uses_only_e_values() {

@@ -9,7 +9,7 @@ use super::error::{StatsError, require_finite};
 /// Values per batch.
 pub const MSER_BATCH_SIZE: usize = 5;
 
-/// The result of the rule.
+/// The truncation point that MSER-5 chose.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct WarmupTruncation {
     /// Number of complete batches in the series. Values after the last complete batch are not used.

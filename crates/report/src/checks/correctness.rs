@@ -10,7 +10,7 @@ use super::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
 use super::requests::total_counts_for_kind;
 use super::{CheckEvaluation, CheckKind};
 
-/// The checks that a single violation fails.
+/// The checks that fail on a single violation.
 const CORRECTNESS_CHECK_KINDS: [CheckKind; 7] = [
     CheckKind::WritesKept,
     CheckKind::NodesAgree,
@@ -21,7 +21,7 @@ const CORRECTNESS_CHECK_KINDS: [CheckKind; 7] = [
     CheckKind::Linearizable,
 ];
 
-/// The checks that the run has violations of.
+/// The kinds of checks for which the run recorded violations.
 pub(super) fn violated_check_kinds(file: &RunFile) -> impl Iterator<Item = CheckKind> {
     let found = file.verification.as_ref();
     CORRECTNESS_CHECK_KINDS
@@ -29,7 +29,7 @@ pub(super) fn violated_check_kinds(file: &RunFile) -> impl Iterator<Item = Check
         .filter(move |kind| found.is_some_and(|v| describe_violations(*kind, v).is_some()))
 }
 
-/// `None` if the run has no results of `verify`.
+/// Returns `None` if the run has no verification results.
 pub(super) fn evaluate_correctness_check(
     kind: CheckKind,
     file: &RunFile,
@@ -170,8 +170,9 @@ fn evaluate_values_match(v: &VerificationResult) -> CheckEvaluation {
     }
 }
 
-/// The result if all keys or counters that were read are right. fwit's own limits only reduce the
-/// count. Any other reason leaves open whether something was lost.
+/// The result when all keys or counters that were read back are correct. Keys skipped because of
+/// fwit's own limits only reduce the count. If any were skipped for another reason, data loss
+/// cannot be ruled out.
 fn evaluate_coverage(passed: u64, noun: &str, unchecked: &[UncheckedCount]) -> CheckEvaluation {
     let reasons = unchecked.iter().map(|u| format!("{}: {}", u.why, format_with_commas(u.count)));
     let reasons = reasons.collect::<Vec<_>>().join("; ");

@@ -1,11 +1,9 @@
 //! Builds the list of checks from a plan, and evaluates it with the evidence in a run file.
 //!
-//! Owns: which checks a plan has, and the rules that turn evidence into a status. The page and the
-//! CLI both use this list, for every verdict.
-//! May not enter: exit codes, and the formats in which checks are written.
-//! Invariant: no rule reads a text that is meant for people.
-//! Tests: every command against every kind of broken server in
-//! cli/tests/cli/checks.rs.
+//! The page and the CLI both use this list for every verdict. This module does not handle exit
+//! codes or the output formats of checks. No rule depends on human-readable text.
+//!
+//! cli/tests/cli/checks.rs tests every command against every kind of broken server.
 
 mod correctness;
 mod events;
@@ -31,8 +29,8 @@ pub fn evaluate_checks(file: &RunFile) -> Vec<Check> {
     } else {
         file.checks.clone()
     };
-    // The user may inject faults that the plan does not have, and a violation counts even if the
-    // plan did not aim at it.
+    // The user may inject faults that are not in the plan, and a violation counts even if the plan
+    // has no check for it.
     let faults = file.faults.iter().map(|fault| Check::new(CheckKind::Fault, &fault.text));
     for check in faults.chain(correctness::violated_check_kinds(file).map(default_check)) {
         if !checks.iter().any(|known| (known.kind, &known.name) == (check.kind, &check.name)) {

@@ -23,7 +23,7 @@ pub fn planned_checks(plan: &Plan) -> Vec<Check> {
 const DEFAULT_CHECK_KINDS: [CheckKind; 3] =
     [CheckKind::LoadCompleted, CheckKind::Requests, CheckKind::Operations];
 
-/// A check with the name of its kind. These names are JUnit test names, so they never change.
+/// A check with the default name of its kind. These names are JUnit test names and must not change.
 pub fn default_check(kind: CheckKind) -> Check {
     let name = match kind {
         CheckKind::LoadCompleted => "the load is complete",
@@ -96,8 +96,8 @@ fn applicable_correctness_kinds(plan: &Plan) -> impl Iterator<Item = CheckKind> 
     kinds.into_iter()
 }
 
-/// The checks of a file without a list: one of an earlier release, or of another tool. Its protocol
-/// may have changed since, so the list follows from the evidence that the file has.
+/// Infers the checks of a file that lists none, because it comes from an earlier release or another
+/// tool. Its protocol may have changed since, so the list is derived from the evidence in the file.
 pub(super) fn infer_checks_from_evidence(file: &RunFile) -> Vec<Check> {
     let has_counts = file.source.is_none() || file.totals.values().any(|counts| counts.issued > 0);
     let has_kind = |kind| {

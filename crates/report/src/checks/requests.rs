@@ -11,9 +11,9 @@ use super::CheckEvaluation;
 use super::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
 use crate::run::headlines::MOSTLY_FAILED_SHARE;
 
-/// With fewer requests, an operation's failures may be chance.
+/// With fewer requests, an operation's failures may be due to chance.
 const MIN_REQUESTS_TO_FAIL: u64 = 20;
-/// Most operations that a message names.
+/// Maximum number of operations named in a message.
 const MAX_LISTED_OPERATIONS: usize = 5;
 
 const NOTHING_MEASURED_MESSAGE: &str = "no request was measured";
@@ -124,7 +124,7 @@ pub(super) fn evaluate_failing_operations(file: &RunFile) -> CheckEvaluation {
     }
 }
 
-/// The counts of all operations of a kind, with the warm-up, because `verify` covers that too.
+/// The counts of all operations of a kind. Includes the warm-up, because `verify` covers it too.
 pub(super) fn total_counts_for_kind(file: &RunFile, kind: OperationKind) -> OutcomeCounts {
     let is_of_kind = |name: &str| file.operations.iter().any(|o| o.name == name && o.kind == kind);
     let all = file.totals.iter().chain(&file.warmup_totals);

@@ -105,7 +105,7 @@ pub fn analyze_experiment(file: &ExperimentFile) -> Result<ExperimentView, RunFi
     Ok(view)
 }
 
-/// Why a period is excluded from the comparison: for its own reason, or because of its pair.
+/// Why a period is excluded from the comparison: it is invalid itself, or its pair is unusable.
 fn exclusion_reason(
     file: &ExperimentFile,
     compared: &VariantComparisons,
@@ -129,7 +129,7 @@ fn detect_drift(file: &ExperimentFile, compared: &VariantComparisons) -> Vec<Dri
         compared.pairs.iter().filter_map(|p| p.first().copied()).collect();
     let start_times_s: Vec<f64> =
         period_indexes.iter().filter_map(|i| Some(file.periods.get(*i)?.started_s)).collect();
-    // One step of the series is the mean distance between two periods.
+    // One step of the series is the mean time between two periods.
     let span = start_times_s.last().copied().unwrap_or_default()
         - start_times_s.first().copied().unwrap_or_default();
     let minutes = span / start_times_s.len().saturating_sub(1).max(1) as f64 / 60.0;
@@ -173,7 +173,7 @@ fn variant_percentile_curves(
 }
 
 /// The points of [`CurveView`], up to the highest percentile for which every period has enough
-/// answers.
+/// successful requests.
 fn percentile_curve_points(periods: &[&LatencyDistribution]) -> Vec<[f64; 4]> {
     let point = |&p: &f64| {
         let log = |l: &&LatencyDistribution| l.quantile(p).filter(|q| *q > 0.0).map(libm::log);
@@ -452,7 +452,7 @@ mod tests {
         assert!(points.iter().all(|[_, value, low, high]| low <= value && value <= high));
         let p99 = points.iter().find(|p| p[0] == 0.99).unwrap();
         assert!((p99[1] - 9_990.0).abs() < 20.0, "{p99:?}");
-        // With 1,000 answers per period, fewer than three are above the p99.9, so it is not shown.
+        // With 1,000 samples per period, fewer than three are above the p99.9, so it is not shown.
         assert_eq!(points.last().unwrap()[0], 0.995);
         assert!(points.windows(2).all(|w| w[0][1] <= w[1][1]));
         let five = percentile_curve_points(&list.iter().take(5).collect::<Vec<_>>());

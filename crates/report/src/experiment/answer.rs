@@ -1,4 +1,4 @@
-//! The answer to an experiment's question in one sentence, and its restrictions.
+//! Summarizes the result of an experiment in one sentence, with its caveats.
 
 use super::model::MIN_PAIRS;
 use super::view::{MetricComparison, MetricUnit, ReportedVerdict};
@@ -17,7 +17,7 @@ pub(super) struct PairCounts {
     pub min_pairs_for_claim: u32,
 }
 
-/// What the differences mean for the question.
+/// Summarizes the differences between the variants in one sentence.
 pub(super) fn format_headline(
     primaries: &[MetricComparison],
     variants: VariantNames<'_>,
@@ -62,7 +62,7 @@ pub(super) fn format_headline(
             )
         };
     }
-    // Differences within the margin do not matter for the answer, if there are larger ones.
+    // Differences within the margin do not affect the verdict if there are larger ones.
     let mut relevant = found.clone();
     relevant.retain(|m| m.verdict != ReportedVerdict::SmallerThanMargin);
     let relevant = if relevant.is_empty() { &found } else { &relevant };
@@ -88,8 +88,8 @@ pub(super) fn format_headline(
     format!("{}{mark} {}.{rest}", capitalize(&start), list.join(", "))
 }
 
-/// The largest differences that were seen but not proven, at least one, and how many more pairs
-/// would prove the largest one.
+/// Describes the largest differences that were observed but are not significant (at least one), and
+/// how many more pairs would decide the largest.
 fn describe_unproven_differences(primaries: &[MetricComparison]) -> String {
     let size = |m: &&MetricComparison| m.ratio.ln().abs();
     let inconclusive = primaries.iter().filter(|m| m.verdict == ReportedVerdict::Inconclusive);
@@ -144,7 +144,7 @@ fn describe_metric_change(m: &MetricComparison) -> String {
     format!("{subject} {verb} {ratio_text}{small}")
 }
 
-/// How many periods of each variant an earlier version has excluded.
+/// Describes how many periods of each variant an earlier version of fwit excluded.
 pub(super) fn describe_excluded_periods(
     variants: VariantNames<'_>,
     counts: &PairCounts,

@@ -10,8 +10,7 @@ use serde_json::Value;
 pub(super) const FIXED_PLAN_PATHS: [&str; 6] =
     ["format", "version", "seed", "load.warmup_s", "load.duration_s", "verify"];
 
-/// Sets fields in a plan file's JSON. Returns a problem (path, sentence) for each path that does
-/// not exist.
+/// Sets fields in a plan file's JSON. Returns a (path, message) for each path that cannot be set.
 pub(super) fn apply_plan_changes(
     plan: &mut Value,
     changes: &BTreeMap<String, Value>,
@@ -28,7 +27,8 @@ pub(super) fn apply_plan_changes(
     problems
 }
 
-/// The last name of a path may be new, because plan files may omit fields. Its parents must exist.
+/// The last segment of a path may be new, because plan files may omit fields. Its parents must
+/// exist.
 fn set_value_at_path(plan: &mut Value, path: &str, value: &Value) -> Result<(), String> {
     let mut current = plan;
     let (parents, last) = path.rsplit_once('.').unwrap_or(("", path));

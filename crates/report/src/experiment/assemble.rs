@@ -1,4 +1,4 @@
-//! Makes periods from their runs, and an experiment's file from its periods.
+//! Builds periods from their runs, and an experiment file from its periods.
 
 use std::collections::BTreeMap;
 
@@ -22,8 +22,8 @@ pub struct PeriodId {
     pub variant: usize,
 }
 
-/// Creates a period from its run. `started_s` is its start, s since the experiment's start;
-/// `leader` are the leaders at its start and at its end.
+/// Creates a period from its run. `started_s` is relative to the start of the experiment. `leader`
+/// contains the leader at the start and at the end of the period.
 pub fn period_from_run(
     id: PeriodId,
     started_s: f64,
@@ -47,7 +47,7 @@ fn strip_unused_run_data(run: &mut RunFile) {
     run.checks = run.checks.iter().map(|check| Check::new(check.kind, &check.name)).collect();
 }
 
-/// Data of an experiment that only the page has.
+/// Metadata of an experiment that the caller provides.
 #[derive(Clone, Debug, Default)]
 pub struct ExperimentMetadata {
     /// The experiment's id.
@@ -65,7 +65,7 @@ pub struct ExperimentMetadata {
 /// The file and the view of a finished experiment.
 ///
 /// # Errors
-/// If a period can't be analyzed. This does not happen for periods that this program ran.
+/// If a period can't be analyzed. This does not happen for periods that fwit itself ran.
 pub fn finish_experiment(
     experiment: &Experiment,
     outcome: ExperimentOutcome,

@@ -1,5 +1,5 @@
-//! An experiment whose load came from the user's own command (`fwit ab --load`). Its periods have a
-//! few numbers instead of a run, and are judged by the same tests.
+//! Experiments whose load comes from the user's own command (`fwit ab --load`). Each period has a
+//! few metrics instead of a run. They are evaluated with the same statistical tests.
 
 use serde::{Deserialize, Serialize};
 
@@ -20,9 +20,9 @@ use fwit_stats::paired::paired_log_ratios;
 use fwit_stats::randomization::{PairedComparison, RandomizationTest};
 use fwit_stats::verdict::{BetterDirection, ComparedMetric, VariantNames, evaluate_metric_family};
 
-/// The most numbers per period. Each further one makes a difference harder to prove.
+/// Maximum number of metrics per period. Each additional one makes a difference harder to prove.
 pub const MAX_BENCHMARK_METRICS: usize = 256;
-/// This many failed periods end an experiment. If all are B's, B is worse.
+/// Number of failed periods that ends an experiment. If all belong to variant B, B is worse.
 pub const MAX_FAILED_PERIODS: u32 = 3;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -32,7 +32,7 @@ pub struct BenchmarkResults {
     pub periods: Vec<BenchmarkPeriod>,
 }
 
-/// A number that the command reports.
+/// A metric that the command reports.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct BenchmarkMetric {
     pub name: String,
@@ -44,7 +44,7 @@ pub struct BenchmarkMetric {
     pub kind: BenchmarkMetricKind,
 }
 
-/// What it means if a number is zero or absent.
+/// How to interpret a metric that is zero or absent.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum BenchmarkMetricKind {
@@ -65,14 +65,14 @@ pub struct BenchmarkPeriod {
     pub variant: u32,
     /// Since the experiment's start.
     pub started_s: f64,
-    /// One per number; `None` if the output lacks it.
+    /// One per metric; `None` if the output lacks it.
     pub values: Vec<Option<f64>>,
     /// Why it has no values.
     pub failure: Option<String>,
 }
 
 impl BenchmarkResults {
-    /// The periods of A and of B in each pair in which both have numbers.
+    /// The periods of A and B for each pair in which neither failed.
     fn complete_pairs(&self, planned: u32) -> Vec<[&BenchmarkPeriod; 2]> {
         let find = |pair_and_variant| {
             self.periods
@@ -90,7 +90,8 @@ impl BenchmarkPeriod {
     }
 }
 
-/// Completes the view of an experiment without runs. Returns the checks of its periods and numbers.
+/// Fills in the view of an experiment that has no runs. Returns the checks of its periods and
+/// metrics.
 pub(super) fn fill_benchmark_view(
     file: &ExperimentFile,
     benchmark: &BenchmarkResults,
@@ -138,15 +139,16 @@ pub(super) fn fill_benchmark_view(
     Ok(checks)
 }
 
-/// A number that both variants have in every pair.
+/// A metric that both variants have in every pair.
 struct PairedMetric {
     metric: ComparedMetric,
     unit: MetricUnit,
     /// Of A and of B, one per pair.
     values: [Vec<f64>; 2],
     comparison: PairedComparison,
-    /// If a value is zero, the test is on the differences divided by this, instead of log ratios.
-    /// It is the larger mean, so that the margin is still a share of the number.
+    /// If any value is zero, the test uses the differences divided by this scale instead of log
+    /// ratios. It is the larger of the two means, so that the margin is still a fraction of the
+    /// metric.
     scale: Option<f64>,
 }
 
@@ -192,7 +194,7 @@ impl PairedMetric {
         })
     }
 
-    /// Converts a result of the test on scaled differences to the number's unit.
+    /// Converts a result of the test on scaled differences to the metric's unit.
     fn to_absolute_difference(
         &self,
         result: MetricComparison,
@@ -247,7 +249,7 @@ fn failed_periods_check(names: [&str; 2], [[a, _], [b, all]]: [[u32; 2]; 2]) -> 
     comparison_check("failed periods", names[0], names[1]).with_result(status, detail)
 }
 
-/// The check that a difference between the builds could have shown in the numbers.
+/// Checks that the metrics could have revealed a difference between the builds.
 fn metrics_vary_check(family: &[PairedMetric]) -> Check {
     let names: Vec<&str> = family.iter().map(|number| number.metric.name.as_str()).collect();
     let (check, names) = (default_check(CheckKind::BenchmarkNumbers), names.join(", "));

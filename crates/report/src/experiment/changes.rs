@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-/// The line of a change.
+/// Formats a change as `path = value`.
 pub(super) fn format_change(path: &str, value: &Value) -> String {
     let whole = value.as_f64().filter(|n| n.fract() == 0.0 && n.abs() < 1e15);
     match whole {
@@ -11,7 +11,6 @@ pub(super) fn format_change(path: &str, value: &Value) -> String {
     }
 }
 
-/// Lines that are not empty.
 pub(super) fn non_empty_lines(changes: &str) -> impl Iterator<Item = &str> {
     changes.lines().map(str::trim).filter(|line| !line.is_empty())
 }

@@ -1,5 +1,4 @@
-//! Checks an experiment's file: the result is an experiment that can be run, or a list of all
-//! problems.
+//! Validates an experiment file. The result is a runnable experiment, or a list of all problems.
 
 use std::collections::BTreeSet;
 

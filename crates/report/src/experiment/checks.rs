@@ -11,8 +11,8 @@ use crate::checks::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
 use crate::checks::{Check, CheckKind, CheckWaiver, default_check, evaluate_checks};
 use crate::run::{summary, threshold};
 
-/// All checks with their results; none if the experiment was not run. Failed faults come first.
-/// `benchmark` has the checks of a benchmark's periods and numbers.
+/// Evaluates all checks. Returns none if the experiment was not run. Failed faults come first.
+/// `benchmark` contains the checks of a benchmark's periods and metrics.
 pub(super) fn evaluate_experiment_checks(
     file: &ExperimentFile,
     view: &ExperimentView,
@@ -70,7 +70,7 @@ fn load_completed_check(file: &ExperimentFile, view: &ExperimentView) -> Check {
     default_check(CheckKind::LoadCompleted).with_result(status, detail)
 }
 
-/// The plan's checks over all periods of a variant, also those of incomplete pairs.
+/// Evaluates the plan's checks over all periods of a variant, including those of incomplete pairs.
 fn evaluate_variant_checks(
     file: &ExperimentFile,
     index: usize,
@@ -83,7 +83,7 @@ fn evaluate_variant_checks(
     else {
         return Vec::new();
     };
-    // Earlier releases did not verify periods, which the list must then show.
+    // Earlier releases did not verify periods, and the list of checks must show that.
     run.plan.verify = plan.verify;
     let ops: Vec<&str> = run.operations.iter().map(|op| op.name.as_str()).collect();
     let thresholds: Vec<_> =

@@ -24,26 +24,27 @@ use fwit_stats::verdict::{
     VariantNames, evaluate_metric_family,
 };
 
-/// The comparisons, the periods' numbers and the included pairs.
+/// The comparisons of an experiment, with the metrics of its periods and the included pairs.
 #[derive(Clone, Debug)]
 pub struct VariantComparisons {
     /// Each variant compared with the first.
     pub comparisons: Vec<VariantComparison>,
-    /// The numbers of every period, in the file's order.
+    /// The metrics of every period, in file order.
     pub(super) period_metrics: Vec<PeriodMetrics>,
     /// For each included pair, the index of each variant's period in the file.
     pub(super) pairs: Vec<Vec<usize>>,
-    /// Primary metrics that could not be compared, and why.
+    /// Names of the primary metrics that could not be compared.
     pub(super) missing_metrics: Vec<String>,
-    /// For each variant, the share of answers timed by the page's clock, if these shares differ.
-    /// Response times are compared then, because one clock measures them for all variants.
+    /// For each variant, the fraction of responses timed by the page's clock, if these fractions
+    /// differ. In that case response times are compared, because one clock measures them for all
+    /// variants.
     pub(super) page_clock_shares: Option<Vec<f64>>,
-    /// Whether this machine was so busy that the answer says it.
+    /// Whether the load generator was so overloaded that the headline warns about it.
     pub(super) is_generator_overloaded: bool,
 }
 
-/// For each variant, the share of answers timed by the page's clock; `None` if the variants do not
-/// differ in it.
+/// For each variant, the fraction of responses timed by the page's clock; `None` if the fractions
+/// do not differ between the variants.
 fn differing_page_clock_shares(file: &ExperimentFile) -> Option<Vec<f64>> {
     let share = |variant: usize| {
         let periods =
@@ -61,8 +62,8 @@ pub fn compare_variants(file: &ExperimentFile) -> Result<VariantComparisons, Run
     compare_with_basis(file, verdict_basis(file), false)
 }
 
-/// The primary metrics of each comparison for an experiment in progress. Verdicts rest on e-values
-/// alone, which are valid at any time.
+/// The primary metrics of each comparison for an experiment in progress. Verdicts are based only on
+/// e-values, which are valid at any time.
 pub fn compare_with_e_values(
     file: &ExperimentFile,
 ) -> Result<Vec<VariantComparison>, RunFileError> {
@@ -74,7 +75,7 @@ pub fn compare_with_e_values(
     .comparisons)
 }
 
-/// If `primaries_alone` is set, control, shift function and further metrics are not computed.
+/// If `primaries_only` is set, skips the control, the shift function and the exploratory metrics.
 fn compare_with_basis(
     file: &ExperimentFile,
     basis: InferenceDesign,
@@ -128,7 +129,7 @@ fn compare_with_basis(
         let further =
             if primaries_only { Vec::new() } else { exploratory_metrics(&out.period_metrics) };
         for selector in further {
-            // Exploratory metrics are judged one by one, without a correction.
+            // Exploratory metrics are evaluated one by one, without a correction.
             let paired: Vec<PairedRunMetric> =
                 out.paired_metric(file, &selector, variant, &permutations).into_iter().collect();
             more.extend(
@@ -165,8 +166,8 @@ fn compare_with_basis(
     Ok(out)
 }
 
-/// Repeats the test with fwit's own delay subtracted, if the delay could matter, and takes back
-/// what does not hold then.
+/// Repeats the test with the client-side delay subtracted, if that delay could matter, and
+/// withdraws the verdicts that the repeated test does not confirm.
 fn recheck_without_client_delay(
     primaries: &mut [MetricComparison],
     family: &[PairedRunMetric],
@@ -215,7 +216,7 @@ pub(super) fn verdict_basis(file: &ExperimentFile) -> InferenceDesign {
     }
 }
 
-/// The metrics of one comparison, judged together.
+/// Evaluates the metrics of one comparison together, as one family.
 fn build_family_comparisons(
     permutations: &RandomizationTest,
     family: &[PairedRunMetric],
@@ -409,7 +410,7 @@ impl VariantComparisons {
         PairedRunMetric::new(file, selector, self.pairs.iter().map(both), permutations)
     }
 
-    /// The numbers of a variant's counted periods.
+    /// The metrics of a variant's included periods.
     fn included_period_metrics(&self, variant: usize) -> Vec<&PeriodMetrics> {
         self.pairs.iter().filter_map(|pair| self.period_metrics.get(*pair.get(variant)?)).collect()
     }

@@ -1,5 +1,5 @@
-//! The content of an experiment's set-up form: text, checked as a whole, so that all invalid fields
-//! can be marked at once.
+//! The contents of the experiment set-up form. Fields are kept as text and validated together, so
+//! that all invalid fields can be marked at once.
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -39,7 +39,7 @@ pub struct ExperimentDraft {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct VariantDraft {
-    /// If empty, the name is made from what differs.
+    /// If empty, the name is generated from the variant's differences.
     pub name: String,
     /// One change per line: `load.entities = 50`.
     pub changes: String,
@@ -48,7 +48,7 @@ pub struct VariantDraft {
 /// Paths of the margins, in the order of [`ExperimentDraft::margins`].
 const MARGIN_NAMES: [&str; 4] = ["throughput", "p50", "p90", "p99"];
 
-/// A predefined question.
+/// A predefined experiment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ExperimentTemplate {
     /// With leader stickiness and without.
@@ -72,7 +72,7 @@ impl ExperimentTemplate {
         ExperimentTemplate::Same,
     ];
 
-    /// Its question.
+    /// The question that the template investigates.
     pub fn label(self) -> &'static str {
         match self {
             ExperimentTemplate::Sticky => "Sticky or not?",
@@ -83,7 +83,7 @@ impl ExperimentTemplate {
         }
     }
 
-    /// Whether the form contains this question about a plan.
+    /// Whether the form contains this template, applied to the plan.
     pub fn matches_draft(self, draft: &ExperimentDraft, plan: &Plan) -> bool {
         // The user types the clusters' addresses.
         let clusters = draft.picked.iter().any(|path| *path == NODES_FIELD.path);
@@ -97,7 +97,7 @@ impl ExperimentTemplate {
             .eq(draft.variants.iter().map(|variant| &variant.changes))
     }
 
-    /// Whether the question makes sense for a plan: the open model has no think time.
+    /// Whether the template makes sense for a plan. For example, the open model has no think time.
     pub fn is_applicable_to(self, base: &PlanDraft) -> bool {
         match self {
             ExperimentTemplate::Think => !base.is_open_model(),
@@ -135,7 +135,7 @@ impl ExperimentTemplate {
 }
 
 impl ExperimentDraft {
-    /// The form for a predefined question about a plan.
+    /// The form for a template applied to a plan.
     pub fn from_template(template: ExperimentTemplate, plan: &Plan) -> ExperimentDraft {
         let mut file =
             default_experiment_file(plan, template.label(), template.build_variants(plan));
@@ -174,8 +174,7 @@ impl ExperimentDraft {
             margins: [m.throughput, m.p50, m.p90, m.p99]
                 .map(|v| ((v * 1e6).round() / 1e4).to_string()),
         };
-        // Clears names that were made from the changes, so that they are made again when the
-        // changes are edited.
+        // Clear generated names, so that they are generated again when the changes are edited.
         if let Ok(base) = validate_plan(&file.base) {
             let names = draft.default_variant_names(&PlanDraft::from_plan(&base));
             for (variant, name) in draft.variants.iter_mut().zip(names) {
@@ -187,7 +186,7 @@ impl ExperimentDraft {
         draft
     }
 
-    /// Names for the variants, made from what differs between them.
+    /// Names for the variants, generated from their differences.
     pub fn default_variant_names(&self, base: &PlanDraft) -> Vec<String> {
         let changes: Vec<&str> =
             self.variants.iter().map(|variant| variant.changes.as_str()).collect();

@@ -5,11 +5,11 @@ use super::wire::ExperimentFile;
 use fwit_model::plan::ValidationProblem;
 use fwit_model::plan::wire::PlanFile;
 
-/// The experiment with `more` additional pairs to run. Existing pairs are kept. From then on its
-/// verdicts rest on e-values, which are valid at any time.
+/// Returns the experiment with `extra_pairs` more pairs to run. Existing pairs are kept. From then
+/// on its verdicts are based on e-values, which are valid at any time.
 ///
 /// # Errors
-/// If its order is not random, `more` is 0, or there are too many pairs in all.
+/// If its order is not random, `extra_pairs` is 0, or there are too many pairs in total.
 pub fn extend_experiment(
     file: &ExperimentFile,
     extra_pairs: u32,
@@ -29,7 +29,7 @@ pub fn extend_experiment(
         ));
     }
     let mut file = file.clone();
-    // The random order of the new pairs is drawn when the file is checked.
+    // The random order of the new pairs is drawn when the file is validated.
     file.design.order = Vec::new();
     file.design.pairs = existing_pairs + extra_pairs;
     file.extended.push(existing_pairs);
@@ -37,8 +37,8 @@ pub fn extend_experiment(
     Ok(file)
 }
 
-/// The name and the plan of each variant, with its defaults, and without the plan's name and what
-/// the experiment sets itself.
+/// The name and plan of each variant, with defaults filled in, and without the plan's name and the
+/// fields that the experiment sets itself.
 fn normalized_variant_plans(file: &ExperimentFile) -> Vec<(&str, Option<PlanFile>)> {
     let plan = |variant| {
         let mut plan = file.variant_plan(variant)?.with_defaults();

@@ -1,4 +1,5 @@
-//! The next step if the browser could not keep up: the same experiment with half the load.
+//! Builds the same experiment with half the load, as a suggestion when the browser could not keep
+//! up.
 
 use super::wire::ExperimentFile;
 use fwit_quantities::units::format_three_digits;

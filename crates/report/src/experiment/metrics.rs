@@ -1,4 +1,4 @@
-//! Extracts the compared numbers from a period's run.
+//! Extracts the metrics that are compared from a period's run.
 
 use std::collections::BTreeMap;
 
@@ -16,19 +16,19 @@ use fwit_stats::histogram::new_histogram;
 use fwit_stats::survival;
 use fwit_stats::verdict::ComparedMetric;
 
-/// One period's numbers. Latencies are those at the cluster (redirects and service), or response
-/// times if the variants' clocks differ, in microseconds.
+/// One period's metrics. Latencies are in microseconds. They are cluster latencies (redirects and
+/// service), or response times if the variants' clocks differ.
 #[derive(Clone, Debug)]
 pub(super) struct PeriodMetrics {
-    /// Answers per second.
+    /// Successful requests per second.
     pub throughput: f64,
     /// Reads, writes, all operations.
     pub groups: [LatencyDistribution; 3],
     /// One entry per operation.
     pub by_op: BTreeMap<String, LatencyDistribution>,
-    /// Failed requests as a share.
+    /// Fraction of requests that failed.
     pub error_share: f64,
-    /// How long fwit itself delayed requests: mean and p99, µs.
+    /// Client-side delay: mean and p99, µs.
     pub client_delay_us: [f64; 2],
     /// Closed load: the mean time from one request of a client to its next one, µs.
     pub cycle_us: Option<f64>,
@@ -37,14 +37,14 @@ pub(super) struct PeriodMetrics {
 /// Latencies of some operations, µs.
 #[derive(Clone, Debug)]
 pub(super) struct LatencyDistribution {
-    /// Latencies of answers.
+    /// Latencies of successful requests.
     pub successes: BucketedSample,
     censored: Option<Box<CensoredHistograms>>,
-    /// The timeout, µs, if more requests failed than were answered.
+    /// The timeout, µs, if more requests failed than succeeded.
     timeout_if_mostly_failed: Option<f64>,
 }
 
-/// Answers and lower bounds, if some latencies have only a lower bound.
+/// Exact latencies and lower bounds, if some latencies are censored (only a lower bound is known).
 #[derive(Clone, Debug)]
 struct CensoredHistograms {
     successes: Histogram<u64>,
@@ -106,12 +106,12 @@ impl LatencyDistribution {
     }
 }
 
-/// Names of the operation groups, in the order of [`Measured::groups`].
+/// Names of the operation groups, in the order of [`PeriodMetrics::groups`].
 pub(super) const OPERATION_GROUP_NAMES: [&str; 3] = ["reads", "writes", "all operations"];
 
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum MetricSelector {
-    /// Answers per second.
+    /// Successful requests per second.
     Throughput,
     /// A percentile of reads (0), writes (1) or all (2).
     Group(usize, f64),
@@ -150,7 +150,7 @@ pub(super) fn exploratory_metrics(periods: &[PeriodMetrics]) -> Vec<MetricSelect
 }
 
 impl MetricSelector {
-    /// Its value in a period; `None` if the period has too few answers.
+    /// The metric's value in a period; `None` if the period has too few successful requests.
     pub(super) fn value_in_period(&self, period: &PeriodMetrics) -> Option<f64> {
         let value = match self {
             MetricSelector::Throughput => Some(period.throughput),
@@ -201,12 +201,12 @@ impl MetricSelector {
     }
 }
 
-/// How many requests of a run were answered, and how many failed.
+/// The numbers of successful and of failed requests in a run.
 pub(super) fn count_successes_and_errors(run: &RunFile) -> [u64; 2] {
     count_successes_and_errors_where(run, |_| true)
 }
 
-/// How many requests of some operations were answered, and how many failed.
+/// The numbers of successful and of failed requests of the selected operations.
 fn count_successes_and_errors_where(run: &RunFile, is_included: impl Fn(&str) -> bool) -> [u64; 2] {
     let (mut successes, mut errors) = (0_u64, 0_u64);
     for (_, counts) in run.totals.iter().filter(|(op, _)| is_included(op)) {
@@ -218,9 +218,9 @@ fn count_successes_and_errors_where(run: &RunFile, is_included: impl Fn(&str) ->
     [successes, errors]
 }
 
-/// The numbers of a period; latencies of this measure.
+/// Extracts the metrics of a period, using the given latency measure.
 pub(super) fn extract_period_metrics(run: &RunFile, measure: Measure) -> PeriodMetrics {
-    // One histogram for answers, one for lower bounds.
+    // One histogram for exact latencies, one for lower bounds.
     let empty = || [new_histogram(), new_histogram()];
     let mut groups: [[Histogram<u64>; 2]; 3] = std::array::from_fn(|_| empty());
     let mut by_op: BTreeMap<String, [Histogram<u64>; 2]> = BTreeMap::new();
@@ -267,7 +267,7 @@ pub(super) fn extract_period_metrics(run: &RunFile, measure: Measure) -> PeriodM
         client_delay_us: run.health.own_delay_us.unwrap_or_default().map(|us| us as f64),
         cycle_us: is_closed
             .then(|| 1e6 * f64::from(run.plan.load.clients) * seconds / completed as f64),
-        // Without answers, half an answer is counted, because a rate of 0 would have no ratio.
+        // If no request succeeded, count half a request, because a rate of 0 has no ratio.
         throughput: if seconds > 0.0 { (completed as f64).max(0.5) / seconds } else { 0.0 },
         groups: latencies,
         by_op: BTreeMap::from_iter(by_op.iter().map(|(op, [successes, bounds])| {

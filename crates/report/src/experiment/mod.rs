@@ -1,12 +1,12 @@
 //! Experiments: variants that differ in some fields of a plan, run in alternating periods and
 //! compared pair by pair.
 //!
-//! May not enter: browser types, real clocks, drawing, statistical formulas (`fwit-stats` has
-//! them).
-//! Invariant: the unit of replication is the pair of periods, never the request. The file has every
-//! period that ran to its end, and all of them count. Both variants of a pair have
-//! the same seed and warm connections.
-//! Tests: next to the code; whole experiments on virtual time in crates/runner/tests/experiment/.
+//! Invariants:
+//! - The unit of replication is the pair of periods, never the request.
+//! - The file contains every completed period, and all of them are analyzed.
+//! - Both variants of a pair have the same seed and warm connections.
+//!
+//! Whole experiments are tested on virtual time in crates/runner/tests/experiment/.
 
 mod analyze;
 mod answer;

@@ -15,13 +15,10 @@ use fwit_stats::verdict::{ComparedMetric, SIGNIFICANCE_LEVEL};
 
 /// The smallest number of pairs of an experiment: a pilot, which shows how many are needed.
 pub const PILOT_PAIRS: u32 = 2;
-/// The smallest number of pairs with a 95 % interval.
+/// The smallest number of pairs that gives a 95 % confidence interval.
 pub const MIN_PAIRS: u32 = 6;
-/// Most pairs.
 pub const MAX_PAIRS: u32 = 200;
-/// Most variants.
 pub const MAX_VARIANTS: usize = 8;
-/// Number of primary metrics.
 pub const PRIMARY_METRIC_COUNT: usize = 5;
 
 /// An experiment that can be run. It is always valid.
@@ -43,12 +40,10 @@ pub struct ExperimentVariant {
 }
 
 impl Experiment {
-    /// Number of pairs.
     pub fn pair_count(&self) -> usize {
         self.order.len()
     }
 
-    /// Length of a period.
     pub fn period_duration(&self) -> Micros {
         Micros::from_secs(self.file.design.period_s)
     }
@@ -82,7 +77,7 @@ impl Experiment {
 }
 
 impl MarginsFile {
-    /// Sets a metric's margin to the one of these that applies.
+    /// Sets the metric's margin to the one for percentile `p`, or for throughput if `p` is `None`.
     pub fn apply_to(&self, mut metric: ComparedMetric, p: Option<f64>) -> ComparedMetric {
         metric.margin = match p {
             None => self.throughput,
@@ -94,8 +89,8 @@ impl MarginsFile {
     }
 }
 
-/// The smallest number of pairs that can show a difference with this number of variants: the
-/// smallest possible p, times the number of comparisons, must be at most 0.05.
+/// The smallest number of pairs that can show a significant difference with this number of
+/// variants: the smallest possible p-value, times the number of comparisons, must be at most 0.05.
 pub fn min_pairs_for_significance(variants: usize) -> u32 {
     let comparisons = variants.saturating_sub(1).max(1) as f64;
     let fails = |n: &u32| {
@@ -105,8 +100,8 @@ pub fn min_pairs_for_significance(variants: usize) -> u32 {
 }
 
 /// The number of pairs that is enough to show a difference. With balanced order, it is
-/// [`claim_pairs`]. With random order, it is the number whose orders are balanced enough in 95 of
-/// 100 experiments.
+/// [`min_pairs_for_significance`]. With random order, it is the number at which the orders are
+/// balanced enough in 95 % of experiments.
 pub fn min_pairs_for_order(variants: usize, random_order: bool) -> u32 {
     /// Required share of random orders that can show a difference.
     const MIN_USABLE_ORDER_SHARE: f64 = 0.95;
@@ -165,9 +160,9 @@ pub fn default_experiment_file(
 /// The fields in which the variants of “Sticky or not?” differ.
 pub const STICKINESS_PATHS: [&str; 2] = ["disable_leader_stickiness", "send_to_leader"];
 
-/// The experiment “Sticky or not?”: one plan with clients that send everything to the leader, and
-/// with clients that use the node that they chose. Many systems never redirect, so sticky clients
-/// go to the leader that the nodes name.
+/// The experiment “Sticky or not?”: one plan, run with clients that send everything to the leader
+/// and with clients that stay on their chosen node. Many systems never redirect, so sticky clients
+/// use the leader that the nodes report.
 pub fn stickiness_experiment(plan: &Plan) -> ExperimentFile {
     let variant = |name: &str, off: bool| {
         let values = [off, !off && plan.cluster.protocol.supports_leader_discovery()];
@@ -182,8 +177,8 @@ pub fn stickiness_experiment(plan: &Plan) -> ExperimentFile {
     file
 }
 
-/// The design of an experiment that answers a predefined question in three minutes. Files without a
-/// design have longer periods.
+/// The design of a template experiment, which takes about three minutes. Files without a design
+/// have longer periods.
 pub(super) fn template_design() -> ExperimentDesign {
     ExperimentDesign {
         period_s: 8.0,

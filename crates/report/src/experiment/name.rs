@@ -1,11 +1,11 @@
-//! Default names of experiments: the question, and its subject.
+//! Default names of experiments: the template's question, followed by a description of the plan.
 
 use super::draft::ExperimentTemplate;
 use super::model::Experiment;
 use fwit_model::plan::name::PlanNameParts;
 
 impl Experiment {
-    /// The experiment with a descriptive name, if it has none or only that of its question.
+    /// Gives the experiment a descriptive name, if it has none or only its template's label.
     pub fn with_default_name(mut self) -> Experiment {
         let name = self.file.name.trim();
         let question =

@@ -1,9 +1,9 @@
-//! Delays of this machine, and whether a verdict holds without them.
+//! Checks whether a verdict still stands without the delay that the load generator itself adds.
 //!
-//! The order of a pair is random, so a disturbance from outside does not prefer a variant. But a
-//! delay in both variants hides a difference, and a variant may delay fwit itself, for example by
-//! more redirects. So the tests are repeated with the delay of each period subtracted, and only
-//! what both tests show is claimed.
+//! The order within a pair is random, so an outside disturbance favors neither variant. But a delay
+//! in both variants hides a difference, and a variant may slow down fwit itself, for example
+//! through more redirects. So the tests are repeated with each period's delay subtracted, and only
+//! what both tests show is reported.
 
 use super::metrics::{MetricSelector, PeriodMetrics};
 use super::stand_out::median;
@@ -14,13 +14,13 @@ use fwit_quantities::units::Micros;
 const MIN_REMAINING_SHARE: f64 = 0.1;
 /// A delay below this share of the margin can't change a verdict.
 const NEGLIGIBLE_MARGIN_SHARE: f64 = 0.5;
-/// If a larger part of the values is delay, it can hide any difference.
+/// If more than this fraction of a value is delay, the delay can hide any difference.
 const MASKING_DELAY_SHARE: f64 = 0.5;
 /// Delays below these (mean, p99) are not reported, µs.
 const MIN_REPORTED_DELAY_US: [f64; 2] = [5_000.0, 10_000.0];
 
 impl MetricSelector {
-    /// The delay of fwit itself that the value of a period may include, µs.
+    /// The client-side delay that the metric's value in a period may include, µs.
     fn client_delay_us(&self, period: &PeriodMetrics) -> f64 {
         match self {
             MetricSelector::Group(_, p) | MetricSelector::Op(_, p) if *p > 0.5 => {
@@ -30,7 +30,7 @@ impl MetricSelector {
         }
     }
 
-    /// The share of the value that is fwit's own delay.
+    /// The fraction of the value that is client-side delay.
     fn client_delay_share(&self, period: &PeriodMetrics) -> f64 {
         let value = match self {
             MetricSelector::Throughput => period.cycle_us,
@@ -62,8 +62,8 @@ impl MetricSelector {
     }
 }
 
-/// Takes a claim back if the test without the delays does not show the same. `share`: the part of
-/// the value that is delay.
+/// Makes the verdict inconclusive if the test without the delays does not confirm it. `share` is
+/// the fraction of the value that is delay.
 pub(super) fn withdraw_unconfirmed_verdict(
     metric: &mut MetricComparison,
     without: &MetricComparison,
@@ -89,7 +89,8 @@ pub(super) fn withdraw_unconfirmed_verdict(
     metric.text = format!("{}: undecided, because {reason}", metric.name);
 }
 
-/// A sentence on how busy this machine was, if that matters. `periods`: those of each variant.
+/// A warning that the load generator was overloaded, if the delay is large enough to report.
+/// `periods` contains the periods of each variant.
 pub(super) fn generator_overload_warning(
     names: [&str; 2],
     periods: [&[&PeriodMetrics]; 2],

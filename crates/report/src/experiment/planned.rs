@@ -16,7 +16,7 @@ pub struct RequiredPairs {
     /// The difference to detect, as a ratio minus 1.
     pub effect: f64,
     pub pairs: u64,
-    /// Pairs in all, if the spread is as large as its upper 80 % limit.
+    /// Total number of pairs if the spread is as large as its upper 80 % confidence limit.
     pub at_most: u64,
 }
 
@@ -33,7 +33,6 @@ pub struct PriorExperiment {
 }
 
 impl PriorExperiment {
-    /// From an open experiment; `None` if its plan can't be read.
     pub fn from_view(view: &ExperimentView) -> Option<PriorExperiment> {
         let metrics = view.comparisons.iter().flat_map(|c| &c.primaries).filter(|m| m.pairs >= 2);
         Some(PriorExperiment {

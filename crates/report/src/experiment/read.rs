@@ -18,7 +18,7 @@ const MAX_REPEATED_PAIRS: u32 = MAX_PAIRS / 2;
 /// Why a file can't be opened as an experiment.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ExperimentError {
-    /// It is something else.
+    /// The file has another format.
     #[error("This is not a fwit experiment: {0}.")]
     NotAnExperiment(String),
     /// It was written by a newer fwit.
@@ -29,7 +29,7 @@ pub enum ExperimentError {
     TooNew {
         /// The file's version.
         found: u64,
-        /// The newest this program knows.
+        /// The newest version that this build supports.
         known: u32,
     },
     /// It is larger than anything fwit writes.
@@ -38,7 +38,7 @@ pub enum ExperimentError {
     /// It is a damaged experiment.
     #[error("This experiment is damaged at {location}: {reason}.")]
     Broken {
-        /// Where.
+        /// Where in the file the error is.
         location: String,
         reason: String,
     },
@@ -84,8 +84,8 @@ pub fn read_experiment(bytes: &[u8]) -> Result<(ExperimentFile, Experiment), Exp
     })
 }
 
-/// As `Experiment::from_file`, but experiments that were already run can be opened even if load to
-/// their nodes' addresses is no longer allowed.
+/// Like `Experiment::from_file`, but accepts an experiment that was already run even if sending
+/// load to its nodes' addresses is no longer allowed.
 fn experiment_for_viewing(file: &ExperimentFile) -> Result<Experiment, Vec<ValidationProblem>> {
     let read = Experiment::from_file(file);
     let is_about_nodes =

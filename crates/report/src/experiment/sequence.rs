@@ -1,5 +1,5 @@
-//! Runs an experiment's periods in order. Every completed period counts. The function that runs a
-//! single period is an argument.
+//! Runs an experiment's periods in order. Every completed period is included in the result. The
+//! caller provides the function that runs a single period.
 
 use std::fmt::Display;
 
@@ -31,7 +31,7 @@ pub struct ExperimentOutcome {
     pub periods: Vec<PeriodFile>,
     /// Completed, or stopped early.
     pub ended: RunEndReason,
-    /// Why it ended early, if nobody stopped it.
+    /// The error that ended it early, if it was not stopped on request.
     pub error: Option<String>,
 }
 
@@ -145,7 +145,7 @@ pub async fn run_periods_in_order<E: Display>(
     Ok(outcome)
 }
 
-/// Verdicts on the pairs so far. They rest on e-values alone, so they are valid at any time.
+/// Verdicts on the pairs so far. They are based only on e-values, so they are valid at any time.
 fn interim_verdicts(file: &ExperimentFile) -> Vec<InterimVerdict> {
     let Ok(compared) = compare::compare_with_e_values(file) else { return Vec::new() };
     let verdicts_of = |c: &VariantComparison| -> Vec<InterimVerdict> {

@@ -1,6 +1,6 @@
-//! Periods that stand out from the others of their variant, and effects of a period on the next
-//! one. The estimates are robust, so a variant that stalls in two of ten periods would otherwise
-//! not be noticed.
+//! Detects outlier periods within a variant, and carryover effects from one period to the next. The
+//! estimates are robust, so a variant that stalls in two of ten periods would otherwise go
+//! unnoticed.
 
 use super::compare::VariantComparisons;
 use super::metrics::{MetricSelector, primary_metrics};
@@ -8,19 +8,19 @@ use super::wire::ExperimentFile;
 use fwit_quantities::units::Micros;
 use fwit_stats::error::mean_and_variance;
 
-/// A period stands out if its value is worse than the variant's median by more than this many
+/// A period is an outlier if its value is worse than the variant's median by more than this many
 /// standard deviations (estimated from the median absolute deviation) …
 const MIN_OUTLIER_DEVIATIONS: f64 = 5.0;
 /// … and by at least this factor.
 const MIN_OUTLIER_FACTOR: f64 = 1.5;
-/// Fewest periods of a variant with each predecessor, to compare them.
+/// Minimum number of periods that must follow each variant for a carryover test.
 const MIN_PERIODS_PER_PREDECESSOR: usize = 4;
-/// A period changes the next one if t is at least this. For ten periods, chance does that in about
-/// one of 500 comparisons.
+/// A carryover effect is reported if the t statistic exceeds this. With ten periods, that happens
+/// by chance in about one of 500 comparisons.
 const MIN_CARRYOVER_T_STATISTIC: f64 = 4.0;
 
-/// The logarithms of a metric in the counted periods of a variant, each with its place in the file.
-/// Higher is worse.
+/// The logarithms of a metric in a variant's included periods, each with its index in the file. The
+/// sign is chosen so that higher is worse.
 fn signed_log_values(
     compared: &VariantComparisons,
     selector: &MetricSelector,
@@ -37,13 +37,13 @@ fn signed_log_values(
     indexes.filter_map(value).collect()
 }
 
-/// The middle value (of an even number the upper one), or 0 without values.
+/// The median (the upper middle value for an even count), or 0 if there are no values.
 pub(super) fn median(mut values: Vec<f64>) -> f64 {
     values.sort_unstable_by(f64::total_cmp);
     values.get(values.len() / 2).copied().unwrap_or_default()
 }
 
-/// The median of some values of [`badness`], and those that are much worse.
+/// Returns the median of values from [`signed_log_values`], and the values that are much worse.
 pub(super) fn find_outliers(values: &[(usize, f64)]) -> (f64, Vec<(usize, f64)>) {
     let center = median(values.iter().map(|(_, v)| *v).collect());
     let spread = 1.4826 * median(values.iter().map(|(_, v)| (v - center).abs()).collect());
@@ -51,7 +51,7 @@ pub(super) fn find_outliers(values: &[(usize, f64)]) -> (f64, Vec<(usize, f64)>)
     (center, values.iter().copied().filter(|(_, value)| *value > limit).collect())
 }
 
-/// For each variant with such periods, a sentence about those that were much worse than the others.
+/// One note for each variant that has outlier periods.
 pub(super) fn outlier_period_notes(
     file: &ExperimentFile,
     compared: &VariantComparisons,
@@ -105,7 +105,7 @@ pub(super) fn carryover_effect_note(
     file: &ExperimentFile,
     compared: &VariantComparisons,
 ) -> Option<String> {
-    // Each counted period, with the variant of the period before it.
+    // The variant of the period before the one at this index.
     let before = |index: usize| Some(file.periods.get(index.checked_sub(1)?)?.variant as usize);
     for selector in primary_metrics() {
         for variant in 1..file.variants.len() {

@@ -1,10 +1,8 @@
-//! The view of an experiment, computed in a worker: verdicts, table rows, intervals, periods in
-//! time order.
+//! The view of an experiment, computed in a worker: verdicts, table rows, confidence intervals, and
+//! periods in time order.
 //!
-//! May not enter: statistics, drawing.
-//! Invariant: plain data, sent between worker and page. Latencies are in microseconds, ratios are B
-//! over A.
-//! Tests: next to `analyze`, which computes it.
+//! These types are plain data that is sent between worker and page; the `analyze` module computes
+//! and tests them. Latencies are in microseconds, and ratios are B over A.
 
 use fwit_model::plan::wire::PlanFile;
 use serde::{Deserialize, Serialize};
@@ -43,7 +41,7 @@ pub struct ExperimentProgress {
     pub variant: u32,
     /// Finished periods.
     pub done: u32,
-    /// Periods in all.
+    /// Total number of periods.
     pub planned: u32,
     /// Finished pairs.
     #[serde(rename = "good")]
@@ -86,7 +84,7 @@ pub struct PeriodView {
     pub excluded: Option<String>,
     /// The leader at its end.
     pub leader: Option<String>,
-    /// Requests that failed, as a share.
+    /// Fraction of requests that failed.
     pub error_share: f64,
     /// The run's id.
     pub run_id: String,
@@ -102,7 +100,7 @@ pub struct PercentileCurveView {
     /// `reads`, `writes`, `all operations`.
     #[serde(rename = "of")]
     pub group: String,
-    /// Number of answers.
+    /// Number of successful requests.
     pub count: u64,
     /// Percentile (0 to 1), value, low and high end of the 95 % interval, µs; the ends are NaN
     /// below 6 periods.
@@ -133,7 +131,8 @@ pub struct ExperimentView {
     pub ended: Option<RunEndReason>,
     /// Why it ended early.
     pub trouble: Option<String>,
-    /// If this machine was busy: the set-up with half the load, as JSON, and that load as text.
+    /// If the load generator was overloaded: the set-up with half the load, as JSON, and a label
+    /// for that load.
     #[serde(rename = "lighter")]
     pub half_load_setup: Option<(String, String)>,
     #[serde(rename = "arms")]

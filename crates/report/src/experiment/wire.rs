@@ -18,9 +18,9 @@ use fwit_run::wire::RunFile;
 
 /// The newest version of the file format.
 pub const EXPERIMENT_FORMAT_VERSION: u32 = 4;
-/// The version of files that have nothing of a later one, so that earlier releases can read them.
+/// The version written for files that use no later feature, so that earlier releases can read them.
 pub(super) const BASE_VERSION: u32 = 3;
-/// Most numbers of a benchmark in that version.
+/// Maximum number of benchmark metrics in the base version.
 const MAX_METRICS_IN_BASE_VERSION: usize = 32;
 
 /// An experiment, in the format of its file.
@@ -59,7 +59,7 @@ pub struct ExperimentFile {
     pub finished_at: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ended: Option<RunEndReason>,
-    /// Why it ended early, if nobody stopped it.
+    /// The error that ended it early, if it was not stopped on request.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub trouble: Option<String>,
     /// Browser and machine: label to text.
@@ -85,8 +85,8 @@ pub struct ExperimentFile {
 }
 
 impl ExperimentFile {
-    /// Sets the lowest version that has everything in this file. Version 4 adds plans of version 2,
-    /// and benchmarks with zeros, absent values, or more than 32 numbers.
+    /// Sets the lowest version that supports everything in this file. Version 4 adds plans of
+    /// version 2, and benchmarks with zeros, absent values, or more than 32 metrics.
     pub fn set_required_version(&mut self) {
         self.base.version = self.base.required_version();
         let mut plans = self.variants.iter().filter_map(|variant| self.variant_plan(variant));
@@ -104,7 +104,7 @@ impl ExperimentFile {
         };
     }
 
-    /// The base plan with a variant's changes; `None` if they don't fit.
+    /// The base plan with a variant's changes; `None` if the result is not a plan file.
     pub fn variant_plan(&self, variant: &VariantFile) -> Option<PlanFile> {
         let mut plan = json::parse_json(json::to_compact_string(&self.base).as_bytes()).ok()?;
         super::apply::apply_plan_changes(&mut plan, &variant.changes);
@@ -195,11 +195,11 @@ pub struct PeriodFile {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum MetricUnit {
-    /// Answers per second.
+    /// Successful requests per second.
     PerSecond,
     /// Microseconds.
     Micros,
-    /// Any other number of a benchmark.
+    /// Any other benchmark metric.
     Plain,
 }
 
@@ -221,7 +221,7 @@ impl MetricUnit {
         format!("{}{}", if value < 0.0 { "−" } else { "+" }, self.format(value.abs()))
     }
 
-    /// The words for a change of such a value.
+    /// The wording for a change in a value of this unit.
     pub fn ratio_wording(self) -> ChangeWording {
         if self == Self::Micros { ChangeWording::LATENCY } else { ChangeWording::MAGNITUDE }
     }
@@ -249,7 +249,6 @@ impl ReportedVerdict {
         !matches!(self, ReportedVerdict::NoRelevantDifference | ReportedVerdict::Inconclusive)
     }
 
-    /// The verdict as text.
     pub fn label(self) -> &'static str {
         match self {
             ReportedVerdict::Different => "different",
@@ -261,14 +260,14 @@ impl ReportedVerdict {
     }
 }
 
-/// One metric of two variants.
+/// The comparison of one metric between two variants.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct MetricComparison {
-    /// What programs select it by: `throughput`, `read.p50`, `op.get.p99`. For a benchmark's
-    /// number, it is the name. Absent in older files.
+    /// Stable identifier for scripts: `throughput`, `read.p50`, `op.get.p99`. For a benchmark
+    /// metric, it is the name. Absent in older files.
     #[serde(default)]
     pub id: String,
-    /// Its name for people: `throughput`, `read p50`.
+    /// Display name: `throughput`, `read p50`.
     pub name: String,
     pub unit: MetricUnit,
     /// Geometric mean over A's periods.
@@ -284,7 +283,7 @@ pub struct MetricComparison {
     /// are arithmetic means then, and the ratio has no confidence interval.
     #[serde(default)]
     pub difference: Option<AbsoluteDifference>,
-    /// Whether the verdict is inconclusive because of the load generator's own delay.
+    /// Whether the verdict is inconclusive because of client-side delay.
     #[serde(default)]
     pub masked_by_delay: bool,
     /// Its 95 % confidence interval; null below 6 pairs. If pairs were added after seeing results,
@@ -371,7 +370,7 @@ fn default_true() -> bool {
 pub struct PercentileShift {
     /// The percentile as a share.
     pub p: f64,
-    /// Pairs with enough answers.
+    /// Number of pairs with enough successful requests.
     pub pairs: u32,
     /// Estimate of the ratio.
     pub ratio: Option<f64>,
@@ -394,9 +393,9 @@ pub struct VariantComparison {
     /// Index of the other variant.
     #[serde(rename = "arm")]
     pub variant: u32,
-    /// The answer in one sentence, and its restrictions.
+    /// The verdict in one sentence, followed by its warnings.
     pub headline: String,
-    /// The last sentences of the headline, which restrict the answer.
+    /// The caveats at the end of the headline.
     #[serde(default)]
     pub warnings: Vec<String>,
     /// The number of included pairs in which A ran first, and in which B did.
@@ -417,7 +416,6 @@ pub struct VariantComparison {
 }
 
 impl VariantComparison {
-    /// The headline without its warnings.
     pub fn headline_without_warnings(&self) -> &str {
         self.headline.strip_suffix(&self.warnings.join(" ")).unwrap_or(&self.headline).trim_end()
     }

@@ -1,9 +1,9 @@
-//! The numbers of selected clients: counts, means and standard deviations over the measured window,
-//! which are all that a run has per client.
+//! Statistics of selected clients: counts, means and standard deviations over the measured window.
+//! A run records nothing else per client.
 
 use super::view::{ClientOpStats, RunView};
 
-/// The numbers of some clients for one operation, or for all.
+/// Statistics of the selected and of the other clients, for one operation or for all.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ClientSelectionRow {
     /// The operation; `None` for all.
@@ -14,8 +14,8 @@ pub struct ClientSelectionRow {
     pub others: ClientOpStats,
 }
 
-/// A row for all operations, then one for each that has answers. `chosen` has indexes in the run's
-/// list of clients.
+/// A row for all operations, then one for each operation with successful requests. `selected`
+/// contains indexes into the run's list of clients.
 pub fn client_selection_rows(
     run: &RunView,
     selected: &[u32],
@@ -45,7 +45,7 @@ pub fn client_selection_rows(
     rows
 }
 
-/// Count, mean and sample standard deviation of two sets of answers together.
+/// Count, mean and sample standard deviation of two sets of latencies combined.
 fn pool_client_stats(a: ClientOpStats, b: ClientOpStats) -> ClientOpStats {
     if a.count == 0 || b.count == 0 {
         return if a.count == 0 { b } else { a };

@@ -7,9 +7,9 @@ use super::view::{Measure, PERCENTILES, PercentileVisibility, StatsRow, shown};
 /// A number that every row has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StatColumn {
-    /// Answers.
+    /// Successful requests.
     Count,
-    /// Answers per second.
+    /// Successful requests per second.
     Rate,
     /// Mean, ms.
     Mean,
@@ -144,7 +144,7 @@ impl StatColumn {
         }
     }
 
-    /// Whether the value is only a lower bound, because requests without an answer are among the
+    /// Whether the value is only a lower bound, because requests without a response are among the
     /// slowest.
     pub fn is_lower_bound(self, row: &StatsRow, measure: Measure) -> bool {
         matches!(self, StatColumn::Percentile(i) if row.latency(measure).is_percentile_lower_bound(i))

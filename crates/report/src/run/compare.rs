@@ -1,11 +1,8 @@
-//! Compares two or more runs: the differences between their plans, and between their numbers.
+//! Compares two or more runs: the differences between their plans, and between their metrics.
 //!
-//! May not enter: statistics (intervals come from `run::intervals`; only an experiment can show
-//! whether a change caused a difference), drawing.
-//! Invariant: the other runs are compared with the first. A change is reported only if both
-//! percentiles have enough samples to be shown without a warning, and no change is called
-//! significant.
-//! Tests: next to the code.
+//! Every run is compared with the first. A change is reported only if both percentiles have enough
+//! samples to be shown without a warning. No change is called significant, because only an
+//! experiment can show what caused a difference. Confidence intervals come from `run::intervals`.
 
 use serde::Serialize;
 
@@ -63,7 +60,7 @@ pub enum ChangeAssessment {
     Worse,
     /// The values differ by less than half a percent.
     Same,
-    /// The values differ, but neither direction is better, or there are too few samples to judge.
+    /// The values differ, but neither direction is better, or there are too few samples to tell.
     Neutral,
 }
 
@@ -82,7 +79,7 @@ pub struct MetricChange {
     /// `None` if it is not computed yet or can't be computed.
     pub interval: Option<[f64; 2]>,
     /// The ratio of the control to the first run. The control is another run with the first run's
-    /// setting, so this is how much results vary without a change.
+    /// settings, so this shows how much results vary without a change.
     pub control: Option<f64>,
     /// 95 % confidence interval of that ratio.
     pub control_interval: Option<[f64; 2]>,
@@ -93,9 +90,9 @@ pub struct MetricChange {
 pub struct ComparedMetric {
     /// The operation, `None` for the whole run.
     pub op: Option<String>,
-    /// What programs select it by, together with `op`: `throughput`, `p50`, `errors` …
+    /// Stable identifier for scripts, together with `op`: `throughput`, `p50`, `errors` …
     pub id: String,
-    /// Its name for people.
+    /// Display name.
     pub name: String,
     pub unit: ValueUnit,
     /// Which direction is better.
@@ -104,7 +101,7 @@ pub struct ComparedMetric {
     pub values: Vec<Option<f64>>,
     /// Whether each value has enough samples (n >= 10 / (1 - p)).
     pub reliable: Vec<bool>,
-    /// Whether each value is only a lower bound, because requests without an answer are among the
+    /// Whether each value is only a lower bound, because requests without a response are among the
     /// slowest.
     #[serde(rename = "beyond")]
     pub is_lower_bound: Vec<bool>,
@@ -113,7 +110,7 @@ pub struct ComparedMetric {
     pub changes: Vec<Option<MetricChange>>,
 }
 
-/// Another run with the first run's setting.
+/// Another run with the same settings as the first run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ControlRun {
     /// Its index among the compared runs; `None` if it is another run of the library.
@@ -150,7 +147,7 @@ pub struct RunComparison {
     pub findings: Vec<String>,
     /// Another run with the first run's setting, if there is one.
     pub control: Option<ControlRun>,
-    /// What the control shows.
+    /// What the control run shows.
     #[serde(rename = "control_says")]
     pub control_findings: Vec<String>,
     /// The shift function of each run compared with the first; empty for the first.
@@ -178,7 +175,7 @@ pub fn run_letter(i: usize) -> String {
     if i < 26 { letter.to_string() } else { format!("{letter}{}", i / 26 + 1) }
 }
 
-/// The compared numbers of whole runs. Means are included only if a run comes from another tool,
+/// The columns compared for whole runs. Means are included only if a run comes from another tool,
 /// whose file may have nothing else.
 const RUN_COLUMNS: [StatColumn; 9] = [
     StatColumn::Rate,
@@ -192,7 +189,7 @@ const RUN_COLUMNS: [StatColumn; 9] = [
     StatColumn::Redirected,
 ];
 
-/// The compared numbers of an operation; means as above.
+/// The columns compared for each operation. Means are included as for whole runs.
 const OPERATION_COLUMNS: [StatColumn; 6] = [
     StatColumn::Rate,
     StatColumn::Mean,
@@ -202,8 +199,8 @@ const OPERATION_COLUMNS: [StatColumn; 6] = [
     StatColumn::Errors,
 ];
 
-/// Compares runs with the first of them. `labels` are their names; missing ones are replaced by
-/// [`letter`]s.
+/// Compares runs with the first of them. `labels` are their names; missing ones default to
+/// [`run_letter`].
 pub fn build_run_comparison(
     runs: &[&RunView],
     labels: &[String],
@@ -348,7 +345,7 @@ struct MetricName<'a> {
     name: &'a str,
 }
 
-/// Compares one number of all runs.
+/// Compares one column across all runs.
 fn compare_column(
     op: Option<&str>,
     column: StatColumn,
@@ -373,7 +370,7 @@ fn compare_column(
     metric
 }
 
-/// If a run's share of failed requests is higher by more than this, no other metric of it is called
+/// If a run's error fraction is higher by more than this, none of its other metrics is reported as
 /// better.
 pub(super) const ERROR_SHARE_TOLERANCE: f64 = 0.001;
 

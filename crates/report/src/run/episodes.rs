@@ -11,8 +11,8 @@ use fwit_stats::sparse::SparseHistogram;
 
 /// Longest time span before and after an event, s.
 const MAX_CONTEXT_S: u32 = 30;
-/// Shortest time span before an event from which recovery can be measured, s, and the fewest
-/// answers in it.
+/// Measuring recovery needs at least this many seconds before the event, and this many successful
+/// requests in them.
 const MIN_BASELINE_S: u32 = 3;
 const MIN_BASELINE_SUCCESSES: u64 = 30;
 /// Throughput has recovered when its mean over this many seconds reaches this share of its value
@@ -23,10 +23,10 @@ const RECOVERED_SHARE: f64 = 0.9;
 /// before, it is unknown whether the throughput would have recovered.
 const MIN_OBSERVED_S: u32 = 10;
 const OUTAGE_SHARE: f64 = 0.5;
-/// Most episodes that are computed.
+/// Maximum number of events that are analyzed.
 const MAX_EVENTS: usize = 100;
 
-/// One event, and the numbers around it.
+/// An event, with the statistics before, during and after it.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct EventImpact {
     /// What happened.
@@ -47,12 +47,12 @@ pub struct EventImpact {
     pub recovery: ThroughputRecovery,
 }
 
-/// The numbers of some whole seconds.
+/// Statistics of a range of whole seconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct TimeRangeStats {
     /// Number of seconds.
     pub seconds: u32,
-    /// Answers per second.
+    /// Successful requests per second.
     pub rate_per_s: f64,
     /// Failed requests.
     pub errors: u64,
@@ -66,9 +66,9 @@ pub enum ThroughputRecovery {
     /// Not measured: there was too little data before the event, or the load itself was changed.
     #[default]
     Unknown,
-    /// No three seconds fell below 90 % of before.
+    /// No three-second mean fell below 90 % of the earlier throughput.
     Undisturbed,
-    /// It reached 90 % of its value before again, this long after the event's beginning, s.
+    /// Throughput was back at 90 % of its earlier value this many seconds after the event began.
     After(f64),
     /// It had not recovered by the end of the measured time.
     Never,
@@ -153,7 +153,7 @@ fn count_successes(second: &PerSecondRecord) -> u64 {
     second.ops.values().map(|op| u64::from(op.answers)).sum()
 }
 
-/// The whole seconds from `from` to before `to`.
+/// Statistics of the seconds `from..to`; `None` if there are none.
 fn time_range_stats(seconds: &[&PerSecondRecord], from: u32, to: u32) -> Option<TimeRangeStats> {
     let list: Vec<_> = seconds.iter().filter(|s| (from..to).contains(&s.t_s)).collect();
     let length = to.saturating_sub(from);
@@ -177,8 +177,8 @@ fn time_range_stats(seconds: &[&PerSecondRecord], from: u32, to: u32) -> Option<
     })
 }
 
-/// Time from `at_s` until the throughput had recovered. Means over three seconds are compared with
-/// the mean before, because single seconds with few answers vary a lot.
+/// Time from `at_s` until the throughput recovered. Three-second means are compared with the mean
+/// before the event, because single seconds with few requests vary a lot.
 fn measure_recovery(
     seconds: &[&PerSecondRecord],
     before: TimeRangeStats,

@@ -1,5 +1,5 @@
-//! Warnings to show before all numbers of a run: that nothing was measured, that every request
-//! failed, that there was no answer for a long time. One sentence each.
+//! One-sentence warnings that are shown above a run's results: nothing was measured, every request
+//! failed, no request succeeded for a long time.
 
 use std::collections::BTreeMap;
 
@@ -10,17 +10,17 @@ use fwit_run::counted::format_with_commas;
 use fwit_run::timeline::TimelineEventKind;
 use fwit_run::wire::{OutcomeCounts, RunFile};
 
-/// If more than this share of the requests failed, there is a warning before all numbers.
+/// If more than this fraction of the requests failed, a warning is shown above the results.
 pub const MOSTLY_FAILED_SHARE: f64 = 0.5;
 
-/// If more than this share of the answers is “not found” …
+/// If more than this fraction of the non-error responses is “not found” …
 const MOSTLY_NOT_FOUND_SHARE: f64 = 0.95;
-/// … and there are at least this many answers, the keys, the address or the path may be wrong.
+/// … and there are at least this many of them, the keys, the address or the path may be wrong.
 const MIN_RESPONSES_FOR_WARNING: u64 = 20;
 
-/// A time without answers is reported if it has at least this many seconds …
+/// A gap without successful requests is reported if it lasts at least this many seconds …
 const MIN_GAP_S: usize = 3;
-/// … and if at least this many answers were expected in it.
+/// … and if at least this many successful requests were expected in it.
 const MIN_EXPECTED_IN_GAP: f64 = 10.0;
 
 /// Longest run, in seconds: a day.
@@ -31,7 +31,7 @@ const MAX_RUN_S: usize = 86_400;
 pub struct SecondActivity {
     /// Seconds since the start of the run.
     pub t_s: u32,
-    /// Answers that arrived in it.
+    /// Requests that succeeded in this second.
     pub successes: u32,
     /// Requests in flight or waiting, on average.
     pub pending_requests: f32,
@@ -125,8 +125,8 @@ pub fn build_headline_warnings(
         .collect()
 }
 
-/// A warning if nearly every answer was “not found”: a wrong path results in very good
-/// latencies.
+/// A warning if nearly every response was “not found”, because a wrong path produces misleadingly
+/// good latencies.
 fn mostly_not_found_warning(total: &StatsRow) -> Option<String> {
     let share =
         total.outcome_count(RequestOutcome::NotFound) as f64 / total.successes().max(1) as f64;
@@ -153,8 +153,8 @@ fn all_reads_not_found_warning(file: &RunFile) -> Option<String> {
     })
 }
 
-/// A warning about an operation to which every answer was “not found”. Its path may be wrong, and
-/// its short latencies are in all figures.
+/// A warning about operations whose every response was “not found”. Their path may be wrong, and
+/// their short latencies distort all figures.
 fn operation_not_found_warning(totals: &BTreeMap<String, OutcomeCounts>) -> Option<String> {
     let is_never = |counts: &OutcomeCounts| {
         counts.successes() >= MIN_RESPONSES_FOR_WARNING && counts.not_found == counts.successes()
@@ -166,7 +166,7 @@ fn operation_not_found_warning(totals: &BTreeMap<String, OutcomeCounts>) -> Opti
     })
 }
 
-/// A warning if more requests failed than were answered.
+/// A warning if more requests failed than succeeded.
 fn mostly_failed_warning(total: &StatsRow, errors: &[ErrorGroup]) -> Option<String> {
     let most_frequent = errors.iter().max_by_key(|error| error.count)?;
     let share = total.error_share();
@@ -200,7 +200,7 @@ fn all_failed_warning(total: &StatsRow, errors: &[ErrorGroup]) -> String {
     }
 }
 
-/// A warning about the longest time without an answer, if answers were expected in it.
+/// A warning about the longest gap without a successful request, if some were expected in it.
 fn response_gap_warning(total: &StatsRow, seconds: &[SecondActivity]) -> Option<String> {
     let silent = |s: &SecondActivity| s.successes == 0 && s.pending_requests > 0.0;
     let mut longest = 0..0;
@@ -337,7 +337,7 @@ mod tests {
         let text = response_gap_warning(&total_row(1_601, 0), &seconds_with_successes(&successes))
             .unwrap();
         assert_eq!(text, "No answer came for at least 4 s, from 0:16 on.");
-        // At about one answer per second, three seconds without an answer are not unusual.
+        // At about one response per second, three seconds without one are not unusual.
         let slow = [1, 1, 0, 0, 0, 1, 1, 2, 1];
         assert_eq!(response_gap_warning(&total_row(7, 0), &seconds_with_successes(&slow)), None);
     }

@@ -1,7 +1,6 @@
-//! Converts a file to a view, and several views to a comparison.
+//! Computes the view of a run file, and compares views. It does no measuring.
 //!
-//! May not enter: measuring.
-//! Tests: next to the code and in crates/runner/tests/.
+//! More tests are in crates/runner/tests/.
 
 pub mod chosen;
 pub mod columns;

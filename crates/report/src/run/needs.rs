@@ -15,7 +15,8 @@ const TYPICAL_MAX_CELLS_PER_SECOND: f64 = 120.0;
 /// Memory of a waiting arrival, bytes.
 const ARRIVAL_BYTES: f64 = 1_000.0;
 
-/// Typical maximum needs of a plan. The speed of its cluster is not known beforehand.
+/// The typical maximum of the resources that a plan needs. The speed of its cluster is not known
+/// beforehand.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct ResourceEstimate {
     /// Seconds in the file.
@@ -26,14 +27,13 @@ pub struct ResourceEstimate {
     pub memory_bytes: f64,
 }
 
-/// Estimates the needs of a plan.
 pub fn estimate_resources(plan: &Plan) -> ResourceEstimate {
     let seconds = plan.load.total_duration().as_secs();
     let used = plan.mix.iter().filter(|(_, weight)| *weight > 0).count().max(1) as f64;
     let (rate, queue) = match plan.load.model {
         LoadModel::Open { rate_per_s, .. } => (rate_per_s, f64::from(plan.load.queue_max)),
         LoadModel::Closed { think, jitter } => {
-            // Assumes that every answer takes a millisecond.
+            // Assume that every request takes a millisecond.
             let cycle = 0.001 + think.as_secs() + jitter.as_secs() / 2.0;
             (f64::from(plan.load.clients) / cycle, 0.0)
         }

@@ -6,14 +6,13 @@ use super::view::{HeatMap, NodeSeries};
 use fwit_run::wire::RunFile;
 use fwit_stats::sparse::{SparseHistogram, bucket_range};
 
-/// Most columns of a heat map.
 const MAX_HEAT_MAP_COLUMNS: usize = 300;
 /// Rows per power of ten, the finest first. The finest row has two buckets of a second's histogram.
 const ROWS_PER_DECADE: [f64; 4] = [160.0, 80.0, 40.0, 20.0];
-/// Most rows for the measured time, so that a row has at least two pixels.
+/// Maximum number of rows for the measured time, so that a row has at least two pixels.
 const MAX_HEAT_MAP_ROWS: f64 = 100.0;
 
-/// The seconds of each node that was asked, in the order of the file's nodes.
+/// The per-second series of each node that received requests, in the order of the file's nodes.
 pub(super) fn series_by_node(file: &RunFile) -> Vec<NodeSeries> {
     let seconds = &file.series.seconds;
     let mut all: BTreeMap<&str, Vec<[u32; 3]>> = BTreeMap::new();

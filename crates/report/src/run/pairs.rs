@@ -1,14 +1,14 @@
-//! Pairs operations that have different names in different runs, such as k6's `GET /kv` and fwit's
-//! `get`. A comparison matches operations by name, so a pair renames one of them.
+//! Matches operations that have different names in different runs, such as k6's `GET /kv` and
+//! fwit's `get`. A comparison matches operations by name, so an alias renames one of them.
 
 use std::collections::BTreeMap;
 
 use fwit_run::wire::RunFile;
 
-/// The baseline's name of an operation, by its name in other runs.
+/// Maps an operation's name in other runs to its name in the baseline.
 pub type OperationAliases = BTreeMap<String, String>;
 
-/// The pairs that apply to a run with these operations. Two operations never get the same name.
+/// The aliases that apply to a run with these operations. Two operations never get the same name.
 pub fn applicable_aliases<'a>(
     aliases: &'a OperationAliases,
     ops: &[&str],
@@ -63,7 +63,7 @@ pub fn unmatched_operations<'a>(runs: &[Vec<&'a str>]) -> BTreeMap<&'a str, Vec<
     found
 }
 
-/// Pairs of names that end with the same word, such as `GET /v1/set` and `Set`.
+/// Suggests aliases for names that end with the same word, such as `GET /v1/set` and `Set`.
 pub fn suggest_aliases(unmatched: &BTreeMap<&str, Vec<&str>>) -> OperationAliases {
     let last_word =
         |name: &str| name.rsplit([' ', '/']).find(|word| !word.is_empty()).map(str::to_lowercase);

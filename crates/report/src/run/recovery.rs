@@ -12,11 +12,11 @@ use fwit_run::warning::WarningKind;
 use fwit_run::wire::{OutcomeCounts, PerSecondRecord, RunFile};
 use fwit_run::{RunFileError, read_run_file};
 
-/// Number of seconds by which a part overlaps the previous one. Wire timings, which arrive after
-/// the answer, may have changed these seconds.
+/// Number of seconds by which a part overlaps the previous one. Wire timings arrive after the
+/// response, and may have changed these seconds.
 pub const CHECKPOINT_OVERLAP_S: usize = 3;
 
-/// The saved data of a run in progress, from its file so far.
+/// The data that is saved for recovery while a run is in progress.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RunCheckpoint {
     /// The head, as JSON.

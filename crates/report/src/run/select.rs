@@ -22,7 +22,7 @@ pub struct RunSelection {
     pub seconds: Option<(u32, u32)>,
     /// Operations; if empty, all.
     pub ops: Vec<String>,
-    /// Nodes asked; if empty, all.
+    /// Target nodes; if empty, all.
     pub nodes: Vec<String>,
 }
 
@@ -41,7 +41,7 @@ impl RunSelection {
     }
 }
 
-/// A selection with its numbers.
+/// A selection with its computed view.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct SelectionView {
     pub selection: RunSelection,
@@ -50,7 +50,7 @@ pub struct SelectionView {
     pub run: RunView,
 }
 
-/// Computes the numbers of a part of a run.
+/// Computes the view of a part of a run.
 pub fn view_selection(file: &RunFile, selection: &RunSelection) -> SelectionView {
     let mut part = extract_selection(file, selection);
     part.series.seconds.clear();
@@ -63,11 +63,11 @@ pub fn view_selection(file: &RunFile, selection: &RunSelection) -> SelectionView
     SelectionView { selection: selection.clone(), run }
 }
 
-/// Returns a part of a run, as a run's file.
+/// Returns a part of a run, as a run file.
 ///
-/// If seconds are selected, latencies are those that a file has by second: latencies at the cluster
-/// and response times of answers, with two significant digits, for all nodes together. Otherwise
-/// they have three digits, and censored requests are included with their lower bounds.
+/// If seconds are selected, the latencies are those that a file has per second: cluster latencies
+/// and response times of successful requests, with two significant digits, for all nodes together.
+/// Otherwise they have three digits, and censored requests are included with their lower bounds.
 pub fn extract_selection(file: &RunFile, selection: &RunSelection) -> RunFile {
     let mut part = file.clone();
     // Removes data that exists only for the whole run.
@@ -191,7 +191,7 @@ fn restrict_to_time_range(part: &mut RunFile, from: u32, to: u32) {
 fn time_range_length_s(file: &RunFile, from: u32, to: u32) -> f64 {
     let (whole, end) = (to.saturating_sub(from), file.window.warmup_s + file.window.measured_s);
     let inside = f64::from(to).min(end) - f64::from(from);
-    // After the end of the window, the last answers still arrive.
+    // The last responses still arrive after the end of the window.
     if inside > 0.0 { inside } else { f64::from(whole) }
 }
 
@@ -215,7 +215,7 @@ fn add_sparse_to_histogram(sum: &mut Histogram<u64>, latencies: &SparseHistogram
     }
 }
 
-/// Counts and means of the nodes asked in these seconds. A file has them only for all operations
+/// Counts and means of each target node in these seconds. A file has them only for all operations
 /// together.
 fn node_rows_for_time_range(
     file: &RunFile,

@@ -4,7 +4,7 @@
 use super::view::SecondView;
 use fwit_stats::warmup::mser5_truncation;
 
-/// With fewer seconds, there are too few batches of five to judge.
+/// With fewer seconds, there are too few batches of five for the test.
 const MIN_MEASURED_S: usize = 30;
 /// With fewer seconds, it is not reported that a run never settled, because half of it has too few
 /// batches.
@@ -21,7 +21,7 @@ pub fn short_warmup_hint(seconds: &[SecondView], warmup_s: f64) -> Option<String
         return None;
     }
     let rate: Vec<f64> = window.iter().map(|s| f64::from(s.answers)).collect();
-    // A second without an answer has no latency, so the previous one is used.
+    // A second without a response has no latency, so the previous one is used.
     let latency: Vec<f64> = window
         .iter()
         .scan(0.0, |last, s| {

@@ -88,8 +88,8 @@ pub(super) fn describe_slow_request_patterns(file: &RunFile) -> Vec<String> {
     found
 }
 
-/// A sentence if most of them were in flight during a leader change or a fault, or began just after
-/// it.
+/// A sentence if most of the slow requests were in flight during a leader change or a fault, or
+/// began just after it.
 fn describe_event_overlap(
     file: &RunFile,
     slow: &[&SlowRequest],

@@ -96,8 +96,8 @@ pub fn build_run_view(file: &RunFile) -> RunView {
     }
 }
 
-/// A row of a table: the sums of an operation, a node, both, or all, over a window of this length.
-/// Only these latencies are filled.
+/// Builds a table row: the sums of an operation, a node, both, or all, over a window of this
+/// length. Only the measures in `latencies` are filled in.
 pub fn build_row(
     measured: &Measurements,
     window: RunPhase,
@@ -131,7 +131,8 @@ pub fn build_row(
     row
 }
 
-/// The row with the figures that its file has, where the file's distributions are less exact.
+/// Replaces the row's figures with those that the file reports, where its histograms are less
+/// exact.
 fn apply_reported_figures(file: &RunFile, mut row: StatsRow) -> StatsRow {
     let (op, node) = (row.op.clone(), row.node.clone());
     let (op, node) = (op.as_deref(), node.as_deref());
@@ -197,7 +198,6 @@ fn find_reported_summary<'f>(
     file.given.iter().find(|g| g.op.as_deref() == op && g.node.as_deref() == node)
 }
 
-/// Answers per second.
 pub(super) fn rate_per_second(count: u64, seconds: f64) -> f64 {
     if seconds > 0.0 { count as f64 / seconds } else { 0.0 }
 }
@@ -220,8 +220,8 @@ pub fn summarize_histogram(histogram: &Histogram<u64>) -> LatencySummary {
     summarize_with_censored(histogram, &new_histogram())
 }
 
-/// The same, with additional requests that have only lower bounds. Count and mean include only
-/// answers.
+/// Count, mean and percentiles, including censored requests, for which only a lower bound is known.
+/// Count and mean exclude the censored requests.
 pub fn summarize_with_censored(
     histogram: &Histogram<u64>,
     censored: &Histogram<u64>,

@@ -1,4 +1,4 @@
-//! Checks thresholds against the numbers so far.
+//! Evaluates thresholds against the measurements so far.
 
 use super::view::{
     LatencySummary, Measure, PERCENTILES, PercentileVisibility, RunView, StatsRow,
@@ -10,9 +10,9 @@ use fwit_quantities::units::{Micros, format_three_digits};
 use fwit_run::counted::format_with_commas;
 use fwit_run::verdict::{HealthVerdict, ThresholdResult};
 
-/// Shortest measured time for a rate, s.
+/// Minimum measured time to evaluate a rate, s.
 const MIN_S_FOR_RATE: f64 = 2.0;
-/// Fewest requests for a share of errors.
+/// Minimum number of requests to evaluate an error fraction.
 const MIN_REQUESTS_FOR_ERROR_SHARE: u64 = 20;
 
 /// The numbers that thresholds are evaluated on.
@@ -38,7 +38,6 @@ impl<'a> From<&'a RunView> for ThresholdInput<'a> {
     }
 }
 
-/// Evaluates a threshold.
 pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> ThresholdResult {
     let ThresholdInput { total, by_op, events, health: verdict, measured_s } = input;
     let lost = events.total_lost() as f64;
@@ -156,7 +155,7 @@ mod tests {
         assert_eq!(checked("health <= doubtful").2, Some(true));
         assert_eq!(checked("events.lost = 0"), (Some(3.0), "3".into(), Some(false)));
         assert_eq!(checked("events.lost < 5%"), (Some(0.03), "3.00%".into(), Some(true)));
-        // Figures with too few samples are not judged.
+        // Figures with too few samples are not evaluated.
         assert_eq!(checked("service.p99.9 < 1ms").2, None);
         assert_eq!(checked("get.service.p50 < 1ms").2, None);
         assert_eq!(checked("set.errors < 1%").2, None);

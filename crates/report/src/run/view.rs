@@ -1,8 +1,7 @@
 //! The view of a run: tables, curves and series, computed once, outside the main thread.
 //!
-//! May not enter: histograms (they stay in the run file), drawing.
-//! Invariant: plain data, sent between worker and page; every latency is in microseconds.
-//! Tests: next to `run::summary`, which computes it.
+//! These types are plain data that is sent between worker and page; `run::summary` computes and
+//! tests them. Every latency is in microseconds. The HDR histograms stay in the run file.
 
 use std::fmt;
 use std::ops::{Deref, DerefMut};
@@ -48,7 +47,7 @@ pub use fwit_stats::errors::ErrorSample;
 pub struct StatsRow {
     /// The operation, if the row is for one.
     pub op: Option<String>,
-    /// The node asked, if the row is for one.
+    /// The target node, if the row is for one.
     pub node: Option<String>,
     /// Requests issued in the measured window.
     pub issued: u64,
@@ -57,24 +56,24 @@ pub struct StatsRow {
     pub outcomes: [u64; RequestOutcome::COUNT],
     /// How many of them were redirected.
     pub redirected: u64,
-    /// CORS preflights that the browser sent for them. The nodes had to answer these too.
+    /// CORS preflights that the browser sent for them. The nodes had to handle these too.
     pub preflights: u64,
-    /// Answers that arrived in the measured window, whenever their requests were issued.
+    /// Requests that succeeded in the measured window, whenever they were issued.
     pub completed: u64,
-    /// These answers per second.
+    /// `completed` per second.
     pub rate_per_s: f64,
-    /// Size of their bodies and of those of their requests; `None` if the file does not have it.
+    /// Size of their request and response bodies; `None` if the file does not have it.
     #[serde(default)]
     pub bytes: Option<BodyBytes>,
-    /// Latency of answers at the cluster: redirects and service.
+    /// Cluster latency of successful requests: redirects and service.
     pub cluster: LatencySummary,
-    /// Service time of answers: their last hop.
+    /// Service time of successful requests: their last hop.
     pub service: LatencySummary,
-    /// Wait for a connection, of answers.
+    /// Time that successful requests waited for a connection.
     pub wait: LatencySummary,
-    /// Response time of answers.
+    /// Response time of successful requests.
     pub response: LatencySummary,
-    /// Time to first byte of answers.
+    /// Time to first byte of successful requests.
     pub first_byte: LatencySummary,
     /// The parts of the response times. `None` if the file does not have them.
     pub parts: Option<LatencyBreakdown>,
@@ -110,7 +109,7 @@ impl StatsRow {
         self.outcomes[outcome.index()]
     }
 
-    /// Requests that were answered (ok, not found, conflict).
+    /// Successful requests (ok, not found, conflict).
     pub fn successes(&self) -> u64 {
         self.count_outcomes_where(RequestOutcome::is_success)
     }
@@ -120,7 +119,7 @@ impl StatsRow {
         self.count_outcomes_where(RequestOutcome::is_error)
     }
 
-    /// The share of failed requests among those that ended by themselves.
+    /// The fraction of failed requests among those that were not aborted.
     pub fn error_share(&self) -> f64 {
         let ended = self.successes() + self.errors();
         if ended == 0 { 0.0 } else { self.errors() as f64 / ended as f64 }
@@ -137,7 +136,6 @@ impl StatsRow {
         }
     }
 
-    /// The latency of that kind, to be filled.
     pub fn latency_mut(&mut self, measure: Measure) -> &mut LatencySummary {
         match measure {
             Measure::Cluster => &mut self.cluster,
@@ -157,38 +155,38 @@ impl StatsRow {
     }
 }
 
-/// The latencies that at least one of these rows has.
+/// The latency measures that at least one of these rows has samples for.
 pub fn available_measures(rows: &[&StatsRow]) -> Vec<Measure> {
     let has = |measure: &Measure| rows.iter().any(|row| row.latency(*measure).sample_count() > 0);
     Measure::ALL.into_iter().filter(has).collect()
 }
 
-/// The mean parts of some answers' response times, µs, in order. Their sum is the mean response
-/// time.
+/// The mean parts of the response times of successful requests, µs, in order. Their sum is the mean
+/// response time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct LatencyBreakdown {
     pub answers: u64,
-    /// Answers timed by the page's clock. Their service time includes the browser's and the page's
-    /// part.
+    /// Responses timed by the page's clock. Their service time includes the browser queue and page
+    /// processing.
     pub not_split: u64,
     /// Waiting for connections.
     pub wait_us: f64,
-    /// Hops that did not answer, and looking for the leader.
+    /// Hops before the final one, and searching for the leader.
     pub redirect_us: f64,
     /// From handing the request to the browser until it starts: the browser's queue, a connection,
     /// a preflight.
     pub browser_us: f64,
     /// Request start to last byte.
     pub service_us: f64,
-    /// From the last byte until our code has the answer.
+    /// From the last byte until fwit's code has the response.
     pub page_us: f64,
-    /// The part of the service time that the nodes report as their own. `None` if not all answers
+    /// The part of the service time that the nodes report as their own. `None` if not all responses
     /// report it.
     pub server_us: Option<f64>,
 }
 
 impl LatencyBreakdown {
-    /// From sums over answers; `None` without answers.
+    /// Computes the means from sums; `None` if there are no successful requests.
     pub fn from_sums(sums: &LatencyBreakdownSums) -> Option<LatencyBreakdown> {
         let mean =
             |sum: u64| fwit_run::hist::round_to_three_decimals(sum as f64 / sums.answers as f64);
@@ -215,7 +213,7 @@ impl LatencyBreakdown {
 pub struct SecondView {
     /// Whole seconds since the start of the run, warm-up included.
     pub t_s: u32,
-    /// Answers that arrived in it.
+    /// Requests that succeeded in it.
     pub answers: u32,
     /// Requests that failed in it.
     pub errors: u32,
@@ -226,14 +224,14 @@ pub struct SecondView {
     pub in_flight: f32,
     /// Clients (or arrivals) waiting for a connection, averaged over the second.
     pub waiting: f32,
-    /// Latency at the cluster, µs: p50, p99. `None` without answers.
+    /// Cluster latency, µs: p50, p99. `None` without successful requests.
     pub cluster_us: Option<[u32; 2]>,
     /// Response time, µs: p50, p99.
     pub response_us: Option<[u32; 2]>,
     /// Little's law over the five seconds that end with this one; `None` before the run is over.
     pub littles_law_ratio: Option<f32>,
-    /// The number of clients, or arrivals per second, that the plan wants in the middle of it, if
-    /// that changes.
+    /// The plan's target number of clients, or of arrivals per second, in the middle of this
+    /// second, if the target varies.
     pub target: Option<f32>,
     /// Its slowest request; `None` if the file does not have it.
     pub slowest: Option<SlowestOfSecond>,
@@ -251,7 +249,7 @@ pub struct OpSeries {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct NodeSeries {
     pub node: String,
-    /// For each second: answers, failures, and the mean latency at the cluster, µs.
+    /// For each second: successes, failures, and the mean cluster latency, µs.
     pub seconds: Vec<[u32; 3]>,
 }
 
@@ -260,7 +258,7 @@ pub struct NodeSeries {
 pub struct PercentileCurve {
     /// The operation, `None` for all.
     pub op: Option<String>,
-    /// The node asked, `None` for all.
+    /// The target node, `None` for all.
     pub node: Option<String>,
     /// Number of samples.
     pub count: u64,
@@ -310,11 +308,11 @@ pub struct ClientView {
 /// One client's numbers for one operation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ClientOpStats {
-    /// Answers.
+    /// Successful requests.
     pub count: u64,
-    /// Mean latency at the cluster, µs; 0 without answers.
+    /// Mean cluster latency, µs; 0 without successful requests.
     pub mean_us: f64,
-    /// Standard deviation, µs; 0 below two answers.
+    /// Standard deviation, µs; 0 with fewer than two successful requests.
     pub sd_us: f64,
 }
 
@@ -326,23 +324,24 @@ pub struct RunView {
     pub run: RunFile,
     /// Operations of the protocol with a weight, and their kind.
     pub ops: Vec<(String, OperationKind)>,
-    /// Latencies at the cluster for reads and for writes; kinds without answers are omitted.
+    /// Cluster latencies of reads and of writes; kinds without samples are omitted.
     pub by_kind: Vec<(OperationKind, LatencySummary)>,
     /// All operations and nodes.
     pub total: StatsRow,
-    /// Confidence intervals for the whole run's rate, p50, p95 and p99 (`run::intervals::of_run`).
+    /// Confidence intervals for the whole run's rate, p50, p95 and p99
+    /// (`run::intervals::single_run_intervals`).
     #[serde(rename = "spread")]
     pub intervals: Option<RunIntervalEstimates>,
     /// One row per operation.
     pub by_op: Vec<StatsRow>,
-    /// One row per node asked.
+    /// One row per target node.
     pub by_node: Vec<StatsRow>,
     /// One row per operation and node.
     pub by_op_node: Vec<StatsRow>,
     /// The seconds, warm-up included.
     pub seconds: Vec<SecondView>,
     pub op_seconds: Vec<OpSeries>,
-    /// The seconds of each node asked; empty if the file does not have them.
+    /// The seconds of each target node; empty if the file does not have them.
     pub node_seconds: Vec<NodeSeries>,
     /// Percentile curves of latencies at the cluster: all, each operation, each node.
     pub cluster_curves: Vec<PercentileCurve>,
@@ -434,7 +433,7 @@ impl RunView {
         self.environment.get("client").is_some_and(|client| client == "native")
     }
 
-    /// Whether a browser sent the load, whose own delays are parts of the latencies.
+    /// Whether a browser sent the load, so that the latencies include the browser's delays.
     pub fn has_browser(&self) -> bool {
         !self.is_simulated() && !self.is_native()
     }
@@ -460,10 +459,11 @@ pub struct LiveSnapshot {
     pub latched: Vec<(String, u32)>,
     /// Events received by all subscribers.
     pub events_received: u64,
-    /// What the user is asked to do: its index and the text. Finished tasks are removed.
+    /// Actions that the user is asked to perform, each with its index and text. Finished ones are
+    /// removed.
     #[serde(rename = "asked")]
     pub pending_user_actions: Vec<(u32, String)>,
-    /// The number of clients, or requests per second, that the plan or the user wants now.
+    /// The current target of the plan or the user: a number of clients, or requests per second.
     #[serde(rename = "wanted")]
     pub target_load: f64,
 }

@@ -1,7 +1,7 @@
-//! The progress of a run in one or more other browsers: the data that `fwit run` has, and that a
-//! page reads to show it.
+//! The progress of a run in one or more other browsers. `fwit run` collects this data, and a page
+//! reads it to display it.
 //!
-//! Tests: next to the code; the page in tests/e2e/tests/program.rs.
+//! The page is tested in tests/e2e/tests/program.rs.
 
 use fwit_quantities::units::Micros;
 use serde::{Deserialize, Serialize};
@@ -27,16 +27,16 @@ pub struct RemoteProgress {
     pub runs: Vec<std::sync::Arc<fwit_run::wire::RunFile>>,
 }
 
-/// Numbers of the measured window so far, or, during the warm-up, of the warm-up.
+/// Statistics of the measured window so far, or of the warm-up while that is running.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ProgressStats {
-    /// Answers per second.
+    /// Successful requests per second.
     pub rate_per_s: f64,
     pub answers: u64,
     /// Requests that failed.
     pub errors: u64,
-    /// Median latency at the cluster. `None` without enough answers. For several browsers, it is
-    /// computed from all their samples, which may be up to five seconds old.
+    /// Median cluster latency. `None` without enough samples. For several browsers, it is computed
+    /// from all their samples, which may be up to five seconds old.
     pub p50: Option<Micros>,
     /// The same, 99th percentile.
     pub p99: Option<Micros>,
@@ -54,7 +54,8 @@ pub struct BrowserProgress {
     pub state: RemoteBrowserState,
     /// Its current phase, to which its numbers belong.
     pub phase: LiveRunPhase,
-    /// Whether some of its part is already saved here, so that it is kept if the browser is lost.
+    /// Whether a checkpoint of its part has been saved here, so that this data survives if the
+    /// browser is lost.
     #[serde(rename = "kept")]
     pub has_checkpoint: bool,
     /// Its own numbers; for a lost browser, the last known ones.
@@ -91,8 +92,8 @@ pub struct PeriodProgress {
 /// How long seconds are kept, s.
 const MAX_HISTORY_S: usize = 3_600;
 
-/// The data that a page reads to show a run in other browsers. Page and program are from the same
-/// build, so the format may change.
+/// The data that a page reads to show a run in other browsers. The page and the CLI come from the
+/// same build, so the format may change.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct WatchedRun {
     /// Name of the plan.
@@ -101,11 +102,11 @@ pub struct WatchedRun {
     pub now: RemoteProgress,
     /// The last hour, from the beginning of the load on, without latencies.
     pub seconds: Vec<SecondView>,
-    /// The time up to which seconds have been counted, since the program began, and the state of
-    /// each browser then.
+    /// The time up to which seconds have been counted, since the CLI started, and the state of each
+    /// browser at that time.
     #[serde(skip)]
     last_sample: (Micros, Vec<BrowserProgress>),
-    /// When the load began, since the program began.
+    /// When the load began, since the CLI started.
     #[serde(skip)]
     load_started_at: Option<Micros>,
 }
@@ -116,7 +117,7 @@ impl WatchedRun {
         WatchedRun { name: name.into(), ..WatchedRun::default() }
     }
 
-    /// Updates the progress, at the time `passed` since the program began.
+    /// Updates the progress. `uptime` is the time since the CLI started.
     pub fn update(&mut self, current: &RemoteProgress, uptime: Micros) {
         if current.phase == LiveRunPhase::Starting && self.load_started_at.is_none() {
             self.last_sample.0 = uptime;
@@ -126,7 +127,7 @@ impl WatchedRun {
         self.now = current.clone();
     }
 
-    /// If a new second has begun, adds one with the answers and errors since the last one.
+    /// If a new second has begun, appends it with the successes and errors since the previous one.
     fn record_second(&mut self, current: &RemoteProgress, uptime: Micros) {
         let began = *self.load_started_at.get_or_insert(uptime.since(current.elapsed));
         let t_s = uptime.since(began).as_secs() as u32;
@@ -151,7 +152,7 @@ impl WatchedRun {
     }
 }
 
-/// The increase of a count since then, over all browsers. Each browser's counts begin again at 0
+/// The increase of a count since `before`, over all browsers. Each browser's counts restart at 0
 /// after its warm-up, and with each period of an experiment.
 fn count_increase(
     before: &[BrowserProgress],

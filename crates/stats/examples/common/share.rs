@@ -1,8 +1,8 @@
-//! Formats a share with its interval, for the tables of docs/dev/evidence.md.
+//! Formats a proportion with its confidence interval, for the tables of docs/dev/evidence.md.
 
 use fwit_stats::special::clopper_pearson_interval;
 
-/// `4.2 % (3.4 to 5.2)`: the share with Clopper and Pearson's 95 % interval.
+/// `4.2 % (3.4 to 5.2)`: the proportion with Clopper and Pearson's 95 % interval.
 pub fn format_proportion_with_interval(hits: u64, trials: u64) -> String {
     let percent = 100.0 * hits as f64 / trials.max(1) as f64;
     let [low, high] = clopper_pearson_interval(hits, trials, 0.95).map(|p| 100.0 * p);

@@ -21,7 +21,7 @@ pub enum OperationAccess {
     Other,
 }
 
-/// One operation of one client.
+/// The mean latency of one operation of one client.
 #[derive(Debug, Clone, PartialEq)]
 pub struct OperationMean {
     /// Its name.
@@ -84,14 +84,14 @@ impl ClientMeans {
     }
 }
 
-/// Test whether means differ by more than their sampling noise.
+/// A test of whether means differ by more than their sampling noise.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Heterogeneity {
     /// Cochran's Q.
     pub q: f64,
     /// Its p-value (chi-square, n - 1 degrees of freedom).
     pub p: f64,
-    /// Share of the variation that is not noise, 0 to 1.
+    /// Fraction of the variation that is not noise, 0 to 1.
     pub i_squared: f64,
 }
 
@@ -136,14 +136,14 @@ pub fn heterogeneity_test(means: &[f64], errors: &[f64]) -> Result<Heterogeneity
 /// The latency groups of clients.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ClientClustering {
-    /// The groups, fastest first, as indices into the input of [`client_groups`]. Clients without a
-    /// mean are omitted. A single group if there are no latency groups.
+    /// The groups, fastest first, as indices into the input of [`cluster_clients`]. Clients without
+    /// a mean are omitted. A single group if there are no latency groups.
     pub latency_groups: Vec<Vec<usize>>,
     /// Noise test. `None` if a standard deviation is missing.
     pub heterogeneity: Option<Heterogeneity>,
-    /// Goodness of fit of two groups.
+    /// Goodness of variance fit of two groups.
     pub gvf2: f64,
-    /// Goodness of fit of three groups.
+    /// Goodness of variance fit of three groups.
     pub gvf3: f64,
     /// p-value of the dip test on the ln means. NaN for fewer than 4 clients.
     pub dip_p: f64,
@@ -196,7 +196,7 @@ pub fn cluster_clients(means: &[Option<PooledMean>]) -> Result<ClientClustering,
 }
 
 /// Whether every group has at least 3 clients and 5 % of them, and neighbours differ by a factor of
-/// [`RATIO`].
+/// [`MIN_GROUP_RATIO`].
 fn are_well_separated(c: &KMeansClustering, n: usize) -> bool {
     let min_members = 3.max(n.div_ceil(20));
     c.clusters.len() > 1

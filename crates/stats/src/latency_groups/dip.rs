@@ -27,8 +27,9 @@ pub struct DipTestResult {
     pub modal_high: f64,
 }
 
-/// Dip test of values in any order. Rounded values must be spread over their tick first
-/// ([`super::super::buckets::Buckets::spread`]), because this test treats equal values as modes.
+/// Dip test of values in any order. Rounded values must first be spread over their tick
+/// ([`super::super::buckets::BucketedSample::evenly_spaced_quantiles`]), because this test treats
+/// equal values as modes.
 pub fn dip_test(values: &[f64]) -> Result<DipTestResult, StatsError> {
     require_finite("dip test", values, 1)?;
     let x = sorted_copy(values);

@@ -1,7 +1,8 @@
-//! Known labels: do the node, its role, a redirect or a new connection explain the latencies?
+//! Tests whether a known label (the node, its role, a redirect or a new connection) explains the
+//! latencies.
 //!
 //! Eta squared is the sum of squares between groups divided by the total sum of squares, for ln
-//! latency (Fisher, *Statistical Methods for Research Workers*, 1925). It is the share of the
+//! latency (Fisher, *Statistical Methods for Research Workers*, 1925). It is the fraction of the
 //! variation that the label explains. If it is at least 0.5, the label's groups are the latency
 //! groups.
 
@@ -9,8 +10,8 @@ use super::super::buckets::BucketedSample;
 
 /// A label explains the latencies if its eta squared is at least this.
 pub const MIN_ETA_SQUARED: f64 = 0.5;
-/// Fewest requests of a group. Without this limit, 22 requests in 10 groups would reach
-/// [`EXPLAINS`] by chance in 21 % of the cases.
+/// Minimum number of requests in a group. Without this limit, 22 requests in 10 groups would reach
+/// [`MIN_ETA_SQUARED`] by chance in 21 % of the cases.
 pub const MIN_GROUP_REQUESTS: u64 = 10;
 
 /// The requests of one operation, split by one label.
@@ -22,11 +23,11 @@ pub struct LatenciesByLabel {
     pub groups: Vec<(String, BucketedSample)>,
 }
 
-/// How much a label explains.
+/// How much of the variation in latency a label explains.
 #[derive(Debug, Clone, PartialEq)]
 pub struct LabelEffect {
     pub label: String,
-    /// Share of the variation of ln latency, 0 to 1.
+    /// Fraction of the variation of ln latency, 0 to 1.
     pub eta_squared: f64,
     /// The groups that have samples, fastest median first.
     pub groups: Vec<LabelGroupSummary>,
@@ -44,8 +45,8 @@ pub struct LabelGroupSummary {
     pub p99: f64,
 }
 
-/// Eta squared of a label, for its groups with at least [`FEWEST_IN_GROUP`] requests. `None` with
-/// fewer than two such groups, or without variation.
+/// Eta squared of a label, for its groups with at least [`MIN_GROUP_REQUESTS`] requests. `None`
+/// with fewer than two such groups, or without variation.
 pub fn label_effect(labelling: &LatenciesByLabel) -> Option<LabelEffect> {
     // The ln values are relative to the first one, for accuracy. `squares` is the total sum of
     // their squares.
@@ -86,7 +87,7 @@ pub fn label_effect(labelling: &LatenciesByLabel) -> Option<LabelEffect> {
     Some(LabelEffect { label: labelling.label.clone(), eta_squared, groups })
 }
 
-/// The label with the highest eta squared, even if that is less than [`EXPLAINS`].
+/// The label with the highest eta squared, even if that is less than [`MIN_ETA_SQUARED`].
 pub fn strongest_label_effect(labellings: &[LatenciesByLabel]) -> Option<LabelEffect> {
     labellings
         .iter()

@@ -1,10 +1,10 @@
-//! Finds latency groups: groups of requests or clients that differ in
-//! latency.
+//! Finds latency groups: groups of requests or clients that differ in latency.
 //!
-//! May not enter: charts, file formats, the source of the data. Invariant: a group is only reported
-//! if a known label explains it, or if it was found by a test with a measured false-alarm rate
-//! (examples/latency_group_rates.rs). A better fit of a mixture model is never sufficient. Tests:
-//! next to the code; the whole pipeline, the dip test and false alarms in latency_groups/tests.rs.
+//! Invariant: a group is only reported if a known label explains it, or if it was found by a test
+//! with a measured false-alarm rate (examples/latency_group_rates.rs). A better fit of a mixture
+//! model is never sufficient.
+//!
+//! `tests.rs` covers the whole pipeline, the dip test and false alarms.
 
 pub mod pipeline;
 

@@ -13,11 +13,11 @@ use super::labels::{LabelEffect, LatenciesByLabel, MIN_ETA_SQUARED, strongest_la
 use super::profile::{LatencyGroupProfiles, profile_latency_groups};
 use super::valley::{HistogramValley, find_clearest_valley};
 
-/// Fewest requests for which the histogram is checked.
+/// Minimum number of requests for the bimodality check.
 pub const MIN_REQUESTS_FOR_MODES: u64 = 500;
-/// Most values in a dip test.
+/// Maximum sample size of a dip test.
 pub const MAX_DIP_SAMPLE_SIZE: usize = 5000;
-/// If the smaller group has a lower share than this, the dip test is too weak to confirm it.
+/// If the smaller group is a lower fraction than this, the dip test is too weak to confirm it.
 const MIN_MINORITY_FOR_DIP_TEST: f64 = 0.30;
 
 /// Two modes of a request histogram.
@@ -72,7 +72,7 @@ pub struct LatencyGroupReport {
     pub clients: Option<ClientClustering>,
     /// Their profile.
     pub profile: Option<LatencyGroupProfiles>,
-    /// The findings as sentences, most important first.
+    /// The findings as text, most important first.
     pub findings: Vec<String>,
 }
 

@@ -1,11 +1,11 @@
-//! The profile of latency groups: the clients and nodes of each group, and all operations side by
-//! side, with explaining sentences. It can show why there are two groups. For example, the clients
-//! with fast reads are often those with slow writes.
+//! Profiles latency groups: the clients and nodes of each group, all operations side by side, and
+//! the findings as text. This can show why there are two groups. For example, the clients with fast
+//! reads are often those with slow writes.
 
 use super::super::error::StatsError;
 use super::clients::{ClientMeans, OperationAccess, PooledMean};
 
-/// If the difference is less than this share, the groups count as equally fast.
+/// Groups whose means differ by less than this fraction count as equally fast.
 const MIN_REPORTED_DIFFERENCE: f64 = 0.10;
 
 #[derive(Debug, Clone, PartialEq)]
@@ -15,8 +15,8 @@ pub struct GroupProfile {
     /// Their nodes, with the number of clients on each, most frequent first. Clients without a node
     /// are omitted.
     pub nodes: Vec<(String, usize)>,
-    /// Mean of each operation (in the order of [`Profile::ops`]); `None` if no client of the group
-    /// has finished one.
+    /// Mean of each operation (in the order of [`LatencyGroupProfiles::ops`]); `None` if no client
+    /// of the group has finished one.
     pub ops: Vec<Option<PooledMean>>,
 }
 
@@ -32,12 +32,12 @@ pub struct LatencyGroupProfiles {
     pub pearson: Option<f64>,
     /// Spearman's correlation of the same means.
     pub spearman: Option<f64>,
-    /// The findings as sentences.
+    /// The findings as text.
     pub findings: Vec<String>,
 }
 
-/// The profile of groups, which are given as indices into `clients` (see
-/// [`super::clients::client_groups`]).
+/// Profiles groups that are given as indices into `clients` (see
+/// [`super::clients::cluster_clients`]).
 pub fn profile_latency_groups(
     clients: &[ClientMeans],
     latency_groups: &[Vec<usize>],

@@ -60,8 +60,8 @@ fn interpolated_dip_p_value_is_uniform_under_the_null() {
     }
 }
 
-/// Draws 20 identical clients with `answers` skewed latencies each, 100 times. Returns how often p
-/// is below 0.001.
+/// Draws 20 identical clients with `responses` skewed latencies each, 100 times. Returns how often
+/// p is below 0.001.
 fn count_heterogeneity_false_positives(responses: usize) -> usize {
     let alike = |seed| {
         let mut s = RandomStream::new(seed, "alike", 0);
@@ -196,7 +196,8 @@ fn cochran_q_matches_closed_form() {
     );
 }
 
-/// A cluster whose followers answer reads themselves, and forward writes to a distant leader (n1).
+/// Clients of a cluster whose followers serve reads themselves, and forward writes to a distant
+/// leader (n1).
 fn clients_pinned_to_nodes() -> Vec<ClientMeans> {
     let mut s = RandomStream::new(9, "pinned", 0);
     (0..48)

@@ -13,7 +13,7 @@ use super::super::buckets::{Bucket, BucketedSample};
 pub struct HistogramValley {
     /// The boundary between the two groups, in the unit of the sample.
     pub boundary: f64,
-    /// Share of the samples below the cut.
+    /// Fraction of the samples below the boundary.
     pub fraction_below: f64,
     /// Depth: smoothed count of the valley's bin divided by that of the lower mode.
     pub depth: f64,
@@ -21,7 +21,6 @@ pub struct HistogramValley {
     pub score: f64,
 }
 
-/// Fewest samples for the test.
 pub const MIN_VALLEY_SAMPLES: u64 = 30;
 const MIN_SIDE_FRACTION: f64 = 0.05;
 const MAX_VALLEY_TO_MODE_RATIO: f64 = 0.5;
@@ -54,7 +53,7 @@ pub fn find_clearest_valley(sample: &BucketedSample, tick: f64) -> Option<Histog
     let smooth = smooth_counts(&raw);
     let (score, valley_bin, depth) =
         deepest_valley(&raw, &smooth, MIN_SIDE_FRACTION * raw.iter().sum::<f64>())?;
-    // The cut is the middle of the valley's lowest bins.
+    // The boundary is the middle of the valley's lowest bins.
     let floor = smooth[valley_bin];
     let end = (valley_bin..bins).take_while(|&j| smooth[j] <= floor).last().unwrap_or(valley_bin);
     let boundary = (edges[valley_bin] * edges[end + 1]).sqrt();
@@ -62,8 +61,9 @@ pub fn find_clearest_valley(sample: &BucketedSample, tick: f64) -> Option<Histog
 }
 
 /// The modes of a sample, as indices of bins that have equal widths in the logarithm. Each is the
-/// highest bin between two valleys that [`valley`] would accept. Empty for fewer than [`FEWEST`]
-/// samples. The smallest difference between two values is used as the clock's step.
+/// highest bin between two valleys that [`find_clearest_valley`] would accept. Empty for fewer than
+/// [`MIN_VALLEY_SAMPLES`] samples. The smallest difference between two values is used as the
+/// clock's step.
 pub fn find_mode_bins(sample: &BucketedSample, edges: &[f64]) -> Vec<usize> {
     if sample.total() < MIN_VALLEY_SAMPLES || edges.len() < 2 {
         return Vec::new();

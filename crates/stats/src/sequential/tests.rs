@@ -11,8 +11,8 @@ const REQUESTS_PER_SECOND: usize = 100;
 /// Standard deviation of the latencies' logarithm.
 const SIGMA: f64 = 0.5;
 
-/// Log-normal latencies, µs, with a given p95. `memory` is the correlation of the logarithm from
-/// one request to the next.
+/// Log-normal latencies, µs, with a given p95. `correlation` is that of the logarithm from one
+/// request to the next.
 struct CorrelatedLatencies {
     stream: RandomStream,
     median: f64,
@@ -130,8 +130,8 @@ fn long_run_keeps_error_rate_and_bounded_batches() {
     assert_eq!(last[1], 2.0 * batches.looks.1 as f64);
 }
 
-/// The share of runs that a test ends, and the median look at which it does. `second` returns the
-/// increases of both sums in one second.
+/// The fraction of runs that a test stops, and the median look at which it does. `second` returns
+/// the increases of both sums in one second.
 fn stop_fraction_and_median_look(
     second: impl Fn(&mut RandomStream) -> [f64; 2],
     should_stop: impl Fn(&RatioBatches, f64) -> bool,
@@ -201,7 +201,7 @@ fn stops_only_when_rate_or_mean_is_past_limit() {
         println!("rate {per_s}: {:.1}% stopped, median after {median} s", 100.0 * share);
         assert!((least..=most).contains(&share), "{per_s}: {share}");
     }
-    // No answers at all.
+    // No successful requests at all.
     assert!(stop_fraction_and_median_look(|_| [0.0, 1.0], low).1 <= 6);
 
     for (mean_us, most, least) in [(49.9e3, 0.01, 0.0), (60e3, 1.0, 0.99)] {

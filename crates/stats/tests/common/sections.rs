@@ -8,7 +8,7 @@ use fwit_stats::sparse::SparseHistogram;
 use fwit_stats::special::normal_quantile;
 
 const PERCENTILES: [f64; 2] = [0.5, 0.99];
-/// Median number of answers per second.
+/// Median number of responses per second.
 const MEDIAN_RATE: f64 = 100.0;
 /// Standard deviation of the logarithm of a second's level.
 const LEVEL_SD: f64 = 0.1;
@@ -46,8 +46,8 @@ pub fn simulate_coverage(seconds: usize, phi: f64, runs: u64) -> [CoverageCounts
         let cells: Vec<SparseHistogram> = (0..seconds)
             .map(|_| {
                 let rate = MEDIAN_RATE * (LEVEL_SD * level).exp();
-                // The fraction is rounded up or down at random, so that the mean number of answers
-                // is the rate.
+                // The fraction is rounded up or down at random, so that the mean number of
+                // responses is the rate.
                 let responses = rate as u64 + u64::from(s.bernoulli(rate.fract()));
                 let mut cells = SparseHistogram::default();
                 for _ in 0..responses {

@@ -6,7 +6,7 @@ use crate::run::view::{LatencyDetail, OmissionCorrection, RunView, TimeSourceCou
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::format_three_digits;
 
-/// A run's head in a comparison.
+/// Identifies and describes a run in a comparison.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct ComparedRunHeader {
     /// `A`, `B` …, or the user's name for it.
@@ -125,7 +125,7 @@ pub(super) fn build_comparison_notes(
     notes
 }
 
-/// Clients of earlier versions stayed at a node that could not be reached.
+/// A note for runs of earlier versions, whose clients stayed on a node that could not be reached.
 fn legacy_failover_note(runs: &[&RunView], headers: &[ComparedRunHeader]) -> Option<String> {
     let failed = |run: &&RunView| {
         run.total.outcome_count(RequestOutcome::Network)

@@ -38,7 +38,7 @@ fn reports_changes_relative_to_the_first_run() {
 fn percentile_changes_with_few_samples_are_neutral() {
     let (a, b) = (sample_run_view("a", 1.0), sample_run_view("b", 0.5));
     let c = build_run_comparison(&[&a, &b], &[], Measure::Cluster);
-    // With 2,000 answers, two are above the p99.9, which is too few to show it at all.
+    // With 2,000 samples, two are above the p99.9, which is too few to show it at all.
     assert_eq!(find_metric(&c, None, "p99.9").values, [None, None]);
     let mut few = sample_run_view("b", 0.5);
     few.total.cluster.count = 400;

@@ -1,12 +1,12 @@
-//! Finds runs with the same setting: their plans are equal except for name and seed.
+//! Finds runs with the same settings: their plans are equal except for name and seed.
 
 use serde_json::Value;
 
 use fwit_model::plan::wire::PlanFile;
 use fwit_run::source::IMPORTED_PROTOCOL;
 
-/// The setting of a plan: the plan with its defaults, without its name, seed and format version.
-/// `None` for the plan of another tool's run, which is not known.
+/// The plan with its defaults filled in, and without its name, seed and format version. `None` for
+/// another tool's run, whose plan is not known.
 fn normalized_settings(plan: &PlanFile) -> Option<Value> {
     let Ok(Value::Object(mut setting)) = serde_json::to_value(plan.with_defaults()) else {
         return None;
@@ -17,13 +17,13 @@ fn normalized_settings(plan: &PlanFile) -> Option<Value> {
     (plan.cluster.protocol != IMPORTED_PROTOCOL).then_some(setting)
 }
 
-/// Whether two plans have the same setting.
+/// Whether two plans are equal except for name, seed and format version.
 pub fn have_same_settings(a: &PlanFile, b: &PlanFile) -> bool {
     normalized_settings(a).is_some_and(|a| Some(a) == normalized_settings(b))
 }
 
-/// A hash of the setting, for lists of runs; 0 if it is not known. Collisions are very unlikely,
-/// and [`same_setting`] makes the final decision.
+/// A hash of the settings, for lists of runs; 0 if they are not known. Collisions are very
+/// unlikely, and [`have_same_settings`] makes the final decision.
 pub fn settings_hash(plan: &PlanFile) -> u64 {
     let Some(setting) = normalized_settings(plan) else { return 0 };
     // FNV-1a. 53 bits, so that JSON readers do not round it.
@@ -48,7 +48,7 @@ mod tests {
         c.load.clients += 1;
         assert!(have_same_settings(&a, &b) && settings_hash(&a) == settings_hash(&b));
         assert!(!have_same_settings(&a, &c) && settings_hash(&a) != settings_hash(&c));
-        // The key is stored in lists of runs.
+        // The hash is stored in lists of runs.
         assert_eq!(settings_hash(&a), 1_519_899_582_362_040);
         c.cluster.protocol = IMPORTED_PROTOCOL.into();
         assert!(!have_same_settings(&c, &c) && settings_hash(&c) == 0);

@@ -1,11 +1,9 @@
 //! Confidence intervals for separate runs and for their ratios, from six sections of each run
 //! (`fwit_stats::sections`).
 //!
-//! May not enter: verdicts beyond what such intervals allow, drawing.
-//! Invariant: an interval covers the noise within the runs, never what changed between them. If
-//! there is no interval, a sentence says why and what to do. The same files always give the same
-//! intervals. The work is done in steps, so that a worker can report its progress and be stopped.
-//! Tests: next to the code.
+//! An interval covers the noise within the runs, never what changed between them. If there is no
+//! interval, a message says why and what to do. The same files always give the same intervals. The
+//! work is done in steps, so that a worker can report its progress and be stopped.
 
 mod control;
 pub mod regression;
@@ -105,7 +103,7 @@ pub(super) fn single_run_intervals(
     build_scope_intervals(None, &[estimates]).runs.pop().flatten()
 }
 
-/// The percentiles of [`of_run`].
+/// The percentiles that [`single_run_intervals`] computes.
 const SUMMARY_QUANTILES: [f64; 3] = [0.5, 0.95, 0.99];
 
 /// A comparison in progress: first all operations together, then each one; within each, run by run.

@@ -1,11 +1,10 @@
-//! Rules against a baseline, such as `get.service.p95 +5 %`: decides whether a run is worse than
-//! the baseline by more than the allowed change, and not only by noise.
+//! Rules against a baseline, such as `get.service.p95 +5 %`. A rule decides whether a run is worse
+//! than the baseline by more than the allowed change, and not only because of noise.
 //!
-//! Invariant: a change is a regression only if noise can't explain that it is beyond the limit. All
-//! rules of one run together give a false alarm in at most 5 of 100 cases, as far as noise within
-//! the two runs is concerned. The intervals do not cover what changed between the runs (time of
-//! day, other load). If delays of the machine that sent the load could explain the whole
-//! regression, the rule is not judged.
+//! A change is a regression only if noise can't explain why it is beyond the limit. All rules of
+//! one run together have a false-alarm rate of at most 5 %, as far as noise within the two runs is
+//! concerned. The confidence intervals do not cover what changed between the runs (time of day,
+//! other load). If client-side delay could explain the whole regression, the rule is not checked.
 
 use fwit_model::plan::threshold::{LatencyStatistic, ThresholdMetric, parse_operation_and_metric};
 use fwit_quantities::ratio::{format_ratio_range, format_ratio_short};
@@ -21,10 +20,10 @@ use crate::run::compare::ERROR_SHARE_TOLERANCE;
 use crate::run::view::{PERCENTILES, RunView, StatsRow};
 use fwit_run::wire::RunFile;
 
-/// The number that a rule is about.
+/// The metric that a rule applies to.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum RuleMetric {
-    /// Answers per second.
+    /// Successful requests per second.
     Rate,
     /// A percentile, 0 to 1, of one of the latencies.
     Percentile(Measure, f64),
@@ -48,9 +47,9 @@ pub enum RuleVerdict {
     Regressed,
     /// The metric did not get worse by more than the limit.
     Passed,
-    /// Noise alone could explain a change beyond the limit. Contains why that can't be decided.
+    /// Noise alone could explain a change beyond the limit. Contains the reason.
     Inconclusive(String),
-    /// The rule can't be judged. Contains why, and what to do.
+    /// The rule can't be evaluated. Contains the reason, and what to do.
     NotChecked(String),
 }
 
@@ -61,7 +60,7 @@ pub struct RuleResult {
     pub text: String,
     /// Its result.
     pub verdict: RuleVerdict,
-    /// The change with its interval, as text; empty if it is not known.
+    /// The change with its confidence interval, as text; empty if it is not known.
     pub change_text: String,
 }
 
@@ -116,7 +115,7 @@ pub fn parse_baseline_rule(text: &str, ops: &[&str]) -> Result<BaselineRule, Str
     Ok(BaselineRule { text: text.into(), op, metric: rule_metric, limit })
 }
 
-/// A run to judge.
+/// A run's file and its view.
 #[derive(Clone, Copy, Debug)]
 pub struct RunWithView<'a> {
     pub file: &'a RunFile,
@@ -132,7 +131,7 @@ impl RunWithView<'_> {
     }
 }
 
-/// Why a run can't be a baseline for rules, if it can't.
+/// Why a run can't serve as a baseline; `None` if it can.
 pub fn baseline_rejection_reason(run: RunWithView<'_>) -> Option<String> {
     let seconds = PerSecondLatencies::from_run(run.file, Measure::Cluster);
     if seconds.len() < MIN_SECONDS_FOR_INTERVAL {
@@ -142,11 +141,11 @@ pub fn baseline_rejection_reason(run: RunWithView<'_>) -> Option<String> {
     missing_interval_message("It", seconds.len(), found.as_ref())
 }
 
-/// Percentiles of service times are judged by latencies at the cluster, as long as the redirected
-/// requests are at most this share of the requests above the percentile.
+/// Percentiles of service times are evaluated using cluster latencies, as long as the redirected
+/// requests are at most this fraction of the requests above the percentile.
 const MAX_REDIRECTED_SHARE: f64 = 0.1;
 
-/// Judges a run by all rules.
+/// Evaluates all rules for a run against the baseline.
 pub fn evaluate_baseline_rules(
     rules: &[BaselineRule],
     baseline: RunWithView<'_>,
@@ -164,7 +163,7 @@ pub fn evaluate_baseline_rules(
     rules.iter().map(evaluate).collect()
 }
 
-/// For rules on latencies: a text if more requests failed than in the baseline.
+/// For rules on latencies: a caveat if more requests failed than in the baseline.
 fn more_failures_caveat(
     rule: &BaselineRule,
     baseline: RunWithView<'_>,
@@ -184,8 +183,8 @@ fn more_failures_caveat(
     })
 }
 
-/// A text if delays of the machine that sent the load could explain a whole regression: without
-/// those beyond the baseline's, the interval would not be beyond the limit.
+/// A caveat if client-side delay could explain the whole regression: without the delay in excess of
+/// the baseline's, the confidence interval would not be beyond the limit.
 fn client_delay_caveat(
     rule: &BaselineRule,
     [low, high]: [f64; 2],
@@ -360,7 +359,7 @@ fn change_from_baseline(
 /// A metric in the sections of a run.
 struct SectionValues {
     values: Vec<f64>,
-    /// That of the whole run, or why it has no interval.
+    /// The estimate for the whole run, or why it has no confidence interval.
     estimate: Result<SectionEstimate, String>,
 }
 

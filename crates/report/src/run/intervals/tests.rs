@@ -1,4 +1,4 @@
-//! Tests of the intervals for separate runs, and of the sentences about them.
+//! Tests of the confidence intervals for separate runs, and of the findings about them.
 
 use super::*;
 use crate::run::compare::{ControlRun, build_run_comparison};
@@ -51,7 +51,7 @@ fn detects_a_shift_at_every_percentile_but_not_in_a_repeat_run() {
     assert!(rate.low < 1.0 && rate.high > 1.0);
     let same = all.ratios[2].as_ref().unwrap().at[4].unwrap();
     assert!(same.low < 1.0 && same.high > 1.0, "{same:?}");
-    // With about 440 answers in a section, fewer than three are above the p99.9.
+    // With about 440 samples in a section, fewer than three are above the p99.9.
     let short = compute_intervals(vec![
         lognormal_seconds(1, 60, 4_000.0, 40),
         lognormal_seconds(2, 60, 4_000.0, 40),

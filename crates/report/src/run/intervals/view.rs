@@ -12,10 +12,10 @@ pub const INTERVAL_QUANTILES: [f64; 12] =
 /// The confidence level of all intervals here.
 pub const CONFIDENCE_LEVEL: f64 = 0.95;
 
-/// A number with its interval.
+/// An estimate with its confidence interval.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct IntervalEstimate {
-    /// The number itself.
+    /// The point estimate.
     pub value: f64,
     /// Lower end.
     pub low: f64,
@@ -23,15 +23,15 @@ pub struct IntervalEstimate {
     pub high: f64,
 }
 
-/// One run's intervals in a scope.
+/// One run's confidence intervals, for one operation or for all.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct RunIntervalEstimates {
-    /// Answers in the seconds that were used.
+    /// Successful requests in the seconds that were used.
     pub count: u64,
-    /// Answers per second; `None` if its seconds have too little data.
+    /// Successful requests per second; `None` if the seconds have too little data.
     pub rate: Option<IntervalEstimate>,
-    /// Latency at each of [`RANKS`]; `None` if there is too little data, or if too few answers are
-    /// above.
+    /// Latency at each of [`INTERVAL_QUANTILES`]; `None` if there is too little data, or if too few
+    /// samples are above the percentile.
     pub at: Vec<Option<IntervalEstimate>>,
 }
 
@@ -71,7 +71,7 @@ pub struct RunIntervals {
 }
 
 impl RunIntervals {
-    /// The scope of an operation, or of all together.
+    /// The intervals of an operation, or of all operations together.
     pub fn for_operation(&self, op: Option<&str>) -> Option<&OperationIntervals> {
         self.scopes.iter().find(|s| s.op.as_deref() == op)
     }

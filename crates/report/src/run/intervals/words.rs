@@ -1,4 +1,5 @@
-//! Sentences about separate runs, and the intervals for each change in a comparison.
+//! Adds confidence intervals to the changes in a comparison of separate runs, and describes what
+//! they show.
 //!
 //! The wording is cautious: an interval from two separate runs never proves that a setting made a
 //! difference, and one that includes “no change” never proves that there is none.
@@ -98,7 +99,7 @@ fn latency_shift_points(intervals: &RunIntervals, run: usize) -> Vec<ShiftPoint>
         .collect()
 }
 
-/// The metrics that the sentences mention.
+/// The metrics that the findings mention.
 fn headline_metrics(c: &RunComparison) -> impl Iterator<Item = &ComparedMetric> {
     c.metrics
         .iter()

@@ -1,10 +1,8 @@
 //! Finds the latency groups of a run, from its file or from other data with a mean per client, and
-//! computes their view.
+//! computes their view. The statistical tests are in `fwit_stats::latency_groups`.
 //!
-//! May not enter: the tests themselves (`fwit_stats::latency_groups`), drawing.
-//! Invariant: known labels come first, then the requests' histograms, then the clients' means. If
+//! Known labels are considered first, then the requests' histograms, then the clients' means. If
 //! there is only one group, the text says so and why.
-//! Tests: next to the code.
 
 pub mod view;
 mod words;
@@ -30,13 +28,14 @@ use fwit_stats::latency_groups::labels::{LatenciesByLabel, label_effect};
 use fwit_stats::latency_groups::pipeline::{MIN_REQUESTS_FOR_MODES, find_request_modes};
 use fwit_stats::latency_groups::profile::profile_latency_groups;
 
-/// A client's mean is used only if it has at least this many answers. With five, skewed latencies
-/// would make equal clients differ by Cochran's Q in every second run (a test in `fwit_stats`).
+/// A client's mean is used only if it has at least this many successful requests. With five, skewed
+/// latencies would make equal clients differ by Cochran's Q in every second run (see the test in
+/// `fwit_stats`).
 const MIN_SAMPLES_PER_CLIENT: u64 = 30;
 /// The smallest number of clients that can form two groups of 3.
 pub(crate) const MIN_CLIENTS_FOR_GROUPS: usize = 6;
 
-/// The data in which latency groups are searched. Runs of fwit have all of it; for other sources,
+/// The input of the search for latency groups. Runs of fwit provide all of it; for other sources,
 /// some lists are empty.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct LatencyGroupInput {
@@ -48,7 +47,7 @@ pub struct LatencyGroupInput {
     pub requests: Vec<OperationLatencies>,
     /// The clock's resolution, µs; 0 if it is finer than that of the histograms.
     pub clock_resolution_us: f64,
-    /// Share of the answers that used a new connection.
+    /// Fraction of the successful requests that used a new connection.
     pub new_connection_share: Option<f64>,
 }
 
@@ -63,7 +62,6 @@ pub struct OperationLatencies {
 
 type HistogramsByOpAndNode = BTreeMap<(String, String, bool), Histogram<u64>>;
 
-/// The data of a run file.
 pub fn grouping_input_from_run(file: &RunFile) -> LatencyGroupInput {
     let mut histograms = HistogramsByOpAndNode::new();
     for entry in file.latency.iter().filter(|l| l.measure == Measure::Cluster) {
@@ -115,7 +113,7 @@ pub fn grouping_input_from_run(file: &RunFile) -> LatencyGroupInput {
     }
 }
 
-/// The requests of an operation with their labels: node asked, its role, redirected or not.
+/// The latencies of an operation with their labels: target node, its role, redirected or not.
 fn labelled_operation_latencies(
     histograms: &HistogramsByOpAndNode,
     op: &str,
@@ -143,7 +141,7 @@ fn labelled_operation_latencies(
     let leads = |node: &str| roles.iter().find(|r| r.0 == node).map(|r| r.1);
     let role = |wanted: bool| latencies_of(&|node, _| leads(node) == Some(wanted));
     let label = |label: &str, groups| LatenciesByLabel { label: label.into(), groups };
-    // If several explain equally much, the first is used.
+    // If several labels explain the same amount, the first is used.
     let labels = vec![
         label(
             "redirect",
@@ -222,8 +220,8 @@ pub fn find_latency_groups(input: &LatencyGroupInput) -> LatencyGroupsView {
     out
 }
 
-/// The mean of a client's operations of one kind, if it has enough answers. A standard deviation
-/// below 1 µs is set to 1 µs.
+/// The mean of a client's operations of one kind, if it has enough samples. A standard deviation
+/// below 1 µs is raised to 1 µs.
 fn reliable_client_mean(client: &ClientMeans, kind: OperationAccess) -> Option<PooledMean> {
     let mean = client.pooled_mean(|o| o.kind == kind)?;
     let sd_us = mean.sd_us.map(|sd| sd.max(1.0));
@@ -234,8 +232,8 @@ fn groups_from_profile(
     p: &fwit_stats::latency_groups::profile::LatencyGroupProfiles,
     roles: &[(String, bool)],
 ) -> Vec<LatencyGroup> {
-    // Uses the same mix for all groups: the operations that every group has, weighted by the total
-    // number of their answers.
+    // Use the same mix for all groups: the operations that every group has, weighted by their total
+    // number of successful requests.
     let weight = |i: usize| -> Option<f64> {
         let counts =
             p.latency_groups.iter().map(|c| c.ops.get(i).copied().flatten().map(|m| m.count));

@@ -53,7 +53,7 @@ pub struct LatencyGroup {
     pub nodes: Vec<(String, u32)>,
     /// `leader` or `follower`, if all its nodes have the same role.
     pub role: Option<String>,
-    /// Each operation's answers and mean; `None` without answers.
+    /// Each operation's count and mean; `None` if it has no successful requests.
     pub ops: Vec<Option<GroupMean>>,
     /// Mean latency of reads, with the same mix of operations for all groups.
     pub read_us: Option<f64>,
@@ -64,7 +64,7 @@ pub struct LatencyGroup {
 /// A mean over a group.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub struct GroupMean {
-    /// Answers.
+    /// Successful requests.
     pub count: u64,
     /// Mean service time, µs.
     pub mean_us: f64,
@@ -98,11 +98,11 @@ pub struct GroupingEvidence {
     pub words: String,
 }
 
-/// The requests of one operation.
+/// How the requests of one operation fall into groups.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct OperationGrouping {
     pub op: String,
-    /// Answers.
+    /// Successful requests.
     pub count: u64,
     /// The two groups in its histogram, if there are two.
     #[serde(rename = "hills")]
@@ -118,7 +118,7 @@ pub struct OperationGrouping {
 pub struct BimodalSplit {
     /// The latency that separates them, µs.
     pub cut_us: f64,
-    /// Share of the answers below the cut.
+    /// Fraction of the samples below the cut.
     pub below: f64,
     /// Median of each group, µs.
     pub medians_us: [f64; 2],
@@ -127,7 +127,7 @@ pub struct BimodalSplit {
     pub dip_p: Option<f64>,
 }
 
-/// How much a known label explains.
+/// How much of the latency variation a known label explains.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ExplanatoryLabel {
     /// `node`, `role`, `redirect`.
@@ -139,9 +139,9 @@ pub struct ExplanatoryLabel {
 }
 
 impl ExplanatoryLabel {
-    /// Whether it explains latency groups: it explains at least half of the variation, and has two
-    /// groups, each with at least 5 % of the answers, whose medians differ by a factor of 1.25 or
-    /// more.
+    /// Whether the label explains the latency groups. It must explain at least half of the
+    /// variation, and have two groups, each with at least 5 % of the samples, whose medians differ
+    /// by a factor of 1.25 or more.
     pub fn is_explanatory(&self) -> bool {
         let all: u64 = self.groups.iter().map(|g| g.count).sum();
         let large =
@@ -157,7 +157,7 @@ impl ExplanatoryLabel {
 pub struct LabelGroup {
     /// `n2`, `leader`, `redirected`.
     pub name: String,
-    /// Answers.
+    /// Successful requests.
     pub count: u64,
     /// Median, µs.
     pub p50_us: f64,

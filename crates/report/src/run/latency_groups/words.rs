@@ -1,4 +1,5 @@
-//! Sentences about a run's latency groups and the evidence for them. There are no tests here.
+//! Describes a run's latency groups and the evidence for them in text. It runs no statistical
+//! tests.
 
 use super::view::{
     ExplanatoryLabel, GroupingEvidence, LatencyGroup, LatencyGroupsView, OperationGrouping,
@@ -147,7 +148,7 @@ pub(super) fn describe_operation_grouping(r: &OperationGrouping, min_samples: u6
     out
 }
 
-/// Sets the place and the name of every group.
+/// Sets the name and the node list (`place`) of every group.
 pub(super) fn assign_group_names(latency_groups: &mut [LatencyGroup]) {
     let node_list = |c: &LatencyGroup| {
         let role = match (c.role.as_deref(), c.nodes.len()) {

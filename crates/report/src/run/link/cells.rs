@@ -1,5 +1,5 @@
-//! Compact form of many histograms, which share their cells. Samples are assumed to be evenly
-//! distributed within a cell. A bucket with its own cell keeps its exact count.
+//! Compact encoding of many histograms that share their cell boundaries. Samples are assumed to be
+//! evenly distributed within a cell. A bucket with its own cell keeps its exact count.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +8,6 @@ use serde::{Deserialize, Serialize};
 
 use fwit_stats::histogram::new_histogram;
 
-/// The histograms.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct CompactHistograms {
     /// The last value of each cell, µs, as the difference from the previous one. The first cell
@@ -20,7 +19,7 @@ pub(super) struct CompactHistograms {
     histograms: Vec<Vec<u64>>,
 }
 
-/// The ends of the cells.
+/// The upper boundaries of the cells.
 #[derive(Debug)]
 pub(super) struct CellBoundaries {
     ends: BTreeSet<u64>,
@@ -28,7 +27,7 @@ pub(super) struct CellBoundaries {
 }
 
 impl CellBoundaries {
-    /// `a_decade` cells for each power of ten, up to `max` µs.
+    /// Creates `cells_per_decade` cells for each power of ten, up to `max` µs.
     pub fn new(cells_per_decade: u32, max: u64) -> CellBoundaries {
         let buckets = new_histogram();
         let boundary_at = |i: u32| 10_f64.powf(f64::from(i) / f64::from(cells_per_decade)) as u64;
@@ -38,7 +37,7 @@ impl CellBoundaries {
         CellBoundaries { ends, buckets }
     }
 
-    /// Creates a separate cell for a value's bucket.
+    /// Gives a value's bucket its own cell, so that the bucket's count stays exact.
     pub fn add_exact_value(&mut self, us: u64) {
         self.ends.insert(self.buckets.highest_equivalent(us));
         self.ends.extend(self.buckets.lowest_equivalent(us).checked_sub(1));

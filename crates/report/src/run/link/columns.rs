@@ -1,12 +1,12 @@
 //! Stores JSON by columns: a list of objects becomes one object of lists. Names appear only once,
 //! and similar values are next to each other, which compresses to a third of the size.
 //!
-//! Invariant: `unfold` restores the value that was folded, except that fields that are null are
-//! omitted, and `5.0` becomes `5`. Readers of the file treat both alike.
+//! Invariant: `from_columnar` restores the value given to `to_columnar`, except that null fields
+//! are omitted and `5.0` becomes `5`. Readers of the file treat both alike.
 
 use serde_json::{Map, Number, Value};
 
-/// The only field of a folded list.
+/// The only key of an object that stands for a list in columnar form.
 const COLUMNAR_MARKER_KEY: &str = "|";
 
 /// Converts every list of objects to columns.
@@ -58,7 +58,7 @@ fn has_fields(value: &Value) -> bool {
     value.as_object().is_some_and(|fields| !fields.is_empty())
 }
 
-/// Restores folded lists. Other values are unchanged.
+/// Converts columnar lists back to lists of objects. Other values are unchanged.
 pub(super) fn from_columnar(value: Value) -> Value {
     match value {
         Value::Object(fields) => {
@@ -74,8 +74,8 @@ pub(super) fn from_columnar(value: Value) -> Value {
     }
 }
 
-/// The number of rows of a folded list, which is the common length of its columns. `None` for other
-/// objects.
+/// The number of rows of a columnar list, which is the common length of its columns. `None` for
+/// other objects.
 fn columnar_row_count(fields: &Map<String, Value>) -> Option<usize> {
     let columns = fields.get(COLUMNAR_MARKER_KEY).filter(|_| fields.len() == 1)?.as_object()?;
     let mut lengths = columns.values().map(|column| column.as_array().map(Vec::len));

@@ -7,14 +7,14 @@ use fwit_run::wire::{LatencyBreakdownRecord, RunFile};
 
 /// One kind of data that can be omitted.
 pub(super) struct OmittableData {
-    /// Its name, as an item of a list.
+    /// How it is named in the list of omitted data.
     pub label: &'static str,
     /// Removes the data; returns whether there was any.
     pub remove: fn(&mut RunFile) -> bool,
 }
 
-/// All cuts, in the order in which they are applied. Tables, verdicts and percentile curves are
-/// never omitted.
+/// All data that can be omitted, in the order of removal. Tables, verdicts and percentile curves
+/// are never omitted.
 pub(super) const OMISSION_ORDER: [OmittableData; 11] = [
     OmittableData { label: "the slowest requests", remove: remove_slowest_requests },
     OmittableData {

@@ -1,13 +1,11 @@
-//! Encodes a run as part of a URL, with the data that its views need, in at most [`LINK_MAX`]
+//! Encodes a run as part of a URL, with the data that its views need, in at most [`MAX_LINK_CHARS`]
 //! characters. The tables' percentiles are exact; curves have fewer points.
 //!
-//! The format is `1.DATA.CHECK`: its version, the packed run, and a checksum, which detects
-//! truncated links.
+//! The format is `1.DATA.CHECK`: the version, the packed run, and a checksum that detects truncated
+//! links. The view's state is another part of the URL (see `fwit_present`).
 //!
-//! May not enter: the view's state, which is another part of the URL (`fwit_present`).
-//! Invariant: links are untrusted input, like files. The result of reading one is a run's file that
-//! lists its missing data.
-//! Tests: next to the code; tests/link.rs.
+//! Links are untrusted input, like files. Decoding one gives a run file that lists its missing
+//! data. More tests are in tests/link.rs.
 
 mod cells;
 mod columns;
@@ -59,7 +57,7 @@ pub enum LinkError {
     /// A newer fwit made it.
     #[error("A newer fwit made this link (form {0}): reload this page, or open it with that fwit.")]
     TooNew(String),
-    /// It is something else.
+    /// The link does not contain a run.
     #[error("This link has no run of fwit in it.")]
     NoRun,
     /// The link has no valid run.
@@ -133,8 +131,8 @@ fn encode_with_resolution(
             ends.add_exact_value(summary.max_us);
         }
     }
-    // Keeps exact values for censored latencies, so that their order among the answers does not
-    // change.
+    // Keep exact values for censored latencies, so that their order relative to the other latencies
+    // does not change.
     for histogram in histograms.iter().skip(run.latency.len()) {
         histogram
             .iter_recorded()

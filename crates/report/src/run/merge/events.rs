@@ -1,8 +1,8 @@
-//! Merges the events of the parts: leaders, faults and notes, the nodes' vitals, disturbances of
+//! Merges the events of the parts: leaders, faults and notes, server metrics, and disturbances of
 //! the browsers.
 //!
-//! Leaders and vitals are the same for all browsers, so they are taken from the browser that asked
-//! most often. Times are in µs since 1970 until the run's start is known.
+//! Leaders and server metrics are the same for all browsers, so they are taken from the browser
+//! that polled most often. Times are in µs since 1970 until the run's start is known.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -18,13 +18,13 @@ use fwit_run::wire::RunFile;
 const MIN_WRITE_GAP_US: i64 = 500_000;
 /// Equal events in several browsers within this time are one event, µs.
 const DUPLICATE_EVENT_WINDOW_US: i64 = 2_000_000;
-/// Most events in a run.
 const MAX_TIMELINE_EVENTS: usize = 2_000;
 
-/// From and until.
+/// Start and end.
 type TimeRangeUs = (i64, i64);
 
-/// A browser's report, ranked by how often it asked and by its part, with the start of that part.
+/// A browser's report, with the start of its part. It is ranked by the number of polls, then by
+/// part number.
 #[derive(Debug)]
 struct RankedReport<T> {
     rank: (u64, Reverse<u32>),
@@ -55,7 +55,7 @@ impl MergedEvents {
         run: &mut RunFile,
     ) {
         let absolute_us = |s: f64| start_us.saturating_add((s * 1e6) as i64);
-        // Before and after its load, it wrote nothing.
+        // The browser wrote nothing before and after its load.
         let mut silent = vec![(i64::MIN, start_us)];
         if let Some(leadership) = run.leadership.take() {
             silent.extend(
@@ -115,7 +115,6 @@ impl MergedEvents {
         Some(LeadershipHistory { polls: reported.polls, spans, gaps, writes, to_leader, unknown })
     }
 
-    /// The nodes' vitals.
     pub(super) fn take_server_metrics(&mut self, run_start_us: i64) -> Option<ServerMetrics> {
         let RankedReport { mut reported, start_us, .. } = self.vitals.take()?;
         let later = start_us.saturating_sub(run_start_us) as f64 / 1e6;

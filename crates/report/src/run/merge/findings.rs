@@ -157,7 +157,8 @@ impl MergedFindings {
         &self.unchecked
     }
 
-    /// The slowest requests of each operation. `firsts`: as for [`Findings::finish`].
+    /// The slowest requests of each operation. `client_ranges` has the first client number and the
+    /// number of clients of each part.
     pub(super) fn take_slowest_requests(
         &mut self,
         run_start_us: i64,
@@ -181,8 +182,8 @@ impl MergedFindings {
         all
     }
 
-    /// The groups of errors, most frequent first, and the results of the checks. `firsts` has the
-    /// number of each part's first client.
+    /// The groups of errors, most frequent first, and the verification results. `client_ranges` has
+    /// the first client number and the number of clients of each part.
     pub(crate) fn into_errors_and_verification(
         mut self,
         run_start_us: i64,

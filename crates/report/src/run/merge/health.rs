@@ -19,7 +19,7 @@ const NEGLIGIBLE_REQUEST_SHARE: f64 = 0.01;
 /// because data is aligned by whole seconds.
 const MAX_UNREPORTED_SKEW_S: f64 = 0.5;
 
-/// Judges the browsers together.
+/// Combines the browsers' warnings into one health verdict.
 pub(super) fn merge_browser_health(browsers: &[BrowserResult]) -> GeneratorHealth {
     let mut health = GeneratorHealth::default();
     for level in [WarningLevel::Limit, WarningLevel::Warning] {
@@ -86,7 +86,8 @@ pub(super) fn add_browser_hints(
     }
 }
 
-/// Judges the merged run by its numbers: thresholds, and whether the warm-up was long enough.
+/// Evaluates what depends on the merged data: thresholds, checks, and whether the warm-up was long
+/// enough.
 pub(super) fn evaluate_merged_run(plan: &Plan, file: &mut RunFile) {
     let view = summary::build_run_view(file);
     file.thresholds =

@@ -1,13 +1,16 @@
-//! Merges the runs of several browsers, which ran the parts of a plan. The result is the same as if
-//! a single recorder had recorded all requests.
+//! Merges the runs of several browsers, each of which ran one part of a plan. The result is the
+//! same as if a single recorder had recorded all requests.
 //!
-//! [`Merge`] adds one part after the other to its sums. Only the clients and the browsers' own data
-//! take more memory with more browsers. The parts are those of [`fwit_model::plan::split`].
+//! [`RunMerger`] adds one part at a time to its sums. Only the clients and the per-browser data
+//! take more memory with more browsers. The parts are those of [`fwit_model::plan::split`]. The
+//! caller provides the offset of each browser's clock.
 //!
-//! May not enter: clocks, files, browsers. The offset of a browser's clock is an argument.
-//! Invariant: the order of the parts does not matter; `issued` is always the sum of the outcomes; a
-//! rejected part changes nothing.
-//! Tests: crates/runner/tests/merge/.
+//! Invariants:
+//! - The order of the parts does not matter.
+//! - `issued` is always the sum of the outcomes.
+//! - A rejected part changes nothing.
+//!
+//! The tests are in crates/runner/tests/merge/.
 
 mod check;
 mod concurrency;

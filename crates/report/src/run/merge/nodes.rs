@@ -9,8 +9,8 @@ use fwit_quantities::sample::HttpVersion;
 use fwit_run::hist::round_to_three_decimals;
 use fwit_run::wire::{NodeRecord, RunFile};
 
-/// Decides whose report on the leader is used: that of the browser that asked most often, and of
-/// several such browsers, that of the first.
+/// Decides whose report on the leader is used: that of the browser that polled most often, with
+/// ties going to the first part.
 type LeaderReportRank = (u64, Reverse<u32>);
 
 #[derive(Debug)]

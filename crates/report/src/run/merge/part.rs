@@ -15,8 +15,8 @@ pub struct RunPart {
     pub clock: ClockOffset,
     /// What went wrong with the browser, as text. Its part is used as far as it got.
     pub error: Option<String>,
-    /// Its run. An interrupted run has to be recovered first, by
-    /// [`crate::run::recovery::recovered`].
+    /// Its run. An interrupted run has to be recovered first, with
+    /// [`crate::run::recovery::recover_run`].
     pub run: RunFile,
 }
 
@@ -25,7 +25,7 @@ pub struct RunPart {
 pub struct ClockOffset {
     /// How far it is ahead, s; negative if it is behind.
     pub ahead_s: f64,
-    /// Uncertainty of `ahead_s`, ± s. If the browser was asked for the time, this is half a round
+    /// Uncertainty of `ahead_s`, ± s. If the browser's clock was queried, this is half a round
     /// trip.
     pub uncertainty_s: f64,
 }

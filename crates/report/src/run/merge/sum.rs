@@ -30,7 +30,7 @@ use fwit_stats::histogram::new_histogram;
 /// Prefix of a client's name, before its number.
 const CLIENT_NAME_PREFIX: &str = "entity-";
 
-/// The sums of the parts so far.
+/// Merges the parts of a run, keeping the sums of the parts added so far.
 #[derive(Debug)]
 pub struct RunMerger {
     plan: Plan,
@@ -158,7 +158,7 @@ impl RunMerger {
         Ok(())
     }
 
-    /// Checks that a part ran together with the others.
+    /// Checks that a part ran at the same time as the others.
     fn validate_start_time(&self, name: &str, start_us: i64) -> Result<(), MergeError> {
         let length = self.plan.load.total_duration();
         let is_too_far = |other: &i64| start_us.abs_diff(*other) > length.0;
