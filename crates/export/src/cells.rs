@@ -1,17 +1,17 @@
-//! Makes CSV (RFC 4180), without cells that a spreadsheet would read as formulas.
+//! Writes CSV (RFC 4180) that is safe from formula injection in spreadsheets.
 
 use crate::error::ExportError;
 
 /// A name or message as a cell. Spreadsheets read cells that begin with `=`, `+`, `-`, `@`, a tab
 /// or a line break as formulas, also in quotes. An apostrophe before them prevents that.
 pub(crate) fn escape_formula(name: &str) -> String {
-    // Some spreadsheets skip leading blanks, and some accept full-width signs.
+    // Some spreadsheets skip leading blanks, and some accept full-width characters.
     let first = name.trim_start_matches([' ', '\u{a0}', '\u{feff}']).chars().next();
     let formula = ['=', '+', '-', '@', '\t', '\r', '\n', '＝', '＋', '－', '＠'];
     if first.is_some_and(|c| formula.contains(&c)) { format!("'{name}") } else { name.into() }
 }
 
-/// Rows as CSV, with CRLF line ends.
+/// Writes rows as CSV, with CRLF line endings.
 pub(crate) fn write_csv(
     header: &[&str],
     rows: impl IntoIterator<Item = Vec<String>>,

@@ -9,11 +9,11 @@ use crate::error::ExportError;
 use crate::form::{ExportFormat, ExportOutput, ExportSelection};
 use crate::{hgrm, hlog, html, markdown, metrics, seconds, summary};
 
-/// Exports a run in a format.
+/// Exports a run in the given format.
 ///
 /// # Errors
-/// The run lacks what the format needs ([`Form::why_not`]), or has nothing for the chosen operation
-/// and measure, or its file contradicts itself.
+/// The run lacks data that the format needs ([`ExportFormat::unavailable_reason`]), has no data for
+/// the selected operation and measure, or its file is inconsistent.
 pub fn export_run(
     format: ExportFormat,
     file: &RunFile,

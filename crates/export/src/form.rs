@@ -34,7 +34,7 @@ impl ExportFormat {
         ExportFormat::OpenMetrics,
     ];
 
-    /// Its name for programs and command lines.
+    /// The machine-readable name, as used on the command line.
     pub fn name(self) -> &'static str {
         match self {
             ExportFormat::HtmlReport => "html",
@@ -47,7 +47,7 @@ impl ExportFormat {
         }
     }
 
-    /// The format with this [`Form::name`].
+    /// The format with this [`ExportFormat::name`].
     pub fn from_name(name: &str) -> Option<ExportFormat> {
         ExportFormat::ALL.into_iter().find(|format| format.name() == name)
     }
@@ -88,7 +88,6 @@ impl ExportFormat {
         }
     }
 
-    /// Its MIME type.
     pub fn mime_type(self) -> &'static str {
         match self {
             ExportFormat::HtmlReport => "text/html;charset=utf-8",
@@ -99,7 +98,6 @@ impl ExportFormat {
         }
     }
 
-    /// The end of its files' names.
     pub fn file_suffix(self) -> &'static str {
         match self {
             ExportFormat::HtmlReport => ".html",
@@ -112,7 +110,7 @@ impl ExportFormat {
         }
     }
 
-    /// Whether it depends on the operation, and on the measure, of a [`Choice`].
+    /// Whether the format depends on the operation, and on the measure, of an [`ExportSelection`].
     pub fn uses_op_and_measure(self) -> (bool, bool) {
         match self {
             ExportFormat::HdrPercentiles => (true, true),
@@ -151,7 +149,8 @@ impl ExportFormat {
     }
 }
 
-/// The part of a run to export, for formats that contain only one ([`Form::choices`]).
+/// The operation and latency to export, for formats that contain only one
+/// ([`ExportFormat::uses_op_and_measure`]).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExportSelection {
     /// The operation; `None` for all operations together.

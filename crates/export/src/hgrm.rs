@@ -10,12 +10,11 @@ use crate::error::ExportError;
 use crate::form::ExportSelection;
 use crate::histograms;
 
-/// Ticks per half distance: the default of all HdrHistogram libraries.
+/// The default of all HdrHistogram libraries.
 const TICKS_PER_HALF_DISTANCE: u32 = 5;
-/// µs in a ms.
 const US_PER_MS: f64 = 1_000.0;
 
-/// The distribution of the chosen latency.
+/// The percentile distribution of the selected latency.
 pub(crate) fn export_hgrm(
     file: &RunFile,
     selection: &ExportSelection,

@@ -1,4 +1,4 @@
-//! Sums of the latency histograms in a run's file, as the formats need them.
+//! Merges the latency histograms of a run file by operation or node.
 
 use std::collections::BTreeMap;
 
@@ -8,10 +8,10 @@ use fwit_quantities::sample::Measure;
 use fwit_run::wire::RunFile;
 use fwit_stats::histogram::new_histogram;
 
-/// Histogram of the answers of some operations and nodes, and the sum of their times.
+/// The latencies of the successful requests of some operations and nodes.
 #[derive(Clone, Debug)]
 pub(crate) struct MergedLatencies {
-    /// Number of answers by latency, µs.
+    /// Number of successful requests by latency, µs.
     pub(crate) histogram: Histogram<u64>,
     /// Sum of all latencies, µs: from the file's means, which are more exact than buckets.
     pub(crate) sum_us: f64,
@@ -25,8 +25,8 @@ impl Default for MergedLatencies {
     }
 }
 
-/// The answers of one measure, grouped by the result of `key` for operation and node. `None`
-/// excludes them.
+/// Merges the latencies of one measure, grouped by `key(operation, node)`. Entries whose key is
+/// `None` are excluded.
 pub(crate) fn merge_latencies_by_key<K: Ord>(
     file: &RunFile,
     measure: Measure,

@@ -26,7 +26,6 @@ struct LogInterval {
     histogram: Histogram<u64>,
 }
 
-/// The text of the log.
 pub(crate) fn export_hlog(file: &RunFile, measure: Measure) -> Result<String, ExportError> {
     let (intervals, scope) = match per_second_intervals(file, measure) {
         seconds if !seconds.is_empty() => (seconds, "a second and operation"),
@@ -126,7 +125,7 @@ fn sparse_to_hdr_histogram(sparse: &SparseHistogram) -> Option<Histogram<u64>> {
     Some(out)
 }
 
-/// Larger values are counted as this, µs: about 13 days, the largest that `hist::decode` accepts.
+/// Larger values are clamped to this: about 13 days, the largest value that `hist::decode` accepts.
 const MAX_VALUE_US: u64 = 1 << 40;
 
 fn whole_window_intervals(file: &RunFile, measure: Measure) -> Vec<LogInterval> {

@@ -23,15 +23,15 @@ const REPORT_CSS: &str = concat!(
     include_str!("report.css"),
 );
 
-/// Width of a chart with a row of its own, px.
+/// Width of a chart that has a row to itself.
 const FULL_CHART_WIDTH_PX: f64 = 1_240.0;
 
-/// The report's Content Security Policy: only its own styles and embedded pictures.
+/// Allows only the report's inline styles and embedded images.
 const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; img-src data:; \
                       base-uri 'none'; form-action 'none'";
 
-/// A report that contains its run, so that fwit can open it. Secrets in the plan's headers are
-/// removed.
+/// Embeds the run file in a report, so that fwit can import the report. Secrets in the plan's
+/// headers are removed.
 pub(crate) fn embed_run_in_report(report: &str, run: &RunFile) -> String {
     let run = redact_secrets_in_json(&json::to_compact_string(run)).into_owned();
     let mut packed = GzEncoder::new(Vec::new(), Compression::best());
@@ -41,7 +41,6 @@ pub(crate) fn embed_run_in_report(report: &str, run: &RunFile) -> String {
     report.replacen("</body>", &format!("<template id=\"fwit-run\">{data}</template>\n</body>"), 1)
 }
 
-/// A document as an HTML report.
 pub fn render_html_report(document: &Document) -> String {
     let mut writer = HtmlRenderer::default();
     let lead = writer.render_blocks(&document.lead);
@@ -76,7 +75,7 @@ pub fn render_html_report(document: &Document) -> String {
 
 #[derive(Default)]
 struct HtmlRenderer {
-    /// The number of pictures so far. Names within a picture must be unique in the file.
+    /// The number of charts so far. It keeps the IDs inside each chart unique in the file.
     chart_count: usize,
 }
 
@@ -134,7 +133,7 @@ impl HtmlRenderer {
         }
     }
 
-    /// A chart with its title and its legend. Screen readers get the chart's sentence.
+    /// A chart with its title and legend. Screen readers get the chart's text description.
     fn render_figure(&mut self, picture: &ChartPanel, width: f64) -> String {
         let chart = match &picture.chart {
             Ok(Some(chart)) => chart,
@@ -162,7 +161,7 @@ impl HtmlRenderer {
     }
 }
 
-/// All arguments are HTML. Nothing without a body.
+/// A `<details>` element, or nothing if the body is empty. All arguments are HTML.
 fn render_details(attributes: &str, summary: &str, body: &str) -> String {
     if body.is_empty() {
         return String::new();

@@ -1,18 +1,17 @@
-//! Exports runs in formats for people and other tools: an HTML report, Markdown, CSV, two text
-//! formats of HdrHistogram, and OpenMetrics. Also exports a plan as a script for k6 ([`k6`]).
+//! Exports runs for people and other tools: as an HTML report, Markdown, CSV, HdrHistogram's two
+//! text formats, and OpenMetrics. It also exports a plan as a k6 script ([`k6`]).
 //!
-//! Owns: the export formats ([`Form`]), which of them are possible for a run, their escaping, and
-//! the report's style. fwit's own file format belongs to `fwit-report`.
-//!
-//! May not enter: the browser, clocks, statistics, and texts that are also on the page (these
-//! belong to `fwit-present`).
+//! This crate defines the export formats ([`ExportFormat`]), which of them a run supports, their
+//! escaping, and the report's style sheet. fwit's own file format belongs to `fwit-report`, and
+//! texts that also appear on the page belong to `fwit-present`. The crate does not use the browser
+//! or clocks, and computes no statistics.
 //!
 //! Invariant: exports are pure functions of the run. Every figure comes from the run's view or from
-//! the histograms in its file. No input causes a panic. Names, addresses and messages in a run
-//! always remain text: they never become markup, formulas or extra lines.
+//! the histograms in its file. No input causes a panic. Names, URLs and messages in a run always
+//! remain text: they never become markup, formulas or extra lines.
 //!
-//! Tests: beside the code and in tests/: golden files, files read back by fwit's importers, hostile
-//! and empty runs; `cargo test -p fwit-export`.
+//! The tests in `tests/` cover golden files, round trips through fwit's importers, and hostile and
+//! empty runs.
 
 mod cells;
 mod error;

@@ -5,10 +5,10 @@ use fwit_present::document::{
     Block, CheckStatus, ColorTone, Document, DocumentTable, TableCell, TextStyle,
 };
 
-/// Longer texts are cut, characters.
+/// Longer texts are truncated.
 const MAX_TEXT_CHARS: usize = 2_000;
 
-/// The first screen of a document, and its brief sections. All but the first are folded.
+/// Renders a document's lead and its brief sections. All sections but the first are collapsed.
 pub fn render_markdown(document: &Document) -> String {
     let mut out =
         format!("### {}\n\n{}", escape_markdown(&document.title), render_blocks(&document.lead));
@@ -128,7 +128,8 @@ pub fn escape_markdown(text: &str) -> String {
             c => out.push(c),
         }
     }
-    // Escapes signs that would begin a list, a numbered list or a rule at the start of the text.
+    // Escapes characters at the start of the text that would begin a list, a numbered list or a
+    // rule.
     match out.trim_start().chars().next() {
         Some('-' | '+' | '=') => format!("\\{}", out.trim_start()),
         Some(c) if c.is_ascii_digit() => {

@@ -78,7 +78,8 @@ pub(crate) fn export_openmetrics(file: &RunFile) -> String {
     w.into_text()
 }
 
-/// Runs for a scrape, without timestamps. A name that is not empty becomes the label `variant`.
+/// Formats runs for a Prometheus scrape, without timestamps. A non-empty name becomes the label
+/// `variant`.
 pub fn format_runs_for_scrape(runs: &[(String, RunFile)]) -> String {
     let mut w = OpenMetricsWriter::default();
     for (variant, file) in runs {
@@ -88,7 +89,7 @@ pub fn format_runs_for_scrape(runs: &[(String, RunFile)]) -> String {
     w.into_text()
 }
 
-/// The latest numbers of each variant of a benchmark, for a scrape.
+/// Formats the latest values of each variant of a benchmark for a Prometheus scrape.
 pub fn format_benchmark_for_scrape(variants: &[String], benchmark: &BenchmarkResults) -> String {
     let mut w = OpenMetricsWriter::default();
     w.select_family("fwit_benchmark");
@@ -323,7 +324,7 @@ struct OpenMetricsWriter {
 }
 
 impl OpenMetricsWriter {
-    /// `name` is one of [`FAMILIES`].
+    /// Directs further samples to the family `name`, which must be one of [`METRIC_FAMILIES`].
     fn select_family(&mut self, name: &str) {
         self.current = self.families.iter().take_while(|(known, _)| known != name).count();
         if self.current == self.families.len()

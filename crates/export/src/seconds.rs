@@ -1,4 +1,5 @@
-//! Exports a run's seconds as CSV: for each second, one row for the run and one per operation.
+//! Exports a run's per-second series as CSV: for each second, one row for the run and one per
+//! operation.
 
 use fwit_report::run::view::RunView;
 use fwit_run::wire::{OperationSecondStats, PerSecondRecord, RunFile};
@@ -12,7 +13,6 @@ use crate::when;
 /// The percentiles for each latency, and their names.
 const PERCENTILE_COLUMNS: [(&str, f64); 3] = [("p50", 0.5), ("p90", 0.9), ("p99", 0.99)];
 
-/// The table as CSV.
 pub(crate) fn export_seconds_csv(file: &RunFile, view: &RunView) -> Result<String, ExportError> {
     let mut header: Vec<String> =
         ["second", "time_utc", "phase", "scope", "operation", "answers", "errors", "aborted"]
@@ -32,14 +32,13 @@ pub(crate) fn export_seconds_csv(file: &RunFile, view: &RunView) -> Result<Strin
     cells::write_csv(&header, rows)
 }
 
-/// The phase of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum RunPhase {
     /// Before the measured window.
     WarmUp,
-    /// In the measured window. Of the last second, maybe only the beginning.
+    /// In the measured window. The last such second may be only partly inside it.
     Measured,
-    /// After the measured window: waiting for the last answers.
+    /// After the measured window, waiting for the last responses.
     Drain,
 }
 
@@ -65,8 +64,8 @@ pub(crate) fn phase_of_second(file: &RunFile, t_s: u32) -> RunPhase {
     }
 }
 
-/// The rows of one second: that of the run, then one per operation, also for operations without
-/// answers.
+/// The rows of one second: the run's row, then one per operation, including operations without
+/// successful requests.
 fn rows_for_second(file: &RunFile, second: &PerSecondRecord, ops: &[&str]) -> Vec<Vec<String>> {
     let leading_cells = |scope: &str, op: &str| {
         vec![
@@ -108,7 +107,7 @@ fn rows_for_second(file: &RunFile, second: &PerSecondRecord, ops: &[&str]) -> Ve
     std::iter::once(row).chain(op_rows).collect()
 }
 
-/// Percentiles and maximum of a second, µs. Cells are empty if there are no answers.
+/// The percentiles and maximum of a second, µs. The cells are empty if there are no latencies.
 fn latency_cells(sparse: &SparseHistogram) -> Vec<String> {
     let at = |p| sparse.value_at_quantile(p).map_or_else(String::new, |us| us.to_string());
     PERCENTILE_COLUMNS.map(|(_, p)| at(p)).into_iter().chain([at(1.0)]).collect()

@@ -15,7 +15,6 @@ use crate::error::ExportError;
 /// their positions.
 const FIRST_APPENDED_OUTCOME: usize = 10;
 
-/// The table as CSV.
 pub(crate) fn export_summary_csv(run: &RunView) -> Result<String, ExportError> {
     let mut header: Vec<String> =
         ["run_id", "started_at", "scope", "operation", "node", "measure"].map(String::from).into();
@@ -106,7 +105,7 @@ fn percentile_cell(summary: &LatencySummary, i: usize) -> String {
     value.map_or_else(String::new, u64::to_string)
 }
 
-/// A number for other programs, rounded to six decimals.
+/// A machine-readable number, rounded to six decimals. Empty if the value is not finite.
 pub(crate) fn format_csv_number(value: f64) -> String {
     if !value.is_finite() {
         return String::new();

@@ -1,8 +1,8 @@
-//! Reads when a run was from the RFC 3339 text in its file.
+//! Parses and offsets the RFC 3339 timestamps in a run file.
 
 use fwit_present::source::has_start_time;
 
-/// The start of the run, seconds since 1970. `None` if the file does not have it.
+/// Converts a run's timestamp to seconds since 1970. Returns `None` if the time is unknown.
 pub(crate) fn parse_epoch_seconds(started_at: &str) -> Option<f64> {
     if !has_start_time(started_at) {
         return None;

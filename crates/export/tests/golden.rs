@@ -1,5 +1,5 @@
-//! Compares the small exports of a fixed run with files next to this test, which people can read.
-//! `UPDATE_GOLDEN=1` writes them again. Compressed data is left out.
+//! Compares the small exports of a fixed run with readable golden files, omitting compressed data.
+//! `UPDATE_GOLDEN=1` rewrites the files.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use crate::simulated;

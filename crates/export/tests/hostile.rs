@@ -1,5 +1,5 @@
-//! Tests with runs that are empty, from other tools, or have hostile names: each export is complete
-//! or returns the reason why not, and no text in a run becomes markup, a formula or an extra line.
+//! Exports runs that are empty, imported, or have hostile names. Each export must be complete or
+//! return a reason, and no text in a run may become markup, a formula or an extra line.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use crate::simulated;

@@ -1,6 +1,6 @@
-//! Runs the exported k6 script in a JavaScript engine with a replacement for k6 (k6/fake.js). The
-//! script must be valid, send requests and judge answers like the page, and follow the leader.
-//! `UPDATE_GOLDEN=1` writes the golden script again.
+//! Runs the exported k6 script in a JavaScript engine against a mock of k6 (k6/fake.js). The script
+//! must be valid, build requests and classify responses as the page does, and follow the leader.
+//! `UPDATE_GOLDEN=1` rewrites the golden script.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use std::path::PathBuf;
@@ -23,12 +23,12 @@ fn three_node_plan(change: impl FnOnce(&mut Value)) -> Plan {
     wire::parse_plan(&file.to_string()).unwrap()
 }
 
-/// Loads the plan's script, runs `then`, and returns its result.
+/// Loads the plan's script, runs the JavaScript `snippet`, and returns its result.
 fn evaluate_in_script(plan: &Plan, snippet: &str) -> Value {
     evaluate_in_script_with_key("", plan, snippet)
 }
 
-/// The same, with an API key in the environment.
+/// Like [`evaluate_in_script`], with an API key in the environment.
 fn evaluate_in_script_with_key(key: &str, plan: &Plan, snippet: &str) -> Value {
     let text = export_k6_script(plan).unwrap().text;
     // k6/fake.js defines what the script imports.
@@ -175,12 +175,12 @@ fn a_sticky_user_is_redirected_once_and_finds_the_next_leader() {
         (found["hops"].as_array().unwrap(), found["requests"].as_array().unwrap());
     assert_eq!(requests.len(), 80);
     let before = found["before"].as_u64().unwrap() as usize;
-    // One redirect at most, if the user's own node does not lead.
+    // At most one redirect, if the user's home node is not the leader.
     assert!((40..=41).contains(&before), "{before}");
     let failed: Vec<_> = requests.iter().filter(|r| r["answered"] == "false").collect();
     assert_eq!(failed.len(), 1, "{failed:?}");
     assert_eq!(failed[0]["outcome"], "network");
-    // One request fails, three ask which node leads, and all others go to the new leader.
+    // One request fails, three probe for the leader, and all others go to the new leader.
     let later = &hops[before..];
     assert_eq!(later.iter().filter(|hop| hop["fwit_hop"] == "0").count(), 3);
     assert_eq!(
@@ -197,7 +197,7 @@ fn without_stickiness_every_follower_request_is_redirected() {
         file["mix"] = json!({ "set": 1 });
         file["disable_leader_stickiness"] = json!(true);
     });
-    // The own node of the third user does not lead.
+    // The third user's home node is not the leader.
     let snippet = "const run = setup();
         const homes = [1, 2, 3, 4, 5, 6].map((id) => {
             [fake.user, user, fake.hops] = [id, null, []];

@@ -1,5 +1,5 @@
-//! Tests of the HTML report: its figures are those of the page, its size is limited, and it is one
-//! complete file.
+//! Tests of the HTML report: its figures match the page, its size is bounded, and it is
+//! self-contained.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use crate::simulated;
@@ -163,7 +163,7 @@ fn report_is_self_contained() {
             &target[..60]
         );
     }
-    // Names that pictures refer to within the file must be unique.
+    // IDs that charts refer to must be unique in the file.
     for (at, _) in html.match_indices("url(#") {
         let name = html[at + 5..].split(')').next().unwrap();
         assert_eq!(html.matches(&format!(" id=\"{name}\"")).count(), 1, "{name}");

@@ -81,7 +81,7 @@ fn hlog_export_round_trips_per_second() {
         assert_eq!(back.totals[op].ok, n, "{op}");
     }
     assert_eq!(back_view.total.successes(), view.total.completed);
-    // Each second must have the same answers and histograms by operation as in the run.
+    // Each second must have the same successes and histograms per operation as in the run.
     for (expected, actual) in measured().zip(&back.series.seconds) {
         for (op, cell) in expected.ops.iter().filter(|(_, cell)| cell.answers > 0) {
             assert_eq!(actual.ops[op].answers, cell.answers, "{op} in second {}", expected.t_s);

@@ -8,7 +8,6 @@ use std::rc::Rc;
 
 use crate::input::{ChunkReader, ChunkSource};
 
-/// Bytes that are read at a time.
 const CHUNK_BYTES: usize = 64 * 1024;
 /// Windows-1252 from 0x80 to 0x9f. All other characters are the same as in Latin-1.
 const WINDOWS_1252_HIGH: [char; 32] = [
@@ -19,17 +18,18 @@ const WINDOWS_1252_HIGH: [char; 32] = [
 pub(crate) const NOT_UTF8_WARNING: &str = "The file is not in UTF-8. It was read as Western European text \
     (Windows-1252): names in other alphabets may be wrong.";
 
-/// Reads a text as UTF-8, whatever its encoding.
+/// Passes UTF-8 through, and decodes all other bytes of a text as Windows-1252.
 pub(crate) struct Utf8Transcoder<R> {
     inner: R,
-    /// Bytes that are read but not decoded yet: a character may end in the next piece.
+    /// Bytes that were read but not yet decoded, because a character may span two chunks.
     pending: Vec<u8>,
     is_text: Option<bool>,
     saw_non_utf8: Rc<Cell<bool>>,
 }
 
 impl<R: Read> Utf8Transcoder<R> {
-    /// A reader, and a flag that is set once the text contains anything but UTF-8.
+    /// Returns the transcoding reader, and a flag that is set once it meets bytes that are not
+    /// UTF-8.
     pub(crate) fn wrap_reader(inner: R) -> (ChunkReader<Utf8Transcoder<R>>, Rc<Cell<bool>>) {
         let saw_non_utf8 = Rc::new(Cell::new(false));
         let flag = Rc::clone(&saw_non_utf8);

@@ -1,13 +1,12 @@
-//! JSON documents in a text that has other lines too: a terminal's output, documents one after
-//! another, or lines that `jq` spread out or put into a list.
+//! Extracts JSON documents from mixed text: terminal output, concatenated documents, or JSON lines
+//! that `jq` pretty-printed or wrapped in an array.
 //!
-//! Invariant: the content of documents does not change, only the white space between their parts.
+//! Invariant: only the white space between the tokens of a document changes.
 
 use std::io::Read;
 
 use crate::input::ChunkSource;
 
-/// Bytes that are read at a time.
 const CHUNK_BYTES: usize = 64 * 1024;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -29,7 +28,7 @@ enum JsonScanState {
     Escaped(usize),
 }
 
-/// Writes each document on a line of its own, and leaves out everything else.
+/// Writes each JSON document on its own line, and drops everything else.
 #[derive(Debug, Default)]
 struct JsonSplitter {
     state: JsonScanState,
@@ -87,7 +86,7 @@ impl JsonSplitter {
                 }
                 (JsonScanState::String(depth), b'"') => (JsonScanState::Document(depth), true),
                 (JsonScanState::String(depth), b'\\') => (JsonScanState::Escaped(depth), true),
-                // No string of JSON has a line break, so this is text.
+                // A JSON string cannot contain a line break, so this was plain text.
                 (JsonScanState::String(_) | JsonScanState::Escaped(_), b'\n') => {
                     (JsonScanState::Between, false)
                 }
@@ -112,14 +111,14 @@ impl JsonSplitter {
     }
 }
 
-/// Whether a file that begins like this has more than one document, or text besides it.
+/// Whether the start of a file has more than one JSON document, or a document and other text.
 pub(crate) fn has_mixed_content(head: &[u8]) -> bool {
     let mut splitter = JsonSplitter::default();
     splitter.feed_bytes(head, &mut Vec::new());
     splitter.documents_started > 1 || (splitter.documents_started == 1 && splitter.has_text)
 }
 
-/// Reads the documents of a text, each as a line.
+/// Yields the JSON documents of a text, one per line.
 pub(crate) struct JsonDocumentReader<R> {
     inner: R,
     splitter: JsonSplitter,

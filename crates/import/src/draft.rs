@@ -1,11 +1,11 @@
-//! What an importer has read of one run so far: counts, latencies, seconds, clients, errors.
+//! Accumulates what an importer has read of one run: counts, latencies, per-second series, clients
+//! and errors.
 //!
-//! An importer adds samples or sums. [`Draft::finish`] makes the run's file from them.
+//! An importer adds samples or aggregates, and [`RunDraft::into_run_file`] builds the run file from
+//! them. This module is independent of any tool's format.
 //!
-//! May not enter: any tool's format.
-//! Invariant: memory is bounded. The numbers of operations, nodes, seconds, clients and error texts
-//! have limits; what exceeds a limit is counted, and a warning reports it.
-//! Tests: beside the code.
+//! Invariant: memory is bounded. The numbers of operations, nodes, seconds, clients and error
+//! messages are limited. Whatever exceeds a limit is still counted, and reported in a warning.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -25,24 +25,24 @@ pub use crate::request_rules::{
 };
 use crate::slowest::SlowestByOperation;
 
-/// Operations that a run keeps apart; the rest are counted as `(others)`.
+/// Maximum number of distinct operations. The rest are counted as `(others)`.
 pub const MAX_OPERATIONS: usize = 60;
-/// Nodes that a run keeps apart.
+/// Maximum number of distinct nodes.
 pub const MAX_NODES: usize = 16;
-/// Clients that a run keeps apart.
+/// Maximum number of distinct clients.
 pub const MAX_CLIENTS: usize = 2_000;
-/// Seconds of a run that are kept one by one: a day.
+/// Maximum length of the per-second series: one day.
 pub const MAX_SERIES_SECONDS: i64 = 86_400;
 /// Largest accepted number of users, or of requests in flight.
 pub(crate) const MAX_USERS: f64 = 1e9;
-/// Samples that are read before the start of the run is fixed.
+/// Number of samples that are buffered before the start time of the run is fixed.
 const MAX_EARLY_SAMPLES: usize = 10_000;
-/// Most groups of errors.
 const MAX_ERROR_GROUPS: usize = 200;
-/// The operation that counts everything beyond [`OPS_MAX`].
+/// Name of the operation or node that collects everything beyond [`MAX_OPERATIONS`] or
+/// [`MAX_NODES`].
 const OVERFLOW_NAME: &str = "(others)";
 
-/// The tool and the file that a run comes from, and what its latencies are.
+/// The tool and file format that a run comes from, and what its latencies mean.
 #[derive(Clone, Debug)]
 pub struct SourceInfo {
     /// `k6`, `Locust` …
@@ -51,7 +51,7 @@ pub struct SourceInfo {
     pub format: &'static str,
     /// The unit of times in the file.
     pub unit: &'static str,
-    /// What the file has of latencies: values, a distribution, means …
+    /// Which latency data the file contains: values, a distribution, means …
     pub carries: LatencyDetail,
     /// Whether latencies were corrected for coordinated omission.
     pub corrected: OmissionCorrection,
@@ -74,7 +74,7 @@ pub struct RequestSample<'a> {
     pub latency_us: Option<u64>,
     /// How it ended.
     pub outcome: RequestOutcome,
-    /// Whether its answer was a redirect.
+    /// Whether the response was a redirect.
     pub redirected: bool,
     /// Which virtual user or thread sent it.
     pub client: Option<&'a str>,
@@ -84,7 +84,7 @@ pub struct RequestSample<'a> {
     pub error: &'a str,
 }
 
-/// What the counts by second need of a sample.
+/// The part of a sample that the per-second series needs.
 #[derive(Clone, Debug)]
 struct TimedSample {
     began: i64,
@@ -94,7 +94,7 @@ struct TimedSample {
     latency_us: Option<u64>,
 }
 
-/// An operation at a node, to which counts and latencies are added.
+/// Identifies an operation on a node. Counts and latencies are recorded per such pair.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct OpNodeIndex {
     pub(crate) op: usize,
@@ -111,7 +111,8 @@ pub(crate) struct SecondBucket {
     pub in_flight: Option<f32>,
 }
 
-/// Number, mean and variance (Welford) of a client's answers to one operation.
+/// Count, mean and variance (Welford) of the latencies of a client's successful requests for one
+/// operation.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct ClientOpStats {
     pub count: u64,
@@ -126,7 +127,7 @@ pub(crate) struct ClientStats {
     pub home: Option<usize>,
 }
 
-/// One run, as far as it was read.
+/// A run that is being imported.
 #[derive(Clone, Debug)]
 pub struct RunDraft {
     /// The tool and the kind of file.
@@ -145,15 +146,15 @@ pub struct RunDraft {
     pub offered_per_s: Option<f64>,
     /// What the file says about browser, machine and command: label and text.
     pub environment: Vec<(String, String)>,
-    /// Other ways to read what the file leaves open.
+    /// Alternative interpretations of what is ambiguous in the file.
     pub alternatives: Vec<Interpretation>,
-    /// Latencies of which there are only mean, maximum and percentiles.
+    /// Latencies for which the tool reports only mean, maximum and percentiles.
     pub reported_summaries: Vec<ReportedSummary>,
     /// The tool's thresholds.
     pub thresholds: Vec<ThresholdResult>,
     /// What subscribers received, if the tool has subscribers.
     pub subscribers: SubscriberResults,
-    /// What only the results of a script exported by fwit contain.
+    /// Data that only the results of a script exported by fwit contain.
     pub script_results: Option<Box<ExportedScriptResults>>,
     pub(crate) ops: Vec<(String, OperationKind)>,
     /// Counts and latencies. Its nodes are addresses.
@@ -169,7 +170,8 @@ pub struct RunDraft {
     pub(crate) clients: Vec<(String, ClientStats)>,
     client_indexes: HashMap<String, usize>,
     pub(crate) slowest: SlowestByOperation,
-    /// Groups of errors, each with its first and last moment, µs as in samples.
+    /// Error groups, each with its first and last timestamp, in µs on the same clock as the
+    /// samples.
     pub(crate) errors: Vec<(ErrorGroup, [i64; 2])>,
     warnings: BTreeMap<String, u64>,
     op_indexes: HashMap<String, usize>,
@@ -221,7 +223,6 @@ impl RunDraft {
         }
     }
 
-    /// Removes a warning.
     pub(crate) fn remove_warning(&mut self, text: &str) {
         self.warnings.remove(text);
     }
@@ -242,7 +243,8 @@ impl RunDraft {
             && self.reported_summaries.iter().all(|g| g.count == 0)
     }
 
-    /// The place of an operation at a node. `url`: only its origin is used; empty if unknown.
+    /// Returns the index of an operation on a node, registering both if they are new. Only the
+    /// origin of `url` is used; it is empty if unknown.
     pub fn op_node_index(&mut self, op: &str, kind: OperationKind, url: &str) -> OpNodeIndex {
         let op = self.register_op(op, kind);
         OpNodeIndex { op, node: self.register_node(url) }
@@ -298,7 +300,6 @@ impl RunDraft {
         self.measurements.stats_mut(op_node.op, op_node.node)
     }
 
-    /// The counts of a place.
     pub(crate) fn counts_mut(&mut self, op_node: OpNodeIndex) -> &mut RequestCounts {
         self.measurements_mut(op_node).counts_mut(RunPhase::Measured)
     }
@@ -308,12 +309,12 @@ impl RunDraft {
         self.counts_mut(op_node).add_outcomes(outcome, n);
     }
 
-    /// Adds a request of the warm-up, of which only the outcome counts.
+    /// Adds a warm-up request. Only its outcome is recorded.
     pub(crate) fn add_warmup_request(&mut self, op_node: OpNodeIndex, outcome: RequestOutcome) {
         self.measurements_mut(op_node).counts_mut(RunPhase::Warmup).add_outcomes(outcome, 1);
     }
 
-    /// Counts redirects among the requests of a place.
+    /// Records that `n` of the requests were redirected.
     pub fn add_redirects(&mut self, op_node: OpNodeIndex, n: u64) {
         let counts = self.counts_mut(op_node);
         counts.redirected = counts.redirected.saturating_add(n);
@@ -324,7 +325,7 @@ impl RunDraft {
         self.add_latencies_for_measure(op_node, Measure::Cluster, us, n);
     }
 
-    /// The same for one of the latencies that only fwit knows.
+    /// Adds `n` latencies of `us` µs each for any measure, including those that only fwit records.
     pub(crate) fn add_latencies_for_measure(
         &mut self,
         op_node: OpNodeIndex,
@@ -335,7 +336,7 @@ impl RunDraft {
         self.measurements_mut(op_node).latencies_mut(false).record_exact(measure, us, n);
     }
 
-    /// The exact sum of the latencies of a place, µs.
+    /// The exact sum of the latencies of an operation on a node, in µs.
     pub(crate) fn latency_sum_us_mut(&mut self, op_node: OpNodeIndex) -> &mut f64 {
         &mut self
             .measurements_mut(op_node)
@@ -344,7 +345,7 @@ impl RunDraft {
             .0
     }
 
-    /// Sets the exact mean and maximum of all latencies of a place, if the tool reports them.
+    /// Sets the exact mean and maximum latency of an operation on a node, if the tool reports them.
     pub fn set_exact_mean_and_max(
         &mut self,
         op_node: OpNodeIndex,
@@ -416,7 +417,8 @@ impl RunDraft {
         }
     }
 
-    /// The client with this name; `None` if there are too many.
+    /// The index and statistics of the client with this name, or `None` if there are too many
+    /// clients.
     fn client_entry(&mut self, name: &str) -> Option<(u32, &mut ClientStats)> {
         let index = match self.client_indexes.get(name) {
             Some(index) => *index,
@@ -460,8 +462,8 @@ impl RunDraft {
         Some(client_index)
     }
 
-    /// Adds a client's number of answers and their mean latency for one operation, from a tool that
-    /// reports only these.
+    /// Adds a client's number of successful requests and their mean latency for one operation, for
+    /// tools that report nothing more.
     pub fn add_client_summary(
         &mut self,
         name: &str,
@@ -475,7 +477,6 @@ impl RunDraft {
         }
     }
 
-    /// Adds failures of a client.
     pub fn add_client_errors(&mut self, name: &str, errors: u64) {
         if let Some((_, client)) = self.client_entry(name) {
             client.errors = client.errors.saturating_add(errors);
@@ -507,8 +508,8 @@ impl RunDraft {
         self.add_to_error_group(op_node, s.outcome, &text, 1, Some((at_us, at_us)), sample);
     }
 
-    /// Adds failures with the same text that the tool counted, and their first and last moment if
-    /// it reports them.
+    /// Adds `count` failures with the same message, and their first and last timestamp if the tool
+    /// reports them.
     pub fn add_errors(
         &mut self,
         op_node: OpNodeIndex,
@@ -570,22 +571,20 @@ impl RunDraft {
         }
     }
 
-    /// The displayed name of a place's operation.
+    /// The display name of the operation.
     pub(crate) fn op_name(&self, op_node: OpNodeIndex) -> String {
         self.ops.get(op_node.op).map(|o| o.0.clone()).unwrap_or_default()
     }
 
-    /// Number of requests so far.
     pub(crate) fn request_count(&self) -> u64 {
         self.measurements.total_counts(RunPhase::Measured, &|_, _| true).issued
     }
 
-    /// Number of latencies so far.
     pub(crate) fn latency_count(&self) -> u64 {
         self.measurements.success_histogram(Measure::Cluster, &|_, _| true).len()
     }
 
-    /// Number of latencies of a place so far.
+    /// Number of latencies recorded for one operation on one node.
     pub(crate) fn latency_count_for(&mut self, op_node: OpNodeIndex) -> u64 {
         self.measurements_mut(op_node)
             .latencies_mut(false)

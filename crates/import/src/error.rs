@@ -1,4 +1,4 @@
-//! Why a file can't be opened.
+//! The error type for imports.
 
 /// Why a file, or a file in an archive, can't be opened.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -24,7 +24,7 @@ pub enum ImportError {
         /// What is missing.
         reason: String,
     },
-    /// It is recognized, but can't be read. The text says what to do.
+    /// The format is recognized but not supported. The message says what to do.
     #[error("{0}")]
     Unsupported(String),
     /// It exceeds a size limit.
@@ -39,12 +39,11 @@ pub enum ImportError {
 }
 
 impl ImportError {
-    /// Damage at a line.
     pub fn malformed_at_line(format: &str, line: u64, reason: impl Into<String>) -> ImportError {
         ImportError::malformed(format, format!("line {line}"), reason)
     }
 
-    /// Damage at a place.
+    /// An error for a file that is malformed at `location`.
     pub fn malformed(
         format: &str,
         location: impl Into<String>,
@@ -63,7 +62,7 @@ impl ImportError {
     }
 }
 
-/// At most 200 characters of a text, on one line.
+/// Shortens a text to one line of at most 200 characters, without a trailing full stop.
 pub fn truncate_to_line(text: &str) -> String {
     let line: String =
         text.chars().map(|c| if c.is_control() { ' ' } else { c }).take(200).collect();

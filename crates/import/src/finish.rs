@@ -1,4 +1,4 @@
-//! Makes a run's file from a draft.
+//! Converts a draft into a run file.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
@@ -21,7 +21,7 @@ use crate::units::format_rfc3339;
 const MAX_DURATION_S: f64 = 366.0 * 86_400.0;
 
 impl RunDraft {
-    /// The run's file. `file`: the name of the tool's file.
+    /// Builds the run file. `file` is the name of the imported file.
     pub fn into_run_file(mut self, file: &str) -> Result<RunFile, ImportError> {
         self.fix_start_time();
         if self.is_empty() {
@@ -106,8 +106,8 @@ impl RunDraft {
         Ok(run)
     }
 
-    /// Long pauses that take more than a quarter of the run: what came before the first, their
-    /// number and their length.
+    /// If long pauses make up more than a quarter of the run, returns the time before the first
+    /// pause, the number of pauses and their total length.
     fn find_long_pauses(&self) -> Option<(Micros, usize, Micros)> {
         const MIN_PAUSE_S: i64 = 30;
         let (first, last) = (self.seconds.first_key_value()?.0, self.seconds.last_key_value()?.0);
@@ -115,7 +115,7 @@ impl RunDraft {
         let gaps: Vec<(i64, i64)> = pairs.map(|(a, b)| (*a, b - a)).collect();
         let mut sorted: Vec<i64> = gaps.iter().map(|(_, length)| *length).collect();
         sorted.sort_unstable();
-        // A run may have few requests, with long distances between all of them.
+        // A sparse run has long gaps between all of its requests.
         let is_sparse = self.request_count() < 3 * self.seconds.len() as u64;
         let typical_gap = sorted
             .get(sorted.len() / 4)
@@ -145,7 +145,8 @@ impl RunDraft {
         }
     }
 
-    /// The start (µs, as in samples), and the offset that makes the first second 0.
+    /// The start time (µs, on the same clock as the samples), and the shift in seconds that makes
+    /// the first second 0.
     fn start_us_and_shift(&self) -> (i64, i64) {
         let base = self.base_us.or(self.started_us).unwrap_or_default();
         let first = self.first_us.saturating_sub(base).div_euclid(1_000_000);
@@ -250,8 +251,7 @@ impl RunDraft {
     }
 }
 
-/// Extensions of files that can be opened. What follows other dots belongs to the name:
-/// `shop-v1.2`.
+/// Extensions of importable files. Any other dot is part of the name, as in `shop-v1.2`.
 const KNOWN_EXTENSIONS: [&str; 20] = [
     "jtl", "csv", "tsv", "json", "jsonl", "ndjson", "xml", "log", "txt", "out", "md", "html",
     "hlog", "hgrm", "hdr", "gz", "zst", "zip", "tar", "tgz",

@@ -1,23 +1,21 @@
-//! What an importer reads from: text in pieces, with line numbers. No more is in memory than the
-//! importer asks for.
+//! The streamed, line-numbered text that importers read. Only what an importer requests is held in
+//! memory.
 //!
-//! Invariant: the length of a line, and of a text read as a whole, is limited. A longer one is an
-//! error.
-//! Tests: beside the code.
+//! Invariant: the length of a line, and of a text that is read as a whole, is limited. Exceeding
+//! the limit is an error.
 
 use std::io::{BufRead, BufReader, Cursor, Read};
 
 use crate::error::ImportError;
 use crate::reading::ImportOverrides;
 
-/// How much of the beginning importers may examine, bytes.
+/// Size of the start of a file that importers may inspect to detect its format.
 pub const HEAD_BYTES: usize = 64 * 1024;
-/// Longest line, bytes.
 pub const MAX_LINE_BYTES: usize = 16 * 1024 * 1024;
-/// Longest text that is read as a whole, bytes.
+/// Maximum size of a text that is read as a whole.
 pub const MAX_TEXT_BYTES: u64 = 256 * 1024 * 1024;
 
-/// One file's text.
+/// The text of one file.
 pub struct ImportInput<'a> {
     name: String,
     overrides: ImportOverrides,
@@ -58,12 +56,12 @@ impl<'a> ImportInput<'a> {
         })
     }
 
-    /// Sets how to read what the file leaves open.
+    /// Sets the user's choices for what is ambiguous in the file.
     pub(crate) fn with_overrides(self, overrides: &ImportOverrides) -> ImportInput<'a> {
         ImportInput { overrides: overrides.clone(), ..self }
     }
 
-    /// How to read what the file leaves open.
+    /// The user's choices for what is ambiguous in the file.
     pub(crate) fn overrides(&self) -> &ImportOverrides {
         &self.overrides
     }
@@ -73,7 +71,7 @@ impl<'a> ImportInput<'a> {
         &self.name
     }
 
-    /// The beginning, up to [`HEAD`] bytes.
+    /// The start of the file, up to [`HEAD_BYTES`].
     pub fn head(&self) -> &[u8] {
         &self.head
     }
@@ -83,10 +81,11 @@ impl<'a> ImportInput<'a> {
         self.line_number
     }
 
-    /// The next line without its end, `None` at the end of the file. Invalid UTF-8 is replaced.
+    /// The next line without its terminator, or `None` at the end of the file. Invalid UTF-8 is
+    /// replaced.
     ///
     /// # Errors
-    /// The line is longer than [`LINE_MAX`], or reading fails.
+    /// The line is longer than [`MAX_LINE_BYTES`], or reading fails.
     pub fn next_line(&mut self) -> Result<Option<std::borrow::Cow<'_, str>>, ImportError> {
         self.buffer.clear();
         let mut limited = (&mut self.inner).take(MAX_LINE_BYTES as u64 + 1);
@@ -110,7 +109,6 @@ impl<'a> ImportInput<'a> {
         Ok(Some(String::from_utf8_lossy(&self.buffer)))
     }
 
-    /// The rest of the file as text.
     pub fn read_remaining_text(&mut self) -> Result<String, ImportError> {
         let bytes = self.read_remaining_bytes()?;
         Ok(match String::from_utf8(bytes) {
@@ -119,7 +117,6 @@ impl<'a> ImportInput<'a> {
         })
     }
 
-    /// The rest of the file.
     pub fn read_remaining_bytes(&mut self) -> Result<Vec<u8>, ImportError> {
         let mut all = Vec::new();
         (&mut self.inner)
@@ -134,7 +131,7 @@ impl<'a> ImportInput<'a> {
         Ok(all)
     }
 
-    /// For parsers that read by themselves, such as the one for CSV.
+    /// The underlying reader, for streaming parsers such as the CSV reader.
     pub fn reader_mut(&mut self) -> &mut (impl BufRead + use<'a>) {
         &mut self.inner
     }
@@ -150,13 +147,13 @@ impl<'a> ImportInput<'a> {
     }
 }
 
-/// Makes a text piece by piece.
+/// Produces a byte stream chunk by chunk.
 pub(crate) trait ChunkSource {
-    /// Appends the next piece, which may be empty. Returns `false` at the end.
+    /// Appends the next chunk, which may be empty. Returns `false` at the end of the stream.
     fn next_chunk(&mut self, out: &mut Vec<u8>) -> std::io::Result<bool>;
 }
 
-/// Reads what a source makes.
+/// Adapts a [`ChunkSource`] to [`Read`].
 #[derive(Debug)]
 pub(crate) struct ChunkReader<S> {
     source: S,
@@ -185,7 +182,7 @@ impl<S: ChunkSource> Read for ChunkReader<S> {
     }
 }
 
-/// Converts an error of a reader. [`cancelled`] becomes [`ImportError::Cancelled`].
+/// Converts an I/O error. [`cancellation_error`] becomes [`ImportError::Cancelled`].
 pub fn convert_io_error(error: &std::io::Error) -> ImportError {
     if error.kind() == std::io::ErrorKind::Interrupted || error.to_string() == CANCELLED_MESSAGE {
         return ImportError::Cancelled;

@@ -1,8 +1,8 @@
-//! Joins files that one run of a tool wrote: finds them by their names, and keeps them until all
-//! are read.
+//! Groups the files that belong to one run of a tool by their names, and holds them until all are
+//! read.
 //!
-//! Invariant: the number of runs that wait is limited, so memory is bounded whatever the number of
-//! files.
+//! Invariant: the number of pending runs is limited, so memory is bounded for any number of files.
+//!
 //! Tests: tests/together.rs.
 
 use std::collections::VecDeque;
@@ -11,7 +11,7 @@ use crate::draft::RunDraft;
 use crate::error::ImportError;
 use crate::tools::locust_files;
 
-/// What Locust adds to a run's name to name its files.
+/// The suffixes that Locust appends to a run's name to name its files.
 const LOCUST_SUFFIXES: [&str; 6] = [
     "_stats_history.csv",
     "_stats.csv",
@@ -20,21 +20,20 @@ const LOCUST_SUFFIXES: [&str; 6] = [
     "_requests.csv",
     "_distribution.csv",
 ];
-/// Most runs that wait for more files. In a list sorted by name, the files of a run are close
-/// together.
+/// Maximum number of runs that wait for more files. In a list sorted by name, the files of a run
+/// are close together.
 const MAX_PENDING_RUNS: usize = 8;
-/// Most files of a run that wait.
 const MAX_FILES_PER_RUN: usize = LOCUST_SUFFIXES.len() + 1;
 
-/// The part that the names of a run's files have in common, and whether only Locust names files
-/// like this.
+/// The name prefix that all files of a run share, and whether the file has one of Locust's CSV
+/// suffixes.
 fn run_prefix(file: &str) -> (&str, bool) {
     let csv = LOCUST_SUFFIXES.iter().find_map(|end| file.strip_suffix(end));
     csv.map_or((file.strip_suffix(".json").unwrap_or(file), false), |run| (run, true))
 }
 
-/// Groups files by the run that they may belong to, by their names. Returns positions in `names`,
-/// each once.
+/// Groups file names by the run that they may belong to. Returns indexes into `names`, each exactly
+/// once.
 pub fn group_files_by_run(names: &[&str]) -> Vec<Vec<usize>> {
     let mut groups: Vec<Vec<usize>> = Vec::new();
     let mut known = std::collections::HashMap::new();
@@ -51,12 +50,12 @@ pub fn group_files_by_run(names: &[&str]) -> Vec<Vec<usize>> {
     groups
 }
 
-/// The header of a file of this size in a tar archive, and the number of zeros after the file. With
-/// these, an archive can be put together without reading its files.
+/// The tar header for a file of this size, and the number of zero bytes that follow the file. With
+/// these, an archive can be assembled without reading its files.
 pub fn tar_header_and_padding(file: &str, size: u64) -> (Vec<u8>, usize) {
     let mut header = tar::Header::new_ustar();
     let name = file.rsplit('/').next().unwrap_or(file);
-    // The header has room for 100 bytes only.
+    // A tar header holds a name of at most 100 bytes.
     let cut = (0..=name.len()).find_map(|at| name.get(at..).filter(|end| end.len() <= 100));
     // This can fail only for a longer name.
     let _ = header.set_path(cut.unwrap_or(name));
@@ -66,7 +65,7 @@ pub fn tar_header_and_padding(file: &str, size: u64) -> (Vec<u8>, usize) {
     (header.as_bytes().to_vec(), (size.wrapping_neg() % 512) as usize)
 }
 
-/// Files that wait for others of the same run.
+/// Runs whose remaining files may still follow.
 #[derive(Default)]
 pub(crate) struct PendingRuns(VecDeque<(String, Vec<(String, RunDraft)>)>);
 
@@ -74,7 +73,7 @@ pub(crate) struct PendingRuns(VecDeque<(String, Vec<(String, RunDraft)>)>);
 pub(crate) type JoinedRun = (String, Result<RunDraft, ImportError>);
 
 impl PendingRuns {
-    /// Adds a file. If too many runs wait, returns the one that has waited longest.
+    /// Adds a file. If too many runs are pending, joins and returns the oldest.
     pub(crate) fn add_file(&mut self, file: &str, drafts: Vec<RunDraft>) -> Option<Vec<JoinedRun>> {
         let run = run_prefix(file).0;
         let parts = drafts.into_iter().map(|draft| (file.to_string(), draft));
@@ -88,7 +87,7 @@ impl PendingRuns {
         if self.0.len() > MAX_PENDING_RUNS { self.join_oldest() } else { None }
     }
 
-    /// Removes and joins the run that has waited longest.
+    /// Removes the oldest pending run and joins its files.
     pub(crate) fn join_oldest(&mut self) -> Option<Vec<JoinedRun>> {
         self.0.pop_front().map(|(run, parts)| locust_files::join_run_files(&run, parts))
     }

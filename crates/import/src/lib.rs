@@ -1,13 +1,14 @@
-//! Opens files of other load testers as runs: a file, an archive of files, or several runs in one
-//! file, read piece by piece.
+//! Imports the result files of other load testers as fwit runs. The input is streamed, and may be a
+//! single file, an archive, or a file that contains several runs.
 //!
-//! Owns: recognizing files by their content, unpacking them, one importer per tool, and the run's
-//! file that results, with its source and its warnings; also archives of fwit's own files, which
-//! can be opened again (`pack`).
-//! May not enter: the browser, views, statistics.
-//! Invariant: every file is treated as hostile. It gives runs, or an error that has what is wrong
-//! and where. It never causes a panic, nor takes more memory than its limits.
-//! Tests: beside the code; tests/ over fixtures that the real tools made.
+//! This crate detects formats by content, unpacks archives, has one importer per tool, and builds
+//! the run file with its source and warnings. It also writes archives of fwit's own files that can
+//! be imported again. It does not depend on the browser, and has no views or statistics.
+//!
+//! Invariant: every file is untrusted. An import returns either runs or an error that says what is
+//! wrong and where. It never panics, and its memory use is bounded.
+//!
+//! The integration tests in `tests/` use fixtures that the real tools produced.
 
 mod decoded;
 mod documents;

@@ -1,5 +1,5 @@
-//! Text from the log of a container or a CI job, or from a terminal: removes what is before each
-//! line, and the codes of colours.
+//! Strips line prefixes and ANSI escape codes from text that was captured from a container log, a
+//! CI job or a terminal.
 //!
 //! Invariant: text without such prefixes and codes passes through unchanged.
 
@@ -7,23 +7,21 @@ use std::io::Read;
 
 use crate::input::{ChunkReader, ChunkSource};
 
-/// Bytes that are read at a time.
 const CHUNK_BYTES: usize = 64 * 1024;
-/// Longest prefix, bytes.
 const MAX_PREFIX_BYTES: usize = 300;
 /// Lines that are examined to find out whether a text has prefixes.
 const DETECTION_LINES: usize = 50;
-/// Begins a code of a terminal.
+/// Starts an ANSI escape sequence.
 const ESCAPE: u8 = 0x1b;
 
-/// What a text has besides its content.
+/// Describes a text that has escape codes, line prefixes, or both.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct LogDecoration {
     has_prefixes: bool,
 }
 
 impl LogDecoration {
-    /// What a text that begins like this has; `None` if it has neither prefixes nor codes.
+    /// Inspects the start of a text. Returns `None` if it has neither prefixes nor escape codes.
     pub(crate) fn detect(head: &[u8]) -> Option<LogDecoration> {
         let start = head.get(..head.len().min(4096)).unwrap_or_default();
         if start.iter().any(|b| *b < 8) {
@@ -39,7 +37,7 @@ impl LogDecoration {
         Some(LogDecoration { has_prefixes: has_line_prefixes(&plain) })
     }
 
-    /// Reads a text without prefixes and codes.
+    /// Wraps a reader so that prefixes and escape codes are removed.
     pub(crate) fn stripping_reader<R: Read>(self, inner: R) -> LogStripper<R> {
         let start = self.has_prefixes.then(Vec::new);
         LogStripper {
@@ -65,7 +63,7 @@ fn has_line_prefixes(head: &[u8]) -> bool {
     match prefixed.as_slice() {
         // Autocannon writes all of its JSON in one line.
         [has] => *has && strip_log_prefixes(first).starts_with(b"{"),
-        // The prompt after a command has none.
+        // The last line may be a shell prompt, which has no prefix.
         [before @ .., _] => {
             before.iter().all(|has| *has) || unprefixed_count * 10 <= prefixed.len()
         }
@@ -73,8 +71,8 @@ fn has_line_prefixes(head: &[u8]) -> bool {
     }
 }
 
-/// Whether the lines are a table with bars. Each has the same number of them, and what is before
-/// the first bar differs: it is not the name of a container.
+/// Whether the lines are a table separated by `|`: each has the same number of bars, and the text
+/// before the first bar varies, so it is not a container name.
 fn is_pipe_separated_table<'l>(lines: impl Iterator<Item = &'l [u8]>) -> bool {
     let bars = |line: &[u8]| line.iter().filter(|b| **b == b'|').count();
     let first = |line: &'l [u8]| line.split(|b| *b == b'|').next().unwrap_or_default();
@@ -139,7 +137,7 @@ fn is_container_or_step_name(text: &str) -> bool {
         && text.contains(|c: char| c.is_ascii_alphabetic())
 }
 
-/// What follows a time and a space: `2026-11-27T21:27:08.37Z`, `21:27:08`.
+/// Strips a timestamp (`2026-11-27T21:27:08.37Z`, `21:27:08`) and the space after it.
 fn strip_timestamp(text: &str) -> Option<&str> {
     let (time, rest) = text.split_once(' ')?;
     let (date, clock) = time.split_once('T').unwrap_or(("", time));
@@ -150,7 +148,7 @@ fn strip_timestamp(text: &str) -> Option<&str> {
     (is_date && is_clock).then_some(rest)
 }
 
-/// What follows the prefix of syslog: `Nov 27 21:27:08 host wrk[123]: `.
+/// Strips a prefix such as `Nov 27 21:27:08 host wrk[123]: `.
 fn strip_syslog_prefix(text: &str) -> Option<&str> {
     let month =
         ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
@@ -163,15 +161,15 @@ fn strip_syslog_prefix(text: &str) -> Option<&str> {
 enum AnsiScanState {
     #[default]
     Text,
-    /// After the byte that begins a code.
+    /// After the escape byte.
     Escape,
-    /// In a code, which ends with a letter or a sign such as `~`.
+    /// Inside a control sequence, which ends with a letter or a symbol such as `~`.
     Code,
-    /// In the window's title, which prompts set. It ends with a bell or another code.
+    /// Inside a window title, which shell prompts set. It ends with BEL or another escape sequence.
     Title,
 }
 
-/// Reads a text without prefixes and codes.
+/// Removes prefixes and escape codes from a stream.
 pub(crate) struct LogStripper<R> {
     inner: R,
     log: LogDecoration,

@@ -20,11 +20,10 @@ use crate::table::CsvStyle;
 use crate::tools::{self, Importer, MAX_RUNS_PER_FILE, RecordLayout, locust_files};
 use crate::unpack::{ReadSeek, unpack};
 
-/// Most items that one file, or all files of an archive together, may give.
+/// Maximum number of items from one file, or from all files of an archive together.
 pub const MAX_IMPORTED_ITEMS: usize = 4_000;
-/// After this many documents that are no results, the rest of a text is not searched.
+/// The search for results in a text stops after this many other JSON documents.
 const MAX_UNRECOGNIZED_DOCUMENTS: usize = 1_000;
-/// Progress is reported each time this many bytes were read.
 const PROGRESS_INTERVAL_BYTES: u64 = 1024 * 1024;
 
 /// An item in a file.
@@ -32,9 +31,9 @@ const PROGRESS_INTERVAL_BYTES: u64 = 1024 * 1024;
 pub enum ImportedItem {
     /// A run: fwit's own or another tool's.
     Run(Box<RunFile>),
-    /// fwit's experiment: its file.
+    /// The bytes of an fwit experiment file.
     Experiment(Vec<u8>),
-    /// fwit's plan: its text.
+    /// The text of an fwit plan.
     Plan(String),
 }
 
@@ -46,8 +45,8 @@ pub struct ImportEntry {
     pub item: Result<ImportedItem, ImportError>,
 }
 
-/// Opens a file. Calls `found` for each item in it. Calls `go_on` about once per megabyte with the
-/// number of bytes read so far, and stops reading if it returns `false`.
+/// Imports a file, and calls `on_entry` for each item in it. Calls `on_progress` about once per
+/// megabyte with the number of bytes read so far, and stops reading if it returns `false`.
 pub fn import_file(
     name: &str,
     file: impl ReadSeek,
@@ -57,7 +56,7 @@ pub fn import_file(
     import_file_with_overrides(&ImportOverrides::default(), name, file, on_progress, on_entry);
 }
 
-/// Like [`open`], but reads what the file leaves open as the user has chosen.
+/// Like [`import_file`], but resolves ambiguities in the file as the user has chosen.
 pub fn import_file_with_overrides(
     overrides: &ImportOverrides,
     name: &str,
@@ -111,7 +110,7 @@ pub fn import_file_with_overrides(
     }
 }
 
-/// Reports the runs that were joined from several files.
+/// Emits the runs that were joined from several files.
 fn emit_joined_runs(
     joined: Vec<JoinedRun>,
     emit: &mut impl FnMut(&str, Result<ImportedItem, ImportError>),
@@ -121,19 +120,19 @@ fn emit_joined_runs(
     }
 }
 
-/// Converts a file's draft to a run.
+/// Returns a function that converts a draft from the file `name` to a run.
 fn draft_converter(name: &str) -> impl Fn(RunDraft) -> Result<ImportedItem, ImportError> {
     move |draft| draft.into_run_file(name).map(|run| ImportedItem::Run(Box::new(run)))
 }
 
-/// The content of one text.
+/// What one unpacked file contains.
 enum FileContent {
     Items(Vec<Result<ImportedItem, ImportError>>),
     /// A part of a run, of which other files may have the rest.
     PartialRun(Vec<RunDraft>),
 }
 
-/// Reads the content of one text.
+/// Detects the format of one unpacked file and parses it.
 fn parse_file_content(
     overrides: &ImportOverrides,
     name: &str,
@@ -154,8 +153,8 @@ fn parse_file_content(
             input.read_remaining_bytes().and_then(|bytes| kind.parse_item(bytes)),
         ]));
     }
-    // If the keys are in another order (`jq -S`), `format` comes late in a file of ours, and other
-    // file formats of ours may be named before it. If the file is cut off, the first name is used.
+    // If the keys were reordered (`jq -S`), `format` comes late in an fwit file, and other fwit
+    // formats may be mentioned before it. If the file is truncated, the first name found is used.
     if let Some(guess) = FwitFormat::from_any_mention(input.head()) {
         let bytes = input.read_remaining_bytes()?;
         return Ok(FileContent::Items(vec![
@@ -245,7 +244,7 @@ fn prefer_json_syntax_error(unknown: ImportError, text: &[u8]) -> ImportError {
     ImportError::malformed("JSON", error.location, reason)
 }
 
-/// The runs that an importer reads.
+/// Runs an importer. A file without any run is an error.
 fn run_importer(
     importer: &Importer,
     input: &mut ImportInput<'_>,
@@ -272,8 +271,8 @@ fn drafts_to_content(importer: &Importer, name: &str, drafts: Vec<RunDraft>) -> 
     }
 }
 
-/// Reads the results among other text, or several of them in one file. `unknown`: the error if
-/// there are none.
+/// Parses results that are surrounded by other text, or several results in one file. Returns
+/// `unknown` if there are none.
 fn parse_embedded_json_results(
     overrides: &ImportOverrides,
     name: &str,
@@ -319,13 +318,12 @@ fn parse_embedded_json_results(
     }
 }
 
-/// Whether it is an HTML report that fwit wrote.
 fn is_fwit_html_report(head: &[u8]) -> bool {
     let head = String::from_utf8_lossy(head.get(..head.len().min(4096)).unwrap_or_default());
     head.starts_with("<!doctype html>") && head.contains("name=\"generator\" content=\"fwit ")
 }
 
-/// The run's file inside a report.
+/// Extracts the run file that is embedded in an HTML report.
 fn extract_run_from_report(report: &[u8]) -> Result<Vec<u8>, ImportError> {
     const RUN_TEMPLATE_TAG: &str = "<template id=\"fwit-run\">";
     let text = String::from_utf8_lossy(report);
@@ -374,7 +372,7 @@ impl FwitFormat {
         FwitFormat::FORMATS.into_iter().find(|(name, _)| named(name)).map(|(_, kind)| kind)
     }
 
-    /// The first format that is named anywhere in the beginning.
+    /// The first format that is mentioned anywhere in the start of the file.
     fn from_any_mention(head: &[u8]) -> Option<FwitFormat> {
         if !starts_with_json_object(head) {
             return None;
@@ -389,7 +387,7 @@ impl FwitFormat {
         named.or_else(|| is_plan_without_format(head).then_some(FwitFormat::Plan))
     }
 
-    /// The format that the whole file has.
+    /// Parses the whole file to find its format.
     fn from_whole_file(file: &[u8]) -> Option<FwitFormat> {
         FwitFormat::from_name(&read_format_field(file)?)
     }

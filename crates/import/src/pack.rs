@@ -1,8 +1,7 @@
-//! Packs several of fwit's own files into one zip archive, which [`crate::open`] can open.
+//! Packs several fwit files into one zip archive that [`crate::import_file`] can read.
 //!
-//! Invariant: the archive is made file by file, and returned in pieces, so memory holds one file
-//! and its packed form. Names in the archive are safe on every system, and unique.
-//! Tests: beside the code.
+//! Invariant: the archive is built file by file and returned in chunks, so only one file and its
+//! compressed form are in memory. Entry names are unique, and safe on every operating system.
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -14,7 +13,7 @@ use zip::write::{SimpleFileOptions, StreamWriter, ZipWriter};
 use crate::error::truncate_to_line;
 use crate::unpack::MAX_ARCHIVE_FILES;
 
-/// Longest name of a file in the archive, characters.
+/// Maximum length of an entry's name without its extension.
 const MAX_NAME_CHARS: usize = 150;
 /// A fast level: the histograms in a run are compressed already.
 const COMPRESSION_LEVEL: i64 = 3;
@@ -22,7 +21,7 @@ const COMPRESSION_LEVEL: i64 = 3;
 /// Why an archive can't be made.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ZipExportError {
-    /// More files than [`crate::open`] accepts in an archive.
+    /// More files than [`crate::import_file`] accepts in an archive.
     #[error("An archive holds up to {MAX_ARCHIVE_FILES} files: export fewer at once.")]
     TooManyFiles,
     /// The archive grew too large, or a file could not be packed.
@@ -50,7 +49,6 @@ impl Default for ZipPacker {
 }
 
 impl ZipPacker {
-    /// An archive without files.
     pub fn new() -> ZipPacker {
         let out = SharedBuffer::default();
         ZipPacker { zip: ZipWriter::new_stream(out.clone()), out, names: BTreeSet::new() }
@@ -77,7 +75,7 @@ impl ZipPacker {
         Ok(self.out.take_bytes())
     }
 
-    /// A safe name that no file in the archive has, even with other capitals.
+    /// Returns a safe name that no other entry has, ignoring case.
     fn reserve_unique_name(&mut self, name: &str) -> String {
         let safe = |c: char| if c.is_alphanumeric() || "-_.".contains(c) { c } else { '-' };
         // Files whose names begin with a dot are hidden.

@@ -1,8 +1,9 @@
-//! What the results of a script exported by fwit contain, and other files of a load tool do not:
-//! the plan, and the hops of requests.
+//! Data that only the results of a k6 script exported by fwit contain: the plan, and the hops per
+//! node.
 //!
-//! Invariant: memory is bounded, as in a draft, by the numbers of operations and nodes.
-//! Tests: those of the importers.
+//! Invariant: the number of nodes is limited, so memory is bounded.
+//!
+//! Covered by the importers' tests.
 
 use std::collections::BTreeMap;
 
@@ -14,14 +15,14 @@ use fwit_run::wire::RunFile;
 
 use crate::request_rules::url_origin;
 
-/// Most operations, and most nodes, that are counted here: more than a draft keeps apart.
+/// Maximum number of nodes that are counted here. It is higher than a draft's limit.
 const MAX_TRACKED_NODES: usize = 100;
 
-/// What was read of the results of a script exported by fwit.
+/// The plan and hop counts from the results of a script exported by fwit.
 #[derive(Clone, Debug, Default)]
 pub struct ExportedScriptResults {
     plan: Option<(PlanFile, Box<Plan>)>,
-    /// By the script's name of a node: hops in the measured window, and requests for its status.
+    /// Per node key: hops in the measured window, and status requests.
     hops: BTreeMap<String, [u64; 2]>,
 }
 
@@ -61,14 +62,13 @@ impl ExportedScriptResults {
         }
     }
 
-    /// Counts a request for a node's status.
     pub fn count_status_request(&mut self, node: &str) {
         if let Some(hops) = bounded_entry(&mut self.hops, node) {
             hops[1] += 1;
         }
     }
 
-    /// Adds all this to the run that was made from the draft.
+    /// Adds the plan, hop counts and threshold results to the run that was built from the draft.
     pub(crate) fn apply_to_run(self, run: &mut RunFile) {
         let hops_of = |key: &str| self.hops.get(key).copied().unwrap_or_default();
         for node in &mut run.nodes {
@@ -77,7 +77,7 @@ impl ExportedScriptResults {
         let Some((file, plan)) = self.plan else { return };
         run.plan = file;
         restore_node_names(run, &plan);
-        // A summary has its own results of thresholds.
+        // A k6 summary already has threshold results.
         if run.thresholds.is_empty() {
             let view = summary::build_run_view(run);
             let evaluate = |t| threshold::evaluate_threshold(t, (&view).into());

@@ -1,12 +1,12 @@
-//! What some files leave open, and how the user chose to read it: the unit of times, the order of
-//! dates, the decimal sign.
+//! The user's choices for what a file leaves ambiguous: the time unit, the date order and the
+//! decimal separator.
 
 use crate::units::{MICROSECONDS, MILLISECONDS, NANOSECONDS, SECONDS, TimeUnit};
 
-/// A way to read something that the file leaves open.
+/// One way to interpret something that is ambiguous in a file.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Interpretation {
-    /// The unit of its times.
+    /// The unit of the file's times.
     TimeUnit(TimeUnit),
     /// Whether `03/04/2026` is the third of April, not the fourth of March.
     DayFirst(bool),
@@ -15,7 +15,7 @@ pub enum Interpretation {
 }
 
 impl Interpretation {
-    /// All readings, by the names that programs use.
+    /// All interpretations, with their machine-readable names.
     pub const ALL: [(&'static str, Interpretation); 8] = [
         ("s", Interpretation::TimeUnit(SECONDS)),
         ("ms", Interpretation::TimeUnit(MILLISECONDS)),
@@ -27,7 +27,6 @@ impl Interpretation {
         ("decimal-point", Interpretation::DecimalComma(false)),
     ];
 
-    /// By its name.
     pub fn from_name(name: &str) -> Option<Interpretation> {
         Interpretation::ALL
             .into_iter()
@@ -42,7 +41,7 @@ impl Interpretation {
             .map_or("", |(name, _)| name)
     }
 
-    /// The other answers to the same question.
+    /// The other interpretations of the same ambiguity.
     pub fn alternatives(self) -> Vec<Interpretation> {
         let same = |other: &Interpretation| {
             *other != self && std::mem::discriminant(other) == std::mem::discriminant(&self)
@@ -55,7 +54,8 @@ impl Interpretation {
     }
 }
 
-/// What the user chose. Of several answers to one question, the last is used.
+/// The interpretations that the user chose. If several apply to the same ambiguity, the last one
+/// wins.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ImportOverrides(pub Vec<Interpretation>);
 

@@ -1,13 +1,13 @@
-//! Rules that all importers share for a single request: the origin of its address, whether it
-//! reads, and its outcome.
+//! Classifies a single request in the same way for all importers: its URL's origin, read or write,
+//! and its outcome.
 //!
-//! Tests: those of the importers.
+//! Covered by the importers' tests.
 
 use fwit_model::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
 
-/// `http://host:port` of an address. An address without a scheme is returned as it is. If it has a
-/// user name, the scheme is removed with it.
+/// The `http://host:port` part of a URL. A URL without a scheme keeps its host. If the URL has
+/// credentials, they are removed together with the scheme.
 pub fn url_origin(url: &str) -> &str {
     let after = url.find("://").map_or(0, |at| at + 3);
     let end = url.get(after..).and_then(|rest| rest.find(['/', '?', '#']));
@@ -19,14 +19,14 @@ pub fn url_origin(url: &str) -> &str {
     }
 }
 
-/// Whether a method reads.
+/// Classifies an HTTP method as a read or a write.
 pub fn kind_from_method(method: &str) -> OperationKind {
     let reads = ["GET", "HEAD", "OPTIONS"].iter().any(|m| method.eq_ignore_ascii_case(m));
     if reads { OperationKind::Read } else { OperationKind::Write }
 }
 
-/// The outcome of a request with this status, if the tool reports nothing else. 0: there was no
-/// answer.
+/// The outcome of a request with this status, if the tool reports nothing else. Status 0 means that
+/// there was no response.
 pub fn outcome_from_status(status: u16) -> RequestOutcome {
     match status {
         100..=399 => RequestOutcome::Ok,

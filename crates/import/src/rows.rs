@@ -1,8 +1,7 @@
-//! Rows of large CSV files, and counts of the lines that were left out.
+//! Streams the rows of large CSV files, and counts skipped lines. It is independent of any tool's
+//! columns.
 //!
-//! May not enter: any tool's columns.
-//! Invariant: a row, or a piece that another parser reads, has at most [`PIECE_MAX`] bytes.
-//! Tests: beside the code.
+//! Invariant: a row, or a record that another parser reads, has at most [`MAX_RECORD_BYTES`] bytes.
 
 use std::borrow::Cow;
 use std::cell::Cell;
@@ -12,30 +11,30 @@ use std::rc::Rc;
 use crate::draft::RunDraft;
 use crate::error::ImportError;
 
-/// Longest piece that a parser may ask for at a time, bytes.
+/// Maximum size of one record (a CSV row, an XML event) that a streaming parser may read.
 pub const MAX_RECORD_BYTES: usize = 16 * 1024 * 1024;
 const RECORD_TOO_LONG_MESSAGE: &str = "one piece of it has more than 16 MB";
 
-/// Limits how much a parser that reads by itself may read for one piece.
+/// Limits how many bytes a streaming parser may read for one record.
 #[derive(Debug)]
 pub struct RecordLimitedReader<R> {
     inner: R,
     remaining: Rc<Cell<usize>>,
 }
 
-/// How much a [`Bounded`] reader may still read for the current piece.
+/// The number of bytes that a [`RecordLimitedReader`] may still read for the current record.
 #[derive(Clone, Debug)]
 pub struct RecordBudget(Rc<Cell<usize>>);
 
 impl RecordBudget {
-    /// Starts the next piece.
+    /// Resets the budget for the next record.
     pub fn reset(&self) {
         self.0.set(MAX_RECORD_BYTES);
     }
 }
 
 impl<R: BufRead> RecordLimitedReader<R> {
-    /// The reader, and its allowance.
+    /// Returns the reader and a handle to its budget.
     pub fn new(inner: R) -> (RecordLimitedReader<R>, RecordBudget) {
         let remaining = Rc::new(Cell::new(MAX_RECORD_BYTES));
         (RecordLimitedReader { inner, remaining: Rc::clone(&remaining) }, RecordBudget(remaining))
@@ -68,13 +67,13 @@ impl<R: BufRead> BufRead for RecordLimitedReader<R> {
     }
 }
 
-/// Whether reading stopped because a piece was too long.
+/// Whether reading stopped because a record exceeded the limit.
 pub fn is_record_too_long(error: &std::io::Error) -> bool {
     error.to_string() == RECORD_TOO_LONG_MESSAGE
 }
 
-/// The error for a piece above [`PIECE_MAX`]. Reading cannot continue after it, and a result from
-/// the part before it would be misleading.
+/// The error for a record above [`MAX_RECORD_BYTES`]. Reading cannot continue after it, and a
+/// result from the part before it would be misleading.
 pub fn record_too_long_error(record: &str) -> ImportError {
     let limit = MAX_RECORD_BYTES / 1024 / 1024;
     ImportError::TooLarge(format!(
@@ -120,7 +119,6 @@ impl<R: BufRead> CsvRowReader<R> {
         }
     }
 
-    /// Number of columns of this row.
     pub fn column_count(&self) -> usize {
         self.row.len()
     }
@@ -145,7 +143,7 @@ impl<R: BufRead> CsvRowReader<R> {
     }
 }
 
-/// Lines of a file that were left out for one reason.
+/// Counts the lines of a file that were skipped for one reason.
 #[derive(Clone, Debug, Default)]
 pub struct SkippedLineCounter {
     first: u64,
@@ -154,7 +152,6 @@ pub struct SkippedLineCounter {
 }
 
 impl SkippedLineCounter {
-    /// Counts a line that was left out.
     pub fn record_line(&mut self, line: u64) {
         if self.count == 0 {
             self.first = line;
@@ -163,15 +160,16 @@ impl SkippedLineCounter {
         self.count += 1;
     }
 
-    /// Whether the only one was the file's last line. Then the file is cut off there, and the line
-    /// is no longer counted.
+    /// Returns `true` if the only skipped line is the file's last line. The file is then truncated,
+    /// and the line no longer counts as skipped.
     pub fn take_truncated_last_line(&mut self, last_line: u64) -> bool {
         let cut = self.count == 1 && self.last == last_line;
         self.count -= u64::from(cut);
         cut
     }
 
-    /// Adds a warning if there are any. `what`: `Rows without a time`; `unit`: `line` or `sample`.
+    /// Adds a warning if any lines were skipped. `subject` is, for example, `Rows without a time`;
+    /// `unit` is `line` or `sample`.
     pub fn add_warning(&self, draft: &mut RunDraft, subject: &str, unit: &str) {
         if self.count > 0 {
             let SkippedLineCounter { first, count, .. } = self;
@@ -180,7 +178,7 @@ impl SkippedLineCounter {
     }
 }
 
-/// The beginning of a text that may be a name, to limit what is kept in memory.
+/// Truncates a text that may be used as a name, to bound memory.
 pub fn truncate_name(text: &str) -> &str {
     const MAX_CHARS: usize = 2_000;
     text.char_indices().nth(MAX_CHARS).and_then(|(end, _)| text.get(..end)).unwrap_or(text)

@@ -1,13 +1,13 @@
-//! The seconds of a draft: samples by time, and what tools report per second.
+//! Builds the per-second series of a draft, from samples or from a tool's per-second aggregates.
 //!
-//! Tests: those of the importers.
+//! Covered by the importers' tests.
 
 use fwit_model::protocol::OperationKind;
 
 use crate::draft::{MAX_SERIES_SECONDS, MAX_USERS, RunDraft, SecondBucket};
 
 impl RunDraft {
-    /// Extends the run to include this span of time.
+    /// Extends the run to include this time range.
     pub fn extend_time_range(&mut self, from_us: i64, to_us: i64) {
         if self.base_us.is_none() {
             self.base_us = Some(from_us);
@@ -17,7 +17,7 @@ impl RunDraft {
         self.last_us = self.last_us.max(to_us);
     }
 
-    /// The second of a moment, counted from the first moment of the run that was added.
+    /// The second that a timestamp falls in, counted from the first timestamp that was added.
     pub(crate) fn second_index(&self, us: i64) -> i64 {
         us.saturating_sub(self.base_us.unwrap_or(us)).div_euclid(1_000_000)
     }
@@ -30,8 +30,8 @@ impl RunDraft {
         Some(self.seconds.entry(second).or_default())
     }
 
-    /// Adds a second of a tool that reports sums: its start (µs, as in samples), answers and
-    /// errors of an operation in it, and requests in flight or users.
+    /// Adds one second from a tool that reports aggregates: its start (µs, on the same clock as the
+    /// samples), an operation's successes and errors, and the requests in flight or users.
     pub fn add_second_counts(
         &mut self,
         began_us: i64,
@@ -80,8 +80,8 @@ impl RunDraft {
         }
     }
 
-    /// Sets the number of users at a moment (µs, as in samples). A moment before the first sample,
-    /// or more than a minute after the last, is ignored.
+    /// Sets the number of users at a timestamp (µs, on the same clock as the samples). A timestamp
+    /// before the first sample, or more than a minute after the last, is ignored.
     pub fn set_users_at_time(&mut self, at_us: i64, n: f64) {
         let near = self.first_us..=self.last_us.saturating_add(60_000_000);
         if self.base_us.is_none() || !near.contains(&at_us) || !(0.0..=MAX_USERS).contains(&n) {

@@ -8,7 +8,6 @@ use fwit_stats::slowest::SLOWEST_PER_OPERATION;
 
 use crate::draft::{OpNodeIndex, RequestSample, RunDraft};
 
-/// One slow request.
 #[derive(Clone, Debug)]
 struct SlowSample {
     took_us: u64,
@@ -18,12 +17,11 @@ struct SlowSample {
     outcome: RequestOutcome,
 }
 
-/// By operation.
+/// The slowest requests of each operation, slowest first.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct SlowestByOperation(BTreeMap<usize, Vec<SlowSample>>);
 
 impl SlowestByOperation {
-    /// Keeps a request if it is slow enough.
     pub(crate) fn record_if_slow(
         &mut self,
         op_node: OpNodeIndex,

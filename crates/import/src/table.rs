@@ -1,8 +1,8 @@
-//! Reads tables that a spreadsheet or a script saved again, and converts them to the form in which
-//! the tool writes them. They may have other separators, decimal commas, `404.0`, `WAHR`, empty
-//! rows, or a title above.
+//! Normalizes tables that were re-saved by a spreadsheet or a script back to the format that the
+//! load tester writes. Such tables may have other delimiters, decimal commas, `404.0`, `WAHR`,
+//! empty rows, or a title above the header.
 //!
-//! Invariant: a cell changes only if it is a number or a truth value in another notation.
+//! Invariant: a cell changes only if it is a number or a boolean in another notation.
 
 use std::borrow::Cow;
 use std::io::{BufRead, Read};
@@ -12,7 +12,6 @@ use crate::reading::{ImportOverrides, Interpretation};
 use crate::rows::{RecordBudget, RecordLimitedReader};
 use crate::tools::{self, Importer};
 
-/// Most lines above a table.
 const MAX_LINES_BEFORE_HEADER: usize = 12;
 /// Rows that are examined to find out how a table writes its numbers.
 const DETECTION_ROWS: usize = 200;
@@ -31,7 +30,7 @@ const TEXT_COLUMNS: [&str; 12] = [
     "scenario",
     "metric_name",
 ];
-/// Columns in which the tools write whole numbers only. There, `1.200` is a thousand two hundred.
+/// Columns in which the tools write only integers, so `1.200` means 1200.
 const INTEGER_COLUMNS: [&str; 13] = [
     "elapsed",
     "Latency",
@@ -48,21 +47,20 @@ const INTEGER_COLUMNS: [&str; 13] = [
     "User Count",
 ];
 
-/// How a table is written.
+/// The delimiter, number format and leading lines of a re-saved table.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct CsvStyle {
-    /// Lines above its header.
     pub lines_before_header: usize,
-    /// Whether these lines contain text.
+    /// Whether the lines before the header contain text.
     has_title: bool,
     delimiter: u8,
     number_format: NumberFormat,
 }
 
-/// Signs between thousands; in Switzerland, that is an apostrophe.
+/// Switzerland uses an apostrophe.
 const THOUSANDS_SEPARATORS: [char; 7] = ['.', ',', ' ', '\u{a0}', '\u{202f}', '\'', '’'];
 
-/// A whole number with signs between thousands (`1.200`, `12'345`), without them. `None` for any
+/// Removes the thousands separators from an integer (`1.200`, `12'345`). Returns `None` for any
 /// other text.
 pub(crate) fn strip_thousands_separators(text: &str) -> Option<String> {
     let separator =
@@ -81,15 +79,15 @@ pub(crate) fn strip_thousands_separators(text: &str) -> Option<String> {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct NumberFormat {
     decimal_comma: bool,
-    /// Whether columns of whole numbers have fractions after all, so that `1.200` is one.
+    /// If set, `1.200` in an integer column is a fraction.
     integer_columns_have_fractions: bool,
-    /// The first number whose decimal sign is ambiguous, if no other number shows the sign.
+    /// The first number whose decimal separator is ambiguous, if no other number resolves it.
     ambiguous_number: Option<String>,
 }
 
 impl CsvStyle {
-    /// How the table in a file is written. `None` if its tool writes it like this, or if it is not
-    /// a table. `known`: an importer recognizes the file as it is.
+    /// Detects how the table in a file is written. Returns `None` if it needs no normalization, or
+    /// is not a table. `known` says that an importer recognizes the file as it is.
     pub(crate) fn detect(
         head: &[u8],
         known: bool,
@@ -105,7 +103,7 @@ impl CsvStyle {
                     continue;
                 }
                 let (mut numbers, is_nonstandard) = NumberFormat::infer_from_rows(from, delimiter);
-                // The tools don't quote the first name.
+                // The tools don't quote the first column name.
                 let is_nonstandard = is_nonstandard || line.starts_with(b"\"");
                 if let (Some(number), Some(comma)) =
                     (&numbers.ambiguous_number, overrides.decimal_comma())
@@ -130,7 +128,7 @@ impl CsvStyle {
                     return Some(table);
                 }
             }
-            // `sep=;` is a line for spreadsheets.
+            // `sep=;` is a hint for spreadsheets, not a title.
             title |= !line.trim_ascii().is_empty() && !line.starts_with(b"sep=");
             from = from.get(line.len() + 1..)?;
         }
@@ -155,13 +153,14 @@ impl CsvStyle {
         all
     }
 
-    /// The decimal sign that was assumed for an ambiguous number.
+    /// The decimal separator that was assumed for an ambiguous number.
     pub(crate) fn assumed_decimal_separator(&self) -> Option<Interpretation> {
         let comma = Interpretation::DecimalComma(self.number_format.decimal_comma);
         self.number_format.ambiguous_number.as_ref().map(|_| comma)
     }
 
-    /// The table as its tool writes it, starting with its header.
+    /// Wraps a reader so that it yields the table in the tool's own format, starting with the
+    /// header.
     pub(crate) fn normalizing_reader<R: BufRead>(&self, from: R) -> ChunkReader<CsvNormalizer<R>> {
         let (from, budget) = RecordLimitedReader::new(from);
         ChunkReader::new(CsvNormalizer {
@@ -179,7 +178,7 @@ fn csv_reader<R: Read>(from: R, delimiter: u8) -> csv::Reader<R> {
     builder.flexible(true).has_headers(false).delimiter(delimiter).from_reader(from)
 }
 
-/// Whether two names of columns differ only in capitals, spaces and signs.
+/// Compares column names, ignoring case, spaces and punctuation.
 pub(crate) fn is_same_column_name(a: &str, b: &str) -> bool {
     fn lowercase_alphanumerics(name: &str) -> impl Iterator<Item = char> {
         name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase)
@@ -192,14 +191,14 @@ fn column_mask(header: &csv::StringRecord, names: &[&str]) -> Vec<bool> {
     header.iter().map(|column| names.iter().any(|name| is_same_column_name(column, name))).collect()
 }
 
-/// The numbers of a column of whole numbers.
+/// What the cells of an integer column reveal about their separator.
 #[derive(Clone, Debug, Default)]
 struct IntegerColumnEvidence {
-    /// The first number with a sign that is followed by three digits.
+    /// The first number with a separator that is followed by three digits.
     ambiguous_number: Option<String>,
-    /// Whether it has numbers without a sign: below 1,000, and above.
+    /// Whether the column has numbers without a separator: `[below 1,000, at least 1,000]`.
     saw_unseparated: [bool; 2],
-    /// Whether a number shows a decimal sign: `12.5`.
+    /// Whether a number clearly has a decimal separator, such as `12.5`.
     saw_fraction: bool,
 }
 
@@ -219,8 +218,8 @@ impl IntegerColumnEvidence {
         }
     }
 
-    /// What the sign of the unsure numbers is: whether it is a comma, and a decimal sign. `None` if
-    /// nothing shows it.
+    /// The separator of the ambiguous numbers, as `(is a comma, is a decimal separator)`. `None` if
+    /// there is no evidence.
     fn infer_separator(&self) -> Option<(bool, bool)> {
         let comma = self.ambiguous_number.as_ref()?.contains(',');
         match self.saw_unseparated {
@@ -233,7 +232,8 @@ impl IntegerColumnEvidence {
 }
 
 impl NumberFormat {
-    /// How the first rows write numbers, and whether a cell differs from what tools write.
+    /// Infers the number format from the first rows. Also returns whether any cell differs from
+    /// what the tools write.
     fn infer_from_rows(head: &[u8], delimiter: u8) -> (NumberFormat, bool) {
         let mut rows = csv_reader(head, delimiter);
         let mut row = csv::StringRecord::new();
@@ -274,7 +274,8 @@ impl NumberFormat {
             is_nonstandard |= row.iter().all(|cell| cell.trim().is_empty());
         }
         for separator in whole.iter().filter_map(IntegerColumnEvidence::infer_separator) {
-            // The decimal sign is a comma if commas are decimal signs, or points are not.
+            // The decimal separator is a comma if commas separate decimals, or if points separate
+            // thousands.
             let (comma, is_decimal) = separator;
             if comma == is_decimal { commas += 1 } else { points += 1 }
         }
@@ -300,7 +301,8 @@ impl NumberFormat {
         )
     }
 
-    /// A number as tools write it. `None` if the text is not a number, or needs no change.
+    /// Rewrites a number as the tools write it. Returns `None` if the text is not a number, or
+    /// needs no change.
     fn normalize_number(&self, text: &str) -> Option<String> {
         if !text.starts_with(|c: char| c.is_ascii_digit() || c == '-') {
             return None;
@@ -343,13 +345,12 @@ impl NumberFormat {
         (plain != text).then_some(plain)
     }
 
-    /// A cell of a column of whole numbers.
     fn normalize_integer_cell<'c>(&self, cell: &'c str) -> Cow<'c, str> {
         match strip_thousands_separators(cell.trim()) {
             None => self.normalize_cell(cell),
             Some(number) if !self.integer_columns_have_fractions => number.into(),
             Some(_) => match self.normalize_cell(cell) {
-                // A fourth decimal keeps importers from reading it as a thousand.
+                // A fourth decimal keeps importers from taking the point for a thousands separator.
                 number if number.contains('.') => format!("{number}0").into(),
                 number => number,
             },
@@ -366,7 +367,6 @@ impl NumberFormat {
     }
 }
 
-/// The decimal sign that a number shows.
 enum DecimalSeparator {
     Point,
     Comma,
@@ -385,7 +385,7 @@ fn detect_decimal_separator(text: &str) -> Option<DecimalSeparator> {
         |c: char| if c == ',' { DecimalSeparator::Comma } else { DecimalSeparator::Point };
     match (count(','), count('.')) {
         (0, 0) => None,
-        // With both signs, the last one is the decimal sign.
+        // If both separators occur, the last one is the decimal separator.
         (1.., 1..) => {
             mantissa.rfind([',', '.']).and_then(|at| mantissa[at..].chars().next()).map(sign_of)
         }
@@ -404,7 +404,7 @@ fn detect_decimal_separator(text: &str) -> Option<DecimalSeparator> {
     }
 }
 
-/// Truth values as Python and the spreadsheets of many languages write them.
+/// Converts a boolean from Python or a localized spreadsheet to `true` or `false`.
 fn normalize_boolean(text: &str) -> Option<&'static str> {
     const TRUE_SPELLINGS: [&str; 18] = [
         "TRUE",
@@ -453,12 +453,12 @@ fn normalize_boolean(text: &str) -> Option<&'static str> {
     one_of(&TRUE_SPELLINGS).then_some("true").or(one_of(&FALSE_SPELLINGS).then_some("false"))
 }
 
-/// Reads a table, converted to the form in which its tool writes it.
+/// Converts a table, row by row, to the format that its tool writes.
 pub(crate) struct CsvNormalizer<R: BufRead> {
     rows: csv::Reader<RecordLimitedReader<R>>,
     budget: RecordBudget,
     style: CsvStyle,
-    /// Which columns contain text, and which whole numbers.
+    /// Masks of the text columns and of the integer columns.
     column_masks: Option<[Vec<bool>; 2]>,
     row: csv::StringRecord,
 }

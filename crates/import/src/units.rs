@@ -1,7 +1,6 @@
-//! Converts times and durations, as tools write them, to whole microseconds.
+//! Converts the times and durations that tools write to microseconds.
 //!
-//! Invariant: a negative or infinite value, or one above [`LONGEST_US`], is not a duration.
-//! Tests: beside the code.
+//! Invariant: negative and infinite values, and values above [`MAX_LATENCY_US`], are rejected.
 
 pub use fwit_run::moment::{format_rfc3339, parse_rfc3339};
 
@@ -12,26 +11,24 @@ pub const MILLISECONDS: TimeUnit = ("ms", 1e3);
 pub const MICROSECONDS: TimeUnit = ("µs", 1.0);
 pub const NANOSECONDS: TimeUnit = ("ns", 1e-3);
 
-/// Longest accepted latency: a week, µs.
+/// One week.
 pub const MAX_LATENCY_US: f64 = 7.0 * 86_400.0 * 1e6;
 
-/// A duration in µs. `unit_us`: the unit in µs. `None` if the value is not valid.
+/// Converts a duration to whole µs. `unit_us` is the value's unit in µs. Returns `None` if the
+/// value is invalid.
 pub fn to_micros(value: f64, unit_us: f64) -> Option<u64> {
     let us = value * unit_us;
     (us.is_finite() && (0.0..=MAX_LATENCY_US).contains(&us)).then_some(us.round() as u64)
 }
 
-/// A duration in seconds.
 pub fn secs_to_micros(s: f64) -> Option<u64> {
     to_micros(s, 1e6)
 }
 
-/// A duration in milliseconds.
 pub fn millis_to_micros(ms: f64) -> Option<u64> {
     to_micros(ms, 1e3)
 }
 
-/// A duration in nanoseconds.
 pub fn nanos_to_micros(ns: f64) -> Option<u64> {
     to_micros(ns, 1e-3)
 }

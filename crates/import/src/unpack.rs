@@ -1,8 +1,7 @@
-//! Unpacks files: gzip (also with several members), Zstandard (also with several frames), zip and
-//! tar, nested up to a limit; also converts text from UTF-16.
+//! Unpacks gzip (including multi-member files), Zstandard (including multi-frame files), zip and
+//! tar, nested up to a limit. It also converts UTF-16 text.
 //!
-//! Invariant: no file is unpacked in memory as a whole, and the size of the output is limited.
-//! Tests: beside the code.
+//! Invariant: files are unpacked as streams, and the size of the output is limited.
 
 use std::io::{BufRead, BufReader, Cursor, Read, Seek};
 
@@ -12,19 +11,18 @@ use ruzstd::decoding::errors::{FrameDecoderError, ReadFrameHeaderError};
 use crate::error::{ImportError, truncate_to_line};
 use crate::input::convert_io_error;
 
-/// A file that can be read from any position.
+/// A seekable reader.
 pub trait ReadSeek: Read + Seek {}
 impl<T: Read + Seek> ReadSeek for T {}
 
-/// Most files in an archive.
 pub const MAX_ARCHIVE_FILES: usize = 2_000;
-/// Largest unpacked size of one file, bytes.
+/// Maximum unpacked size of one file.
 const MAX_UNPACKED_BYTES: u64 = 16 * 1024 * 1024 * 1024;
 
 /// Called with the name and the text of each file. Unpacking stops when it returns `false`.
 pub type EntryCallback<'e> = dyn FnMut(&str, Result<Box<dyn Read + '_>, ImportError>) -> bool + 'e;
 
-/// Unpacks a file, and calls `each` for every file in it.
+/// Unpacks a file, and calls `on_entry` for every file in it.
 pub fn unpack(name: &str, mut reader: impl ReadSeek, on_entry: &mut EntryCallback<'_>) {
     let mut magic = [0; 4];
     let read = read_up_to(&mut reader, &mut magic).and_then(|n| reader.rewind().map(|()| n));
@@ -139,7 +137,7 @@ fn unpack_tar(name: &str, reader: impl Read, depth: u32, on_entry: &mut EntryCal
     true
 }
 
-/// What a file is that can't have results, from its first bytes.
+/// Recognizes images, PDFs and Excel workbooks by their magic bytes.
 fn non_result_file_kind(head: &[u8]) -> Option<&'static str> {
     match head {
         [0x89, b'P', b'N', b'G'] | [0xff, 0xd8, 0xff, _] | [b'G', b'I', b'F', b'8'] => {
@@ -151,7 +149,7 @@ fn non_result_file_kind(head: &[u8]) -> Option<&'static str> {
     }
 }
 
-/// The format of a packed file that is not supported, from the file's first bytes.
+/// Recognizes unsupported archive formats by their magic bytes.
 fn unsupported_compression_name(head: &[u8]) -> Option<&'static str> {
     match head {
         [0xfd, b'7', b'z', b'X'] => Some("xz"),

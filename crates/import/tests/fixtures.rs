@@ -1,15 +1,15 @@
 //! Tests every importer with files that the real tools wrote. tests/fixtures has one folder per
 //! tool, with:
 //!
-//! * `NAME`: a file that the tool wrote (README.md has the command, or says that the file was made
-//!   by hand);
-//! * `NAME.printed`: what the tool itself printed about that run, if anything;
-//! * `NAME.truth.json`: figures that the run must have, see [`Truth`];
-//! * `NAME.golden`: a short summary of fwit's result, for readers. `UPDATE_GOLDEN=1` writes it.
+//! - `NAME`: a file that the tool wrote (README.md has the command, or says that the file is
+//!   synthetic);
+//! - `NAME.printed`: what the tool itself printed about that run, if anything;
+//! - `NAME.truth.json`: figures that the run must have, see [`ExpectedFigures`];
+//! - `NAME.golden`: a readable summary of fwit's result. `UPDATE_GOLDEN=1` writes it.
 //!
-//! For each file, the figures and the summary must match, the same run must result under another
-//! name, packed, and after writing and reading it again, no other importer may recognize it, and
-//! cutting it off or damaging it anywhere must not cause a panic.
+//! For each file, the figures and the summary must match, and exactly one importer must recognize
+//! it. The run must be the same when the file is renamed or compressed, and after a round trip
+//! through JSON. Truncating or corrupting the file must not cause a panic.
 
 #![allow(clippy::panic, reason = "a test says what is wrong")]
 
@@ -90,7 +90,7 @@ fn file_name_compression_and_bom_do_not_change_run() {
                     "{} in {wrapping}",
                     fixture.name
                 );
-                // It must be recognized as the run that is there already.
+                // It must be detected as a duplicate of the existing run.
                 let [a, b] = [a, b].map(fwit_model::json::to_compact_string);
                 assert!(fwit_run::rename::is_same_run(&a, &b), "{} in {wrapping}", fixture.name);
             }
@@ -122,8 +122,6 @@ fn imported_runs_round_trip_through_json() {
     }
 }
 
-/// A file that is cut off anywhere gives an error or fewer runs. It causes no panic, and complete
-/// runs stay.
 #[test]
 fn truncated_files_yield_errors_or_valid_runs() {
     for fixture in load_fixtures() {
@@ -148,7 +146,6 @@ fn corrupted_files_yield_errors_or_valid_runs() {
     }
 }
 
-/// Every run that results must be valid.
 #[allow(clippy::panic, reason = "it fails the test that calls it")]
 fn assert_valid_runs_or_errors(fixture: &Fixture, bytes: &[u8], how: &str) {
     let seen = import_bytes(&fixture.name, bytes);

@@ -40,7 +40,7 @@ fn imports_subscribers_with_lost_events() {
     assert_eq!(lists[1].published, received + 3);
 }
 
-/// Wherever the text is cut off, the runs before and the complete rows stay.
+/// Wherever the text is truncated, earlier runs and complete rows are preserved.
 #[test]
 fn truncation_leaves_earlier_runs_unchanged() {
     let Some(fixture) = find_fwit_t_fixture("three-runs.markdown") else { return };

@@ -1,4 +1,5 @@
-//! Tests of all importers. They are one program, so that only one must be linked after a change.
+//! Integration tests of all importers. They form one binary, so that a change needs only one link
+//! step.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,

@@ -158,7 +158,7 @@ fn log_prefixed_result_yields_same_run() {
     assert!(tried > 8, "{tried}");
 }
 
-/// Requests, errors, maximum in ms, and a part of the warnings.
+/// Each case has the expected requests, errors, maximum in ms, and a substring of the warnings.
 #[test]
 fn small_files_yield_expected_figures() {
     let jmeter = "timeStamp,elapsed,label,responseCode,responseMessage,threadName,success\n";
@@ -316,7 +316,7 @@ fn timestamp_format_does_not_change_rate() {
     }
 }
 
-/// `jq` spreads lines or puts them into a list, and terminals add other lines.
+/// `jq` pretty-prints JSON lines or wraps them in an array, and terminals add other lines.
 #[test]
 fn json_from_a_terminal_or_from_jq_gives_the_same_run() {
     let mut tried = 0;

@@ -1,4 +1,4 @@
-//! Files of one run of a tool, opened together.
+//! Tests importing several files of one Locust run together.
 
 use std::io::{Cursor, Write as _};
 use std::path::{Path, PathBuf};
@@ -9,7 +9,6 @@ use fwit_run::wire::RunFile;
 
 use crate::common;
 
-/// All files of the run.
 const LOCUST_RUN_FILES: [&str; 5] = [
     "run.json",
     "run_exceptions.csv",
@@ -22,7 +21,6 @@ fn fixture_dir() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/together")
 }
 
-/// Opens these files of the run in one archive.
 fn import_fixtures_as_zip(files: &[&str]) -> Vec<ImportEntry> {
     let read = |file: &&str| (file.to_string(), std::fs::read(fixture_dir().join(file)).unwrap());
     import_as_zip(files.iter().map(read).collect())
@@ -75,7 +73,7 @@ fn stats_and_history_join_into_run_with_start_time() {
     assert!(all.percentiles.len() > 5, "{all:?}");
 }
 
-/// Locust's default history: by second, it has only the sums of all requests.
+/// Locust's default history has per-second values only for all requests together.
 #[test]
 fn short_history_creates_no_per_operation_series() {
     let read = |file: &str| std::fs::read_to_string(fixture_dir().join(file)).unwrap();

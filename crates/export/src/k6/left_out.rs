@@ -1,10 +1,10 @@
-//! The parts of a plan that its k6 script leaves out or does differently.
+//! Lists the parts of a plan that its k6 script omits or does differently.
 
 use fwit_model::plan::{ArrivalDistribution, LoadModel, Plan};
 
 use super::options;
 
-/// The parts of a plan that its script leaves out or does differently: sentences for users. Those
+/// Describes, in sentences for users, what the script omits or does differently. The limitations
 /// that are specific to this plan come first.
 pub fn describe_limitations(plan: &Plan) -> Vec<String> {
     let mut list = Vec::new();

@@ -1,17 +1,15 @@
 //! Exports a plan as a script for [k6](https://grafana.com/docs/k6/), with the same mix, keys,
 //! values, think times, arrivals, stages, stickiness, thresholds and protocol.
 //!
-//! Owns: the script, its options, and the list of what it leaves out. `script.js` and `protocol.js`
-//! are the same for all plans, and read the plan and its protocol as data.
+//! `script.js` and `protocol.js` are the same for all plans, and read the plan and its protocol as
+//! data. The script never contains an API key; it reads the key from its environment.
 //!
-//! May not enter: an API key. The script reads it from its environment.
+//! Invariant: everything in a plan that the script does not do is listed in
+//! [`K6Script::limitations`] and in the script's header. `fwit-import` can import the script's
+//! results, which it recognizes by their tags.
 //!
-//! Invariant: everything in a plan that the script does not do is listed in [`Script::left_out`],
-//! and in the script itself. `fwit-import` can read the script's results, which it recognizes by
-//! their tags.
-//!
-//! Tests: tests/k6.rs, which runs the script with a replacement for k6; `cargo xtask prove k6`,
-//! with k6 itself.
+//! Tests: tests/k6.rs runs the script against a mock of k6, and `cargo xtask prove k6` runs it with
+//! k6 itself.
 
 mod left_out;
 mod options;
@@ -26,7 +24,7 @@ pub use left_out::describe_limitations;
 /// interprets the protocol.
 const SCRIPT_TEMPLATE: &str = include_str!("script.js");
 const PROTOCOL_INTERPRETER: &str = include_str!("protocol.js");
-/// The position of plan, protocol and options in the script.
+/// Marks where the plan, protocol and options are inserted into the script.
 const DATA_PLACEHOLDER: &str = "/* plan, protocol and options */\n";
 /// Largest integer that JavaScript can represent exactly.
 const MAX_SEED: u64 = (1 << 53) - 1;
@@ -38,7 +36,7 @@ pub struct K6Script {
     pub name: String,
     /// The script.
     pub text: String,
-    /// What it leaves out of the plan or does differently: sentences for users.
+    /// What the script omits from the plan or does differently, as sentences for users.
     pub limitations: Vec<String>,
 }
 
@@ -53,7 +51,7 @@ pub enum K6ExportError {
     Simulated,
 }
 
-/// The k6 script of a plan.
+/// Generates the k6 script for a plan.
 pub fn export_k6_script(plan: &Plan) -> Result<K6Script, K6ExportError> {
     if plan.cluster.sim.is_some() {
         return Err(K6ExportError::Simulated);

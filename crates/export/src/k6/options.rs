@@ -6,7 +6,7 @@ use fwit_quantities::sample::Measure;
 use fwit_quantities::units::Micros;
 use serde_json::{Map, Value, json};
 
-/// Most virtual users of an open load: each needs its own JavaScript engine.
+/// Applies to open loads. Each virtual user needs its own JavaScript engine.
 const MAX_VIRTUAL_USERS: f64 = 10_000.0;
 /// Shortest measured time before a threshold may end the run, s.
 const ABORT_GRACE_S: f64 = 10.0;
@@ -30,8 +30,8 @@ pub(super) fn build_k6_options(plan: &Plan) -> Value {
     })
 }
 
-/// At the end, k6 waits for requests in flight: up to the timeout, and 5 s for those that search
-/// for the leader.
+/// The graceful stop waits for requests in flight: up to the timeout, plus 5 s for those that
+/// search for the leader.
 fn build_scenario(load: &LoadConfig) -> Value {
     let graceful_stop = format_k6_duration(load.timeout.as_secs() + 5.0);
     let staged = !load.stages.is_empty();
@@ -72,9 +72,9 @@ fn build_scenario(load: &LoadConfig) -> Value {
     }
 }
 
-/// Virtual users of an open load: at the start, and at most. A due request uses one until it is
-/// answered. So no more than the rate times the timeout can be busy, and no more than the plan's
-/// clients and its queue together are needed.
+/// The virtual users of an open load: preallocated, and at most. A request occupies one until its
+/// response arrives, so at most rate × timeout can be busy. No more than the plan's clients plus
+/// its queue are needed.
 pub(super) fn preallocated_and_max_vus(load: &LoadConfig) -> (u32, u32) {
     let busy = (peak_rate(load) * load.timeout.as_secs()).ceil();
     let needed = f64::from(load.clients) + f64::from(load.queue_max);
@@ -110,7 +110,6 @@ fn build_stages(load: &LoadConfig, unit: f64) -> Value {
     all.collect()
 }
 
-/// A duration in k6's notation.
 fn format_k6_duration(s: f64) -> String {
     if s.fract() == 0.0 { format!("{s}s") } else { format!("{}ms", (s * 1e3).round()) }
 }

@@ -1,5 +1,5 @@
-//! A protocol in the form that the script reads: bodies are strings, and every place has an
-//! encoder.
+//! Normalizes a protocol for the script: bodies become strings, and every placeholder has an
+//! explicit encoder.
 
 use fwit_model::json;
 use fwit_model::protocol::file::{ProtocolFile, RequestSpec};
@@ -35,7 +35,7 @@ fn normalize_request(request: &mut RequestSpec) {
     });
 }
 
-/// Adds the default encoder to places that have none: `${key}` becomes `${key|url}`.
+/// Adds the default encoder to placeholders that have none: `${key}` becomes `${key|url}`.
 fn add_default_encoders(text: &str, default: &str) -> String {
     let mut parts = text.split("${");
     let mut out = parts.next().unwrap_or_default().to_string();

@@ -1,7 +1,6 @@
-//! Reads answered requests as hey and oha list them: one per line, without quotes, times in
-//! seconds.
+//! Parses the CSV files of hey and oha: one response per line, no quoting, times in seconds.
 //!
-//! Tests: over the fixtures of both.
+//! Tested with the fixtures of both tools.
 
 use fwit_model::protocol::OperationKind;
 
@@ -20,7 +19,7 @@ pub(super) struct ResponseColumns {
     pub status: &'static str,
 }
 
-/// Result of [`read`].
+/// Result of [`parse_response_rows`].
 pub(super) struct ResponseCsvStats {
     /// Number of requests.
     pub rows: u64,
@@ -28,8 +27,8 @@ pub(super) struct ResponseCsvStats {
     pub is_truncated: bool,
 }
 
-/// Reads the rows below a header. `None` if the header lacks a column. Lines without a time, or
-/// with an unlikely status, go to `left_out`.
+/// Parses the header and the rows below it. Returns `None` if the header lacks a required column.
+/// Lines without a latency, or with an implausible status, are passed to `on_skipped`.
 pub(super) fn parse_response_rows(
     input: &mut ImportInput<'_>,
     draft: &mut RunDraft,
@@ -60,7 +59,7 @@ pub(super) fn parse_response_rows(
         let number = |at: usize| row.get(at).and_then(|text| text.parse::<f64>().ok());
         stats.is_truncated = row.len() < columns;
         let status = row.get(status).and_then(|s| s.parse::<u16>().ok());
-        // Sums that somebody added have no such status.
+        // Rows of totals that someone added have no valid status.
         let status = status.filter(|s| (100..=999).contains(s));
         let (Some(latency_us), Some(status)) =
             (number(latency_column).and_then(secs_to_micros), status)

@@ -1,12 +1,13 @@
-//! Reads Artillery's report (`artillery run --output FILE`). Spec:
-//! <https://www.artillery.io/docs/reference/reported-metrics>. Made with:
-//! `artillery run --output report.json test.yml`, version 2.0.21.
+//! Imports Artillery's report (`artillery run --output FILE`). Format:
+//! <https://www.artillery.io/docs/reference/reported-metrics>. Fixtures: `artillery run --output
+//! report.json test.yml`, version 2.0.21.
 //!
-//! Reads: aggregate and intermediate: counters of requests, statuses and errors, of all and by
-//! endpoint; summaries of response times. Ignores: metrics of other engines and custom metrics,
-//! session lengths, because a run of fwit has no place for them.
-//! Clock: wall clock of the first and the last metric, ms; periods of ten seconds.
-//! Loses: methods and addresses, and differences between the seconds of a period.
+//! - Imported: from `aggregate` and `intermediate`, the request, status and error counters (overall
+//!   and per endpoint) and the response time summaries.
+//! - Ignored: metrics of other engines, custom metrics and session lengths, which an fwit run
+//!   cannot represent.
+//! - Timestamps: wall-clock time of the first and last metric in ms, in periods of ten seconds.
+//! - Not in the file: methods, URLs, and differences between the seconds of a period.
 
 use std::collections::BTreeMap;
 
@@ -21,7 +22,6 @@ use crate::draft::{RunDraft, SourceInfo, outcome_from_status};
 use crate::error::ImportError;
 use crate::input::ImportInput;
 
-/// The importer.
 pub const REPORT_IMPORTER: Importer = Importer {
     tool: "Artillery",
     format: "report",
@@ -80,7 +80,7 @@ struct LatencySummary {
     p999: Value,
 }
 
-/// How the requests of an endpoint, or all requests, ended: counts by status and by error.
+/// Counts by status code and by error, for one endpoint or for all requests.
 #[derive(Default)]
 struct OutcomeCounts {
     codes: BTreeMap<u16, u64>,
@@ -113,8 +113,8 @@ impl PeriodMetrics {
         self.summaries.get(name).or_else(|| self.histograms.get(name))
     }
 
-    /// Counters `BEFORE…codes.200` and `BEFORE…errors.ECONNREFUSED`, grouped by the part in the
-    /// middle.
+    /// Groups counters such as `PREFIX…codes.200` and `PREFIX…errors.ECONNREFUSED` by the part in
+    /// the middle.
     fn outcomes_by_endpoint(&self, prefix: &str) -> BTreeMap<&str, OutcomeCounts> {
         let mut all: BTreeMap<&str, OutcomeCounts> = BTreeMap::new();
         for (name, n) in &self.counters {
@@ -180,8 +180,8 @@ fn add_request_counts(draft: &mut RunDraft, all: &PeriodMetrics) {
     let mut rest = all.outcomes_by_endpoint("").remove("http.").unwrap_or_default();
     rest.errors = all.outcomes_by_endpoint("").remove("").unwrap_or_default().errors;
     let responses = rest.codes.values().sum::<u64>();
-    // Requests without an answer. Their number may be lower than that of errors, because errors of
-    // scenarios are counted too.
+    // Requests without a response. There may be fewer of these than errors, because Artillery also
+    // counts scenario errors.
     let requests = all.counter("http.requests").max(responses);
     let mut unanswered = requests - responses;
     for (endpoint, outcomes) in

@@ -1,11 +1,12 @@
-//! Reads autocannon's JSON (`-j`). Spec: <https://github.com/mcollina/autocannon>, README.md and
-//! `lib/aggregateResult.js`. Made with: `autocannon -j -c 10 -d 4 URL`, version 9.0.0.
+//! Imports autocannon's JSON output (`-j`). Format: <https://github.com/mcollina/autocannon>,
+//! README.md and `lib/aggregateResult.js`. Fixtures: `autocannon -j -c 10 -d 4 URL`, version 9.0.0.
 //!
-//! Reads: url, start, duration, connections, statuses, errors, timeouts, requests sent, latency.
-//! Ignores: the distributions of `requests` and `throughput`, because they are of counts per
-//! second, without their order.
-//! Clock: milliseconds; start and finish with the time of day.
-//! Loses: values by second, and all errors but timeouts.
+//! - Imported: URL, start, duration, connections, statuses, errors, timeouts, requests sent,
+//!   latency.
+//! - Ignored: the distributions of `requests` and `throughput`, which describe per-second counts
+//!   without their order.
+//! - Timestamps: milliseconds; start and finish are wall-clock times.
+//! - Not in the file: per-second values, and the kinds of errors other than timeouts.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +23,6 @@ use crate::error::ImportError;
 use crate::input::ImportInput;
 use crate::units::parse_rfc3339;
 
-/// The importer.
 pub const JSON_IMPORTER: Importer = Importer {
     tool: "autocannon",
     format: "JSON",
@@ -161,7 +161,7 @@ struct ResponseCounts {
     status_2xx: u64,
 }
 
-/// Counts answers by status, or by class of status (2xx) in old files.
+/// Counts responses by status, or by status class (2xx) in old files.
 fn add_status_counts(
     draft: &mut RunDraft,
     op_node: crate::draft::OpNodeIndex,

@@ -1,5 +1,5 @@
-//! Reads times as logs and spreadsheets write them: ms since 1970, or dates in the notation of many
-//! countries.
+//! Parses timestamps as logs and spreadsheets write them: epoch numbers, or dates in many national
+//! formats.
 
 use crate::units::parse_rfc3339;
 
@@ -10,12 +10,11 @@ pub(super) enum DateOrder {
     MonthFirst,
 }
 
-/// How complete a time is.
+/// How complete and reliable a timestamp is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum TimestampQuality {
     /// Date, time and zone are known.
     Exact,
-    /// It has no time zone.
     NoTimeZone,
     /// It has no time zone, and nothing shows which part of the date is the day.
     AmbiguousDateOrder,
@@ -34,7 +33,7 @@ pub(super) enum TimestampQuality {
 }
 
 impl TimestampQuality {
-    /// After how many µs such times repeat; 0 if they do not.
+    /// The interval after which such timestamps wrap around, or 0 if they do not.
     pub(super) fn wraparound_us(self) -> i64 {
         match self {
             TimestampQuality::TimeOfDay => 24 * 3_600_000_000,
@@ -79,7 +78,8 @@ impl TimestampQuality {
     }
 }
 
-/// A time in µs since 1970, if the text has a date. `None` if the text is not a time.
+/// Parses a timestamp. Returns µs since 1970, if the text is precise enough, and its quality.
+/// Returns `None` if the text is not a timestamp.
 pub(super) fn parse_timestamp(
     text: &str,
     order: Option<DateOrder>,
@@ -126,13 +126,13 @@ pub(super) fn parse_timestamp(
     Some(if seconds { (Some(us), quality) } else { (None, TimestampQuality::NoSeconds) })
 }
 
-/// Converts a number to µs since 1970. Its size shows the unit: JMeter writes ms, scripts also s,
-/// µs and ns. Between 1973 and 2200, the ranges do not overlap.
+/// Converts an epoch number to µs. Its magnitude reveals the unit: JMeter writes ms, and scripts
+/// also s, µs and ns. The ranges do not overlap between 1973 and 2200.
 fn parse_epoch_number(text: &str) -> Option<i64> {
     let value: f64 = text.parse().ok().filter(|_| !text.contains(['E', 'e']))?;
     let unit_us = match value {
         1e8..7.3e9 => 1e6,
-        // `1.2` is no number of ms.
+        // `1.2` is not a timestamp in ms.
         0.0..1e8 if value.fract() != 0.0 => return None,
         0.0..7.3e12 => 1e3,
         1e14..7.3e15 => 1.0,
@@ -147,7 +147,7 @@ fn parse_spreadsheet_serial_date(text: &str) -> Option<(Option<i64>, TimestampQu
     const DAYS_UNTIL_1970: f64 = 25_569.0;
     let (_, fraction) = text.split_once('.')?;
     let days: f64 = text.parse().ok().filter(|days| (30_000.0..80_000.0).contains(days))?;
-    // Five digits are a second.
+    // Five decimals are needed to resolve a second.
     if fraction.len() < 5 {
         return Some((None, TimestampQuality::Rounded));
     }
@@ -155,14 +155,14 @@ fn parse_spreadsheet_serial_date(text: &str) -> Option<(Option<i64>, TimestampQu
     Some((Some(ms * 1_000), TimestampQuality::NoTimeZone))
 }
 
-/// Follows times that repeat each hour or day.
+/// Makes timestamps that wrap around every hour or day continuous.
 #[derive(Debug, Default)]
 pub(super) struct TimestampUnwrapper {
     last_us: Option<i64>,
 }
 
 impl TimestampUnwrapper {
-    /// The time that is nearest to the last one.
+    /// Shifts a timestamp by whole cycles so that it is nearest to the previous one.
     pub(super) fn make_continuous(&mut self, us: i64, wraparound_us: i64) -> i64 {
         let last = self.last_us.unwrap_or(us);
         let cycles = match wraparound_us {

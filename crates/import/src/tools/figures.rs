@@ -1,7 +1,7 @@
-//! Reads the figures of a summary (counts, times, percentiles), which may have any type in a
-//! damaged file, and JSON documents. Errors have a line and a column.
+//! Helpers for importing JSON summaries: parsing documents, with line and column in errors, and
+//! reading counts, times and percentiles, which may have any JSON type in a malformed file.
 //!
-//! Invariant: returned figures are finite, not negative and not above the limits of a run.
+//! Invariant: the returned values are finite, non-negative and within the limits of a run file.
 
 use std::collections::BTreeMap;
 
@@ -13,14 +13,13 @@ use crate::error::ImportError;
 use crate::units::MAX_LATENCY_US;
 use fwit_run::source::ReportedSummary;
 
-/// Largest accepted count.
 const MAX_COUNT: f64 = 1e12;
 /// Longest accepted run, s: a year.
 const MAX_DURATION_S: f64 = 366.0 * 86_400.0;
-/// Most entries of a list that are read.
+/// Further entries of a list or map are ignored.
 pub(super) const MAX_LIST_ENTRIES: usize = 1_000;
 
-/// Whether a file that begins like this is a JSON object that contains all of these texts.
+/// Whether `head` starts a JSON object and contains all of these strings.
 pub(super) fn is_json_object_containing(head: &[u8], texts: &[&str]) -> bool {
     let object = head.trim_ascii_start().first() == Some(&b'{');
     object && texts.iter().all(|text| head.windows(text.len()).any(|w| w == text.as_bytes()))
@@ -37,8 +36,8 @@ pub(super) fn parse_json_document<T: DeserializeOwned>(
     serde_json::from_str(text).map_err(|e| json_parse_error(format, &e))
 }
 
-/// Reads JSON documents that follow one another. If one after the first is damaged, returns the
-/// documents before it and a text about the damage.
+/// Parses concatenated JSON documents. If one after the first is malformed, returns the documents
+/// before it and a warning.
 pub(super) fn parse_json_documents<T: DeserializeOwned>(
     format: &str,
     text: &str,
@@ -64,7 +63,7 @@ pub(super) fn parse_json_documents<T: DeserializeOwned>(
     Ok((all, None))
 }
 
-/// An error of the JSON parser, with its line and column.
+/// Converts an error of the JSON parser, keeping its line and column.
 pub(super) fn json_parse_error(format: &str, error: &serde_json::Error) -> ImportError {
     let location = format!("line {}, column {}", error.line(), error.column());
     let reason = match error.classify() {
@@ -74,7 +73,7 @@ pub(super) fn json_parse_error(format: &str, error: &serde_json::Error) -> Impor
     ImportError::malformed(format, location, reason)
 }
 
-/// The path of an address, used as the name of an operation. The query is removed: it may contain
+/// The path of a URL, for use as an operation name. The query is removed because it may contain
 /// secrets, or differ between requests.
 pub(super) fn op_name_from_url(url: &str) -> &str {
     let after = url.find("://").map_or(0, |at| at + 3);
@@ -101,17 +100,17 @@ pub(super) fn parse_count(value: &Value) -> Option<u64> {
     parse_finite_number(value).filter(|n| (0.0..=MAX_COUNT).contains(n)).map(|n| n.round() as u64)
 }
 
-/// A run's length, s. `unit_s`: the unit in seconds.
+/// A run's duration in seconds. `unit_s` is the value's unit in seconds.
 pub(super) fn parse_duration_s(value: &Value, unit_s: f64) -> Option<f64> {
     parse_finite_number(value).map(|n| n * unit_s).filter(|s| (1e-6..=MAX_DURATION_S).contains(s))
 }
 
-/// A time, µs, not rounded. `unit_us`: the unit in µs.
+/// A latency in µs, not rounded. `unit_us` is the value's unit in µs.
 pub(super) fn parse_latency_us(value: &Value, unit_us: f64) -> Option<f64> {
     parse_finite_number(value).map(|n| n * unit_us).filter(|us| (0.0..=MAX_LATENCY_US).contains(us))
 }
 
-/// A time, µs, rounded. `unit_us`: the unit in µs.
+/// A latency in whole µs. `unit_us` is the value's unit in µs.
 pub(super) fn parse_rounded_latency_us(value: &Value, unit_us: f64) -> Option<u64> {
     parse_latency_us(value, unit_us).map(|us| us.round() as u64)
 }
@@ -120,14 +119,12 @@ pub(super) fn parse_rate(value: &Value) -> Option<f64> {
     parse_finite_number(value).filter(|n| *n > 0.0 && *n <= MAX_COUNT)
 }
 
-/// Latencies of which there are only mean, maximum and percentiles.
+/// Latencies for which the tool reports only mean, maximum and percentiles.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ReportedLatency {
     /// Number of requests that they were measured for.
     pub count: u64,
-    /// Mean, µs.
     pub mean_us: Option<f64>,
-    /// Largest, µs.
     pub max_us: Option<u64>,
     /// Percentile (0 to 100) and value, µs, in any order.
     pub percentiles: Vec<(f64, u64)>,
@@ -136,8 +133,8 @@ pub(super) struct ReportedLatency {
 }
 
 impl ReportedLatency {
-    /// The percentiles as a file needs them, in rising order. Values that fall are left out, with a
-    /// warning.
+    /// Sorts the percentiles as the run file requires. Values that are below those of a lower
+    /// percentile are dropped, with a warning.
     fn into_summary(mut self, draft: &mut RunDraft) -> ReportedSummary {
         self.percentiles.retain(|(p, _)| (0.0..=100.0).contains(p));
         self.percentiles.truncate(MAX_LIST_ENTRIES);
@@ -172,7 +169,7 @@ impl ReportedLatency {
         }
     }
 
-    /// Adds them for the whole run, and for its node if there is only one.
+    /// Adds the summary for the whole run, and for its node if there is only one.
     pub fn add_for_whole_run(self, draft: &mut RunDraft) {
         let summary = self.into_summary(draft);
         if draft.measurements.nodes.len() == 1 {
@@ -181,15 +178,14 @@ impl ReportedLatency {
         push_summary(draft, None, None, summary);
     }
 
-    /// Adds them for the operation of a place.
     pub fn add_for_operation(self, draft: &mut RunDraft, op_node: OpNodeIndex) {
         let summary = self.into_summary(draft);
         let op = draft.op_name(op_node);
         push_summary(draft, Some(op), None, summary);
     }
 
-    /// Adds them for the whole run, its only operation and its only node, which are those of
-    /// `place`.
+    /// Adds the summary for the whole run, and for its only operation and only node, which
+    /// `op_node` identifies.
     pub fn add_for_sole_operation(self, draft: &mut RunDraft, op_node: OpNodeIndex) {
         let summary = self.into_summary(draft);
         let (op, node) = (draft.op_name(op_node), draft.node_name(op_node.node));
@@ -211,8 +207,7 @@ fn push_summary(
     }
 }
 
-/// Counts requests by status, and adds failures as errors. `statuses`: number of requests by
-/// status.
+/// Adds request counts from a map of status to count, and records the failures as errors.
 pub(super) fn add_status_counts(
     draft: &mut RunDraft,
     op_node: OpNodeIndex,
@@ -244,7 +239,7 @@ pub(super) fn add_status_count(draft: &mut RunDraft, op_node: OpNodeIndex, statu
     }
 }
 
-/// Counts `n` requests that failed without a valid answer.
+/// Counts `n` requests that failed without a valid response.
 pub(super) fn add_transport_failures(
     draft: &mut RunDraft,
     op_node: OpNodeIndex,

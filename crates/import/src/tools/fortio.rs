@@ -1,15 +1,15 @@
-//! Reads Fortio's result file (`fortio load -json FILE`) and Nighthawk's `fortio` output. Spec:
+//! Imports Fortio's result file (`fortio load -json FILE`) and Nighthawk's `fortio` output. Format:
 //! <https://github.com/fortio/fortio>, `periodic/periodic.go` and `stats/stats.go`;
-//! <https://github.com/envoyproxy/nighthawk>, `source/client/output_formatter_impl.cc`. Made with:
-//! by hand.
+//! <https://github.com/envoyproxy/nighthawk>, `source/client/output_formatter_impl.cc`. The
+//! fixtures are synthetic.
 //!
-//! Reads: labels, start, durations, rates, threads, version, RetCodes, URL, DurationHistogram
-//! (count, average, largest, percentiles, edges of its buckets). Ignores: ErrorsDurationHistogram,
-//! because it is of a part of the same requests; credentials, payload and headers, because they are
-//! secrets.
-//! Clock: wall clock at the start, latencies in seconds. Durations are nanoseconds in Fortio's
-//! files, and nanoseconds or seconds in Nighthawk's.
-//! Loses: values by second, and the texts of errors.
+//! - Imported: labels, start, durations, rates, threads, version, RetCodes, URL, DurationHistogram
+//!   (count, average, maximum, percentiles, bucket edges).
+//! - Ignored: ErrorsDurationHistogram, which covers a subset of the same requests; credentials,
+//!   payload and headers, which are secret.
+//! - Timestamps: wall-clock start, latencies in seconds. Durations are in nanoseconds in Fortio's
+//!   files, and in nanoseconds or seconds in Nighthawk's.
+//! - Not in the file: per-second values and error messages.
 
 use std::collections::BTreeMap;
 
@@ -25,7 +25,7 @@ use crate::error::{ImportError, truncate_to_line};
 use crate::input::ImportInput;
 use crate::units::{parse_go_duration_us, parse_rfc3339};
 
-/// The importer. Nighthawk writes its counts as strings, which tells its files from Fortio's.
+/// Nighthawk writes its counts as strings, which distinguishes its files from Fortio's.
 pub const JSON_IMPORTER: Importer = Importer {
     tool: "Fortio",
     format: "JSON",
@@ -145,7 +145,7 @@ fn parse_fortio_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Impor
     Ok(vec![draft])
 }
 
-/// Counts statuses of HTTP and gRPC (“SERVING”), and failed connections (-1).
+/// Counts HTTP and gRPC (“SERVING”) statuses, and failed connections (-1). Returns the total.
 fn add_return_code_counts(
     draft: &mut RunDraft,
     op_node: OpNodeIndex,

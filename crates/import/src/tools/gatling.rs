@@ -1,15 +1,16 @@
-//! Reads Gatling's `js/stats.json` and `js/global_stats.json` of its HTML report, which versions up
-//! to 3.13.4 wrote, and its `simulation.log` as text, as versions up to 3.12 wrote it. Spec:
-//! <https://github.com/gatling/gatling>, `StatsJsonTemplate` and `LogFileDataWriter`. Made with:
-//! `gatling.sh -s Simulation`, 3.9 (by hand).
+//! Imports `js/stats.json` and `js/global_stats.json` from Gatling's HTML report (up to version
+//! 3.13.4), and the text form of `simulation.log` (up to 3.12). Format:
+//! <https://github.com/gatling/gatling>, `StatsJsonTemplate` and `LogFileDataWriter`. The fixtures
+//! are synthetic, modeled on `gatling.sh -s Simulation`, version 3.9.
 //!
-//! Reads: counts, mean, maximum and percentiles of each request and of all; from the log, each
-//! request, and when users started and ended. Ignores: groups and their times, because they are
-//! sums of requests and pauses; minimum and deviation.
-//! Clock: the log has the start and the end of each request, ms since 1970; the reports have no
-//! times.
-//! Loses: methods and addresses, which Gatling does not write; from the reports also the reasons of
-//! failures, and all values over time.
+//! - Imported: counts, mean, maximum and percentiles, per request and overall; from the log, every
+//!   request, and when users started and ended.
+//! - Ignored: groups and their times, which are sums of requests and pauses; minimum and standard
+//!   deviation.
+//! - Timestamps: the log has the start and end of each request in ms since 1970; the reports have
+//!   none.
+//! - Not in the files: methods and URLs. The reports also lack failure reasons and all values over
+//!   time.
 
 use std::collections::BTreeMap;
 
@@ -25,7 +26,7 @@ use crate::error::ImportError;
 use crate::input::ImportInput;
 use crate::units::millis_to_micros;
 
-/// The reports' figures.
+/// Imports the statistics of the HTML report.
 pub const STATS_IMPORTER: Importer = Importer {
     tool: "Gatling",
     format: "statistics",
@@ -33,7 +34,6 @@ pub const STATS_IMPORTER: Importer = Importer {
     recognizes: is_stats_json,
     read: parse_stats_json,
 };
-/// The log as text.
 pub const TEXT_LOG_IMPORTER: Importer = Importer {
     tool: "Gatling",
     format: "simulation.log",
@@ -41,7 +41,7 @@ pub const TEXT_LOG_IMPORTER: Importer = Importer {
     recognizes: is_text_log,
     read: parse_text_log,
 };
-/// Recognized files that can't be read.
+/// Recognizes Gatling files that can't be imported, to say what to open instead.
 pub const UNSUPPORTED_IMPORTER: Importer = Importer {
     tool: "Gatling",
     format: "other file",
@@ -54,7 +54,6 @@ pub const UNSUPPORTED_IMPORTER: Importer = Importer {
 const DEFAULT_PERCENTILES: [f64; 4] = [0.5, 0.75, 0.95, 0.99];
 /// The operation of requests without a name.
 const UNNAMED_OPERATION: &str = "request";
-/// Deepest nesting of groups.
 const MAX_GROUP_DEPTH: usize = 50;
 /// Largest accepted number of requests.
 const MAX_COUNT: f64 = 1e12;
@@ -102,8 +101,8 @@ pub(super) fn gatling_source_info(format: &'static str, carries: LatencyDetail) 
     }
 }
 
-/// A figure of all requests, of successful ones and of failed ones. Each is a number, a string with
-/// spaces and commas, or `-`.
+/// A statistic for all, successful and failed requests. Each is a number, a string with spaces and
+/// commas, or `-`.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
 struct TotalOkKo {
@@ -326,7 +325,7 @@ fn parse_request_record(draft: &mut RunDraft, fields: &[&str]) -> Option<()> {
         (is(*i, "OK") || is(*i, "KO")) && timed(1) && timed(2)
     })?;
     let field = |back: usize| at.checked_sub(back).and_then(|i| fields.get(i)).copied();
-    // Old versions write four times: start and end of the request, and of the answer.
+    // Old versions write four timestamps: start and end of the request, and of the response.
     let four =
         field(3).and_then(parse_epoch_ms).is_some() && field(4).and_then(parse_epoch_ms).is_some();
     let before = if four { 4 } else { 2 };
@@ -357,7 +356,7 @@ pub(super) struct LoggedRequest<'a> {
 }
 
 impl LoggedRequest<'_> {
-    /// Adds it to a draft. `message`: Gatling's text about a failure.
+    /// `message` is Gatling's failure message.
     pub(super) fn add_to_draft(&self, draft: &mut RunDraft, message: &str) {
         // `status.find.in(200,201), found 404`
         let found = message.rsplit_once("found ").and_then(|(_, n)| n.get(..3)?.parse().ok());
@@ -370,7 +369,7 @@ impl LoggedRequest<'_> {
             latency_us: millis_to_micros(f64::from(self.took_ms)),
             outcome: match status {
                 _ if self.ok => RequestOutcome::Ok,
-                // A check of the answer failed, so there was an answer.
+                // A check on the response failed, so there was a response.
                 0 if message.contains(".find") => RequestOutcome::Rejected,
                 _ => classify_failure(status, message),
             },

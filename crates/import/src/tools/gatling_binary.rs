@@ -1,15 +1,15 @@
-//! Reads Gatling's `simulation.log` as version 3.13 and later write it. Spec:
-//! <https://github.com/gatling/gatling>, `LogFileDataWriter` and `LogFileReader`. Made with: no
-//! Gatling; the tests write logs according to that source.
+//! Imports Gatling's binary `simulation.log` (version 3.13 and later). Format:
+//! <https://github.com/gatling/gatling>, `LogFileDataWriter` and `LogFileReader`. The tests write
+//! logs according to that source; none was produced by Gatling.
 //!
-//! Numbers are big-endian. A record begins with its kind. A text is its length, its bytes, and 0
-//! for Latin-1 or 1 for UTF-16. Most texts are written once, with a number; after that, the
-//! negative of this number refers to them. Times are milliseconds since the run's start.
+//! Numbers are big-endian. A record starts with its type. A string is its length, its bytes, and 0
+//! for Latin-1 or 1 for UTF-16. Most strings are written once with a number, and later referred to
+//! by the negative of that number. Times are milliseconds since the start of the run.
 //!
-//! Reads: each request, and when users started and ended. Ignores: groups and their times, because
-//! they are sums of requests and pauses; assertions; errors of the script.
-//! Clock: the start and the end of each request.
-//! Loses: methods and addresses, which Gatling does not write.
+//! - Imported: every request with its start and end, and when users started and ended.
+//! - Ignored: groups and their times, which are sums of requests and pauses; assertions; script
+//!   errors.
+//! - Not in the file: methods and URLs.
 
 use std::collections::HashMap;
 use std::io::{BufRead, ErrorKind, Read};
@@ -29,9 +29,8 @@ pub const BINARY_LOG_IMPORTER: Importer = Importer {
     read: parse_binary_log,
 };
 
-/// Longest text, bytes.
 const MAX_STRING_BYTES: u32 = 16 * 1024 * 1024;
-/// Most nested groups, scenarios or assertions.
+/// Maximum number of nested groups, scenarios or assertions.
 const MAX_LIST_LENGTH: u32 = 100_000;
 
 fn is_binary_log(head: &[u8]) -> bool {
@@ -43,11 +42,9 @@ fn is_binary_log(head: &[u8]) -> bool {
 
 /// Why a record was not read.
 enum RecordError {
-    /// The file ends in it.
+    /// The file ends inside the record.
     Truncated,
-    /// It is not a valid record.
     Invalid(String),
-    /// Reading failed.
     Io(std::io::Error),
 }
 
@@ -82,7 +79,7 @@ impl<R: BufRead> RecordReader<R> {
         Ok(self.read_array::<1>()? != [0])
     }
 
-    /// A length or a count, which must not exceed `most`.
+    /// Reads a length or a count, which must not exceed `max`.
     fn read_length(&mut self, max: u32) -> Result<u32, RecordError> {
         let size = self.read_i32()?;
         let fits = u32::try_from(size).ok().filter(|size| *size <= max);
@@ -114,7 +111,7 @@ impl<R: BufRead> RecordReader<R> {
         Ok(text.replace(['\n', '\r', '\t'], " "))
     }
 
-    /// A text that is written once, and later referred to by its number.
+    /// Reads a string that is written once, and later referred to by its number.
     fn read_cached_string(&mut self) -> Result<String, RecordError> {
         let number = self.read_i32()?;
         if number > 0 {

@@ -1,9 +1,10 @@
-//! Decodes an HdrHistogram as its libraries encode it for logs: V0, V1 and V2, deflated, base64.
+//! Decodes an HdrHistogram as its libraries encode it for logs: V0, V1 or V2, deflated, in base64.
+//! It does not interpret the values.
 //!
-//! May not enter: what the values mean.
 //! Invariant: the size of the decompressed data is limited, and the range in the header does not
-//! affect the memory used.
-//! Tests: beside the code; the fixtures of HdrHistogram.
+//! affect memory use.
+//!
+//! Also tested with HdrHistogram's own fixtures.
 
 use std::io::Read;
 
@@ -17,12 +18,10 @@ const COOKIE_BASE: u32 = 0x1c84_9300;
 const V0_COOKIES: (u32, u32) = (0x09, 0x08);
 const V1_COOKIES: (u32, u32) = (0x02, 0x01);
 const V2_COOKIES: (u32, u32) = (0x04, 0x03);
-/// Largest decompressed size, bytes. A histogram of four digits and any value, with counts of eight
-/// bytes, has 8 MB.
+/// A full-range histogram with four significant digits and eight-byte counts takes 8 MB.
 const MAX_DECOMPRESSED_BYTES: u64 = 16 * 1024 * 1024;
-/// Most buckets. A histogram of three digits and any value has about 50,000.
+/// A full-range histogram with three significant digits has about 50,000 buckets.
 const MAX_BUCKETS: usize = 1_000_000;
-/// Largest accepted count.
 const MAX_COUNT: u64 = 1 << 53;
 
 /// One bucket: the values that the histogram can't distinguish, and their count.
@@ -35,7 +34,7 @@ pub(super) struct HdrBucket {
     pub count: u64,
 }
 
-/// The buckets that are not empty, in rising order.
+/// Returns the non-empty buckets in ascending order.
 pub(super) fn decode_histogram(text: &str) -> Result<Vec<HdrBucket>, String> {
     let bytes = STANDARD.decode(text.trim()).map_err(|e| format!("its base64 is broken ({e})"))?;
     let outer = be_u32_at(&bytes, 0).unwrap_or_default();
@@ -131,7 +130,7 @@ fn read_varint_counts(bytes: &[u8], collector: &mut BucketCollector) -> Result<(
     Ok(())
 }
 
-/// The position of the next count among the buckets.
+/// Converts a sequence of counts to buckets with their value ranges.
 struct BucketCollector {
     index: u64,
     half: u64,

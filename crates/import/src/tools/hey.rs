@@ -1,10 +1,11 @@
-//! Reads hey's `-o csv`. Spec: <https://github.com/rakyll/hey>, `requester/print.go`. Made with:
-//! `hey -n 2000 -c 10 -o csv URL`, version 0.1.4 (Debian).
+//! Imports the output of hey's `-o csv`. Format: <https://github.com/rakyll/hey>,
+//! `requester/print.go`. Fixtures: `hey -n 2000 -c 10 -o csv URL`, version 0.1.4 (Debian).
 //!
-//! Reads: response-time, status-code, offset. Ignores: the parts of a response (DNS, write, delay,
-//! read), because a run of fwit has them as means only.
-//! Clock: offsets are seconds from the start of the test to the start of the request.
-//! Loses: failed requests (hey does not list them), digits below 0.1 ms, the address.
+//! - Imported: response-time, status-code, offset.
+//! - Ignored: the phases of a request (DNS, write, delay, read), which an fwit run stores only as
+//!   means.
+//! - Timestamps: offsets are seconds from the start of the test to the start of the request.
+//! - Not in the file: failed requests, digits below 0.1 ms, and the URL.
 
 use fwit_run::source::{LatencyDetail, OmissionCorrection};
 
@@ -15,7 +16,6 @@ use crate::draft::{RunDraft, SourceInfo};
 use crate::error::ImportError;
 use crate::input::ImportInput;
 
-/// The importer.
 pub const CSV_IMPORTER: Importer = Importer {
     tool: "hey",
     format: "CSV",

@@ -1,13 +1,14 @@
-//! Reads HdrHistogram's percentile text (`.hgrm`), with columns or as CSV; a file may have several.
-//! Spec: <https://hdrhistogram.github.io/HdrHistogram/>, `outputPercentileDistribution`. Made with:
-//! hdrhistogram 0.10.8 of PyPI (`output_percentile_distribution`) and hdr-histogram-js 3.0.1 of npm
+//! Imports HdrHistogram's percentile distribution (`.hgrm`), as aligned columns or as CSV. A file
+//! may contain several. Format: <https://hdrhistogram.github.io/HdrHistogram/>,
+//! `outputPercentileDistribution`. Fixtures: hdrhistogram 0.10.8 from PyPI
+//! (`output_percentile_distribution`) and hdr-histogram-js 3.0.1 from npm
 //! (`outputPercentileDistribution`).
 //!
-//! Reads: value, percentile, total count; mean and maximum of the footer. Ignores: the fourth
-//! column, which follows from the second, the deviation and the numbers of buckets, because a run
-//! has none.
-//! Clock: none. The file does not have the unit, see [`unit_of`], nor what its latencies measure.
-//! Loses: values between two rows (they are spread evenly), failures, times, addresses.
+//! - Imported: value, percentile and total count; mean and maximum from the footer.
+//! - Ignored: the fourth column, which follows from the second; the standard deviation and bucket
+//!   counts, which a run does not store.
+//! - Not in the file: the unit (see [`infer_unit`]), what the latencies measure, the values between
+//!   two rows (they are spread evenly), failures, timestamps and URLs.
 
 use fwit_model::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
@@ -24,7 +25,6 @@ use crate::units::{
     MAX_LATENCY_US, MICROSECONDS, MILLISECONDS, NANOSECONDS, SECONDS, TimeUnit, to_micros,
 };
 
-/// The importer.
 pub const PERCENTILES_IMPORTER: Importer = Importer {
     tool: "HdrHistogram",
     format: "percentiles",
@@ -35,13 +35,12 @@ pub const PERCENTILES_IMPORTER: Importer = Importer {
 
 const FORMAT_NAME: &str = "HdrHistogram percentiles";
 const HEADER_COLUMNS: [&str; 4] = ["Value", "Percentile", "TotalCount", "1/(1-Percentile)"];
-/// Most rows that are kept: real files have some hundred.
+/// Real files have a few hundred rows.
 const MAX_ROWS: usize = 100_000;
-/// Largest accepted count.
 const MAX_COUNT: u64 = 1 << 53;
 /// Number of steps over which the values between two rows are spread.
 const INTERPOLATION_STEPS: u64 = 16;
-/// Ten minutes, ms. If the longest latency is above, the unit must be smaller than ms.
+/// Ten minutes. If the longest latency is above this, the unit must be smaller than ms.
 const MAX_PLAUSIBLE_LATENCY_MS: f64 = 600_000.0;
 
 fn is_percentile_distribution(head: &[u8]) -> bool {
@@ -56,7 +55,7 @@ pub(super) fn is_percentile_header(line: &str) -> bool {
         .eq(HEADER_COLUMNS)
 }
 
-/// The cells of a line. In columns of text, a comma is a decimal sign.
+/// Splits a line into cells. In aligned columns, a comma is a decimal separator.
 fn split_cells(line: &str) -> impl Iterator<Item = &str> {
     let has_columns = line.split_whitespace().count() > 2;
     let between = move |c: char| c.is_whitespace() || (c == ',' && !has_columns);
@@ -67,7 +66,6 @@ fn parse_decimal(text: &str) -> Option<f64> {
     text.parse().ok().or_else(|| text.replace(',', ".").parse().ok())
 }
 
-/// One row.
 #[derive(Clone, Debug)]
 struct PercentileRow {
     value: f64,
@@ -166,7 +164,7 @@ impl PercentileTable {
         }
     }
 
-    /// Adds its latencies to a place. `unit_us`: the unit in µs.
+    /// Records the table's latencies for an operation. `unit_us` is the table's unit in µs.
     pub(super) fn add_to_draft(&self, draft: &mut RunDraft, op_node: OpNodeIndex, unit_us: f64) {
         let (mut out_of_range, mut before, mut counted) = (0, None, 0);
         let mut add = |value: f64, n: u64| match to_micros(value, unit_us) {

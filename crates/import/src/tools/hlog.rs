@@ -1,14 +1,15 @@
-//! Reads HdrHistogram's interval logs (`.hlog`): histograms V0, V1 and V2, with tags or without.
-//! Spec: <https://hdrhistogram.github.io/HdrHistogram/>, `HistogramLogWriter` and
-//! `HistogramLogReader`. Made with: hdrhistogram 0.10.8 of PyPI (`HistogramLogWriter`) and
-//! hdr-histogram-js 3.0.1 of npm (`HistogramLogWriter`, tags).
+//! Imports HdrHistogram's interval logs (`.hlog`): V0, V1 and V2 histograms, with or without tags.
+//! Format: <https://hdrhistogram.github.io/HdrHistogram/>, `HistogramLogWriter` and
+//! `HistogramLogReader`. Fixtures: hdrhistogram 0.10.8 from PyPI (`HistogramLogWriter`) and
+//! hdr-histogram-js 3.0.1 from npm (`HistogramLogWriter`, tags).
 //!
-//! Reads: start time, base time, tag (an operation), start, length, histogram; the maximum, to find
-//! the unit. Ignores: other comments, because they have no fixed form.
-//! Clock: seconds since 1970, or since the base time, or since the start time if they are a year
-//! before it. The second column of format 1.01 is called an end, but is a length. The file does not
-//! have the unit of values, see [`unit_of`], nor what its latencies measure.
-//! Loses: failures, addresses; in intervals longer than a second, the second of each request.
+//! - Imported: start time, base time, and each interval's tag (an operation), start, length and
+//!   histogram. The maximum is used to infer the unit.
+//! - Ignored: other comments, which have no fixed format.
+//! - Timestamps: seconds since 1970, since the base time, or since the start time if they are more
+//!   than a year before it. Format 1.01 calls the second column an end, but it is a length.
+//! - Not in the file: the unit (see [`infer_unit`]), what the latencies measure, failures, URLs,
+//!   and the second of each request in intervals longer than a second.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,7 +27,6 @@ use crate::input::ImportInput;
 use crate::reading::Interpretation;
 use crate::units::{MAX_LATENCY_US, epoch_secs_to_micros, to_micros};
 
-/// The importer.
 pub const LOG_IMPORTER: Importer = Importer {
     tool: "HdrHistogram",
     format: "log",
@@ -37,13 +37,12 @@ pub const LOG_IMPORTER: Importer = Importer {
 
 const FORMAT_NAME: &str = "HdrHistogram log";
 const YEAR_S: f64 = 365.0 * 86_400.0;
-/// Longest interval that is spread over its seconds, s.
+/// Longer intervals are not spread over the per-second series.
 const MAX_SPREAD_INTERVAL_S: f64 = 60.0;
-/// Most runs of one log: each may have many large histograms.
+/// Lower than for other formats, because each run may have many large histograms.
 const MAX_RUNS_PER_LOG: usize = 20;
-/// If the longest latency is below, ns, the unit must be larger than ns.
+/// If the longest latency is below this, the unit must be larger than ns.
 const MIN_PLAUSIBLE_LATENCY_NS: u64 = 100_000;
-/// Largest accepted count.
 const MAX_COUNT: u64 = 1 << 53;
 
 fn is_histogram_log(head: &[u8]) -> bool {
@@ -56,7 +55,6 @@ fn is_histogram_log(head: &[u8]) -> bool {
     text.lines().take(60).any(log)
 }
 
-/// A line of the log.
 struct IntervalLine<'l> {
     tag: &'l str,
     start_s: f64,
@@ -88,9 +86,10 @@ fn ycsb_operation_name(line: &str) -> Option<&str> {
     line.strip_prefix("#[Logging for: ")?.strip_suffix(']')
 }
 
-/// The unit of the values: its name, its length in µs, and a text about it. If no comment names it,
-/// the column with the largest value does: it is in ms by default, so that its ratio to the
-/// histogram's largest value shows the unit. Tools that record µs may leave that ratio as it is.
+/// Infers the unit of the values, and returns its name, its length in µs, and a warning. If no
+/// comment names the unit, it follows from the ratio of the histogram's largest value to the
+/// maximum column, which is in ms by default. Tools that record µs may leave that ratio at its
+/// default.
 fn infer_unit(head: &[u8]) -> (&'static str, f64, String) {
     let text = String::from_utf8_lossy(head);
     let comments =
@@ -138,17 +137,17 @@ fn infer_unit(head: &[u8]) -> (&'static str, f64, String) {
     (unit, us, format!("The file does not say its unit: {column}, was assumed."))
 }
 
-/// Which time of a request a tag stands for.
+/// Which latency of a request a tag stands for.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum LatencyKind {
-    /// From sending to the answer.
+    /// From sending the request to the response.
     Service,
     Wait,
-    /// From when it was due to the answer.
+    /// From the scheduled start to the response.
     Response,
 }
 
-/// Splits `GET-st`, `get.servicetime` or `Intended-GET` into the operation and its time.
+/// Splits `GET-st`, `get.servicetime` or `Intended-GET` into the operation and the kind of latency.
 fn split_tag(tag: &str) -> (&str, LatencyKind) {
     // YCSB's name for the response time; the service time has no name.
     if let Some(op) = tag.strip_prefix("Intended-") {
@@ -166,7 +165,7 @@ fn split_tag(tag: &str) -> (&str, LatencyKind) {
     (op, part)
 }
 
-/// The operations of which the log has each request several times: by service time, wait, and
+/// The operations whose requests the log records more than once: as service time, as wait, and as
 /// response time, which is the sum of both.
 fn ops_with_several_latency_kinds(head: &[u8]) -> BTreeSet<String> {
     let text = String::from_utf8_lossy(head);
@@ -483,7 +482,7 @@ mod tests {
         }
     }
 
-    /// Ten values: two each of 1 to 5 of these.
+    /// An encoded histogram of ten values: 1 to 5 times `unit`, twice each.
     fn encoded_sample_histogram(unit: u64) -> String {
         use base64::Engine as _;
         use hdrhistogram::serialization::{Serializer, V2DeflateSerializer};

@@ -1,11 +1,12 @@
-//! Reads Hyperfoil's `all.json`. Spec: `JsonWriter` of <https://github.com/Hyperfoil/Hyperfoil>,
-//! schemas `run-schema/v2.0` and `v3.0`. Made with: `hyperfoil export -f json RUN`, 0.24 (by hand).
+//! Imports Hyperfoil's `all.json`. Format: `JsonWriter` in
+//! <https://github.com/Hyperfoil/Hyperfoil>, schemas `run-schema/v2.0` and `v3.0`. The fixtures are
+//! synthetic, modeled on `hyperfoil export -f json RUN`, version 0.24.
 //!
-//! Reads: counts, histogram and seconds of each phase and metric, and failed SLAs. Ignores: agents,
-//! because they are parts of the same; connections, sessions; the linear histogram, because it ends
-//! at p95.
-//! Clock: wall clock, ms since 1970; times of requests are ns.
-//! Loses: the order of requests, their addresses; phases that are a warm-up.
+//! - Imported: counts, histogram and per-second series of each phase and metric, and failed SLAs.
+//! - Ignored: warm-up phases; per-agent data, which is part of the totals; connections and
+//!   sessions; the linear histogram, which ends at p95.
+//! - Timestamps: wall clock, ms since 1970. Latencies are in ns.
+//! - Not in the file: the order of requests, and their URLs.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,7 +22,6 @@ use crate::error::{ImportError, truncate_to_line};
 use crate::input::ImportInput;
 use crate::units::nanos_to_micros;
 
-/// The importer.
 pub const ALL_JSON_IMPORTER: Importer = Importer {
     tool: "Hyperfoil",
     format: "all.json",
@@ -31,7 +31,7 @@ pub const ALL_JSON_IMPORTER: Importer = Importer {
 };
 
 const FORMAT_NAME: &str = "Hyperfoil all.json";
-/// Number of parts into which a step of the histogram is divided.
+/// Number of values over which the requests of a histogram bucket are spread.
 const SLICES_PER_BUCKET: u64 = 20;
 /// Largest accepted number of requests.
 const MAX_COUNT: i64 = 1_000_000_000_000;
@@ -58,7 +58,6 @@ struct RunInfo {
     cancelled: bool,
 }
 
-/// An SLA that was not met.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
 struct SlaFailure {
@@ -136,7 +135,6 @@ struct ErrorStatusCounts {
     status_5xx: i64,
 }
 
-/// Requests by outcome.
 #[derive(Debug, Default)]
 struct OutcomeCounts {
     ok: u64,
@@ -287,9 +285,9 @@ fn add_metric(draft: &mut RunDraft, entry: &PhaseMetricStats, op: &str, is_only_
     }
 }
 
-/// Adds the requests of each step of the histogram: one at its upper end, the others spread evenly
-/// below it. How far down they reach follows from the mean. So the mean, and percentiles at the
-/// ends of steps, equal those in the file.
+/// Adds the requests of each histogram bucket: one at its upper bound, and the rest spread evenly
+/// below it. The depth of the spread is derived from the mean, so that the mean and the percentiles
+/// at bucket bounds match the file.
 fn add_histogram_latencies(draft: &mut RunDraft, op_node: OpNodeIndex, entry: &PhaseMetricStats) {
     let mut steps = Vec::new();
     for bucket in entry.histogram.percentiles.iter().filter(|b| b.count != 0) {
@@ -300,7 +298,7 @@ fn add_histogram_latencies(draft: &mut RunDraft, op_node: OpNodeIndex, entry: &P
             draft.warn("Steps of a histogram that can't be right were left out.");
             continue;
         };
-        // The first step has a single value, although it starts at 0.
+        // The first bucket has a single value, although it starts at 0.
         let width = if bucket.percentile > 0.0 { to.saturating_sub(from) } else { 0 };
         steps.push((to, width, count));
     }

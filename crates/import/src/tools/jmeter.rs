@@ -1,17 +1,18 @@
-//! Reads JMeter's results (JTL) as CSV, with or without a header, and has what CSV and XML share.
-//! Spec: <https://jmeter.apache.org/usermanual/listeners.html>. Made with: `jmeter -n -t plan.jmx
-//! -l FILE`, version 2.13 (Debian).
+//! Imports JMeter's results (JTL) as CSV, with or without a header, and has the code that CSV and
+//! XML share. Format: <https://jmeter.apache.org/usermanual/listeners.html>. Fixtures: `jmeter -n
+//! -t plan.jmx -l FILE`, version 2.13 (Debian).
 //!
-//! Reads: timeStamp, elapsed, label, responseCode, responseMessage, threadName, success,
-//! failureMessage, allThreads, URL. Ignores: Latency, Connect, IdleTime, bytes, because a run of
-//! fwit has no place for parts of a request.
-//! Clock: timeStamp is taken as the start of a sample, wall clock, ms, as in the jmeter.properties
-//! that JMeter ships (`sampleresult.timestamp.start=true`). If samples of a thread then overlap, a
-//! warning says that timeStamp may be the end. Latency is elapsed, from just before sending
-//! (connecting included) to the last byte.
-//! Counts: the samples of a transaction controller are requests, its own row is not. A transaction
-//! whose samples are not in the file counts as one request.
-//! Loses: the method, unless the label begins with it; redirects that JMeter followed.
+//! - Imported: timeStamp, elapsed, label, responseCode, responseMessage, threadName, success,
+//!   failureMessage, allThreads, URL.
+//! - Ignored: Latency, Connect, IdleTime and bytes, because an imported run does not store the
+//!   phases of a request.
+//! - Timestamps: timeStamp is taken as the start of a sample (wall clock, ms), as in JMeter's
+//!   default jmeter.properties (`sampleresult.timestamp.start=true`). If the samples of a thread
+//!   then overlap, a warning says that it may be the end.
+//! - Latency: elapsed, from just before sending (including connecting) to the last byte.
+//! - Transactions: the samples of a transaction controller count as requests, and its own row does
+//!   not. A transaction whose samples are not in the file counts as one request.
+//! - Not in the file: the method, unless the label begins with it; redirects that JMeter followed.
 
 use std::collections::HashMap;
 use std::io::BufRead;
@@ -75,8 +76,8 @@ const CURRENT_COLUMNS: [&str; 17] = [
     "Connect",
 ];
 
-/// The columns that a header names, also if it writes `response_code` or `Response Code`. `None` if
-/// the row is not a header.
+/// The canonical column names of a header row, which may also be spelled `response_code` or
+/// `Response Code`. Returns `None` if the row is not a header.
 pub(super) fn parse_header_row<R: BufRead>(rows: &CsvRowReader<R>) -> Option<Vec<String>> {
     let all = rows.all_cells();
     if !all.iter().any(|name| is_same_column_name(name, "elapsed")) {
@@ -99,7 +100,7 @@ fn canonical_column_name(name: &str) -> String {
     known.unwrap_or(name).to_string()
 }
 
-/// Whether a file that begins like this has a header; `None` if it is not a JTL file.
+/// Whether a JTL file starts with a header row. Returns `None` if it is not a JTL file.
 fn detect_jtl_header(head: &[u8]) -> Option<bool> {
     let mut rows = CsvRowReader::new(head, b',');
     if !rows.next_row().ok()? {
@@ -122,7 +123,7 @@ fn detect_jtl_header(head: &[u8]) -> Option<bool> {
     plain.then_some(false)
 }
 
-/// One row or element.
+/// One CSV row or XML sample element, with its fields as text.
 #[derive(Clone, Debug, Default)]
 pub(super) struct JtlSample {
     pub(super) started: String,
@@ -133,7 +134,7 @@ pub(super) struct JtlSample {
     pub(super) thread: String,
     /// `text`, `bin`, or empty for a transaction.
     pub(super) data_type: String,
-    /// `None` if the file has no results.
+    /// `None` if the file does not record success.
     pub(super) success: Option<String>,
     pub(super) failure: String,
     pub(super) url: String,
@@ -150,19 +151,19 @@ pub(super) struct JmeterRun {
     /// Number of transactions whose samples are not.
     counted_transactions: u64,
     invalid_samples: SkippedLineCounter,
-    /// What `impossible` counts: lines or samples.
+    /// What the positions in `invalid_samples` refer to: `line` or `sample`.
     position_unit: &'static str,
     /// The last sample of each thread: its label, start and end.
     last_by_thread: HashMap<String, (String, i64, i64)>,
-    /// Number of samples that are parts of others: redirects, a page's resources.
+    /// Number of sub-samples: redirect hops and a page's embedded resources.
     sub_samples: u64,
-    /// Number of samples without a result, which have only a status, or not even that.
+    /// Number of samples with neither a success flag nor a response code.
     unclassified: u64,
-    /// The last time without a date, and how long it takes until such times repeat.
+    /// Makes timestamps without a date continuous.
     unwrapper: TimestampUnwrapper,
     /// Number of samples that began before the last one of their thread had ended.
     overlaps: u64,
-    /// The kinds of time in the file.
+    /// The distinct timestamp qualities found in the file.
     timestamp_qualities: Vec<TimestampQuality>,
 }
 
@@ -192,7 +193,7 @@ impl JmeterRun {
         }
     }
 
-    /// Adds a sample. `line`: its line, for messages.
+    /// `line` is the sample's position, for warnings.
     pub(super) fn add_sample(&mut self, row: &JtlSample, line: u64, profile: &JtlFileProfile) {
         let (time, latency_us) =
             (profile.parse_timestamp(&row.started), profile.parse_latency_us(&row.elapsed));
@@ -291,7 +292,8 @@ impl JmeterRun {
             .map_or(self.last_by_thread.len() >= MAX_CLIENTS, is_inside)
     }
 
-    /// Whether a sample lies within its thread's last one, whose name it continues.
+    /// Whether a sample lies within its thread's previous sample, and its label extends that
+    /// sample's label.
     fn is_within_previous_sample(
         &self,
         row: &JtlSample,
@@ -348,7 +350,7 @@ impl JmeterRun {
         if self.unclassified > 0 {
             draft.warn("It does not say which requests failed: all count as successful.");
         }
-        // A few overlaps may come from a clock that was set.
+        // A few overlaps may be caused by a clock adjustment.
         if self.overlaps > 2 && self.overlaps * 10 > draft.latency_count() {
             draft.warn(
                 "Its times may be the ends of samples (a thread's next begins before its last has \
@@ -365,7 +367,7 @@ impl JmeterRun {
     }
 }
 
-/// The columns of a file without a header, by their number.
+/// The column names of a file without a header, inferred from the number of columns.
 pub(super) fn default_columns(column_count: usize) -> Vec<String> {
     let plain = if column_count == CURRENT_COLUMNS.len() {
         &CURRENT_COLUMNS[..]
@@ -490,7 +492,6 @@ fn parse_jtl_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
 }
 
 impl JtlSample {
-    /// Reads the columns of a row that are used.
     pub(super) fn fill_from_csv_row<R: BufRead>(
         &mut self,
         columns: &[String],
@@ -557,7 +558,7 @@ mod tests {
         assert_eq!(run.totals.keys().collect::<Vec<_>>(), ["Login", "Search-2"]);
     }
 
-    /// Requests by label, of rows `start,elapsed,label,thread,samples in transaction`.
+    /// Imports rows of the form `start,elapsed,label,thread,samples in transaction`.
     fn request_counts_by_label(rows: &[&str]) -> Vec<(String, u64)> {
         let row = |row: &&str| {
             let cells: Vec<&str> = row.split(',').collect();

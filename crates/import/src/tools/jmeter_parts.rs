@@ -1,13 +1,12 @@
-//! Which rows of a JMeter CSV are parts of other samples: newer versions write the hops of a
-//! redirect and the resources of the page `Login` as `Login-0`, `Login-1` …
+//! Detects sub-samples in a JMeter CSV. Newer versions write the redirect hops and embedded
+//! resources of the page `Login` as `Login-0`, `Login-1` …
 //!
-//! If the beginning of the file has such rows, their times show whether they are parts, or requests
-//! whose names happen to end in a number. After that the names decide, because a spreadsheet may
-//! have sorted the rows. If they come later, each row's time decides.
+//! If such rows occur at the start of the file, their timestamps show whether they are sub-samples,
+//! or requests whose names happen to end in a number. After that the label alone decides, because a
+//! spreadsheet may have sorted the rows. If they first occur later, each row's timestamp decides.
 
 use std::collections::HashSet;
 
-/// Most names that are remembered.
 const MAX_LABELS: usize = 10_000;
 
 /// A sample at the beginning of the file.
@@ -24,16 +23,16 @@ pub(super) struct HeadSample {
     pub(super) samples: usize,
 }
 
-/// Whether a sample is a part of another.
+/// Whether a sample is a sub-sample of another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum SubSampleStatus {
     Yes,
     No,
-    /// It is if it lies within another, or if the times are unknown.
+    /// It is a sub-sample if it lies within its parent's time range, or if the times are unknown.
     IfWithinParent,
 }
 
-/// The names of samples, and what those with a number are.
+/// The labels seen so far, and how to treat labels with a numeric suffix.
 pub(super) struct SubSampleDetector {
     labels: HashSet<String>,
     numbered: SubSampleStatus,
@@ -79,14 +78,13 @@ impl SubSampleDetector {
         detector
     }
 
-    /// Remembers the name of a sample.
     pub(super) fn record_label(&mut self, label: &str) {
         if self.labels.len() < MAX_LABELS && !self.labels.contains(label) {
             self.labels.insert(label.to_string());
         }
     }
 
-    /// Whether samples with this name are parts of others.
+    /// Whether samples with this label are sub-samples.
     pub(super) fn classify_label(&self, label: &str) -> SubSampleStatus {
         let numbered = parent_labels(label).any(|parent| self.labels.contains(parent));
         if numbered { self.numbered } else { SubSampleStatus::No }

@@ -1,5 +1,5 @@
-//! What must be known of all rows of a JMeter file before the first one is read. It is taken from
-//! the beginning of the file.
+//! Properties of a JMeter file that must be known before its first row is imported. They are
+//! inferred from the start of the file.
 
 use super::clock::{self, DateOrder, TimestampQuality, TimestampUnwrapper};
 use super::jmeter::{JtlSample, default_columns, parse_header_row};
@@ -9,21 +9,21 @@ use crate::rows::CsvRowReader;
 use crate::table::strip_thousands_separators;
 use crate::units::{MILLISECONDS, TimeUnit, to_micros};
 
-/// What the rows have in common.
+/// What all rows of a JTL file have in common.
 pub(super) struct JtlFileProfile {
     /// Which part of a date comes first, if that is known.
     pub(super) order: Option<DateOrder>,
-    /// Whether the file shows that order.
+    /// Whether the order was detected from the file rather than chosen by the user.
     pub(super) is_order_detected: bool,
     pub(super) sub_samples: SubSampleDetector,
     pub(super) transactions: TransactionDetector,
-    /// The precision of the times, µs.
+    /// The resolution of the timestamps.
     pub(super) resolution_us: i64,
     /// Whether latencies have fractions, which JMeter does not write.
     pub(super) has_fractional_latencies: bool,
     /// The unit of latencies.
     pub(super) unit: TimeUnit,
-    /// Why no row has a time: the times can't be read, or have no order.
+    /// Set if timestamps are ignored because they can't be parsed or put in order.
     pub(super) unusable_timestamps_warning: Option<String>,
 }
 
@@ -43,7 +43,7 @@ impl Default for JtlFileProfile {
 }
 
 impl JtlFileProfile {
-    /// By the beginning of a file. `order` and `unit`: what the user chose.
+    /// Inspects the start of a file. `order` and `unit` are the user's choices.
     pub(super) fn from_head(
         head: &[u8],
         order: Option<DateOrder>,
@@ -117,7 +117,8 @@ impl JtlFileProfile {
         profile
     }
 
-    /// A time, if the rows have times. A date that can be read only in the other order has none.
+    /// Parses a row's timestamp. A date that is valid only in the other day/month order yields no
+    /// time.
     pub(super) fn parse_timestamp(&self, text: &str) -> Option<(Option<i64>, TimestampQuality)> {
         if self.unusable_timestamps_warning.is_some() {
             return Some((None, TimestampQuality::Exact));
@@ -132,8 +133,7 @@ impl JtlFileProfile {
         })
     }
 
-    /// A latency in µs. JMeter writes whole numbers, so `1.200` is a thousand two hundred, unless
-    /// other rows have fractions.
+    /// JMeter writes integers, so `1.200` means 1200 unless other rows have fractions.
     pub(super) fn parse_latency_us(&self, text: &str) -> Option<u64> {
         let text = text.strip_suffix("ms").unwrap_or(text).trim_end();
         let whole =
@@ -143,8 +143,8 @@ impl JtlFileProfile {
     }
 }
 
-/// The order of dates with which the rows take much less time. `03/04` and `04/04` are two days in
-/// a row, not a month apart.
+/// The date order under which the rows cover a much shorter time. `03/04` and `04/04` are
+/// consecutive days, not a month apart.
 fn date_order_with_shorter_range(rows: &[JtlSample]) -> Option<DateOrder> {
     let length = |order| {
         let times = rows
@@ -161,7 +161,8 @@ fn date_order_with_shorter_range(rows: &[JtlSample]) -> Option<DateOrder> {
     }
 }
 
-/// Whether times repeat, and jump so often that the rows must have been sorted by something else.
+/// Whether the timestamps wrap around, and jump so often that the rows must have been sorted by
+/// something else.
 fn are_wrapping_timestamps_unordered(times: &[Option<(Option<i64>, TimestampQuality)>]) -> bool {
     let mut cycle = TimestampUnwrapper::default();
     let (mut before, mut jumps, mut rows) = (None, 0, 0);

@@ -1,10 +1,10 @@
-//! Transaction controllers of JMeter. A controller's row comes after those of its samples, which
-//! may be transactions too. With “generate parent sample”, a CSV has the controller's row alone.
+//! Detects JMeter's transaction controllers. A controller's row follows the rows of its samples,
+//! which may themselves be transactions. With “generate parent sample”, a CSV has only the
+//! controller's row.
 //!
-//! Whether a file has the samples is known from its beginning, by the controller's label. For
-//! labels that come later, each row decides (`jmeter.rs`).
-//!
-//! Tests: beside `jmeter`.
+//! Whether a file contains a controller's samples is determined per label from the start of the
+//! file. For labels that first occur later, it is decided row by row in `jmeter.rs`, which also has
+//! the tests.
 
 use std::collections::{HashMap, HashSet};
 
@@ -22,8 +22,8 @@ pub(super) struct TransactionDetector {
     has_samples_by_label: HashMap<String, bool>,
 }
 
-/// Whether a row is a transaction, without regard to others. If the file lacks the message, the
-/// type is empty and the address `null`.
+/// Whether a row is marked as a transaction: by its message or, if the file has no messages, by an
+/// empty data type and the URL `null`.
 pub(super) fn has_transaction_marker(row: &JtlSample) -> bool {
     row.message.starts_with(TRANSACTION_MESSAGE_PREFIX)
         || (row.message.is_empty() && row.data_type.is_empty() && row.url == "null")
@@ -36,7 +36,7 @@ pub(super) fn transaction_sample_count(row: &JtlSample) -> Option<usize> {
 }
 
 impl TransactionDetector {
-    /// `bytes`: those of each row, 0 if unknown.
+    /// `bytes` has the size of each row's response, 0 if unknown.
     pub(super) fn from_byte_counts(rows: &[JtlSample], bytes: &[u64]) -> TransactionDetector {
         TransactionDetector {
             labels: labels_with_summed_bytes(rows, bytes),
@@ -54,8 +54,8 @@ impl TransactionDetector {
         self.has_samples_by_label.get(label).copied()
     }
 
-    /// Finds out which transactions have their samples in the file, in whatever order. `step_us`:
-    /// the precision of the times.
+    /// Determines which transactions have their samples in the file, in any row order.
+    /// `resolution_us` is the resolution of the timestamps.
     pub(super) fn detect_samples_in_file(
         &mut self,
         head_samples: &[HeadSample],
@@ -117,7 +117,7 @@ fn sorted_spans(mut rows: Vec<&HeadSample>, resolution_us: i64) -> Vec<SampleSpa
     spans
 }
 
-/// Number of rows that overlap if their times are starts, and if they are ends.
+/// Number of overlapping rows if the timestamps are start times, and if they are end times.
 fn count_overlaps(rows: &[&HeadSample], resolution_us: i64) -> (usize, usize) {
     rows.windows(2).fold((0, 0), |(as_starts, as_ends), pair| {
         let [before, after] = [pair[0], pair[1]].map(|row| row.at_us.unwrap_or_default());
@@ -158,8 +158,8 @@ fn contains_other_row(
     })
 }
 
-/// Labels of rows that always have as many bytes as the two or more rows of their thread before
-/// them have together. `bytes`: those of each row, 0 if unknown.
+/// The labels of rows whose byte count always equals the sum of two or more preceding rows of their
+/// thread. `bytes` has the count of each row, 0 if unknown.
 fn labels_with_summed_bytes(rows: &[JtlSample], bytes: &[u64]) -> HashSet<String> {
     let mut found: HashMap<&str, bool> = HashMap::new();
     let mut threads: HashMap<&str, Vec<u64>> = HashMap::new();

@@ -1,15 +1,15 @@
-//! Reads JMeter's results (JTL) as XML. Spec:
-//! <https://jmeter.apache.org/usermanual/listeners.html#xmlformat2.1>. Made with:
-//! `jmeter -n -t plan.jmx -l FILE -Jjmeter.save.saveservice.output_format=xml`, version 2.13
-//! (Debian).
+//! Imports JMeter's results (JTL) as XML. Format:
+//! <https://jmeter.apache.org/usermanual/listeners.html#xmlformat2.1>. Fixtures: `jmeter -n -t
+//! plan.jmx -l FILE -Jjmeter.save.saveservice.output_format=xml`, version 2.13 (Debian).
 //!
-//! Reads: t, ts, lb, rc, rm, tn, s and na of samples, their URL and the message of the first
-//! assertion that failed. Ignores: lt, ct, it, by, because a run of fwit has no place for parts of
-//! a request; headers, request and response data, because they may hold passwords.
-//! Clock and latency: as in CSV, see `jmeter.rs`.
-//! Counts: the samples inside a transaction are requests. A sample inside another one (a hop of a
-//! redirect, an image of a page) is a part of it and is not counted, as in JMeter's own summary.
-//! Loses: the method, unless the label begins with it.
+//! - Imported: the attributes t, ts, lb, rc, rm, tn, s and na of samples, their URL, and the
+//!   message of the first failed assertion.
+//! - Ignored: lt, ct, it and by, because an imported run does not store the phases of a request;
+//!   headers and bodies, which may contain passwords.
+//! - Timestamps and latency: as for CSV, see `jmeter.rs`.
+//! - Nesting: the samples inside a transaction count as requests. A sample inside another sample (a
+//!   redirect hop, an image of a page) is not counted, as in JMeter's own summary.
+//! - Not in the file: the method, unless the label begins with it.
 
 use quick_xml::Reader;
 use quick_xml::events::{BytesStart, Event};
@@ -23,7 +23,6 @@ use crate::error::{ImportError, truncate_to_line};
 use crate::input::{ImportInput, convert_io_error};
 use crate::rows::{RecordLimitedReader, is_record_too_long, record_too_long_error, truncate_name};
 
-/// The importer.
 pub const XML_IMPORTER: Importer = Importer {
     tool: "JMeter",
     format: "XML",
@@ -64,10 +63,10 @@ fn is_sample_element(name: &[u8]) -> bool {
     matches!(name, b"httpSample" | b"sample")
 }
 
-/// Most transactions inside one another. Deeper samples are parts.
+/// Samples that are nested deeper count as sub-samples.
 const MAX_TRANSACTION_DEPTH: usize = 50;
 
-/// A sample that has not ended.
+/// A sample element whose end tag has not been read.
 struct OpenSample {
     row: JtlSample,
     number: u64,
@@ -83,7 +82,7 @@ struct OpenSample {
 struct XmlParserState {
     depth: usize,
     samples: Vec<OpenSample>,
-    /// Depth of a part of the current sample. Only a redirect is read from it.
+    /// Depth of the sub-sample that is being read. Only whether it is a redirect is used.
     sub_sample_depth: Option<usize>,
     text_field: Option<TextField>,
 }
@@ -166,8 +165,8 @@ impl XmlParserState {
                 self.sub_sample_depth.is_none() && self.samples.len() < MAX_TRANSACTION_DEPTH;
             let is_request = match self.samples.last_mut() {
                 None => self.depth == 2,
-                // HTTP requests inside of something else are a transaction, also without its
-                // message.
+                // HTTP samples inside a non-HTTP sample form a transaction, even without the
+                // transaction message.
                 Some(outer)
                     if can_nest
                         && (has_transaction_marker(&outer.row) || is_http && !outer.is_http) =>

@@ -1,4 +1,4 @@
-//! A metric in k6's summaries, in any of the file's shapes, and the values of a trend.
+//! Parses a metric of a k6 summary, in any of the summary's layouts, and converts trend metrics.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ pub(super) const MAX_COUNT: f64 = 9_007_199_254_740_992.0;
 /// All metrics of a summary, by name, including the tags.
 pub(super) type K6MetricMap = BTreeMap<String, K6Metric>;
 
-/// A metric, in any of the file's shapes.
+/// A metric's values and thresholds.
 pub(super) struct K6Metric {
     pub values: BTreeMap<String, f64>,
     /// The expression, and whether the threshold was met.
@@ -50,7 +50,7 @@ impl K6Metric {
     }
 }
 
-/// A trend's values. Percentiles that are below a lower one are left out.
+/// Converts a trend to a latency summary. Percentiles that are below a lower one are dropped.
 pub(super) fn trend_to_summary(
     draft: &mut RunDraft,
     trend: &K6Metric,

@@ -1,12 +1,12 @@
-//! Reads k6's results of a script exported by fwit (`fwit_export::k6`): JSON lines, and the summary
-//! that its `handleSummary` writes.
+//! Imports k6's results for a script that fwit exported (`fwit_export::k6`): the JSON lines, and
+//! the summary that the script's `handleSummary` writes.
 //!
-//! Reads: the metrics `fwit_…` with their tags. A point of `fwit_requests` or `fwit_cluster` is
-//! one request, with the outcome that the script found, whatever its number of hops; `fwit_run` has
-//! the plan. k6's own points with the tag `fwit_hop` are hops: they are counted by node, not as
-//! requests.
-//! Ignores: `fwit_errors`, because it repeats the outcomes.
-//! Leaves out: requests of the warm-up (tag `phase`), which are only counted.
+//! - Imported: the `fwit_…` metrics with their tags. A point of `fwit_requests` or `fwit_cluster`
+//!   is one request, with the outcome that the script determined, however many hops it took.
+//!   `fwit_run` carries the plan. k6's own points with the tag `fwit_hop` are counted as hops per
+//!   node, not as requests.
+//! - Ignored: `fwit_errors`, which repeats the outcomes. Warm-up requests (tag `phase`) are only
+//!   counted.
 
 use fwit_model::plan::wire::PlanFile;
 use fwit_model::plan::{LoadModel, Plan};
@@ -34,7 +34,7 @@ pub(super) struct ScriptTags<'a> {
     pub phase: &'a str,
     pub redirected: &'a str,
     pub error_message: &'a str,
-    /// `fwit_hop`: the hop's number; 0 for a request that asks which node leads.
+    /// `fwit_hop`: the hop's number, or 0 for a leader status request.
     pub hop: &'a str,
 }
 
@@ -46,7 +46,6 @@ pub(super) struct ScriptSummaryData {
     started: Option<f64>,
 }
 
-/// Whether a metric is the script's own.
 pub(super) fn is_script_metric(metric: &str) -> bool {
     metric.starts_with("fwit_")
 }
@@ -58,7 +57,7 @@ pub(super) fn start_script_run(draft: &mut RunDraft, plan: &str, at_us: Option<i
     draft.started_us = at_us;
 }
 
-/// `nodes`: whether the file has the node of each request.
+/// `has_nodes` says whether the file records the node of each request.
 fn apply_plan(draft: &mut RunDraft, file: Option<PlanFile>, has_nodes: bool) {
     draft.source_info.latency = LATENCY_DESCRIPTION;
     let results = ExportedScriptResults::new(file);
@@ -82,7 +81,7 @@ fn apply_plan(draft: &mut RunDraft, file: Option<PlanFile>, has_nodes: bool) {
     draft.script_results = Some(Box::new(results));
 }
 
-/// Counts a hop of a request, or a request that asks which node leads.
+/// Counts a hop of a request, or a leader status request.
 pub(super) fn count_hop(draft: &mut RunDraft, tags: &ScriptTags<'_>) {
     let results = draft.script_results.get_or_insert_default();
     let node = results.node_key(tags.node);
@@ -113,7 +112,7 @@ pub(super) fn add_script_point(
             return true;
         }
         _ if tags.phase == "warmup" => return true,
-        // Answers are counted by `fwit_cluster`, which has their latency.
+        // Successful requests are counted by `fwit_cluster`, which has their latency.
         "fwit_requests" if outcome.is_error() => (None, ended_us),
         "fwit_cluster" => {
             let (Some(us), Some(ended)) = (millis_to_micros(value), ended_us) else { return false };
@@ -167,7 +166,7 @@ pub(super) fn finish_script_run(draft: &mut RunDraft, last_us: Option<i64>) {
     }
 }
 
-/// Reads the script's sums from a summary.
+/// Adds the script's metrics from a k6 summary.
 pub(super) fn add_script_summary(
     draft: &mut RunDraft,
     metrics: &K6MetricMap,

@@ -1,19 +1,18 @@
-//! Reads k6's end-of-test summary in its three shapes: the data of `handleSummary()`, the file of
-//! `--summary-export`, and the machine-readable summary of newer versions. Spec:
-//! <https://grafana.com/docs/k6/latest/results-output/end-of-test/custom-summary/>. Made with:
+//! Imports k6's end-of-test summary in its three layouts: the data of `handleSummary()`, the file
+//! of `--summary-export`, and the machine-readable summary of newer versions. Format:
+//! <https://grafana.com/docs/k6/latest/results-output/end-of-test/custom-summary/>. Fixtures:
 //! `JSON.stringify(data)` in `handleSummary` and `k6 run --summary-export FILE`, version 1.1.0
-//! (PyPI); the machine-readable one by hand.
+//! (PyPI); the machine-readable one is synthetic.
 //!
-//! Reads: `http_reqs`, `http_req_duration`, `http_req_failed`, each with its submetrics `{name:…}`,
-//! `vus_max`, `dropped_iterations`, `checks`, the run's length, and all thresholds. Ignores:
-//! `setup_data`, because it may hold passwords; other metrics, groups and options, because a run of
-//! fwit has no place for them.
-//! Clock: times are ms, whatever the unit in the printed summary. Latency is measured from the
-//! sending of the request.
-//! Traps: in `http_req_failed`, `passes` (or `matches`) are the failed requests; in a file of
-//! `--summary-export`, a threshold that is `true` was crossed.
-//! Loses: percentiles that are not in `summaryTrendStats`, values by second, the reasons of
-//! failures, and when the run was (except in the machine-readable shape).
+//! - Imported: `http_reqs`, `http_req_duration` and `http_req_failed` with their submetrics
+//!   `{name:…}`; `vus_max`, `dropped_iterations`, `checks`, the duration, and all thresholds.
+//! - Ignored: `setup_data`, which may contain passwords; other metrics, groups and options, which a
+//!   run does not store.
+//! - Latency: in ms, whatever unit the printed summary uses, and measured from sending the request.
+//! - Pitfalls: in `http_req_failed`, `passes` (or `matches`) counts the failed requests. In a
+//!   `--summary-export` file, a threshold that is `true` was crossed.
+//! - Not in the file: percentiles that are not in `summaryTrendStats`, per-second values, failure
+//!   reasons, and the time of the run (except in the machine-readable layout).
 
 use std::collections::BTreeMap;
 
@@ -29,7 +28,6 @@ use crate::error::ImportError;
 use crate::input::ImportInput;
 use crate::units::parse_rfc3339;
 
-/// The importer.
 pub const SUMMARY_IMPORTER: Importer = Importer {
     tool: "k6",
     format: "summary",
@@ -39,9 +37,8 @@ pub const SUMMARY_IMPORTER: Importer = Importer {
 };
 
 const FORMAT_NAME: &str = "k6 summary";
-/// Largest summary, bytes: one with thousands of metrics has 2 MB.
+/// A summary with thousands of metrics takes 2 MB.
 const MAX_SUMMARY_BYTES: usize = 32 * 1024 * 1024;
-/// Most thresholds that are kept.
 const MAX_THRESHOLDS: usize = 200;
 
 fn is_k6_summary(head: &[u8]) -> bool {

@@ -1,13 +1,14 @@
-//! Reads Locust's `--json-file` (and what `--json` prints). Spec:
-//! <https://docs.locust.io/en/stable/retrieving-stats.html>, `locust/stats.py`. Made with:
-//! `locust -f get.py --headless -u 10 -r 5 -t 8s --host URL --json-file run`, version 2.47.0.
+//! Imports Locust's `--json-file` (and the output of `--json`). Format:
+//! <https://docs.locust.io/en/stable/retrieving-stats.html>, `locust/stats.py`. Fixtures: `locust
+//! -f get.py --headless -u 10 -r 5 -t 8s --host URL --json-file run`, version 2.47.0.
 //!
-//! Reads: names, methods, counts, failures, the response times with the number of requests for
-//! each, their sum and maximum, requests and failures by second, first and last time. Ignores: the
-//! minimum and sizes, because a run has none.
-//! Clock: seconds since 1970 at which requests ended. Latency is measured from send to the end of
-//! the answer, failed requests too; ms, rounded to two digits from 100 ms on.
-//! Loses: why requests failed, latencies by second, addresses, users.
+//! - Imported: names, methods, counts, failures, the response time histogram with its sum and
+//!   maximum, requests and failures per second, first and last timestamp.
+//! - Ignored: the minimum and the response sizes, which a run does not store.
+//! - Timestamps: the second (since 1970) in which a request ended.
+//! - Latency: from sending to the end of the response, including failed requests; in ms, rounded to
+//!   two significant digits from 100 ms.
+//! - Not in the file: failure reasons, per-second latencies, URLs and users.
 
 use std::collections::BTreeMap;
 
@@ -23,7 +24,6 @@ use crate::error::ImportError;
 use crate::input::ImportInput;
 use crate::units::{MAX_LATENCY_US, epoch_secs_to_micros, millis_to_micros};
 
-/// The importer.
 pub const JSON_IMPORTER: Importer = Importer {
     tool: "Locust",
     format: "JSON",
@@ -35,16 +35,13 @@ pub const JSON_IMPORTER: Importer = Importer {
 /// What Locust measures as latency.
 pub(super) const LATENCY_DESCRIPTION: &str = "from the start of a request to the end of its answer, ms rounded to two \
                                   digits from 100 ms on; failed requests too";
-/// The warning for files without the reasons of failures.
 pub(super) const NO_FAILURE_REASONS_WARNING: &str =
     "The file does not say why requests failed: they count as network errors.";
-/// The text of failures without a reason.
 pub(super) const UNEXPLAINED_FAILURE_MESSAGE: &str = "failed, says Locust";
-/// Largest accepted count.
 pub(super) const MAX_COUNT: u64 = 1 << 39;
 
 const FORMAT_NAME: &str = "Locust JSON";
-/// Most entries that are read; the rest are left out.
+/// Further entries are ignored.
 const MAX_ENTRIES: usize = 10_000;
 
 fn is_locust_json(head: &[u8]) -> bool {
@@ -91,7 +88,7 @@ pub(super) fn op_name(method: &str, name: &str) -> String {
     crate::error::truncate_to_line(format!("{} {}", method.trim(), name.trim()).trim())
 }
 
-/// Counts the requests of a name, some of which failed.
+/// Counts `requests` requests, of which `failures` failed.
 pub(super) fn add_request_counts(
     draft: &mut RunDraft,
     op_node: OpNodeIndex,
@@ -145,7 +142,7 @@ fn parse_locust_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Impor
     let ended = entries.iter().filter_map(|e| parse_time(&e.last_request_timestamp)).max();
     let span = began.zip(ended).filter(|(began, ended)| began <= ended);
     if let Some((began, ended)) = span {
-        // Locust counts by full seconds of the clock.
+        // Locust counts in whole wall-clock seconds.
         draft.extend_time_range(began - began.rem_euclid(1_000_000), ended);
         draft.started_us = Some(began);
         draft.duration_s = Some((ended - began) as f64 / 1e6);

@@ -1,16 +1,17 @@
-//! Reads Locust's `_stats.csv` and `_stats_history.csv`. Spec:
-//! <https://docs.locust.io/en/stable/retrieving-stats.html>, `locust/stats.py`. Made with:
-//! `locust -f get.py --headless -u 10 -r 5 -t 8s --host URL --csv run --csv-full-history`, version
-//! 2.47.0.
+//! Imports Locust's `_stats.csv` and `_stats_history.csv`. Format:
+//! <https://docs.locust.io/en/stable/retrieving-stats.html>, `locust/stats.py`. Fixtures: `locust
+//! -f get.py --headless -u 10 -r 5 -t 8s --host URL --csv run --csv-full-history`, version 2.47.0.
 //!
-//! Reads: method, name, requests, failures, mean, maximum, percentiles; from the history the
-//! seconds, users, percentiles, and the running totals: the difference of two rows is the number of
-//! requests in a second. Ignores: rates, which are means over ten seconds, minimum and sizes,
-//! because a run has none.
-//! Clock: seconds since 1970 at which a row was written. Latency is measured from send to the end
-//! of the answer, failed requests too; ms. Percentiles in the history are those of the last ten
-//! seconds with `--csv-full-history` only, otherwise those of the whole run so far.
-//! Loses: why requests failed, addresses, percentiles by second in the short history.
+//! - Imported: method, name, requests, failures, mean, maximum and percentiles. The history adds
+//!   timestamps, users, percentiles and running totals; the difference between two rows is the
+//!   number of requests in a second.
+//! - Ignored: rates, which are ten-second averages; the minimum and the response sizes, which a run
+//!   does not store.
+//! - Timestamps: the second (since 1970) in which a row was written.
+//! - Latency: in ms, from sending to the end of the response, including failed requests. With
+//!   `--csv-full-history`, the history's percentiles cover the last ten seconds; otherwise they
+//!   cover the run so far.
+//! - Not in the files: failure reasons, URLs, and per-second percentiles in the short history.
 
 use std::collections::BTreeMap;
 
@@ -33,7 +34,7 @@ use crate::rows::CsvRowReader;
 use crate::table::is_same_column_name;
 use crate::units::{epoch_secs_to_micros, millis_to_micros};
 
-/// The importer of totals.
+/// Imports `_stats.csv`.
 pub const STATS_IMPORTER: Importer = Importer {
     tool: "Locust",
     format: "stats CSV",
@@ -41,7 +42,7 @@ pub const STATS_IMPORTER: Importer = Importer {
     recognizes: is_stats_csv,
     read: parse_stats_csv,
 };
-/// The importer of the history.
+/// Imports `_stats_history.csv`.
 pub const HISTORY_IMPORTER: Importer = Importer {
     tool: "Locust",
     format: "history CSV",
@@ -75,7 +76,7 @@ pub(super) const NO_START_TIME_WARNING: &str =
 
 /// The name of the row that sums up all names, in old versions.
 pub(super) const LEGACY_AGGREGATE_NAME: &str = "Total";
-/// Names that are counted separately while reading.
+/// Maximum number of distinct request names while parsing.
 pub(super) const MAX_NAMES: usize = 5_000;
 
 fn has_either_column(head: &[u8], name: &str, old: &str) -> bool {
@@ -96,7 +97,6 @@ fn is_history_csv(head: &[u8]) -> bool {
         && has_either_column(head, "Total Request Count", "# requests")
 }
 
-/// Positions of the columns.
 struct LocustColumnIndexes {
     timestamp: Option<usize>,
     users: Option<usize>,
@@ -170,7 +170,6 @@ impl LocustColumnIndexes {
         (!method.is_empty()).then(|| (op_name(method, name), kind_from_method(method)))
     }
 
-    /// Method and name of a row.
     fn method_and_name<'r>(&self, row: &'r csv::StringRecord) -> [&'r str; 2] {
         let [method, name] =
             [self.method, self.name].map(|at| row.get(at).unwrap_or_default().trim());
@@ -193,7 +192,7 @@ impl LocustColumnIndexes {
         })
     }
 
-    /// The percentiles of a row, up to the first that falls.
+    /// The percentiles of a row, without those that are below a lower one.
     fn parse_percentiles(&self, row: &csv::StringRecord) -> Vec<(f64, u64)> {
         let mut list: Vec<(f64, u64)> = Vec::new();
         for (p, at) in &self.percentiles {
@@ -207,7 +206,8 @@ impl LocustColumnIndexes {
     }
 }
 
-/// Reads the rows of a CSV file. Invalid ones go to `skipped`.
+/// Passes each row of a CSV file to `each`, and counts invalid rows in `skipped`. Returns whether
+/// the last row was truncated.
 fn for_each_row(
     input: &mut ImportInput<'_>,
     format: &str,
@@ -320,7 +320,7 @@ fn parse_stats_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportE
     Ok(vec![draft])
 }
 
-/// The history of one name, as far as it was read.
+/// The latest statistics of one request name.
 struct OperationHistory {
     kind: OperationKind,
     stats: LocustRowStats,

@@ -1,4 +1,4 @@
-//! Tests of Locust's histories.
+//! Tests of the importers for Locust's CSV files.
 
 use super::*;
 
@@ -13,8 +13,7 @@ fn parse_history_rows(rows: &[&str]) -> RunDraft {
     parse_history_csv(&mut ImportInput::new("x", text.as_bytes()).unwrap()).unwrap().remove(0)
 }
 
-/// One row per second, percentiles of the whole run so far, counts that were reset, and a row that
-/// is cut off.
+/// One row per second, with cumulative percentiles, a counter reset and a truncated row.
 #[test]
 fn row_differences_become_per_second_counts() {
     let draft = parse_history_rows(&[
@@ -84,7 +83,7 @@ fn old_history_is_not_mistaken_for_stats() {
     assert_eq!(run.given[0].percentiles, [(0.5, 8_000)]);
 }
 
-/// Requests by operation, and the number of all, of a table with these rows.
+/// Imports a stats table with these rows. Returns the requests per operation, and their total.
 fn request_counts_from_stats_rows(rows: &[&str]) -> (Vec<(String, u64)>, u64) {
     let header = "Type,Name,Request Count,Failure Count,Requests/s,50%,100%\n";
     let text = format!("{header}{}\n", rows.join("\n"));
@@ -116,7 +115,6 @@ fn ignores_manually_added_sum_rows() {
     }
 }
 
-/// Two names with as many requests each are no sums of each other.
 #[test]
 fn equal_rows_are_not_mistaken_for_sums() {
     let rows = ["GET,/a,50,0,5,5,9", "GET,/b,50,0,5,5,9", ",Aggregated,100,0,10,5,9"];

@@ -1,8 +1,8 @@
-//! Reads Locust's `_failures.csv`: why requests failed. It does not count requests, so it can only
-//! be opened together with another file of the same run. `_exceptions.csv` and the old file of
-//! percentiles add nothing to that.
+//! Imports Locust's `_failures.csv`, which has the failure reasons. It does not count requests, so
+//! it can only be imported together with another file of the same run. `_exceptions.csv` and the
+//! old percentile file are recognized, but add nothing.
 //!
-//! Reads: method, name, error, how often, first and last time (RFC 3339, since 2.43).
+//! Imported: method, name, error, occurrences, and first and last timestamp (RFC 3339, since 2.43).
 
 use super::locust::{MAX_COUNT, op_name};
 use super::{Importer, RecordLayout, csv_error, find_column, header_has_columns, locust_csv};
@@ -11,7 +11,6 @@ use crate::error::ImportError;
 use crate::input::ImportInput;
 use crate::units::parse_rfc3339;
 
-/// The importer.
 pub const FAILURES_IMPORTER: Importer = Importer {
     tool: "Locust",
     format: "failures CSV",
@@ -20,7 +19,6 @@ pub const FAILURES_IMPORTER: Importer = Importer {
     read: parse_failures_csv,
 };
 
-/// Most rows that are read.
 const MAX_ROWS: usize = 5_000;
 
 fn is_auxiliary_locust_csv(head: &[u8]) -> bool {

@@ -19,7 +19,7 @@ pub(crate) const LOCUST_TOOL_NAME: &str = locust::JSON_IMPORTER.tool;
 /// Drafts, with the names of their files.
 type NamedDrafts = Vec<(String, RunDraft)>;
 
-/// Joins the files of one run. A file whose counts do not fit remains a run of its own.
+/// Joins the files of one run. A file whose counts do not match remains a separate run.
 pub(crate) fn join_run_files(
     run: &str,
     mut parts: NamedDrafts,
@@ -115,7 +115,7 @@ fn merge_history(run: &mut RunDraft, history: &RunDraft) {
     }
 }
 
-/// Replaces failures of unknown reason by those with a reason.
+/// Replaces unexplained failures with those from the failures file.
 fn merge_failure_reasons(run: &mut RunDraft, failures: &RunDraft) {
     for (group, span) in &failures.errors {
         let known = run.ops.iter().find(|(name, _)| *name == group.op).map(|op| op.1);

@@ -1,6 +1,6 @@
-//! The seconds of Locust's history, from the differences between its rows.
+//! Derives the per-second series from the differences between the rows of Locust's history.
 //!
-//! Tests: beside `locust_csv`, which reads the rows.
+//! The tests are with `locust_csv`, which parses the rows.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +16,7 @@ pub(super) const AGGREGATE_NAME: &str = "Aggregated";
 pub(super) const TEN_SECOND_WINDOW_WARNING: &str =
     "Percentiles by second are those of the ten seconds before.";
 
-/// A row's figures.
+/// The counts and latencies in one row.
 #[derive(Clone, Default)]
 pub(super) struct LocustRowStats {
     pub(super) requests: u64,
@@ -48,11 +48,13 @@ impl LocustRowStats {
 #[derive(Default)]
 pub(super) struct HistorySeries {
     pub(super) is_full_history: bool,
-    /// Whether a row's longest time is below the maximum of the run so far.
+    /// Whether a row's 100th percentile is below the maximum of the run so far, which shows that
+    /// percentiles cover a sliding window.
     has_windowed_max: bool,
     from_us: Option<i64>,
     to_us: i64,
-    /// Sums of all names by second, used if the file has no separate names.
+    /// Requests and failures of all names per second, used if the file has no rows for single
+    /// names.
     aggregate_counts: BTreeMap<i64, (u64, u64)>,
     users: BTreeMap<i64, f64>,
     peak_users: f64,
@@ -68,7 +70,7 @@ impl HistorySeries {
         (before, now): (&LocustRowStats, &LocustRowStats),
     ) {
         let longest = now.percentiles.iter().find(|(p, _)| *p >= 1.0).map(|(_, us)| *us);
-        // Times from 100 ms on have two digits.
+        // Latencies from 100 ms on are rounded to two significant digits.
         let is_below = |(longest, max): (u64, u64)| longest < max - max / 10;
         self.has_windowed_max |= now.requests > 0 && longest.zip(now.max_us).is_some_and(is_below);
         let second = self.row_second_start_us(at, now.requests > 0);

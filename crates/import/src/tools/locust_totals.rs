@@ -1,7 +1,7 @@
-//! The rows of Locust's totals: those of single names, the one that sums them up, and other sums,
-//! which somebody added in a spreadsheet.
+//! Separates the rows of Locust's stats table: single request names, the aggregate row, and sum
+//! rows that someone added in a spreadsheet.
 //!
-//! Invariant: a request counts once, whatever the sums are called and wherever they are.
+//! Invariant: each request is counted once, whatever the sum rows are called and wherever they are.
 
 use fwit_model::protocol::OperationKind;
 
@@ -11,7 +11,6 @@ use super::locust_history::{AGGREGATE_NAME, LocustRowStats};
 use crate::draft::{RunDraft, kind_from_method};
 use crate::table::is_same_column_name;
 
-/// A row.
 pub(super) struct StatsRow {
     /// Empty for a sum.
     pub(super) method: String,
@@ -20,7 +19,6 @@ pub(super) struct StatsRow {
     pub(super) stats: LocustRowStats,
 }
 
-/// The rows, as far as they were read.
 #[derive(Default)]
 pub(super) struct StatsTable {
     names: Vec<StatsRow>,
@@ -39,7 +37,8 @@ impl StatsTable {
         has_capacity
     }
 
-    /// The rows of single names, and the one that sums them up.
+    /// Returns the rows of single names, and the aggregate row. Other sum rows are dropped with a
+    /// warning.
     pub(super) fn into_operations_and_aggregate(
         mut self,
         draft: &mut RunDraft,
@@ -50,7 +49,7 @@ impl StatsTable {
         };
         let requests = sum(&self.names);
         let named = |all| self.sums.iter().position(|row| is_same_column_name(&row.name, all));
-        // Somebody may have translated its name, or put it into the column of methods.
+        // The aggregate row's name may have been translated, or moved to the method column.
         let equal = || self.sums.iter().position(|row| row.stats.requests == requests);
         let total_at =
             named(AGGREGATE_NAME).or_else(|| named(LEGACY_AGGREGATE_NAME)).or_else(equal);
@@ -61,7 +60,7 @@ impl StatsTable {
         };
         let mut dropped: Vec<StatsRow> = self.sums;
         if let Some(all @ 1..) = all.as_ref().map(|all| all.stats.requests) {
-            // If the names have more requests than there were, one of them is a sum.
+            // If the names add up to more than the aggregate, one of them is a sum row.
             loop {
                 let over = sum(&self.names).saturating_sub(all);
                 let is_sum =

@@ -1,9 +1,10 @@
-//! The importers, one file per tool or file format: each recognizes its files by their content, and
-//! reads them.
+//! The importers, one module per tool or file format. Each recognizes its files by content and
+//! parses them into drafts. Building the run file is left to `draft`.
 //!
-//! May not enter: what a run's file looks like (`draft` makes it).
-//! Invariant: at most one importer recognizes a file. None panics, whatever the file contains.
-//! Tests: tests/, over the fixtures of each.
+//! Invariant: at most one importer recognizes a file. No importer panics, whatever the file
+//! contains.
+//!
+//! Tests: tests/, with fixtures of every tool.
 
 mod answers;
 mod artillery;
@@ -58,7 +59,7 @@ pub enum RecordLayout {
     Table,
     /// One JSON document per line.
     JsonLines,
-    /// The file is one record, or has rules of its own.
+    /// The file is a single record, or has its own structure.
     Whole,
 }
 
@@ -70,7 +71,7 @@ pub struct Importer {
     /// The name of the file format.
     pub format: &'static str,
     pub layout: RecordLayout,
-    /// Whether a file that begins like this is of this kind. It gets up to 64 KiB.
+    /// Whether the start of a file (up to 64 KiB) is in this format.
     pub recognizes: fn(&[u8]) -> bool,
     /// Reads all runs of the file.
     pub read: fn(&mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError>,
@@ -88,8 +89,9 @@ pub fn detect_importer(head: &[u8]) -> Option<&'static Importer> {
     ALL_IMPORTERS.iter().copied().find(|importer| (importer.recognizes)(head))
 }
 
-/// The importer of a file that begins below some lines of text, such as a command, and their
-/// number. JSON objects and tables among text are found elsewhere.
+/// Detects a file whose content starts after some lines of text, such as a command. Returns the
+/// number of those lines and the importer. JSON objects and tables among text are detected
+/// elsewhere.
 pub(crate) fn detect_importer_after_preamble(head: &[u8]) -> Option<(usize, &'static Importer)> {
     const MAX_PREAMBLE_LINES: usize = 12;
     let ends = head.iter().enumerate().filter(|(_, b)| **b == b'\n').map(|(at, _)| at + 1);
@@ -100,7 +102,6 @@ pub(crate) fn detect_importer_after_preamble(head: &[u8]) -> Option<(usize, &'st
     })
 }
 
-/// Most runs that are opened from one file.
 pub(crate) const MAX_RUNS_PER_FILE: usize = 200;
 
 /// All importers. The first that recognizes a file reads it.
@@ -135,7 +136,8 @@ pub const ALL_IMPORTERS: &[&Importer] = &[
     &hyperfoil::ALL_JSON_IMPORTER,
 ];
 
-/// Number of runs after which a reader may stop: one more than are opened.
+/// An importer may stop after this many runs. It is one more than are imported, so that the excess
+/// can be reported.
 const MAX_RUNS_TO_PARSE: usize = MAX_RUNS_PER_FILE + 1;
 
 /// Whether the first line names all of these columns.
@@ -145,17 +147,16 @@ fn header_has_columns(head: &[u8], names: &[&str]) -> bool {
     names.iter().all(|name| line.split(',').any(|column| is_same_column_name(column, name)))
 }
 
-/// The position of a column in a header, whatever its capitals, spaces and signs.
+/// The index of a column in a header, ignoring case, spaces and punctuation.
 fn find_column(header: &[String], name: &str) -> Option<usize> {
     header.iter().position(|title| is_same_column_name(title, name))
 }
 
-/// The warning about a unit that the user chose.
 fn chosen_unit_warning((unit, _): TimeUnit) -> String {
     format!("Times were read as {unit}, as you chose: the file does not say their unit.")
 }
 
-/// An error of the CSV parser, with its line.
+/// Converts an error of the CSV parser, keeping its line number.
 fn csv_error(format: &str, error: &csv::Error) -> ImportError {
     if let csv::ErrorKind::Io(io) = error.kind() {
         return crate::input::convert_io_error(io);

@@ -1,13 +1,14 @@
-//! Reads oha's JSON (`--output-format json`, older `-j`) and its CSV. Spec:
-//! <https://github.com/hatoo/oha>, `schema.json` and `src/printer.rs`. Made with:
-//! `oha --no-tui --output-format json -n 2000 -c 10 URL`, version 1.10.0.
+//! Imports oha's JSON (`--output-format json`, formerly `-j`) and CSV. Format:
+//! <https://github.com/hatoo/oha>, `schema.json` and `src/printer.rs`. Fixtures: `oha --no-tui
+//! --output-format json -n 2000 -c 10 URL`, version 1.10.0.
 //!
-//! Reads: JSON: summary (total, average, slowest, fastest), percentiles, statuses, errors. CSV:
-//! start, duration, status. Ignores: the rates in `rps`, because each is of 10 ms only; the
-//! histogram of ten bins, because the percentiles are finer; times of connecting and of the first
-//! byte, because a run of fwit has them as means only.
-//! Clock: JSON: none. CSV: seconds from the start of the test to the start of the request.
-//! Loses: the address, the time of day; in CSV the requests that failed.
+//! - Imported: from JSON, the summary (total, average, slowest, fastest), percentiles, statuses and
+//!   errors; from CSV, start, duration and status.
+//! - Ignored: the rates in `rps`, each of which covers only 10 ms; the ten-bin histogram, which is
+//!   coarser than the percentiles; connect and first-byte times, which a run stores only as means.
+//! - Timestamps: none in JSON. In CSV, seconds from the start of the test to the start of the
+//!   request.
+//! - Not in the files: the URL and the time of day. The CSV also lacks failed requests.
 
 use std::collections::BTreeMap;
 
@@ -24,7 +25,6 @@ use crate::draft::{RunDraft, SourceInfo};
 use crate::error::ImportError;
 use crate::input::ImportInput;
 
-/// The importer of the JSON.
 pub const JSON_IMPORTER: Importer = Importer {
     tool: "oha",
     format: "JSON",
@@ -32,7 +32,6 @@ pub const JSON_IMPORTER: Importer = Importer {
     recognizes: is_oha_json,
     read: parse_oha_json,
 };
-/// The importer of the CSV.
 pub const CSV_IMPORTER: Importer = Importer {
     tool: "oha",
     format: "CSV",

@@ -1,5 +1,5 @@
-//! Files that are recognized but can't be read, and which file to open, or to request from the
-//! tool, instead.
+//! Recognizes files that can't be imported, and tells the user which file to open or to generate
+//! instead.
 
 use super::ALL_IMPORTERS;
 use crate::error::{ImportError, truncate_to_line};
@@ -12,7 +12,7 @@ const SIEGE_ADVICE: &str = "This is a result of siege, which fwit does not read.
 const H2LOAD_ADVICE: &str = "This is what h2load prints, which fwit does not read. Files of oha are read; it \
                          has --http2.";
 
-/// Texts at the beginning of a file, and what the user should do.
+/// Strings that must all occur at the start of a file, and the advice to show for such a file.
 const ADVICE_BY_SIGNATURE: &[(&[&str], &str)] = &[
     (
         &["Requests      [total"],

@@ -1,15 +1,15 @@
-//! Rows that were left out: their number, and the line of the first.
+//! Counts skipped rows, and reports their number and first line.
 
 use crate::draft::RunDraft;
 
-/// Warns that the file has another run, which begins in this line and was left out.
+/// Warns that a second run starts at this line and was ignored.
 pub(super) fn warn_about_ignored_run(draft: &mut RunDraft, line: u64) {
     draft.warn(format!(
         "Another run begins in line {line}. It was left out: save each run in a file of its own."
     ));
 }
 
-/// Rows that were left out for one reason.
+/// Rows that were skipped for one reason.
 #[derive(Clone, Debug, Default)]
 pub(super) struct SkippedRows {
     count: u64,
@@ -19,7 +19,6 @@ pub(super) struct SkippedRows {
 }
 
 impl SkippedRows {
-    /// Counts the row in this line as left out.
     pub(super) fn record_line(&mut self, line: u64) {
         if self.count == 0 {
             self.first = line;
@@ -27,7 +26,7 @@ impl SkippedRows {
         self.count += 1;
     }
 
-    /// Adds a warning if there are any. `why`: the end of its sentence.
+    /// Adds a warning if any rows were skipped. `reason` completes its sentence.
     pub(super) fn add_warnings(&self, draft: &mut RunDraft, reason: &str) {
         if let Some(line) = self.next_run_line {
             warn_about_ignored_run(draft, line);

@@ -1,11 +1,13 @@
-//! Reads vegeta's results as JSON lines (`vegeta encode --to json`) and as CSV of 12 columns
-//! (`--to csv`; nine in old versions), and refuses its gob. Spec:
-//! <https://github.com/tsenart/vegeta>, `lib/results.go`. Made with: by hand (vegeta 12).
+//! Imports vegeta's results as JSON lines (`vegeta encode --to json`) and as CSV (`--to csv`; 12
+//! columns, or nine in old versions), and rejects its gob format. Format:
+//! <https://github.com/tsenart/vegeta>, `lib/results.go`. The fixtures are synthetic, modeled on
+//! vegeta 12.
 //!
-//! Reads: timestamp, code, latency, error, attack, method, url. Ignores: bodies and headers,
-//! because they may hold secrets; bytes, because a run of fwit has none.
-//! Clock: wall clock at the start of a request, and latencies, in nanoseconds.
-//! Loses: which user sent a request, because vegeta has none.
+//! - Imported: timestamp, code, latency, error, attack, method, url.
+//! - Ignored: bodies and headers, which may contain secrets; byte counts, which a run does not
+//!   store.
+//! - Timestamps: wall clock at the start of a request. Timestamps and latencies are in nanoseconds.
+//! - Not in the file: clients, which vegeta does not have.
 
 use std::borrow::Cow;
 
@@ -22,7 +24,6 @@ use crate::error::ImportError;
 use crate::input::ImportInput;
 use crate::units::{nanos_to_micros, parse_rfc3339};
 
-/// The importer of JSON lines.
 pub const JSON_LINES_IMPORTER: Importer = Importer {
     tool: "vegeta",
     format: "JSON lines",
@@ -30,7 +31,6 @@ pub const JSON_LINES_IMPORTER: Importer = Importer {
     recognizes: is_vegeta_json_lines,
     read: parse_vegeta_json_lines,
 };
-/// The importer of CSV.
 pub const CSV_IMPORTER: Importer = Importer {
     tool: "vegeta",
     format: "CSV",
@@ -38,7 +38,7 @@ pub const CSV_IMPORTER: Importer = Importer {
     recognizes: is_vegeta_csv,
     read: parse_vegeta_csv,
 };
-/// The importer that refuses gob.
+/// Recognizes gob files, to explain how to convert them.
 pub const GOB_IMPORTER: Importer = Importer {
     tool: "vegeta",
     format: "gob",
@@ -47,7 +47,7 @@ pub const GOB_IMPORTER: Importer = Importer {
     read: reject_gob,
 };
 
-/// Most lines of one CSV row: its error text may contain line breaks.
+/// A CSV row may span several lines, because its error message may contain line breaks.
 const MAX_LINES_PER_ROW: usize = 64;
 
 pub(super) fn vegeta_source_info(format: &'static str, carries: LatencyDetail) -> SourceInfo {
@@ -79,14 +79,13 @@ struct VegetaResult<'a> {
     url: Cow<'a, str>,
 }
 
-/// The reason of a failure, without the address that Go puts before it (`Get "http://…": `): the
-/// address may contain secrets, and would make every text different.
+/// Removes the URL that Go puts before an error message (`Get "http://…": `). It may contain
+/// secrets, and would make every message different.
 pub(super) fn strip_url_from_error(error: &str) -> &str {
     let quoted = error.split_once(" \"").filter(|(method, _)| !method.contains(' '));
     quoted.and_then(|(_, rest)| rest.split_once("\": ")).map_or(error, |(_, reason)| reason)
 }
 
-/// The state of a reader.
 struct ResultCollector {
     draft: RunDraft,
     attack: Option<String>,
@@ -249,7 +248,6 @@ fn parse_vegeta_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Import
     Ok(collector.into_drafts(is_truncated))
 }
 
-/// Whether a row ends within a quoted field.
 fn has_unclosed_quote(row: &str) -> bool {
     row.bytes().filter(|b| *b == b'"').count() % 2 == 1
 }

@@ -1,11 +1,12 @@
-//! Reads vegeta's report as JSON (`vegeta report --type json`). Spec:
-//! <https://github.com/tsenart/vegeta>, `lib/metrics.go`. Made with: by hand (vegeta 12).
+//! Imports vegeta's JSON report (`vegeta report --type json`). Format:
+//! <https://github.com/tsenart/vegeta>, `lib/metrics.go`. The fixtures are synthetic, modeled on
+//! vegeta 12.
 //!
-//! Reads: latencies, buckets, duration, wait, requests, status codes, errors, earliest.
-//! Ignores: bytes, because a run of fwit has none; rate, because it follows from the rest.
-//! Clock: wall clock of the first request, and durations in nanoseconds. A run lasts from the first
-//! request to the last answer, so that its rate is what vegeta calls throughput.
-//! Loses: addresses, values by second, how often each error occurred.
+//! - Imported: latencies, buckets, duration, wait, requests, status codes, errors, earliest.
+//! - Ignored: byte counts, which a run does not store; the rate, which follows from the rest.
+//! - Timestamps: wall clock of the first request, and durations in nanoseconds. A run lasts from
+//!   the first request to the last response, so its rate is what vegeta calls throughput.
+//! - Not in the file: URLs, per-second values, and how often each error occurred.
 
 use std::collections::BTreeMap;
 
@@ -21,7 +22,6 @@ use crate::error::{ImportError, truncate_to_line};
 use crate::input::ImportInput;
 use crate::units::parse_rfc3339;
 
-/// The importer.
 pub const REPORT_IMPORTER: Importer = Importer {
     tool: "vegeta",
     format: "report",
@@ -99,7 +99,7 @@ fn parse_vegeta_report(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Imp
     Ok(vec![draft])
 }
 
-/// The boundaries of its buckets: percentage of faster requests, and latency.
+/// Converts the bucket boundaries to `(percentage of faster requests, latency in µs)`.
 fn bucket_edges_to_percentiles(buckets: Option<&BTreeMap<String, Value>>) -> Vec<(f64, u64)> {
     let bucket = |(key, n): (&String, &Value)| {
         let edge = figures::parse_rounded_latency_us(&Value::String(key.clone()), 1e-3)?;

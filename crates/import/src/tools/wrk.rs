@@ -1,15 +1,16 @@
-//! Reads the output of wrk and wrk2; a file may have several tests. Spec:
-//! <https://github.com/wg/wrk>, <https://github.com/giltene/wrk2>, `src/wrk.c`. Made with:
-//! `wrk -t2 -c8 -d4s --latency URL`, version 4.1.0 (Debian); wrk2's by hand.
+//! Imports the output of wrk and wrk2. A file may contain several tests. Format:
+//! <https://github.com/wg/wrk>, <https://github.com/giltene/wrk2>, `src/wrk.c`. Fixtures: `wrk -t2
+//! -c8 -d4s --latency URL`, version 4.1.0 (Debian); those for wrk2 are synthetic.
 //!
-//! Reads: address, connections, mean and maximum of the latency, its percentiles or wrk2's detailed
-//! spectrum, requests, errors, time. Ignores: values of single threads, deviations, bytes, because
-//! a run has none; Requests/sec, which follows from requests and time.
-//! Clock: no start, only the duration. wrk measures latency from send, and since 4.0 adds latencies
-//! that it assumes were omitted. wrk2 measures from the intended time, and with `-U` also from
-//! send: such a file gives two runs.
-//! Loses: when the run was, values by second, the statuses of failed requests, whether requests
-//! read or wrote.
+//! - Imported: URL, connections, mean and maximum latency, its percentiles or wrk2's detailed
+//!   spectrum, requests, errors, duration.
+//! - Ignored: per-thread values, standard deviations and byte counts, which a run does not store;
+//!   Requests/sec, which follows from requests and duration.
+//! - Latency: wrk measures from sending, and since 4.0 adds latencies that it assumes were omitted.
+//!   wrk2 measures from the scheduled time, and with `-U` also from sending; such a file yields two
+//!   runs.
+//! - Not in the file: the start time, per-second values, the statuses of failed requests, and
+//!   whether requests read or wrote.
 
 use fwit_model::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
@@ -22,7 +23,6 @@ use crate::error::ImportError;
 use crate::input::ImportInput;
 use crate::units::{MAX_LATENCY_US, parse_go_duration_us, to_micros};
 
-/// The importer.
 pub const OUTPUT_IMPORTER: Importer = Importer {
     tool: "wrk",
     format: "output",
@@ -32,13 +32,12 @@ pub const OUTPUT_IMPORTER: Importer = Importer {
 };
 
 const FORMAT_NAME: &str = "wrk output";
-/// After ten seconds, wrk2 calibrates and throws away what it has measured. Runs that are shorter
-/// than this don't get there, s.
+/// After ten seconds, wrk2 calibrates and discards what it has measured. Runs shorter than this are
+/// not calibrated.
 const MIN_CALIBRATED_DURATION_S: f64 = 10.5;
-/// Largest accepted count.
 const MAX_COUNT: u64 = 1 << 50;
 
-/// Latencies, measured either from when requests were due, or from when they were sent.
+/// Latencies, measured either from the scheduled time or from sending.
 #[derive(Debug, Default)]
 struct LatencyDistribution {
     percentiles: Vec<(f64, u64)>,
@@ -56,12 +55,10 @@ impl LatencyDistribution {
     }
 }
 
-/// The output of one test.
 #[derive(Debug, Default)]
 struct WrkTestOutput {
     url: String,
     connections: Option<(u32, u32)>,
-    /// Whether it is output of wrk2.
     is_wrk2: bool,
     /// Whether the current block has uncorrected latencies.
     in_uncorrected_block: bool,
@@ -211,7 +208,7 @@ impl WrkTestOutput {
         draft
     }
 
-    /// Counts requests. Returns how many of them the latencies are of.
+    /// Counts the requests. Returns the number of requests that the latencies cover.
     fn add_request_counts(
         &self,
         draft: &mut RunDraft,
@@ -223,8 +220,8 @@ impl WrkTestOutput {
             draft.warn("It does not say how many requests there were: those with a latency count.");
         }
         let [connect, read, write, timeout] = self.socket_errors;
-        // wrk's requests include answers that came too late. wrk2 instead checks every two seconds,
-        // and counts how often a connection had waited too long.
+        // wrk's request count includes responses that timed out. wrk2 instead checks every two
+        // seconds, and counts how often a connection had waited too long.
         let failed = self.status_errors.min(all);
         let late = if self.is_wrk2 { 0 } else { timeout.min(all - failed) };
         draft.add_requests(op_node, RequestOutcome::Ok, all - failed - late);

@@ -1,4 +1,4 @@
-//! Fixtures with their expected figures and summaries, and functions that damage files.
+//! Loads fixtures with their expected figures and golden summaries, and corrupts files for fuzzing.
 #![allow(
     dead_code,
     clippy::unwrap_used,
@@ -52,7 +52,6 @@ pub struct ExpectedFigures {
 }
 
 impl ExpectedFigures {
-    /// Compares a run with these figures.
     pub fn assert_matches_run(&self, context: &str, run: &RunFile) {
         let view = fwit_report::run::summary::build_run_view(run);
         let total = &view.total;
@@ -115,7 +114,6 @@ pub fn load_fixtures() -> Vec<Fixture> {
     found
 }
 
-/// What is in a file.
 pub fn import_bytes(name: &str, bytes: &[u8]) -> Vec<ImportEntry> {
     let mut found = Vec::new();
     import_file(name, Cursor::new(bytes), &mut |_| true, &mut |f| found.push(f));
@@ -130,7 +128,6 @@ pub fn expect_run(found: ImportEntry) -> RunFile {
     }
 }
 
-/// A fixture's runs.
 pub fn import_fixture_runs(fixture: &Fixture) -> Vec<RunFile> {
     import_bytes(&fixture.name, &fixture.bytes).into_iter().map(expect_run).collect()
 }
@@ -213,7 +210,7 @@ pub fn fuzz_rounds() -> u32 {
     std::env::var("FWIT_FUZZ_ROUNDS").ok().and_then(|n| n.parse().ok()).unwrap_or(12)
 }
 
-/// Random numbers from a seed (xorshift64*), so that the damage is the same each time.
+/// Corrupts files reproducibly, with a seeded xorshift64* generator.
 pub struct Fuzzer(u64);
 
 impl Fuzzer {
@@ -228,7 +225,7 @@ impl Fuzzer {
         (self.0.wrapping_mul(0x2545_f491_4f6c_dd1d) >> 11) as usize % n.max(1)
     }
 
-    /// A damaged copy.
+    /// Returns a corrupted copy.
     pub fn corrupt(&mut self, bytes: &[u8]) -> Vec<u8> {
         let mut out = bytes.to_vec();
         for _ in 0..=self.next_below(4) {
@@ -248,7 +245,7 @@ impl Fuzzer {
         out
     }
 
-    /// Replaces a number by another.
+    /// Replaces a number with an extreme or invalid one.
     fn replace_random_number(&mut self, bytes: &[u8]) -> Vec<u8> {
         const EXTREME_NUMBERS: [&str; 10] = [
             "-1",

@@ -1,7 +1,4 @@
-//! Finds out what each line of fwit-t's text is, and reads its values.
-//!
-//! Invariant: functions here keep no state between lines.
-//! Tests: beside the code.
+//! Classifies the lines of fwit-t's output and parses their values. The functions are stateless.
 
 use std::borrow::Cow;
 
@@ -11,7 +8,7 @@ use fwit_quantities::sample::RequestOutcome;
 use crate::draft::{classify_failure, url_origin};
 use crate::units::{MAX_LATENCY_US, parse_go_duration_us, parse_rfc3339};
 
-/// Operations of fwit-t: the beginning of their column's name, name, kind.
+/// The operations of fwit-t, as `(start of the column title, name, kind)`.
 pub const OPERATIONS: [(&str, &str, OperationKind); 9] = [
     ("sets", "set", OperationKind::Write),
     ("gets", "get", OperationKind::Read),
@@ -24,8 +21,8 @@ pub const OPERATIONS: [(&str, &str, OperationKind); 9] = [
     ("blob dels", "blob_delete", OperationKind::Write),
 ];
 
-/// Ends of paths, and other words, from which the operation of an error is found. The more specific
-/// ones come first.
+/// Substrings of error messages that identify the operation, with its index in [`OPERATIONS`]. The
+/// more specific ones come first.
 const ERROR_OPERATION_HINTS: [(&str, usize); 13] = [
     ("/blob/set", 6),
     ("/blob/get", 7),
@@ -50,22 +47,19 @@ const MAX_CELL_COUNT: u64 = 1_000_000_000;
 pub enum OutputLine<'a> {
     /// A command line, from the tool's name on.
     Command(&'a str),
-    /// A line of the preparations before a run, with the cluster if the line has it.
+    /// A setup line before a run, with the cluster if the line names it.
     Setup(Option<&'a str>),
-    /// The run begins: its planned duration, µs, the number of clients, and whether chaos deletes
-    /// some.
+    /// The start of a run: its planned duration, the number of clients, and whether chaos mode
+    /// deletes clients.
     Started {
         planned_us: Option<f64>,
         clients: Option<u32>,
         chaos: Option<bool>,
     },
-    /// The run was stopped by hand.
+    /// The run was stopped manually.
     Stopped,
-    /// The title of the table of clients.
     SummaryTitle,
-    /// The title of what subscribers received.
     SubscribersTitle,
-    /// The title of the failures.
     ErrorsTitle,
     /// A subscriber's number, its client, and the number of events that it received.
     EventsReceived(u32, &'a str, u64),
@@ -73,7 +67,7 @@ pub enum OutputLine<'a> {
     SubscriberExited(u32, &'a str),
     /// A failure: its time, its client and its text.
     Failed(Option<i64>, &'a str, &'a str),
-    /// A line of a log with its time.
+    /// A log line, with its timestamp in µs.
     Log(i64),
     Heading(&'a str),
     /// Code fences and prompts, which are not output of the tool.
@@ -82,7 +76,7 @@ pub enum OutputLine<'a> {
     Other,
 }
 
-/// The kind of a line, which must have no colour codes and no spaces around it.
+/// Classifies a line. It must be trimmed and free of colour codes.
 pub fn classify_line(line: &str) -> OutputLine<'_> {
     if let Some(at) = parse_log_timestamp(line) {
         return OutputLine::Log(at);
@@ -141,8 +135,7 @@ pub fn classify_line(line: &str) -> OutputLine<'_> {
     }
 }
 
-/// Reads the start of a run, from `10m0s, Clients: 50 (Chaos Monkey Disabled)` with a word before
-/// it.
+/// Parses the rest of the start line: `Duration: 10m0s, Entities: 50 (Chaos Monkey Disabled)`.
 fn parse_start_line(rest: &str) -> OutputLine<'_> {
     let field = |name: &str, end: char| {
         let from = rest.split_once(name)?.1;
@@ -204,7 +197,7 @@ fn parse_log_timestamp(line: &str) -> Option<i64> {
     parse_rfc3339(line.get(at + 8..)?.split_once('"')?.0)
 }
 
-/// The client that a line of a log belongs to, and the host that it connects to.
+/// The client that a log line belongs to, and the host that it connects to.
 pub fn parse_client_connection(line: &str) -> Option<(&str, &str)> {
     let quoted = |start: &str, skip: usize| {
         let at = line.find(start)? + skip;
@@ -222,12 +215,12 @@ fn parse_failure_line(line: &str) -> Option<OutputLine<'_>> {
     Some(OutputLine::Failed(parse_rfc3339(at), client, text.trim()))
 }
 
-/// The operation that an error's text names, as an index of [`OPS`].
+/// The operation that an error message refers to, as an index into [`OPERATIONS`].
 pub fn operation_from_error(text: &str) -> Option<usize> {
     ERROR_OPERATION_HINTS.iter().find(|(hint, _)| text.contains(hint)).map(|(_, op)| *op)
 }
 
-/// Whether a request was ended by the end of the run, if it failed at that time.
+/// Whether this is the error that requests get when the end of the run interrupts them.
 pub fn is_cancellation_error(text: &str) -> bool {
     text.contains("context deadline exceeded") || text.contains("context canceled")
 }
@@ -254,7 +247,7 @@ pub fn outcome_from_error(text: &str) -> RequestOutcome {
     }
 }
 
-/// Removes user names, passwords and queries from addresses in a text: they may contain keys and
+/// Removes credentials and queries from the URLs in a text, because they may contain keys and
 /// tokens.
 pub fn redact_urls(text: &str) -> String {
     let mut out = String::new();
@@ -320,7 +313,7 @@ pub fn parse_table_header(cells: &[&str]) -> Option<Vec<TableColumn>> {
     (first.eq_ignore_ascii_case("entity") && whole).then_some(columns)
 }
 
-/// The columns of a table without a header, found by their number.
+/// The columns of a table without a header, inferred from the number of cells.
 pub fn default_columns(cells: usize) -> Option<Vec<TableColumn>> {
     let ops = match cells {
         11 => 9,

@@ -1,15 +1,16 @@
-//! Reads what fwit-t, insi's stress tester, prints in a terminal. Spec: its source,
-//! <https://github.com/InsulaLabs/insi>, `cmd/fwit-t/main.go`. Made with: `./fwit-t --config-file
-//! FILE --entities 50 --duration 10m`; it has no version.
+//! Imports the terminal output of fwit-t, insi's stress tester. Format: its source,
+//! <https://github.com/InsulaLabs/insi>, `cmd/fwit-t/main.go`. Fixtures: `./fwit-t --config-file
+//! FILE --entities 50 --duration 10m`; the tool has no version number.
 //!
-//! A text may have several runs, between prompts, lines of logs, Markdown and colour codes. Any
+//! A text may contain several runs, mixed with prompts, log lines, Markdown and colour codes. Any
 //! part of a run may be missing.
 //!
-//! Reads: the command line, the line of the start, the table of clients with its totals, the
-//! subscribers, the failures, times of lines of logs. Ignores: the subscribers' total, because it
-//! is the sum of their numbers.
-//! Clock: lines of logs, wall clock with its zone, give the start; failures have whole seconds.
-//! Loses: values over time, and the distribution of latencies: the text has only means.
+//! - Imported: the command line, the start line, the client table with its totals, the subscribers,
+//!   the failures, and the timestamps of log lines.
+//! - Ignored: the subscribers' total, which is the sum of their counts.
+//! - Timestamps: the start comes from log lines (wall clock with time zone); failures have whole
+//!   seconds.
+//! - Not in the file: values over time, and the latency distribution. The text has only means.
 
 mod lines;
 mod run;
@@ -25,7 +26,6 @@ use crate::error::ImportError;
 use crate::finish::file_stem;
 use crate::input::ImportInput;
 
-/// The importer.
 pub const LOG_IMPORTER: Importer = Importer {
     tool: "fwit-t",
     format: "text",
@@ -35,7 +35,7 @@ pub const LOG_IMPORTER: Importer = Importer {
 };
 
 const FORMAT_NAME: &str = "fwit-t text";
-/// Runs that are read: one more than are opened, so that a warning can report that there are more.
+/// One more than are imported, so that a warning can report the excess.
 const MAX_RUNS_TO_PARSE: usize = 201;
 
 fn is_fwit_t_output(head: &[u8]) -> bool {
@@ -98,7 +98,8 @@ impl OutputParser {
         self.closed = false;
     }
 
-    /// Goes to a part of a run. Begins a new run if the current one has this part already.
+    /// Advances to a section of the output. Starts a new run if the current one has already reached
+    /// that section.
     fn enter_stage(&mut self, stage: OutputStage) {
         let again = stage == OutputStage::Setup && self.run.stage == OutputStage::Setup;
         if self.run.stage == OutputStage::Nothing || (self.run.stage >= stage && !again) {

@@ -1,8 +1,9 @@
-//! One run of fwit-t: collects what its text contains, and fills a draft with it.
+//! Collects the data of one fwit-t run and fills a draft with it.
 //!
-//! Invariant: totals are used if the text has them, otherwise the sums of the rows. A failure is
-//! counted once, listed or not.
-//! Tests: over fixtures.
+//! Invariant: the totals are used if the text has them, otherwise the sums of the rows. Each
+//! failure is counted once, whether or not it is listed.
+//!
+//! Tested with fixtures.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
@@ -18,7 +19,7 @@ use super::lines::{
 use crate::draft::{RunDraft, SourceInfo};
 use crate::units::parse_go_duration_us;
 
-/// The part of a run's text that was reached.
+/// The section of a run's output that the parser has reached.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum OutputStage {
     #[default]
@@ -31,11 +32,11 @@ pub(super) enum OutputStage {
     Errors,
 }
 
-/// Limits for names of clients, failures kept until the end of the run, and subscribers.
+/// Limits that bound memory.
 const MAX_CLIENT_NAMES: usize = 100_000;
 const MAX_DEFERRED_FAILURES: usize = 50_000;
 pub const MAX_SUBSCRIBERS: usize = 1_000;
-/// Sums above are cut off here, so that they stay below the limits of a run's file.
+/// Sums are capped at this value to stay within the limits of a run file.
 pub const MAX_SUM: u64 = 1 << 49;
 /// The operation of failures that are counted, but not listed.
 const UNKNOWN_OPERATION: &str = "(not said)";
@@ -74,7 +75,8 @@ pub struct RowTotals {
     pub failures: u64,
 }
 
-/// A client's failures: by the table, in the list, and those that the end of the run cut off.
+/// A client's failures: as counted in the table, as listed in the error log, and those that the end
+/// of the run caused.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ClientFailureCounts {
     in_table: u64,
@@ -96,7 +98,7 @@ pub struct FwitTRun {
     pub draft: RunDraft,
     pub planned_us: Option<f64>,
     pub stopped: bool,
-    /// First and last time in the log before the line of the start, and after it.
+    /// First and last log timestamp (µs) before the start line, and after it.
     pub log_range_before_start: Option<(i64, i64)>,
     pub log_range_after_start: Option<(i64, i64)>,
     pub columns: Option<Vec<TableColumn>>,
@@ -107,7 +109,6 @@ pub struct FwitTRun {
     published: HashMap<String, u64>,
     failures: BTreeMap<String, ClientFailureCounts>,
     deferred_failures: Vec<DeferredFailure>,
-    /// Time of the first failure.
     first_failure_us: Option<i64>,
     pub hosts: HashMap<String, String>,
     subscribers: BTreeMap<u32, (String, Option<u64>, Option<String>)>,
@@ -150,7 +151,7 @@ impl Default for FwitTRun {
     }
 }
 
-/// Extends a span of time to include a moment.
+/// Extends a time range to include a timestamp.
 pub fn extend_time_range(span: &mut Option<(i64, i64)>, at: i64) {
     let (first, last) = span.unwrap_or((at, at));
     *span = Some((first.min(at), last.max(at)));
@@ -190,7 +191,7 @@ impl FwitTRun {
     }
 
     pub fn add_client_row(&mut self, name: &str, sums: &RowTotals, line: u64) {
-        // A fire symbol after the name: chaos deleted the client.
+        // A fire emoji after the name means that chaos mode deleted the client.
         let (name, fire) = name.split_once(' ').unwrap_or((name, ""));
         if name.is_empty()
             || self.names.len() >= MAX_CLIENT_NAMES
@@ -271,8 +272,7 @@ impl FwitTRun {
     /// Sets the start and the duration. Returns the planned end.
     fn resolve_start_and_duration(&mut self) -> Option<i64> {
         let planned = self.planned_us.filter(|us| (1.0..3.2e13).contains(us));
-        // Without subscribers, the first line of the log after the start may be from the end of the
-        // run.
+        // Without subscribers, the first log line after the start may be from the end of the run.
         let late = |after: i64, before: i64| {
             planned.is_some_and(|us| (after.saturating_sub(before)) as f64 >= us - 1e6)
         };
@@ -300,8 +300,8 @@ impl FwitTRun {
         let stamps = self.deferred_failures.iter().filter_map(|w| w.at_us);
         let end = match (start, duration_us) {
             (Some(start), Some(duration_us)) => Some(start.saturating_add(duration_us as i64)),
-            // The failures kept are those that the end may have caused: the last one shows its
-            // time.
+            // The deferred failures are those that the end of the run may have caused, so the last
+            // one marks the end.
             _ => stamps.max(),
         };
         let back = || Some(end?.saturating_sub(duration_us? as i64));
@@ -309,7 +309,7 @@ impl FwitTRun {
         end
     }
 
-    /// Counts the failures that were kept. Returns how many of them the end of the run caused.
+    /// Counts the deferred failures. Returns how many of them the end of the run caused.
     fn resolve_deferred_failures(&mut self, end: Option<i64>) -> u64 {
         let mut count = 0;
         for DeferredFailure { at_us: at, client, text } in
