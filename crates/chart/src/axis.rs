@@ -1,5 +1,5 @@
-//! The axes around a plot: margins for the labels, grid, ticks, titles with units; also cursor and
-//! selection.
+//! Lays out and draws the axes around a plot: label margins, grid, ticks, and titles with units.
+//! Also draws the cursor and the selection.
 
 use super::colour::{ColourName, Fill};
 use super::number::AxisQuantity;
@@ -16,9 +16,9 @@ use super::viewport::Viewport;
 pub struct ChartAxis {
     /// What the numbers measure: `latency`, `requests`.
     pub title: String,
-    /// Their kind and unit.
+    /// The kind and unit of the values.
     pub quantity: AxisQuantity,
-    /// The scale.
+    /// The type of scale.
     pub kind: ScaleKind,
 }
 
@@ -42,12 +42,13 @@ impl ChartAxis {
         }
     }
 
-    /// The title for a table's header. The cells have the unit.
+    /// The title as a table column header. It has no unit, because the cells include it.
     pub fn column_header(&self) -> &str {
         &self.title
     }
 
-    /// Widens a domain of values to whole steps. Their number depends on the height.
+    /// Extends a domain outward to whole tick steps. The number of steps depends on the plot's
+    /// `height`.
     pub fn nice_domain(&self, domain: [f64; 2], height: f64) -> [f64; 2] {
         match self.kind {
             ScaleKind::Linear => {
@@ -68,7 +69,7 @@ const TICK_LENGTH_PX: f64 = 4.0;
 /// further right.
 const STACKED_LEFT_MARGIN_PX: f64 = 8.0;
 
-/// A line of text as an item.
+/// Creates a scene item for one line of small text.
 pub fn text_item(
     position: PixelPoint,
     text: String,
@@ -79,7 +80,7 @@ pub fn text_item(
     SceneItem::Text(TextLabel { position, text, anchor, baseline, size: TextSize::Small, colour })
 }
 
-/// Shortens the text with an ellipsis if it is wider than `room` pixels.
+/// Truncates the text with an ellipsis if it is wider than `max_width` pixels.
 pub fn truncate_to_width(
     text: &str,
     size: TextSize,
@@ -89,7 +90,8 @@ pub fn truncate_to_width(
     if measure(text, size) <= max_width {
         return text.to_owned();
     }
-    // No letter is narrower than a pixel, so more letters of a very long name need not be measured.
+    // Every character is at least a pixel wide, which bounds how much of a very long text is
+    // measured.
     let mut chars: Vec<char> = text.chars().take(max_width.max(0.0) as usize + 1).collect();
     while chars.pop().is_some() {
         let cut: String = chars.iter().collect::<String>().trim_end().to_owned() + "…";
@@ -100,15 +102,15 @@ pub fn truncate_to_width(
     String::new()
 }
 
-/// Height of the plot that [`xy`] makes in a picture of this size. Needed to choose a domain of
-/// values.
+/// Height of the plot that [`layout_xy_axes`] creates in a chart of this size. Needed to choose the
+/// y domain.
 pub fn plot_height(size: ChartSize, y: &ChartAxis) -> f64 {
     let top = if y.title.is_empty() { UNTITLED_TOP_MARGIN_PX } else { TOP_MARGIN_PX };
     (size.height - top - BOTTOM_MARGIN_PX).max(1.0)
 }
 
-/// A frame with a value axis on the left and one below, and the items of both (grid, ticks, labels,
-/// titles).
+/// Lays out a plot with a y axis on the left and an x axis below. Returns its frame and the scene
+/// items of both axes (grid, ticks, labels, titles).
 pub fn layout_xy_axes(
     size: ChartSize,
     x: &ChartAxis,
@@ -231,12 +233,12 @@ fn draw_grid_lines(items: &mut Vec<SceneItem>, ends: Vec<[PixelPoint; 2]>) {
     }
 }
 
-/// A frame of named rows above one value axis.
+/// The layout of a chart with named rows above one value axis.
 #[derive(Clone, Debug, PartialEq)]
 pub struct RowLayout {
-    /// Where the data is. `y` counts rows downwards: row `i` is between `i` and `i + 1`.
+    /// The plot area and its scales. `y` counts rows downwards: row `i` is between `i` and `i + 1`.
     pub frame: PlotFrame,
-    /// Axis, grid, names.
+    /// The scene items for the axis, the grid and the row names.
     pub items: Vec<SceneItem>,
     /// Position of the data within a row: 0.5, or lower if the name is above it.
     pub middle: f64,
@@ -246,16 +248,16 @@ pub struct RowLayout {
     pub stacked: bool,
 }
 
-/// Position of the data within a row of such a frame (0 top, 1 bottom), and the height available
-/// for it, in pixels.
+/// For a frame from [`layout_rows`]: the position of the data within a row (0 is the top, 1 the
+/// bottom), and the height available for it, in pixels.
 pub fn row_center_and_height(frame: &PlotFrame) -> (f64, f64) {
     let pitch = (frame.plot.h / frame.y.domain()[1].max(1.0)).max(1.0);
     let over = if frame.plot.x <= STACKED_LEFT_MARGIN_PX { 15.0f64.min(pitch * 0.6) } else { 0.0 };
     (0.5 + over / pitch / 2.0, (pitch - over).max(1.0))
 }
 
-/// Named rows. The names are beside the plot if there is room and `beside` allows it, otherwise
-/// above each row. `right`: width to keep free on the right.
+/// Lays out named rows. The names are beside the plot if they fit and `allow_names_beside` is set,
+/// otherwise above each row. `right_margin` is the width to leave free on the right.
 pub fn layout_rows(
     size: ChartSize,
     x: &ChartAxis,
@@ -325,7 +327,7 @@ pub fn data_clip_rect(frame: &PlotFrame, view: &Viewport) -> Rect {
     Rect::new(plot.x - side, plot.y - over, plot.w + 2.0 * side, plot.h + 2.0 * over)
 }
 
-/// The selection as a band over the plot.
+/// Draws the selection as a band over the plot.
 pub fn draw_selection(view: &Viewport, frame: &PlotFrame, items: &mut Vec<SceneItem>) {
     let Some(s) = view.selection else { return };
     let [a, b] = s.sorted_range().map(|v| frame.x.to_px(v).clamp(frame.plot.x, frame.plot.right()));
@@ -342,7 +344,7 @@ pub fn draw_selection(view: &Viewport, frame: &PlotFrame, items: &mut Vec<SceneI
     });
 }
 
-/// A vertical line at the cursor, with its position on the axis below.
+/// Draws a vertical line at the cursor, and labels its position on the x axis.
 pub fn draw_crosshair(
     view: &Viewport,
     frame: &PlotFrame,
@@ -361,8 +363,8 @@ pub fn draw_crosshair(
     draw_badge(PixelPoint::new(x, plot.bottom() + 2.0), position_label, size, measure, items);
 }
 
-/// A small label with a background. Its top centre is at `at`, but it is moved to stay inside the
-/// picture.
+/// Draws a small label with a background. Its top centre is at `position`, unless it has to be
+/// moved to stay inside the chart.
 pub fn draw_badge(
     position: PixelPoint,
     label: &str,

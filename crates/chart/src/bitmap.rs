@@ -1,4 +1,4 @@
-//! Converts a raster to a bitmap file that can be embedded in a picture.
+//! Encodes a raster as a BMP file that can be embedded in an SVG.
 
 use super::colour::Palette;
 use super::scene::Raster;
@@ -18,8 +18,8 @@ pub(crate) fn encode_bmp(raster: &Raster, palette: &Palette) -> Option<Vec<u8>> 
         out.extend_from_slice(&v.to_le_bytes());
     }
     out.extend_from_slice(&[1, 0, 32, 0]);
-    // Compression by masks, size, resolution, colours; then the masks of red, green, blue, alpha;
-    // "sRGB".
+    // Compression (BI_BITFIELDS), image size, resolution, colour counts; the red, green, blue and
+    // alpha masks; "sRGB".
     for v in [
         3,
         pixel_bytes,

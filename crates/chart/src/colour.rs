@@ -1,4 +1,5 @@
-//! Names of colours, and palettes that define them. In pages, the same names are CSS properties.
+//! Named colours, and the palettes that define them. In the page, each name is a CSS custom
+//! property.
 
 use super::ramp::{ColorRamp, RgbColor};
 
@@ -37,11 +38,10 @@ pub enum ColourName {
     RampHigh,
 }
 
-/// Number of different series colours.
 pub const SERIES_COLOUR_COUNT: usize = 12;
 
 impl ColourName {
-    /// every colour once, in the order of a palette's table.
+    /// Every colour once, in the order of a palette's table.
     pub const ALL: [Self; 26] = [
         Self::Series(0),
         Self::Series(1),
@@ -76,8 +76,8 @@ impl ColourName {
         Self::Series((n % SERIES_COLOUR_COUNT) as u8)
     }
 
-    /// The number that determines the marker and the dashes of a series: that of its colour, so
-    /// that they always go together. `i` if the colour is not that of a series.
+    /// The index that selects a series' marker and dash pattern. It is the index of the colour, so
+    /// that all three always match. Returns `fallback` if this is not a series colour.
     pub const fn series_index_or(self, fallback: usize) -> usize {
         match self {
             Self::Series(n) => n as usize,
@@ -106,7 +106,6 @@ impl ColourName {
         }
     }
 
-    /// Its CSS custom property.
     pub const fn css_property(self) -> &'static str {
         const CSS_PROPERTIES: [&str; 26] = [
             "--series-1",
@@ -143,7 +142,6 @@ impl ColourName {
 /// A fill: a colour and its opacity.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Fill {
-    /// The colour.
     pub colour: ColourName,
     /// Opacity, 0 to 1.
     pub alpha: f64,
@@ -155,7 +153,7 @@ impl Fill {
         Self { colour, alpha: 1.0 }
     }
 
-    /// A transparent fill.
+    /// A translucent fill.
     pub const fn translucent(colour: ColourName, alpha: f64) -> Self {
         Self { colour, alpha }
     }

@@ -1,4 +1,4 @@
-//! Formats dates on an axis: seconds since 1970 in the user's time zone, as days and times.
+//! Formats dates and times for an axis. The input is seconds since 1970 in the user's time zone.
 
 use std::fmt::Write as _;
 
@@ -21,7 +21,6 @@ fn civil_from_days(days: i64) -> (i64, usize, i64) {
     (year, month as usize, day_of_year - (153 * shifted + 2) / 5 + 1)
 }
 
-/// Hour and minute.
 fn hour_and_minute(seconds: f64) -> (i64, i64) {
     let minutes = (seconds.rem_euclid(SECONDS_PER_DAY) / 60.0).floor() as i64;
     (minutes / 60, minutes % 60)

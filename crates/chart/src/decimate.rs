@@ -5,9 +5,9 @@ use super::scale::{AxisScale, ScaleKind};
 use super::scene::PixelPoint;
 
 /// Appends the line through `(x[i], y[i])` to `out`, with at most four points per pixel column of
-/// `sx`. NaN in `y` makes a gap, of which there is at most one per column. `x` must rise. Of the
-/// points outside the domain of `sx`, only one on each side is kept, so that the line extends to
-/// the edge. Nothing else is allocated.
+/// `sx`. NaN in `y` makes a gap, at most one per column. `x` must be ascending. Of the points
+/// outside the domain of `sx`, only one on each side is kept, so that the line extends to the edge.
+/// Allocates nothing apart from growing `out`.
 ///
 /// Keeps the first, smallest, largest and last point of each column in order (M4: Jugel et al.
 /// 2014), which draws the same pixels as the whole line.
@@ -129,8 +129,8 @@ impl PixelColumn {
     }
 }
 
-/// Smallest and largest finite value of `y` where `x` is in `domain`. `above_zero`: only positive
-/// values.
+/// The minimum and maximum finite value of `y` where `x` is in the given domain. With
+/// `positive_only`, ignores values that are not above zero.
 pub fn y_extent(x: &[f64], y: &[f64], [lo, hi]: [f64; 2], positive_only: bool) -> Option<[f64; 2]> {
     let n = x.len().min(y.len());
     let from = x[..n].partition_point(|v| *v < lo);
@@ -144,8 +144,8 @@ pub fn y_extent(x: &[f64], y: &[f64], [lo, hi]: [f64; 2], positive_only: bool) -
     found
 }
 
-/// Index of the value in `x` that is nearest to `at`. If two are equally near, the first one. `x`
-/// must rise.
+/// Index of the value in `x` that is nearest to `target`; the first one in case of a tie. `x` must
+/// be ascending.
 pub fn nearest_index(x: &[f64], target: f64) -> Option<usize> {
     if x.is_empty() || target.is_nan() {
         return None;

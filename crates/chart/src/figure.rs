@@ -1,5 +1,5 @@
-//! The interface of all charts: a picture, its overlay, a sentence, a legend, values at the cursor,
-//! and a table.
+//! The interface of all charts: the drawing, its overlay, a text summary, a legend, the values at
+//! the cursor, and a data table.
 
 use super::axis;
 use super::colour::ColourName;
@@ -10,7 +10,7 @@ use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 /// Why a chart can't be made from the data.
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
 pub enum ChartError {
-    /// Two lists that belong together differ in length.
+    /// Two lists that must have the same length do not.
     #[error("“{what}” has {found} values where {expected} are needed: give one value for each")]
     LengthMismatch {
         /// Which list.
@@ -20,7 +20,7 @@ pub enum ChartError {
         /// How long it must be.
         expected: usize,
     },
-    /// Values that must rise do not rise.
+    /// Values that must be strictly ascending are not.
     #[error("“{what}” must rise, but value {index} ({value}) does not: sort them and drop repeats")]
     Unsorted {
         /// Which list.
@@ -41,7 +41,7 @@ pub enum ChartError {
     },
 }
 
-/// Returns an error unless all values are finite and rising.
+/// Returns an error unless all values are finite and strictly ascending.
 pub fn check_ascending(what: &str, values: &[f64]) -> Result<(), ChartError> {
     let mut last = f64::NEG_INFINITY;
     for (index, &value) in values.iter().enumerate() {
@@ -61,7 +61,7 @@ pub fn check_length(what: &str, found: usize, expected: usize) -> Result<(), Cha
     Err(ChartError::LengthMismatch { what: what.to_owned(), found, expected })
 }
 
-/// A picture, and the position of the data in it.
+/// A drawn chart: its scene, and the frame that maps data to pixels.
 #[derive(Clone, Debug, PartialEq)]
 pub struct DrawnChart {
     /// What to draw.
@@ -70,11 +70,10 @@ pub struct DrawnChart {
     pub frame: PlotFrame,
 }
 
-/// The sign of a series in a legend.
+/// The symbol of a series in a legend.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum LegendSymbol {
     Line(DashPattern),
-    /// A line with markers.
     LineWithMarker(DashPattern, MarkerShape),
     Marker(MarkerShape),
     /// A patch of colour.
@@ -83,15 +82,12 @@ pub enum LegendSymbol {
     Hatch,
 }
 
-/// One entry of a legend.
 #[derive(Clone, Debug, PartialEq)]
 pub struct LegendEntry {
-    /// Its name.
     pub label: String,
-    /// Its colour.
     pub colour: ColourName,
     pub symbol: LegendSymbol,
-    /// The series that it shows and hides; `None` if it is only an explanation.
+    /// The series that this entry toggles; `None` if the entry is only explanatory.
     pub series: Option<usize>,
 }
 
@@ -109,14 +105,14 @@ pub struct ReadoutValue {
 /// All values at the cursor.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct CursorReadout {
-    /// The cursor's position, in words.
+    /// The cursor's position, formatted for display.
     pub position_label: String,
     /// The values at this position.
     pub values: Vec<ReadoutValue>,
 }
 
 impl CursorReadout {
-    /// As a sentence for screen readers. Empty if there is no cursor.
+    /// Formats the readout for screen readers. Empty if there is no cursor.
     pub fn screen_reader_text(&self) -> String {
         if self.values.is_empty() {
             return self.position_label.clone();
@@ -126,13 +122,12 @@ impl CursorReadout {
         format!("{}: {}", self.position_label, values.join(", "))
     }
 
-    /// The value of a series.
     pub fn value_for_series(&self, series: usize) -> Option<&str> {
         self.values.iter().find(|v| v.series == Some(series)).map(|v| v.value.as_str())
     }
 }
 
-/// The data of a chart as a table, whose rows are made only when they are shown.
+/// The data of a chart as a table. Rows are built on demand.
 pub struct ChartTable<'a> {
     /// Names of the columns, units included.
     pub headers: Vec<String>,
@@ -168,10 +163,10 @@ pub trait Chart: CursorNavigation + Send + Sync {
     /// A short description.
     fn title(&self) -> &str;
 
-    /// A summary of the picture, in one or two sentences.
+    /// A text summary of the chart, in one or two sentences.
     fn summary_text(&self) -> String;
 
-    /// Its legend; empty if all names are in the picture.
+    /// The legend; empty if the chart labels everything directly.
     fn legend(&self) -> Vec<LegendEntry>;
 
     /// The index of the item under the cursor, if the chart has items that can be selected.
@@ -179,13 +174,14 @@ pub trait Chart: CursorNavigation + Send + Sync {
         None
     }
 
-    /// The picture of the data.
+    /// Draws the data.
     fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart;
 
     /// The values at the cursor; empty if there is none.
     fn readout(&self, view: &Viewport, frame: &PlotFrame) -> CursorReadout;
 
-    /// The overlay: cursor, its values, selection. `frame` is that of the picture below.
+    /// Draws the overlay: the cursor, its values and the selection. `frame` comes from the chart
+    /// drawn underneath.
     fn draw_overlay(
         &self,
         view: &Viewport,
@@ -206,12 +202,11 @@ pub trait Chart: CursorNavigation + Send + Sync {
         scene
     }
 
-    /// The data as a table.
     fn data_table(&self) -> ChartTable<'_>;
 }
 
-/// Moves the cursor through the rising positions `x`. Steps to an end go to the first or last
-/// position that is visible.
+/// Moves the cursor through the ascending positions `x`. `First` and `Last` go to the first and
+/// last visible position.
 pub fn step_cursor_through(
     x: &[f64],
     view: &Viewport,

@@ -15,7 +15,7 @@ use super::scene::{
 };
 use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 
-/// The grid of a heatmap: columns of equal time, bins of equal ratio.
+/// The grid of a heatmap: columns of equal duration, and logarithmic bins.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct HeatmapGrid {
     /// Start of the first column, in the unit of the x axis.
@@ -33,7 +33,6 @@ pub struct HeatmapGrid {
 }
 
 impl HeatmapGrid {
-    /// Lower end of a bin.
     fn bin_lower_edge(&self, bin: usize) -> f64 {
         self.lowest * self.ratio.powf(bin as f64)
     }
@@ -60,11 +59,9 @@ pub struct Heatmap {
 /// A line over the counts, such as a percentile.
 #[derive(Clone, Debug)]
 pub struct HeatmapLine {
-    /// Its name.
     pub label: String,
-    /// Its pattern.
     pub dash: DashPattern,
-    /// Its points, in the units of both axes, rising in x.
+    /// Points in the units of the axes, in ascending order of x.
     pub points: Vec<[f64; 2]>,
 }
 
@@ -123,14 +120,14 @@ impl Heatmap {
         })
     }
 
-    /// Marks spans of time.
+    /// Annotates time ranges.
     pub fn with_annotations(mut self, annotations: TimeAnnotations) -> Self {
         self.annotations = annotations;
         self
     }
 
-    /// Uses only the counts from this time on for the range of latencies: earlier ones may be far
-    /// from the rest.
+    /// Derives the latency range only from the counts at time `x` and later, because earlier ones
+    /// may be outliers.
     pub fn with_y_range_starting_at(mut self, x: f64) -> Self {
         let skipped = ((x - self.grid.start) / self.grid.step).ceil().max(0.0) as usize;
         let later = self.counts.get(skipped * self.grid.bins..).unwrap_or_default();
@@ -167,8 +164,8 @@ impl Heatmap {
         self.counts.get(i * self.grid.bins..(i + 1) * self.grid.bins).unwrap_or_default()
     }
 
-    /// The colour level of each count. It is logarithmic, so that one request among thousands is
-    /// visible.
+    /// Returns the function that maps a count to a colour level. It is logarithmic, so that one
+    /// request among thousands is visible.
     fn count_to_level_fn(&self) -> impl Fn(u32) -> u8 + use<> {
         let log_max = libm::log1p(f64::from(self.max_count)).max(f64::MIN_POSITIVE);
         let level = move |c: u32| {
@@ -224,7 +221,7 @@ impl Heatmap {
         )
     }
 
-    /// The legend of the colours, at the top right above the plot.
+    /// Draws the colour scale at the top right, above the plot.
     fn draw_colour_scale(
         &self,
         size: ChartSize,

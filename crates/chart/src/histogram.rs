@@ -18,9 +18,7 @@ use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 /// One distribution.
 #[derive(Clone, Debug, PartialEq)]
 pub struct HistogramSeries {
-    /// Its name.
     pub label: String,
-    /// Its colour.
     pub colour: ColourName,
     /// Number of values in each bin.
     pub counts: Vec<u64>,
@@ -31,9 +29,7 @@ pub struct HistogramSeries {
 pub struct ValueMark {
     /// The value, in the unit of the x axis.
     pub value: f64,
-    /// Its name.
     pub label: String,
-    /// Its colour.
     pub colour: ColourName,
 }
 
@@ -42,8 +38,8 @@ pub struct ValueMark {
 pub enum BarHeight {
     /// The number of values.
     Count,
-    /// The share of all values in its distribution. For distributions with different numbers of
-    /// values.
+    /// The bin's fraction of all values in its distribution. Use it to compare distributions with
+    /// different sample sizes.
     Fraction,
 }
 
@@ -61,12 +57,12 @@ pub struct HistogramChart {
 }
 
 impl HistogramChart {
-    /// A chart of distributions. `edges` are the rising limits of the bins, one more than there are
-    /// bins. On a log axis they must be above zero.
+    /// Creates a chart of distributions. `edges` are the ascending bin boundaries, one more than
+    /// there are bins. On a log axis they must be above zero.
     ///
     /// # Errors
-    /// Edges do not rise or are not above zero on a log axis, or a distribution does not have one
-    /// count for each bin.
+    /// The edges are not ascending, or not above zero on a log axis, or a distribution does not
+    /// have one count for each bin.
     pub fn new(
         title: &str,
         axis: ChartAxis,

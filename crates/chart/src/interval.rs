@@ -1,5 +1,5 @@
-//! Estimates with their intervals, one per row, with a line for no effect, and margins within which
-//! values count as equal.
+//! A forest plot: one estimate with its confidence interval per row, a line for no effect, and
+//! margins within which values count as equal.
 
 use super::axis::{self, ChartAxis};
 use super::colour::{ColourName, Fill};
@@ -14,20 +14,20 @@ use super::scene::{
 };
 use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 
-/// One row.
+/// One row of the chart: an estimate with its confidence interval.
 #[derive(Clone, Debug, PartialEq)]
 pub struct EstimateRow {
     /// What was estimated.
     pub label: String,
     /// The estimate, in the unit of the axis.
     pub value: f64,
-    /// Lower and upper end of its interval.
+    /// Lower and upper bound of the confidence interval.
     pub interval: [f64; 2],
     /// The colour of its verdict.
     pub colour: ColourName,
-    /// The sign of its verdict, so that it is not shown by colour alone.
+    /// The marker of its verdict, so that the verdict is not shown by colour alone.
     pub shape: MarkerShape,
-    /// Its verdict in words, or empty.
+    /// The text of its verdict, or empty.
     pub verdict_label: String,
 }
 
@@ -203,7 +203,7 @@ impl Chart for IntervalChart {
             });
         }
         let x = frame.x.to_px(self.reference);
-        // The line leaves out names that are above their rows.
+        // The line is interrupted where names are drawn above their rows.
         let bottoms = (1..=self.rows.len()).map(|i| frame.y.to_px(i as f64));
         let ends = bottoms
             .map(|y| [PixelPoint::new(x, y - rows.data_height), PixelPoint::new(x, y)])

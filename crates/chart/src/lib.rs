@@ -1,15 +1,13 @@
 //! Charts as data: scales, ticks and scenes, computed from numbers and the user's zoom.
 //!
-//! Owns: the geometry of every chart, its SVG, and the colours of both themes.
+//! This crate is responsible for the geometry of every chart, its SVG, and the colours of both
+//! themes. Browser APIs, Leptos, fonts, runs and statistics are out of scope: charts draw
+//! confidence intervals, but do not estimate them. It imports no other fwit crate.
 //!
-//! May not enter: web-sys, Leptos, fonts, runs, statistics (charts draw intervals, but do not
-//! estimate them). Imports no other crate of fwit.
+//! Invariants: the same data, viewport, size and text widths give the same scene. No input causes a
+//! panic. Memory is allocated per pixel column, not per data point.
 //!
-//! Invariant: the same data, view, size and text widths give the same scene. No input causes a
-//! panic. Memory is allocated for the reduced pixel columns, but not per data point.
-//!
-//! Tests: beside the code; text width is an argument, so they need no font; `cargo test -p
-//! fwit-chart`.
+//! Text measurement is passed in as a function, so the tests need no font.
 
 pub mod colour;
 pub mod ramp;

@@ -1,5 +1,5 @@
-//! Values over time: several series, confidence bands, and marked spans that were disturbed or are
-//! excluded.
+//! A line chart of values over time: several series, confidence bands, and annotated time ranges
+//! such as faults and the warm-up.
 
 use std::sync::Arc;
 
@@ -27,13 +27,11 @@ const MAX_POINTS_WITH_MARKERS: usize = 60;
 /// One series: a value for each time of the chart, NaN if there is none.
 #[derive(Clone, Debug)]
 pub struct LineSeries {
-    /// Its name.
     pub label: String,
-    /// Its colour.
     pub colour: ColourName,
     /// A value for each time, in the unit of the y axis; NaN is a gap.
     pub y: Arc<[f64]>,
-    /// Lower and upper end of an interval for each value, NaN if there is none.
+    /// Lower and upper bound of the confidence interval of each value, NaN if there is none.
     pub band: Option<[Arc<[f64]>; 2]>,
 }
 
@@ -50,9 +48,9 @@ pub struct LineChart {
     /// End of the period that the last value represents.
     x_end: Option<f64>,
     min_y_range: Option<[f64; 2]>,
-    /// For each series, the index of its sign. If empty, signs follow from the colours.
+    /// For each series, the index of its marker style. If empty, markers follow from the colours.
     style_indices: Vec<usize>,
-    /// Where lines are interrupted: rising indices of the times.
+    /// Ascending indices into `x` at which the lines are interrupted.
     breaks: Vec<usize>,
     /// Whether intervals are drawn as error bars at each value, instead of a band along the line.
     has_error_bars: bool,
@@ -89,7 +87,7 @@ impl LineChart {
     /// Adds a series.
     ///
     /// # Errors
-    /// It or its band does not have one value for each time.
+    /// The series or its band does not have one value for each time.
     pub fn with_series(mut self, series: LineSeries) -> Result<Self, ChartError> {
         check_length(&series.label, series.y.len(), self.x.len())?;
         for edge in series.band.iter().flatten() {
@@ -110,7 +108,7 @@ impl LineChart {
         self.with_series(LineSeries { label: label.to_owned(), colour, y, band: None })
     }
 
-    /// Marks spans of time.
+    /// Annotates time ranges.
     pub fn with_annotations(mut self, annotations: TimeAnnotations) -> Self {
         self.annotations = annotations;
         self
@@ -142,14 +140,14 @@ impl LineChart {
         drawn.map(|v| [v, v]).reduce(|[lo, hi], [v, _]| [lo.min(v), hi.max(v)])
     }
 
-    /// Gives each series the sign with this index, instead of the one of its own position. So a run
-    /// has the same sign in several charts.
+    /// Sets the marker style index of each series, instead of deriving it from the colour. This
+    /// gives a run the same marker in several charts.
     pub fn with_style_indices(mut self, style_indices: Vec<usize>) -> Self {
         self.style_indices = style_indices;
         self
     }
 
-    /// Interrupts the lines at these rising indices of the times, because the values on both sides
+    /// Interrupts the lines at these ascending indices into `x`, because the values on either side
     /// are not comparable.
     pub fn with_breaks(mut self, breaks: Vec<usize>) -> Self {
         self.breaks = breaks;
@@ -169,7 +167,7 @@ impl LineChart {
         Ok(self)
     }
 
-    /// The n-th position on the x axis in words.
+    /// The label of the n-th position on the x axis.
     fn x_label(&self, n: usize) -> String {
         self.x_labels
             .get(n)

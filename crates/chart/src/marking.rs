@@ -6,7 +6,7 @@ use super::decimate;
 use super::scale::PlotFrame;
 use super::scene::PixelPoint;
 
-/// Distance between the markers of a long line, pixels.
+/// Distance between the markers of a long line.
 const MARKER_SPACING_PX: f64 = 110.0;
 
 /// Positions for some markers along the line of the n-th series, each at one of its points. Markers
@@ -46,7 +46,7 @@ pub(super) fn band_outline(
     out
 }
 
-/// An error bar at each value, from the lower to the upper end of its interval.
+/// An error bar at each value, from the lower to the upper bound of its confidence interval.
 pub(super) fn error_bar_segments(
     x: &[f64],
     [low, high]: &[Arc<[f64]>; 2],

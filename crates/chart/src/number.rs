@@ -1,10 +1,10 @@
-//! Formats numbers for readers. The kind of value determines its unit, and an axis uses one unit
+//! Formats numbers for display. The kind of value determines its unit, and an axis uses one unit
 //! for all its labels.
 
 use super::date;
 use super::scale::ScaleKind;
 
-/// The kind of an axis's numbers, and the unit of their `f64`s.
+/// The kind of value on an axis, and the unit of its `f64`s.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AxisQuantity {
     /// A latency in microseconds.
@@ -17,7 +17,7 @@ pub enum AxisQuantity {
     PerSecond,
     /// A number of things.
     Count,
-    /// A part of a whole, 0 to 1, shown in percent.
+    /// A fraction from 0 to 1, shown in percent.
     Fraction,
     /// A relative change, 0 for none, shown in percent with its sign.
     Change,
@@ -29,8 +29,8 @@ pub enum AxisQuantity {
 
 const MINUS: char = '\u{2212}';
 
-/// `v` with this number of decimals and a real minus sign, never "−0". From five digits on,
-/// thousands are separated by a narrow space, as in tables.
+/// Formats `v` with this number of decimals and a Unicode minus sign, never as "−0". From five
+/// digits on, thousands are separated by a narrow space, as in tables.
 pub fn format_fixed(v: f64, decimals: usize) -> String {
     if !v.is_finite() {
         return "–".to_owned();
@@ -108,7 +108,7 @@ fn format_clock_time(v: f64, decimals: usize, hours: bool) -> String {
     out
 }
 
-/// A time in a run, seconds since its start, to a hundredth: `3.20 s`, `6:59.05`.
+/// Formats seconds since the start of a run to a hundredth: `3.20 s`, `6:59.05`.
 pub fn format_run_time(seconds: f64) -> String {
     if seconds < 59.995 {
         format!("{seconds:.2} s")
@@ -117,7 +117,8 @@ pub fn format_run_time(seconds: f64) -> String {
     }
 }
 
-/// The remainder of a division, for values of 0 or more. (`%` of floats is a division of 128 bits.)
+/// The remainder of a division, for non-negative values. Avoids `%` on floats, which needs a
+/// 128-bit division.
 fn remainder(value: f64, divisor: f64) -> f64 {
     value - divisor * (value / divisor).floor()
 }
@@ -187,8 +188,8 @@ enum LabelStyle {
 }
 
 impl TickFormat {
-    /// The format for ticks with the distance `step` (0 if it varies) on an axis from `low` to
-    /// `high`.
+    /// The format for ticks that are `step` apart (0 if the spacing varies) on an axis from `low`
+    /// to `high`.
     pub fn new(quantity: AxisQuantity, kind: ScaleKind, [low, high]: [f64; 2], step: f64) -> Self {
         let max_abs = low.abs().max(high.abs());
         let mut n = Self {
@@ -250,7 +251,7 @@ impl TickFormat {
     }
 }
 
-/// Number of decimals needed to distinguish ticks with the distance `step`.
+/// Number of decimals needed to distinguish ticks that are `step` apart.
 fn decimals_for_step(step: f64) -> usize {
     if step <= 0.0 || !step.is_finite() {
         return 0;

@@ -1,5 +1,5 @@
-//! The periods of an experiment in order of time: two variants, with the periods of a pair joined,
-//! and excluded periods crossed out.
+//! The periods of an experiment in chronological order: two variants, with the periods of each pair
+//! joined by a line, and excluded periods crossed out.
 
 use super::axis::{self, ChartAxis};
 use super::colour::{ColourName, Fill};
@@ -40,10 +40,10 @@ pub struct PairedPeriodsChart {
 }
 
 impl PairedPeriodsChart {
-    /// A chart of periods in the order of their start.
+    /// Creates a chart of periods, which must be ordered by their start.
     ///
     /// # Errors
-    /// Starts do not rise, a variant is neither 0 nor 1, or a value is not finite.
+    /// The starts are not ascending, a variant is neither 0 nor 1, or a value is not finite.
     pub fn new(
         title: &str,
         y_axis: ChartAxis,

@@ -15,24 +15,23 @@ use super::scene::{
 };
 use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 
-/// One curve: values at rising ranks.
+/// One curve: values at ascending percentile ranks.
 #[derive(Clone, Debug)]
 pub struct PercentileCurve {
-    /// Its name.
     pub label: String,
-    /// Its colour.
     pub colour: ColourName,
-    /// Ranks, rising, 0 to below 1.
+    /// Ascending ranks, from 0 to below 1.
     pub ranks: Vec<f64>,
     /// The value at each rank, in the unit of the axis.
     pub values: Vec<f64>,
-    /// Lower and upper end of an interval at each rank, NaN if there is none.
+    /// Lower and upper bound of the confidence interval at each rank, NaN if there is none.
     pub band: Option<[Vec<f64>; 2]>,
-    /// The last rank with enough samples above it. The curve is grey beyond it. See [`trusted`].
+    /// The last rank with enough samples above it. The curve is grey beyond it. See
+    /// [`max_reliable_rank`].
     pub max_reliable_rank: f64,
 }
 
-/// The highest rank with at least `support` of the `n` samples above it.
+/// The highest rank with at least `min_samples_above` of the `n` samples above it.
 pub fn max_reliable_rank(n: u64, min_samples_above: u64) -> f64 {
     if n == 0 { 0.0 } else { (1.0 - min_samples_above as f64 / n as f64).max(0.0) }
 }
@@ -46,19 +45,19 @@ pub struct PercentileChart {
     curves: Vec<PercentileCurve>,
     /// All ranks of all curves, through which the cursor moves.
     ranks: Vec<f64>,
-    /// For each curve, the index of its sign. If empty, dashes follow from the curves' positions,
-    /// and there are no markers.
+    /// For each curve, the index of its dash and marker style. If empty, dashes follow from the
+    /// colours, and there are no markers.
     style_indices: Vec<usize>,
 }
 
-/// Ranks in the table and in the sentence.
+/// The ranks that the data table lists.
 const TABLE_RANKS: [f64; 8] = [0.0, 0.5, 0.75, 0.9, 0.95, 0.99, 0.999, 0.9999];
 
 impl PercentileChart {
     /// A chart of these curves. `y_axis` may be linear or logarithmic.
     ///
     /// # Errors
-    /// Ranks do not rise or are not in 0..1, or a list does not have one value for each rank.
+    /// The ranks are not ascending or not in 0..1, or a list does not have one value for each rank.
     pub fn new(
         title: &str,
         y_axis: ChartAxis,
@@ -95,8 +94,8 @@ impl PercentileChart {
         })
     }
 
-    /// Gives each curve the dash and the marker with this index. So a run has the same sign in
-    /// several charts, and more curves can be distinguished than by dashes alone.
+    /// Sets the dash and marker style index of each curve. This gives a run the same style in
+    /// several charts, and distinguishes more curves than dashes alone.
     pub fn with_style_indices(mut self, style_indices: Vec<usize>) -> Self {
         self.style_indices = style_indices;
         self
@@ -132,7 +131,7 @@ impl PercentileChart {
             .nice_domain(AxisScale::new(self.y_axis.kind, [lo, hi], [1.0, 0.0]).domain(), height)
     }
 
-    /// The line of a curve, split at the last trusted rank into a normal and a grey part.
+    /// The line of a curve, split at the last reliable rank into a normal and a grey part.
     fn split_at_reliable_rank(c: &PercentileCurve, frame: &PlotFrame) -> [Vec<PixelPoint>; 2] {
         let split = c.ranks.partition_point(|p| *p <= c.max_reliable_rank + 1e-12);
         let (mut solid, mut grey) = (Vec::new(), Vec::new());
@@ -309,7 +308,7 @@ impl Chart for PercentileChart {
             .visible_curves(view)
             .map(|(n, c)| {
                 let value = index_at_rank(c, p).map_or("–".to_owned(), |i| {
-                    // The same sign for uncertain values as in tables.
+                    // Tables mark uncertain values with the same symbol.
                     let uncertainty_note =
                         if c.ranks[i] > c.max_reliable_rank { "≈" } else { "" };
                     match &c.band {

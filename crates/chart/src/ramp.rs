@@ -1,10 +1,10 @@
-//! Colours as numbers, and the colour ramp of a heat map, whose lightness changes in one direction,
-//! in steps that look equal.
+//! RGB colours, and the colour ramp of a heat map, whose lightness changes monotonically in
+//! perceptually equal steps.
 //!
 //! Colour space: OKLab (Ottosson 2020, "A perceptual color space for image processing"). Contrast:
 //! WCAG 2.2.
 
-/// A colour of the sRGB space, opaque.
+/// An opaque sRGB colour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RgbColor {
     /// Red, 0 to 255.
@@ -21,7 +21,7 @@ impl RgbColor {
         Self { r: (v >> 16) as u8, g: (v >> 8) as u8, b: v as u8 }
     }
 
-    /// As CSS and SVG write it: `#rrggbb`.
+    /// Formats the colour for CSS and SVG: `#rrggbb`.
     pub fn to_css_hex(self) -> String {
         format!("#{:02x}{:02x}{:02x}", self.r, self.g, self.b)
     }

@@ -1,5 +1,5 @@
-//! Marked spans of time, and the lanes below the axis, which show events and who led. All charts
-//! over time use them.
+//! Annotations of charts over time: highlighted time ranges, and the lanes below the axis that show
+//! events and the leader.
 
 use super::axis;
 use super::colour::{ColourName, Fill};
@@ -9,21 +9,22 @@ use super::scene::{
     ChartSize, MeasureText, PixelPoint, Rect, SceneItem, Stroke, TextAnchor, TextBaseline, TextSize,
 };
 
-/// Height of the lane, px.
+/// Height of one lane below the axis.
 const LANE_HEIGHT_PX: f64 = 16.0;
 
-/// The meaning of a marked span of time.
+/// The meaning of a highlighted time range.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum HighlightKind {
     /// An event, such as a fault.
     Event,
     /// Excluded values, such as those of the warm-up.
     Excluded,
-    /// The browser was disturbed. Drawn as a thin line above the data, without a label.
+    /// Timing may be inaccurate because the browser was overloaded or throttled. Drawn as a thin
+    /// line above the data, without a label.
     InaccurateTiming,
 }
 
-/// A marked span of time.
+/// A highlighted time range.
 #[derive(Clone, Debug, PartialEq)]
 pub struct HighlightedRange {
     /// Its start, in the unit of the x axis.
@@ -31,11 +32,10 @@ pub struct HighlightedRange {
     /// Its end.
     pub to: f64,
     pub label: String,
-    /// Its meaning.
     pub kind: HighlightKind,
 }
 
-/// A span in the lane.
+/// A time range in the lane below the axis.
 #[derive(Clone, Debug, PartialEq)]
 pub struct LaneSegment {
     /// Its start, in the unit of the x axis.
@@ -43,21 +43,20 @@ pub struct LaneSegment {
     /// Its end.
     pub to: f64,
     pub label: String,
-    /// Its colour; `None` if there was nobody, such as no leader.
+    /// Its colour; `None` for an absence, such as a time without a leader.
     pub colour: Option<ColourName>,
 }
 
-/// Marks of a chart over time, in addition to its data.
+/// The annotations of a chart over time.
 #[derive(Clone, Debug, Default)]
 pub struct TimeAnnotations {
-    /// Marked spans.
     pub highlights: Vec<HighlightedRange>,
-    /// The lane's name and its spans. Without spans there is no lane.
+    /// The lane's name and its segments. Without segments there is no lane.
     pub lane: (String, Vec<LaneSegment>),
 }
 
 impl TimeAnnotations {
-    /// The part of a picture that the lanes leave for the plot and its axes.
+    /// The size that remains for the plot and its axes above the lanes.
     pub fn size_above_lanes(&self, size: ChartSize) -> ChartSize {
         let has_events = self.highlights.iter().any(|r| r.kind == HighlightKind::Event);
         let lanes = u8::from(has_events) + u8::from(!self.lane.1.is_empty());
@@ -99,8 +98,9 @@ impl TimeAnnotations {
         }
     }
 
-    /// Returns the marks behind the data, and adds labels and lanes to `over`. If a picture fills
-    /// the plot, spans have edges, and excluded ones fade it.
+    /// Returns the highlights to draw behind the data, and adds labels and lanes to `unclipped`. If
+    /// a raster fills the plot (`over_raster`), ranges are outlined instead, and excluded ranges
+    /// fade the raster.
     pub fn draw(
         &self,
         frame: &PlotFrame,
@@ -140,7 +140,7 @@ impl TimeAnnotations {
                 }
             }
             if r.kind == HighlightKind::Excluded {
-                // On a picture, the label is readable only where the picture is faded.
+                // On a raster, the label is readable only where the raster is faded.
                 let right = if over_raster { rect.right() } else { plot.right() };
                 unclipped.extend(truncated_label(
                     &r.label,
@@ -155,7 +155,7 @@ impl TimeAnnotations {
         items
     }
 
-    /// The marks in words.
+    /// Describes the annotations for the chart's text summary.
     pub fn describe(&self, x: AxisQuantity) -> String {
         let mut out = String::new();
         for r in &self.highlights {

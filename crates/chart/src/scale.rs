@@ -3,7 +3,7 @@
 
 use super::scene::{PixelPoint, Rect};
 
-/// The kind of an axis.
+/// The type of a scale.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ScaleKind {
     /// Equal differences have equal lengths.
@@ -91,7 +91,6 @@ impl AxisScale {
         Self { kind, domain, range, factor, offset: range[0] - a * factor }
     }
 
-    /// The kind of the axis.
     pub fn kind(&self) -> ScaleKind {
         self.kind
     }

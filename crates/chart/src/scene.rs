@@ -1,4 +1,4 @@
-//! The picture as data: what to draw, in CSS pixels, with names of colours.
+//! A drawing as data: the items to draw, in CSS pixels, with named colours.
 
 use super::colour::{ColourName, Fill};
 
@@ -16,7 +16,6 @@ impl PixelPoint {
     /// Interrupts a line.
     pub const BREAK: Self = Self { x: f64::NAN, y: f64::NAN };
 
-    /// The point at `x`, `y`.
     pub const fn new(x: f64, y: f64) -> Self {
         Self { x, y }
     }
@@ -131,11 +130,8 @@ impl DashPattern {
 /// How a line is drawn.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Stroke {
-    /// Its colour.
     pub colour: ColourName,
-    /// Its thickness.
     pub width: StrokeWidth,
-    /// Its pattern.
     pub dash: DashPattern,
     /// Its opacity, 0 to 1.
     pub alpha: f64,
@@ -171,13 +167,11 @@ pub enum MarkerShape {
     Square,
     /// A square standing on a corner.
     Diamond,
-    /// A triangle, tip up.
     TriangleUp,
-    /// A triangle, tip down.
     TriangleDown,
     /// A plus sign.
     Plus,
-    /// A diagonal cross, which is also the sign for excluded data.
+    /// A diagonal cross, which marks excluded data.
     Cross,
 }
 
@@ -198,7 +192,7 @@ impl MarkerShape {
     /// The corners of the outline around the origin, for radius `r`, and their number. A circle has
     /// none. Crosses return the ends of their two bars, which must be stroked, not filled.
     pub fn outline_vertices(self, r: f64) -> ([(f64, f64); 4], usize) {
-        let s = r * 0.886; // squares and discs of one size have one area
+        let s = r * 0.886; // squares and discs of the same radius have the same area
         match self {
             Self::Circle => ([(0.0, 0.0); 4], 0),
             Self::Square => ([(-s, -s), (s, -s), (s, s), (-s, s)], 4),
@@ -265,20 +259,17 @@ pub enum TextBaseline {
 /// One line of text.
 #[derive(Clone, Debug, PartialEq)]
 pub struct TextLabel {
-    /// Its position.
     pub position: PixelPoint,
     pub text: String,
-    /// Its horizontal alignment to `at`.
+    /// Horizontal alignment relative to `position`.
     pub anchor: TextAnchor,
-    /// Its vertical alignment to `at`.
+    /// Vertical alignment relative to `position`.
     pub baseline: TextBaseline,
-    /// How large it is.
     pub size: TextSize,
-    /// Its colour.
     pub colour: ColourName,
 }
 
-/// A small picture with a level for each cell. It is coloured with the ramp of the palette.
+/// A small image with a colour level for each cell. It is coloured with the ramp of the palette.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Raster {
     /// Cells per row.
@@ -316,30 +307,23 @@ pub enum SceneItem {
     },
     /// Filled rectangles.
     Rects {
-        /// Where.
         rects: Vec<Rect>,
         /// How they are filled.
         fill: Fill,
     },
     /// Hatched rectangles, for excluded data.
     Hatch {
-        /// Where.
         rects: Vec<Rect>,
         /// Colour of the slanted lines.
         colour: ColourName,
     },
     /// A raster, scaled to a rectangle without smoothing.
-    Image {
-        /// Where.
-        rect: Rect,
-        /// What.
-        raster: Raster,
-    },
+    Image { rect: Rect, raster: Raster },
     /// A line of text.
     Text(TextLabel),
     /// Markers with the same appearance.
     Markers {
-        /// Middle of each.
+        /// The centre of each marker.
         points: Vec<PixelPoint>,
         /// Their outline.
         shape: MarkerShape,
@@ -358,7 +342,7 @@ pub enum SceneItem {
     },
 }
 
-/// A finished picture.
+/// A complete drawing.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Scene {
     /// Width in CSS pixels.
@@ -370,7 +354,7 @@ pub struct Scene {
 }
 
 impl Scene {
-    /// An empty picture.
+    /// An empty scene.
     pub fn new(size: ChartSize) -> Self {
         Self { width: size.width, height: size.height, items: Vec::new() }
     }
@@ -395,8 +379,8 @@ impl Scene {
 /// Returns the width of a text in CSS pixels, in the font that is used for drawing.
 pub type MeasureText<'a> = &'a dyn Fn(&str, TextSize) -> f64;
 
-/// An approximate text width, if no font is available (native exports, tests). It is that of a wide
-/// sans-serif font, so that texts also fit in most other fonts.
+/// Estimates the width of a text where no font is available (native exports, tests). It assumes a
+/// wide sans-serif font, so that the text also fits in most other fonts.
 pub fn estimate_text_width(text: &str, size: TextSize) -> f64 {
     let em: f64 = text
         .chars()

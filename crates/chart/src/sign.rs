@@ -1,11 +1,11 @@
-//! The sign of a series as a small SVG next to its name. Its colour comes from the page's CSS.
+//! Renders the legend symbol of a series as a small SVG. Its colour comes from the page's CSS.
 
 use super::colour::ColourName;
 use super::figure::LegendSymbol;
 use super::scene::MarkerShape;
 
-/// The sign as an inline SVG of 26 by 12 pixels. It is hidden from screen readers, which read the
-/// name.
+/// Renders the symbol as an inline SVG of 26 by 12 pixels. It is hidden from screen readers, which
+/// read the series name instead.
 pub fn render_symbol_svg(symbol: LegendSymbol, colour: ColourName) -> String {
     let color = colour.css_property();
     let line = |dash: super::scene::DashPattern| {

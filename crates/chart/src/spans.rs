@@ -14,7 +14,6 @@ use super::scene::{
 };
 use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 
-/// Height of a span, px.
 const SPAN_HEIGHT_PX: f64 = 22.0;
 
 /// A span of time.
@@ -26,13 +25,12 @@ pub struct TimelineSpan {
     pub from: f64,
     /// When it ended; `None` if it did not.
     pub to: Option<f64>,
-    /// A short text in it.
+    /// A short label, drawn in or beside the span.
     pub text: String,
-    /// Its colour.
     pub colour: ColourName,
 }
 
-/// Rows of spans.
+/// A timeline with rows of spans.
 #[derive(Clone, Debug)]
 pub struct TimelineChart {
     title: String,
@@ -44,8 +42,8 @@ pub struct TimelineChart {
 }
 
 impl TimelineChart {
-    /// A chart of spans in the order in which they began. `sentence` describes the chart, `legend`
-    /// explains the colours.
+    /// Creates a chart of spans, ordered by their start. `summary` describes the chart, and
+    /// `legend` explains the colours.
     ///
     /// # Errors
     /// A span is not finite, ends before it begins, or has no row.

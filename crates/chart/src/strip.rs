@@ -1,5 +1,5 @@
-//! Strips of dots, one per operation: each client is a dot at its mean latency, in the colour of
-//! its group.
+//! A strip plot with one row per operation: each client is a dot at its mean latency, in the colour
+//! of its group.
 
 use super::axis::{self, ChartAxis};
 use super::colour::{ColourName, Fill};
@@ -15,9 +15,7 @@ use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 /// A group of clients, for example those of one node. Groups are the chart's series.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ClientGroup {
-    /// Its name.
     pub label: String,
-    /// Its colour.
     pub colour: ColourName,
 }
 
@@ -33,7 +31,6 @@ pub struct StripRow {
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct StripClient {
-    /// Its name.
     pub label: String,
     /// The index of its group.
     pub group: usize,
@@ -146,7 +143,7 @@ impl StripChart {
         (distance(p) <= HIT_RADIUS_PX).then_some(HitDot { strip: row, client })
     }
 
-    /// The clients in a row with their values, in rising order.
+    /// The clients in a row with their values, in ascending order.
     fn clients_sorted_by_value(&self, row: usize, view: &Viewport) -> Vec<(usize, f64)> {
         let Some(strip) = self.strips.get(row) else { return Vec::new() };
         let mut out: Vec<(usize, f64)> = strip

@@ -1,5 +1,5 @@
-//! Writes a scene as SVG: either a document with its own colours, or a picture in an HTML page that
-//! uses the page's CSS. All text is escaped, and nothing is loaded.
+//! Renders a scene as SVG: either a standalone document with its own colours, or an inline SVG that
+//! uses the CSS of its HTML page. All text is escaped, and no external resource is loaded.
 
 use std::fmt::Write as _;
 
@@ -39,11 +39,11 @@ pub fn render_document(scene: &Scene, palette: &Palette, title: &str, descriptio
     w.out
 }
 
-/// The scene as a picture for an HTML page. Its colours are the page's CSS properties
-/// ([`ColourName::property`]), so that it follows the page's theme. `id` must be unique in the
-/// page, and consist of letters, digits and dashes. `label` describes the picture for screen
-/// readers. A raster can't use CSS properties, so it is included twice, with the classes `on-light`
-/// and `on-dark`.
+/// Renders the scene as an inline SVG for an HTML page. Its colours are the page's CSS properties
+/// ([`ColourName::css_property`]), so that it follows the page's theme. `id` must be unique in the
+/// page, and consist of letters, digits and dashes. `label` describes the chart for screen readers.
+/// A raster can't use CSS properties, so it is included twice, with the classes `on-light` and
+/// `on-dark`.
 pub fn render_inline(scene: &Scene, id: &str, label: &str) -> String {
     let mut w = SvgWriter {
         out: String::new(),
@@ -92,7 +92,7 @@ fn format_coord(v: f64) -> String {
     if text == "-0" { "0".to_owned() } else { text.to_owned() }
 }
 
-/// A number that identifies a document (FNV-1a). Names of clips and patterns must be unique if
+/// A hash that identifies a document (FNV-1a). The IDs of clip paths and patterns must be unique if
 /// several documents are in one page.
 fn document_hash(title: &str, description: &str, scene: &Scene) -> u32 {
     let size = format!("{}x{}x{}", scene.width, scene.height, scene.items.len());

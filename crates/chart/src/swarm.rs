@@ -1,16 +1,16 @@
-//! Places dots with similar values side by side, so that their number is visible. The result is
-//! deterministic.
+//! Beeswarm layout: places dots with similar values side by side, so that their number is visible.
+//! The result is deterministic.
 
 /// Number of previous dots that are checked for overlaps. It limits the work if thousands share a
 /// pixel.
 const MAX_OVERLAP_CHECKS: usize = 256;
 
-/// Vertical offsets for dots at `along` (pixels, in any order) with radius `radius`, within
-/// `±half`.
+/// Vertical offsets, within `±half_height`, for dots of this `radius` at the positions `xs`
+/// (pixels, in any order).
 ///
-/// Dots are placed in rising order, as near to the middle line as the earlier ones allow (a
-/// beeswarm, Eklund). If there is no room left, dots overlap others, and are spread evenly by their
-/// number. Nothing is random.
+/// Dots are placed in ascending order, as near to the centre line as the earlier ones allow (a
+/// beeswarm, Eklund). If no space is left, dots overlap, and are spread evenly by their index.
+/// Nothing is random.
 pub fn beeswarm_offsets(xs: &[f64], radius: f64, half_height: f64) -> Vec<f64> {
     let mut order: Vec<usize> = (0..xs.len()).filter(|i| xs[*i].is_finite()).collect();
     order.sort_by(|a, b| xs[*a].total_cmp(&xs[*b]));
@@ -43,8 +43,8 @@ pub fn beeswarm_offsets(xs: &[f64], radius: f64, half_height: f64) -> Vec<f64> {
     out
 }
 
-/// A radius, from 2 to 4.5, at which `n` dots over `length` pixels are likely to fit into a height
-/// of `room` pixels.
+/// A radius, from 2 to 4.5, at which `n` dots over `length` pixels are likely to fit into `height`
+/// pixels.
 pub fn dot_radius(n: usize, length: f64, height: f64) -> f64 {
     // Assumes that most dots are within a tenth of the axis.
     (0.1 * length * height / (4.0 * n.max(1) as f64)).sqrt().clamp(2.0, 4.5).min(height / 2.0)

@@ -1,5 +1,5 @@
-//! The ticks of an axis: steps of 1, 2 and 5, usual steps of time, decades, or nines. Their number
-//! depends on the available room.
+//! Chooses the ticks of an axis: steps of 1, 2 and 5, round time steps, decades, or nines. Their
+//! number depends on the available space.
 
 use super::number::{AxisQuantity, TickFormat};
 use super::scale::{AxisScale, ScaleKind};
@@ -20,7 +20,7 @@ pub struct Tick {
 /// The ticks of an axis.
 #[derive(Clone, Debug, PartialEq)]
 pub struct AxisTicks {
-    /// Ticks with labels, by rising value. The labels do not overlap, and are within the bounds.
+    /// Ticks with labels, in ascending order. The labels do not overlap, and are within the bounds.
     pub major: Vec<Tick>,
     /// Positions of ticks without labels, px.
     pub minor: Vec<f64>,
@@ -47,7 +47,7 @@ const TIME_STEPS_S: [f64; 20] = [
     10_800.0, 21_600.0, 43_200.0, 86_400.0, 172_800.0, 604_800.0,
 ];
 
-/// The smallest usual step that is at least `raw`: 1, 2 or 5 times a power of ten. For times of a
+/// The smallest round step that is at least `raw`: 1, 2 or 5 times a power of ten. For times of a
 /// second and more: 1, 2, 5, 10, 15 or 30 s, then the same in minutes, then hours and days.
 pub fn nice_step(quantity: AxisQuantity, raw: f64) -> f64 {
     if !raw.is_finite() || raw <= 0.0 {

@@ -27,7 +27,7 @@ pub struct RangeSelection {
 }
 
 impl RangeSelection {
-    /// Its ends in rising order.
+    /// Its ends in ascending order.
     pub fn sorted_range(self) -> [f64; 2] {
         [self.anchor.min(self.head), self.anchor.max(self.head)]
     }
@@ -38,7 +38,7 @@ impl RangeSelection {
 pub struct Viewport {
     /// The visible part of the x axis; `None` for all of it.
     pub x_range: Option<[f64; 2]>,
-    /// Indices of the hidden series, rising.
+    /// Indices of the hidden series, ascending.
     pub hidden_series: Vec<usize>,
     /// The position of the cursor.
     pub cursor: Option<ChartCursor>,
@@ -49,7 +49,6 @@ pub struct Viewport {
 }
 
 impl Viewport {
-    /// Whether the n-th series is shown.
     pub fn is_series_visible(&self, n: usize) -> bool {
         !self.hidden_series.contains(&n)
     }
@@ -59,7 +58,7 @@ impl Viewport {
         self.x_range.unwrap_or(full)
     }
 
-    /// Whether the other view needs a new picture of the data, not only a new overlay.
+    /// Whether changing to `other` requires redrawing the data, not only the overlay.
     pub fn needs_redraw(&self, other: &Self) -> bool {
         self.x_range != other.x_range || self.hidden_series != other.hidden_series
     }
@@ -86,7 +85,7 @@ pub enum ChartKey {
     Minus,
     /// Zooms in on the selection.
     Enter,
-    /// Removes the selection. If there is none, shows all.
+    /// Clears the selection. If there is none, resets the zoom.
     Escape,
 }
 
@@ -109,7 +108,7 @@ impl ChartKey {
     }
 }
 
-/// A user's input. Points are CSS pixels from the picture's top left corner.
+/// A user input event. Points are CSS pixels from the chart's top left corner.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum ChartInput {
     /// The pointer moved here.
@@ -120,14 +119,14 @@ pub enum ChartInput {
     PointerUp(PixelPoint),
     /// The pointer left, or the browser cancelled the gesture.
     PointerLeave,
-    /// A double click, which shows all.
+    /// A double click, which resets the zoom.
     DoubleClick,
     /// A key, and whether Shift was pressed.
     Key(ChartKey, bool),
     /// Shows or hides the n-th series.
     ToggleSeries(usize),
-    /// Shows only the n-th series, or all if it was the only one. The second number is that of all
-    /// series.
+    /// Shows only the n-th series, or all of them if it already was the only one. The second value
+    /// is the total number of series.
     SoloSeries(usize, usize),
     /// Shows this part of the x axis, or all of it.
     Zoom(Option<[f64; 2]>),
@@ -142,15 +141,15 @@ pub enum CursorStep {
     Next,
     Up,
     Down,
-    /// To the first that is shown.
+    /// To the first visible value.
     First,
-    /// To the last that is shown.
+    /// To the last visible value.
     Last,
 }
 
 /// How the cursor moves through a chart's values.
 pub trait CursorNavigation {
-    /// The whole x axis.
+    /// The full range of the x axis.
     fn x_domain(&self) -> [f64; 2];
 
     /// The next position of the cursor. Without a cursor, it starts at the first visible value.
@@ -162,7 +161,7 @@ pub trait CursorNavigation {
         step: CursorStep,
     ) -> Option<ChartCursor>;
 
-    /// Extends a span of values to include everything that its last value represents.
+    /// Extends a range of x values to the end of the period that its last value represents.
     fn extend_to_period_end(&self, range: [f64; 2]) -> [f64; 2] {
         range
     }
@@ -170,10 +169,10 @@ pub trait CursorNavigation {
 
 /// A drag shorter than this many pixels is a click.
 const MIN_DRAG_PX: f64 = 4.0;
-/// Smallest visible part of the x axis, as a share of its length in pixels.
+/// Smallest visible part of the x axis, as a fraction of its length in pixels.
 const MIN_ZOOM_FRACTION: f64 = 1e-5;
 
-/// The view after an input. `frame`: the current frame.
+/// Returns the viewport after an input event. `frame` is the currently drawn frame.
 pub fn apply_input<C: CursorNavigation + ?Sized>(
     view: &Viewport,
     input: ChartInput,
@@ -286,7 +285,7 @@ fn handle_key<C: CursorNavigation + ?Sized>(
     pan_to_cursor(view, to.x, frame, chart);
 }
 
-/// Moves the visible part so that it includes the cursor.
+/// Pans the visible range so that it includes the cursor.
 fn pan_to_cursor<C: CursorNavigation + ?Sized>(
     view: &mut Viewport,
     x: f64,
@@ -320,7 +319,7 @@ fn zoom_by<C: CursorNavigation + ?Sized>(
     view.x_range = clamp_zoom_range(chart, frame, ends.map(|p| frame.x.to_value(p)));
 }
 
-/// Limits the span to the chart's domain. `None` if it is the whole domain. If the span is too
+/// Clamps a zoom range to the chart's domain. `None` if it is the whole domain. If the range is too
 /// small, the current one is kept.
 fn clamp_zoom_range<C: CursorNavigation + ?Sized>(
     chart: &C,

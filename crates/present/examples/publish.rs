@@ -63,7 +63,6 @@ fn publish_runs(runs: &Path, files: &[PathBuf]) -> Result<Vec<String>, String> {
     Ok(lines)
 }
 
-/// The list's entry for a run or an experiment.
 fn index_entry(bytes: &[u8], name: &str) -> Result<PublishedRun, String> {
     let size = bytes.len() as u64;
     match fwit_report::run::open_run(bytes) {

@@ -1,4 +1,4 @@
-//! A result's answer: how fast the cluster is, and why, in one sentence each.
+//! The verdict at the top of a result: how fast the cluster is and why, in one sentence each.
 
 use fwit_model::protocol::OperationKind;
 use fwit_quantities::units::Micros;
@@ -12,40 +12,40 @@ use super::nodes::{describe_slow_node, format_node_names, is_unresponsive};
 
 /// Smallest ratio of their medians at which reads and writes are reported separately.
 const MIN_READ_WRITE_RATIO: f64 = 1.1;
-/// Both numbers are rounded, so a request to the leader may seem slightly faster than its round
-/// trip.
+/// Latency and RTT are both rounded, so a request to the leader can appear slightly faster than the
+/// RTT.
 const RTT_ROUNDING_FACTOR: f64 = 0.9;
-/// Medians that differ by less are reported as the same.
+/// Medians with a smaller relative difference are reported as equal.
 const SAME_MEDIAN_TOLERANCE: f64 = 0.01;
-/// Runs whose shares of failed requests differ by more are not compared by latency alone.
+/// Runs whose error shares differ by more than this are not compared by latency alone.
 const NOTABLE_ERROR_SHARE: f64 = 0.01;
-/// The distance to the leader is named from this share of the slower median on.
+/// The RTT to the leader is mentioned if it exceeds this fraction of the slower median.
 const MIN_LEADER_RTT_FRACTION: f64 = 0.4;
-/// Other parts are named from this share of the mean response time on.
+/// Other latency components are mentioned if they exceed this fraction of the mean response time.
 const MIN_CAUSE_FRACTION: f64 = 0.3;
-/// Above this share of failed requests, the failures are the answer.
+/// Above this error share, the headline reports the failures instead of the latency.
 const MOSTLY_FAILED_ERROR_SHARE: f64 = 0.5;
-/// From this ratio on, the medians before and after an event are reported separately.
+/// Smallest ratio at which the medians before and after an event are reported separately.
 const MIN_LATENCY_SHIFT_RATIO: f64 = 2.0;
 
-/// The label of the button for [`Answer::near_reads`].
+/// Label of the button shown when [`RunVerdict::suggests_near_reads`] is set.
 pub const NEAR_READS_BUTTON_LABEL: &str = "Test whether reads are faster there";
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RunVerdict {
-    /// The effect of a fault; otherwise nodes that failed, and the medians. Empty if there were no
-    /// answers.
+    /// The effect of a fault, or else the failing nodes and the median latencies. Empty if no
+    /// request succeeded.
     pub headline: String,
-    /// The largest part of the time, if it is large enough to mention. After a fault, the medians.
+    /// The largest latency component, if it is large enough to mention. After a fault, the medians.
     pub cause: Option<String>,
-    /// Whether reads might be faster at other nodes than the leader, which an experiment can show.
+    /// Whether reads might be faster at nodes other than the leader, which an experiment can test.
     pub suggests_near_reads: bool,
 }
 
-/// The answer of a run.
+/// Summarizes a run in a headline and its likely cause.
 pub fn run_verdict(run: &RunView) -> RunVerdict {
     if run.total.error_share() > MOSTLY_FAILED_ERROR_SHARE && run.capacity.is_none() {
-        // The latency of the few answers says nothing about the cluster.
+        // The latency of the few successful requests is not representative.
         let headline =
             format!("{} of the requests failed.", format_percent(run.total.error_share()));
         return RunVerdict {
@@ -63,7 +63,7 @@ pub fn run_verdict(run: &RunView) -> RunVerdict {
         return RunVerdict { headline, cause, suggests_near_reads: false };
     }
     let shifted = describe_latency_shift(run);
-    // The leader at the end does not explain the time before an event.
+    // The final leader does not explain the latency before an event.
     let leader = || describe_latency_cause(run).filter(|_| shifted.is_none());
     let slow_node = run
         .nodes
@@ -76,7 +76,7 @@ pub fn run_verdict(run: &RunView) -> RunVerdict {
         .unwrap_or_else(|| crate::sentence::describe_run_totals(run));
     let headline =
         describe_failing_nodes(run).into_iter().chain([speed]).collect::<Vec<_>>().join(" ");
-    // The effect of a fault that was not injected would be chance.
+    // If a fault was not injected, its apparent effect is coincidence.
     let is_injected = run.faults.iter().all(|fault| fault.failed == 0);
     if let Some(fault) = crate::happened::describe_worst_fault(run).filter(|_| is_injected) {
         // A new leader explains why the medians before and after differ.
@@ -93,7 +93,7 @@ pub fn run_verdict(run: &RunView) -> RunVerdict {
     RunVerdict { headline, cause, suggests_near_reads: near_reads.unwrap_or_default() }
 }
 
-/// The medians before and after the first event that changed them a lot.
+/// Describes the medians before and after the first event that changed them substantially.
 fn describe_latency_shift(run: &RunView) -> Option<String> {
     run.event_impacts.iter().find_map(|episode| {
         let ([before, _], [after, _]) = (episode.before?.cluster_us?, episode.after?.cluster_us?);
@@ -109,13 +109,13 @@ fn describe_latency_shift(run: &RunView) -> Option<String> {
     })
 }
 
-/// The median of reads or of writes, µs, if it is known and of answers only.
+/// Median latency of reads or writes in µs. `None` if it is unknown or includes failed requests.
 pub fn median_us_for_kind(run: &RunView, kind: OperationKind) -> Option<u64> {
     let (_, summary) = run.by_kind.iter().find(|(known, _)| *known == kind)?;
     reliable_median_us(summary).filter(|us| *us > 0 && !run.latencies_include_failures())
 }
 
-/// The runs with the lowest and the highest median, and the one that fails most.
+/// Names the runs with the lowest and highest median, and the one with the highest error share.
 fn describe_fastest_and_slowest(runs: &[&RunView], labels: &[String]) -> Option<String> {
     let named = || runs.iter().zip(labels);
     let medians = || {
@@ -160,7 +160,7 @@ pub fn comparison_headline(runs: &[&RunView], labels: &[String]) -> Option<Strin
     sentence((second, label)).or_else(|| describe_fastest_and_slowest(runs, labels))
 }
 
-/// The runs whose measurement was disturbed, as a sentence.
+/// Names the runs whose timing may be inaccurate or whose load generator was overloaded.
 pub fn inaccurate_timing_message(runs: &[&RunView], labels: &[String]) -> Option<String> {
     let is_bad = |run: &RunView| {
         !run.is_simulated()
@@ -182,7 +182,7 @@ fn reliable_median_us(summary: &LatencySummary) -> Option<u64> {
     (known && !summary.is_percentile_lower_bound(0)).then(|| summary.at_us[0])
 }
 
-/// Nodes that did not answer, otherwise the one with most of the errors.
+/// Names the nodes that did not respond, or else the node with most of the errors.
 fn describe_failing_nodes(run: &RunView) -> Option<String> {
     let silent: Vec<&NodeRecord> =
         run.nodes.iter().filter(|node| is_unresponsive(run, node)).collect();
@@ -233,7 +233,8 @@ fn describe_median_latencies(run: &RunView) -> Option<String> {
     })
 }
 
-/// The largest cause of the time, if it is large enough to mention.
+/// Describes the largest latency component, if it is large enough to mention. The flag is
+/// [`RunVerdict::suggests_near_reads`].
 fn describe_latency_cause(run: &RunView) -> Option<(String, bool)> {
     let slowest = run.by_kind.iter().filter_map(|(_, s)| reliable_median_us(s)).max()?;
     let leader = run.nodes.iter().find(|node| node.leads == Some(true));
@@ -261,7 +262,7 @@ fn describe_latency_cause(run: &RunView) -> Option<(String, bool)> {
     Some((text, false))
 }
 
-/// Reports that the leader is far away, and which nodes are not.
+/// Describes the high RTT to the leader and names the nodes that are closer.
 fn describe_distant_leader(
     run: &RunView,
     leader: &NodeRecord,
@@ -320,7 +321,7 @@ mod tests {
         }
     }
 
-    /// Writes of 600 ms, reads of 12 ms; the leader is 400 ms away.
+    /// Writes take 600 ms and reads 12 ms. The RTT to the leader is 400 ms.
     fn run_with_distant_leader() -> RunView {
         let mut run = sample_run_view("a", 1.0);
         let summary = |us| LatencySummary { at_us: [us; 5], ..run.total.cluster };

@@ -1,5 +1,5 @@
-//! The time that this browser itself adds to a request: a sentence for the service times, marks in
-//! tables, and where it may be measured.
+//! The latency that the browser itself adds to a request: its description, the marks on affected
+//! percentiles in tables, and the hosts on which it may be measured.
 
 use fwit_model::plan::BaseUrl;
 use fwit_quantities::units::Micros;
@@ -9,17 +9,16 @@ use fwit_report::run::view::{
 
 use crate::table::StatColumn;
 
-/// Percentiles below this multiple of the browser's share are marked.
+/// Percentiles below this multiple of the browser overhead are marked.
 const OVERHEAD_MARK_FACTOR: u64 = 10;
-/// The mark, after a figure.
+/// Appended to a value that the browser overhead may distort.
 pub const OVERHEAD_MARK: &str = "†";
-/// What the mark means, for screen readers and in a figure's title.
+/// Explains the mark in tooltips and to screen readers.
 pub const OVERHEAD_MARK_DESCRIPTION: &str = "less than ten times what this browser adds";
 
-/// What a request costs in this browser, against a server that does nothing.
+/// The latency of a request in this browser, measured against a no-op server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BrowserOverhead {
-    /// p50, µs.
     pub p50_us: u64,
     /// Number of simultaneous requests in the measurement.
     pub in_flight: u32,
@@ -29,9 +28,8 @@ pub struct BrowserOverhead {
 }
 
 impl BrowserOverhead {
-    /// The browser's share, from a calibration. `by_page_clock`: whether the run's times are from
-    /// the page's clock. Older files have no figures for simultaneous requests; for them, that of a
-    /// single request is used.
+    /// `by_page_clock` says whether the run was timed with the page's clock. Older files have no
+    /// values for concurrent requests, so the overhead of a single request is used for them.
     pub fn from_calibration(
         calibration: &BrowserCalibration,
         by_page_clock: bool,
@@ -45,8 +43,8 @@ impl BrowserOverhead {
         BrowserOverhead { p50_us: us, in_flight, by_page_clock: wire.is_none() }
     }
 
-    /// Whether a figure is so small that the browser's share matters: a percentile of a latency
-    /// that includes the service time.
+    /// Whether a cell is a percentile that includes the service time and is small enough for the
+    /// browser overhead to matter.
     pub fn should_mark(self, column: StatColumn, row: &StatsRow, measure: Measure) -> bool {
         let StatColumn::Percentile(i) = column else { return false };
         let summary = row.latency(measure);
@@ -81,15 +79,14 @@ impl BrowserOverhead {
     }
 }
 
-/// The browser's share in a run's times. `None` if it is unknown, or if no browser sent the
-/// requests (a simulated cluster).
+/// The browser overhead in a run's latencies. `None` if it is unknown or the cluster was simulated.
 pub fn run_browser_overhead(run: &RunView) -> Option<BrowserOverhead> {
     let calibration = run.health.calibration.as_ref().filter(|_| !is_simulated(run))?;
     let sources = run.time_sources;
     Some(BrowserOverhead::from_calibration(calibration, sources.page_clock > sources.wire))
 }
 
-/// The sentence for the service times. `None` for a simulated cluster.
+/// The note shown with the service times. `None` for simulated and native runs.
 pub fn describe_browser_overhead(run: &RunView) -> Option<String> {
     let unknown = "The browser's own delay is unknown. “Measure browser overhead” measures it.";
     let known =
@@ -101,8 +98,8 @@ fn is_simulated(run: &RunView) -> bool {
     run.environment.iter().any(|(label, text)| label == "cluster" && text == "simulated")
 }
 
-/// Whether a page from `host` (with its port) may send load to its own server: only if this is the
-/// local machine.
+/// Checks that a page served from `host` (including the port) may send load to its own server. Only
+/// loopback hosts are allowed.
 pub fn check_calibration_allowed(host: &str) -> Result<(), String> {
     let url = BaseUrl::parse(&format!("http://{host}"));
     if url.is_ok_and(|url| url.is_loopback()) {
@@ -160,7 +157,7 @@ mod tests {
         run.time_sources = TimeSourceCounts { wire: 1, page_clock: 1_999 };
         let text = describe_browser_overhead(&run).unwrap();
         assert!(text.contains("about 4.00 ms") && text.ends_with("by the page's clock."), "{text}");
-        // An older file has the figure of a single request only.
+        // Older files only have the overhead of a single request.
         let old =
             BrowserCalibration { service_p50_us: None, page_p50_us: None, ..sample_calibration() };
         run.health.calibration = Some(old);
@@ -185,7 +182,7 @@ mod tests {
         let marked = [StatColumn::Percentile(0), StatColumn::Percentile(1)];
         assert_eq!(marks(Measure::Service), StatColumn::ALL.map(|c| marked.contains(&c)));
         assert_eq!(marks(Measure::Cluster), marks(Measure::Service));
-        // A wait does not include the browser's share, and hidden figures have no mark.
+        // Wait time does not include the browser overhead, and hidden values are not marked.
         assert!(!marks(Measure::Wait).contains(&true));
         let empty = StatsRow::default();
         assert!(!StatColumn::ALL.iter().any(|c| overhead.should_mark(

@@ -1,18 +1,18 @@
-//! What each browser of a merged run did, for a table.
+//! The per-browser table of a run that was merged from several browsers.
 
 use fwit_quantities::units::format_three_digits;
 use fwit_report::run::view::{BrowserResult, HealthVerdict, PercentileVisibility, RunView};
 
 use super::figure::{FormattedValue, format_integer, percentile_cell};
 
-/// Most browsers that are shown; those with problems first.
+/// If there are more browsers, those with problems are listed first.
 const MAX_ROWS: usize = 50;
 
 /// One browser's cells.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BrowserRow {
     pub name: String,
-    /// Answers per second.
+    /// Successful requests per second.
     pub rate: String,
     /// Failed requests.
     pub errors: String,
@@ -20,17 +20,17 @@ pub struct BrowserRow {
     pub in_flight: String,
     /// Service time, p50 and p99, ms.
     pub service: [FormattedValue; 2],
-    /// When it began, s after the first browser.
+    /// Start time, in seconds after the first browser.
     pub start_offset: String,
     /// What the browser reported, or what went wrong.
     pub status: String,
-    /// Whether `says` is a warning.
+    /// Whether `status` is a warning.
     pub is_warning: bool,
-    /// Its machine and program, for a tooltip.
+    /// The machine and browser version, for a tooltip.
     pub environment: String,
 }
 
-/// Notes on the browsers together. Empty if the run was in one browser only.
+/// Notes about all browsers. Empty if the run used only one browser.
 pub fn browser_table_notes(view: &RunView) -> Vec<String> {
     let browsers = &view.browsers;
     let Some(within) = browsers.iter().map(|b| b.clock_within_s).max_by(f64::total_cmp) else {
@@ -57,7 +57,8 @@ pub fn browser_table_notes(view: &RunView) -> Vec<String> {
     sentences
 }
 
-/// The rows: first browsers that did not finish, then those with warnings, then the others.
+/// The table's rows. If there are too many, unfinished browsers come first, then those with
+/// warnings.
 pub fn browser_rows(view: &RunView) -> Vec<BrowserRow> {
     let mut list: Vec<&BrowserResult> = view.browsers.iter().collect();
     if list.len() > MAX_ROWS {

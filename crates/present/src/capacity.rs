@@ -1,4 +1,5 @@
-//! A cluster's capacity: the answer in two sentences, and latency over rate.
+//! Presents a capacity search: a two-sentence summary, progress messages, and a chart of latency by
+//! request rate.
 
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::figure::ChartError;
@@ -13,10 +14,9 @@ use crate::charts::{OptionalChart, some_chart};
 use crate::figure::format_integer;
 use crate::sentence::format_planned_duration;
 
-/// Most nodes that are named.
 const MAX_NAMED_NODES: usize = 5;
 
-/// Steps whose rates have a smaller ratio are shown as one.
+/// Steps whose rates differ by a smaller ratio are drawn as one point.
 const SAME_RATE_RATIO: f64 = 1.01;
 
 /// A rate with three digits, or as a whole number from 100 on.
@@ -83,8 +83,8 @@ pub fn describe_bottleneck(capacity: &CapacityResult) -> Option<String> {
     Some(format!("Above that, {above}."))
 }
 
-/// A step with the usual latencies at the capacity: the median of those just below it, else the
-/// nearest. A step above the capacity is overloaded, so it is the last choice.
+/// The step that best represents the latencies at capacity: the median of the steps just below it,
+/// or else the nearest step. A step above capacity is overloaded, so it is the last choice.
 pub fn representative_step(capacity: &CapacityResult) -> Option<&CapacityStep> {
     let share = |step: &CapacityStep| step.rate_per_s / capacity.per_s;
     let mut below: Vec<_> =
@@ -96,7 +96,7 @@ pub fn representative_step(capacity: &CapacityResult) -> Option<&CapacityStep> {
     below.get(below.len().saturating_sub(1) / 2).copied().or(nearest)
 }
 
-/// Answer and cause.
+/// The headline followed by the bottleneck.
 pub fn capacity_summary(capacity: &CapacityResult) -> String {
     [capacity_headline(capacity)]
         .into_iter()
@@ -141,7 +141,7 @@ pub fn search_progress_message(capacity: &CapacityResult, target_per_s: f64) -> 
     }
 }
 
-/// Latency over rate, with the interval of the capacity marked.
+/// Latency by request rate, with the confidence interval of the capacity marked.
 pub fn latency_by_rate_chart(capacity: &CapacityResult) -> Result<OptionalChart, ChartError> {
     let mut steps: Vec<CapacityStep> = capacity.steps.clone();
     steps.retain(|step| step.rate_per_s.is_finite() && step.answers_per_s > 0.0);

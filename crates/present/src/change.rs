@@ -1,5 +1,5 @@
-//! How a run's value differs from the baseline's, in the same words on the page and in exports.
-//! Words show it, so that nobody depends on colours.
+//! Describes how a run's value differs from the baseline's, identically on the page and in exports.
+//! The text states the direction, so color is never the only cue.
 
 use fwit_quantities::ratio::format_ratio_short;
 use fwit_quantities::units::format_three_digits;
@@ -16,15 +16,14 @@ pub struct ChangeDescription {
     pub tone: ColorTone,
     /// The difference in the metric's unit.
     pub tooltip: String,
-    /// Its 95 % interval, and an explanation of it.
+    /// The 95 % confidence interval and its explanation.
     pub confidence_interval: Option<(String, String)>,
 }
 
 impl ChangeDescription {
-    /// A change of a metric.
     pub fn new(metric: &ComparedMetric, change: &MetricChange) -> ChangeDescription {
-        // Errors are counted exactly. Any other change may be noise, unless its interval excludes
-        // no change.
+        // Errors are counted exactly. Any other change may be noise unless its confidence interval
+        // excludes a ratio of 1.
         let excludes = |[low, high]: [f64; 2]| low > 1.0 || high < 1.0;
         let is_significant =
             metric.unit == ValueUnit::Share || change.interval.is_some_and(excludes);

@@ -1,6 +1,7 @@
-//! Makes charts from a run's view: chooses series and axes, and marks what is excluded.
+//! Builds charts from a [`RunView`]: selects series and axes, and marks excluded time ranges.
 //!
-//! If a run has nothing to draw, there is no chart. Invalid data returns the chart's error.
+//! The functions return `Ok(None)` if there is nothing to draw, and a [`ChartError`] for invalid
+//! data.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -34,7 +35,7 @@ pub(crate) fn some_chart(chart: impl Chart + 'static) -> OptionalChart {
     Some(Arc::new(chart))
 }
 
-/// Samples that must be above a percentile for it to be drawn in full.
+/// Number of samples required above a percentile for it to be drawn as reliable.
 const MIN_TAIL_SAMPLES: u64 = 10;
 
 /// What each curve of a run represents.
@@ -78,9 +79,9 @@ fn curves_for_measure(run: &RunView, measure: Measure) -> &[view::PercentileCurv
     if measure == Measure::Cluster { &run.cluster_curves } else { &run.response_curves }
 }
 
-/// Most nodes whose curves can be distinguished.
+/// More node curves than this cannot be told apart.
 const MAX_NODE_CURVES: usize = 8;
-/// Number of nodes shown if there are more: the slowest.
+/// Above [`MAX_NODE_CURVES`] nodes, only this many of the slowest are shown.
 const SLOWEST_NODES_SHOWN: usize = 5;
 
 /// Latency by percentile. If there are many nodes, only the slowest are shown.
@@ -231,7 +232,8 @@ fn build_histogram(
     Ok(some_chart(marks.fold(chart, HistogramChart::with_mark)))
 }
 
-/// The curves of several runs, of all operations or of one, with their intervals if known.
+/// Percentile curves of several runs, for all operations or one, with confidence intervals if
+/// known.
 pub fn comparison_percentile_chart(
     runs: &[&RunView],
     styles: &[RunStyle],
@@ -268,7 +270,7 @@ pub fn comparison_percentile_chart(
 /// The value that is compared over time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TimeSeriesMetric {
-    /// Answers per second.
+    /// Successful requests per second.
     Throughput,
     /// p50 or p99 (0 or 1) of a latency.
     Latency(usize, Measure),
@@ -450,9 +452,9 @@ mod tests {
         let chart = comparison_time_series_chart(&[&a, &b], &styles, TimeSeriesMetric::Throughput)
             .unwrap()
             .unwrap();
-        // The warm-up takes 2 s, and the measured window 20 s. Answers after its end are not drawn.
+        // The warm-up takes 2 s and the measured window 20 s. Later responses are not drawn.
         assert_eq!(chart.data_table().len, 20);
-        // A run must have the same colour and sign in every chart.
+        // A run must have the same colour and line style in every chart.
         let curves = comparison_percentile_chart(&[&a, &b], &styles, Measure::Cluster, None, None);
         for entry in [chart.legend().remove(1), curves.unwrap().unwrap().legend().remove(1)] {
             assert_eq!((entry.label.as_str(), entry.colour), ("G", ColourName::for_series(6)));

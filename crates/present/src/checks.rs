@@ -1,4 +1,4 @@
-//! The list of checks in words: the verdict, and each check.
+//! Describes a run's checks: the overall summary and each individual check.
 
 use fwit_quantities::units::capitalize;
 use fwit_report::checks::{Check, CheckKind, CheckStatus};
@@ -29,8 +29,8 @@ pub fn describe_check(check: &Check) -> String {
     format!("{}: {}{waiver}", check.full_name(), check.detail)
 }
 
-/// A sentence on the most serious check that failed or was not checked. Those that count come
-/// first, and among them faults.
+/// Describes the most serious check that failed or was not checked. Checks that are not waived take
+/// priority, and among those, fault checks.
 pub fn describe_worst_problem<'a>(
     checks: impl DoubleEndedIterator<Item = &'a Check>,
 ) -> Option<String> {
@@ -40,8 +40,8 @@ pub fn describe_worst_problem<'a>(
     Some(format!("{}: {}.", capitalize(worst.status.label()), describe_check(worst)))
 }
 
-/// The first sentence of a result, if a check says more than its speed does: a fault that did not
-/// happen, or wrong data.
+/// The headline of a result if a check matters more than the latency: a fault that was not
+/// injected, or incorrect data.
 pub fn failed_check_headline(checks: &[Check]) -> Option<String> {
     let in_variant = |check: &Check, sentence: &str| match &check.variant {
         Some(variant) => format!("With {variant}, {sentence}."),

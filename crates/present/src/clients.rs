@@ -1,5 +1,5 @@
-//! Selected clients: groups that can be selected together, and their figures compared with those of
-//! the others.
+//! Selection of clients: the groups that can be selected at once, and the selected clients'
+//! statistics compared with the rest.
 
 use fwit_report::run::chosen::{ClientSelectionRow, client_selection_rows};
 use fwit_report::run::view::{ClientOpStats, ClientView, RunView};
@@ -14,8 +14,7 @@ pub struct ClientGroup {
     pub clients: Vec<u32>,
 }
 
-/// The latency groups, and the clients of each node: the node to which a client sticks, otherwise
-/// the one it chose.
+/// Returns the latency groups, followed by one group per node (see [`client_node`]).
 pub fn selectable_client_groups(run: &RunView) -> Vec<ClientGroup> {
     let mut list: Vec<ClientGroup> = Vec::new();
     let mut add_to_group = |name: String, client: usize| {
@@ -42,12 +41,11 @@ pub fn selectable_client_groups(run: &RunView) -> Vec<ClientGroup> {
     list
 }
 
-/// A client's node: the one to which it sticks, otherwise the one it chose.
+/// The node that a client sticks to, or else its home node.
 pub(crate) fn client_node(client: &ClientView) -> &String {
     client.latched.as_ref().unwrap_or(&client.home)
 }
 
-/// Which clients are selected, as a sentence.
 pub fn describe_client_selection(run: &RunView, chosen: &[u32]) -> String {
     let name = |i: &u32| run.clients.get(*i as usize).map(|e| e.name.clone());
     match chosen {
@@ -57,16 +55,16 @@ pub fn describe_client_selection(run: &RunView, chosen: &[u32]) -> String {
     }
 }
 
-/// What a run file does not have for single clients.
+/// Explains which per-client data a run file lacks.
 pub const PER_CLIENT_DATA_NOTE: &str = "A run file keeps counts and means by client over the whole measured \
                           window: it has no percentiles and no seconds of single clients.";
 
-/// A row of the table.
+/// One operation's statistics for the selected clients and for the rest.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClientComparisonRow {
     /// The operation, or `all`.
     pub name: String,
-    /// Its cells, in the order of [`ClientsLine::HEADINGS`].
+    /// The cells, in the order of [`ClientComparisonRow::HEADINGS`].
     pub cells: [String; 6],
 }
 
@@ -106,7 +104,7 @@ pub fn client_comparison_rows(
     client_selection_rows(run, chosen, ops).into_iter().map(line).collect()
 }
 
-/// The failed requests of the selected clients and of the others, as a sentence.
+/// States how many requests failed for the selected clients and for the rest.
 pub fn describe_client_failures(run: &RunView, chosen: &[u32]) -> String {
     let (mut selected, mut others) = (0_u64, 0_u64);
     for (i, client) in run.clients.iter().enumerate() {

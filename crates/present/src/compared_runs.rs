@@ -1,10 +1,8 @@
-//! The runs in a comparison: their order, and the name, colour and sign of each. The address
-//! contains all of this.
+//! The runs in a comparison: their order and each run's name, colour and line style. All of this is
+//! stored in the URL; the run data is not handled here.
 //!
-//! May not enter: the runs themselves.
-//! Invariant: the first run is always the baseline. A run that is moved keeps its name, colour and
-//! sign.
-//! Tests: beside the code.
+//! The first run is always the baseline. A run keeps its name, colour and line style when it is
+//! moved.
 
 use std::fmt;
 
@@ -15,10 +13,10 @@ use fwit_model::protocol::encode_query;
 use fwit_report::run::compare::run_letter;
 use fwit_report::run::pairs::OperationAliases;
 
-/// Most runs in one chart: there are no more colours and signs.
+/// Limited by the number of distinct colours and line styles.
 pub const MAX_COMPARED_RUNS: usize = SERIES_COLOUR_COUNT;
 
-/// Longest name of a run in a comparison, characters.
+/// Maximum length of a run's name in a comparison.
 pub const MAX_NAME_CHARS: usize = 32;
 
 /// The names of the colours, for users who can't see them.
@@ -51,14 +49,13 @@ pub fn line_style_label(n: usize) -> String {
 pub struct RunStyle {
     /// Its name in charts and tables.
     pub name: String,
-    /// Its colour: an index of the series' colours, from 0.
+    /// Zero-based index into the series colours.
     pub color: usize,
-    /// Its dash and marker: an index of the series' signs, from 0.
+    /// Zero-based index into the series dashes and markers.
     pub line_style: usize,
 }
 
 impl RunStyle {
-    /// The default look of the n-th run.
     pub fn default_for_index(n: usize) -> RunStyle {
         RunStyle {
             name: run_letter(n),
@@ -67,12 +64,10 @@ impl RunStyle {
         }
     }
 
-    /// Its colour.
     pub fn colour(&self) -> ColourName {
         ColourName::for_series(self.color)
     }
 
-    /// Its sign for legends.
     pub fn legend_symbol(&self) -> LegendSymbol {
         LegendSymbol::LineWithMarker(
             DashPattern::for_series(self.line_style),
@@ -85,7 +80,7 @@ impl RunStyle {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ComparedRun {
     pub id: String,
-    /// How it is shown. The name may be empty, see [`ComparedRuns::looks`].
+    /// The name may be empty; see [`ComparedRuns::styles`].
     pub style: RunStyle,
 }
 
@@ -107,8 +102,8 @@ impl From<Vec<String>> for ComparedRuns {
 }
 
 impl ComparedRuns {
-    /// The runs, with names, colours and lines from an address. Missing or invalid values are
-    /// replaced by the defaults. Colours and lines are numbered from 1.
+    /// Applies the names, colours and line styles from a URL. Missing or invalid values fall back
+    /// to the defaults. Colours and line styles are numbered from 1.
     pub fn from_query_values(
         ids: Vec<String>,
         names: &[String],
@@ -131,12 +126,10 @@ impl ComparedRuns {
         compared_runs
     }
 
-    /// The runs.
     pub fn runs(&self) -> &[ComparedRun] {
         &self.list
     }
 
-    /// Their ids.
     pub fn ids(&self) -> Vec<String> {
         self.list.iter().map(|entry| entry.id.clone()).collect()
     }
@@ -150,8 +143,8 @@ impl ComparedRuns {
         self.list.iter().enumerate().map(style).collect()
     }
 
-    /// Like [`ComparedRuns::looks`], but a run without its own label gets the part of its name that
-    /// differs from the others' names.
+    /// Like [`ComparedRuns::styles`], but a run without a custom label is labelled with the part of
+    /// its name that differs from the other runs' names.
     pub fn styles_with_run_names(&self, names: &[&str]) -> Vec<RunStyle> {
         let mut styles = self.styles();
         let is_letter = |name: &str| (0..MAX_COMPARED_RUNS).any(|n| run_letter(n) == name);

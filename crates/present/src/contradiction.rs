@@ -1,4 +1,4 @@
-//! Operations on a key that no order can explain: in a sentence, and as a chart of each client's
+//! Presents a linearizability violation on one key, as text and as a timeline of each client's
 //! operations.
 
 use fwit_chart::axis::ChartAxis;
@@ -44,13 +44,12 @@ pub fn describe_contradiction(contradiction: &NonLinearizableHistory) -> String 
 fn describe_operation(op: &HistoryOperation, starts_sentence: bool) -> String {
     let who = if starts_sentence { "Client" } else { "client" };
     let verb = if op.writes { "wrote" } else { "read" };
-    // Uses the time of the answer, by which the value was there. Without an answer, that of the
-    // start.
+    // The value existed by the time of the response. Without a response, use the start time.
     let time = format_run_time(op.ended_us.unwrap_or(op.began_us) as f64 / 1e6);
     format!("{who} {} {verb} {} at {time}", op.client, op.value)
 }
 
-/// One row per client, and one bar per operation, from its start to its answer.
+/// One row per client and one bar per operation, from request to response.
 pub fn operation_timeline_chart(
     contradiction: &NonLinearizableHistory,
 ) -> Result<OptionalChart, ChartError> {

@@ -1,4 +1,5 @@
-//! Failed requests: over time by kind, advice, and the groups in a selection.
+//! Presents failed requests: a chart by kind over time, advice for known messages, and filtering by
+//! selection.
 
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::colour::ColourName;
@@ -14,7 +15,7 @@ use crate::charts::{OptionalChart, some_chart};
 use crate::figure::format_integer;
 use crate::over_time::{TimelineMarks, complete_seconds, new_time_series_chart};
 
-/// Most names in a cell. If there are more, the cell has their number.
+/// Further names are only counted.
 const MAX_NAMES_PER_CELL: usize = 3;
 
 /// Failures per second, with one line and colour per kind. Without failures, a line at zero.
@@ -51,7 +52,7 @@ pub fn errors_by_kind_chart(
     Ok(some_chart(chart))
 }
 
-/// The same chart for a run, of these operations or of all.
+/// [`errors_by_kind_chart`] for a run, restricted to `ops` unless it is empty.
 pub fn run_errors_chart(run: &RunView, ops: &[String]) -> Result<OptionalChart, ChartError> {
     if ops.is_empty() {
         return errors_by_kind_chart(complete_seconds(run), TimelineMarks::from_run(run));
@@ -78,8 +79,8 @@ pub fn run_errors_chart(run: &RunView, ops: &[String]) -> Result<OptionalChart, 
     errors_by_kind_chart(&seconds, TimelineMarks::from_run(run))
 }
 
-/// The groups in a selection: those of its operations and nodes whose span, from the first to the
-/// last failure, overlaps its seconds.
+/// The error groups of the selected operations and nodes whose span, from first to last failure,
+/// overlaps the selected time range.
 pub fn error_groups_in_selection<'a>(
     groups: &'a [ErrorGroup],
     selection: &RunSelection,
@@ -96,7 +97,7 @@ pub fn error_groups_in_selection<'a>(
     all.filter(|g| overlaps(g)).collect()
 }
 
-/// Parts of known error messages, with their meaning and what to do.
+/// Substrings of known error messages, each with an explanation and a fix.
 const KNOWN_ERROR_ADVICE: [(&str, &str); 4] = [
     (
         "database space exceeded",
@@ -135,7 +136,7 @@ pub fn format_error_time(group: &ErrorGroup, us: u64) -> String {
     if has_timestamps(group) { Micros(us).to_string() } else { "–".into() }
 }
 
-/// `n1 120, n2 3 and 4 more`.
+/// Sums the counts per name and lists the largest: `n1 120, n2 3 and 4 more`.
 pub(crate) fn format_counts_by_name<'a>(list: impl Iterator<Item = (&'a str, u64)>) -> String {
     let mut sums: Vec<(&str, u64)> = Vec::new();
     for (name, n) in list {

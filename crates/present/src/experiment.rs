@@ -40,12 +40,12 @@ pub fn format_ratio_change(ratio: f64) -> String {
     format_ratio_short(ratio)
 }
 
-/// An interval of ratios as changes; a dash if there is none.
+/// Formats a confidence interval of ratios as changes; a dash if there is none.
 pub fn format_ratio_interval(ci: Option<[f64; 2]>) -> String {
     ci.map_or_else(|| "–".into(), |[low, high]| format_ratio_range(low, high))
 }
 
-/// The sentence to act on.
+/// The recommendation if there is one, otherwise the comparison's finding.
 pub fn comparison_verdict<'a>(view: &ExperimentView, c: &'a VariantComparison) -> &'a str {
     stickiness_recommendation(view, c).unwrap_or(c.headline_without_warnings())
 }
@@ -63,8 +63,8 @@ pub fn format_e_value(e: Option<f64>) -> String {
 /// difference of 7.6 % (30 if the spread is as large as it may be)`.
 pub fn more_pairs_hint(m: &MetricComparison) -> Option<String> {
     let (more, effect) = (m.more_pairs?, m.planned_effect?);
-    // The effect is that of the larger value compared with the smaller one. Nothing falls by more
-    // than 100 %, so a large fall is compared with the larger value.
+    // The effect is relative to the smaller value. A decrease cannot exceed 100 %, so a large
+    // decrease is expressed relative to the larger value instead.
     let is_large_decrease = m.ratio < 1.0 && effect > 0.25;
     let effect = if is_large_decrease { 1.0 - 1.0 / (1.0 + effect) } else { effect };
     let upper_bound = m.more_pairs_at_most.filter(|upper_bound| *upper_bound > more);
@@ -82,7 +82,7 @@ pub fn format_p_value(p: f64) -> String {
     if p < 0.001 { "<0.001".into() } else { format!("{p:.3}") }
 }
 
-/// The colour of a verdict. Its text has the same meaning.
+/// The colour of a verdict. The label conveys the same meaning.
 pub fn verdict_tone(m: &MetricComparison) -> ColorTone {
     match (m.verdict, m.improves) {
         (ReportedVerdict::Different | ReportedVerdict::DifferentMarginOpen, true) => {
@@ -96,7 +96,7 @@ pub fn verdict_tone(m: &MetricComparison) -> ColorTone {
     }
 }
 
-/// The verdict in words, with the direction of a difference.
+/// Includes the direction of a difference.
 pub fn verdict_label(m: &MetricComparison) -> String {
     match (m.verdict, m.improves) {
         (ReportedVerdict::Different, true) => "better".into(),
@@ -109,7 +109,7 @@ pub fn verdict_label(m: &MetricComparison) -> String {
     }
 }
 
-/// Colour and sign of a verdict in a chart.
+/// Colour and marker shape of a verdict in a chart.
 fn verdict_marker(m: &MetricComparison) -> (ColourName, MarkerShape) {
     match verdict_tone(m) {
         ColorTone::Good => (ColourName::Good, MarkerShape::TriangleUp),
@@ -119,7 +119,7 @@ fn verdict_marker(m: &MetricComparison) -> (ColourName, MarkerShape) {
     }
 }
 
-/// The intervals of the primary metrics, and below them those of the A/A control.
+/// The confidence intervals of the primary metrics, followed by those of the A/A control.
 pub fn confidence_interval_chart(c: &VariantComparison) -> Result<OptionalChart, ChartError> {
     let row = |m: &MetricComparison, control: bool| {
         let [low, high] = m.ci95?;
@@ -156,7 +156,8 @@ pub fn confidence_interval_chart(c: &VariantComparison) -> Result<OptionalChart,
     Ok(Some(Arc::new(chart)))
 }
 
-/// The difference of B at every percentile, with intervals: see [`bands`].
+/// The change of variant B at every percentile, with confidence bands; see
+/// [`describe_confidence_bands`].
 pub fn shift_function_chart(c: &VariantComparison) -> Result<OptionalChart, ChartError> {
     let Some((_, first)) = c.shift.first() else { return Ok(None) };
     let x: Arc<[f64]> = first.iter().map(|p| p.p).collect();
@@ -193,7 +194,7 @@ fn has_simultaneous_bands(c: &VariantComparison) -> bool {
     points.all(|p| p.band.is_some() || p.ci95.is_none())
 }
 
-/// An explanation of the bands in [`shift`].
+/// Explains the bands in [`shift_function_chart`].
 pub fn describe_confidence_bands(c: &VariantComparison) -> &'static str {
     if has_simultaneous_bands(c) {
         "the bands hold for all percentiles together."
@@ -361,10 +362,10 @@ pub fn stickiness_recommendation(
     }
 }
 
-/// The mean latency of a request with each variant, for the mix of the plan. `None` if there are no
-/// valid pairs, or if no latency differs. Also returns whether it names the faster variant. Means
-/// have no interval, so this takes verdicts: throughput differs, or all latencies that differ do so
-/// in favour of that variant.
+/// Describes each variant's mean latency under the plan's operation mix. `None` if there are no
+/// valid pairs or no latency differs. The flag says whether the text names a faster variant. Means
+/// have no confidence interval, so that claim relies on the verdicts: either throughput differs, or
+/// all differing latencies favour that variant.
 pub fn describe_mean_latency_for_mix(
     view: &ExperimentView,
     c: &VariantComparison,

@@ -1,4 +1,4 @@
-//! Formats figures for tables and tiles: latencies, rates, counts, shares, durations.
+//! Formats numbers for tables and tiles: latencies, counts, percentages, durations and sizes.
 
 use fwit_quantities::units::{format_thousands, format_three_digits};
 use fwit_report::run::compare::percentile_name;
@@ -17,7 +17,7 @@ pub fn format_integer(n: u64) -> String {
 
 pub use fwit_run::counted::format_count;
 
-/// A share (0 to 1) in percent.
+/// Formats a fraction (0 to 1) as a percentage.
 pub fn format_percent(share: f64) -> String {
     let percent = share * 100.0;
     if !percent.is_finite() {
@@ -136,8 +136,8 @@ fn format_ms_or_lower_bound(is_lower_bound: bool, us: u64) -> String {
     format!("{}{}", if is_lower_bound { "> " } else { "" }, format_ms(us as f64))
 }
 
-/// The percentiles of answers only, in a sentence. They differ from those in the table if requests
-/// were cancelled without an answer.
+/// Explains censored requests, which were abandoned without a response, and lists the percentiles
+/// of successful requests only. `None` if no request was censored.
 pub fn censored_requests_note(summary: &LatencySummary) -> Option<String> {
     let censored = summary.censored?;
     let describe_percentile = |i: usize, p: f64| {

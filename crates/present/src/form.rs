@@ -1,4 +1,5 @@
-//! The fields of the plan's form: their labels, and which control shows a problem.
+//! Helpers for the plan form: field labels, the control that shows each validation problem, presets
+//! and automatic names.
 
 use fwit_model::plan::name::{self, PlanNameParts};
 use fwit_model::plan::{
@@ -8,7 +9,6 @@ use fwit_model::plan::{
 };
 use fwit_model::protocol::SIMULATED_PROTOCOL;
 
-/// The field that switches stickiness off.
 pub const DISABLE_STICKINESS_FIELD: &str = "disable_leader_stickiness";
 
 /// The control that shows a problem of this field. Problems of a single extra address are shown at
@@ -39,7 +39,7 @@ pub fn control_id(form: &str, field: &str) -> String {
     id
 }
 
-/// The value of a plan's field (JSON text) in words that fit [`label`]. Booleans become yes and no.
+/// Formats the JSON value of a plan field to match [`field_label`]. Booleans become yes and no.
 /// `disable_leader_stickiness` is inverted, because its label is "Leader-sticky".
 pub fn format_field_value(field: &str, value: &str) -> String {
     match (field, value) {
@@ -85,7 +85,7 @@ pub fn field_label(field: &str) -> String {
     }
 }
 
-/// The keyboard that phones show for a field.
+/// The HTML `inputmode`, which selects the on-screen keyboard.
 pub fn input_mode(kind: PlanFieldKind) -> &'static str {
     match kind {
         PlanFieldKind::Integer => "numeric",
@@ -167,7 +167,6 @@ pub fn edit_draft(draft: &mut PlanDraft, change: impl FnOnce(&mut PlanDraft)) {
     }
 }
 
-/// The draft's name, if it is automatic.
 fn current_name_if_automatic(draft: &PlanDraft) -> Option<String> {
     let automatic = name::is_default_name(&draft.name)
         || name::upgrade_legacy_name(&draft.name) == automatic_plan_name(draft);

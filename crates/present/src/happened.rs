@@ -1,4 +1,4 @@
-//! What happened during a run, in words: leaders, elections, gaps, and the figures before, during
+//! Describes the events of a run: leaders, elections, write outages, and the metrics before, during
 //! and after each event.
 
 use fwit_quantities::units::{Micros, format_three_digits};
@@ -9,11 +9,11 @@ use fwit_report::run::view::{
 
 use super::figure::{format_clock_time, format_integer, format_percent};
 
-/// A time without writes belongs to a fault if it begins at most this long after its end, s.
+/// A write outage is attributed to a fault if it begins at most this long after the fault ends.
 const MAX_FAULT_EFFECT_DELAY_S: f64 = 2.0;
 
-/// The effect of the worst fault in the measured time. Elections count as faults if the run caused
-/// none itself.
+/// Describes the effect of the worst fault in the measured window. If the run injected no faults,
+/// elections count as faults.
 pub(crate) fn describe_worst_fault(run: &RunView) -> Option<String> {
     let of_kind = |kind| {
         let measured = run.event_impacts.iter().filter(|e| e.until_s >= run.window.warmup_s);
@@ -135,7 +135,6 @@ fn describe_leader_sequence(leadership: &LeadershipHistory) -> Option<String> {
     })
 }
 
-/// The result of an election.
 pub(super) fn describe_election_outcome(e: &LeaderElection) -> String {
     match &e.to {
         Some(to) if *to == e.from => format!("{to} leads again"),
@@ -202,7 +201,7 @@ pub fn format_episode_time(e: &EventImpact) -> String {
     }
 }
 
-/// Answers per second, failed requests, p50 and p99 of a part of a run, for a table.
+/// Formats the throughput, p50, p99 and error count of a time range for a table cell.
 pub fn format_range_metrics(s: Option<&TimeRangeStats>) -> String {
     let Some(s) = s else { return "–".into() };
     let latency = s.cluster_us.map(|[p50, p99]| {

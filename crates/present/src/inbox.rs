@@ -1,8 +1,8 @@
-//! Merges the snapshots of a running test between two frames, so that they never accumulate.
+//! Merges the live snapshots that arrive between two frames, so that they never queue up.
 
 use fwit_report::run::view::{LiveSnapshot, SecondView};
 
-/// Longest history for the live charts, in seconds: a day. The run itself keeps older seconds.
+/// The live charts show at most one day. The run itself retains older data.
 pub const MAX_HISTORY_SECONDS: usize = 86_400;
 
 /// The data since the last frame: the last snapshot, and the seconds of all snapshots.
@@ -22,7 +22,6 @@ pub struct LiveUpdate {
 }
 
 impl SnapshotBuffer {
-    /// Adds a snapshot.
     pub fn push_snapshot(&mut self, mut snapshot: LiveSnapshot) {
         self.seconds.append(&mut snapshot.seconds);
         self.latest = Some(snapshot);

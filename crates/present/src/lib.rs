@@ -1,14 +1,11 @@
-//! The texts and charts of the page: words and figures, form fields, routes, and the charts of
-//! runs.
+//! The view model: turns analyzed runs and experiments into text, tables and charts.
 //!
-//! Owns: the sentences, tables and labels of every view, the draft states behind its forms, and the
-//! page's addresses ([`route`]).
+//! This crate is responsible for the messages, tables and labels of every view, the draft state
+//! behind the views' forms, and the page's URLs ([`route`]). Browser APIs, Leptos, rendering and
+//! statistics are out of its scope.
 //!
-//! May not enter: the browser, Leptos, drawing, statistics.
-//!
-//! Invariant: all functions are pure, so that everything the page shows can be tested natively.
-//!
-//! Tests: beside the code; `cargo test -p fwit-present`.
+//! All functions are pure, so everything the page shows can be tested natively with `cargo test -p
+//! fwit-present`.
 
 pub mod answer;
 pub mod browser_share;

@@ -1,4 +1,4 @@
-//! The library's card of a run: what the list shows without opening the run.
+//! Library cards: the summary of a saved run that the list shows without opening the run.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,7 +9,7 @@ use fwit_report::run::view::{PercentileVisibility, RunEndReason, RunView, shown}
 use fwit_run::labels::UserLabels;
 use fwit_run::moment::parse_rfc3339;
 
-/// Version of the card's format. Cards of other versions are created again from their runs.
+/// Version of the card format. Cards of other versions are rebuilt from their runs.
 pub const CARD_VERSION: u32 = 7;
 
 /// The kind of file that a card describes.
@@ -21,7 +21,7 @@ pub enum LibraryCardKind {
     Experiment,
 }
 
-/// The entry of a run in the list of runs.
+/// A run's or experiment's entry in the library.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct LibraryCard {
     /// A run or an experiment.
@@ -30,7 +30,7 @@ pub struct LibraryCard {
     /// An experiment's variants, and its number of valid pairs.
     #[serde(default)]
     pub about: String,
-    /// The first sentence of its result.
+    /// The headline of the result.
     #[serde(default)]
     pub answer: String,
     /// [`CARD_VERSION`] when it was written.
@@ -54,17 +54,17 @@ pub struct LibraryCard {
     pub sticky: bool,
     /// Whether the run was simulated: no requests were sent.
     pub simulated: bool,
-    /// Answers per second.
+    /// Successful requests per second.
     pub rate_per_s: f64,
-    /// Service time of all operations: p50, µs.
+    /// Cluster latency of all operations: p50, µs.
     pub p50_us: Option<u64>,
-    /// Service time of all operations: p95, µs.
+    /// Cluster latency of all operations: p95, µs.
     #[serde(default)]
     pub p95_us: Option<u64>,
-    /// Service time of all operations: p99, µs.
+    /// Cluster latency of all operations: p99, µs.
     pub p99_us: Option<u64>,
-    /// 95 % intervals of the rate and of p50, p95, p99, from the noise within the run; `None` if
-    /// not available.
+    /// 95 % confidence intervals of the rate, p50, p95 and p99, from the noise within the run;
+    /// `None` if not available.
     #[serde(default)]
     pub intervals: [Option<[f64; 2]>; 4],
     /// Failed requests.
@@ -84,15 +84,15 @@ pub struct LibraryCard {
     /// The run's plan as JSON text, to show how it differs from others. Empty for an experiment.
     #[serde(default)]
     pub plan: String,
-    /// RFC 3339, UTC: when the run is deleted automatically, because it was recovered and the user
-    /// has not kept it. Empty if it is not deleted.
+    /// When a recovered run is deleted automatically unless the user saves it (RFC 3339, UTC).
+    /// Empty if it does not expire.
     #[serde(default)]
     #[serde(rename = "until")]
     pub expires_at: String,
     /// The user's tags and note.
     #[serde(default)]
     pub labels: UserLabels,
-    /// Other texts for the search: the plan's name and protocol, and the names and addresses of its
+    /// Additional searchable text: the plan's name and protocol, and the names and addresses of its
     /// nodes.
     #[serde(default)]
     #[serde(rename = "words")]
@@ -100,7 +100,7 @@ pub struct LibraryCard {
 }
 
 impl LibraryCard {
-    /// The card of a run. `bytes`: size of its file.
+    /// `bytes` is the size of the run's file.
     pub fn from_run(view: &RunView, bytes: u64) -> LibraryCard {
         let cluster = &view.total.cluster;
         let percentile_us = |i: usize, p: f64| {
@@ -155,8 +155,7 @@ impl LibraryCard {
         }
     }
 
-    /// The card of an experiment. `bytes`: size of its file. The figures are those of the first
-    /// variant.
+    /// `bytes` is the size of the experiment's file. The metrics are those of the first variant.
     pub fn from_experiment(view: &ExperimentView, bytes: u64) -> LibraryCard {
         let variants: Vec<&str> = view.variants.iter().map(|a| a.name.as_str()).collect();
         let about = format!(
@@ -238,7 +237,7 @@ impl LibraryCard {
     }
 }
 
-/// The intervals of a card's figures.
+/// Confidence intervals of the rate, p50, p95 and p99.
 fn card_confidence_intervals(view: &RunView) -> [Option<[f64; 2]>; 4] {
     let Some(spread) = &view.intervals else { return [None; 4] };
     let spread_at = |p: f64| {
@@ -261,7 +260,6 @@ pub fn parse_card_expiry(json: &str) -> String {
         .unwrap_or_default()
 }
 
-/// A plan's texts for the search.
 fn plan_search_text(plan: &PlanFile) -> String {
     let mut terms = vec![plan.name.as_str(), &plan.cluster.protocol];
     terms.extend(plan.cluster.nodes.iter().flat_map(|node| [node.name.as_str(), &node.url]));
@@ -269,7 +267,7 @@ fn plan_search_text(plan: &PlanFile) -> String {
     terms.join("\n")
 }
 
-/// IDs of recovered runs that were not kept, and have expired at `now` (RFC 3339, UTC).
+/// IDs of unsaved recovered runs that have expired at `now` (RFC 3339, UTC).
 pub fn expired_run_ids(cards: &[LibraryCard], now: &str) -> Vec<String> {
     let is_expired = |c: &&LibraryCard| !c.expires_at.is_empty() && c.expires_at.as_str() <= now;
     cards.iter().filter(is_expired).map(|c| c.id.clone()).collect()
@@ -287,7 +285,7 @@ pub fn sort_newest_first(cards: &mut [LibraryCard]) {
     cards.sort_by(|a, b| b.started_at.cmp(&a.started_at).then_with(|| a.id.cmp(&b.id)));
 }
 
-/// The ID of the run with this setting that started closest to `at`, except those in `but`.
+/// The ID of the run with this setting that started closest to `started_at`, skipping `excluded`.
 /// Completed runs are preferred.
 pub fn nearest_run_with_setting(
     cards: &[LibraryCard],

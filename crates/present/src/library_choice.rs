@@ -1,4 +1,4 @@
-//! Which runs in the list are selected.
+//! Tracks which runs in the library list are selected.
 
 use std::collections::BTreeSet;
 
@@ -11,17 +11,14 @@ pub struct LibrarySelection {
 }
 
 impl LibrarySelection {
-    /// Whether a run is selected.
     pub fn contains(&self, id: &str) -> bool {
         self.ids.contains(id)
     }
 
-    /// Number of selected runs.
     pub fn len(&self) -> usize {
         self.ids.len()
     }
 
-    /// Whether no run is selected.
     pub fn is_empty(&self) -> bool {
         self.ids.is_empty()
     }
@@ -31,7 +28,8 @@ impl LibrarySelection {
         self.len() - visible_ids.iter().filter(|id| self.contains(id)).count()
     }
 
-    /// Whether all runs shown are selected; `None` if only some are.
+    /// The state of the "select all" checkbox: `Some(true)` if all visible runs are selected,
+    /// `Some(false)` if none is, and `None` otherwise.
     pub fn select_all_state(&self, visible_ids: &[String]) -> Option<bool> {
         let selected_count = visible_ids.iter().filter(|id| self.contains(id)).count();
         match selected_count {

@@ -1,22 +1,22 @@
-//! Changes to a run in the library, in its file and its card: name, tags, note.
+//! Edits the name, tags and note of a saved run, in both its file and its card.
 
 use crate::library::LibraryCard;
 use fwit_run::labels::UserLabels;
 use fwit_run::rename::{replace_labels_in_json, replace_name_in_json};
 
-/// A change; `None` leaves a part as it is. A recovered run that is changed is kept.
+/// Fields that are `None` stay unchanged. Editing a recovered run saves it permanently.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LibraryEdit {
     /// The new name.
     pub name: Option<String>,
     /// The new tags and note.
     pub labels: Option<UserLabels>,
-    /// The labels before the change. If they are different by now, nothing is changed.
+    /// The labels that the edit is based on. If they have changed since, the edit is not applied.
     pub expected_labels: Option<UserLabels>,
 }
 
 impl LibraryEdit {
-    /// The name and labels of a kept run, as one change.
+    /// An edit that sets the name and labels to those of `card`.
     pub fn from_card(card: &LibraryCard) -> LibraryEdit {
         LibraryEdit {
             name: Some(card.name.clone()),
@@ -25,7 +25,7 @@ impl LibraryEdit {
         }
     }
 
-    /// The current labels, if they are not those before the change.
+    /// The card's current labels, if they differ from `expected_labels`.
     pub fn conflicting_labels<'c>(&self, card: &'c LibraryCard) -> Option<&'c UserLabels> {
         self.expected_labels
             .as_ref()

@@ -1,4 +1,4 @@
-//! The order of the list of runs.
+//! Sorting of the library list.
 
 use std::cmp::Ordering;
 
@@ -9,9 +9,8 @@ use crate::library_search::fold_case_and_accents;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LibrarySortColumn {
     Name,
-    /// When it began.
     StartTime,
-    /// Answers per second.
+    /// Successful requests per second.
     Rate,
     /// The median.
     P50,
@@ -23,7 +22,6 @@ pub enum LibrarySortColumn {
     Size,
 }
 
-/// An order of the list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LibrarySortOrder {
     /// The column that the list is sorted by.
@@ -93,7 +91,6 @@ impl LibrarySortOrder {
     }
 }
 
-/// A number with a total order.
 struct TotalOrderF64(f64);
 
 impl Ord for TotalOrderF64 {

@@ -1,31 +1,30 @@
-//! The search in the list of runs: words, all of which must be found, and filters.
-//!
-//! `sticky tag:"base line" is:experiment`: case and accents are ignored.
+//! Searches the library. A query consists of terms, which must all match, and filters, as in
+//! `sticky tag:"base line" is:experiment`. Case and accents are ignored.
 
 use crate::library::{LibraryCard, LibraryCardKind};
 use crate::library_words;
 use fwit_report::run::view::RunEndReason;
 
-/// The values of the filter `is:`.
+/// Values accepted by the `is:` filter.
 pub const IS_FILTER_VALUES: [&str; 7] =
     ["experiment", "run", "simulated", "imported", "doubtful", "stopped", "recovered"];
 
 /// A parsed search.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LibraryQuery {
-    /// Texts that must be found.
+    /// Free-text terms that must all match.
     terms: Vec<String>,
     /// Tags that the run must have.
     tags: Vec<String>,
     /// Parts of the tool's name.
     tools: Vec<String>,
-    /// Some of [`KINDS`].
+    /// A subset of [`IS_FILTER_VALUES`].
     kinds: Vec<String>,
 }
 
 impl LibraryQuery {
-    /// Parses a search: words separated by spaces. Quotes keep several words together. `tag:`,
-    /// `tool:` and `is:` are filters.
+    /// Terms are separated by spaces, and quotes group several words into one term. `tag:`, `tool:`
+    /// and `is:` are filters.
     pub fn parse(text: &str) -> LibraryQuery {
         let mut search = LibraryQuery::default();
         for term in split_query_terms(text) {
@@ -41,7 +40,6 @@ impl LibraryQuery {
         search
     }
 
-    /// Whether a run matches.
     pub fn matches(&self, card: &LibraryCard) -> bool {
         let tags =
             || card.labels.tags.iter().map(|tag| fold_case_and_accents(&tag.replace('"', "")));
@@ -79,8 +77,8 @@ fn card_has_kind(card: &LibraryCard, kind: &str) -> bool {
     }
 }
 
-/// The text in which words are searched. Line breaks separate its parts, so that no match spans two
-/// of them.
+/// The text in which terms are searched. Its parts are separated by line breaks, so that no match
+/// spans two of them.
 fn searchable_text(card: &LibraryCard) -> String {
     let parts = [
         card.name.as_str(),
@@ -219,7 +217,7 @@ mod tests {
             LibraryQuery::parse(&format!("is:{kind}")).matches(&card)
         };
         assert_eq!(IS_FILTER_VALUES.map(all), [true, false, false, false, false, true, false]);
-        // An address is not a filter, and an incomplete filter is a word.
+        // A URL is not a filter, and an incomplete filter is a plain term.
         assert!(
             matches_sample_card("http://127.0.0.1")
                 && !matches_sample_card("tag:")

@@ -1,4 +1,4 @@
-//! Texts in the list of runs, about one or several of them.
+//! Labels and messages of the library list.
 
 use crate::figure;
 use crate::library::{LibraryCard, LibraryCardKind};
@@ -70,7 +70,7 @@ pub fn deleted_message(cards: &[LibraryCard]) -> String {
 pub struct BrowserStorageInfo {
     /// Bytes used by the page's data.
     pub usage: Option<f64>,
-    /// Most bytes that the page may use.
+    /// Maximum number of bytes that the page may use.
     pub quota: Option<f64>,
     /// Whether the browser keeps the data until the user deletes it; `None` if unknown.
     pub persistent: Option<bool>,
@@ -109,7 +109,7 @@ pub fn describe_storage_persistence(storage: BrowserStorageInfo, secure: bool) -
     }
 }
 
-/// The browser's answer to the request to keep the page's data.
+/// Reports the result of asking the browser for persistent storage.
 pub fn persistence_request_message(granted: Option<bool>) -> &'static str {
     match granted {
         Some(true) => "The browser keeps your runs until you delete them.",

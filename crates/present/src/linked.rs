@@ -1,14 +1,13 @@
-//! Texts about a result in a link: what the link contains, shown before it is copied, and what it
-//! lacks, shown when it is opened.
+//! Messages about a result that is shared as a link: what the link discloses, shown before it is
+//! copied, and what it omits, shown when it is opened.
 
 use fwit_report::run::view::RunView;
 
 use super::figure;
 
-/// Several chat programs cut messages at this length, characters.
+/// Several chat applications truncate messages at this length.
 const CHAT_MESSAGE_LIMIT_CHARS: usize = 4_000;
 
-/// Most node addresses that are listed.
 const MAX_LISTED_NODES: usize = 4;
 
 /// What everyone with the link can see, one sentence each.
@@ -42,7 +41,7 @@ pub fn omitted_data_message(list: &[String]) -> String {
     format!("Left out for its length: {}.", list.join("; "))
 }
 
-/// The length of a link, and which programs may cut it.
+/// States the length of a link and warns if chat applications may truncate it.
 pub fn describe_link_length(characters: usize) -> String {
     let length = figure::format_integer(characters as u64);
     if characters <= CHAT_MESSAGE_LIMIT_CHARS {

@@ -1,5 +1,5 @@
-//! The statistical methods behind the figures: name, a sentence, and the section of
-//! docs/statistics.md that explains each.
+//! The statistical methods behind the results: each one's name, a one-sentence description, and its
+//! section in docs/statistics.md.
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct StatisticalMethod {
@@ -11,12 +11,11 @@ pub struct StatisticalMethod {
 }
 
 impl StatisticalMethod {
-    /// The address of its section, relative to the page. The document is built next to the page.
+    /// The URL of the method's section, relative to the page. The manual is built next to the page.
     pub fn docs_url(&self) -> String {
         format!("docs/statistics.html#{}", self.anchor)
     }
 
-    /// Name and sentence, for a tooltip.
     pub fn tooltip_text(&self) -> String {
         format!("{}: {}", self.name, self.description)
     }

@@ -12,14 +12,14 @@ use fwit_report::run::view::{Measure, RunView, SecondView, StatsRow};
 use crate::charts::CurveGrouping;
 use crate::over_time::{TimelineMarks, complete_seconds, new_time_series_chart, p50_and_p99_us};
 
-/// Most charts that are shown at first; the others are collapsed.
+/// Further charts start collapsed.
 pub const MAX_EXPANDED_CHARTS: usize = 9;
 
 /// What the small charts show.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SmallMultiplesMetric {
     Latency,
-    /// Answers and failures per second.
+    /// Successful and failed requests per second.
     Rate,
 }
 
@@ -48,10 +48,10 @@ pub fn has_small_multiples(run: &RunView, grouping: CurveGrouping) -> bool {
     }
 }
 
-/// The small charts.
+/// Builds one chart per operation or node, all on the same scale.
 ///
 /// # Errors
-/// The seconds do not rise, or a series does not have the same ones.
+/// The seconds are not increasing, or a series covers different seconds.
 pub fn build_small_multiples(
     run: &RunView,
     grouping: CurveGrouping,

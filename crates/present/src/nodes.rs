@@ -1,4 +1,5 @@
-//! The nodes of a run, one row each: role, distance, share of the requests, errors.
+//! The status of a run's nodes, one row each: role, round-trip time, share of the requests and
+//! errors.
 
 use fwit_quantities::units::Micros;
 use fwit_report::run::view::{NodeRecord, RunView, StatsRow};
@@ -6,13 +7,13 @@ use fwit_report::run::view::{NodeRecord, RunView, StatsRow};
 use super::figure::{format_count, format_percent};
 use crate::document::ColorTone;
 
-/// Most nodes that are shown at once.
 const MAX_NODES_SHOWN: usize = 8;
 
-/// A node is slow or far from this ratio to the best other node on, if it also loses this many µs.
+/// A node counts as slow or distant if its time is at least this multiple of the best node's, and
+/// also exceeds it by [`SLOW_NODE_MIN_EXCESS_US`].
 const SLOW_NODE_MIN_RATIO: u64 = 5;
 const SLOW_NODE_MIN_EXCESS_US: u64 = 10_000;
-/// Fewest answers from which a node can be called slow.
+/// A node needs this many successful requests to be reported as slow.
 const SLOW_NODE_MIN_SUCCESSES: u64 = 20;
 
 /// A node in the form, the live view or a result.
@@ -21,11 +22,11 @@ pub struct NodeStatusRow {
     pub name: String,
     /// `leader`, or empty.
     pub role: &'static str,
-    /// Its round trip, or what is wrong.
+    /// Its round-trip time, or the problem.
     pub state: String,
     /// Its share of a run's requests, 0 to 1.
     pub share: Option<f64>,
-    /// Its requests and errors, in words.
+    /// A description of its requests and errors.
     pub requests: String,
     pub tone: ColorTone,
     /// What its state means, or what to do.
@@ -41,7 +42,7 @@ pub fn notable_slowdown_factor(us: u64, all: impl Iterator<Item = u64>) -> Optio
         .then(|| us / min_us)
 }
 
-/// A sentence if a node that got requests is much further away or slower than another.
+/// A warning if a node that received requests has a much higher RTT or latency than another.
 pub fn describe_slow_node(run: &RunView, node: &NodeRecord) -> Option<String> {
     // Other tools also log samples without an address, such as scripts. These are not a node.
     let is_node = |node: &&NodeRecord| run.source.is_none() || !node.url.is_empty();
@@ -75,7 +76,7 @@ fn row_for_node<'a>(run: &'a RunView, node: &NodeRecord) -> Option<&'a StatsRow>
     run.by_node.iter().find(|row| row.node.as_ref() == Some(&node.name))
 }
 
-/// Whether a node was asked for its status and did not answer, while another node did.
+/// Whether a node did not respond to status requests while another node did.
 pub fn is_unresponsive(run: &RunView, node: &NodeRecord) -> bool {
     node.status_requests > 0
         && node.rtt_us.is_none()
@@ -95,9 +96,9 @@ pub fn format_node_names(nodes: &[&NodeRecord]) -> String {
     }
 }
 
-/// The nodes of a run, and the number of those not shown. If there are many, nodes that fail, lead,
-/// or receive the most requests come first.
-/// While a run `is_starting`, a node may still answer.
+/// The rows of a run's nodes, and the number of nodes omitted. If there are many, failing nodes,
+/// the leader and the busiest nodes come first. While the run `is_starting`, a node that has not
+/// responded yet is not reported as failing.
 pub fn node_status_rows(run: &RunView, is_starting: bool) -> (Vec<NodeStatusRow>, usize) {
     let line = |node: &NodeRecord| {
         let row = row_for_node(run, node).cloned().unwrap_or_default();

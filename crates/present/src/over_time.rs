@@ -1,4 +1,4 @@
-//! Charts of a run's seconds: throughput, latency, concurrency, Little's law.
+//! Per-second charts of a run: throughput, latency, concurrency and Little's law.
 
 use std::sync::Arc;
 
@@ -15,13 +15,13 @@ use fwit_report::run::view::{
 use crate::charts::{OptionalChart, some_chart};
 use crate::sentence;
 
-/// What charts over time mark: the warm-up, disturbances of the measurement, faults and other
+/// What time series charts mark: the warm-up, periods of inaccurate timing, faults and other
 /// events, and the leaders.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct TimelineMarks<'a> {
     /// Length of the warm-up, s.
     pub warmup_s: f64,
-    /// Disturbances of the measurement.
+    /// Periods in which the timing may be inaccurate.
     pub annotations: &'a [DisturbanceSpan],
     /// Faults, notes, changes of the load.
     pub timeline: &'a [TimelineEvent],
@@ -32,7 +32,6 @@ pub struct TimelineMarks<'a> {
 }
 
 impl<'a> TimelineMarks<'a> {
-    /// The marks of a run.
     pub fn from_run(run: &'a RunView) -> TimelineMarks<'a> {
         TimelineMarks {
             warmup_s: run.window.warmup_s,
@@ -43,7 +42,6 @@ impl<'a> TimelineMarks<'a> {
         }
     }
 
-    /// The marks in the form that charts need.
     pub fn to_chart_marks(&self) -> region::TimeAnnotations {
         let region = |from: f64, to: f64, label: &str, kind| HighlightedRange {
             from,
@@ -87,7 +85,7 @@ impl<'a> TimelineMarks<'a> {
     }
 }
 
-/// Shortest marked span, s, so that short events are visible.
+/// Shorter events are widened to this duration so that they are visible.
 const MIN_MARK_DURATION_S: f64 = 0.2;
 
 /// A chart over the seconds of a run, with its marks.
@@ -111,7 +109,7 @@ pub fn complete_seconds(run: &RunView) -> &[SecondView] {
     run.seconds.get(..n).unwrap_or_default()
 }
 
-/// Answers per second, and errors if there are any.
+/// Successful requests per second, and errors if there are any.
 pub fn throughput_chart(
     seconds: &[SecondView],
     marks: TimelineMarks,
@@ -141,7 +139,8 @@ pub(crate) fn p50_and_p99_us(second: &SecondView, measure: Measure) -> Option<[u
     }
 }
 
-/// The latency that charts over time show instead of this one: by second, a run has only two.
+/// The latency measure that time series show in place of `measure`. Only two measures are recorded
+/// per second.
 pub fn time_series_measure(measure: Measure) -> Measure {
     match measure {
         Measure::Wait | Measure::Response => Measure::Response,

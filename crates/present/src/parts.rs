@@ -1,25 +1,24 @@
-//! "Where the time goes": the parts of the mean response time, as stacked bars and in words.
+//! "Where the time goes": the components of the mean response time, as stacked bars and as text.
 
 use fwit_quantities::units::format_three_digits;
 use fwit_report::run::view::{LatencyBreakdown, RunView, StatsRow};
 
-/// Smallest share of the response time at which a part is mentioned as the largest.
+/// The largest component is mentioned only if it is at least this fraction of the response time.
 const MIN_NOTABLE_FRACTION: f64 = 0.05;
 
-/// One part of a bar.
+/// One component of a stacked bar.
 #[derive(Clone, Debug, PartialEq)]
 pub struct LatencySegment {
     pub name: &'static str,
-    /// An explanation, as a part of a sentence.
+    /// An explanation, as a sentence fragment.
     pub description: &'static str,
-    /// Its index in [`PARTS`], which determines the colour.
+    /// Its index in [`BROWSER_SEGMENTS`], which determines the colour.
     pub index: usize,
-    /// Mean, µs.
     pub mean_us: f64,
 }
 
-/// The parts in order of time: name and explanation. If nodes report how long they took, "node" and
-/// "way" replace the service.
+/// Name and description of each component, in chronological order. If nodes report their processing
+/// time, "node" (server) and "way" (network) replace the service time.
 pub const BROWSER_SEGMENTS: [(&str, &str); 7] = [
     ("wait", "waiting for a connection"),
     ("redirect", "nodes that sent the request on, and looking for the leader"),
@@ -30,7 +29,7 @@ pub const BROWSER_SEGMENTS: [(&str, &str); 7] = [
     ("page", "last byte to this page's code"),
 ];
 
-/// The same for runs without a browser, simulated or not.
+/// Like [`BROWSER_SEGMENTS`], for native and simulated runs.
 const NON_BROWSER_SEGMENTS: [(&str, &str); 7] = [
     ("wait", "waiting for a connection"),
     ("redirect", "nodes that sent the request on, and looking for the leader"),
@@ -48,16 +47,15 @@ pub struct LatencyBreakdownBar {
     pub label: String,
     /// Mean response time, µs.
     pub response_us: f64,
-    /// Its parts that are not zero, in order of time.
+    /// The nonzero components, in chronological order.
     pub segments: Vec<LatencySegment>,
-    /// Number of answers.
+    /// Number of successful requests.
     pub successes: u64,
-    /// How many of them were timed with the page's clock, which gives no parts.
+    /// How many of them were timed with the page's clock, which provides no breakdown.
     pub unsplit_count: u64,
 }
 
 impl LatencyBreakdownBar {
-    /// The bar for these answers.
     pub fn new(
         label: impl Into<String>,
         view: &LatencyBreakdown,
@@ -104,7 +102,7 @@ impl LatencyBreakdownBar {
         if self.response_us > 0.0 { part.mean_us / self.response_us } else { 0.0 }
     }
 
-    /// The bar in words, for screen readers.
+    /// Describes the bar for screen readers.
     pub fn accessible_label(&self) -> String {
         let parts: Vec<String> = self
             .segments
@@ -139,7 +137,8 @@ pub fn legend_entries(bars: &[LatencyBreakdownBar]) -> Vec<(usize, &'static str,
         .collect()
 }
 
-/// The bars of a run: all operations, then each. Empty if no answer has parts.
+/// The bars of a run: one for all operations, then one for each. Empty if no request has a
+/// breakdown.
 pub fn operation_breakdown_bars(
     total: &StatsRow,
     by_op: &[StatsRow],
@@ -166,7 +165,7 @@ pub fn run_breakdown_bars<'a>(
     runs.into_iter().filter_map(bar).collect()
 }
 
-/// The largest part apart from the service, if it is large enough to mention: a sentence.
+/// Describes the largest component other than the service time, if it is large enough to mention.
 pub fn describe_largest_component(view: &LatencyBreakdown, has_browser: bool) -> Option<String> {
     let (wait, before, after) = if has_browser {
         (
@@ -196,8 +195,8 @@ pub fn describe_largest_component(view: &LatencyBreakdown, has_browser: bool) ->
     })
 }
 
-/// A note about answers without parts, for the bar with the largest share of them. `None` if all
-/// answers have parts.
+/// A note about requests without a breakdown, for the bar with the largest fraction of them. `None`
+/// if there are none.
 pub fn unsplit_requests_note(bars: &[LatencyBreakdownBar]) -> Option<String> {
     let share = |bar: &LatencyBreakdownBar| bar.unsplit_count as f64 / bar.successes.max(1) as f64;
     // If shares are equal, the first bar is used: "all" comes before its operations.

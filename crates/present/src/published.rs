@@ -1,9 +1,8 @@
-//! Runs that are published with the page. `cargo xtask publish` writes their list to
-//! `runs/index.json` next to the page, which reads it.
+//! The index of runs that are published with the page. `cargo xtask publish` writes it to
+//! `runs/index.json` next to the page, which reads it. This module does no I/O.
 //!
-//! May not enter: files, the browser.
-//! Invariant: a list refers only to files in its own folder, and its length is limited.
-//! Tests: beside the code; tests/e2e opens one.
+//! An index refers only to files in its own folder, and its length is limited. A test in tests/e2e
+//! opens one.
 
 use fwit_quantities::units::Micros;
 use fwit_report::experiment::view::ExperimentView;
@@ -13,19 +12,18 @@ use serde::{Deserialize, Serialize};
 use crate::library::LibraryCard;
 use crate::{figure, sentence};
 
-/// Version of the list's format.
+/// Version of the index format.
 pub const INDEX_VERSION: u32 = 1;
 
-/// Most runs in a list.
 pub const MAX_PUBLISHED_RUNS: usize = 1_000;
 
-/// Largest list that is read, bytes. [`RUNS_MAX`] entries need less.
+/// Large enough for [`MAX_PUBLISHED_RUNS`] entries.
 pub const MAX_INDEX_BYTES: usize = 1_000_000;
 
-/// The list.
+/// The contents of `runs/index.json`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PublishedRuns {
-    /// [`VERSION`].
+    /// Always [`INDEX_VERSION`].
     pub version: u32,
     /// The runs, in the order in which they are shown.
     pub runs: Vec<PublishedRun>,
@@ -41,7 +39,7 @@ pub struct PublishedRun {
     pub bytes: u64,
     /// RFC 3339, UTC.
     pub started_at: String,
-    /// One line about it.
+    /// A one-line description.
     #[serde(default)]
     pub about: String,
     /// Whether it is an experiment, which can't be compared with runs.
@@ -56,10 +54,10 @@ impl Default for PublishedRuns {
 }
 
 impl PublishedRuns {
-    /// Reads a list.
+    /// Parses and validates an index.
     ///
     /// # Errors
-    /// Its format, its version or its length is not valid, or a file is in another folder.
+    /// Its format, version or length is invalid, or it refers to a file in another folder.
     pub fn from_json(text: &str) -> Result<PublishedRuns, String> {
         if text.len() > MAX_INDEX_BYTES {
             return Err(format!(
@@ -137,7 +135,7 @@ pub fn is_plain_file_name(text: &str) -> bool {
     crate::route::is_valid_run_id(text) && !text.starts_with('.') && text != "index.json"
 }
 
-/// The measured rate and median of a run, and its load, in one line.
+/// One line with the run's clients, nodes, duration, request count and origin.
 fn describe_run(view: &RunView) -> String {
     let mut parts = Vec::new();
     if view.is_simulated() {

@@ -1,9 +1,7 @@
-//! The page's routes: reads and writes the part of the address after `#`.
+//! The page's routes: parses and formats the URL fragment, without using browser APIs.
 //!
-//! May not enter: the browser.
-//! Invariant: every text gives a route ([`Route::Unknown`] at worst). Writing a route and reading
-//! it again gives the same route.
-//! Tests: beside the code.
+//! Every string parses to a route, at worst [`Route::Unknown`]. Formatting a route and parsing it
+//! again gives the same route.
 
 use std::fmt;
 
@@ -15,7 +13,7 @@ use crate::compared_runs::ComparedRuns;
 /// A view of the page.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Route {
-    /// `#/`: the plan's form, and the values to fill in.
+    /// `#/`: the plan form, with values to prefill.
     Plan(PlanPrefill),
     /// `#/run`: the current run.
     Live,
@@ -30,18 +28,17 @@ pub enum Route {
     Experiment(Option<String>),
     /// `#/compare/ID,ID?names=…&colors=…&lines=…`: a comparison of two or more runs.
     Compare(ComparedRuns),
-    /// `#/trend/ID,ID` or `#/trend?q=…`: how the figures changed from run to run.
+    /// `#/trend/ID,ID` or `#/trend?q=…`: how the metrics changed from run to run.
     Trend(TrendQuery),
-    /// `#/open?run=URL&run=URL&title=…`: files to open from other addresses, and names for their
-    /// runs, in order.
+    /// `#/open?run=URL&run=URL&title=…`: files to open from other URLs, and names for their runs,
+    /// in order.
     Open {
-        /// The addresses.
+        /// The URLs of the files.
         runs: Vec<String>,
         /// Names for the runs.
         titles: Vec<String>,
     },
-    /// `#/link?run=…`: a run that is contained in the address, as [`fwit_report::run::link`]
-    /// writes it.
+    /// `#/link?run=…`: a run embedded in the URL, as encoded by [`fwit_report::run::link`].
     Linked(String),
     /// Anything else, unchanged.
     Unknown(String),
@@ -54,7 +51,7 @@ pub struct TrendQuery {
     pub ids: Vec<String>,
     /// A search in the library; empty for all runs.
     pub search: String,
-    /// `by=time`: positions follow from the start of the runs. Otherwise, distances are equal.
+    /// `by=time`: runs are positioned by their start time. Otherwise they are evenly spaced.
     pub by_time: bool,
 }
 
@@ -73,7 +70,6 @@ pub struct PlanPrefill {
 }
 
 impl PlanPrefill {
-    /// Whether there are no values.
     pub fn is_empty(&self) -> bool {
         *self == PlanPrefill::default()
     }
@@ -104,7 +100,7 @@ impl Route {
     /// All runs in this browser.
     pub const LIBRARY: Route = Route::Library(String::new());
 
-    /// Reads the part of the address after `#`. The `#` may be included.
+    /// Parses a URL fragment, with or without the leading `#`.
     pub fn parse(hash: &str) -> Route {
         let hash = hash.strip_prefix('#').unwrap_or(hash);
         let (path, query) = hash.split_once('?').unwrap_or((hash, ""));
@@ -163,7 +159,7 @@ impl Route {
 }
 
 impl fmt::Display for Route {
-    /// The address from `#` on.
+    /// The URL fragment, including the `#`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Route::Plan(prefill) => write!(f, "#/{}", format_prefill_query(prefill)),
@@ -200,7 +196,6 @@ impl fmt::Display for Route {
     }
 }
 
-/// Most files that a link may open.
 const MAX_FILES_PER_LINK: usize = 50;
 
 /// Whether a text can be a run's ID: letters, digits, `-`, `_` and `.`, at most 100 characters.

@@ -1,4 +1,4 @@
-//! A selected part of a run, in words and in rows of a table.
+//! Presents a selected part of a run, as text and as table rows.
 
 use fwit_quantities::units::format_three_digits;
 use fwit_report::run::select::{RunSelection, SelectionView};
@@ -35,7 +35,7 @@ pub fn selection_label(selection: &RunSelection) -> String {
     fwit_quantities::units::capitalize(&parts.join(" · "))
 }
 
-/// What is selected, and what its numbers are of.
+/// States what is selected and what its numbers cover.
 pub fn describe_selection(selection: &RunSelection) -> String {
     if selection.is_whole_run() {
         return "Drag over the chart to see the numbers of that part.".into();
@@ -53,14 +53,12 @@ pub fn describe_selection(selection: &RunSelection) -> String {
     text
 }
 
-/// A row of the table.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SelectionTableRow {
     /// What the row represents.
     pub name: String,
-    /// Its cells, in the order of [`SelectionLine::HEADINGS`].
+    /// The cells, in the order of [`SelectionTableRow::HEADINGS`].
     pub cells: [String; 8],
-    /// Whether it is the row for the whole run.
     pub is_whole_run: bool,
 }
 

@@ -1,4 +1,4 @@
-//! Sentences about plans and runs.
+//! Messages and labels that describe plans and runs.
 
 use super::figure;
 use super::library::{LibraryCard, LibraryCardKind};
@@ -135,7 +135,6 @@ fn describe_operation_mix(mix: &[(String, u32)]) -> String {
     }
 }
 
-/// How a run ended.
 pub fn end_reason_label(ended: RunEndReason) -> &'static str {
     match ended {
         RunEndReason::Completed => "completed",
@@ -171,7 +170,7 @@ pub fn describe_resource_estimate(plan: &Plan) -> Option<String> {
     })
 }
 
-/// Files below this size, in bytes, are not mentioned.
+/// Smaller estimates are not mentioned.
 const MIN_NOTABLE_FILE_BYTES: f64 = 20e6;
 
 /// The warning that another tab of this browser runs a load, with the consequences.
@@ -193,8 +192,7 @@ pub fn phase_label(phase: LiveRunPhase, verify: bool) -> &'static str {
     }
 }
 
-/// The health of a measurement: a word, and its meaning. A simulation has no measurement to judge,
-/// but its model may have reached a limit.
+/// A simulation has no measurement to evaluate, but its model may have reached a limit.
 pub fn health_label_and_meaning(
     verdict: HealthVerdict,
     simulated: bool,
@@ -213,7 +211,7 @@ pub fn health_label_and_meaning(
     }
 }
 
-/// The health of a measurement in one line: its word, and the first reason.
+/// The health of a measurement in one line: its label and the first reason.
 pub fn health_label_and_reason(
     health: &GeneratorHealth,
     simulated: bool,

@@ -1,4 +1,4 @@
-//! The shift function as a chart, and intervals as bands on percentile curves.
+//! The shift function chart, and confidence bands for percentile curves.
 
 use std::sync::Arc;
 
@@ -52,8 +52,8 @@ pub fn comparison_shift_chart(
     Ok(Some(Arc::new(PercentileChart::new(&title, axis, curves)?.with_style_indices(line_styles))))
 }
 
-/// The band of a curve, from a run's intervals. Between percentiles that have an interval, it is
-/// interpolated linearly in the logarithm.
+/// The lower and upper edge of a curve's confidence band. Between percentiles that have a
+/// confidence interval, the band is interpolated log-linearly.
 pub fn confidence_band(ranks: &[f64], values: &[f64], run: &RunIntervalEstimates) -> [Vec<f64>; 2] {
     let known: Vec<(f64, f64, f64)> = INTERVAL_QUANTILES
         .iter()

@@ -1,8 +1,9 @@
-//! How long simulated runs and experiments really take, and facts about them.
+//! Estimates the wall-clock duration of simulated runs and experiments, and lists the facts that
+//! apply to them.
 //!
-//! A simulation runs as fast as the browser can compute it, so its real duration does not follow
-//! from the simulated time. Before the start, it is estimated from the size of the load; later,
-//! from the progress.
+//! A simulation runs as fast as the browser can compute it, so its wall-clock duration does not
+//! follow from the simulated time. Before the start, it is estimated from the size of the load;
+//! later, from the progress.
 
 use fwit_model::plan::{LoadModel, Plan};
 use fwit_quantities::units::{Micros, format_three_digits};
@@ -12,12 +13,12 @@ use fwit_report::run::view::RunView;
 use super::figure::format_percent;
 use super::sentence::format_planned_duration;
 
-/// The seconds of one client, or for an open load the requests, that a browser simulates per
-/// second: ten minutes of 50 clients take a second on a fast machine.
+/// Simulation speed of a browser: client-seconds (closed load) or requests (open load) per
+/// wall-clock second. Ten minutes of 50 clients take one second on a fast machine.
 const SIMULATED_CLIENT_SECONDS_PER_S: f64 = 30_000.0;
 const SIMULATED_REQUESTS_PER_S: f64 = 300_000.0;
 
-/// From this share on, the progress gives a better estimate than the size of the load.
+/// From this fraction on, the progress gives a better estimate than the size of the load.
 const MIN_PROGRESS_FOR_ESTIMATE: f64 = 0.02;
 
 /// Estimated real duration of a simulation, s. The load is assumed to be at its highest level all
@@ -43,7 +44,7 @@ fn format_whole_seconds(t: Micros) -> String {
     format_planned_duration(Micros(t.0 / 1_000_000 * 1_000_000))
 }
 
-/// How long a simulated plan will really take. `None` for other plans, which take their own
+/// The wall-clock duration of a simulated plan. `None` for other plans, which take their planned
 /// duration.
 pub fn describe_simulation_duration(plan: &Plan) -> Option<String> {
     plan.cluster.sim.as_ref()?;
@@ -109,7 +110,6 @@ fn concurrency_fact(run: &RunView) -> Option<(String, String)> {
     (c.effective > 0.0).then(|| ("requests in flight, mean".to_string(), text))
 }
 
-/// Progress of a simulation.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct SimulationProgress {
     /// Simulated so far, µs.

@@ -10,7 +10,7 @@ use crate::figure::format_clock_time;
 use crate::happened;
 use crate::happened::format_elapsed;
 
-/// The columns, and whether they contain numbers.
+/// Each column's heading, and whether it is numeric.
 pub const SLOWEST_REQUEST_COLUMNS: [(&str, bool); 7] = [
     ("after", true),
     ("took", true),
@@ -75,7 +75,7 @@ fn largest_component_label(slow: &SlowRequest) -> String {
         return slow.outcome.label().to_string();
     }
     let names = ["waiting for a connection", "redirects", "browser", "node and network", "page"];
-    // A longer part is not within the time that the table shows.
+    // A component that exceeds the total cannot be part of the time that the table shows.
     let parts =
         names.into_iter().zip(slow.parts_us).filter(|(_, us)| (1..=slow.took_us).contains(us));
     let largest = parts.max_by_key(|(_, us)| *us);

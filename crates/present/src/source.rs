@@ -1,13 +1,10 @@
-//! Texts about a run from another tool: its badges, and why views are missing.
-//!
-//! Tests: beside the code.
+//! Describes a run imported from another tool: its badges, and why some views are unavailable.
 
 use fwit_report::run::view::{ImportSource, LatencyDetail, OmissionCorrection, RunView};
 
 /// A badge: its text, an explanation, and whether it is a warning.
 pub type SourceBadge = (String, &'static str, bool);
 
-/// The badges of a source.
 pub fn source_badges(source: &ImportSource) -> Vec<SourceBadge> {
     let tool = match &source.version {
         Some(version) => format!("{} {version}, {}", source.tool, source.form),
@@ -28,7 +25,8 @@ pub fn source_badges(source: &ImportSource) -> Vec<SourceBadge> {
     ]
 }
 
-/// The label of the button that reads a file differently. `name`: the name of the reading.
+/// The label of the button that imports a file again with another interpretation, identified by
+/// `name`.
 pub fn reimport_button_label(name: &str) -> Option<&'static str> {
     Some(match name {
         "s" => "Read times as seconds",
@@ -124,7 +122,7 @@ pub fn unavailable_views(view: &RunView) -> Vec<(&'static str, String)> {
     list
 }
 
-/// Whether the file has the start of the run.
+/// Files without a start time are dated to the Unix epoch.
 pub fn has_start_time(started_at: &str) -> bool {
     !started_at.starts_with("1970-")
 }

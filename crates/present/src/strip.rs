@@ -12,20 +12,19 @@ use fwit_report::run::view::{self, RunView};
 use crate::charts::{OptionalChart, some_chart};
 use crate::clients::client_node;
 
-/// Most nodes whose dots can be distinguished.
+/// The dots of more nodes than this cannot be told apart.
 const MAX_DISTINCT_NODES: usize = 8;
-/// Number of nodes with their own sign if there are more: those with the slowest clients.
+/// Above [`MAX_DISTINCT_NODES`], only this many nodes get their own marker: those with the slowest
+/// clients.
 const SLOWEST_NODES_SHOWN: usize = 5;
 
-/// One dot per client and operation, at its mean latency. Its sign shows the latency group. If
-/// there is only one group, it shows the node: the one to which the client sticks, otherwise the
-/// one it chose.
+/// One dot per client and operation, at its mean latency. The marker shows the client's latency
+/// group or, if there is only one group, its node.
 pub fn client_strip_chart(run: &RunView) -> Result<OptionalChart, ChartError> {
     client_strip_chart_with_selection(run, &[])
 }
 
-/// The same chart, with selected clients highlighted. `chosen`: indices in the run's list of
-/// clients.
+/// Like [`client_strip_chart`], with the clients at the `selected` indices highlighted.
 pub fn client_strip_chart_with_selection(
     run: &RunView,
     selected: &[u32],
@@ -91,7 +90,7 @@ pub fn client_strip_chart_with_selection(
     Ok(some_chart(chart.with_highlighted(selected.iter().map(|e| *e as usize).collect())))
 }
 
-/// The nodes of the clients, and for each client the index of its node.
+/// Returns a label for each node, and the index of each client's node.
 fn group_clients_by_node(run: &RunView) -> (Vec<String>, Vec<usize>) {
     let mut nodes: Vec<&String> = run.nodes.iter().map(|n| &n.name).collect();
     for client in &run.clients {

@@ -1,4 +1,4 @@
-//! What subscribers received, in words. Delivery is only called complete if that is proved.
+//! Describes what subscribers received. Delivery is reported as complete only if that was verified.
 
 use fwit_report::run::view::{OperationKind, RunView, SubscriberResults};
 

@@ -1,4 +1,4 @@
-//! The columns of the latency table: the texts of their cells.
+//! The cell text of the latency, node and comparison tables.
 
 use super::figure::{self, FormattedValue};
 use fwit_quantities::sample::RequestOutcome;
@@ -9,7 +9,6 @@ use fwit_report::run::compare::{
 };
 use fwit_report::run::view::{Measure, NodeRecord, PercentileVisibility, StatsRow};
 
-/// A column's cell in a row.
 pub fn latency_table_cell(column: StatColumn, row: &StatsRow, measure: Measure) -> FormattedValue {
     let summary = row.latency(measure);
     match column {
@@ -35,8 +34,8 @@ pub fn latency_table_cell(column: StatColumn, row: &StatsRow, measure: Measure) 
     }
 }
 
-/// A metric's value in the n-th compared run, with its unit. It begins with “≈” if there are
-/// too few answers.
+/// A metric's value in the `i`-th compared run, with its unit. It is prefixed with “≈” if there are
+/// too few samples.
 pub fn format_compared_metric(metric: &ComparedMetric, i: usize) -> String {
     let Some(v) = metric.values.get(i).copied().flatten() else { return "–".into() };
     let text = match metric.unit {
@@ -74,7 +73,7 @@ pub fn node_role_label(leads: Option<bool>) -> &'static str {
     }
 }
 
-/// A node's role, and whether it sends the timing header, in words.
+/// Labels for a node's role and for whether it sends the timing header.
 pub fn role_and_timing_labels(node: &NodeRecord) -> (&'static str, &'static str) {
     let role = node_role_label(node.leads);
     let timing = match node.timing_header {

@@ -1,11 +1,8 @@
-//! How figures changed from run to run: throughput, latencies and errors in order of time, from the
-//! library's cards, and where the plan changed.
+//! Trends across runs: throughput, latency and errors in chronological order, with marks where the
+//! plan changed.
 //!
-//! May not enter: run files (a card has all the data, so that hundreds of runs can be shown at
-//! once).
-//! Invariant: no line connects runs of different plans or tools, or a real run with a simulated
-//! one.
-//! Tests: beside the code.
+//! Only library cards are read, not run files, so that hundreds of runs can be shown at once. No
+//! line connects runs of different plans or tools, or a real run with a simulated one.
 
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::colour::ColourName;
@@ -20,13 +17,13 @@ use crate::form::{field_label, format_field_value};
 use crate::library::{LibraryCard, LibraryCardKind};
 use crate::source::has_start_time;
 
-/// Most changes of the plan that are labelled in the charts: more labels would not be readable.
+/// With more plan changes than this, their labels would be unreadable and are omitted.
 const MAX_LABELLED_CHANGES: usize = 8;
 
 /// A time in the user's time zone.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct LocalTime {
-    /// In words: `2026-12-18 14:03:10`.
+    /// Formatted for display: `2026-12-18 14:03:10`.
     pub text: String,
     /// Seconds since 1970, in that time zone.
     pub seconds: f64,
@@ -35,11 +32,10 @@ pub struct LocalTime {
 #[derive(Clone, Debug, PartialEq)]
 pub struct TrendRun {
     pub card: LibraryCard,
-    /// When it began.
     pub start_time: LocalTime,
-    /// A letter for its plan, tool and setting, which equal runs share.
+    /// A letter shared by all runs with the same plan, tool and setting.
     pub plan_letter: String,
-    /// How the plan differs from that of the run before: parts of a sentence. Empty if it does not
+    /// How the plan differs from the previous run's, as sentence fragments. Empty if it does not
     /// differ.
     pub plan_changes: Vec<String>,
     /// Its position on the x axis.
@@ -70,9 +66,9 @@ pub struct RunTrend {
 }
 
 impl RunTrend {
-    /// The trend of these runs, without experiments. `by_time`: positions on the axis follow from
-    /// the start times; otherwise, distances are equal. `moment` converts a time (RFC 3339) to the
-    /// user's time zone.
+    /// Experiments are skipped. With `by_time`, runs are positioned by their start time; otherwise
+    /// they are evenly spaced. `to_local_time` converts an RFC 3339 timestamp to the user's time
+    /// zone.
     pub fn from_cards(
         cards: &[&LibraryCard],
         by_time: bool,
@@ -150,7 +146,7 @@ impl RunTrend {
         lines
     }
 
-    /// Answers per second.
+    /// Successful requests per second.
     pub fn throughput_chart(&self) -> Result<OptionalChart, ChartError> {
         let axis = ChartAxis::linear("answers", AxisQuantity::PerSecond);
         self.metrics_chart("Throughput", axis, &[("answers", 0)])
@@ -171,7 +167,8 @@ impl RunTrend {
         )
     }
 
-    /// A chart of figures over the runs. Runs that have intervals are shown with error bars.
+    /// Charts metrics over the runs. Each series is a label and an index into [`card_metrics`].
+    /// Runs with confidence intervals get error bars.
     fn metrics_chart(
         &self,
         title: &str,
@@ -258,7 +255,7 @@ impl RunTrend {
     }
 }
 
-/// Rate, p50, p95, p99 and share of errors; `None` if a run lacks the figure.
+/// Rate, p50, p95, p99 and error share; `None` where the run lacks the metric.
 fn card_metrics(card: &LibraryCard) -> [Option<f64>; 5] {
     let us = |us: Option<u64>| us.map(|us| us as f64);
     let ran = card.rate_per_s > 0.0 || card.errors > 0;

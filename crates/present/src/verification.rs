@@ -1,5 +1,5 @@
-//! The results of a run's checks, in words: keys and counters that were read back, and reads
-//! checked under load.
+//! Describes the results of a run's correctness checks: keys and counters that were read back, and
+//! reads checked under load.
 
 use fwit_quantities::units::Micros;
 use fwit_report::run::view::{UncheckedCount, VerificationResult, ViolationKind};
@@ -7,12 +7,11 @@ use fwit_run::verification::LinearizabilityResult;
 
 use super::figure::format_integer;
 
-/// How serious a result is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum VerificationSeverity {
     /// Nothing is wrong.
     Good,
-    /// Worth a look, or not checked.
+    /// Suspicious, or not checked.
     Warning,
     /// The cluster broke a guarantee.
     Bad,

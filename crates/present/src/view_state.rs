@@ -1,10 +1,9 @@
-//! The state of a result's view, in the query of its address: the selected latency, the selection,
-//! and the hidden series. So reloading, the back button and links keep it.
+//! The state of a result's view, stored in the URL's query: the tab, the latency measure, the
+//! selection and the hidden series. It therefore survives reloads, the back button and links. No
+//! browser APIs are used here.
 //!
-//! May not enter: the browser.
-//! Invariant: unknown parameters are kept, after the known ones. So the run in a link remains the
-//! last parameter. If the link is cut off, part of the run is missing, which is detected.
-//! Tests: beside the code.
+//! Unknown parameters are preserved after the known ones, so the run in a shared link stays the
+//! last parameter. If the link is truncated, part of the run is missing, which is detected.
 
 use std::collections::BTreeMap;
 
@@ -14,10 +13,9 @@ use fwit_report::run::view::Measure;
 
 use crate::route::query_values;
 
-/// Most names that are read from an address.
+/// Further values in a URL are ignored.
 const MAX_VALUES_PER_PARAMETER: usize = 100;
 
-/// A tab of a result.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ResultTab {
     /// The tables by operation, and where the time goes.
@@ -32,7 +30,7 @@ pub enum ResultTab {
     /// Elections, faults, checks, subscribers.
     Events,
     Charts,
-    /// Tests and intervals.
+    /// Statistical tests and confidence intervals.
     Statistics,
     /// Browser, machine and plan.
     Details,
@@ -54,7 +52,7 @@ impl ResultTab {
         ResultTab::All,
     ];
 
-    /// Its name in addresses, which never changes.
+    /// Existing links use this name, so it must not change.
     fn url_name(self) -> String {
         format!("{self:?}").to_ascii_lowercase()
     }
@@ -75,7 +73,6 @@ impl ResultTab {
     }
 }
 
-/// The state of a result's view.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ResultViewState {
     /// `show=nodes`: the selected tab.
@@ -96,11 +93,11 @@ impl Default for ResultViewState {
     }
 }
 
-/// The names of its parameters.
+/// The query parameters that hold the view state.
 const QUERY_PARAMETERS: [&str; 6] = ["show", "measure", "at", "op", "node", "hide"];
 
 impl ResultViewState {
-    /// Reads the state from the part of an address after `#`. Invalid values are ignored.
+    /// Parses the state from a URL fragment. Invalid values are ignored.
     pub fn from_fragment(hash: &str) -> ResultViewState {
         let query = hash.split_once('?').map_or("", |(_, query)| query);
         let first = |name: &str| query_values(query, name).into_iter().next();
@@ -132,7 +129,7 @@ impl ResultViewState {
         }
     }
 
-    /// The address with this state in place of the old one.
+    /// Returns the URL fragment `hash` with its view state replaced by this one.
     pub fn apply_to_fragment(&self, hash: &str) -> String {
         let (path, query) = hash.split_once('?').unwrap_or((hash, ""));
         let mut pairs = Vec::new();

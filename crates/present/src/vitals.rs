@@ -1,5 +1,5 @@
-//! The metrics reported by the nodes: charts over the time of the run, and sentences about what
-//! grows.
+//! Server metrics reported by the nodes: time series charts, and descriptions of steady memory
+//! growth.
 
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::figure::ChartError;
@@ -11,7 +11,6 @@ use crate::charts::{OptionalChart, some_chart};
 use crate::figure::{format_bytes, format_percent};
 use crate::over_time::TimelineMarks;
 
-/// A metric of the nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ServerMetric {
     /// CPU cores in use.
@@ -88,7 +87,7 @@ pub fn reported_server_metrics(vitals: &ServerMetrics) -> Vec<ServerMetric> {
     ServerMetric::ALL.into_iter().filter(reported).collect()
 }
 
-/// Metrics that grew or shrank steadily, one sentence per node.
+/// One sentence for each node whose memory grew or shrank steadily.
 pub fn describe_memory_trends(run: &RunView) -> Vec<String> {
     let growing = run.vitals.as_ref().map(ServerMetrics::memory_trends).unwrap_or_default();
     growing

@@ -1,4 +1,4 @@
-//! The current run of other browsers, in words and cells.
+//! Presents the progress of a run that other browsers are executing.
 
 use fwit_quantities::units::{Micros, format_three_digits};
 use fwit_report::run::view::LiveRunPhase;
@@ -15,15 +15,15 @@ pub struct WatchedBrowserRow {
     pub status: String,
     /// Whether that is a problem.
     pub is_warning: bool,
-    /// Answers, answers per second, failed requests, p50 and p99 in ms, requests in flight.
+    /// Successful requests, their rate per second, failed requests, p50 and p99 in ms, and requests
+    /// in flight.
     pub cells: [String; 6],
 }
 
-/// Headings of [`SeenRow::cells`].
+/// Headings of [`WatchedBrowserRow::cells`].
 pub const WATCH_HEADINGS: [&str; 6] =
     ["answers", "per s", "errors", "p50, ms", "p99, ms", "in flight"];
 
-/// The browsers, in their order.
 pub fn watched_browser_rows(progress: &RemoteProgress) -> Vec<WatchedBrowserRow> {
     progress.browsers.iter().map(watched_browser_row).collect()
 }
@@ -51,7 +51,7 @@ fn watched_browser_row(browser: &BrowserProgress) -> WatchedBrowserRow {
     }
 }
 
-/// The figures of one browser, or of all together, in the order of [`HEADS`].
+/// The metrics of one browser, or of all together, in the order of [`WATCH_HEADINGS`].
 pub fn progress_cells(numbers: &ProgressStats) -> [String; 6] {
     let time =
         |time: Option<Micros>| time.map_or_else(|| "–".into(), |time| format_ms(time.0 as f64));

@@ -88,8 +88,8 @@ fn main() {
     }
 }
 
-/// Experiments beside other programs. A difference of 25 % is larger than the margin of each
-/// metric.
+/// Runs experiments while other programs compete for the CPU. A difference of 25 % exceeds the
+/// margin of every metric.
 fn print_busy_machine_table(experiment_count: u64, mut row: u64) {
     println!(
         "\n| machine | true difference | experiments | any of five claimed | “no relevant \

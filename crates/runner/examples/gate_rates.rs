@@ -47,7 +47,7 @@ fn simulate_run(seed: u64, factor: f64) -> (RunFile, RunView) {
     (file, view)
 }
 
-/// For each rule: how often it failed the second run, and how often it could not decide.
+/// For each rule: how often it failed the second run, and how often it was inconclusive.
 fn count_rule_outcomes(factor: f64, pair_count: u64) -> Vec<[u64; 2]> {
     let rules: Vec<BaselineRule> = RULES
         .iter()

@@ -104,7 +104,7 @@ fn thread_cpu_time() -> Duration {
     Duration::from_nanos(text.split(' ').next().and_then(|ns| ns.parse().ok()).unwrap_or_default())
 }
 
-/// Resident memory of this process, bytes; 0 if the system does not report it.
+/// 0 if the system does not report it.
 fn resident_memory_bytes() -> usize {
     let statm = std::fs::read_to_string("/proc/self/statm").unwrap_or_default();
     statm.split(' ').nth(1).and_then(|pages| pages.parse::<usize>().ok()).unwrap_or_default()

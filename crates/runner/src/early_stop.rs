@@ -1,9 +1,9 @@
-//! Thresholds that end a run. They do so only when it is certain that the figure exceeds its limit.
+//! Thresholds that abort a run once it is statistically certain that they are violated.
 //!
-//! In the first seconds a figure varies a lot, and it is checked every second. If the figure itself
-//! were compared with the limit each time, a run with a true p95 of 48 ms would exceed 50 ms at
-//! least once in half of all cases. Therefore its confidence bound is compared with the limit,
-//! using [`fwit_stats::sequential`].
+//! A metric varies a lot in the first seconds, and it is checked every second. If its estimate were
+//! compared with the limit each time, a run with a true p95 of 48 ms would exceed 50 ms at least
+//! once in half of all cases. Its confidence bound from [`fwit_stats::sequential`] is therefore
+//! compared instead.
 
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::LiveRun;
@@ -19,10 +19,10 @@ use fwit_report::run::compare::percentile_name;
 use fwit_report::run::view::{LiveRunPhase, LiveSnapshot, StatsRow};
 use fwit_run::verdict::ThresholdResult;
 
-/// A threshold can't end a run before this much was measured.
+/// Measured time between checks, and before the first one.
 const CHECK_INTERVAL: Micros = Micros(1_000_000);
 
-/// State of the checks of a run, kept between them.
+/// State that is carried from one threshold check to the next.
 #[derive(Debug, Default)]
 pub struct EarlyStopState {
     /// Whole seconds of the measured window at the last check.
@@ -34,8 +34,8 @@ pub struct EarlyStopState {
 }
 
 impl<T: Transport, C: Clock> RunReport<'_, T, C> {
-    /// Ends the run if a threshold that may end it is certainly exceeded. Checks at most once per
-    /// second of the measured window, however often it is called.
+    /// Stops the run if an aborting threshold is certainly violated. Checks at most once per second
+    /// of the measured window, however often it is called.
     pub fn enforce_abort_thresholds(&self, live: &LiveSnapshot, state: &mut EarlyStopState) {
         let run: &LiveRun<T, C> = self.run;
         let recorder = run.shared.recorder.borrow();
@@ -84,7 +84,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
     }
 }
 
-/// One check of a run.
+/// The inputs of one check of the thresholds.
 struct SequentialCheck<'a> {
     recorder: &'a Recorder,
     live: &'a LiveSnapshot,
@@ -97,8 +97,8 @@ struct SequentialCheck<'a> {
 }
 
 impl SequentialCheck<'_> {
-    /// Adds the current data, and returns confidence bounds for the figure; `None` if there are
-    /// none yet.
+    /// Adds the current data to `batches` and returns confidence bounds for the metric; `None` if
+    /// there are none yet.
     fn update_confidence_bounds(
         &self,
         threshold: &Threshold,
@@ -157,7 +157,6 @@ impl SequentialCheck<'_> {
     }
 }
 
-/// Number of values that are at the limit or above.
 fn count_at_or_above(histogram: &Histogram<u64>, limit: f64) -> f64 {
     let at_least = |value: u64| histogram.lowest_equivalent(value) as f64 >= limit;
     let cells = histogram.iter_recorded();

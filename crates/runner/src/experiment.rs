@@ -1,4 +1,4 @@
-//! Runs a whole experiment with the engine of this program.
+//! Runs a whole experiment with the in-process engine.
 
 use std::cell::{Cell, RefCell};
 
@@ -16,8 +16,7 @@ use fwit_report::run::view::LiveSnapshot;
 
 use fwit_run::verdict::BrowserCalibration;
 
-/// How many times the leader is searched for, and the pause between the searches: an election may
-/// be in progress.
+/// Leader discovery is retried because an election may be in progress.
 const LEADER_DISCOVERY_ATTEMPTS: u32 = 10;
 const LEADER_RETRY_INTERVAL: Micros = Micros(500_000);
 
@@ -33,22 +32,22 @@ pub struct ExperimentEnvironment<'a, T, C> {
     /// Stops the experiment. Finished pairs are kept.
     pub stop: StopHandle,
     pub id: String,
-    /// How fast this browser is, if that was measured. It is used to judge every period.
+    /// This browser's calibration, if measured. It is used to evaluate the health of every period.
     pub calibration: Option<BrowserCalibration>,
     /// Called at each tick, to pass data that only the browser has to the current period's
     /// instrument.
     pub on_tick: &'a dyn Fn(&mut DisturbanceMonitor, Micros),
     /// Finished periods of an experiment that is extended or continued.
     pub finished_periods: Vec<PeriodFile>,
-    /// Time since its start.
+    /// Time since the experiment started.
     pub since_start: Micros,
 }
 
 /// Runs all remaining periods, as described at [`in_order`].
 ///
 /// # Errors
-/// If, before the first period, no node answers, or the reported leader of a variant's cluster is
-/// at an address to which the API key may not be sent.
+/// Before the first period, no node responds, or a variant's cluster reports a leader at an address
+/// to which the API key may not be sent.
 pub async fn run_experiment<T: Transport, C: Clock + Clone>(
     experiment: &Experiment,
     env: ExperimentEnvironment<'_, T, C>,
@@ -92,7 +91,7 @@ pub async fn run_experiment<T: Transport, C: Clock + Clone>(
     run_periods_in_order(experiment, begin, period, on_event).await
 }
 
-/// Checks that clients have a leader to stick to, if that is the question.
+/// If the experiment compares leader stickiness, checks that there is a leader to stick to.
 async fn require_leader_for_stickiness<T: Transport, C: Clock + Clone>(
     experiment: &Experiment,
     env: &ExperimentEnvironment<'_, T, C>,
@@ -116,7 +115,7 @@ async fn require_leader_for_stickiness<T: Transport, C: Clock + Clone>(
         SharedRunState::new(variant.plan.clone(), transport, clock, env.id.clone(), has_key);
     for _ in 0..LEADER_DISCOVERY_ATTEMPTS {
         let leader = shared.find_initial_leader().await?;
-        // Without any answer, the first period reports why.
+        // If no node responds, the first period reports the cause.
         if !shared.any_node_responded.get() || env.stop.is_stop_requested() {
             return Ok(());
         }

@@ -1,5 +1,5 @@
-//! What happened at the cluster during a run, for files and views: who led, faults and notes, and
-//! the nodes' vitals.
+//! Converts what the engine observed at the cluster into the form of files and views: leadership,
+//! faults and notes, and server metrics.
 
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::LiveRun;
@@ -72,7 +72,7 @@ pub(crate) fn collect_timeline<T: Transport, C: Clock>(
     timeline.entries().iter().map(event).collect()
 }
 
-/// What the user is asked to do: its index in the list, and the text.
+/// The actions that the user is prompted to perform, each with its index in the list.
 pub(crate) fn pending_user_prompts<T: Transport, C: Clock>(
     run: &LiveRun<T, C>,
 ) -> Vec<(u32, String)> {
@@ -83,7 +83,7 @@ pub(crate) fn pending_user_prompts<T: Transport, C: Clock>(
         .collect()
 }
 
-/// The vitals of a run, up to `to` at the latest; `None` if no node reported any.
+/// The server metrics of a run, up to `to` at the latest; `None` if no node reported any.
 pub(crate) fn collect_server_metrics<T: Transport, C: Clock>(
     run: &LiveRun<T, C>,
     to: Micros,

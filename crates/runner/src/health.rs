@@ -1,8 +1,8 @@
-//! The load generator's check of itself: warnings that the browser, not the cluster, determined the
-//! numbers.
+//! Health checks of the load generator: warnings that the browser or the local machine, rather than
+//! the cluster, determined the results.
 //!
-//! A warning (`signs`) means that the numbers are doubtful. An event that does not make them
-//! doubtful, such as a hidden tab, is an annotation.
+//! A warning means that the timing may be inaccurate. An event that does not affect accuracy, such
+//! as a hidden tab, is only an annotation.
 
 use std::collections::BTreeMap;
 
@@ -26,45 +26,47 @@ use fwit_run::verdict::{
 };
 use fwit_run::warning::{WarningKind, WarningLevel};
 
-/// If more than this share of the clients wait, connections limit the load, not the cluster.
+/// If a larger fraction of the clients waits for a connection, the connection limit is the
+/// bottleneck, not the cluster.
 const MAX_WAITING_CLIENT_FRACTION: f64 = 0.05;
-/// There is a warning if more than this share of the service times come from the page's clock.
+/// Warn if a larger fraction of the service times comes from the page's clock.
 const MAX_PAGE_CLOCK_FRACTION: f64 = 0.01;
-/// A delay in the browser matters if its p50 is above this share of the service p50 …
+/// A client-side delay is significant if its p50 exceeds this fraction of the service p50.
 const MAX_DELAY_FRACTION_OF_P50: f64 = 0.1;
-/// … or its p99 above this share of the service p99. Delay and service time are independent: a
-/// delay whose p99 is half of the service p99 increases the p99 of the sum by about a seventh. A
-/// tenth of the p50 does the same to the p50 of the sum.
+/// A client-side delay is also significant if its p99 exceeds this fraction of the service p99.
+/// Delay and service time are independent: a delay whose p99 is half of the service p99 increases
+/// the p99 of the sum by about a seventh. A tenth of the p50 does the same to the p50 of the sum.
 const MAX_DELAY_FRACTION_OF_P99: f64 = 0.5;
-/// A p50 and a p99 below these are the normal cost of timers and of starting a request, µs.
+/// Delays below this p50 and p99 are the normal cost of timers and of starting a request.
 const DELAY_FLOOR_US: [u64; 2] = [5_000, 10_000];
 /// A warning needs at least this many late heartbeats. A late heartbeat is counted once for each
 /// one that was missed, so a single stall of 150 ms is 1 % of the first ten seconds, and every
 /// machine has one now and then.
 const MIN_LATE_HEARTBEATS: u64 = 3;
-/// If more than this share of the requests open new connections, connections are not kept open.
+/// If a larger fraction of the requests opens a new connection, keep-alive is not working.
 const MAX_NEW_CONNECTION_FRACTION: f64 = 0.01;
 /// Up to this many new connections are normal, however few requests there are.
 const TOLERATED_NEW_CONNECTIONS: u64 = 20;
-/// There is a warning if the CPU is under pressure for more than this share of the time. A busy
-/// page alone causes a tenth.
+/// Warn if the CPU is under pressure for a larger fraction of the time. A busy page alone causes a
+/// tenth.
 const MAX_CPU_PRESSURE_FRACTION: f64 = 0.25;
-/// The same, if the page's timers were on time. A local cluster and the page alone cause a half.
+/// The limit that applies if the page's timers were on time. A local cluster and the page alone
+/// cause pressure half of the time.
 const MAX_CPU_PRESSURE_FRACTION_IF_ON_TIME: f64 = 0.75;
-/// There is a warning above this share of the browser's maximum rate.
+/// Warn above this fraction of the browser's calibrated maximum rate.
 const MAX_FRACTION_OF_BROWSER_RATE: f64 = 0.5;
-/// In the open model, the load may fall short of its rate by this share.
+/// In the open model, the achieved rate may fall short of the offered rate by this fraction.
 const MAX_RATE_SHORTFALL: f64 = 0.01;
 /// Tolerance for Little's law over the whole window, because clocks are rounded.
 const LITTLES_LAW_TOLERANCE: f64 = 0.02;
-/// Pauses are mentioned next to the result if they are at least this part of the measured time.
+/// Pauses get a hint if they last at least the measured time divided by this number.
 const NOTABLE_PAUSE_DIVISOR: u64 = 20;
-/// Fewest timers that say how late they usually were.
+/// Number of timer samples needed to estimate the client-side delay.
 const MIN_DELAY_SAMPLES: u64 = 20;
-/// Rates and shares are not judged before this much was measured.
+/// Rates and fractions are not evaluated until this much time has been measured.
 const MIN_EVALUATION_TIME: Micros = Micros(3_000_000);
 
-/// The data to judge.
+/// The data from which a run's health is evaluated.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct HealthInput<'a> {
     pub plan: &'a Plan,
@@ -73,11 +75,11 @@ pub(crate) struct HealthInput<'a> {
     pub now: Micros,
     /// Open model: arrivals due in the measured window.
     pub due: u64,
-    /// Open model: arrivals of them that were dropped.
+    /// Open model: how many of those arrivals were dropped.
     pub dropped: u64,
-    /// Service time of all answers, p50; 0 without answers.
+    /// Service time p50 of all successful requests; 0 if there are none.
     pub service_p50_us: u64,
-    /// The same at the p99.
+    /// Likewise for the p99.
     pub service_p99_us: u64,
     pub calibration: Option<&'a BrowserCalibration>,
     pub trust: &'a OriginTrust,
@@ -87,15 +89,14 @@ pub(crate) struct HealthInput<'a> {
     pub concurrency_limits: ConcurrencyLimits,
     /// Whether a browser sends the requests. It may send a write twice.
     pub in_browser: bool,
-    /// How many connections the load needed.
     pub connections_needed: u32,
-    /// What this machine lacked, and for how many requests.
+    /// Resources that this machine ran out of, with the number of affected requests.
     pub resource_shortages: &'a BTreeMap<String, u64>,
     /// How long a client paused on average.
     pub paused: PauseTotals,
 }
 
-/// Judges a run up to `now`.
+/// Evaluates the health of a run up to `input.now`.
 pub(crate) fn evaluate_health(input: &HealthInput) -> GeneratorHealth {
     let HealthInput { recorder, now, .. } = *input;
     let mut health = GeneratorHealth {
@@ -168,7 +169,6 @@ pub(crate) fn evaluate_health(input: &HealthInput) -> GeneratorHealth {
 }
 
 impl HealthInput<'_> {
-    /// The counts of the measured window.
     fn measured_counts(&self) -> RequestCounts {
         self.recorder.counts_in_window(RunPhase::Measured)
     }
@@ -183,7 +183,7 @@ impl HealthInput<'_> {
         to.since(from)
     }
 
-    /// The share of the measured window so far during which there was such a disturbance.
+    /// The fraction of the measured window so far that this disturbance affected.
     fn disturbed_fraction(&self, disturbance: DisturbanceKind) -> f64 {
         let time =
             self.instrument.disturbance_duration(disturbance, self.measured_window(), self.now);
@@ -194,7 +194,7 @@ impl HealthInput<'_> {
         self.measured_duration() < MIN_EVALUATION_TIME
     }
 
-    /// The p50 and p99 above which a delay in the browser matters, for these service times, µs.
+    /// The p50 and p99 above which a client-side delay is significant for these service times.
     fn delay_limits_us(&self) -> [u64; 2] {
         let scaled = |share: f64, us: u64| (share * us as f64) as u64;
         let limits = [
@@ -204,15 +204,14 @@ impl HealthInput<'_> {
         std::array::from_fn(|i| limits[i].max(DELAY_FLOOR_US[i]))
     }
 
-    /// Whether a delay matters.
     fn is_significant_delay(&self, delay: &Histogram<u64>) -> bool {
         let [p50, p99] = self.delay_limits_us();
         delay.value_at_quantile(0.5) > p50 || delay.value_at_quantile(0.99) > p99
     }
 }
 
-/// The reported leader is at an address to which the API key may not be sent, so fwit itself let
-/// requests fail.
+/// Warns if fwit itself failed requests because the reported leader is at an address to which the
+/// API key may not be sent.
 fn untrusted_leader_warning(input: &HealthInput) -> Option<String> {
     let origins: Vec<_> =
         input.trust.untrusted_leaders().iter().map(|s| s.origin.as_str()).collect();
@@ -227,7 +226,7 @@ fn untrusted_leader_warning(input: &HealthInput) -> Option<String> {
     })
 }
 
-/// Closed model: clients that wait for connections.
+/// Closed model: warns if clients wait for connections.
 fn connection_limit_warning(input: &HealthInput) -> Option<String> {
     let (effective, waiting) = input.recorder.mean_in_flight_and_waiting(input.now);
     let active = input.recorder.mean_active_clients(input.now);
@@ -274,8 +273,8 @@ fn rate_not_sustained_warning(input: &HealthInput) -> Option<String> {
     }
     let ended = input.measured_counts().completed + input.measured_counts().errors();
     let (due, missing) = (input.due as f64, input.due.saturating_sub(ended) as f64);
-    // Requests that are in flight now have not ended yet. Their number in a healthy cluster is
-    // allowed for. Requests that were in flight when the window began have ended in it.
+    // Allow for the number of requests that a healthy cluster would have in flight now. Requests
+    // that were in flight when the window began have ended within it.
     let expected_in_flight = due / seconds * input.service_p50_us as f64 / 1e6 + 1.0;
     let (effective, waiting) = input.recorder.mean_in_flight_and_waiting(input.now);
     (missing > MAX_RATE_SHORTFALL * due + expected_in_flight).then(|| {
@@ -297,7 +296,8 @@ fn rate_not_sustained_warning(input: &HealthInput) -> Option<String> {
     })
 }
 
-/// Browsers lose a timing entry now and then. For a node without the header, there are none at all.
+/// Browsers occasionally lose a timing entry. For a node without `Timing-Allow-Origin`, all of them
+/// are missing.
 fn page_clock_warning(input: &HealthInput) -> Option<String> {
     let sources = input.recorder.measurements().time_sources;
     let all = sources.page_clock + sources.wire;
@@ -343,7 +343,7 @@ fn late_timers_warning(input: &HealthInput) -> Option<String> {
     let is_repeated = input.instrument.count_late_heartbeats(Micros(input.delay_limits_us()[0]))
         >= MIN_LATE_HEARTBEATS;
     (lag.len() >= 100 && is_repeated && input.is_significant_delay(lag)).then(|| {
-        // Clients that wait for answers send less if these come late.
+        // Closed-model clients send fewer requests if responses are delivered late.
         let rate = match input.plan.load.model {
             LoadModel::Closed { .. } => ", and the throughput too low",
             LoadModel::Open { .. } => "",
@@ -358,7 +358,7 @@ fn late_timers_warning(input: &HealthInput) -> Option<String> {
     })
 }
 
-/// How late timers were: mean and p99, without the part that is always there, µs.
+/// Mean and p99 of the timers' lateness, minus its constant part.
 fn client_delay_us(lag: &Histogram<u64>) -> Option<[u64; 2]> {
     let delays = [lag.mean() as u64, lag.value_at_quantile(0.99)];
     (lag.len() >= MIN_DELAY_SAMPLES).then(|| delays.map(|us| us.saturating_sub(lag.min())))
@@ -386,7 +386,7 @@ fn send_delay_warning(input: &HealthInput) -> Option<String> {
     })
 }
 
-/// Chromium opens 32 connections through a proxy, over all nodes.
+/// Chromium opens at most 32 connections through a proxy, across all nodes.
 fn proxy_limit_hint(nodes: &[NodeConfig]) -> &'static str {
     let remote = nodes.iter().filter(|n| !n.url.is_loopback());
     if remote.map(|n| 6 * n.address_urls().count()).sum::<usize>() > 32 {
@@ -396,7 +396,7 @@ fn proxy_limit_hint(nodes: &[NodeConfig]) -> &'static str {
     }
 }
 
-/// Answers from the cache are always a warning, however few there are.
+/// Any number of responses from the browser's cache causes a warning.
 fn cached_responses_warning(input: &HealthInput) -> Option<String> {
     let cached: u64 = input.recorder.node_tallies().iter().map(|n| n.cached).sum();
     (cached > 0).then(|| {
@@ -407,7 +407,8 @@ fn cached_responses_warning(input: &HealthInput) -> Option<String> {
     })
 }
 
-/// More new connections than the load needed, and than requests without an answer have cost.
+/// Warns about new connections beyond those that the load needed and those that replaced a
+/// connection lost to a failed request.
 fn new_connections_warning(input: &HealthInput) -> Option<String> {
     let new: u64 = input.recorder.node_tallies().iter().map(|n| n.new_connections).sum();
     let timed = input.recorder.measurements().time_sources.wire;
@@ -439,7 +440,7 @@ fn clients_paused_hint(input: &HealthInput) -> String {
     format!("On average, each client paused for {}.", all.join(", and for "))
 }
 
-/// Chromium repeats a POST if its reused connection was reset before the answer. A page can't
+/// Chromium resends a POST if its reused connection is reset before the response. A page cannot
 /// detect that.
 fn repeated_writes_hint(input: &HealthInput) -> Option<String> {
     let operations = input.plan.cluster.protocol.operations();
@@ -457,7 +458,7 @@ fn repeated_writes_hint(input: &HealthInput) -> Option<String> {
     })
 }
 
-/// Compares the run with the calibration of the same browser, against a server that does nothing.
+/// Compares the run with this browser's calibration against a no-op server.
 fn browser_overhead_warning(input: &HealthInput) -> Option<String> {
     let calibration = input.calibration?;
     if input.is_too_short_to_evaluate() || calibration.requests_per_s <= 0.0 {
@@ -559,7 +560,7 @@ fn disturbance_annotations(input: &HealthInput) -> Vec<DisturbanceSpan> {
     list
 }
 
-/// Figures to display.
+/// Diagnostic values for display, as label-value pairs.
 fn health_facts(input: &HealthInput) -> Vec<(String, String)> {
     let (stall, server, redirect) = input.recorder.stall_server_redirect_histograms();
     let format_p50_p99 = |h: &Histogram<u64>| {

@@ -1,9 +1,9 @@
-//! Runs plans and experiments with the engine, and makes their snapshots and files.
+//! Runs plans and experiments with the engine, and builds their live snapshots and result files.
 //!
-//! Owns: all code that needs both the engine and the views of results, so that neither imports the
-//! other.
-//! May not enter: browser types, real clocks, drawing.
-//! Tests: beside the code; whole runs, experiments and files on virtual time in `tests/`.
+//! This crate contains all code that needs both the engine and the result views, so that neither
+//! imports the other. Browser types, real clocks and rendering are out of its scope.
+//!
+//! `tests/` runs whole plans and experiments on virtual time.
 
 pub mod early_stop;
 pub mod experiment;

@@ -1,21 +1,22 @@
 //! Checks Little's law, `L = λ W` (Little, 1961), with two independent measurements: the number of
-//! requests in the system, integrated over time, and the recorded time that each request was there.
+//! requests in the system, integrated over time, and the recorded time that each request spent
+//! there.
 //!
 //! Both are cut at the edges of the interval, so the law holds in any interval, whatever the
 //! cluster does. It is violated only if time or requests were lost: if latencies are recorded
-//! wrongly, or if answers waited while the page did not run (a suspended tab).
+//! incorrectly, or if responses waited while the page was not running (a suspended tab).
 
 use fwit_engine::recorder::Recorder;
 use fwit_quantities::units::Micros;
 
-/// Length of an interval, s.
+/// Length of the intervals in which the law is checked.
 pub const INTERVAL_S: usize = 5;
 /// Tolerance per interval, because clocks are rounded.
 const TOLERANCE: f64 = 0.1;
-/// Intervals with less load than this, in request-seconds, are not judged.
+/// Intervals with less load than this are not checked.
 const MIN_REQUEST_SECONDS: f64 = 0.05;
 
-/// The ratio of recorded to counted time over the [`INTERVAL`] seconds that end with this one;
+/// The ratio of recorded to counted time over the [`INTERVAL_S`] seconds that end with `second`;
 /// `None` if there were almost no requests in the system.
 pub fn ratio_ending_at_second(recorder: &Recorder, second: usize) -> Option<f64> {
     recorded_to_counted_ratio(recorder, (second + 1).saturating_sub(INTERVAL_S)..second + 1)
@@ -54,8 +55,8 @@ mod tests {
 
     const SECOND_US: u64 = 1_000_000;
 
-    /// Consecutive requests of 100 ms. The cluster hangs during `hang`, and the page does not run
-    /// during `away`. `recorded` converts a request's true time to the recorded one.
+    /// Records consecutive requests of 100 ms. The cluster hangs during `hang`, and the page does
+    /// not run during `suspended`. `recorded` converts a request's true time to the recorded one.
     fn record_sequential_requests(
         hang: std::ops::Range<u64>,
         suspended: std::ops::Range<u64>,

@@ -1,4 +1,5 @@
-//! The numbers of a run so far: health, thresholds, seconds. Snapshots and the file both use them.
+//! The metrics of a run so far: health, thresholds and per-second data. Both live snapshots and the
+//! run file use them.
 
 use crate::health::{self, HealthInput};
 use crate::littles_law;
@@ -17,7 +18,7 @@ use fwit_run::hist::round_to_three_decimals;
 use fwit_run::wire::PerSecondRecord;
 
 impl<T: Transport, C: Clock> RunReport<'_, T, C> {
-    /// The load generator's report on itself.
+    /// The load generator's health so far.
     pub(crate) fn current_health(
         &self,
         recorder: &Recorder,
@@ -141,8 +142,8 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
         list.collect()
     }
 
-    /// The ratio of Little's law at a second, and the load that the plan wants in its middle, if
-    /// the load changes.
+    /// The Little's law ratio at `second`, and the planned load in the middle of that second if the
+    /// load has stages.
     pub(crate) fn littles_law_ratio_and_target_load(
         &self,
         recorder: &Recorder,
@@ -160,7 +161,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
         (ratio.map(|c| round_to_three_decimals(c) as f32), target)
     }
 
-    /// A second of the run.
+    /// The run file's entry for one second.
     pub(crate) fn second_record(&self, recorder: &Recorder, second: usize) -> PerSecondRecord {
         let (empty, measured) = (SecondTally::default(), recorder.measurements());
         let cell = recorder.second_tallies().get(second).unwrap_or(&empty);

@@ -33,7 +33,7 @@ pub struct PeriodEnvironment<'a, T, C> {
     pub calibration: Option<BrowserCalibration>,
     /// Called at each tick, to pass data that only the browser has to the run's instrument.
     pub on_tick: &'a dyn Fn(&mut DisturbanceMonitor, Micros),
-    /// The writes without a clear result in the previous period on the same cluster. They are
+    /// Writes with an unknown outcome from the previous period on the same cluster. They are
     /// replaced by those of this period.
     pub pending_writes: &'a RefCell<PendingWrites>,
 }
@@ -42,11 +42,10 @@ pub struct PeriodEnvironment<'a, T, C> {
 /// on.
 pub type SnapshotCallback<'a> = dyn Fn(&dyn Fn(usize) -> LiveSnapshot) + 'a;
 
-/// Runs one period. Returns `None` if it was stopped before its end: such a period is not saved.
+/// Runs one period. Returns `None` if it was stopped before its end; such a period is not saved.
 ///
 /// # Errors
-/// If no node answers, or the reported leader is at an address to which the API key may not be
-/// sent.
+/// No node responds, or the reported leader is at an address to which the API key may not be sent.
 pub async fn run_period<T: Transport, C: Clock + Clone>(
     experiment: &Experiment,
     period_id: PeriodId,
@@ -93,7 +92,7 @@ pub async fn run_period<T: Transport, C: Clock + Clone>(
     Ok(Some(period_from_run(period_id, started_s, leader, run)))
 }
 
-/// The node that reported that it leads when last asked; `None` if there was not exactly one.
+/// The node that most recently reported itself as leader; `None` unless there is exactly one.
 fn sole_reported_leader<T: Transport, C: Clock>(run: &LiveRun<T, C>) -> Option<String> {
     let (leads, topology) = (run.shared.leader_claims.borrow(), run.shared.topology.borrow());
     let mut leaders = leads.iter().zip(&topology.nodes).filter(|(l, _)| **l == Some(true));

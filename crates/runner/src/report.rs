@@ -29,17 +29,16 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::rc::Rc;
 
-/// Most groups of errors that a running test shows.
 const MAX_LIVE_ERROR_GROUPS: usize = 20;
 
-/// Data of a run that only the page has.
+/// Details of a run that only the caller knows.
 #[derive(Clone, Debug, Default)]
 pub struct RunMetadata {
     /// RFC 3339, UTC.
     pub started_at: String,
     /// RFC 3339, UTC.
     pub finished_at: String,
-    /// Label and text.
+    /// Label-value pairs.
     pub environment: Vec<(String, String)>,
 }
 
@@ -191,7 +190,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
     pub fn live_snapshot(&self, from_second: usize) -> LiveSnapshot {
         let shared = &self.run.shared;
         let now = shared.clock.now();
-        // Events that are still on their way would count as lost.
+        // Events that are still in transit would count as lost.
         let mut view = self.view_without_seconds(now, SubscriberResults::default());
         view.checks = view.thresholds.iter().map(checks::threshold_check).collect();
         let recorder = shared.recorder.borrow();
@@ -202,7 +201,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
         view.seconds = new
             .map(|cell| summary::build_second_view(&cell, &cell.total_of_operations()))
             .collect();
-        // The nodes' answers before the start are older than what polls have found since.
+        // The leader found by polling is more recent than what the nodes reported before the start.
         if let Some(leader) = shared.leadership.borrow().current_leader() {
             let nodes = view.nodes.iter_mut().enumerate();
             nodes.for_each(|(i, node)| node.leads = Some(usize::from(leader) == i));

@@ -1,4 +1,4 @@
-//! The results of a run's correctness checks, for its file.
+//! Converts the results of a run's correctness checks into the run file's form.
 
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::LiveRun;
@@ -17,8 +17,8 @@ use fwit_run::wire::RunEndReason;
 /// Why the keys of an interrupted run are not checked.
 const INTERRUPTED_REASON: &str = "not read back: the run was cut off";
 
-/// What a run's checks found; `None` if the plan asks for no checks, or they are not finished.
-/// For an interrupted run, the results of its reads until then.
+/// The results of a run's correctness checks; `None` if the plan requests none or they are not
+/// finished. For an interrupted run, the results of its reads until then.
 pub(crate) fn collect_verification<T: Transport, C: Clock>(
     run: &LiveRun<T, C>,
     ended: RunEndReason,
@@ -135,7 +135,6 @@ pub(crate) fn collect_verification<T: Transport, C: Clock>(
     })
 }
 
-/// The engine's check of the order of operations.
 fn linearizability_result<T: Transport, C: Clock>(
     run: &LiveRun<T, C>,
     op_name: &impl Fn(u8) -> String,

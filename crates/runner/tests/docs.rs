@@ -1,5 +1,5 @@
-//! Checks docs/format.md, docs/plan.md and docs/examples: the examples can be read, and the pages
-//! mention every field that is written.
+//! Checks docs/format.md, docs/plan.md and docs/examples: the examples parse, and the pages mention
+//! every serialized field.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,

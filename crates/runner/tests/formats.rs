@@ -105,7 +105,7 @@ fn files_of_the_last_release_open_with_their_checks() {
         assert!(view.comparisons[0].primaries.iter().all(|metric| !metric.id.is_empty()));
     }
     for link in as_utf8(fixture!("release-2026-12/links.txt")).lines() {
-        // As a message may change it.
+        // Chat and mail programs may wrap a link and append punctuation.
         let wrapped = |data: &str| format!("{}\r\n{}).", &data[..70], &data[70..]);
         match link.split_once('=').unwrap() {
             ("#/link?run", data) => {

@@ -58,7 +58,7 @@ fn rejects_invalid_histogram_with_its_json_path() {
     assert!(error.contains("not a sparse histogram"), "{error}");
 }
 
-/// Tags and notes are saved in the file. Errors about their limits include the place.
+/// Tags and notes are saved in the file. Errors about their limits include the JSON path.
 #[test]
 fn file_labels_round_trip_and_are_bounded() {
     use fwit_run::labels::UserLabels;
@@ -107,7 +107,7 @@ const HOSTILE_JSON_VALUES: [&str; 18] = [
     "\"<img src=x onerror=alert(1)>\"",
 ];
 
-/// One change of a text: its kind, its position, and its parameter.
+/// A mutation of a text: its kind, its relative position, and its parameter.
 type Mutation = (u8, f64, u16);
 
 fn mutations_strategy() -> impl Strategy<Value = Vec<Mutation>> {
@@ -150,7 +150,6 @@ fn apply_mutations(text: &[u8], edits: &[Mutation]) -> Vec<u8> {
     bytes
 }
 
-/// Asserts that all displayed numbers are finite.
 fn assert_numbers_are_finite(view: &run::view::RunView) {
     for row in view.by_op.iter().chain([&view.total]) {
         assert!(row.rate_per_s.is_finite() && row.rate_per_s >= 0.0, "{}", row.rate_per_s);

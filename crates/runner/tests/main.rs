@@ -1,5 +1,5 @@
-//! Tests of whole runs, experiments and files. They are a single program, which is linked only once
-//! after a change.
+//! Tests of whole runs, experiments and files. They form a single test binary, so that a change
+//! needs only one link step.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,

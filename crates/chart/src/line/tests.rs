@@ -1,4 +1,4 @@
-//! Tests of charts over time.
+//! Tests of the line chart.
 
 use super::*;
 use crate::number::AxisQuantity;

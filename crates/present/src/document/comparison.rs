@@ -1,4 +1,4 @@
-//! The document of a comparison of separate runs.
+//! Builds the document that compares separate runs.
 
 use fwit_quantities::ratio::{self, describe_ratio};
 use fwit_quantities::units::Micros;
@@ -21,7 +21,7 @@ use crate::table::{StatColumn, format_compared_metric, partition_plan_difference
 use crate::view_state::ResultTab;
 use crate::{answer, checks, method, parts, sentence, shift, source};
 
-/// The most differences between plans that the first line names.
+/// Maximum number of plan differences listed below the verdict.
 const MAX_NAMED_DIFFERENCES: usize = 3;
 
 const UNSHARED_OPERATIONS_HEADING: &str = "Operations that only one run has";
@@ -32,7 +32,7 @@ const UNPAIRED_OPERATIONS_HINT: &str = "Operations are compared by name. Pair th
 #[derive(Clone, Copy, Debug)]
 pub struct ComparisonInput<'a> {
     pub comparison: &'a RunComparison,
-    /// The compared runs, which may be the same part of each whole run.
+    /// The compared runs, which may be restricted to the same selection of each whole run.
     pub runs: &'a [&'a RunView],
     pub whole_runs: &'a [&'a RunView],
     pub styles: &'a [RunStyle],
@@ -193,7 +193,7 @@ fn overview_table(ComparisonInput { comparison: c, runs, styles, .. }: Compariso
             row.push(TableCell { bar, ..cell });
         }
     };
-    // Runs have reads and writes apart only for this latency.
+    // Reads and writes are recorded separately only for this latency measure.
     let has_kinds = |run: &&RunView| {
         [OperationKind::Read, OperationKind::Write]
             .iter()
@@ -265,7 +265,7 @@ fn metrics_table(
     DocumentTable::new(label, heads.collect(), rows.collect()).into_block()
 }
 
-/// The first sentence of the notes, which folds the rest.
+/// Shows the first sentence of the comparison's notes and collapses the rest.
 fn caveats_note(c: &RunComparison) -> Block {
     let Some((first, others)) = c.notes.split_first() else { return text_block("") };
     let line = first.split_inclusive(". ").next().unwrap_or_default();

@@ -1,4 +1,5 @@
-//! The blocks about what happened during a run: leaders, faults, checks, subscribers, browsers.
+//! Document blocks about events during a run: leader changes, faults, correctness checks,
+//! subscribers and browsers.
 
 use std::collections::BTreeSet;
 

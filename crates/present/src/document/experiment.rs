@@ -1,4 +1,4 @@
-//! The document of an experiment.
+//! Builds the document of an experiment.
 
 use fwit_report::checks::{Check, CheckKind, CheckStatus};
 use fwit_report::experiment::view::{ExperimentView, MetricComparison, VariantComparison};
@@ -106,7 +106,7 @@ fn lead_blocks(view: &ExperimentView) -> Vec<Block> {
         blocks.extend(combined_note_block(ColorTone::Warn, &c.warnings));
         blocks.extend(effect_blocks(c));
     }
-    // If only comparisons have something to say, the tables above are enough.
+    // If only comparison checks are notable, the tables above already cover them.
     let is_notable = |check: &Check| match check.kind {
         CheckKind::Comparison => view.is_benchmark && check.is_failed_or_unchecked(),
         CheckKind::BenchmarkNumbers => check.is_failed_or_unchecked(),
@@ -121,7 +121,8 @@ fn lead_blocks(view: &ExperimentView) -> Vec<Block> {
     blocks
 }
 
-/// The table that supports the answer, and the pairs that open metrics need.
+/// The table that supports the verdict, and hints on how many more pairs the inconclusive metrics
+/// need.
 fn effect_blocks(c: &VariantComparison) -> Vec<Block> {
     let rows = c.primaries.iter().map(|m| {
         let cell = |v: f64, colour| TableCell {
@@ -173,7 +174,8 @@ fn verdict_cell(m: &MetricComparison) -> TableCell {
     }
 }
 
-/// One metric in every period. The metric with the largest proven difference comes first.
+/// Charts of each metric across all periods. The metric with the largest significant difference
+/// comes first.
 pub fn period_charts_block(view: &ExperimentView) -> Block {
     let significant =
         view.comparisons.iter().flat_map(|c| &c.primaries).filter(|m| m.verdict.is_difference());

@@ -1,4 +1,4 @@
-//! The blocks about latency groups: the finding, a table of the groups, and the evidence.
+//! Document blocks about latency groups: the finding, a table of the groups, and the evidence.
 
 use fwit_chart::number::format_fixed;
 use fwit_report::run::view::{LatencyGroupsView, RunView};
@@ -15,7 +15,7 @@ pub(super) fn run_group_blocks(run: &RunView) -> Vec<Block> {
     }
 }
 
-/// The groups of one of several runs, below its name.
+/// The latency groups of one of several runs, under a heading with the run's name.
 pub(super) fn group_blocks_with_heading(name: &str, run: &RunView) -> Vec<Block> {
     if run.clients.is_empty() {
         return Vec::new();

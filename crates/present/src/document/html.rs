@@ -1,7 +1,7 @@
-//! The HTML of blocks that look the same in the page and in a report.
+//! Renders the blocks that look the same on the page and in the HTML report.
 //!
-//! Invariant: all text is escaped here. There are no `style` attributes, which the hosted page's
-//! Content Security Policy forbids.
+//! All text is escaped here. The output has no `style` attributes, because the hosted page's
+//! Content Security Policy forbids them.
 
 use fwit_chart::sign;
 
@@ -12,7 +12,7 @@ use crate::figure::format_percent;
 use crate::nodes::NodeStatusRow;
 use crate::parts::{self, LatencyBreakdownBar};
 
-/// Longer texts in cells may wrap, characters.
+/// Cell text longer than this many bytes may wrap.
 const CELL_WRAP_THRESHOLD: usize = 32;
 
 /// Escapes text for HTML. Control characters other than line feeds are removed, as are characters
@@ -36,7 +36,7 @@ pub fn escape_html(text: &str) -> String {
     out
 }
 
-/// An element that contains a text. Nothing if the text is empty.
+/// An HTML element with escaped text. Empty if the text is empty.
 pub fn text_element(name: &'static str, class: &'static str, text: &str) -> String {
     match (text, class) {
         ("", _) => String::new(),
@@ -45,7 +45,7 @@ pub fn text_element(name: &'static str, class: &'static str, text: &str) -> Stri
     }
 }
 
-/// A block without controls or nested blocks; nothing for the others.
+/// Renders a block that has no controls or nested blocks. Returns an empty string for other blocks.
 pub fn render_leaf_block(block: &Block) -> String {
     match block {
         Block::Text(style, text) => match style {
@@ -135,7 +135,6 @@ fn render_inline_bar((share, colour): (f64, usize)) -> String {
     )
 }
 
-/// The class of a column's cells.
 pub fn column_css_class(head: &ColumnHeader) -> &'static str {
     match (head.is_number, head.hide_priority > 0) {
         (true, true) => "number spare",
@@ -223,7 +222,7 @@ fn render_stacked_bars(bars: &[LatencyBreakdownBar]) -> String {
                 format_percent(bar.segment_fraction(part)),
                 part.description
             );
-            // If the figure does not fit, only the tooltip has it.
+            // If the value does not fit in the bar, it appears only in the tooltip.
             out += &format!(
                 "<g class=\"part-{}{}\"><title>{}</title><rect x=\"{x:.2}%\" width=\"{width:.2}%\" \
                  height=\"100%\"/><text x=\"{:.2}%\" y=\"50%\">{}</text></g>",

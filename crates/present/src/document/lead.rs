@@ -1,4 +1,4 @@
-//! The first blocks of a run, which its result and its live view share.
+//! The blocks at the top of a run's document, shared by the result and the live view.
 
 use fwit_quantities::units::format_three_digits;
 use fwit_report::checks::{Check, CheckKind, CheckStatus};
@@ -12,10 +12,10 @@ use crate::table::format_non_error_outcomes;
 use crate::table::{StatColumn, format_error_summary, latency_table_cell};
 use crate::{capacity, checks, nodes, sentence, subscribers};
 
-/// The most checks that are listed. GitHub rejects comments of more than 65,536 characters.
+/// Limits the list because GitHub rejects comments of more than 65,536 characters.
 const MAX_LISTED_CHECKS: usize = 70;
 
-/// What went wrong, the checks, the events, and the health of the measurement: one line each.
+/// One line each for problems, checks, subscriber events and the health of the measurement.
 pub(super) fn status_notes(run: &RunView) -> Vec<Block> {
     let mut blocks: Vec<Block> =
         run.headlines.iter().map(|line| note_block(ColorTone::Bad, line, Vec::new())).collect();
@@ -35,8 +35,8 @@ pub(super) fn status_notes(run: &RunView) -> Vec<Block> {
     blocks
 }
 
-/// The verdict, with all checks as its reasons, the worst first. `None` if there are only the
-/// checks that every run has, and they passed.
+/// A summary of the checks, with each check as a reason, worst first. `None` if there are only
+/// default checks and all of them passed.
 pub fn check_list_note(all: &[Check]) -> Option<Block> {
     if all
         .iter()
@@ -118,7 +118,7 @@ fn plain_tile(name: &'static str, value: String, unit: &'static str, note: Strin
     MetricTile { name, value, unit, note, tone: ColorTone::Plain }
 }
 
-/// The main numbers.
+/// Throughput, p50, p99 and errors.
 pub fn key_metric_tiles(run: &RunView) -> Block {
     let total = &run.total;
     let value =
@@ -147,7 +147,7 @@ pub fn key_metric_tiles(run: &RunView) -> Block {
     ])
 }
 
-/// The main numbers at the capacity. Those of the whole search mix all rates.
+/// The key metrics at capacity. The totals of the whole search would mix all rates.
 pub(super) fn capacity_metric_tiles(search: &CapacityResult) -> Option<Block> {
     let step = capacity::representative_step(search)?;
     let caption = format!("in the step with {} requests/s", format_three_digits(step.rate_per_s));

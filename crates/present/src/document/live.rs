@@ -1,4 +1,4 @@
-//! The document of a run in progress.
+//! Builds the document of a run in progress.
 
 use fwit_report::run::view::{LiveRunPhase, LiveSnapshot, Measure, SecondView};
 
@@ -11,13 +11,14 @@ use crate::figure::format_count;
 use crate::view_state::ResultTab;
 use crate::{capacity, errors, happened};
 
-/// The most events that are listed, the latest first.
+/// The most recent events are listed first.
 const MAX_LISTED_EVENTS: usize = 20;
-/// From this throughput on, a second without answers is an outage.
+/// At this average throughput or more, a second without a successful request counts as an outage.
 const OUTAGE_MIN_RATE_PER_S: f64 = 10.0;
 
-/// `seconds` are all seconds so far, `total_s` is the planned length with the warm-up. Only the
-/// charts of the open tab are made, because drawing takes CPU time from the load.
+/// `seconds` contains every second so far, and `total_s` is the planned duration including the
+/// warm-up. Charts are built only for the open tab, because drawing takes CPU time away from the
+/// load generator.
 pub fn live_document(
     live: &LiveSnapshot,
     seconds: &[SecondView],
@@ -96,7 +97,8 @@ pub fn live_document(
     ])
 }
 
-/// The main numbers are of the whole time so far. Only the last second shows an outage at once.
+/// The key metrics cover the whole run so far, so the last second is added to show an outage
+/// immediately.
 fn live_metric_tiles(live: &LiveSnapshot, last: Option<&SecondView>) -> Block {
     let mut block = lead::key_metric_tiles(live);
     if let (Block::Tiles(tiles), Some(last)) =

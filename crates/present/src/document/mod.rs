@@ -1,9 +1,10 @@
-//! Results as documents. A run, a comparison and an experiment are each built once, as blocks. The
-//! page, the HTML report, Markdown and the terminal only write these blocks.
+//! Results as format-independent documents. A run, comparison or experiment is built once as a list
+//! of blocks, which the page, the HTML report, Markdown and the terminal only render.
 //!
-//! Invariant: every document has the same order: the answer, warnings, the numbers that support
-//! the answer, one chart, then sections. All text in blocks is plain text, which writers escape.
-//! Tests: crates/export/tests; tests/e2e/tests/report.rs compares the four writers.
+//! Every document has the same order: the verdict, warnings, the supporting numbers, one chart,
+//! then the sections. All text in blocks is plain text that the renderers escape.
+//!
+//! Tests are in crates/export/tests; tests/e2e/tests/report.rs compares the four renderers.
 
 pub mod comparison;
 mod events;
@@ -29,17 +30,17 @@ use crate::view_state::ResultTab;
 #[derive(Debug)]
 pub struct Document {
     pub title: String,
-    /// What was run, in a few words each.
+    /// Short phrases that describe what was run.
     pub facts: Vec<String>,
     /// RFC 3339. The page shows it in local time.
     pub started_at: Option<String>,
-    /// What comes before the tabs.
+    /// The blocks shown above the tabs.
     pub lead: Vec<Block>,
     pub sections: Vec<Section>,
 }
 
 impl Document {
-    /// The facts in one line, with the start in UTC.
+    /// The facts on one line, followed by the start time in UTC.
     pub fn byline(&self) -> String {
         let utc = |at: &String| at.chars().take(19).collect::<String>().replace('T', " ") + " UTC";
         let facts = self.facts.iter().cloned().chain(self.started_at.as_ref().map(utc));
@@ -57,7 +58,7 @@ impl Document {
         }
     }
 
-    /// Adds the sections that have something to show.
+    /// Sets the sections, omitting empty ones.
     fn with_sections(mut self, sections: Vec<Section>) -> Document {
         self.sections = sections;
         self.sections.retain(|section| !section.blocks.iter().all(Block::is_empty));
@@ -67,14 +68,14 @@ impl Document {
 
 #[derive(Clone, Debug)]
 pub struct Section {
-    /// Its anchor in a report. People link to it, so it never changes.
+    /// The anchor in the HTML report. External links use it, so it must not change.
     pub id: &'static str,
     pub tab: ResultTab,
     pub heading: &'static str,
     pub method: Option<StatisticalMethod>,
     /// Whether Markdown and the terminal show it.
     pub is_brief: bool,
-    /// Whether it shows the whole run although a part is selected.
+    /// Whether the section shows the whole run even when a part of it is selected.
     pub ignores_selection: bool,
     pub blocks: Vec<Block>,
 }
@@ -111,22 +112,22 @@ pub enum Block {
     Tiles(Vec<MetricTile>),
     Nodes(Vec<NodeStatusRow>),
     Table(DocumentTable),
-    /// Labels and their texts.
+    /// Label-value pairs.
     Facts(Vec<(String, String)>),
     LatencyBreakdown(Vec<LatencyBreakdownBar>),
     /// Charts, side by side where there is room.
     Charts(Vec<ChartPanel>),
     /// Blocks that the reader can expand. Markdown and the terminal omit them.
     Collapsible(String, Vec<Block>),
-    /// Named alternatives. The page has a menu with this label, the report folds all but the first,
-    /// and Markdown and the terminal show the first.
+    /// Named alternatives. The page shows a menu with this label, the HTML report collapses all but
+    /// the first, and Markdown and the terminal show only the first.
     Alternatives(&'static str, Vec<(String, Vec<Block>)>),
-    /// The place of something that only the page can do.
+    /// Placeholder for an interactive control that only the page renders.
     Control(PageControl),
 }
 
 impl Block {
-    /// Tiles, nodes and facts as names and texts, for writers without a layout.
+    /// Flattens tiles, nodes and facts for renderers that have no layout.
     pub fn to_label_value_pairs(&self) -> Vec<(String, String)> {
         let tile = |tile: &MetricTile| {
             let value = format!("{} {}", tile.value, tile.unit).replace(" /", "/");
@@ -165,9 +166,9 @@ impl Block {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TextStyle {
-    /// The sentence to act on.
+    /// The headline that the reader acts on.
     Verdict,
-    /// The sentence that supports an answer.
+    /// The sentence that supports the verdict.
     Lead,
     Heading,
     Plain,
@@ -176,7 +177,7 @@ pub enum TextStyle {
     Code,
 }
 
-/// The meaning of a colour. The words next to it say the same.
+/// The meaning of a colour. The adjacent text always conveys the same meaning.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ColorTone {
     #[default]
@@ -188,7 +189,6 @@ pub enum ColorTone {
 }
 
 impl ColorTone {
-    /// Its name in style sheets.
     pub fn css_name(self) -> &'static str {
         match self {
             ColorTone::Plain => "plain",
@@ -200,17 +200,18 @@ impl ColorTone {
     }
 }
 
-/// A verdict or warning in one line, with its reasons. A bad one shows its reasons at once.
+/// A one-line verdict or warning with expandable reasons. With [`ColorTone::Bad`], the reasons
+/// start expanded.
 #[derive(Clone, Debug, Default)]
 pub struct StatusNote {
     pub tone: ColorTone,
-    /// A word before the line, such as “Healthy.”
+    /// Emphasized text before the line, such as “Healthy.”
     pub prefix: &'static str,
     pub line: String,
     pub reasons: Vec<Block>,
-    /// The name of the run's health, if the note is about that.
+    /// The name of the run's health verdict, if the note reports it.
     pub health: Option<&'static str>,
-    /// Whether its reasons are shown at once, although it is not bad.
+    /// Whether the reasons start expanded regardless of the tone.
     pub is_expanded: bool,
 }
 
@@ -221,7 +222,7 @@ impl StatusNote {
     }
 }
 
-/// A main number.
+/// A key metric, displayed prominently.
 #[derive(Clone, Debug)]
 pub struct MetricTile {
     pub name: &'static str,
@@ -234,7 +235,7 @@ pub struct MetricTile {
 #[derive(Clone)]
 pub struct ChartPanel {
     pub chart: Result<OptionalChart, String>,
-    /// Of the plot, CSS pixels.
+    /// Height of the plot in CSS pixels.
     pub height: f64,
     pub link: ChartSync,
 }
@@ -245,7 +246,7 @@ impl std::fmt::Debug for ChartPanel {
     }
 }
 
-/// What a chart shares with the rest of the page.
+/// The state that a chart shares with the rest of the page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum ChartSync {
     None,
@@ -259,9 +260,9 @@ pub enum ChartSync {
 pub enum PageControl {
     /// Starts “Sticky or not?”.
     NearReads,
-    /// Remedies for a browser that can't keep up.
+    /// Suggests fixes for an overloaded browser.
     Remedies,
-    /// Other ways to read another tool's file.
+    /// Offers other importers for another tool's file.
     ImporterChoice,
     Selection,
     Measure,
@@ -289,14 +290,14 @@ fn note_block(tone: ColorTone, line: impl Into<String>, reasons: Vec<Block>) -> 
     Block::Note(StatusNote { tone, line: line.into(), reasons, ..StatusNote::default() })
 }
 
-/// Several warnings in one line: the first, which folds the others.
+/// Combines several warnings into one note that shows the first and collapses the rest.
 fn combined_note_block(tone: ColorTone, lines: &[String]) -> Option<Block> {
     let (first, others) = lines.split_first()?;
     let more = if others.is_empty() { String::new() } else { format!(" ({} more)", others.len()) };
     Some(note_block(tone, format!("{first}{more}"), others.iter().map(text_block).collect()))
 }
 
-/// Those of the charts that have something to draw.
+/// A block of the charts that have something to draw.
 pub fn charts_block(
     height: f64,
     link: ChartSync,

@@ -1,4 +1,5 @@
-//! The blocks about a run's requests: latencies, the slowest, bytes, errors.
+//! Document blocks about a run's requests: latencies, the slowest requests, bytes transferred and
+//! errors.
 
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::{Micros, capitalize};
@@ -17,7 +18,6 @@ use crate::figure::{self, format_bytes, format_integer};
 use crate::table::{StatColumn, latency_table_cell, partition_requested_nodes};
 use crate::{errors, sentence, slowest};
 
-/// The number of slowest requests in a table.
 const MAX_SLOWEST_ROWS: usize = 20;
 
 fn column_header(column: StatColumn) -> ColumnHeader {
@@ -34,8 +34,8 @@ fn column_header(column: StatColumn) -> ColumnHeader {
     ColumnHeader { is_sortable: true, unit, hide_priority, ..number_column(&column.heading()) }
 }
 
-/// Counts, rates, latencies and errors. `by` names what the rows are of. Percentiles that are small
-/// beside the browser's own time are marked.
+/// Counts, rates, latencies and errors. `group_by` names the leading columns. Percentiles that are
+/// close to the browser overhead are marked.
 pub(super) fn latency_table(
     run: &RunView,
     group_by: &[&str],
@@ -86,7 +86,7 @@ pub(super) fn latency_table(
     DocumentTable { total, ..DocumentTable::new(label, heads, rows.iter().map(cells).collect()) }
 }
 
-/// Explains the mark of [`latencies`], if one of these rows has it.
+/// Explains the browser overhead mark of [`latency_table`], if any of these rows has it.
 fn overhead_mark_legend(run: &RunView, rows: &[StatsRow], measure: Measure) -> Option<Block> {
     let overhead = browser_share::run_browser_overhead(run)?;
     let is_marked = |row: &StatsRow| {
@@ -101,7 +101,7 @@ pub(super) fn by_operation_blocks(whole: &RunView, filters: RunFilters) -> Vec<B
     let by_fwit = whole.source.is_none();
     let mut table = latency_table(run, &["operation"], &run.by_op, measure);
     if filters.selection.is_some_and(|part| part.selection.seconds.is_some()) {
-        // Runs do not keep redirects by second. They are the last column.
+        // Redirects are not recorded per second, so drop their column, which is the last.
         table.headers.pop();
     }
     let mut blocks = Vec::from_iter(by_fwit.then_some(Block::Control(PageControl::Measure)));

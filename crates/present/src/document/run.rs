@@ -1,4 +1,4 @@
-//! The document of a run: of fwit, of another tool, or of a capacity search.
+//! Builds the document of a run, which may be an fwit run, an imported run or a capacity search.
 
 use fwit_model::plan::validate_plan;
 use fwit_quantities::units::format_three_digits;
@@ -19,7 +19,7 @@ use crate::{
     capacity, checks, contradiction, method, multiples, parts, sentence, simulated, source, vitals,
 };
 
-/// From this number on, a node's connections count as unlimited.
+/// A connection limit of at least this value is shown as unlimited.
 const UNLIMITED_CONNECTIONS: u32 = 1_000_000;
 
 /// What the reader has selected in the page.
@@ -138,7 +138,7 @@ pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
     lead_only_document(run, filters.selection, measure).with_sections(sections)
 }
 
-/// Only what comes before the tabs.
+/// The document without its sections: only the blocks above the tabs.
 pub fn lead_only_document(
     run: &RunView,
     part: Option<&SelectionView>,
@@ -193,7 +193,8 @@ fn lead_blocks(run: &RunView, part: Option<&SelectionView>, measure: Measure) ->
     blocks
 }
 
-/// Files of other tools, and links, may lack histograms per second, or seconds.
+/// Picks the best available chart. Imported runs and shared links may lack per-second histograms,
+/// or per-second data altogether.
 fn main_chart_block(run: &RunView, measure: Measure) -> Block {
     let over_time = if let Some(found) = &run.capacity {
         return chart_block(300.0, capacity::latency_by_rate_chart(found));

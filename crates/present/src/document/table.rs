@@ -10,12 +10,12 @@ use crate::figure;
 /// The first cell of each row is the row's heading.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct DocumentTable {
-    /// Names it for screen readers. It is unique in its document.
+    /// The name for screen readers, unique within the document.
     pub label: String,
     pub headers: Vec<ColumnHeader>,
     pub rows: Vec<Vec<TableCell>>,
     pub total: Option<Vec<TableCell>>,
-    /// The most rows in Markdown and the terminal.
+    /// Row limit in Markdown and the terminal.
     pub max_brief_rows: Option<usize>,
 }
 
@@ -73,7 +73,8 @@ pub struct ColumnHeader {
     pub unit: &'static str,
     pub is_number: bool,
     pub is_sortable: bool,
-    /// A narrow terminal drops the highest number first, a phone all. Columns with 0 always stay.
+    /// A narrow terminal hides the column with the highest value first, and a phone hides all with
+    /// a nonzero value. Columns with 0 are always shown.
     pub hide_priority: u8,
 }
 
@@ -87,12 +88,10 @@ impl ColumnHeader {
     }
 }
 
-/// A column of text.
 pub fn text_column(text: &str) -> ColumnHeader {
     ColumnHeader { text: text.into(), ..ColumnHeader::default() }
 }
 
-/// A column of numbers.
 pub fn number_column(text: &str) -> ColumnHeader {
     ColumnHeader { is_number: true, ..text_column(text) }
 }
@@ -101,21 +100,20 @@ pub fn number_column(text: &str) -> ColumnHeader {
 pub struct TableCell {
     pub text: String,
     pub tone: ColorTone,
-    /// A tooltip.
     pub tooltip: Option<String>,
     /// How the value differs from another one.
     pub change: Option<(ColorTone, String)>,
-    /// The 95 % interval of that change.
+    /// The 95 % confidence interval of the change.
     pub interval: Option<String>,
     /// Lines that the reader can expand.
     pub details: Vec<String>,
-    /// The length of a small bar, 0 to 1, and the number of its colour.
+    /// An inline bar: its length from 0 to 1, and its colour index.
     pub bar: Option<(f64, usize)>,
-    /// The sign of a series, as in the charts.
+    /// The symbol of a series, as in the charts.
     pub legend_symbol: Option<(LegendSymbol, ColourName)>,
-    /// An http address that explains the cell.
+    /// An HTTP URL with more information about the cell.
     pub link: Option<String>,
-    /// What the column is sorted by.
+    /// The sort key.
     pub value: Option<f64>,
 }
 
@@ -124,7 +122,7 @@ impl TableCell {
         TableCell { text: text.into(), tone, ..TableCell::default() }
     }
 
-    /// A count that should be zero.
+    /// A count that is highlighted unless it is zero.
     pub fn from_failure_count(n: u64) -> TableCell {
         TableCell::with_tone(
             figure::format_integer(n),
@@ -132,7 +130,7 @@ impl TableCell {
         )
     }
 
-    /// Its text, change and interval, as far as it has them.
+    /// The text, followed by the change and confidence interval if present.
     pub fn text_lines(&self) -> impl Iterator<Item = (ColorTone, &str)> {
         let change = self.change.iter().map(|(tone, text)| (*tone, text.as_str()));
         let interval = self.interval.iter().map(|text| (ColorTone::Faint, text.as_str()));
@@ -159,7 +157,7 @@ impl From<&String> for TableCell {
 }
 
 impl From<figure::FormattedValue> for TableCell {
-    /// An uncertain figure has a sign, so that colour is not its only mark.
+    /// Prefixes an uncertain value with `≈`, so that colour is not the only cue.
     fn from(figure: figure::FormattedValue) -> TableCell {
         let (text, tone) = match figure.visibility {
             PercentileVisibility::Full => (figure.text, ColorTone::Plain),

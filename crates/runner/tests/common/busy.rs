@@ -1,5 +1,5 @@
-//! A busy machine for simulations: other programs take the processor from time to time, and
-//! everything that becomes due meanwhile has to wait.
+//! Simulates CPU contention: other programs periodically take the processor, and everything that
+//! becomes due meanwhile has to wait.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -27,12 +27,12 @@ pub enum CpuContention {
     DuringVariantB,
 }
 
-/// Mean times that fwit runs and waits in turn, µs, if other programs need the processor all the
-/// time.
+/// Mean durations for which fwit alternately runs and waits while other programs need the processor
+/// continuously.
 const CONTENDED_MEANS_US: [f64; 2] = [5_000.0, 10_000.0];
-/// The same if the second variant needs it.
+/// Likewise while the second variant needs the processor.
 const VARIANT_B_MEANS_US: [f64; 2] = [10_000.0, 3_000.0];
-/// Mean times without and with other programs, µs.
+/// Mean durations of the idle and the contended phase.
 const BURST_MEANS_US: [f64; 2] = [20e6, 5e6];
 
 /// Two states that alternate after random times. It begins with the first one.
@@ -43,7 +43,7 @@ struct AlternatingPhases {
 }
 
 impl AlternatingPhases {
-    /// Whether the second state applies, and its end.
+    /// The end of the second phase if it is active at `now`.
     fn second_phase_end(
         &mut self,
         now: Micros,
@@ -78,7 +78,7 @@ impl ContendedMachine {
         Rc::new(ContendedMachine { clock, busy, variant: Cell::new(0), state: RefCell::new(state) })
     }
 
-    /// Waits until fwit runs again, if it has to wait now.
+    /// Returns once fwit is scheduled again.
     async fn wait_for_cpu(&self) {
         let now = self.clock.now();
         let until = {
@@ -118,7 +118,7 @@ impl Clock for ContendedClock {
     }
 }
 
-/// A simulated cluster, asked from this machine.
+/// Sends requests from this machine to a simulated cluster.
 #[derive(Clone, Debug)]
 pub struct ContendedTransport(pub Rc<ContendedMachine>, pub SimTransport);
 

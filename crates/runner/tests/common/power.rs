@@ -1,9 +1,10 @@
-//! Simulated experiments whose true difference is known: how often a difference is reported, and
-//! whether the interval includes the true one.
+//! Simulated experiments whose true difference is known, to measure how often a difference is
+//! reported and whether the confidence interval covers the true ratio.
 //!
-//! Two nodes, closed load without think time. If there is a difference, all times of the second
-//! variant's cluster (service, network, disk) are multiplied by the same factor, so the true ratio
-//! of every primary metric is known. The clusters of both variants have the same drift over time.
+//! They use two nodes and a closed load without think time. If there is a difference, all times of
+//! the second variant's cluster (service, network, disk) are multiplied by the same factor, so the
+//! true ratio of every primary metric is known. The clusters of both variants have the same drift
+//! over time.
 
 #[path = "busy.rs"]
 mod busy;
@@ -57,15 +58,14 @@ pub struct ExperimentVerdicts {
     pub metrics: Vec<MetricVerdict>,
 }
 
-/// What the user reads about one metric.
 #[derive(Clone, Debug)]
 pub struct MetricVerdict {
     pub name: String,
     /// A difference is reported.
     pub differs: bool,
-    /// The report is that there is no relevant difference.
+    /// The verdict is "no relevant difference".
     pub is_equivalent: bool,
-    /// The interval includes the true ratio.
+    /// The confidence interval includes the true ratio.
     pub covers_truth: bool,
 }
 

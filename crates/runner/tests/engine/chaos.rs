@@ -16,7 +16,6 @@ use fwit_runner::report::{RunMetadata, RunReport};
 use super::cluster::FakeCluster;
 use super::{quick_plan, run_on_fake_cluster};
 
-/// A plan with this fault.
 fn plan_with_fault(line: &str) -> Plan {
     let mut plan = quick_plan();
     let names: Vec<String> = plan.cluster.nodes.iter().map(|n| n.name.clone()).collect();
@@ -113,7 +112,7 @@ fn overlapping_pauses_resume_at_later_end() {
 
 #[test]
 fn busy_leader_is_not_considered_unresponsive() {
-    // All connections wait for answers that take 2.5 s, so there are pauses between answers.
+    // All connections wait for responses that take 2.5 s, so there are gaps between responses.
     let cluster = FakeCluster::new(2_500.0);
     let mut plan = quick_plan();
     plan.load.timeout = Micros::from_secs(30.0);

@@ -19,7 +19,7 @@ pub mod store;
 
 use store::FakeStore;
 
-/// An address at which nothing answers, such as a container's internal one.
+/// An address at which nothing responds, such as a container's internal one.
 pub const UNREACHABLE_URL: &str = "http://3f2a5c:4001";
 
 /// Settings and statistics of the fake cluster.
@@ -36,20 +36,19 @@ pub struct FakeClusterState {
     pub dies_at: Cell<Option<Micros>>,
     /// Service time of every request.
     pub service_time: Cell<Micros>,
-    /// Answers are delayed between these instants.
+    /// Responses are delayed between these instants.
     pub stall_window: Cell<(Micros, Micros)>,
-    /// The page does not run between these instants, so answers are processed later.
+    /// The page does not run between these instants, so responses are processed later.
     pub suspend_window: Cell<(Micros, Micros)>,
     /// When paused nodes were resumed.
     pub resumed: RefCell<Vec<Micros>>,
-    /// Every n-th request has no answer; 0 for none.
+    /// Every n-th request gets no response; 0 for none.
     pub hang_every: Cell<u64>,
     pub request_count: Cell<u64>,
     /// All nodes accept writes. At this one, every fiftieth `set` takes 200 ms longer.
     pub slow_set_node: Cell<Option<usize>>,
     pub slow_node_set_count: Cell<u64>,
-    /// If set, every request is answered with this status and length; status 0 resets the
-    /// connection.
+    /// If set, every request gets this status and body length; status 0 resets the connection.
     pub fixed_response: Cell<Option<(u16, u64)>>,
     /// No limit on the number of requests in flight, unlike in a browser.
     pub unbounded: Cell<bool>,
@@ -57,7 +56,7 @@ pub struct FakeClusterState {
     pub status_rtt: Cell<Micros>,
     /// No node reports the leader in its status.
     pub omits_leader: Cell<bool>,
-    /// Every node reports [`GHOST`] as the leader.
+    /// Every node reports [`UNREACHABLE_URL`] as the leader.
     pub reports_unreachable_leader: Cell<bool>,
     /// Every node redirects writes, also the leader, which causes a loop.
     pub redirects_in_loop: Cell<bool>,
@@ -76,7 +75,7 @@ pub struct FakeClusterState {
     pub bases: RefCell<BTreeMap<String, u64>>,
     /// URLs of event streams.
     pub streams: RefCell<BTreeSet<String>>,
-    /// Client requests that arrived, by path, and those answered.
+    /// Number of client requests that arrived, by path.
     pub arrived: RefCell<BTreeMap<String, u64>>,
     pub redirects: Cell<u64>,
     pub in_flight: RefCell<BTreeMap<usize, u32>>,
@@ -90,7 +89,7 @@ pub struct FakeClusterState {
     pub sends_leader_header: Cell<bool>,
     /// Number of status requests.
     pub pings: Cell<u64>,
-    /// Every n-th read answers “not found”; 0 for none.
+    /// Every n-th read returns “not found”; 0 for none.
     pub not_found_every: Cell<u64>,
     pub reads: Cell<u64>,
     /// Paused nodes.

@@ -1,10 +1,9 @@
 //! A queueing network as a model of the cluster. It predicts the effect of leader stickiness from
-//! service times and distances alone.
+//! service times and round-trip times alone.
 //!
-//! Node 0 is the leader. A read is served by the node that is asked; a write at a follower is
-//! answered by a redirect and served by the leader, then replicated. All times have the same unit
-//! (milliseconds in the reference values); rates are per that unit. Distances are round trips from
-//! client to node.
+//! Node 0 is the leader. A read is served by the node that receives it; a write at a follower is
+//! redirected, served by the leader, and then replicated. All times have the same unit
+//! (milliseconds in the reference values), and rates are per that unit.
 //!
 //! Queue lengths come from exact mean-value analysis ([`super::mva`]). The latency of each
 //! operation then depends on the queueing discipline. In a node that serves in order of arrival
@@ -40,7 +39,6 @@ pub struct ClusterModel {
 pub enum QueueDiscipline {
     /// In order of arrival.
     Fcfs,
-    /// Processor sharing.
     ProcessorSharing,
 }
 
@@ -53,7 +51,6 @@ pub struct NodeLatency {
     pub write: f64,
 }
 
-/// The model's prediction.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ModelPrediction {
     /// Operations per unit of time.
@@ -62,7 +59,7 @@ pub struct ModelPrediction {
     pub read: f64,
     /// Mean write latency.
     pub write: f64,
-    /// Latencies by the node asked.
+    /// Latencies by the node that first receives the request.
     pub nodes: Vec<NodeLatency>,
     /// Waiting time at the leader, for service in order of arrival. It is the same for all
     /// operations there.
@@ -123,7 +120,7 @@ impl ClusterModel {
     /// use node i.
     ///
     /// # Errors
-    /// As [`Self::sticky`], and if `population` does not have one entry per node.
+    /// As [`Self::predict_sticky`], and if `population` does not have one entry per node.
     pub fn predict_pinned(
         &self,
         population: &[u32],

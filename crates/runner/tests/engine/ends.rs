@@ -1,9 +1,9 @@
-//! How runs end, and how requests without an answer are reported.
+//! How runs end, and how requests without a response are reported.
 
 use super::*;
 use fwit_report::run::view::HealthVerdict;
 
-/// This number of clients that only read, for 24 measured seconds.
+/// A plan in which `clients` clients only read, for 24 measured seconds.
 fn read_only_plan(clients: u32) -> Plan {
     let mut plan = quick_plan();
     plan.mix.iter_mut().for_each(|(op, weight)| *weight = u32::from(op == "get"));
@@ -22,8 +22,8 @@ fn planned_end_drains_requests_and_stop_aborts_them() {
         (RunEndReason::Completed, 0)
     );
     assert!(file.censored.iter().all(|c| c.measure != Measure::Service), "{:?}", file.censored);
-    // The rate is the number of answers in the window, whenever they were issued, divided by its
-    // length.
+    // The rate is the number of responses within the window, whenever their requests were issued,
+    // divided by its length.
     let rate = view.total.completed as f64 / 24.0;
     assert!((view.total.rate_per_s - rate).abs() < 1e-6);
     assert!(view.total.successes().abs_diff(view.total.completed) <= 12);
@@ -101,7 +101,7 @@ fn load_waits_for_scheduled_start() {
     assert_eq!((ended, run.shared.windows.get().0), (RunEndReason::Completed, at));
 }
 
-/// Runs in which all answers are 500, 429, resets or empty 200s.
+/// Runs in which every response is a 500, a 429, a reset or an empty 200.
 #[test]
 fn headline_reports_that_every_request_failed() {
     for (always, cause) in [

@@ -41,9 +41,9 @@ fn redirect_counts_toward_response_time_not_service_time() {
         "{:?}",
         file.parts
     );
-    // Once a second, the node that redirected is asked for the leader, and then all three nodes,
-    // because its status does not name one. The regular polls, and the requests for vitals, which
-    // stop after three, are subtracted.
+    // Once a second, the redirecting node is queried for the leader, and then all three nodes,
+    // because its status does not name one. The regular polls and the server metrics requests,
+    // which stop after three, are subtracted.
     let polled = 3 * file.leadership.as_ref().unwrap().polls + 3 * 3;
     let leader_queries = file.nodes.iter().map(|n| n.status_requests).sum::<u64>() - polled;
     assert!((10..=4 * 24).contains(&leader_queries), "{leader_queries} status requests");
@@ -170,7 +170,7 @@ fn skips_leader_discovery_if_protocol_has_none() {
 fn unreachable_leader_address_is_not_retried_repeatedly() {
     let cluster = FakeCluster::new(5.0);
     cluster.state.reports_unreachable_leader.set(true);
-    // One request in a hundred gets no answer, and its client then looks for the leader.
+    // One request in a hundred gets no response, and its client then searches for the leader.
     cluster.state.hang_every.set(100);
     let mut plan = Plan { mix: vec![("get".into(), 1)], ..quick_plan() };
     plan.load.timeout = Micros(500_000);

@@ -1,5 +1,5 @@
-//! The load generator's report on itself: healthy runs have no warnings, and disturbances are
-//! reported with their times.
+//! The load generator's health report: healthy runs have no warnings, and disturbances are reported
+//! with their times.
 
 use std::cell::Cell;
 

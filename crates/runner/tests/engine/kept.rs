@@ -55,7 +55,7 @@ fn lost_writes_are_counted_exactly() {
     );
     assert_eq!((found.missing, found.outdated), store.count_missing_and_outdated());
     assert!(found.missing > 0 && found.outdated > 0, "{found:?}");
-    // The read-back reads wrong keys three times.
+    // The read-back reads each incorrect key three times.
     let under_load = store.incorrect_reads - 3 * (found.missing + found.outdated);
     assert_eq!(
         (found.stale_read_count(), found.counters.lost),

@@ -60,7 +60,7 @@ impl Transport for BorrowedCluster<'_> {
     }
 }
 
-/// A run on a rough clock.
+/// Runs a plan on a [`CoarseClock`].
 pub fn run_with_coarse_clock(
     plan: Plan,
     cluster: &FakeCluster,

@@ -54,7 +54,7 @@ fn run_on_fake_cluster(
     try_run_with_api_key(None, plan, cluster, stop_at).unwrap()
 }
 
-/// Runs a plan, with or without an API key.
+/// Runs a plan, with or without an API key, and asserts the invariants of the resulting file.
 fn try_run_with_api_key(
     key: Option<&str>,
     plan: Plan,

@@ -10,7 +10,7 @@
 
 use fwit_stats::error::{StatsError, require_in_range};
 
-/// Most population states (product of class sizes + 1) times stations that are computed.
+/// Limit on the number of population states (the product of each class size + 1) times stations.
 pub const MAX_STATES: usize = 20_000_000;
 
 /// A solved network of one class.
@@ -76,7 +76,7 @@ pub struct ClassSolution {
 ///
 /// # Errors
 /// If lengths differ, there is no class, a time is negative or not finite, a class has only times
-/// of 0, or there are more states than [`LARGEST`].
+/// of 0, or there are more states than [`MAX_STATES`].
 pub fn solve_multi_class(
     demand: &[Vec<f64>],
     delay: &[f64],

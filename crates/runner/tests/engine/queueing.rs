@@ -68,7 +68,7 @@ fn geo_distributed_model() -> ClusterModel {
     }
 }
 
-/// Mean service time of reads or writes, ms, for all nodes asked or for one.
+/// Mean cluster latency of reads or writes, for all nodes or for one.
 fn mean_latency_ms(view: &RunView, reads: bool, node: Option<&str>) -> f64 {
     let is_requested_kind =
         |op: &Option<String>| op.as_deref().is_some_and(|op| op.ends_with("get")) == reads;

@@ -14,22 +14,22 @@ use fwit_quantities::sample::NetworkTiming;
 use fwit_run::checks::{CheckKind, CheckStatus, overall_status};
 use fwit_run::verification::VerificationResult;
 
-/// The values that a node has of a key: since when, when it was written, and the value.
+/// The versions of a key at one node: when each became visible there, when it was written, and the
+/// value.
 type KeyVersions = Vec<(Micros, Micros, String)>;
 
 #[derive(Default)]
 struct ReplicaState {
     stores: RefCell<[BTreeMap<String, KeyVersions>; 3]>,
-    /// How long a write needs to the other nodes.
+    /// Replication lag to the other nodes.
     lag: Cell<Micros>,
-    /// Every n-th write never gets there; 0 for none.
+    /// Every n-th write is not replicated; 0 for none.
     skip_replication_every: Cell<u64>,
-    /// Every n-th write is refused, but done; 0 for none.
+    /// Every n-th write is rejected but still applied; 0 for none.
     reject_every: Cell<u64>,
     writes: Cell<u64>,
-    /// A node that refuses connections in this time.
+    /// A node, and the time range in which it refuses connections.
     down: Cell<Option<(usize, Micros, Micros)>>,
-    /// Connections that it refused.
     refused_connections: Cell<u64>,
     /// Responses have no value.
     omits_value: Cell<bool>,
@@ -129,7 +129,7 @@ impl EventStream for EmptyEventStream {
     }
 }
 
-/// As made from curl commands: nothing says where a response has the value.
+/// Like a protocol imported from curl commands, it does not specify where a response has the value.
 const ITEMS_PROTOCOL: &str = r#"{ "title": "Items", "operations": [
     { "name": "put", "kind": "write", "key": "any",
       "request": { "method": "PUT", "path": "/items/${key}", "body": "${value}" } },

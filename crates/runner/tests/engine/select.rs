@@ -1,4 +1,5 @@
-//! Parts of a run: a part that is the whole run has the same numbers, and parts add up.
+//! Selections of a run: selecting everything gives the run's own numbers, and partial selections
+//! add up.
 
 use fwit_quantities::units::Micros;
 use fwit_report::run::select::{RunSelection, extract_selection, view_selection};

@@ -181,7 +181,7 @@ fn a_write_without_a_majority_is_refused() {
     let (_, view) = run_simulation(plan);
     let late = view.seconds.iter().filter(|s| s.t_s > 8);
     let (answers, errors) = late.fold((0, 0), |(a, e), s| (a + s.answers, e + s.errors));
-    // Two of nine operations are reads, which the remaining node answers.
+    // Two of nine operations are reads, which the remaining node serves.
     let share = f64::from(answers) / f64::from(answers + errors);
     assert!((share - 2.0 / 9.0).abs() < 0.02, "{share}");
     assert!(
@@ -262,7 +262,7 @@ fn reads_and_writes_can_be_forwarded_or_sent_to_the_leader() {
     assert_eq!((redirects(&local, "get"), redirects(&local, "set") > 0), (0, true));
     let forward = run(FollowerReadMode::Forward, FollowerWriteMode::Forward);
     assert_eq!(forward.total.redirected, 0);
-    // Through a follower that is 40 ms away and 95 ms from the leader.
+    // Through a follower with an RTT of 40 ms to the client and 95 ms to the leader.
     assert!(
         (median(&forward, "get", "near-1") - 137.0).abs() < 6.0,
         "{}",
@@ -353,7 +353,7 @@ fn reports_why_linearizability_was_not_checked() {
     assert_eq!((usual.broken, usual.not_checked), (0, None));
 }
 
-/// Runs of a minute whose seconds are too correlated for an interval.
+/// One-minute runs whose seconds are too correlated for a confidence interval.
 #[test]
 fn a_large_regression_is_found_although_the_runs_drift() {
     let drifting = |seed: u64, slower: f64| {

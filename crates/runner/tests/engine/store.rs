@@ -15,15 +15,14 @@ pub struct FakeStore {
     pub truth: BTreeMap<String, String>,
     /// Every n-th write is acknowledged but not stored; 0 for none.
     pub lose_every: u64,
-    /// Reads return the value that was stored this long ago …
+    /// Reads return the value that was stored this long ago.
     pub read_lag: Micros,
-    /// … until this instant.
+    /// When `read_lag` stops applying.
     pub lag_until: Micros,
     /// Every n-th increment is applied twice; 0 for none.
     pub double_every: u64,
     pub writes: u64,
     pub increments: u64,
-    /// Number of reads that returned a wrong value.
     pub incorrect_reads: u64,
     pub lost_increments: u64,
     pub doubled_increments: u64,
@@ -46,7 +45,7 @@ impl FakeStore {
         list.iter().rev().find(|(since, _)| *since <= then)?.1.clone()
     }
 
-    /// Status and text, if it is a request to the store.
+    /// The response's status and body; `None` if the request is not for the store.
     pub fn handle_request(
         &mut self,
         request: &ProtocolRequest<'_>,
@@ -88,7 +87,7 @@ impl FakeStore {
         Some((200, String::new()))
     }
 
-    /// Number of wrong keys: absent ones, and those with another value.
+    /// Number of keys that are missing, and of those with an incorrect value.
     pub fn count_missing_and_outdated(&self) -> (u64, u64) {
         let keys: BTreeSet<&String> = self.truth.keys().chain(self.stored.keys()).collect();
         let values = keys.into_iter().filter(|key| key.starts_with("stress-key"));

@@ -30,7 +30,6 @@ fn run_with_api_key(
     run
 }
 
-/// Asserts that requests were sent only to the plan's nodes.
 fn assert_only_plan_nodes_contacted(cluster: &FakeCluster) {
     let bases = cluster.state.bases.borrow();
     assert!(bases.len() == 3 && bases.keys().all(|b| b.contains("//127.0.0.1:710")), "{bases:?}");

@@ -45,7 +45,8 @@ fn run_on_fake_cluster(
     run_with_tick_hook(file, cluster, &|_, _| {}, on_event)
 }
 
-/// As `run`, but with data from the browser for the instrument, and with the file's periods.
+/// Like `run_on_fake_cluster`, but calls `on_tick` to feed browser data to the instrument.
+/// Continues from the file's periods.
 fn run_with_tick_hook(
     file: &ExperimentFile,
     cluster: &FakeCluster,

@@ -1,4 +1,4 @@
-//! Merged runs of a plan's parts are the same as the run of a single recorder.
+//! Merging the runs of a split plan gives the same result as a single recorder.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 mod parts;
@@ -8,7 +8,7 @@ mod refused;
 use fwit_report::run::merge::{ClockOffset, RunPart};
 use fwit_run::wire::RunFile;
 
-/// A part whose browser's clock is right.
+/// A part from a browser without clock offset.
 pub fn browser_part(number: u32, run: RunFile) -> RunPart {
     let name = format!("browser {}", number + 1);
     RunPart { number, name, clock: ClockOffset::default(), error: None, run }

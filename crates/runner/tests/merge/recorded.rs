@@ -23,10 +23,8 @@ use super::browser_part;
 
 const BROWSER_COUNT: u32 = 4;
 const SECOND_US: u64 = 1_000_000;
-/// Warm-up and whole length.
 const WARMUP_AND_TOTAL_US: (u64, u64) = (2 * SECOND_US, 12 * SECOND_US);
 
-/// A call to a recorder.
 #[derive(Clone, Copy)]
 enum RecorderCall {
     Issued(RequestSample),
