@@ -1,7 +1,7 @@
-//! The page of fwit, a load tester that runs in a browser, and the viewer of its results.
+//! fwit's web page: a load tester that runs in a browser, and a viewer for its results.
 //!
-//! Only `browser` uses web-sys, and `page` has the views. The workers' program, and code that needs
-//! no browser, are in `crates/`: see docs/dev/architecture.md.
+//! `browser` wraps web-sys and `page` contains the views. The worker module and all code that needs
+//! no browser are in `crates/`: see docs/dev/architecture.md.
 
 #[cfg(target_arch = "wasm32")]
 mod browser;

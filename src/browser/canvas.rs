@@ -68,7 +68,8 @@ impl CanvasSurface {
     }
 }
 
-/// Fonts, colours, and the small canvas for scaling images.
+/// Paints scenes. Holds the font, the colours, and a scratch canvas for measuring text and scaling
+/// images.
 #[derive(Debug)]
 pub struct CanvasPainter {
     palette: RefCell<Palette>,
@@ -80,7 +81,7 @@ pub struct CanvasPainter {
 }
 
 impl CanvasPainter {
-    /// Makes a painter with the colours and font that CSS gives at `host`.
+    /// Creates a painter with the colours and font that CSS computes for `host`.
     pub fn new(host: &Element) -> Result<Self, JsValue> {
         let document =
             web_sys::window().and_then(|w| w.document()).ok_or("this thread has no document")?;
@@ -97,10 +98,10 @@ impl CanvasPainter {
         Ok(painter)
     }
 
-    /// Reads colours and font again, after a change of the colour scheme.
+    /// Reloads the colours and font after the colour scheme has changed.
     ///
     /// # Errors
-    /// When the browser gives no canvas to read colours with.
+    /// If the browser cannot provide a canvas for reading the colours.
     pub fn reload_theme(&self, host: &Element) -> Result<(), JsValue> {
         let palette = theme::read_css_palette(host)?;
         *self.colors.borrow_mut() =
@@ -153,7 +154,7 @@ impl CanvasPainter {
         brush.draw_items(&scene.items);
     }
 
-    /// Paints the scene on the background colour, for a picture that is saved.
+    /// Paints the scene on the background colour, for saving as an image.
     pub fn paint_opaque(&self, surface: &CanvasSurface, scene: &Scene, ratio: f64) {
         self.paint(surface, scene, ratio);
         let c = &surface.context;
@@ -293,7 +294,8 @@ impl DrawContext<'_> {
         self.clip_to_rect(r);
         self.set_stroke(Stroke::hairline(colour).with_alpha(0.55));
         self.context.begin_path();
-        // Lines x + y = k * HATCH, so that those of neighbouring rectangles meet.
+        // Draw the lines x + y = k, with k a multiple of the spacing, so that the lines of
+        // neighbouring rectangles meet.
         let mut k = ((r.x + r.y) / HATCH_SPACING_PX).floor() * HATCH_SPACING_PX;
         while k <= r.right() + r.bottom() {
             self.context.move_to(k - r.y, r.y);

@@ -13,8 +13,8 @@ pub struct TabChannel {
 }
 
 impl TabChannel {
-    /// Opens the channel of this name. `on_text` is called with the texts that other tabs post.
-    /// `None` if the browser does not support channels.
+    /// Opens the channel called `name`. `on_text` is called with each message that another tab
+    /// posts. Returns `None` if the browser does not support broadcast channels.
     pub fn open(name: &str, on_text: impl Fn(String) + 'static) -> Option<TabChannel> {
         let channel = BroadcastChannel::new(name).ok()?;
         let listener = EventListener::new(&channel, "message", move |event| {
@@ -26,9 +26,9 @@ impl TabChannel {
         Some(TabChannel { channel, _listener: listener })
     }
 
-    /// Posts a text to the other tabs.
+    /// Posts a message to the other tabs.
     pub fn post(&self, text: &str) {
-        // Fails only if the channel is closed, and then nobody listens.
+        // Fails only if the channel is closed, in which case there is no receiver.
         let _ = self.channel.post_message(&text.into());
     }
 }

@@ -1,11 +1,11 @@
-//! The clipboard.
+//! Writes to the clipboard.
 
 use wasm_bindgen_futures::JsFuture;
 
 /// Copies text to the clipboard.
 ///
 /// # Errors
-/// When the browser does not allow it, because the page is not in a secure context or not in front.
+/// If the browser denies access, because the page is not a secure context or is not focused.
 pub async fn copy_text(text: &str) -> Result<(), String> {
     let denied_message = || "The browser did not let the page write to the clipboard.".to_string();
     let window = web_sys::window().ok_or_else(denied_message)?;

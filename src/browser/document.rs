@@ -1,4 +1,4 @@
-//! The page's document: address, title, theme, focus, and attributes that scripts read.
+//! Access to the document: URL, title, theme, focus, and attributes that scripts read.
 
 use fwit_model::plan::BaseUrl;
 use wasm_bindgen::JsCast;
@@ -16,32 +16,32 @@ fn root_element() -> Option<HtmlElement> {
     document()?.document_element()?.dyn_into().ok()
 }
 
-/// Returns the address from `#` on.
+/// Returns the URL fragment, including `#`.
 pub fn location_hash() -> String {
     window().and_then(|w| w.location().hash().ok()).unwrap_or_default()
 }
 
-/// Goes to an address from `#` on. The browser's back button returns to the old one.
+/// Navigates to a URL fragment and adds a history entry.
 pub fn navigate_to_hash(hash: &str) {
     if let Some(window) = window() {
         let _ = window.location().set_hash(hash);
     }
 }
 
-/// Shows an address without a new entry in the browser's history.
+/// Changes the URL fragment without adding a history entry.
 pub fn replace_hash(hash: &str) {
     if let Some(history) = window().and_then(|w| w.history().ok()) {
         let _ = history.replace_state_with_url(&wasm_bindgen::JsValue::NULL, "", Some(hash));
     }
 }
 
-/// Returns the page's address without the part from `#` on, for links to share.
+/// Returns the page's URL without its fragment, as the base of shared links.
 pub fn url_without_hash() -> String {
     let href = window().and_then(|w| w.location().href().ok()).unwrap_or_default();
     href.split('#').next().unwrap_or_default().to_string()
 }
 
-/// Returns the host of the page's address, with its port; empty for a file.
+/// Returns the page's host and port. Empty for a `file:` URL.
 pub fn page_host() -> String {
     window().and_then(|w| w.location().host().ok()).unwrap_or_default()
 }
@@ -62,7 +62,8 @@ pub fn is_secure_context() -> bool {
     window().is_some_and(|w| w.is_secure_context())
 }
 
-/// Returns whether a server answers at an address, even if the page may not read the response.
+/// Returns whether a server responds at `url`, even if CORS does not let the page read the
+/// response.
 pub async fn is_reachable(url: &str) -> bool {
     let Some(window) = window() else { return false };
     let init = web_sys::RequestInit::new();
@@ -70,7 +71,7 @@ pub async fn is_reachable(url: &str) -> bool {
     init.set_cache(web_sys::RequestCache::NoStore);
     let is_remote_http = BaseUrl::parse(url).is_ok_and(|u| !u.is_secure() && !u.is_loopback());
     if page_origin().starts_with("https:") && is_remote_http {
-        // With this, Chromium asks the user instead of refusing the request as mixed content.
+        // This makes Chromium prompt the user instead of blocking the request as mixed content.
         let _ = js_sys::Reflect::set(&init, &"targetAddressSpace".into(), &"local".into());
     }
     wasm_bindgen_futures::JsFuture::from(window.fetch_with_str_and_init(url, &init)).await.is_ok()
@@ -108,8 +109,8 @@ pub fn set_root_data(name: &str, value: Option<&str>) {
     };
 }
 
-/// Sets the focus on the element with this id, and brings it into view. Folded sections around it
-/// are opened.
+/// Focuses the element with this id and scrolls it into view. Opens any collapsed `<details>` that
+/// contain it.
 pub fn reveal_and_focus(id: &str) {
     if let Some(element) = document().and_then(|d| d.get_element_by_id(id)) {
         while let Ok(Some(collapsed)) = element.closest("details:not([open])") {
@@ -124,14 +125,14 @@ pub fn reveal_and_focus(id: &str) {
     }
 }
 
-/// Sets the focus on the element with this id. Returns whether the element exists.
+/// Focuses the element with this id. Returns whether the element exists.
 pub fn try_focus(id: &str) -> bool {
     let element = document().and_then(|d| d.get_element_by_id(id));
     let element = element.and_then(|element| element.dyn_into::<HtmlElement>().ok());
     element.is_some_and(|element| element.focus().is_ok())
 }
 
-/// Sets the focus on the element with this id as soon as it exists. Gives up after a second (60
+/// Focuses the element with this id as soon as it exists. Gives up after about a second (60
 /// frames).
 pub fn focus_when_rendered(id: &str) {
     let id = id.to_string();
@@ -158,7 +159,7 @@ async fn wait_for_next_frame() {
     let _ = wasm_bindgen_futures::JsFuture::from(frame).await;
 }
 
-/// Returns whether the user is typing into a field, so that single keys are not commands.
+/// Returns whether the user is typing in a field, in which case single keys are not shortcuts.
 pub fn is_typing() -> bool {
     let Some(element) = document().and_then(|d| d.active_element()) else { return false };
     match element.tag_name().as_str() {
@@ -183,7 +184,7 @@ pub fn scroll_to_top() {
     }
 }
 
-/// Shows the native dialog with this id as a modal one.
+/// Opens the `<dialog>` with this id as a modal.
 pub fn show_dialog(id: &str) {
     let dialog = document().and_then(|d| d.get_element_by_id(id));
     if let Some(dialog) = dialog.and_then(|d| d.dyn_into::<web_sys::HtmlDialogElement>().ok())

@@ -1,4 +1,4 @@
-//! Facts about the browser, the machine and the time.
+//! Information about the browser and the machine, and the current time.
 
 use js_sys::{Date, Reflect};
 use wasm_bindgen::JsValue;
@@ -15,18 +15,18 @@ pub fn rfc3339_in_days(days: u32) -> String {
     String::from(date.to_iso_string())
 }
 
-/// Returns the seconds since a time (RFC 3339); `None` if the text is not a time.
+/// Returns the seconds elapsed since an RFC 3339 timestamp, or `None` if it cannot be parsed.
 pub fn seconds_since(rfc3339: &str) -> Option<f64> {
     let seconds = (Date::now() - Date::parse(rfc3339)) / 1_000.0;
     seconds.is_finite().then_some(seconds)
 }
 
-/// Returns the seconds on the page's clock; 0 if there is no clock.
+/// Returns `performance.now()` in seconds, or 0 if it is unavailable.
 pub fn monotonic_now_s() -> f64 {
     web_sys::window().and_then(|w| w.performance()).map_or(0.0, |p| p.now() / 1_000.0)
 }
 
-/// Returns a time (RFC 3339) in the reader's time zone. Any other text is returned unchanged.
+/// Formats an RFC 3339 timestamp in the user's time zone. Returns any other text unchanged.
 pub fn format_local_time(rfc3339: &str) -> String {
     let date = Date::new(&JsValue::from_str(rfc3339));
     if date.get_time().is_nan() {
@@ -45,7 +45,7 @@ pub fn format_local_time(rfc3339: &str) -> String {
     )
 }
 
-/// Returns a time like [`local_time`], with the reader's time zone at that time: `UTC+1`.
+/// Like [`format_local_time`], followed by the user's UTC offset at that time, such as `UTC+1`.
 pub fn format_local_time_with_zone(rfc3339: &str) -> String {
     let minutes = -Date::new(&JsValue::from_str(rfc3339)).get_timezone_offset();
     if !minutes.is_finite() {
@@ -60,14 +60,15 @@ pub fn format_local_time_with_zone(rfc3339: &str) -> String {
     format!("{} UTC{zone}", format_local_time(rfc3339))
 }
 
-/// Returns a time (RFC 3339) as seconds since 1970 on the reader's clock; 0 if it is not a time.
+/// Converts an RFC 3339 timestamp to seconds since 1970 in the user's time zone. Returns 0 if it
+/// cannot be parsed.
 pub fn local_epoch_seconds(rfc3339: &str) -> f64 {
     let date = Date::new(&JsValue::from_str(rfc3339));
     let seconds = date.get_time() / 1_000.0 - date.get_timezone_offset() * 60.0;
     if seconds.is_finite() { seconds } else { 0.0 }
 }
 
-/// Returns the date of a time (RFC 3339) in the reader's time zone.
+/// Returns the date of an RFC 3339 timestamp in the user's time zone.
 pub fn format_local_date(rfc3339: &str) -> String {
     format_local_time(rfc3339).chars().take(10).collect()
 }
@@ -88,12 +89,11 @@ pub fn new_run_id() -> String {
     format!("{day}-{time}-{letters}")
 }
 
-/// Returns the browser's user agent.
 pub fn user_agent() -> String {
     web_sys::window().and_then(|w| w.navigator().user_agent().ok()).unwrap_or_default()
 }
 
-/// Returns labels and texts about the browser and the machine, for the run file.
+/// Returns `(label, value)` pairs that describe the browser and the machine, for the run file.
 pub fn describe_environment() -> Vec<(String, String)> {
     let mut list = Vec::new();
     let mut add = |label: &str, value: Option<String>| {

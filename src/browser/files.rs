@@ -9,21 +9,20 @@ use web_sys::{Blob, DataTransfer, File, FileList};
 /// A file with its name and size.
 #[derive(Clone, Debug)]
 pub struct InputFile {
-    /// Its name, with the path in the folder if a folder was dropped.
+    /// The file name, including its path within the folder if a folder was dropped.
     pub name: String,
-    /// Its size, bytes.
+    /// Size in bytes.
     pub size: u64,
     blob: Blob,
 }
 
 impl InputFile {
-    /// Names a blob.
     pub fn from_blob(name: &str, blob: Blob) -> InputFile {
         InputFile { name: name.to_string(), size: blob.size() as u64, blob }
     }
 
-    /// Returns the files. Those that were written by one run become one archive, without reading
-    /// them.
+    /// Combines the files that belong to one run into a single archive, without reading them. Other
+    /// files are returned unchanged.
     pub fn bundle_by_run(files: &[InputFile]) -> Vec<InputFile> {
         let names: Vec<&str> = files.iter().map(|file| file.name.as_str()).collect();
         let groups = group_files_by_run(&names).into_iter();
@@ -51,13 +50,12 @@ impl InputFile {
         Some(InputFile::from_blob(&first.name, Blob::new_with_blob_sequence(&parts).ok()?))
     }
 
-    /// Makes a file of a text.
     pub fn from_text(name: &str, text: &str) -> Option<InputFile> {
         let parts = js_sys::Array::of1(&text.into());
         Blob::new_with_str_sequence(&parts).ok().map(|blob| InputFile::from_blob(name, blob))
     }
 
-    /// Returns the files of a file input.
+    /// Returns the files of a file input, except hidden ones.
     pub fn from_file_list(list: Option<FileList>) -> Vec<InputFile> {
         let Some(list) = list else { return Vec::new() };
         let is_hidden = |file: &InputFile| file.name.split('/').any(|part| part.starts_with('.'));
@@ -65,10 +63,10 @@ impl InputFile {
         all.filter(|file| !is_hidden(file)).take(MAX_FOLDER_FILES).collect()
     }
 
-    /// Reads the whole file. Use it for small files.
+    /// Reads the whole file into memory. Intended for small files.
     ///
     /// # Errors
-    /// When it is empty or can't be read (it was moved, or access is forbidden).
+    /// If the file is empty or unreadable (moved, or access denied).
     pub async fn read_bytes(&self) -> Result<Vec<u8>, String> {
         if self.size == 0 {
             return Err("It is empty.".into());
@@ -82,20 +80,20 @@ impl InputFile {
         Ok(Uint8Array::new(&buffer).to_vec())
     }
 
-    /// Returns the file itself, for a worker.
+    /// Returns the underlying blob, for sending to a worker.
     pub fn to_blob(&self) -> Blob {
         self.blob.clone()
     }
 }
 
-/// Returns the dropped files, including those in folders. Call this while the drop event is
-/// handled: later the browser has no data about it.
+/// Returns the dropped files, including those in folders. Must be called during the drop event,
+/// because the browser discards the transfer's data afterwards.
 pub fn collect_dropped_files(
     transfer: &DataTransfer,
 ) -> impl Future<Output = Vec<InputFile>> + use<> {
     let entries = entries_of(transfer);
     async move {
-        // If a folder can't be read to its end, the files so far are returned.
+        // If listing a folder fails, the files found so far are returned.
         let list = files_of(&entries, MAX_FOLDER_FILES as u32).await;
         list.iter()
             .filter_map(|pair| {

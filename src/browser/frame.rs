@@ -5,9 +5,9 @@ use std::rc::Rc;
 
 use wasm_bindgen::prelude::*;
 
-/// Runs its callback in the next animation frame after [`FramePump::request`], at most once per
-/// frame. A hidden tab has no frames, so the request waits until the tab is shown again. Dropping
-/// the pump cancels a pending request.
+/// Runs its callback in the next animation frame after [`FrameScheduler::request_frame`], at most
+/// once per frame. A hidden tab gets no frames, so the request waits until the tab is visible
+/// again. Dropping the scheduler cancels a pending request.
 #[derive(Clone)]
 pub struct FrameScheduler {
     inner: Rc<SchedulerState>,
@@ -27,7 +27,6 @@ impl std::fmt::Debug for FrameScheduler {
 }
 
 impl FrameScheduler {
-    /// Makes a pump for this callback.
     pub fn new(mut callback: impl FnMut() + 'static) -> FrameScheduler {
         let inner =
             Rc::new(SchedulerState { pending: Cell::new(None), callback: RefCell::new(None) });

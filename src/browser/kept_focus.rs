@@ -10,8 +10,8 @@ use web_sys::{Element, FocusOptions, HtmlElement};
 use super::listener::EventListener;
 use super::observe::MutationWatcher;
 
-/// The focused element, and the elements that get the focus when it is removed: the previous one,
-/// then those around it.
+/// The focused element, and the fallbacks that receive the focus when it is removed: the last
+/// element focused within `main`, then its ancestors.
 #[derive(Default)]
 struct FocusState {
     element: Option<HtmlElement>,
@@ -26,8 +26,9 @@ pub struct FocusKeeper {
 }
 
 impl FocusKeeper {
-    /// Keeps the focus within `main`. If the focus was outside of it, in a notice, it returns to
-    /// the element that had it before. `None` if the browser can't observe the page.
+    /// Starts keeping the focus within `main`. If an element outside it (in a notice) loses the
+    /// focus, the focus returns to the element that had it before. Returns `None` if the browser
+    /// cannot observe the page.
     pub fn install(main: &Element) -> Option<FocusKeeper> {
         let state = Rc::new(RefCell::new(FocusState::default()));
         let (listener_state, root) = (state.clone(), main.clone());
@@ -64,7 +65,7 @@ impl FocusKeeper {
     }
 }
 
-/// The element, then the elements around it up to the root.
+/// Returns the element followed by its ancestors, up to `root`.
 fn element_and_ancestors(element: &HtmlElement, root: &Element) -> Vec<HtmlElement> {
     let parent = |element: &HtmlElement| {
         let this: &Element = element;

@@ -1,11 +1,11 @@
-//! Downloads files by their address.
+//! Fetches files by URL.
 
 use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{Blob, RequestCache, RequestCredentials, RequestInit, Response};
 
-/// Fetches a text of at most `bytes_max` bytes. The browser checks with the server that its cached
-/// copy is current.
+/// Fetches a text of at most `max_bytes` bytes. The browser revalidates its cached copy with the
+/// server.
 pub async fn fetch_text(url: &str, max_bytes: usize) -> Result<String, String> {
     let blob = fetch_with_cache_mode(url, RequestCache::NoCache).await?;
     if blob.size() > max_bytes as f64 {

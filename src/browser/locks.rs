@@ -1,9 +1,8 @@
-//! Web Locks show what this browser's other tabs are doing. A lock ends with its tab, even if the
-//! tab crashes.
+//! Web Locks, used to find out what this browser's other tabs are doing. A lock is released when
+//! its tab closes or crashes.
 //!
-//! Invariant: without Web Locks (in pages that are not secure contexts), nothing is known about
-//! other tabs, and nothing fails.
-//! Tests: tests/e2e.
+//! Without Web Locks (outside a secure context), nothing is known about other tabs, and nothing
+//! fails. The tests are in tests/e2e.
 
 use js_sys::{Array, Function, Promise, Reflect};
 use wasm_bindgen::prelude::*;
@@ -37,12 +36,13 @@ impl Drop for WebLockGuard {
     }
 }
 
-/// Requests a lock, which is held as soon as it is free. `None` if the browser has no locks.
+/// Requests a lock without waiting. It is acquired as soon as it is free. Returns `None` if the
+/// browser has no Web Locks.
 pub fn acquire_in_background(name: &str) -> Option<WebLockGuard> {
     request_lock(name, None)
 }
 
-/// Requests a lock, and returns when it is held. `None` if the browser has no locks.
+/// Requests a lock and waits until it is acquired. Returns `None` if the browser has no Web Locks.
 pub async fn acquire_lock(name: &str) -> Option<WebLockGuard> {
     let mut on_acquired = None;
     let acquired = Promise::new(&mut |resolve, _| on_acquired = Some(resolve));

@@ -1,8 +1,7 @@
-//! The browser's interfaces, behind small typed handles.
+//! Small typed wrappers around browser APIs. They contain no Leptos code, statistics or policy.
 //!
-//! Does not contain: Leptos, statistics, policy.
-//! Invariant: every browser resource is a handle that releases it on drop.
-//! Tests: tests/e2e, in a real browser.
+//! Every browser resource is held by a handle that releases it on drop. The tests are in tests/e2e
+//! and run in a real browser.
 
 pub mod canvas;
 pub mod channel;
@@ -27,8 +26,8 @@ pub mod theme;
 pub mod worker_link;
 pub mod worker_program;
 
-/// Returns a JavaScript value as text for people: an error's message, a string, or that no reason
-/// was given.
+/// Converts a JavaScript error value to a message: the error's `message`, the string itself, or a
+/// placeholder if it has neither.
 pub fn describe_js_error(value: &wasm_bindgen::JsValue) -> String {
     use wasm_bindgen::JsCast as _;
     if let Some(error) = value.dyn_ref::<js_sys::Error>() {

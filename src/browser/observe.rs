@@ -1,4 +1,4 @@
-//! Observers of the document. Each ends when its handle is dropped.
+//! Resize and mutation observers that disconnect when their handle is dropped.
 
 use wasm_bindgen::prelude::*;
 use web_sys::{
@@ -18,7 +18,7 @@ impl std::fmt::Debug for ResizeWatcher {
 }
 
 impl ResizeWatcher {
-    /// Calls `call` with width and height of the element's content in CSS pixels.
+    /// Calls `on_change` with the width and height of the element's content, in CSS pixels.
     pub fn new(
         element: &Element,
         mut on_change: impl FnMut(f64, f64) + 'static,
@@ -54,7 +54,7 @@ impl std::fmt::Debug for MutationWatcher {
 }
 
 impl MutationWatcher {
-    /// Calls `call` after one of the named attributes of the element has changed.
+    /// Calls `on_change` after one of the named attributes of the element has changed.
     pub fn watch_attributes(
         element: &Element,
         names: &[&str],
@@ -67,7 +67,7 @@ impl MutationWatcher {
         Self::new(element, &options, on_change)
     }
 
-    /// Calls `call` after elements were added or removed below the element.
+    /// Calls `on_change` after descendants of the element were added or removed.
     pub fn watch_subtree(
         element: &Element,
         on_change: impl FnMut() + 'static,

@@ -15,8 +15,8 @@ pub fn is_tab_hidden() -> bool {
 }
 
 impl PageLifecycleWatcher {
-    /// Calls `tell` with each disturbance of the page, and whether it begins or ends. If the tab is
-    /// already hidden, `tell` is called at once.
+    /// Calls `on_change` with each disturbance of the page: `true` when it begins, `false` when it
+    /// ends. If the tab is already hidden, `on_change` is called immediately.
     pub fn watch(
         on_change: impl Fn(DisturbanceKind, bool) + Clone + 'static,
     ) -> PageLifecycleWatcher {

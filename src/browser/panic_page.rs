@@ -2,8 +2,8 @@
 
 use std::panic;
 
-/// Installs the hook. The console shows the stack. The page shows a box with the message and what
-/// to do.
+/// Installs the panic hook. It logs the stack to the console, and shows the message and advice in a
+/// box on the page.
 pub fn install_panic_hook() {
     panic::set_hook(Box::new(|info| {
         console_error_panic_hook::hook(info);
@@ -13,7 +13,7 @@ pub fn install_panic_hook() {
     }));
 }
 
-/// Shows the box by plain DOM calls, because the views may be what failed.
+/// Uses plain DOM calls, because the panic may have come from the views.
 fn show_panic_message(message: &str) -> Option<()> {
     let document = web_sys::window()?.document()?;
     let body = document.body()?;

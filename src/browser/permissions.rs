@@ -3,8 +3,8 @@
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::JsFuture;
 
-/// Returns the state of a permission (`granted`, `denied`, `prompt`) by the first of these names
-/// that this browser knows; `None` if it knows none.
+/// Returns the state (`granted`, `denied` or `prompt`) of the first of these permissions that the
+/// browser supports, or `None` if it supports none.
 pub async fn permission_state(names: &[&str]) -> Option<String> {
     for name in names {
         if let Some(state) = query_permission(name).await {

@@ -1,19 +1,17 @@
-//! Saves files as downloads from memory. The address of the data is revoked afterwards.
+//! Offers data in memory as a download. The object URL is revoked afterwards.
 
 use wasm_bindgen::prelude::*;
 use web_sys::{Blob, BlobPropertyBag, HtmlAnchorElement, HtmlCanvasElement, Url};
 
-/// The address of data in memory. Dropping it frees the data.
+/// An object URL for data in memory. Dropping it revokes the URL, which frees the data.
 #[derive(Debug)]
 pub struct ObjectUrl(String);
 
 impl ObjectUrl {
-    /// Creates an address for a blob.
     pub fn new(blob: &Blob) -> Result<Self, JsValue> {
         Url::create_object_url_with_blob(blob).map(Self)
     }
 
-    /// Returns the address.
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -37,12 +35,12 @@ pub fn save_blob(name: &str, blob: &Blob) -> Result<(), JsValue> {
     Ok(())
 }
 
-/// A file that is built piece by piece. The browser holds the pieces.
+/// A download that is assembled from chunks. The chunks are stored in JavaScript memory.
 #[derive(Debug, Default)]
 pub struct ChunkedDownload(js_sys::Array);
 
 impl ChunkedDownload {
-    /// Adds a piece.
+    /// Appends a chunk.
     pub fn push(&self, bytes: &[u8]) {
         if !bytes.is_empty() {
             self.0.push(&js_sys::Uint8Array::from(bytes));
@@ -65,10 +63,10 @@ pub fn save_text(name: &str, text: &str, media_type: &str) -> Result<(), JsValue
     save_blob(name, &Blob::new_with_str_sequence_and_options(&parts, &options)?)
 }
 
-/// Offers what a canvas shows as a PNG called `name`.
+/// Offers the canvas's content as a PNG download called `name`.
 ///
 /// # Errors
-/// When the browser can not make the picture. Later errors are not reported.
+/// If the browser cannot create the image. Later errors are not reported.
 pub fn save_png(name: &str, canvas: &HtmlCanvasElement) -> Result<(), JsValue> {
     let name = name.to_owned();
     // The callback is called once. The browser keeps it until then.

@@ -1,4 +1,4 @@
-//! How much space the browser gives to the page's data, and whether it keeps the data.
+//! The browser's storage quota for the page, and whether the page's data is persistent.
 
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::JsFuture;
@@ -6,7 +6,7 @@ use web_sys::{StorageEstimate, StorageManager};
 
 fn storage_manager() -> Option<StorageManager> {
     let navigator = web_sys::window()?.navigator();
-    // It is missing in a page that was loaded over http from another machine.
+    // `navigator.storage` is missing in a page that was loaded over http from another machine.
     let is_available =
         js_sys::Reflect::has(&navigator, &JsValue::from_str("storage")).unwrap_or(false);
     is_available.then(|| navigator.storage())
@@ -16,8 +16,7 @@ async fn await_promise(promise: Result<js_sys::Promise, JsValue>) -> Option<JsVa
     JsFuture::from(promise.ok()?).await.ok()
 }
 
-/// Returns how many bytes the page's data use, and how many they may use; `None` if the browser
-/// does not report it.
+/// Returns `(usage, quota)` in bytes. Each is `None` if the browser does not report it.
 pub async fn estimate_usage_and_quota() -> (Option<f64>, Option<f64>) {
     let Some(manager) = storage_manager() else { return (None, None) };
     let Some(estimate) = await_promise(manager.estimate()).await else { return (None, None) };
@@ -31,7 +30,8 @@ pub async fn is_persistent() -> Option<bool> {
     await_promise(storage_manager()?.persisted()).await?.as_bool()
 }
 
-/// Asks the browser to keep the data. Returns whether it does; `None` if it can't be asked.
+/// Requests persistent storage. Returns whether it was granted, or `None` if the browser does not
+/// support the request.
 pub async fn request_persistence() -> Option<bool> {
     await_promise(storage_manager()?.persist()).await?.as_bool()
 }

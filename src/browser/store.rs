@@ -1,8 +1,8 @@
-//! The runs of this browser in IndexedDB. Each id has the text of the run's file and a small card
-//! for lists. Runs in progress are saved separately, as a head and parts.
+//! Stores runs in IndexedDB. Each id has the text of the run file and a small summary card for
+//! lists. Runs in progress are checkpointed separately, as a head and numbered parts.
 //!
-//! Data that belong together are written in one transaction. Inside a transaction, only its own
-//! requests are awaited, because it would commit otherwise.
+//! Related data is written in one transaction. Inside a transaction, only its own requests may be
+//! awaited; otherwise it would commit early.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -67,21 +67,21 @@ impl From<idb::Error> for RunStoreError {
 /// The saved data of a run in progress.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StoredCheckpoint {
-    /// Its latest head.
+    /// The latest head.
     pub head: String,
-    /// Its parts, in the order in which they were saved.
+    /// The parts, in the order in which they were saved.
     pub parts: Vec<String>,
 }
 
-/// The data of a run: the text of its file, and its card.
+/// A stored run: the text of its file, and its summary card.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StoredRun {
     pub run: String,
     pub card: String,
 }
 
-/// Data that were taken out of the store. They stay JavaScript values and are not copied into the
-/// program.
+/// A run that was removed from the store and can be restored. Its data stays in JavaScript values
+/// and is not copied into WebAssembly memory.
 #[derive(Clone, Debug)]
 pub struct RemovedRun {
     key: JsValue,
@@ -103,11 +103,11 @@ impl Drop for RunStore {
 }
 
 impl RunStore {
-    /// Opens the store, or creates it. If another tab has an older version open, `blocked` is
-    /// called, and this waits until that tab closes it.
+    /// Opens or creates the store. If another tab has an older version open, this calls
+    /// `on_blocked` and waits until that tab closes it.
     ///
     /// # Errors
-    /// When the browser has no store for this page, or a newer version of it.
+    /// If the page has no IndexedDB, or the database has a newer version.
     pub async fn open(on_blocked: impl FnOnce() + 'static) -> Result<RunStore, RunStoreError> {
         let unavailable = |error: idb::Error| match RunStoreError::from(error) {
             RunStoreError::Failed(text) => RunStoreError::Unavailable(text),
@@ -147,13 +147,14 @@ impl RunStore {
         Ok(RunStore { database, closed })
     }
 
-    /// Returns whether the store was closed for another tab, or by the browser. Open it again then.
+    /// Returns whether the store was closed, by the browser or to let another tab upgrade it. If
+    /// so, it must be reopened.
     pub fn is_closed(&self) -> bool {
         self.closed.get()
     }
 
-    /// Changes the data of an id in one transaction, so that changes of other tabs can't interfere.
-    /// Returns the new data; `None` if there were none, or if `change` returned `None`.
+    /// Updates a run in one transaction, so that other tabs cannot interfere. Returns the new data,
+    /// or `None` if there is no such run or `change` returned `None`.
     pub async fn update_run(
         &self,
         id: &str,
@@ -178,7 +179,8 @@ impl RunStore {
         Ok(Some(after))
     }
 
-    /// Takes runs out of the store, all or none. Unknown ids are ignored.
+    /// Removes runs atomically and returns them for [`Self::restore_runs`]. Unknown ids are
+    /// ignored.
     pub async fn remove_runs(&self, ids: &[&str]) -> Result<Vec<RemovedRun>, RunStoreError> {
         let transaction =
             self.database.transaction(&[RUNS_STORE, CARDS_STORE], TransactionMode::ReadWrite)?;
@@ -199,8 +201,7 @@ impl RunStore {
         Ok(removed)
     }
 
-    /// Restores runs that were taken out, all or none. If an id is in use again, its new data are
-    /// kept.
+    /// Restores removed runs atomically. If an id is in use again, the newer data is kept.
     pub async fn restore_runs(&self, removed: &[RemovedRun]) -> Result<(), RunStoreError> {
         let transaction =
             self.database.transaction(&[RUNS_STORE, CARDS_STORE], TransactionMode::ReadWrite)?;
@@ -215,11 +216,11 @@ impl RunStore {
         ensure_committed(transaction.await)
     }
 
-    /// Saves a run: its file's text and its card. With `new`, this fails if the id exists.
+    /// Saves a run's file text and card. With `is_new`, fails if the id exists.
     ///
     /// # Errors
-    /// [`StoreError::Full`] when there is no room, [`StoreError::Taken`] when the id of a new run
-    /// exists.
+    /// [`RunStoreError::QuotaExceeded`] if the storage is full, [`RunStoreError::DuplicateId`] if
+    /// the id of a new run exists.
     pub async fn save_run(
         &self,
         id: &str,
@@ -243,7 +244,7 @@ impl RunStore {
         ensure_committed(transaction.await)
     }
 
-    /// Saves the state of a run in progress: its latest head, and one more part.
+    /// Checkpoints a run in progress: replaces its head and adds one part.
     pub async fn save_checkpoint(
         &self,
         id: &str,
@@ -268,7 +269,7 @@ impl RunStore {
         ensure_committed(transaction.await)
     }
 
-    /// Returns the ids of all runs that are saved as in progress.
+    /// Returns the ids of all runs that have a checkpoint.
     pub async fn checkpoint_ids(&self) -> Result<Vec<String>, RunStoreError> {
         let transaction =
             self.database.transaction(&[CHECKPOINT_HEADS_STORE], TransactionMode::ReadOnly)?;
@@ -277,8 +278,8 @@ impl RunStore {
         Ok(keys.iter().filter_map(JsValue::as_string).collect())
     }
 
-    /// Returns the saved data of a run in progress, with its parts from number `first` on; `None`
-    /// if there are none.
+    /// Returns a run's checkpoint with the parts from number `first_part` on, or `None` if it has
+    /// no checkpoint.
     pub async fn load_checkpoint(
         &self,
         id: &str,
@@ -298,7 +299,6 @@ impl RunStore {
         Ok(head.map(|head| StoredCheckpoint { head, parts }))
     }
 
-    /// Deletes the saved data of a run in progress.
     pub async fn delete_checkpoint(&self, id: &str) -> Result<(), RunStoreError> {
         let transaction = self.database.transaction(
             &[CHECKPOINT_HEADS_STORE, CHECKPOINT_PARTS_STORE],
@@ -331,7 +331,6 @@ impl RunStore {
         Ok(keys.iter().map(text).zip(values.iter().map(text)).collect())
     }
 
-    /// Removes a run.
     pub async fn delete_run(&self, id: &str) -> Result<(), RunStoreError> {
         let transaction =
             self.database.transaction(&[RUNS_STORE, CARDS_STORE], TransactionMode::ReadWrite)?;
@@ -344,7 +343,7 @@ impl RunStore {
     }
 }
 
-/// The keys of a run's parts, from number `first` on.
+/// Returns the key range of a run's checkpoint parts, from number `first_part` on.
 fn part_key_range(id: &str, first_part: u32) -> Result<KeyRange, RunStoreError> {
     // "0" is the character after "/".
     let (from, to) = (format!("{id}/{first_part:06}"), format!("{id}0"));

@@ -8,15 +8,15 @@ use super::observe::MutationWatcher;
 use fwit_chart::colour::{ColourName, Palette};
 use fwit_chart::ramp::RgbColor;
 
-/// Returns whether the reader prefers a dark background.
+/// Returns whether the user prefers a dark colour scheme.
 pub fn prefers_dark() -> bool {
     web_sys::window()
         .and_then(|w| w.match_media("(prefers-color-scheme: dark)").ok().flatten())
         .is_some_and(|m| m.matches())
 }
 
-/// Returns the palette that CSS gives at `host`. A property that is not defined gets its value from
-/// the built-in palette.
+/// Returns the palette that CSS computes for `host`. Undefined properties fall back to the built-in
+/// palette.
 ///
 /// Each colour is painted and read back, so that every CSS colour works: `light-dark()`, `oklch()`,
 /// names.
@@ -55,7 +55,7 @@ pub fn read_css_palette(host: &Element) -> Result<Palette, JsValue> {
     Ok(Palette::new(colors))
 }
 
-/// Returns the font family that CSS gives at `host`.
+/// Returns the font family that CSS computes for `host`.
 pub fn read_font_family(host: &Element) -> String {
     web_sys::window()
         .and_then(|w| w.get_computed_style(host).ok().flatten())
@@ -64,8 +64,8 @@ pub fn read_font_family(host: &Element) -> String {
         .unwrap_or_else(|| "system-ui, sans-serif".to_owned())
 }
 
-/// Reports when colours may have changed, because the system's colour scheme or the root's
-/// attributes did.
+/// Reports when the colours may have changed: on a change of the system's colour scheme or of the
+/// root element's attributes.
 #[derive(Debug)]
 pub struct ThemeWatcher {
     _scheme: EventListener,
@@ -73,7 +73,7 @@ pub struct ThemeWatcher {
 }
 
 impl ThemeWatcher {
-    /// Calls `call` after each change, until dropped.
+    /// Calls `on_change` after each change, until dropped.
     pub fn new(on_change: impl Fn() + Clone + 'static) -> Result<Self, JsValue> {
         let window = web_sys::window().ok_or("this thread has no window")?;
         let media =

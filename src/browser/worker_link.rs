@@ -1,9 +1,9 @@
-//! A connection to a worker with typed messages.
+//! A connection to a worker that exchanges typed messages.
 //!
-//! Messages are postcard bytes in a transferred `ArrayBuffer`, in both directions. A message to the
-//! worker may come with a file. Messages that are sent before the worker's `Ready` wait here. If a
-//! worker can't start or dies, that is reported once, as a [`LinkError`], and nothing is sent after
-//! that. Dropping the link ends the worker.
+//! In both directions, a message is postcard bytes in a transferred `ArrayBuffer`. A message to the
+//! worker may carry a file. Messages are queued until the worker sends `Ready`. If the worker fails
+//! to start or dies, a [`WorkerLinkError`] is reported once and nothing more is sent. Dropping the
+//! link terminates the worker.
 
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
@@ -21,19 +21,19 @@ use fwit_messages::{Answer, FromWorker, MessageCodecError, ToWorker, WorkerQuery
 /// The worker's loader, in the folder of the page's glue code.
 const LOADER_FILE: &str = "worker_loader.js";
 
-/// Errors between page and worker.
+/// A failure to start a worker or to communicate with it.
 #[derive(Debug, thiserror::Error)]
 pub enum WorkerLinkError {
     /// The browser could not create the worker.
     #[error("The browser could not start fwit's worker: {0}. Reload the page.")]
     Spawn(String),
-    /// The worker's program could not be loaded, or it stopped with an error.
+    /// The worker's module could not be loaded, or it stopped with an error.
     #[error(
         "fwit's worker stopped: {0}. Reload the page. If that does not help, some of its files may \
          be of another build: publish all files of one build again."
     )]
     Died(String),
-    /// A message could not be read or written.
+    /// A message could not be encoded or decoded.
     #[error(transparent)]
     Message(#[from] MessageCodecError),
     /// The browser could not transfer a message.
@@ -54,9 +54,9 @@ pub struct WorkerLink {
 struct LinkInner {
     worker: Worker,
     state: RefCell<LinkState>,
-    /// The number of the next question.
+    /// The id of the next request.
     next_request_id: Cell<u32>,
-    /// Questions without an answer yet, by number.
+    /// Requests that await a response, by id.
     pending_requests: RefCell<HashMap<u32, oneshot::Sender<Result<Answer, String>>>>,
 }
 
@@ -121,15 +121,15 @@ impl WorkerLink {
         Ok(WorkerLink { shared, _listeners: [message, error, message_error] })
     }
 
-    /// Sends a message, as soon as the worker is ready.
+    /// Sends a message as soon as the worker is ready.
     ///
     /// # Errors
-    /// When it can't be transferred, or the worker has ended.
+    /// If the message cannot be transferred, or the worker has terminated.
     pub fn send(&self, message: ToWorker) -> Result<(), WorkerLinkError> {
         self.send_with_file(message, None)
     }
 
-    /// Asks a question. The future does not borrow the link.
+    /// Sends a request and returns a future of its response. The future does not borrow the link.
     pub fn send_request<Q: WorkerQuery>(
         &self,
         request: Q,
@@ -151,7 +151,6 @@ impl WorkerLink {
         }
     }
 
-    /// Whether the worker has questions to answer.
     pub fn has_pending_requests(&self) -> bool {
         !self.shared.pending_requests.borrow().is_empty()
     }
@@ -171,11 +170,11 @@ impl WorkerLink {
 }
 
 thread_local! {
-    /// All workers, so that a page that has failed can stop a running load.
+    /// All workers, so that a panic in the page can stop a running load.
     static LIVE_WORKERS: RefCell<Vec<Worker>> = const { RefCell::new(Vec::new()) };
 }
 
-/// Ends every worker, after the page has failed.
+/// Terminates every worker. Called after a panic in the page.
 pub fn terminate_all_workers() {
     LIVE_WORKERS.with(|alive| {
         if let Ok(alive) = alive.try_borrow() {
@@ -226,7 +225,7 @@ impl LinkInner {
             }
             Ok(FromWorker::QueryResponse { number, answer }) => {
                 let pending = self.pending_requests.borrow_mut().remove(&number);
-                // The view that asked may no longer exist.
+                // The view that sent the request may no longer exist.
                 let _ = pending.map(|send| send.send(Ok(answer)));
             }
             Ok(message) => callback(Ok(message)),

@@ -1,5 +1,5 @@
-//! The workers' program. The page downloads and compiles it once: when the first worker needs it,
-//! or as soon as the page is idle.
+//! Loads the workers' WebAssembly module. The page downloads and compiles it once: when the first
+//! worker needs it, or as soon as the page is idle.
 
 use std::cell::{Cell, RefCell};
 
@@ -13,7 +13,7 @@ use web_sys::{Event, Response, Url};
 const GLUE_FILE: &str = "fwit-worker.js";
 const WASM_FILE: &str = "fwit-worker_bg.wasm";
 
-/// Time between two checks whether the page is idle, ms.
+/// Interval between checks whether the page is idle.
 const IDLE_POLL_INTERVAL_MS: u32 = 200;
 
 thread_local! {
@@ -21,7 +21,8 @@ thread_local! {
     static IS_LOADED: Cell<bool> = const { Cell::new(false) };
 }
 
-/// The address of a file next to the page's own glue code, which a line of the page's head names.
+/// Returns the URL of a file in the folder of the page's glue code, which is found through the
+/// `modulepreload` link in the head.
 pub fn asset_url(name: &str) -> Result<String, JsValue> {
     let document = web_sys::window().and_then(|w| w.document()).ok_or("there is no document")?;
     let link = document.query_selector("link[rel=modulepreload]")?;
@@ -36,7 +37,8 @@ pub fn is_loaded() -> bool {
     IS_LOADED.get()
 }
 
-/// The message that starts a worker's loader. After an error, the next call tries again.
+/// Loads the module and returns the start message for a worker's loader: the glue code's URL and
+/// the compiled module. After an error, the next call retries.
 pub async fn load_start_message() -> Result<Array, JsValue> {
     let loading = COMPILE_PROMISE.with_borrow_mut(|loading| {
         loading.get_or_insert_with(|| future_to_promise(fetch_and_compile())).clone()
@@ -61,15 +63,15 @@ async fn fetch_and_compile() -> Result<JsValue, JsValue> {
     JsFuture::from(compiled).await
 }
 
-/// Loads the program once the first view is shown. The event `fwit-loaded` then lets a hosted page
-/// fill its cache.
+/// Loads the module once the first view is shown. Then dispatches `fwit-loaded`, which tells a
+/// hosted page to fill its cache.
 pub async fn load_when_idle() {
     let Some(document) = web_sys::window().and_then(|window| window.document()) else { return };
     TimeoutFuture::new(IDLE_POLL_INTERVAL_MS).await;
     while matches!(document.query_selector("main .busy"), Ok(Some(_))) {
         TimeoutFuture::new(IDLE_POLL_INTERVAL_MS).await;
     }
-    // The first worker reports an error.
+    // A failure is reported when the first worker starts.
     let _ = load_start_message().await;
     let _ = Event::new("fwit-loaded").and_then(|event| document.dispatch_event(&event));
 }

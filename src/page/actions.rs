@@ -1,8 +1,7 @@
-//! Actions of the page that change more than one of its states: start a run, import, open, delete,
-//! share.
+//! User actions that involve more than one state context: starting a run, importing, opening,
+//! deleting and sharing.
 //!
-//! Does not contain: views. Actions on a single state are methods of that state.
-//! Tests: tests/e2e.
+//! An action on a single context is a method of that context. The tests are in tests/e2e.
 
 mod import;
 mod library;
@@ -26,17 +25,17 @@ use fwit_present::sentence::{self, trust_origins_prompt};
 use fwit_report::experiment::wire::{ExperimentFile, PeriodFile};
 use fwit_report::experiment::{self, Experiment};
 
-/// How many ids are tried for a file until one is free.
+/// Maximum number of attempts to find an unused id for an opened file.
 const MAX_ID_ATTEMPTS: usize = 5;
 
 /// Called with the result of a run.
 pub type RunEndCallback = Rc<dyn Fn(RunOutcome)>;
 
-/// Starts a run again that did not start, with these origins trusted. It outlives the view that
+/// Retries a run that failed to start, now trusting these origins. It outlives the view that
 /// started the run.
 type RetryWithTrust = Arc<dyn Fn(&[String]) + Send + Sync>;
 
-/// Refuses an API key that can't be sent in a header.
+/// Rejects an API key that cannot be sent in a header.
 fn validate_api_key(key: Option<&str>) -> Result<(), String> {
     match key.and_then(api_key_problem) {
         Some(problem) => Err(format!("The API key {problem}.")),
@@ -44,7 +43,7 @@ fn validate_api_key(key: Option<&str>) -> Result<(), String> {
     }
 }
 
-/// The actions, with the states that they change.
+/// The page's actions, and the state contexts that they change.
 #[derive(Clone, Copy)]
 pub struct PageActions {
     route: CurrentRoute,
@@ -54,9 +53,9 @@ pub struct PageActions {
     experiment_form: ExperimentFormState,
     notices: NoticeQueue,
     pub(super) imports: ImportQueue,
-    /// Whether to save the run in progress as a file when its next state arrives.
+    /// Whether to download the run in progress when its next full checkpoint arrives.
     download_requested: StoredValue<bool>,
-    /// How many exports of the library were started.
+    /// Number of library exports started so far.
     export_count: StoredValue<u32>,
 }
 
@@ -76,8 +75,10 @@ impl PageActions {
     }
 
     /// Starts a run and shows its progress. `on_end` is called with the result. A plan without a
-    /// name is named after its settings. If another tab is running a load, the run does not start:
-    /// the user is asked, or a script gets an error. Scripts can set `beside` to start it anyway.
+    /// name is named after its settings.
+    ///
+    /// If another tab is running a load, the run does not start: the user is asked to confirm, and
+    /// a script gets an error. `allow_concurrent` skips this check.
     pub fn start_run(
         self,
         plan: Plan,
@@ -88,7 +89,7 @@ impl PageActions {
         self.start_run_in_mode(RunMode::default(), plan, api_key, on_end, allow_concurrent)
     }
 
-    /// Like [`Actions::start`], with a start time or a search for the capacity.
+    /// Like [`PageActions::start_run`], with a start time or a capacity search.
     pub fn start_run_in_mode(
         self,
         mode: RunMode,
@@ -139,8 +140,8 @@ impl PageActions {
         Ok(())
     }
 
-    /// Begins at once if `alone` is set. Otherwise checks first whether another tab is running a
-    /// load.
+    /// Calls `begin` after checking that no other tab is running a load, unless `skip_tab_check` is
+    /// set.
     fn start_unless_other_tab_busy(
         self,
         skip_tab_check: bool,
@@ -195,11 +196,11 @@ impl PageActions {
         )
     }
 
-    /// Adds pairs to an experiment of the library, or runs its missing pairs if `more` is 0. Shows
-    /// the progress. `on_end` is called with the result.
+    /// Adds pairs to an experiment in the library, or runs its missing pairs if `extra_pairs` is 0.
+    /// Shows the progress. `on_end` is called with the result.
     ///
     /// # Errors
-    /// When the experiment can't be extended; as [`Actions::start`].
+    /// If the experiment cannot be extended, and as for [`PageActions::start_run`].
     pub async fn extend_experiment(
         self,
         id: &str,
@@ -229,14 +230,14 @@ impl PageActions {
         Ok(file)
     }
 
-    /// Fills the form of an experiment with an experiment's file, and shows the form.
+    /// Fills the experiment form from an experiment file, and shows the form.
     pub fn open_in_experiment_form(self, json: &str) -> Result<(), String> {
         self.experiment_form.fill_from_json(self.plan_form, json)?;
         navigate_to(&Route::Experiment(None));
         Ok(())
     }
 
-    /// Combines several experiments of the library into one, saves it and shows it. Returns its id.
+    /// Combines several saved experiments into one, saves it and shows it. Returns its id.
     pub async fn combine_experiments(self, ids: &[String]) -> Result<String, String> {
         let mut files = Vec::new();
         for id in ids {
@@ -302,8 +303,9 @@ impl PageActions {
         Ok(())
     }
 
-    /// Saves a run that has ended, shows it, and calls `on_end`. If the run did not start because
-    /// the leader's origin is not trusted, asks the user who started it: `trust` starts it again.
+    /// Saves a finished run, shows it, and calls `on_end`. If a run that the user started failed
+    /// because the leader's origin is not trusted, asks whether to trust it, and then calls
+    /// `retry_with_trust`.
     fn handle_run_end(
         self,
         end: RunOutcome,
@@ -314,7 +316,7 @@ impl PageActions {
             let end = match end {
                 Ok(item) => {
                     let saved = self.add_to_library(item).await;
-                    // A run that could not be saved stays in the store as in progress.
+                    // A run that could not be saved keeps its checkpoint.
                     if saved.1 {
                         self.library.delete_checkpoint(saved.0.id()).await;
                     }
@@ -329,7 +331,7 @@ impl PageActions {
                 Err(failure) => Err(failure),
             };
             match &end {
-                // If the run is only in memory, the browser still asks before the user leaves the
+                // If the run is only in memory, the browser still warns before the user leaves the
                 // page.
                 Ok((item, saved)) => self.engine.mark_finished(item.id(), *saved),
                 Err(failure) => self.engine.mark_failed(failure.messages.clone()),

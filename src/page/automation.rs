@@ -1,5 +1,5 @@
-//! `window.fwit`: the interface for scripts, headless browsers and CI jobs. It does the same as the
-//! buttons. docs/automation.md describes it. Its names and shapes are part of the product.
+//! `window.fwit`, the API for scripts, headless browsers and CI jobs. It performs the same actions
+//! as the buttons. Its names and shapes are stable and documented in docs/automation.md.
 
 use std::rc::Rc;
 
@@ -96,12 +96,12 @@ pub fn install_window_api() {
     }
 }
 
-/// Returns a JavaScript function that exists as long as the page.
+/// Wraps a one-argument closure as a JavaScript function that lives as long as the page.
 fn unary_js_function(f: impl Fn(JsValue) -> Result<JsValue, JsValue> + 'static) -> Function {
     Closure::<dyn Fn(JsValue) -> Result<JsValue, JsValue>>::new(f).into_js_value().unchecked_into()
 }
 
-/// Like [`function1`], for two arguments.
+/// Like [`unary_js_function`], for two arguments.
 fn binary_js_function(f: impl Fn(JsValue, JsValue) -> JsValue + 'static) -> Function {
     Closure::<dyn Fn(JsValue, JsValue) -> JsValue>::new(f).into_js_value().unchecked_into()
 }
@@ -119,7 +119,7 @@ fn preset_to_js(name: &JsValue) -> Result<JsValue, JsValue> {
     JSON::parse(&wire::plan_to_json(&plan))
 }
 
-/// Returns an error that lists all problems in `problems`: objects with `field` and `message`.
+/// Returns a JavaScript error whose `problems` property lists objects with `field` and `message`.
 fn js_error_from_problems(problems: &[ValidationProblem]) -> JsValue {
     let texts: Vec<_> = problems.iter().map(ToString::to_string).collect();
     let error = Error::new(&texts.join("\n"));
@@ -179,7 +179,7 @@ fn start_run(actions: PageActions, plan: &JsValue, options: &JsValue) -> Promise
     })
 }
 
-/// The numbers of the current run as an object; null without a run.
+/// Returns the current run's live metrics as an object, or null if no run is in progress.
 fn live_summary_to_js(engine: EngineClient) -> Result<JsValue, JsValue> {
     if !engine.status.with_untracked(EngineStatus::is_busy) {
         return Ok(JsValue::NULL);
@@ -191,8 +191,8 @@ fn live_summary_to_js(engine: EngineClient) -> Result<JsValue, JsValue> {
     JSON::parse(&fwit_model::json::to_compact_string(&summary))
 }
 
-/// Returns a promise of the current run's saved state: its head, and its parts without the first
-/// `known`; of null if nothing is saved.
+/// Returns a promise of the current run's checkpoint: its head, and its parts after the first
+/// `known_parts`. Resolves to null if there is no checkpoint.
 fn load_checkpoint(engine: EngineClient, library: RunLibrary, known_parts: &JsValue) -> Promise {
     let known_parts = known_parts.as_f64().unwrap_or(0.0) as u32;
     future_to_promise(async move {
@@ -261,7 +261,8 @@ fn extend_experiment(actions: PageActions, id: &JsValue, options: &JsValue) -> P
     })
 }
 
-/// Settles a promise with the file of a run or an experiment, as an object.
+/// Resolves a promise with the run's or experiment's file as an object, or rejects it with the
+/// failure.
 fn settle_promise(end: RunOutcome, resolve: &Function, reject: &Function) {
     let file = end
         .map_err(|f| js_error_from_messages(&f.messages))
@@ -272,14 +273,14 @@ fn settle_promise(end: RunOutcome, resolve: &Function, reject: &Function) {
     };
 }
 
-/// Options of a script besides the plan.
+/// The options that a script passes along with the plan.
 struct ScriptOptions {
     api_key: Option<String>,
     /// Origins that the key may be sent to, besides the plan's own.
     trusted_origins: Vec<String>,
     /// Start even if another tab is running a load.
     allow_concurrent: bool,
-    /// When the load begins, ms since 1970.
+    /// When the load starts, in milliseconds since the Unix epoch.
     begin_at_ms: Option<f64>,
 }
 
@@ -305,7 +306,7 @@ fn parse_script_options(options: &JsValue) -> Result<ScriptOptions, JsValue> {
     })
 }
 
-/// Starts a run or an experiment. Returns a promise of its file, as an object.
+/// Calls `start` to start a run or experiment. Returns a promise of its file, as an object.
 fn promise_of_result_file(start: &dyn Fn(RunEndCallback) -> Result<(), String>) -> Promise {
     Promise::new(&mut |resolve, reject| {
         let reject_start = reject.clone();
@@ -403,9 +404,9 @@ fn open_fwit_file(actions: PageActions, text: JsValue) -> Promise {
     })
 }
 
-/// Opens a file of any tool and in any packing. Returns a promise of the ids of its runs and
-/// experiments. If something could not be opened, the promise is rejected with an error that has
-/// `errors`, and the `ids` of the others.
+/// Imports a file from any supported tool, compressed or not. Returns a promise of the ids of its
+/// runs and experiments. If anything could not be imported, the promise is rejected with an error
+/// that has `problems`, and the `ids` of the rest.
 fn import_blob(actions: PageActions, blob: JsValue, options: &JsValue) -> Promise {
     let name = Reflect::get(options, &"name".into()).ok().and_then(|name| name.as_string());
     let import_options = Reflect::get(options, &"readAs".into()).ok().filter(JsValue::is_truthy);
@@ -447,7 +448,7 @@ fn import_blob(actions: PageActions, blob: JsValue, options: &JsValue) -> Promis
     })
 }
 
-/// Returns a promise of a run's or an experiment's file in the library, as an object.
+/// Returns a promise of a saved run's or experiment's file, as an object.
 fn load_saved_run(library: RunLibrary, id: JsValue) -> Promise {
     future_to_promise(async move {
         let Some(id) = id.as_string() else {
@@ -473,7 +474,7 @@ fn combine_experiments(actions: PageActions, ids: JsValue) -> Promise {
     })
 }
 
-/// Returns the texts of a list; none if the value is not a list.
+/// Returns the strings in a JavaScript array. Empty if the value is not an array.
 fn strings_from_js_array(value: &JsValue) -> Vec<String> {
     let list = value.dyn_ref::<Array>().map(Array::iter);
     list.into_iter().flatten().filter_map(|text| text.as_string()).collect()

@@ -1,7 +1,7 @@
-//! Writes the blocks of a document in the page, and adds sorting, menus and live charts.
+//! Renders a document's blocks in the page, and adds sorting, menus and interactive charts.
 //!
-//! Invariant: when a document changes, blocks that keep their kind and place keep their elements.
-//! So focus, scroll position and open folds stay.
+//! When the document changes, blocks that keep their kind and position keep their DOM elements.
+//! This preserves the focus, the scroll position and expanded sections.
 
 use std::mem::discriminant;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use fwit_present::document::{
     Block, ChartPanel, ChartSync, ColumnHeader, DocumentTable, PageControl, StatusNote, html,
 };
 
-/// What a view adds to its document.
+/// The controls and shared chart state that a view adds to its document.
 #[derive(Clone, Copy, Default)]
 pub struct DocumentInteraction {
     pub control: Option<Callback<PageControl, AnyView>>,
@@ -24,14 +24,14 @@ pub struct DocumentInteraction {
     pub on_client: Option<Callback<usize>>,
 }
 
-/// A memo of a value that can't be compared.
+/// Creates a memo for a value without `PartialEq`. It notifies on every recomputation.
 pub fn memo_without_eq<T: Send + Sync + 'static>(
     make: impl Fn() -> T + Send + Sync + 'static,
 ) -> Memo<T> {
     Memo::new_with_compare(move |_| make(), |_, _| true)
 }
 
-/// Blocks without controls.
+/// Renders blocks without controls.
 pub fn render_plain_blocks(make: impl Fn() -> Vec<Block> + Send + Sync + 'static) -> AnyView {
     render_blocks(Arc::new(make), DocumentInteraction::default())
 }
@@ -62,7 +62,7 @@ pub fn render_blocks(
     view! { <div class="blocks"><For each=keys key=|key| *key children /></div> }.into_any()
 }
 
-/// The content of a block of a known kind.
+/// A memo of the content of a block whose kind is known.
 macro_rules! block_content {
     ($block:ident, $kind:pat => $content:expr) => {
         memo_without_eq(move || match $block.get() {
@@ -162,7 +162,8 @@ fn render_charts(pictures: Memo<Vec<ChartPanel>>, interaction: DocumentInteracti
     view! { <div class="charts">{slots}</div> }.into_any()
 }
 
-/// A click on a heading sorts the rows by it, and a third click restores their order.
+/// Renders a sortable table. Clicking a column header sorts by it; the third click restores the
+/// original order.
 fn render_table(table: Memo<DocumentTable>) -> AnyView {
     let order = RwSignal::new(None::<(usize, bool)>);
     let heads = Memo::new(move |_| table.read().headers.clone());

@@ -13,8 +13,8 @@ use crate::browser::listener::EventListener;
 #[component]
 pub fn DropZone() -> impl IntoView {
     let actions = expect_context::<PageActions>();
-    // The pointer enters a child element before it leaves the parent. So entries and exits are
-    // counted, and the overlay is shown while the count is above zero.
+    // The pointer enters a child element before it leaves the parent, so count enter and leave
+    // events, and show the overlay while the count is positive.
     let depth = RwSignal::new(0_i32);
     let has_files = |event: &web_sys::Event| {
         let transfer = event.dyn_ref::<DragEvent>().and_then(DragEvent::data_transfer);

@@ -1,4 +1,5 @@
-//! The frame around every view: head, routes, keyboard shortcuts, drop zone, notices.
+//! The application shell around every view: header, routing, keyboard shortcuts, drop zone and
+//! notices.
 
 use leptos::prelude::*;
 
@@ -25,7 +26,7 @@ use crate::browser::{document, prefs};
 use fwit_present::compared_runs::ComparedRuns;
 use fwit_present::route::{PlanPrefill, Route, TrendQuery};
 
-/// Replaces the frame of index.html with the page.
+/// Replaces the static placeholder in index.html with the application.
 pub fn mount_app() {
     document::remove_element("start");
     leptos::mount::mount_to_body(App);
@@ -59,7 +60,8 @@ fn App() -> impl IntoView {
     expect_context::<PageActions>().recover_interrupted_runs();
     let view_title = current_view_title();
     sync_document_with_state(view_title);
-    // These views follow changes of their parameters in the address themselves.
+    // These views track their URL parameters themselves, so they are not recreated when those
+    // change.
     let view = Memo::new(move |_| match route.get() {
         Route::Library(_) => Route::LIBRARY,
         Route::Compare(_) => Route::Compare(ComparedRuns::default()),
@@ -294,7 +296,7 @@ fn handle_shortcut(
     }
 }
 
-/// Goes to the library's search field.
+/// Opens the library and focuses its search field.
 fn focus_library_search(route: CurrentRoute) {
     if !route.matches_untracked(|r| matches!(r, Route::Library(_))) {
         navigate_to(&Route::LIBRARY);

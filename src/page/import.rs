@@ -1,4 +1,5 @@
-//! The progress of opening files, and the files that a link names.
+//! Import views: the progress bar, the view that imports files from a link, and the buttons that
+//! open files.
 
 use leptos::prelude::*;
 
@@ -44,7 +45,7 @@ pub fn ImportProgressBar() -> impl IntoView {
     }
 }
 
-/// Opens the files that the address names, and shows them.
+/// Imports and shows the files that the URL names.
 #[component]
 pub fn ImportLinksView(runs: Vec<String>, titles: Vec<String>) -> impl IntoView {
     let actions = expect_context::<PageActions>();

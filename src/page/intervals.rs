@@ -1,5 +1,5 @@
-//! The intervals of a comparison of separate runs. The worker computes them, with progress. The
-//! computation is cancelled when the user leaves the view.
+//! Confidence intervals for a comparison of separate runs. The worker computes them and reports its
+//! progress. Leaving the view cancels the computation.
 
 use std::sync::Arc;
 
@@ -15,25 +15,25 @@ use fwit_report::run::view::Measure;
 /// The state of the computation.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub enum ComputationState {
-    /// The computation was not started yet.
     #[default]
     NotStarted,
-    /// In progress. The value is the share that is done, 0 to 1.
+    /// In progress, with the completed fraction from 0 to 1.
     InProgress(f64),
     Done,
-    /// There are no intervals, for this reason.
+    /// The computation failed with this error.
     Failed(String),
 }
 
 #[derive(Clone, Copy)]
 pub struct IntervalComputation {
-    /// The intervals so far.
+    /// The latest result.
     pub latest: RwSignal<Option<Arc<RunIntervals>>>,
     /// The state of their computation.
     pub state: RwSignal<ComputationState>,
-    /// A run of the library that is the control; `None` until the search for it has ended.
+    /// The saved run that serves as the control. The outer option is `None` until the search for it
+    /// has finished.
     control: RwSignal<Option<Option<Arc<OpenedRun>>>>,
-    /// Whether parts of the runs are compared. A whole run can't be the control then.
+    /// Whether only a time range of the runs is compared. A whole run cannot be the control then.
     is_partial: Signal<bool>,
 }
 
@@ -41,8 +41,8 @@ pub struct IntervalComputation {
 pub type OpenedRuns = Arc<Vec<Arc<OpenedRun>>>;
 
 impl IntervalComputation {
-    /// Computes the intervals of these runs, and again when the user selects another latency or
-    /// another part of the runs.
+    /// Computes the intervals for these runs, and recomputes them when the user selects another
+    /// latency measure or time range.
     pub fn new(
         runs: RwSignal<OpenedRuns>,
         is_partial: Signal<bool>,
@@ -106,7 +106,8 @@ impl IntervalComputation {
         }
     }
 
-    /// Returns the control of a comparison: one of its runs, or a run of the library.
+    /// Returns the comparison's control: one of its own runs if there is one, otherwise a run from
+    /// the library.
     pub fn resolve_control(self, own_control: Option<ControlRun>) -> Option<ControlRun> {
         let chosen = || self.control.get().flatten().filter(|_| !self.is_partial.get());
         own_control.or_else(|| chosen().map(|run| control_from_saved_run(&run)))

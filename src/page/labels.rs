@@ -1,4 +1,4 @@
-//! Tags and a note. They are shown at a result's head, and edited in a dialog.
+//! A run's tags and note: shown in the result header, and edited in a dialog.
 
 use leptos::prelude::*;
 
@@ -75,8 +75,8 @@ pub fn TagsAndNoteLine(id: String) -> impl IntoView {
     }
 }
 
-/// A dialog to edit the tags and the note of the item whose id is in `editing`; closed if it is
-/// `None`.
+/// A dialog for editing the tags and note of the item whose id is in `editing`. It is closed while
+/// that is `None`.
 #[component]
 pub fn TagsAndNoteDialog(editing: RwSignal<Option<String>>) -> impl IntoView {
     let library = expect_context::<RunLibrary>();

@@ -1,5 +1,5 @@
-//! The list of this browser's runs: search, sort, open, compare, combine, rename, label, delete,
-//! export, import.
+//! The library view, which lists this browser's runs: search, sort, open, compare, combine, rename,
+//! tag, delete, export and import.
 
 mod chosen;
 mod row;
@@ -34,7 +34,7 @@ pub fn LibraryView() -> impl IntoView {
         })
     });
     let count = Memo::new(move |_| library.cards.with(|cards| cards.as_ref().map(Vec::len)));
-    // Deleted items are no longer selected.
+    // Deselect items that have been deleted.
     Effect::new(move |_| {
         library.cards.with(|cards| {
             if let Some(cards) = cards {
@@ -80,7 +80,7 @@ pub fn LibraryView() -> impl IntoView {
     }
 }
 
-/// Problems of the store, and runs that were deleted to free space.
+/// Shows storage errors, and the runs that were deleted to free space.
 #[component]
 fn StorageWarnings() -> impl IntoView {
     let library = expect_context::<RunLibrary>();

@@ -1,4 +1,4 @@
-//! The current run: its progress, and its document so far.
+//! The live view of the current run: its progress and its results so far.
 
 use leptos::prelude::*;
 
@@ -37,7 +37,8 @@ pub fn LiveView() -> impl IntoView {
     }
 }
 
-/// The state of the view. While a run is being stopped, its view does not change.
+/// The state of the live view. Starting and stopping count as running, so that the view is not
+/// rebuilt.
 #[derive(Clone, PartialEq)]
 enum LiveViewState {
     Idle,
@@ -110,7 +111,7 @@ fn RunFailedMessage(messages: Vec<String>) -> impl IntoView {
     }
 }
 
-/// Warns if the worker sends nothing, and offers to end it.
+/// Warns when the worker has stopped responding, and offers to terminate it.
 #[component]
 pub fn UnresponsiveWorkerWarning(engine: EngineClient) -> impl IntoView {
     move || {
@@ -175,8 +176,8 @@ fn RunProgressBar(engine: EngineClient, can_change: bool) -> impl IntoView {
     let expected_duration = engine
         .plan
         .with_untracked(|p| p.as_ref().and_then(simulated::describe_simulation_duration));
-    // In a simulated experiment, the remaining time of a single period is not shown: it says little
-    // about the whole.
+    // In a simulated experiment, do not show the remaining time of a single period: it says little
+    // about the total.
     let is_experiment = engine.experiment.with_untracked(Option::is_some);
     let time_left = Memo::new(move |_| {
         engine.live.with(|l| match (&expected_duration, l.phase) {
@@ -203,7 +204,7 @@ fn RunProgressBar(engine: EngineClient, can_change: bool) -> impl IntoView {
             (1_000 * l.elapsed_us.min(l.total_us)).checked_div(l.total_us).unwrap_or(0) as u32
         })
     });
-    // For screen readers: a sentence that changes after each tenth of the run.
+    // For screen readers: a message that changes after each tenth of the run.
     let announcement = Memo::new(move |_| engine.live.with(sentence::accessible_progress_message));
     view! {
         <div class="progress">

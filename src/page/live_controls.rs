@@ -1,5 +1,5 @@
-//! Controls during a run:  what the plan asks the user to do, changes of the load, manual
-//! faults, and notes. All of this is saved with the run.
+//! Controls for a run in progress: manual steps that the plan requests, load changes, fault
+//! injection and notes. All of them are recorded in the run.
 
 use leptos::prelude::*;
 
@@ -46,7 +46,7 @@ pub fn LiveControls(engine: EngineClient) -> impl IntoView {
     }
 }
 
-/// One button for the protocol's first fault that can be undone, at the leader.
+/// A button that injects the protocol's first reversible fault into the leader for 5 seconds.
 #[component]
 pub fn QuickFaultButton(engine: EngineClient) -> impl IntoView {
     let protocol = engine.plan.get_untracked()?.cluster.protocol;
@@ -102,7 +102,7 @@ fn LoadLevelControl(engine: EngineClient, open: bool) -> impl IntoView {
     }
 }
 
-/// Causes a fault manually.
+/// A form for injecting a fault manually.
 #[component]
 fn FaultInjectionForm(engine: EngineClient, plan: Plan) -> impl IntoView {
     let protocol = plan.cluster.protocol.clone();

@@ -1,4 +1,4 @@
-//! Asynchronous data of a view.
+//! Asynchronously loaded data for a view.
 
 use std::future::{Future, pending};
 
@@ -6,8 +6,8 @@ use futures_channel::oneshot;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
-/// A resource whose work continues after the view no longer exists, because IndexedDB calls back
-/// even if the future was dropped.
+/// Creates a resource whose future runs to completion even after the view is gone. IndexedDB would
+/// call back into a dropped future otherwise.
 pub fn detached_resource<T: 'static, F: Future<Output = T> + 'static>(
     work: impl Fn() -> F + 'static,
 ) -> LocalResource<T> {

@@ -1,11 +1,12 @@
-//! The page: Leptos views on top of the crates.
+//! The page's Leptos views.
 //!
-//! Does not contain: arithmetic, parsing, statistics (in the crates), web-sys except event types
-//! (in `browser`).
-//! Invariant: components take signals and callbacks and show them. State that outlives a view is a
-//! context in [`state`]. Only these contexts and [`actions`] communicate with the workers and the
-//! store.
-//! Tests: pure functions in `fwit-present` and `fwit-report`; the whole in tests/e2e.
+//! Arithmetic, parsing and statistics belong in the crates, and web-sys (except event types) in
+//! `browser`. Components only display the signals and callbacks that they are given. State that
+//! outlives a view is a context in [`state`]. Only these contexts and [`actions`] talk to the
+//! workers and the store.
+//!
+//! The pure functions are tested in `fwit-present` and `fwit-report`, the page as a whole in
+//! tests/e2e.
 
 #![allow(
     clippy::needless_pass_by_value,
@@ -40,17 +41,18 @@ mod state;
 mod trend;
 mod watch;
 
-/// Shows the page.
+/// Mounts the page.
 #[cfg(not(feature = "split"))]
 pub fn start() {
     frame::mount_app();
 }
 
-/// Shows the result in a link, if there is one. The whole page follows when its code has arrived.
+/// Previews the result in the link, if there is one, and mounts the full page once its code has
+/// loaded.
 #[cfg(feature = "split")]
 #[allow(unsafe_code, reason = "`wasm_split` imports the function from the second file")]
 pub fn start() {
-    /// Code that only this function reaches goes into the second file of the program.
+    /// Code that is reachable only from this function goes into the second WebAssembly file.
     #[wasm_split_helpers::wasm_split(rest)]
     fn whole_page() {
         frame::mount_app();

@@ -1,4 +1,4 @@
-//! The notices at the page's edge.
+//! Renders the notices (toasts) at the edge of the page.
 
 use leptos::prelude::*;
 

@@ -1,7 +1,8 @@
-//! The first screen of a result in a link, while the rest of the page's program is still loading.
+//! Previews the first screen of a linked result while the rest of the WebAssembly module is still
+//! loading.
 //!
-//! Invariant: it uses no context, worker or store. Whatever it calls is part of the first download.
-//! Its layout is that of `result`, so that nothing moves when the whole page replaces it.
+//! It must use no context, worker or store, because everything it calls becomes part of the first
+//! download. Its layout matches `result`, so that nothing moves when the full page replaces it.
 
 use std::sync::Arc;
 
@@ -19,8 +20,8 @@ use fwit_present::view_state::ResultViewState;
 use fwit_report::run::link::decode_run_link;
 use fwit_report::run::summary;
 
-/// Shows the run in the address until the returned value is dropped. Errors, and the numbers of a
-/// selection, are left to the whole page.
+/// Shows the run that is encoded in the URL until the returned value is dropped. Errors and
+/// selections are left to the full page.
 pub fn mount_preview() -> Option<impl Sized> {
     let hash = document::location_hash();
     let (Route::Linked(link), state) = (Route::parse(&hash), ResultViewState::from_fragment(&hash))

@@ -16,8 +16,9 @@ use fwit_present::source::has_start_time;
 
 type PublishedListResult = Result<Vec<PublishedRun>, String>;
 
-/// The list, and the folder of its files; `None` if the page has no list. `cargo xtask dist` adds
-/// the list's address to the page's head, so that other pages don't request it.
+/// Returns the list of published runs and the folder of its files, or `None` if the page has no
+/// list. `cargo xtask dist` adds the list's URL to the page's head, so that other pages do not
+/// request it.
 fn load_published_list() -> Option<(LocalResource<PublishedListResult>, String)> {
     let url = document::meta_content("fwit-runs")?;
     let folder = url.rsplit_once('/').map_or_else(String::new, |(path, _)| format!("{path}/"));
@@ -31,14 +32,14 @@ fn load_published_list() -> Option<(LocalResource<PublishedListResult>, String)>
     Some((list, folder))
 }
 
-/// The address that opens the published runs.
+/// Returns the link that opens these published runs.
 fn open_runs_href<'a>(folder: &str, runs: impl IntoIterator<Item = &'a PublishedRun>) -> String {
     let (runs, titles) =
         runs.into_iter().map(|run| (format!("{folder}{}", run.file), run.name.clone())).unzip();
     Route::Open { runs, titles }.to_string()
 }
 
-/// Shows the published runs to visitors without runs.
+/// Links to the published runs, for visitors whose library is empty.
 #[component]
 pub fn SampleResultLinks() -> impl IntoView {
     let library = expect_context::<RunLibrary>();

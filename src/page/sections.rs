@@ -1,4 +1,4 @@
-//! The layout of every result: its first screen, then its sections behind tabs.
+//! The layout of every result: the first screen, followed by tabbed sections.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use fwit_export::ExportFormat;
 use fwit_present::document::{Document, Section};
 use fwit_present::view_state::ResultTab;
 
-/// The facts below a title, with the start in local time.
+/// Renders the metadata line below a title, with the start in local time.
 pub fn render_byline(document: Memo<Document>) -> impl IntoView {
     let text = move || {
         let document = document.read();
@@ -24,8 +24,8 @@ pub fn render_byline(document: Memo<Document>) -> impl IntoView {
     view! { <p class="hint">{text}</p> }
 }
 
-/// The page shows one tab at a time. A tab is built when it is first opened, or before printing,
-/// because a printed page has all.
+/// Renders a document with one tab visible at a time. A tab is built when it is first opened, or
+/// before printing, because a printed page shows all tabs.
 #[component]
 pub fn DocumentView(
     document: Memo<Document>,
@@ -91,7 +91,8 @@ pub fn DocumentView(
     }
 }
 
-/// Buttons that save a document as a report and as Markdown, in files with this name.
+/// Buttons that download a document as an HTML report or as Markdown. `name` is the file name
+/// without its extension.
 #[component]
 pub fn SaveDocumentButtons(document: Memo<Document>, name: &'static str) -> impl IntoView {
     let notices = expect_context::<NoticeQueue>();

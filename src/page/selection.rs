@@ -1,5 +1,5 @@
-//! The selected part of a run: the time range of the charts, and selected operations and nodes. Its
-//! numbers are shown with those of the whole run.
+//! The selected part of a run: the charts' time range, and the selected operations and nodes. Its
+//! metrics are shown beside those of the whole run.
 
 use std::sync::Arc;
 
@@ -29,7 +29,8 @@ pub fn SelectionPanel(run: Arc<OpenedRun>, looked: ResultFilters) -> impl IntoVi
             computed.set(None);
             return;
         }
-        // Only one part at a time is computed. The next one is the part that is selected then.
+        // Compute one selection at a time. When it is done, continue with whatever is selected by
+        // then.
         if busy.get_value() {
             return;
         }
@@ -48,7 +49,7 @@ pub fn SelectionPanel(run: Arc<OpenedRun>, looked: ResultFilters) -> impl IntoVi
             busy.try_set_value(false);
         });
     });
-    // The numbers of an earlier selection are not shown for this one.
+    // Never show the metrics of an earlier selection for the current one.
     let current = Memo::new(move |_| {
         let is_current = |result: &Result<Arc<SelectionView>, String>| match result {
             Ok(selected) => requested.with(|requested| selected.selection == *requested),
@@ -108,7 +109,7 @@ pub fn SelectionPanel(run: Arc<OpenedRun>, looked: ResultFilters) -> impl IntoVi
     }
 }
 
-/// Names to select; none selected means all.
+/// Toggle chips for a list of names. Selecting none means all.
 #[component]
 fn FilterChips(
     label: &'static str,
@@ -145,7 +146,8 @@ fn FilterChips(
     })
 }
 
-/// The numbers of the part with those of the whole run, its distribution, and where its time went.
+/// Returns blocks with the selection's metrics beside the whole run's, its latency distribution,
+/// and its latency breakdown.
 fn selection_blocks(run: &RunView, part: &SelectionView, measure: Measure) -> Vec<Block> {
     let measure = charts::time_series_measure(measure);
     let rows = selection_table_rows(part, run, measure)

@@ -1,4 +1,4 @@
-//! The development from run to run: charts over the runs, and their table. It uses only the
+//! The trend view: charts and a table of how metrics change from run to run. It uses only the
 //! library's cards, so no run is opened.
 
 use leptos::prelude::*;
@@ -15,7 +15,7 @@ use fwit_present::route::{Route, TrendQuery};
 use fwit_present::trend::{LocalTime, RunTrend, TrendRun};
 use fwit_quantities::units::format_three_digits;
 
-/// The trend of the runs that the address lists, or that its search finds.
+/// The trend of the runs that the URL lists, or that its search query finds.
 #[component]
 pub fn TrendView() -> impl IntoView {
     let (route, library) = (expect_context::<CurrentRoute>(), expect_context::<RunLibrary>());
@@ -57,7 +57,7 @@ pub fn TrendView() -> impl IntoView {
     }
 }
 
-/// The search text, if the runs were found by a search.
+/// Describes the search query, if the runs were found by one.
 fn describe_search(trend_of: &TrendQuery) -> Option<String> {
     (trend_of.ids.is_empty() && !trend_of.search.is_empty())
         .then(|| format!("All runs that “{}” finds, also those to come.", trend_of.search))
@@ -107,7 +107,7 @@ fn EmptyTrendMessage() -> impl IntoView {
 #[component]
 fn TrendCharts(trend: Memo<RunTrend>) -> impl IntoView {
     let (cursor, stretch) = (RwSignal::new(None), RwSignal::new(None));
-    // With another spacing, the axis changes.
+    // Reset the cursor and zoom, because another spacing changes the axis.
     Effect::new(move |_| {
         trend.track();
         cursor.set(None);

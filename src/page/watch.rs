@@ -1,4 +1,5 @@
-//! A run in other browsers. `fwit run` serves this page and reports the run's state to it.
+//! Watches a run that other browsers execute. `fwit run` serves this page and reports the run's
+//! state to it.
 
 use gloo_timers::future::TimeoutFuture;
 use leptos::prelude::*;
@@ -13,13 +14,13 @@ use fwit_present::document::{
 use fwit_present::watch::{WATCH_HEADINGS, progress_cells, progress_label, watched_browser_rows};
 use fwit_report::run::watch::WatchedRun;
 
-/// The address of the state, and the time between two requests, ms.
+/// The URL of the run's state, and the interval between requests for it.
 const STATE_URL: &str = "watch.json";
 const POLL_INTERVAL_MS: u32 = 1_000;
-/// Maximum size of a response: an hour of seconds and some thousands of browsers.
+/// Enough for an hour of per-second data and a few thousand browsers.
 const MAX_RESPONSE_BYTES: usize = 10_000_000;
 
-/// Shows the current state until the program ends.
+/// Polls and shows the run's state until the CLI exits.
 #[component]
 pub fn WatchView() -> impl IntoView {
     let (state, fetch_error) = (RwSignal::new(None::<WatchedRun>), RwSignal::new(None::<String>));

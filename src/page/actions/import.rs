@@ -17,19 +17,19 @@ use fwit_present::library_edit::LibraryEdit;
 use fwit_present::route::{PlanPrefill, Route};
 use fwit_run::rename::{is_same_run, replace_id_in_json, replace_name_in_json, unused_run_id};
 
-/// Maximum number of files whose errors are shown one by one.
+/// Maximum number of files whose errors are shown individually.
 const MAX_ERRORS_SHOWN: usize = 5;
-/// Maximum number of opened runs that are shown side by side. The library has the others.
+/// Maximum number of imported runs that are compared directly. With more, the library is shown.
 const MAX_RUNS_TO_COMPARE: usize = 12;
 
-/// The result of opening some files.
+/// The outcome of importing files.
 #[derive(Default)]
 pub struct ImportOutcome {
-    /// Where the opened items are shown.
+    /// The routes of the imported items.
     pub routes: Vec<Route>,
-    /// The files that could not be opened, and why.
+    /// `(file name, error message)` for each file that could not be imported.
     pub errors: Vec<(String, String)>,
-    /// Whether the user cancelled it.
+    /// Whether the user cancelled the import.
     pub cancelled: bool,
 }
 
@@ -38,9 +38,8 @@ fn has_alternative_interpretations(run: &OpenedRun) -> bool {
 }
 
 impl PageActions {
-    /// Opens files that the user picked, dropped or pasted. Runs are added to the library, and a
-    /// plan fills the form. If a file can't be read, an error is shown, and the other files are
-    /// still read.
+    /// Imports files that the user picked, dropped or pasted. Runs are added to the library, and a
+    /// plan fills the form. An unreadable file shows an error and does not stop the others.
     pub fn import_and_show(self, files: Vec<InputFile>) {
         if files.len() >= MAX_FOLDER_FILES {
             self.notices.show_error(format!(
@@ -53,7 +52,8 @@ impl PageActions {
         });
     }
 
-    /// Reads the file of a run again with another setting, and replaces the run by the result.
+    /// Imports a run's source file again with an additional import option, and replaces the run
+    /// with the result.
     pub fn reimport_with_option(self, id: &str, import_option: &str) {
         let Some(previous) = self.imports.ambiguous_source_file(id) else {
             return self.notices.show_error("Open the file again: this page no longer has it.");
@@ -75,7 +75,7 @@ impl PageActions {
         });
     }
 
-    /// Opens files from links, and shows them. `titles` may have a name for each.
+    /// Downloads, imports and shows the files at these URLs. `titles` may give a name for each.
     pub async fn import_urls(self, links: &[String], titles: &[String]) {
         let (mut files, mut names) = (Vec::new(), Vec::new());
         let mut opened = ImportOutcome::default();
@@ -84,7 +84,7 @@ impl PageActions {
                 Ok(blob) => {
                     let path = link.split(['?', '#']).next().unwrap_or(link);
                     let last = path.rsplit('/').find(|part| !part.is_empty()).unwrap_or(link);
-                    // The last part of a `data:` address is a piece of the file, not a name.
+                    // The last segment of a `data:` URL is file content, not a name.
                     let name = if link.starts_with("data:") { "link" } else { last };
                     files.push(InputFile::from_blob(name, blob));
                     names.push(titles.get(i).cloned().unwrap_or_default());
@@ -99,8 +99,8 @@ impl PageActions {
         self.show_import_outcome(opened, true);
     }
 
-    /// Opens files and saves their items. `titles` that are not empty name the first run of each
-    /// file. `readings` say how to read what a file leaves open.
+    /// Imports files and saves their items. A non-empty title names the first run of its file.
+    /// `import_options` resolve what is ambiguous in a file.
     pub async fn import_files(
         self,
         files: Vec<InputFile>,
@@ -167,7 +167,7 @@ impl PageActions {
         opened
     }
 
-    /// Shows the opened items and the errors.
+    /// Navigates to the imported items and reports the errors.
     fn show_import_outcome(self, opened: ImportOutcome, is_from_link: bool) {
         let ImportOutcome { routes, errors, cancelled } = opened;
         if cancelled {
@@ -220,14 +220,14 @@ impl PageActions {
         Ok(Route::Plan(PlanPrefill::default()))
     }
 
-    /// Opens a run's or an experiment's file and saves it. Returns where it is shown. An experiment
-    /// that was not run yet fills the form.
+    /// Opens and saves a run or experiment file, and returns its route. An experiment that has not
+    /// run yet fills the form instead.
     pub async fn open_fwit_file(self, name: &str, bytes: Vec<u8>) -> Result<Route, String> {
         self.save_imported_item(name, self.library.parse_file(bytes).await?).await
     }
 
-    /// Handles a run that is opened again: if the saved run has no tags and no note, it gets those
-    /// of the file.
+    /// For a run that is imported again: copies the file's tags and note to the saved run if that
+    /// has none.
     async fn adopt_labels(self, stored: &LibraryItem, opened: &LibraryItem) {
         if stored.labels().is_empty() && !opened.labels().is_empty() {
             let labels = Some(opened.labels().clone());
@@ -290,7 +290,7 @@ impl PageActions {
                 ));
             }
             match self.library.save_new_item(item.clone()).await {
-                // Another tab has just used this id. After this, the list contains it.
+                // Another tab has just used this id. After the refresh, the list contains it.
                 Err(RunStoreError::DuplicateId) => self.library.refresh_cards().await,
                 Err(error) => {
                     self.notices

@@ -1,4 +1,4 @@
-//! Actions on several runs of the library: delete, tag and export.
+//! Bulk actions on the library: delete, tag and export.
 
 use leptos::prelude::*;
 
@@ -15,7 +15,7 @@ use fwit_present::library_words;
 use fwit_run::labels::UserLabels;
 
 impl PageActions {
-    /// Deletes runs and experiments, all or none, and offers to restore them.
+    /// Deletes runs and experiments atomically, and offers to undo it.
     pub fn delete_with_undo(self, cards: Vec<LibraryCard>) {
         let PageActions { library, notices, .. } = self;
         if cards.is_empty() {
@@ -34,7 +34,7 @@ impl PageActions {
                         return;
                     };
                     if let Some(id) = ids.first() {
-                        // If the list is shown. Otherwise the focus does not move.
+                        // This has no effect unless the list is shown.
                         document::focus_when_rendered(&format!("delete-{id}"));
                     }
                 });
@@ -46,7 +46,7 @@ impl PageActions {
         });
     }
 
-    /// Adds typed tags to runs and experiments. Ends at the first one that can't take them.
+    /// Adds the tags that the user typed to runs and experiments. Stops at the first failure.
     pub async fn add_tags(self, cards: Vec<LibraryCard>, tags: &str) -> Result<(), String> {
         for LibraryCard { id, name, labels, .. } in cards {
             let error_message = |error: String| format!("“{name}” was not tagged. {error}");
@@ -65,9 +65,9 @@ impl PageActions {
         Ok(())
     }
 
-    /// Saves runs and experiments as one zip file. `progress` shows how many are packed; setting it
-    /// to `None` cancels the export. Only one run at a time is in the page's memory, and the
-    /// browser holds the packed data.
+    /// Downloads runs and experiments as one zip file. `progress` is `[packed, total]`; setting it
+    /// to `None` cancels the export. Only one run at a time is in WebAssembly memory; the packed
+    /// data is held in JavaScript.
     pub fn export_as_zip(self, cards: Vec<LibraryCard>, progress: RwSignal<Option<[usize; 2]>>) {
         let notices = self.notices;
         if cards.is_empty() || progress.get_untracked().is_some() {
@@ -77,7 +77,8 @@ impl PageActions {
             return notices.show_error(ZipExportError::TooManyFiles.to_string());
         }
         progress.set(Some([0, cards.len()]));
-        // A cancelled export ends, even if another one began before it noticed.
+        // Number the exports, so that a cancelled one stops even if another has started in the
+        // meantime.
         let export_id = self.export_count.try_update_value(|exports| {
             *exports += 1;
             *exports
@@ -111,7 +112,7 @@ impl PageActions {
         });
     }
 
-    /// The archive, and the names of the runs that could not be read.
+    /// Returns the archive, and an error message for each run that could not be read.
     async fn build_zip(
         self,
         cards: &[LibraryCard],

@@ -10,17 +10,16 @@ use crate::page::state::{LibraryItem, ProgressCheckpoint, navigate_to, run_lock_
 use fwit_present::library::run_file_name;
 use fwit_present::sentence;
 
-/// After this time, an interrupted run can be distinguished from one in progress, ms.
+/// Time after which an interrupted run can be told apart from one in progress.
 const RECOVERY_RETRY_DELAY_MS: u32 = 25_000;
 
 impl PageActions {
-    /// Adds the interrupted runs of this browser to the library, and shows a notice. If another tab
-    /// has a run in progress, waits for its end, because that tab may be closed.
+    /// Adds this browser's interrupted runs to the library, and shows a notice. If another tab has
+    /// a run in progress, waits for that run to end, because the tab may be closed first.
     pub fn recover_interrupted_runs(self) {
         leptos::task::spawn_local(async move {
             self.recover_checkpointed_runs().await;
-            // Without locks, a run that was interrupted a moment ago looks like a run of another
-            // tab.
+            // Without Web Locks, a run that was just interrupted looks like one in another tab.
             if locks::held_lock_names().await.is_none() {
                 TimeoutFuture::new(RECOVERY_RETRY_DELAY_MS).await;
                 self.recover_checkpointed_runs().await;
@@ -73,13 +72,14 @@ impl PageActions {
         }
     }
 
-    /// Saves the state of the run or experiment in progress.
+    /// Saves a checkpoint of the run or experiment in progress.
     pub(super) fn save_checkpoint(self, checkpoint: &ProgressCheckpoint) {
         match checkpoint {
             ProgressCheckpoint::Experiment(item) => {
                 let item = item.clone();
                 leptos::task::spawn_local(async move {
-                    // If this fails, the end of the experiment saves the whole and reports errors.
+                    // Ignore errors: the complete experiment is saved at its end, which reports
+                    // them.
                     let _ = self.library.save_item(item).await;
                 });
             }
@@ -124,7 +124,7 @@ impl PageActions {
         ));
     }
 
-    /// Restores a run whose worker has stopped from its saved state, and adds it to the library.
+    /// After the worker has died, restores its run from the checkpoint and adds it to the library.
     pub(super) async fn recover_after_worker_crash(self, reason: &str) -> Option<LibraryItem> {
         let id = self.engine.run_id();
         let item = match self.library.restore_from_checkpoint(&id).await {

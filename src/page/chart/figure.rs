@@ -1,4 +1,4 @@
-//! A chart in the page: picture, legend, cursor for pointer and keyboard, values as text, table,
+//! The chart component: plot, legend, pointer and keyboard cursor, value readout, data table and
 //! export.
 
 use gloo_timers::callback::Timeout;
@@ -19,10 +19,10 @@ use fwit_chart::scene::PixelPoint;
 use fwit_chart::viewport::{ChartCursor, ChartInput, ChartKey, Viewport, apply_input};
 use fwit_present::selection::round_out_to_seconds;
 
-/// How long the cursor must stay in place before its values are read out, in milliseconds.
+/// How long the cursor must rest before its values are announced to screen readers.
 const ANNOUNCE_DELAY_MS: u32 = 600;
 
-/// The most values in a tooltip.
+/// Maximum number of values in a tooltip.
 const MAX_TOOLTIP_LINES: usize = 12;
 
 static NEXT_ID: AtomicU32 = AtomicU32::new(0);
@@ -32,7 +32,7 @@ fn pointer_position(ev: &PointerEvent) -> PixelPoint {
     PixelPoint::new(f64::from(ev.offset_x()), f64::from(ev.offset_y()))
 }
 
-/// Whether the pointer did not move between down and up.
+/// Whether the pointer moved less than 4 pixels between press and release.
 fn is_click(down: PixelPoint, up: PixelPoint) -> bool {
     (down.x - up.x).hypot(down.y - up.y) < 4.0
 }
@@ -47,10 +47,10 @@ pub fn ChartFigure(
     /// Charts with the same signal show the same part of the x axis.
     #[prop(optional_no_strip)]
     stretch: Option<RwSignal<Option<[f64; 2]>>>,
-    /// Called with the number of the element that the user clicked, or pressed Enter on.
+    /// Called with the index of the element that the user clicked or pressed Enter on.
     #[prop(optional_no_strip)]
     on_pick: Option<Callback<usize>>,
-    /// For one of many small charts. They share one legend, one table and one export next to them.
+    /// Set for small multiples, which share one legend, table and export outside the figure.
     #[prop(default = false)]
     small: bool,
 ) -> impl IntoView {
@@ -135,7 +135,7 @@ pub fn ChartFigure(
             if let Some(shared) = stretch
                 && shared.get_untracked() != next.x_range
             {
-                // The numbers of a selected part are those of whole seconds.
+                // Round a selection to whole seconds, because its metrics are computed per second.
                 let is_selected =
                     matches!(input, ChartInput::PointerUp(_) | ChartInput::Key(ChartKey::Enter, _));
                 let to_whole_seconds = |x| {
@@ -218,7 +218,7 @@ pub fn ChartFigure(
         }
     };
     let zoomed = Memo::new(move |_| view.with(|v| v.x_range.is_some()));
-    // A box beside the cursor, on the side with more room. Charts that only follow another chart's
+    // A box beside the cursor, on the side with more space. Charts that only follow another chart's
     // cursor have none.
     let tooltip = move || {
         let (frame, cursor) = (signals.frame.get()?, viewport.read().cursor?);

@@ -1,4 +1,4 @@
-//! Which series of a view's charts are hidden, as plain values.
+//! Tracks which series of a view's charts are hidden.
 
 use std::collections::BTreeMap;
 

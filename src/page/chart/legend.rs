@@ -6,8 +6,8 @@ use fwit_chart::figure::LegendEntry;
 use fwit_chart::sign;
 use fwit_chart::viewport::{ChartInput, Viewport};
 
-/// A click on a series shows or hides it, and a double click shows only this series. Entries
-/// without a series are explanations.
+/// Clicking a series shows or hides it; double-clicking shows only that series. Entries without a
+/// series only explain a symbol.
 #[component]
 pub fn ChartLegend(
     entries: Memo<Vec<LegendEntry>>,

@@ -1,11 +1,11 @@
-//! Charts in the page: a figure with legend, cursor, table and export around any
-//! [`fwit_chart::figure::Chart`].
+//! Interactive charts: wraps any [`fwit_chart::figure::Chart`] with a legend, a cursor, a data
+//! table and export buttons.
 //!
-//! Does not contain: arithmetic on data (in `chart`), painting (in `browser::canvas`), the choice
-//! of charts (in `fwit_present::document`).
-//! Invariant: only one frame is drawn, however many signals change. A pointer move repaints only
-//! the overlay.
-//! Tests: the reducer, scenes and texts natively in `chart`; the components in a browser.
+//! `fwit_chart` computes the scene, `browser::canvas` paints it, and `fwit_present::document`
+//! chooses the charts. However many signals change, only one frame is drawn. A pointer move
+//! repaints only the overlay.
+//!
+//! The reducer, scenes and texts are tested natively in `fwit_chart`, the components in a browser.
 
 mod figure;
 mod hidden;

@@ -1,4 +1,4 @@
-//! The two canvases of a figure, and the frame that draws them.
+//! A figure's two canvases (data and overlay), and their redrawing in animation frames.
 
 use leptos::prelude::*;
 use std::cell::RefCell;
@@ -20,13 +20,14 @@ use fwit_chart::viewport::Viewport;
 #[derive(Clone, Copy)]
 pub struct FigureSignals {
     pub chart: Signal<Arc<dyn Chart>>,
-    /// Zoom, cursor and hidden series. Without its own cursor, the chart has the shared one.
+    /// Zoom, cursor and hidden series. If the chart has no cursor of its own, this holds the shared
+    /// one.
     pub view: Signal<Viewport>,
     /// Size of the plot in CSS pixels; `None` until it is known.
     pub size: RwSignal<Option<(f64, f64)>>,
     /// Incremented when the colours change.
     pub theme_version: RwSignal<u32>,
-    /// The position of the values in the current picture.
+    /// Maps values to pixels in the current drawing.
     pub frame: RwSignal<Option<PlotFrame>>,
 }
 
@@ -57,10 +58,11 @@ struct CachedDrawing {
 pub type PlotCell = StoredValue<Option<CanvasPlot>, LocalStorage>;
 
 impl CanvasPlot {
-    /// Sets up the canvases in `host`, and draws them. [`Plot::request`] draws them again.
+    /// Sets up the canvases in `host` and draws them. [`CanvasPlot::request_redraw`] draws them
+    /// again.
     ///
     /// # Errors
-    /// When the browser gives no 2D canvas or no observers.
+    /// If the browser provides no 2D canvas or no observers.
     pub fn mount(
         host: &Element,
         data: &HtmlCanvasElement,
@@ -87,7 +89,7 @@ impl CanvasPlot {
             _theme: watch,
             last_drawing: RefCell::default(),
         };
-        // Without waiting for a frame: there is none between `beforeprint` and the printed page.
+        // Draw immediately, because there is no frame between `beforeprint` and the printed page.
         let size = host.get_bounding_client_rect();
         signals.size.set((size.width() > 0.0).then(|| (size.width(), size.height())));
         plot.draw(signals);

@@ -1,4 +1,4 @@
-//! Shows a chart, or a sentence if there is none.
+//! Shows a chart, or a message if there is none.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ pub fn ChartOrPlaceholder(
     /// Shown if there is nothing to draw.
     #[prop(default = "Nothing was recorded.")]
     empty: &'static str,
-    /// Height of the plot, CSS pixels.
+    /// Height of the plot in CSS pixels.
     #[prop(default = 260.0)]
     height: f64,
     /// Charts with the same signal share their cursor.
@@ -24,7 +24,7 @@ pub fn ChartOrPlaceholder(
     /// Charts with the same signal show the same part of the x axis.
     #[prop(optional_no_strip)]
     stretch: Option<RwSignal<Option<[f64; 2]>>>,
-    /// Called with the number of the element that the user selected.
+    /// Called with the index of the element that the user selected.
     #[prop(optional_no_strip)]
     on_pick: Option<Callback<usize>>,
 ) -> impl IntoView {

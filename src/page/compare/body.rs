@@ -43,7 +43,7 @@ pub(super) fn ComparisonBody(
         let mut comparison =
             labels.with(|labels| build_run_comparison(&run_views(&runs), labels, measure.get()));
         if seconds.is_some() {
-            // Files don't have this metric per second.
+            // Run files do not record this metric per second.
             comparison
                 .metrics
                 .retain(|metric| metric.name != StatColumn::Redirected.comparison_name());
@@ -103,7 +103,7 @@ pub(super) fn ComparisonBody(
     }
 }
 
-/// The compared part of the runs, and the state of the intervals.
+/// Shows the selected time range and the progress of the confidence intervals.
 #[component]
 fn SelectionStatus(compared: ComparedTimeRange, intervals: IntervalComputation) -> impl IntoView {
     let error_view = |text: String| view! { <p class="wrong" role="alert">{text}</p> }.into_any();

@@ -1,5 +1,5 @@
-//! Compares two to twelve runs. The address has their ids in order, with the baseline first, and
-//! how each is shown.
+//! The comparison view for two to twelve runs. The URL holds their ids in order, baseline first,
+//! and the style of each.
 
 mod body;
 mod pairs;
@@ -20,7 +20,7 @@ use fwit_present::compared_runs::{ComparedRuns, MAX_COMPARED_RUNS, RunStyle};
 use fwit_present::route::{Route, TrendQuery};
 use fwit_report::run::view::Measure;
 
-/// Opens the runs in the address, then compares them.
+/// Opens the runs named in the URL and compares them.
 #[component]
 pub fn CompareView() -> impl IntoView {
     let (route, library) = (expect_context::<CurrentRoute>(), expect_context::<RunLibrary>());
@@ -35,7 +35,8 @@ pub fn CompareView() -> impl IntoView {
                 return Ok(OpenedRuns::default());
             }
             opened_count.try_set(0);
-            // All at once, so that the store reads the next run while the worker is busy with one.
+            // Open them concurrently, so that the store reads the next run while the worker
+            // analyses one.
             let runs = join_all(requested_ids.iter().map(async |id| {
                 let run = library.open_run(id).await;
                 opened_count.try_update(|count| *count += 1);
@@ -76,7 +77,7 @@ pub fn CompareView() -> impl IntoView {
     }
 }
 
-/// Shown instead of the comparison.
+/// What the comparison view currently shows.
 #[derive(Clone, PartialEq)]
 enum CompareViewState {
     TooMany,
@@ -85,7 +86,7 @@ enum CompareViewState {
     Ready,
 }
 
-/// Shown if there are more runs than colours and signs.
+/// Shown if there are more runs than colours and line styles.
 #[component]
 fn TooManyRunsMessage(ids: Vec<String>) -> impl IntoView {
     let first: Vec<String> = ids.iter().take(MAX_COMPARED_RUNS).cloned().collect();
@@ -110,7 +111,7 @@ fn TooManyRunsMessage(ids: Vec<String>) -> impl IntoView {
     }
 }
 
-/// Name, colour and line of each run.
+/// Returns the name, colour and line style of each run.
 fn run_styles(compared_runs: &ComparedRuns, runs: &OpenedRuns) -> Vec<RunStyle> {
     let name = |id: &String| runs.iter().find(|run| run.view.id == *id).map(|r| &*r.view.name);
     let ids = compared_runs.ids();
@@ -124,8 +125,7 @@ fn ComparisonLayout(
     #[prop(into)] runs: Signal<OpenedRuns>,
     measure: RwSignal<Measure>,
 ) -> impl IntoView {
-    // Name, colour and line of the runs in the comparison. Their order changes only when all runs
-    // are opened.
+    // The runs' names, colours and line styles. Their order changes only once all runs are open.
     let looks = Memo::new(move |before: Option<&Vec<RunStyle>>| {
         let open_ids = runs.with(|runs| runs.iter().map(|r| r.view.id.clone()).collect::<Vec<_>>());
         match before {

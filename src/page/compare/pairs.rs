@@ -1,4 +1,5 @@
-//! Menus that pair operations with different names. The pairs are saved in the address.
+//! Menus for pairing operations that have different names in different runs. The pairs are stored
+//! in the URL.
 
 use leptos::prelude::*;
 
@@ -7,7 +8,8 @@ use crate::page::state::CurrentRoute;
 use fwit_present::route::Route;
 use fwit_report::run::pairs::{OperationAliases, suggest_aliases, unmatched_operations};
 
-/// One menu per operation that the baseline lacks. `runs` have their own names.
+/// Renders one menu per operation that the baseline lacks. `runs` must have their original
+/// operation names.
 pub(super) fn operation_pairing_menus(runs: &OpenedRuns) -> AnyView {
     let route = expect_context::<CurrentRoute>();
     let ops: Vec<_> = runs.iter().map(|run| run.view.op_names()).collect();

@@ -1,5 +1,5 @@
-//! The runs of a comparison: name, colour and line of each, their order, and the baseline. All of
-//! this is saved in the address.
+//! The list of compared runs: each run's name, colour and line style, their order, and the
+//! baseline. All of it is stored in the URL.
 
 use leptos::prelude::*;
 
@@ -18,14 +18,14 @@ use fwit_present::compared_runs::{
 use fwit_present::route::Route;
 use fwit_present::source::has_start_time;
 
-/// The sign of a run, as in the charts' legends.
+/// Renders a run's symbol, as in the chart legends.
 pub(super) fn run_legend_symbol(look: &RunStyle) -> impl IntoView + use<> {
     let svg = sign::render_symbol_svg(look.legend_symbol(), look.colour());
     view! { <span class="run-sign" aria-hidden="true" inner_html=svg></span> }
 }
 
-/// The rows belong to positions, not to runs, so that the focus stays in place when the user moves
-/// a run.
+/// Rows are keyed by position, not by run, so that the focus stays in place when the user moves a
+/// run.
 #[component]
 pub(super) fn ComparedRunList(
     compared_runs: Memo<ComparedRuns>,
@@ -74,7 +74,7 @@ fn ComparedRunRow(
     };
     let remove = move |_| {
         editing.set(None);
-        // With an entry in the browser's history, so that Back restores the run.
+        // Add a history entry, so that Back restores the run.
         navigate_to(&Route::Compare(
             compared_runs.with_untracked(|compared_runs| compared_runs.without_run(place)),
         ));
@@ -211,12 +211,12 @@ fn ComparedRunRow(
     }
 }
 
-/// One of several signs, each with its name.
+/// A radio group of colour or line symbols.
 #[component]
 fn SymbolPicker(
     legend: &'static str,
     name: String,
-    /// SVG and name of each sign.
+    /// SVG and label of each symbol.
     options: Vec<(String, String)>,
     chosen: Signal<usize>,
     on_choice: Callback<usize>,

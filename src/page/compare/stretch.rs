@@ -1,5 +1,5 @@
-//! What is compared of each run: the time range that the charts over time show, with the baseline's
-//! names for paired operations.
+//! Selects what is compared of each run: the time range that the time charts show, with paired
+//! operations renamed as in the baseline.
 
 use std::sync::Arc;
 
@@ -11,14 +11,15 @@ use fwit_present::selection::round_out_to_seconds;
 use fwit_report::run::pairs::{OperationAliases, applicable_aliases};
 use fwit_report::run::select::RunSelection;
 
-/// The compared time range.
+/// The runs of a comparison, restricted to a common time range.
 #[derive(Clone, Copy)]
 pub(super) struct ComparedTimeRange {
-    /// The time range of the charts, s since the start of each run's measured time; `None` for all.
+    /// The charts' time range in seconds since the end of each run's warm-up. `None` for the whole
+    /// runs.
     pub time_range: RwSignal<Option<[f64; 2]>>,
     /// The whole runs, or this time range of each.
     pub runs: RwSignal<OpenedRuns>,
-    /// The seconds of each run in `runs`, if they are parts.
+    /// The range of seconds that `runs` covers, if they are not the whole runs.
     pub seconds: RwSignal<Option<(u32, u32)>>,
     /// Why the time range can't be compared.
     pub error: RwSignal<Option<String>>,
@@ -43,8 +44,8 @@ impl ComparedTimeRange {
             (StoredValue::new((None, OperationAliases::new())), StoredValue::new(false));
         Effect::new(move |_| {
             requested.track();
-            // Only one range at a time is computed. The next one is the range that is selected
-            // then.
+            // Compute one range at a time. When it is done, continue with the range that is
+            // selected by then.
             if busy.get_value() {
                 return;
             }
@@ -73,7 +74,8 @@ impl ComparedTimeRange {
     }
 }
 
-/// These seconds of each run, counted from the start of its measured time.
+/// Restricts each run to these seconds, counted from the end of its warm-up, and renames paired
+/// operations.
 async fn slice_and_pair_runs(
     library: RunLibrary,
     whole: &OpenedRuns,

@@ -1,5 +1,5 @@
-//! Settings of an experiment's design that are not numbers: whether it can be extended, and when it
-//! stops. Also shows how many pairs it needs, based on an earlier experiment on this cluster.
+//! The non-numeric design settings of an experiment: whether it can be extended, and when it stops.
+//! Also estimates the pairs it needs from an earlier experiment on the same cluster.
 
 use leptos::prelude::*;
 

@@ -1,9 +1,8 @@
-//! Experiments in the page: set-up, progress, result.
+//! Experiment views: setup, progress and result.
 //!
-//! Does not contain: rules of experiments (in `experiment`), arithmetic, words (in
-//! `present::experiment`).
-//! Invariant: the base plan is the one in the plan form.
-//! Tests: `experiment` and `present::experiment`; the whole in tests/e2e.
+//! The base plan is always the one in the plan form. The rules of experiments are in
+//! `fwit_report::experiment` and the messages in `fwit_present::experiment`, with their tests. The
+//! views are tested in tests/e2e.
 
 mod design;
 mod more;

@@ -1,4 +1,4 @@
-//! Adds pairs to an experiment that is over: how many it needs, and the button.
+//! Controls for adding pairs to a finished experiment, with a suggestion of how many it needs.
 
 use std::sync::Arc;
 

@@ -48,7 +48,7 @@ pub fn RunningExperimentView() -> impl IntoView {
     }
 }
 
-/// Findings that are already valid, even if the user has looked at the results many times.
+/// Findings that are already valid, however often the user has looked at the interim results.
 #[component]
 fn ConfirmedFindings(engine: EngineClient) -> impl IntoView {
     let claims = Memo::new(move |_| {
@@ -81,7 +81,8 @@ fn FinishedPairs(engine: EngineClient) -> impl IntoView {
     let view = Memo::new_with_compare(
         move |_| engine.experiment.with(|e| e.as_ref()?.interim_result.clone()),
         |old, new| {
-            // Each period changes the experiment, but its pairs change only when one is over.
+            // Every period changes the experiment's state, but the view changes only when a pair is
+            // finished.
             let pointer = |view: Option<&Option<Arc<ExperimentView>>>| {
                 view.and_then(Option::as_ref).map(Arc::as_ptr)
             };
@@ -111,7 +112,7 @@ fn ExperimentProgressBar(engine: EngineClient) -> impl IntoView {
             None => String::new(),
         })
     });
-    // The snapshot knows the current period better than the experiment's own progress.
+    // The live snapshot is more up to date about the current period than the experiment's progress.
     let period_elapsed_us = move || {
         engine.live.with(|l| match l.phase {
             LiveRunPhase::Starting => 0,

@@ -20,7 +20,7 @@ use fwit_present::library::{LibraryCard, run_file_name};
 use fwit_present::route::Route;
 use fwit_present::view_state::ResultTab;
 
-/// Opens an experiment of the library by its id, and shows it.
+/// Opens a saved experiment by its id and shows it.
 #[component]
 pub fn ExperimentResultView(id: String) -> impl IntoView {
     let library = expect_context::<RunLibrary>();
@@ -70,7 +70,7 @@ fn ExperimentActions(opened: Arc<OpenedExperiment>, document: Memo<Document>) ->
     let (actions, notices) = (expect_context::<PageActions>(), expect_context::<NoticeQueue>());
     let library = expect_context::<RunLibrary>();
     let lighter = opened.view.half_load_setup.clone();
-    // Without a counted pair, the lighter load is the main action.
+    // If no pair counted, repeating with a lighter load is the primary action.
     let has_no_pairs = opened.view.pairs_used == 0;
     let (for_download, is_benchmark) = (opened.clone(), opened.view.is_benchmark);
     let (for_setup, for_delete) = (opened.clone(), opened);

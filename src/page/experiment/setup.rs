@@ -1,5 +1,4 @@
-//! The set-up of an experiment: the question, the variants, pairs and periods, and how long it
-//! takes.
+//! The experiment setup form: question, variants, pairs and periods, and the expected duration.
 
 use leptos::prelude::*;
 
@@ -24,10 +23,10 @@ use fwit_report::experiment::{
     Experiment, ExperimentDraft, ExperimentTemplate, min_pairs_for_order,
 };
 
-/// Functions that read and write a text of the draft.
+/// Getter and setter of a text field of the draft.
 type TextAccessors = (fn(&ExperimentDraft) -> String, fn(&mut ExperimentDraft, String));
 
-/// Path, label, unit, hint and text of the plain fields.
+/// Path, label, unit, hint and accessors of the plain text fields.
 const DESIGN_FIELDS: [(&str, &str, &str, &str, TextAccessors); 4] = [
     (
         "name",
@@ -204,7 +203,7 @@ pub fn ExperimentSetupForm() -> impl IntoView {
     }
 }
 
-/// A field of one line.
+/// Renders a single-line text field.
 fn render_text_field(
     form: ExperimentFormState,
     (path, label, unit, hint): (&'static str, &'static str, &'static str, &'static str),
@@ -330,7 +329,7 @@ fn ExperimentActionBar() -> impl IntoView {
     }
 }
 
-/// Returns the experiment. If the form is not valid, shows the problems and moves the focus there.
+/// Returns the experiment. If the form is invalid, shows the problems and focuses them instead.
 fn experiment_or_show_problems(form: ExperimentFormState) -> Option<Experiment> {
     let experiment = form.experiment.get_untracked()?;
     experiment

@@ -69,13 +69,13 @@ pub fn VariantsEditor(form: ExperimentFormState) -> impl IntoView {
     }
 }
 
-/// Sets the focus on a field that appears in the next frame.
+/// Focuses a field that will be rendered in the next frame.
 fn focus_field(form: ExperimentFormState, field: &str) {
     let id = form.validation.field_id(field);
     request_animation_frame(move || document::reveal_and_focus(&id));
 }
 
-/// The name of a variant. Until the user types one, it is derived from the differences.
+/// Renders a variant's name field. Until the user types a name, it is derived from the differences.
 fn variant_name_field(
     form: ExperimentFormState,
     i: usize,
@@ -202,7 +202,7 @@ fn VariantsTable(
     }
 }
 
-/// The value of one field in one variant. It has the same control as in the plan form.
+/// Renders one field of one variant, with the same control as in the plan form.
 fn variant_field_cell(form: ExperimentFormState, field: &PlanField, i: usize) -> AnyView {
     let base = expect_context::<PlanFormState>().draft;
     let field_path = format!("arms.{i}.{}", field.path);
@@ -303,7 +303,7 @@ fn OtherChangesRow(
     }
 }
 
-/// The list of fields that have no row yet.
+/// A menu for adding a row for a field that has none yet.
 #[component]
 fn AddFieldMenu(form: ExperimentFormState) -> impl IntoView {
     let base = expect_context::<PlanFormState>().draft;

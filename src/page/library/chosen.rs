@@ -1,4 +1,4 @@
-//! Actions on the selected runs, or on all.
+//! Actions on the selected runs, or on all runs.
 
 use leptos::prelude::*;
 
@@ -11,7 +11,7 @@ use fwit_present::library::{LibraryCard, LibraryCardKind};
 use fwit_present::library_words;
 use fwit_present::route::{Route, TrendQuery};
 
-/// The selected cards, newest first.
+/// Returns the selected cards, newest first.
 fn selected_cards(library: RunLibrary, list: LibraryListState) -> Vec<LibraryCard> {
     library.cards.with(|cards| {
         list.selection.with(|choice| {
@@ -33,7 +33,7 @@ pub(super) fn CompareButton() -> impl IntoView {
         (selected.len(), experiments)
     });
     let on_click = move |_| {
-        // Older runs first, because the later ones are compared with the first.
+        // Oldest first, because the first run is the baseline.
         let ids = untrack(|| selected_cards(library, list)).into_iter().rev().map(|card| card.id);
         let ids: Vec<String> = ids.collect();
         if counts.get_untracked().1 == 0 {
@@ -66,8 +66,7 @@ pub(super) fn CompareButton() -> impl IntoView {
     }
 }
 
-/// The trend of the selected runs. If fewer than two are selected, it shows all runs that the
-/// search finds.
+/// Opens the trend of the selected runs, or of all search results if fewer than two are selected.
 #[component]
 pub(super) fn TrendButton(search: Memo<String>) -> impl IntoView {
     let (library, list) = (expect_context::<RunLibrary>(), expect_context::<LibraryListState>());
@@ -108,7 +107,7 @@ pub(super) fn BulkActionBar(shown: Memo<Vec<String>>) -> impl IntoView {
         document::try_focus(SEARCH_FIELD_ID);
     };
     let delete = move |_| {
-        // Moves the focus before the rows are removed.
+        // Move the focus before the rows are removed.
         let next = shown
             .with_untracked(|shown| list.selection.with_untracked(|c| c.focus_after_delete(shown)));
         let next = next.map_or_else(|| "main".to_string(), |id| format!("delete-{id}"));

@@ -1,4 +1,4 @@
-//! One row of the list.
+//! One row of the library table.
 
 use leptos::prelude::*;
 
@@ -17,12 +17,12 @@ use fwit_present::source::has_start_time;
 use fwit_quantities::units::format_three_digits;
 use fwit_report::run::view::RunEndReason;
 
-/// The id of an element of a row.
+/// Returns the DOM id of an element in a run's row.
 fn row_element_id(prefix: &str, id: &str) -> String {
     format!("{prefix}-{id}")
 }
 
-/// When a run began; a dash if its file does not have the time.
+/// Formats a run's start time, or a dash if its file has none.
 fn format_start_time(started_at: &str) -> String {
     if has_start_time(started_at) { format_local_time(started_at) } else { "–".into() }
 }
@@ -49,7 +49,7 @@ pub(super) fn LibraryRow(
     let renaming = RwSignal::new(false);
     let delete = move || {
         let Some(card) = card.get_untracked() else { return };
-        // Moves the focus before the row is removed.
+        // Move the focus before the row is removed.
         let next = shown.with_untracked(|shown| {
             let index = shown.iter().position(|id| *id == card.id)?;
             shown.get(index + 1).or_else(|| shown.get(index.checked_sub(1)?)).cloned()
@@ -140,7 +140,7 @@ pub(super) fn LibraryRow(
     }
 }
 
-/// The name with the run's badges, tags, answer and note.
+/// The run's name with its badges, tags, headline and note.
 #[component]
 fn RunNameCell(card: Memo<Option<LibraryCard>>) -> impl IntoView {
     let text = move |get: fn(&LibraryCard) -> String| {
@@ -187,7 +187,7 @@ fn RunNameCell(card: Memo<Option<LibraryCard>>) -> impl IntoView {
     }
 }
 
-/// The plan, the time, and the figures.
+/// The cells for the start time, the plan and the metrics.
 #[component]
 fn RunMetricCells(card: Memo<Option<LibraryCard>>) -> impl IntoView {
     let text = move |get: fn(&LibraryCard) -> String| {

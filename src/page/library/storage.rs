@@ -1,4 +1,4 @@
-//! How much space the runs use, and whether the browser keeps them.
+//! Shows how much storage the runs use, and whether it is persistent.
 
 use leptos::prelude::*;
 
@@ -6,12 +6,12 @@ use crate::browser::{document, storage};
 use crate::page::state::{NoticeQueue, RunLibrary};
 use fwit_present::library_words::{self, BrowserStorageInfo};
 
-/// The used space, and a button that asks the browser to keep the data.
+/// The storage usage, and a button that requests persistent storage.
 #[component]
 pub(super) fn StoragePanel() -> impl IntoView {
     let (library, notices) = (expect_context::<RunLibrary>(), expect_context::<NoticeQueue>());
     let state = RwSignal::new(BrowserStorageInfo::default());
-    // A change of the saved runs changes the used space.
+    // Refresh the usage whenever the saved runs change.
     Effect::new(move |_| {
         library.cards.track();
         leptos::task::spawn_local(async move {

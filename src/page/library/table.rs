@@ -1,7 +1,7 @@
-//! The table of runs. Its head sorts the rows and selects all.
+//! The library's table of runs. Its header sorts the rows and selects all of them.
 //!
-//! Narrow windows show each row as a block (style/library.css), so that no figure is hidden. The
-//! `role` attributes keep the meaning of a table there.
+//! Narrow windows show each row as a block (style/library.css), so that no metric is hidden. The
+//! `role` attributes preserve the table semantics in that layout.
 
 use leptos::prelude::*;
 
@@ -47,7 +47,7 @@ pub(super) fn LibraryTable(
     }
 }
 
-/// The head of a column. It sorts the table by this column.
+/// A column header that sorts the table by its column.
 #[component]
 fn SortableColumnHeader(
     column: LibrarySortColumn,

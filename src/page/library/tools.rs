@@ -1,5 +1,4 @@
-//! The search field of the list, and the number of runs that it finds. The search text is in the
-//! address.
+//! The library's search field and result count. The query is stored in the URL.
 
 use leptos::prelude::*;
 
@@ -8,7 +7,6 @@ use crate::page::state::{CurrentRoute, navigate_to};
 use fwit_present::library_words;
 use fwit_present::route::Route;
 
-/// The id of the search field.
 pub(in crate::page) const SEARCH_FIELD_ID: &str = "runs-search";
 
 /// The search field, and the number of visible runs.
@@ -58,7 +56,6 @@ pub(super) fn LibrarySearchBar(
     }
 }
 
-/// Shown if the search finds nothing.
 #[component]
 pub(super) fn NoSearchResults() -> impl IntoView {
     let route = expect_context::<CurrentRoute>();

@@ -1,8 +1,8 @@
-//! Words in a frame, such as how a run ended.
+//! Badges: short labels, such as how a run ended.
 
 use leptos::prelude::*;
 
-/// The colour of a badge. Its words have the same meaning.
+/// The colour of a badge. The text must convey the same meaning without it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum BadgeTone {
     #[default]
@@ -25,12 +25,8 @@ impl BadgeTone {
 
 #[component]
 pub fn Badge(
-    /// Its words.
-    #[prop(into)]
-    text: String,
-    /// Its colour.
-    #[prop(optional)]
-    tone: BadgeTone,
+    #[prop(into)] text: String,
+    #[prop(optional)] tone: BadgeTone,
     /// An explanation that is shown on hover.
     #[prop(optional, into)]
     title: String,

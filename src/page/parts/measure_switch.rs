@@ -1,13 +1,13 @@
-//! The switch between the kinds of latency.
+//! The switch between latency measures.
 
 use fwit_report::run::view::Measure;
 use leptos::prelude::*;
 
-/// Selects the kind of latency for the tables and curves.
+/// Selects the latency measure for the tables and curves.
 #[component]
 pub fn MeasureSwitch(
     measure: RwSignal<Measure>,
-    /// The kinds of latency that the run has.
+    /// The measures that the run has.
     measures: Vec<Measure>,
 ) -> impl IntoView {
     view! {

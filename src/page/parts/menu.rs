@@ -1,11 +1,11 @@
-//! A button with a list of commands.
+//! A drop-down menu.
 
 use leptos::prelude::*;
 
 use super::Icon;
 
-/// The commands are [`MenuItem`]s. A command or Escape closes the list, and returns the focus to
-/// the button.
+/// The children are [`MenuItem`]s. Choosing an item or pressing Escape closes the menu and returns
+/// the focus to its button.
 #[component]
 pub fn DropdownMenu(
     label: &'static str,

@@ -1,4 +1,4 @@
-//! A small link next to a number, which leads to the method behind it.
+//! Links to the manual: to the statistical method behind a number, or to a page.
 
 use leptos::prelude::*;
 

@@ -2,8 +2,8 @@
 
 use leptos::prelude::*;
 
-/// A field with the selected name, and buttons. `done` gets the new name, or `None` if the name
-/// does not change: after Escape, after *Cancel*, or if the field is empty.
+/// A text field with the name preselected, and buttons. `done` receives the new name, or `None` if
+/// the name is unchanged or empty, or the user pressed Escape or *Cancel*.
 #[component]
 pub fn RenameForm(
     /// The current name.

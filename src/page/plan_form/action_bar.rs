@@ -19,10 +19,10 @@ use fwit_present::{browser_share, sentence, simulated};
 use fwit_quantities::units::Micros;
 use fwit_report::experiment::ExperimentTemplate;
 
-/// If the timeout is shorter than this, it is shown before the start.
+/// A request timeout shorter than this is pointed out before the start.
 const SHORT_TIMEOUT_THRESHOLD: Micros = Micros(5_000_000);
 
-/// Returns the plan. If the draft is not valid, shows the problems and moves the focus there.
+/// Returns the plan. If the draft is invalid, shows the problems and focuses them instead.
 pub fn plan_or_show_problems(form: PlanFormState) -> Option<Plan> {
     let plan = form.draft.with_untracked(PlanDraft::to_plan).ok();
     if plan.is_none() {
@@ -246,7 +246,7 @@ pub fn PlanActionBar(
     }
 }
 
-/// How to run the last saved script, and what it leaves out.
+/// Explains how to run the exported k6 script, and what it omits.
 #[component]
 fn K6ExportNote(exported: RwSignal<Option<(String, Vec<String>)>>) -> impl IntoView {
     let note = move |(name, omissions): (String, Vec<String>)| {

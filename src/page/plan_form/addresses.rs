@@ -13,11 +13,11 @@ use fwit_form::addresses::AddressSearchTrigger;
 use fwit_model::plan::PlanDraft;
 use fwit_present::form::is_loopback_host;
 
-/// How long a node's address must be unchanged in the form before the node is asked.
+/// How long a node's address must stay unchanged in the form before the node is probed.
 pub(super) const PROBE_DEBOUNCE: Duration = Duration::from_millis(400);
 
-/// Searches for extra addresses, then calls `then`; at once if no search is necessary. The API key
-/// is sent only if the user started the search.
+/// Searches for extra addresses, then calls `on_done` (immediately if no search is needed). The API
+/// key is sent only if the user requested the search.
 fn find_extra_addresses(
     form: PlanFormState,
     engine: EngineClient,
@@ -34,7 +34,7 @@ fn find_extra_addresses(
     engine.search_extra_addresses(&probe_plan, key, Box::new(on_probed));
 }
 
-/// Searches for extra addresses at the user's request, then calls `then`.
+/// Searches for extra addresses at the user's request, then calls `on_done`.
 pub fn find_addresses_on_request(
     form: PlanFormState,
     engine: EngineClient,
@@ -48,8 +48,8 @@ fn extra_addresses_per_node(form: PlanFormState) -> Vec<String> {
     form.draft.with_untracked(|d| d.nodes.iter().map(|n| n.extra_addresses.clone()).collect())
 }
 
-/// Searches for extra addresses before a run. A notice has the result, because the form is left at
-/// once.
+/// Searches for extra addresses before a run. The result is shown as a notice, because the page
+/// leaves the form immediately afterwards.
 pub fn find_addresses_before_start(
     form: PlanFormState,
     engine: EngineClient,
@@ -68,9 +68,9 @@ pub fn find_addresses_before_start(
     });
 }
 
-/// Searches for extra addresses when the user has entered a node without any, and adapts their
-/// number to the number of clients. A page from another host searches only at the start, because
-/// requests to this machine cause a permission prompt.
+/// Searches for extra addresses whenever the user has entered a node without any, and adapts their
+/// number to the number of clients. A page served from another host searches only when a run
+/// starts, because requests to this machine trigger a permission prompt.
 pub fn auto_find_extra_addresses(form: PlanFormState, engine: EngineClient) {
     let timer = StoredValue::new(None::<TimeoutHandle>);
     let clear = move || {
@@ -78,7 +78,7 @@ pub fn auto_find_extra_addresses(form: PlanFormState, engine: EngineClient) {
             timer.clear();
         }
     };
-    // Everything that the extra addresses depend on. A change restarts the wait.
+    // Everything that the extra addresses depend on. A change restarts the debounce timer.
     let inputs = Memo::new(move |_| {
         let probe_plan =
             form.address_search_plan(AddressSearchTrigger::AddressEntered).map(|p| p.cluster);

@@ -1,4 +1,5 @@
-//! The search for the capacity: the limit, the highest rate, and what will be sent.
+//! The capacity search panel: the limit, the maximum rate, and a warning about the load it will
+//! send.
 
 use leptos::prelude::*;
 
@@ -11,8 +12,8 @@ use fwit_engine::capacity::{CapacityOptions, DEFAULT_CAPACITY_LIMIT, DEFAULT_SEA
 use fwit_model::plan::{Plan, PlanDraft};
 use fwit_present::capacity::search_load_warning;
 
-/// The question, and the plan whose load is varied. If the user enters no highest rate, the plan
-/// determines it.
+/// Returns the search settings, and the plan whose load the search varies. If the user enters no
+/// maximum rate, it is derived from the plan.
 fn prepare_capacity_search(
     limit: String,
     max_rate: &str,

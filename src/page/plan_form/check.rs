@@ -22,7 +22,7 @@ pub fn ConnectionCheckReport() -> impl IntoView {
     });
     Effect::new(move |before: Option<(String, Vec<String>)>| {
         let now = check_inputs.get();
-        // The result belongs to other nodes.
+        // Discard a result that is for other nodes.
         if before.is_some_and(|before| before != now) {
             engine.check.set(ConnectionCheckState::NotStarted);
         }

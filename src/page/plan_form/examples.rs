@@ -1,4 +1,5 @@
-//! Ready-made questions for visitors without a cluster. They leave the form as it is.
+//! Ready-made examples on simulated clusters, for visitors who have no cluster. They do not change
+//! the form.
 
 use leptos::prelude::*;
 
@@ -11,7 +12,7 @@ use fwit_report::experiment::{Experiment, stickiness_experiment};
 
 type StartExampleFn = fn(PageActions, Plan) -> Result<(), String>;
 
-/// The question, its simulated cluster, and how it is answered.
+/// Each example's question, its simulation preset, and the function that starts it.
 const EXAMPLES: [(&str, &str, StartExampleFn); 4] = [
     ("What does a far leader cost?", "three regions", start_example_run),
     ("Should clients stick to the leader?", "three regions", start_example_experiment),

@@ -1,10 +1,10 @@
-//! A labelled field with its hint, its unit and its problems.
+//! Form fields with a label, hint, unit and validation messages.
 
 use leptos::prelude::*;
 
 use crate::page::state::FormValidation;
 
-/// The ids and problems of a field.
+/// A field's DOM id and validation messages.
 #[derive(Clone, Copy)]
 struct FieldState {
     id: Memo<String>,
@@ -36,7 +36,7 @@ impl FieldState {
     }
 }
 
-/// The problems of a field, below it.
+/// A field's validation messages, shown below it.
 #[component]
 fn FieldErrors(parts: FieldState) -> impl IntoView {
     view! {
@@ -46,15 +46,15 @@ fn FieldErrors(parts: FieldState) -> impl IntoView {
     }
 }
 
-/// Shows the problems of a field that the user has left. Browsers also send this event when the
-/// page removes a field that has the focus. There is nothing to show then.
+/// Marks a field that the user has left, so that its problems are shown. Browsers also send this
+/// event when the page removes a focused field; the signal is gone then, and nothing happens.
 fn mark_field_touched(form: FormValidation, field: Signal<String>) {
     if let Some(field) = field.try_get_untracked() {
         form.mark_touched(&field);
     }
 }
 
-/// A field of one line.
+/// A single-line text field.
 #[component]
 pub fn TextField(
     #[prop(into)] form: FormValidation,
@@ -62,7 +62,7 @@ pub fn TextField(
     #[prop(into)]
     field: Signal<String>,
     #[prop(into)] label: String,
-    /// The text in it.
+    /// The field's current text.
     #[prop(into)]
     value: Signal<String>,
     /// Called after every change.
@@ -80,7 +80,7 @@ pub fn TextField(
     /// Shown while the field is empty.
     #[prop(optional, into)]
     placeholder: Signal<String>,
-    /// What the field belongs to, for screen readers.
+    /// The group that the field belongs to, for screen readers.
     #[prop(optional, into)]
     of: String,
     /// CSS classes; `field-wide` and `field-small` change its width.
@@ -114,7 +114,7 @@ pub fn TextField(
     }
 }
 
-/// The explanation of a field, which screen readers read with it.
+/// Renders a field's hint, which screen readers read with the field.
 fn render_field_hint(parts: FieldState, hint: impl IntoView) -> impl IntoView {
     view! {
         <p class="hint" id=move || format!("{}-hint", parts.id.get())>
@@ -128,7 +128,7 @@ fn screen_reader_prefix(group: String) -> Option<impl IntoView> {
         .then(|| view! { <span class="visually-hidden">{format!("{group}, ")}</span> })
 }
 
-/// A field with a few values to select from.
+/// A drop-down field.
 #[component]
 pub fn SelectField(
     #[prop(into)] form: FormValidation,
@@ -174,7 +174,7 @@ pub fn SelectField(
     }
 }
 
-/// A field of several lines.
+/// A multi-line text field.
 #[component]
 pub fn TextAreaField(
     #[prop(into)] form: FormValidation,

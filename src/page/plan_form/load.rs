@@ -1,5 +1,5 @@
-//! The load: its size, operations and duration. The most important fields come first, the others
-//! are under "More settings".
+//! The form's load settings: size, operations and duration. The essential fields come first; the
+//! others are under "More settings".
 
 use leptos::prelude::*;
 
@@ -11,7 +11,7 @@ use fwit_model::plan::{
 };
 use fwit_present::form::{DISABLE_STICKINESS_FIELD, control_id, input_mode, is_preset};
 
-/// The fields of a section, in the order of [`section`], and then its switches.
+/// Renders the fields of a section in the order of [`section`], followed by its switches.
 fn render_section_fields(form: PlanFormState, group: &'static str) -> impl IntoView {
     let model = Memo::new(move |_| form.draft.with(|d| d.load_model().to_string()));
     move || {
@@ -27,7 +27,7 @@ fn render_section_fields(form: PlanFormState, group: &'static str) -> impl IntoV
     }
 }
 
-/// The control of a field.
+/// Renders a drop-down or a text field, depending on the field's kind.
 fn render_field_control(form: PlanFormState, field: &'static PlanField) -> AnyView {
     let path = &*field.path;
     let value = Signal::derive(move || form.draft.with(|d| d.field_text(path).unwrap_or_default()));

@@ -1,9 +1,8 @@
-//! The plan form: a short form first, everything else under "More settings".
+//! The plan form: the essential fields first, and everything else under "More settings".
 //!
-//! Does not contain: rules of the plan (in `fwit_model::plan`), words (in `fwit_present::form`).
-//! Invariant: the draft is the only state, and problems are derived from it. The API key is stored
-//! only here.
-//! Tests: `present::form` and `plan`; the whole in tests/e2e.
+//! The draft is the form's only state; problems are derived from it. The API key is stored only
+//! here. Validation is in `fwit_model::plan` and the labels are in `fwit_present::form`, with their
+//! tests. The form is tested in tests/e2e.
 
 mod action_bar;
 mod addresses;
@@ -56,7 +55,7 @@ pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
         notices.ok_or_show_error(actions.start_run(plan, form.entered_api_key(), None, false));
     };
     let question = StartPromptState::new();
-    // Asks first if a node does not answer, because its errors would affect all numbers.
+    // Ask for confirmation if a node does not respond, because its errors would affect all metrics.
     let confirm_and_start = move || {
         let draft = form.draft.get_untracked();
         let names = |state| form.node_statuses.read_untracked().node_names_in_state(&draft, state);
@@ -71,7 +70,7 @@ pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
             (_, unresponsive) => question.show_prompt(UnavailableNodes::Some(unresponsive)),
         }
     };
-    // The question ends with its reason.
+    // Close the prompt when the nodes, the protocol or the key change.
     let prompt_inputs = Memo::new(move |_| {
         (
             format_node_list(&form.draft.read().nodes),
@@ -80,7 +79,7 @@ pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
         )
     });
     Effect::new(move |_| {
-        // A memo follows its sources only once it was read.
+        // A memo tracks its sources only after it has been read.
         prompt_inputs.with(|_| ());
         question.dismiss();
     });

@@ -1,5 +1,5 @@
-//! The cluster's nodes: one row per node, with extra addresses in a folded section, and the API
-//! key.
+//! The form's cluster section: one row per node, with extra addresses in a collapsible section, and
+//! the API key.
 
 use leptos::prelude::*;
 
@@ -107,7 +107,7 @@ fn SimulatedClusterFields(form: PlanFormState) -> impl IntoView {
     }
 }
 
-/// The user's own cluster: its addresses, the state of each node, and the details.
+/// The user's own cluster: its addresses, each node's status, and the details.
 #[component]
 fn OwnClusterFields(form: PlanFormState) -> impl IntoView {
     let has_node_errors = Memo::new(move |_| {
@@ -154,7 +154,7 @@ fn OwnClusterFields(form: PlanFormState) -> impl IntoView {
     }
 }
 
-/// All nodes in one field. It accepts lists of addresses in any format.
+/// A single field for all nodes. It accepts a list of addresses in any format.
 #[component]
 fn NodeAddressesField(form: PlanFormState, typing: RwSignal<bool>) -> impl IntoView {
     let engine = expect_context::<EngineClient>();
@@ -202,7 +202,7 @@ fn NodeAddressesField(form: PlanFormState, typing: RwSignal<bool>) -> impl IntoV
     }
 }
 
-/// The state of each node. It is hidden while the user changes the addresses.
+/// Each node's status. It is hidden while the user edits the addresses.
 #[component]
 fn NodeStatusList(form: PlanFormState, typing: RwSignal<bool>) -> impl IntoView {
     let lines =

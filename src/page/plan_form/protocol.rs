@@ -47,7 +47,7 @@ pub fn ProtocolPicker(form: PlanFormState) -> impl IntoView {
     }
 }
 
-/// The user's own protocol, as text.
+/// An editor for a user-defined protocol, as JSON.
 #[component]
 fn CustomProtocolEditor(form: PlanFormState) -> impl IntoView {
     let value = Signal::derive(move || form.draft.with(|d| d.custom.clone()));

@@ -1,20 +1,20 @@
-//! The question before a start what to do about nodes that do not answer.
+//! The prompt that asks, before a run starts, what to do about nodes that do not respond.
 
 use leptos::prelude::*;
 
 use crate::browser::document;
 
-/// Nodes that do not answer.
+/// The nodes that cannot be used.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum UnavailableNodes {
-    /// Their names. Others answer.
+    /// The names of the nodes that do not respond. The others do.
     Some(Vec<String>),
     All,
-    /// The names of nodes that refuse requests without the right API key.
+    /// The names of the nodes that reject requests without a valid API key.
     NeedKey(Vec<String>),
 }
 
-/// What the user chose.
+/// The user's answer to the prompt.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StartPromptChoice {
     /// Start with all nodes except these.
@@ -23,7 +23,7 @@ pub enum StartPromptChoice {
     EnterKey,
 }
 
-/// The question, while it is shown.
+/// The prompt's state.
 #[derive(Clone, Copy)]
 pub struct StartPromptState {
     unavailable: RwSignal<Option<UnavailableNodes>>,
@@ -38,14 +38,14 @@ impl StartPromptState {
         self.unavailable.set(None);
     }
 
-    /// Shows the question above the buttons, and moves the focus to its first answer.
+    /// Shows the prompt above the buttons, and focuses its first button.
     pub fn show_prompt(self, unavailable: UnavailableNodes) {
         self.unavailable.set(Some(unavailable));
         request_animation_frame(|| document::reveal_and_focus("silent-nodes"));
     }
 }
 
-/// The question; nothing until it is asked.
+/// Renders the prompt while it is open.
 #[component]
 pub fn StartPrompt(
     question: StartPromptState,

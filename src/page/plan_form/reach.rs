@@ -1,5 +1,5 @@
-//! Shows before the start which addresses the browser lets this page access, and makes the browser
-//! ask for permission before the load.
+//! Shows which addresses the browser lets this page access, and triggers the browser's permission
+//! prompt before the load starts.
 
 use std::pin::pin;
 
@@ -12,7 +12,7 @@ use crate::page::state::{NoticeQueue, PlanFormState};
 use fwit_form::reach::{IpAddressSpace, PermissionState, ReachabilityReport, check_reachability};
 use fwit_model::plan::{BaseUrl, PlanDraft};
 
-/// How long a node that does not answer may delay the start, in ms.
+/// How long an unresponsive node may delay the start.
 const PERMISSION_PROBE_TIMEOUT_MS: u32 = 30_000;
 
 /// The browser's permissions for access to this machine and to the local network.
@@ -78,8 +78,8 @@ pub fn NetworkAccessNotes(form: PlanFormState) -> impl IntoView {
     }
 }
 
-/// Makes the browser ask for permission if that is necessary, waits for the user's answer, and
-/// calls `go_on` with `true`. If the browser blocks the nodes, shows a notice and calls `go_on`
+/// Triggers the browser's permission prompt if necessary, waits for the user's decision, and calls
+/// `on_decided` with `true`. If the browser blocks the nodes, shows a notice and calls `on_decided`
 /// with `false`.
 pub fn ensure_network_access(
     form: PlanFormState,

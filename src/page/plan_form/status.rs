@@ -1,7 +1,7 @@
-//! Asks the form's nodes for their status.
+//! Probes the status of the form's nodes.
 //!
-//! Invariant: the API key is sent only when the user types it or presses a button. So it never goes
-//! to a half-typed address, or to one that a link has put into the form.
+//! The API key is sent only when the user types it or presses a button. It therefore never goes to
+//! a half-typed address, or to one that a link has put into the form.
 
 use futures_channel::oneshot;
 use futures_util::future::join_all;
@@ -16,8 +16,8 @@ use fwit_messages::Identify;
 use fwit_model::plan::{NodeConfig, PlanDraft, wire};
 use fwit_present::form::is_loopback_host;
 
-/// Asks the nodes whose state is `wanted`, each by itself. The future ends when all have answered;
-/// the form learns the answers without it too.
+/// Probes each node whose state passes `should_probe`, independently of the others. The future
+/// completes when all probes have finished. The form is updated even if the future is dropped.
 pub fn probe_nodes(
     form: PlanFormState,
     engine: EngineClient,
@@ -30,7 +30,7 @@ pub fn probe_nodes(
         plan.cluster.sim.is_none() && !engine.status.with_untracked(EngineStatus::is_busy)
     });
     let Some(mut plan) = plan else { return join_all(completions) };
-    // Faults may name the other nodes.
+    // Each probe's plan has one node, but the faults may name the others.
     plan.chaos.clear();
     for node in std::mem::take(&mut plan.cluster.nodes) {
         let (url, with_key) = (node.url.clone(), key.is_some());
@@ -58,8 +58,8 @@ pub fn probe_nodes(
     join_all(completions)
 }
 
-/// Asks when the addresses, the protocol or the key have changed, and when the user returns to the
-/// window, because the leader may have changed.
+/// Probes the nodes when the addresses, the protocol or the key change, and when the user returns
+/// to the window, because the leader may have changed.
 pub fn auto_probe_nodes(form: PlanFormState, engine: EngineClient) {
     let inputs = Memo::new(move |_| {
         let draft = form.draft.read();
@@ -88,7 +88,8 @@ pub fn auto_probe_nodes(form: PlanFormState, engine: EngineClient) {
         key
     });
     let focus_listener = window_event_listener(leptos::ev::focus, move |_| {
-        // In a hosted page, a node that does not answer may repeat a dismissed permission prompt.
+        // On a hosted page, probing an unresponsive node could repeat a permission prompt that the
+        // user dismissed.
         let should_probe = |state: Option<_>| {
             state.is_some_and(|state| {
                 state == NodeProbeState::Ready || is_loopback_host(&document::page_host())

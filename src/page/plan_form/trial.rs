@@ -1,5 +1,5 @@
-//! The result of one request per operation: the request, the response, and how the protocol reads
-//! it.
+//! The report of a trial, which sends one request per operation: the request, the response, and how
+//! the protocol classifies it.
 
 use leptos::prelude::*;
 
@@ -9,18 +9,18 @@ use fwit_engine::trial::TrialStep;
 use fwit_model::plan::PlanDraft;
 use fwit_quantities::units::Micros;
 
-/// The report. Empty until the user starts the test.
+/// The report. Empty until the user starts a trial.
 #[component]
 pub fn TrialReport() -> impl IntoView {
     let (engine, form) = (expect_context::<EngineClient>(), expect_context::<PlanFormState>());
-    // Without the extra addresses, because a search may find them while the test is running.
+    // Ignore the extra addresses, because a search may add them while the trial is running.
     let trial_inputs = Memo::new(move |_| {
         let urls = |d: &PlanDraft| d.nodes.iter().map(|n| n.url.clone()).collect::<Vec<_>>();
         form.draft.with(|d| (d.protocol.clone(), d.custom.clone(), urls(d)))
     });
     Effect::new(move |before: Option<(String, String, Vec<String>)>| {
         let now = trial_inputs.get();
-        // The result belongs to another protocol, or to other nodes.
+        // Discard a result that is for another protocol or other nodes.
         if before.is_some_and(|before| before != now) {
             engine.trial.set(TrialState::NotStarted);
         }

@@ -1,4 +1,4 @@
-//! Selects clients, and shows their numbers.
+//! Selects clients and shows their metrics.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! What the page adds to the document of a run.
+//! The interactive controls that the page adds to a run's document.
 
 use std::sync::Arc;
 
@@ -26,14 +26,13 @@ use fwit_report::run::view::{RunView, available_measures};
 const CONNECTIONS_PER_ORIGIN: u32 =
     fwit_engine::environment::ConcurrencyLimits::BROWSER.per_address;
 
-/// With this share of failed requests or more, there is no advice about the browser.
+/// Above this fraction of failed requests, no advice about the browser is offered.
 const MAX_ERROR_SHARE_FOR_ADVICE: f64 = 0.2;
 
-/// The name of this browser's setting for the address of the trace viewer. No file or link contains
-/// the setting.
+/// The preference that stores the trace viewer's URL. It is never written to a file or link.
 const TRACE_VIEWER_PREF: &str = "trace-viewer";
 
-/// The address of the trace viewer in this browser's settings.
+/// Returns a signal of the trace viewer's URL, initialised from this browser's preferences.
 pub fn trace_viewer_url_signal() -> RwSignal<String> {
     RwSignal::new(prefs::get_preference(TRACE_VIEWER_PREF).unwrap_or_default())
 }
@@ -110,7 +109,7 @@ fn NearReadsExperimentButton(plan: fwit_model::plan::Plan) -> impl IntoView {
     }
 }
 
-/// Remedies if the browser can't keep up. Each button changes the plan and runs it.
+/// Buttons that change the plan and run it again, for when the browser could not keep up.
 #[component]
 fn RerunButtons(plan: fwit_model::plan::Plan) -> impl IntoView {
     let (actions, form) = (expect_context::<PageActions>(), expect_context::<PlanFormState>());
@@ -158,7 +157,8 @@ fn RerunButtons(plan: fwit_model::plan::Plan) -> impl IntoView {
     }
 }
 
-/// Other ways to read data that the file leaves open, if this page still has the file.
+/// Buttons that import an ambiguous file again with another option, if this page still has the
+/// file.
 #[component]
 fn ReimportButtons(id: String, readings: Vec<String>) -> impl IntoView {
     let actions = use_context::<PageActions>();
@@ -183,7 +183,7 @@ fn ReimportButtons(id: String, readings: Vec<String>) -> impl IntoView {
     Some(view! { <p class="row" role="group" aria-label="Read the file in another way">{buttons}</p> }.into_any())
 }
 
-/// Sets the address of the trace viewer.
+/// The field for the trace viewer's URL.
 #[component]
 fn TraceViewerField(viewer: RwSignal<String>) -> impl IntoView {
     let set = move |text: String| {

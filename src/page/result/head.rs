@@ -1,4 +1,4 @@
-//! The head of a result: name, facts, and actions on the run.
+//! The header of a result: name, metadata and actions.
 
 use std::sync::Arc;
 
@@ -49,7 +49,7 @@ pub fn ResultHeader(
     }
 }
 
-/// Opens the form of “Sticky or not?” with this plan.
+/// Returns a click handler that opens the “Sticky or not?” experiment form with this plan.
 pub(super) fn sticky_experiment_click_handler(
     plan: fwit_model::plan::Plan,
 ) -> impl Fn(leptos::ev::MouseEvent) {
@@ -94,7 +94,7 @@ fn RecoveredRunNotice(run: Arc<OpenedRun>) -> impl IntoView {
     }
 }
 
-/// The name, which can be changed.
+/// The run's name, with a button to rename it.
 #[component]
 pub(super) fn EditableRunName(
     run: Arc<OpenedRun>,
@@ -149,7 +149,8 @@ pub(super) fn EditableRunName(
     }
 }
 
-/// A link that compares the run with the last one of the same name, to see whether a change helped.
+/// A link that compares the run with the previous run of the same name, to see whether a change
+/// helped.
 #[component]
 fn CompareWithPreviousLink(run: Arc<OpenedRun>) -> impl IntoView {
     let library = expect_context::<RunLibrary>();
@@ -232,7 +233,7 @@ pub(super) fn RunActionButtons(
     let run_again = plan.clone().map(|plan| {
         let capacity =
             capacity_result.map(|found| CapacityOptions::from_previous_search(&found, &plan));
-        // A run from a file or a link may have nodes that this user does not want to load.
+        // A run from a file or a link may name nodes that this user does not want to send load to.
         let busy = move || engine.status.with(EngineStatus::is_busy);
         let run_again = move |_| {
             if engine.was_run_in_this_tab(&run_id) {

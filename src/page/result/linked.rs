@@ -14,11 +14,12 @@ use fwit_present::linked::{describe_link_contents, describe_link_length, omitted
 use fwit_present::route::Route;
 use fwit_report::run::link::decode_run_link;
 
-/// Context for a run that is not in the library. It can't be renamed, tagged, compared or deleted.
+/// A context that marks the run as not in the library. It cannot be renamed, tagged, compared or
+/// deleted.
 #[derive(Clone, Copy)]
 pub(super) struct UnsavedRunMarker;
 
-/// Shows that the run came from a link, what it lacks, and a button to save it.
+/// Shows that the run came from a link, which data the link omits, and a button to save the run.
 #[component]
 pub(super) fn LinkedRunNotice(run: Arc<OpenedRun>) -> impl IntoView {
     if run.view.left_out.is_empty() {
@@ -83,7 +84,7 @@ pub(super) fn ShareLinkButton(run: Arc<OpenedRun>) -> impl IntoView {
     let (library, notices) = (expect_context::<RunLibrary>(), expect_context::<NoticeQueue>());
     let filters = expect_context::<ResultFilters>();
     let dialog = NodeRef::<leptos::html::Dialog>::new();
-    // The link, and a list of the data that it lacks.
+    // The link, and a list of the data that it omits.
     let created = RwSignal::new(None::<Result<(String, Vec<String>), String>>);
     let linked = run.clone();
     let open = move |_| {

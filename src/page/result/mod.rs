@@ -1,9 +1,8 @@
-//! The result of one run: verdicts first, then tables, charts and details.
+//! The result view of one run: verdicts first, then tables, charts and details.
 //!
-//! Does not contain: arithmetic (in `run::view` and `present`).
-//! Invariant: everything comes from the view of the run's file, so a run that was opened from a
-//! file looks the same as a run of this page.
-//! Tests: `present` and `run`; the whole in tests/e2e.
+//! Everything shown comes from the `RunView` of the run's file, so an imported run looks the same
+//! as one made in this page. The calculations are in `fwit_report::run::view` and `fwit_present`,
+//! with their tests. The view is tested in tests/e2e.
 
 mod clients;
 mod controls;
@@ -29,7 +28,7 @@ use fwit_present::document::run::{RunFilters, run_document};
 use fwit_report::run::link::decode_run_link;
 use fwit_report::run::summary;
 
-/// Opens a run of the library by its id, and shows it.
+/// Opens a saved run by its id and shows it.
 #[component]
 pub fn RunResultView(id: String) -> impl IntoView {
     let library = expect_context::<RunLibrary>();
@@ -48,7 +47,7 @@ pub fn RunResultView(id: String) -> impl IntoView {
     }
 }
 
-/// Shows the run in a link, which is not in the library.
+/// Shows a run that is encoded in a link and is not in the library.
 #[component]
 pub fn LinkedRunView(run: String) -> impl IntoView {
     match decode_run_link(&run) {
@@ -58,8 +57,8 @@ pub fn LinkedRunView(run: String) -> impl IntoView {
                 fwit_model::json::to_compact_string(&file),
                 summary::build_run_view(&file),
             ));
-            // Inside a closure, because this context must end with the view. The component's own
-            // owner is also that of the next view.
+            // Provide the context inside a closure, so that it ends with this view. The component's
+            // own owner is reused for the next view.
             let body = move || {
                 provide_context(UnsavedRunMarker);
                 view! { <RunResultBody run=run.clone() renamed=Callback::new(|_| ()) /> }

@@ -15,7 +15,7 @@ use fwit_present::multiples::{
     has_small_multiples,
 };
 
-/// Nothing if there is only one operation and one node.
+/// Renders nothing if there is only one operation and one node.
 #[component]
 pub fn SmallMultiplesPanel(run: Arc<OpenedRun>, looked: ResultFilters) -> impl IntoView {
     let ways = [(CurveGrouping::Operation, "by operation"), (CurveGrouping::Node, "by node")];
@@ -53,7 +53,7 @@ pub fn SmallMultiplesPanel(run: Arc<OpenedRun>, looked: ResultFilters) -> impl I
 
 #[component]
 fn RadioSwitch<T: Copy + PartialEq + Send + Sync + 'static>(
-    /// The name of the group of buttons in the page.
+    /// The `name` attribute of the radio buttons.
     name: &'static str,
     legend: &'static str,
     ways: Vec<(T, &'static str)>,

@@ -1,6 +1,7 @@
-//! The analysis worker as functions: it reads files, and computes the intervals of separate runs.
+//! The client of the analysis worker, which reads files and computes confidence intervals for
+//! separate runs.
 //!
-//! It is started on first use, and restarted on the next use after it died.
+//! The worker starts on first use, and restarts on the next use after it has died.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -26,7 +27,7 @@ use fwit_report::run::view::Measure;
 /// A message about a comparison of separate runs.
 #[derive(Clone, Debug)]
 pub enum ComparisonUpdate {
-    /// The share that is done, 0 to 1.
+    /// The completed fraction, from 0 to 1.
     Progress(f64),
     /// The intervals so far, and whether they are complete.
     Intervals(Arc<RunIntervals>, bool),
@@ -41,7 +42,7 @@ struct ActiveComparison {
     runs: Vec<Arc<OpenedRun>>,
 }
 
-/// A handle of a comparison. Dropping it cancels the comparison, and no more updates come.
+/// A handle to a comparison in progress. Dropping it cancels the comparison and stops the updates.
 pub struct PendingComparison {
     client: AnalysisClient,
     request: u32,
@@ -64,7 +65,7 @@ struct AnalysisClientInner {
     comparisons: Vec<ActiveComparison>,
     /// The runs whose files the worker has cached.
     run_cache: RunCache<()>,
-    /// The number of the last comparison.
+    /// The id of the latest comparison request.
     last_request_id: u32,
 }
 
@@ -78,7 +79,7 @@ impl AnalysisClient {
         .try_into()
     }
 
-    /// Restores a run from its saved state: its latest head, and all parts.
+    /// Restores a run from its checkpoint: the latest head and all parts.
     pub async fn recover_from_checkpoint(
         &self,
         head: String,
@@ -87,7 +88,7 @@ impl AnalysisClient {
         Ok(LibraryItem::Run(Arc::from(self.send_request(Recover { head, parts }).await?)))
     }
 
-    /// Computes the numbers of a part of a run.
+    /// Computes the metrics of a selected part of a run.
     pub async fn compute_selection(
         &self,
         run: &OpenedRun,
@@ -99,7 +100,7 @@ impl AnalysisClient {
         self.invalidate_cache_on_error(&key, result).map(|selected| *selected)
     }
 
-    /// Makes a run from a part of a run.
+    /// Creates a new run from a selected part of a run.
     pub async fn slice_run(
         &self,
         run: &OpenedRun,
@@ -111,7 +112,7 @@ impl AnalysisClient {
         self.invalidate_cache_on_error(&key, result).map(Arc::from)
     }
 
-    /// Gives a run's operations the baseline's names.
+    /// Renames a run's operations to those of the baseline that they are paired with.
     pub async fn rename_paired_operations(
         &self,
         run: &OpenedRun,
@@ -132,7 +133,7 @@ impl AnalysisClient {
         self.invalidate_cache_on_error(&key, result).map(|file| *file)
     }
 
-    /// The run's file, if the worker has not cached it.
+    /// Returns the run's file if the worker has not cached it yet, and records it as cached.
     fn json_unless_cached(&self, run: &OpenedRun, key: &RunKey) -> Option<String> {
         let run_cache = &mut self.inner.borrow_mut().run_cache;
         if run_cache.get(key).is_some() {
@@ -157,7 +158,6 @@ impl AnalysisClient {
         response.ok_or("The worker that reads files stopped. Try again.")?.await
     }
 
-    /// Starts the worker, unless it runs.
     fn ensure_worker_started(&self) -> Result<(), String> {
         let mut inner = self.inner.borrow_mut();
         if inner.link.is_none() {
@@ -192,8 +192,8 @@ impl AnalysisClient {
         sent.map_err(|error| error.to_string())
     }
 
-    /// Computes the intervals of separate runs, each compared with the first. `on_update` is called
-    /// with new results until the returned value is dropped.
+    /// Computes confidence intervals for separate runs, each compared with the first. `on_update`
+    /// is called with new results until the returned handle is dropped.
     pub fn compare_separate_runs(
         &self,
         runs: Vec<Arc<OpenedRun>>,
@@ -219,7 +219,7 @@ impl AnalysisClient {
         let client = self.clone();
         leptos::task::spawn_local(async move {
             for index in indexes {
-                // Run files have megabytes, so each one is sent in a separate task, and none after
+                // Run files are megabytes in size, so send each in a separate task, and stop after
                 // a cancellation.
                 TimeoutFuture::new(0).await;
                 let json = client
@@ -239,7 +239,7 @@ impl AnalysisClient {
         });
     }
 
-    /// Returns the handle of a comparison that is already complete.
+    /// Returns a no-op handle, for a comparison that is already complete.
     pub fn completed_handle(&self) -> PendingComparison {
         PendingComparison { client: self.clone(), request: 0 }
     }
@@ -277,12 +277,12 @@ impl AnalysisClient {
     }
 }
 
-/// The largest file that the page reads itself, bytes. It blocks the page for some tenths of a
-/// second.
+/// The largest file that the page parses on the main thread. It blocks the page for a few tenths of
+/// a second.
 pub const MAX_MAIN_THREAD_FILE_BYTES: usize = 3_000_000;
 
-/// Opens the first run in the page itself, if the workers' program has not arrived yet. Other
-/// files, and errors, are left to a worker.
+/// Opens the first run on the main thread if the workers' module has not loaded yet. Returns `None`
+/// for later files and on errors, which are left to a worker.
 pub fn try_open_on_main_thread(bytes: &[u8]) -> Option<OpenedItem> {
     static WAS_USED: AtomicBool = AtomicBool::new(false);
     // Gzip makes a run up to five times smaller.

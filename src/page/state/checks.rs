@@ -1,4 +1,4 @@
-//! Which problems a form shows, and at which fields.
+//! Tracks which validation problems a form shows, and at which fields.
 
 use std::collections::BTreeSet;
 
@@ -7,11 +7,11 @@ use leptos::prelude::*;
 use fwit_model::plan::ValidationProblem;
 use fwit_present::form::{control_for_field, control_id, problem_messages_for_field};
 
-/// The problems of a form. Those of a field are shown when the user has left it, or has tried to
-/// start.
+/// A form's validation state. A field's problems are shown once the user has left the field or has
+/// tried to start.
 #[derive(Clone, Copy)]
 pub struct FormValidation {
-    /// The prefix of the ids of its controls.
+    /// The prefix of the DOM ids of the form's controls.
     id_prefix: &'static str,
     /// All problems of the form.
     pub problems: Memo<Vec<ValidationProblem>>,
@@ -30,12 +30,12 @@ impl FormValidation {
         }
     }
 
-    /// Returns the id of a field's control in the page.
+    /// Returns the DOM id of a field's control.
     pub fn field_id(self, field: &str) -> String {
         control_id(self.id_prefix, field)
     }
 
-    /// Notes that the user has left a field, so that its problems are shown.
+    /// Records that the user has left a field, so that its problems are shown.
     pub fn mark_touched(self, field: &str) {
         self.touched.update(|t| {
             t.insert(control_for_field(field));
@@ -47,13 +47,12 @@ impl FormValidation {
         self.touched.update(BTreeSet::clear);
     }
 
-    /// Also forgets that the user has tried to start.
+    /// Clears the touched fields and the submit attempt.
     pub fn reset(self) {
         self.clear_touched();
         self.submit_attempted.set(false);
     }
 
-    /// Returns whether the problems of a field are shown.
     pub fn should_show_problems(self, field: &str) -> bool {
         self.submit_attempted.get() || self.touched.with(|t| t.contains(&control_for_field(field)))
     }

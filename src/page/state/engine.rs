@@ -1,6 +1,7 @@
-//! The page's interface to the engine in its worker: start, stop, check, calibrate, and snapshots.
+//! The page's client of the engine worker: start, stop, connection checks, calibration and
+//! snapshots.
 //!
-//! Invariant: snapshots are written to signals at most once per frame.
+//! Snapshots are written to signals at most once per frame.
 
 mod asks;
 mod keep;
@@ -47,7 +48,7 @@ pub enum EngineStatus {
     Stopping,
     /// The last run ended normally, and has this id.
     Done(String),
-    /// The last run could not start or continue, for these reasons.
+    /// The last run failed to start or to continue, with these errors.
     Failed(Vec<String>),
 }
 
@@ -68,28 +69,28 @@ impl EngineStatus {
     }
 }
 
-/// How a plan is run.
+/// How a plan is run: its start time, and whether it is a capacity search.
 #[derive(Clone, Debug, Default)]
 pub struct RunMode {
-    /// The earliest start of the load, ms since 1970.
+    /// The earliest start of the load, in milliseconds since the Unix epoch.
     pub begin_at_ms: Option<f64>,
     /// Search for the capacity, instead of running the plan as it is.
     pub capacity: Option<CapacityOptions>,
 }
 
-/// The result of a run: the run or the experiment, or why there is none.
+/// The outcome of a run or experiment.
 pub type RunOutcome = Result<LibraryItem, RunFailure>;
 
 /// Called with the result of a run.
 type RunFinishedCallback = Box<dyn FnOnce(RunOutcome)>;
 
-/// Called with the state of the run in progress, to save it.
+/// Called with each checkpoint of the run in progress, to save it.
 type CheckpointCallback = Box<dyn Fn(&ProgressCheckpoint)>;
 
 /// Called with the result of a calibration.
 type CalibrationCallback = Box<dyn FnOnce(Result<BrowserCalibration, String>)>;
 
-/// Called with the answers of addresses in a search for extra addresses.
+/// Called with the probe results of a search for extra addresses.
 type AddressSearchCallback = Box<dyn FnOnce(&[NodeConnectionCheck])>;
 
 /// An experiment in progress.
@@ -113,19 +114,20 @@ pub struct EngineClient {
     pub experiment: RwSignal<Option<RunningExperiment>>,
     /// The latest snapshot.
     pub live: RwSignal<LiveSnapshot>,
-    /// All seconds so far.
+    /// The per-second metrics so far.
     pub history: RwSignal<Vec<SecondView>>,
     /// The state of the connection check.
     pub check: RwSignal<ConnectionCheckState>,
-    /// The state of the test that sends one request of each operation.
+    /// The state of the trial, which sends one request of each operation.
     pub trial: RwSignal<TrialState>,
     /// Whether a search for extra addresses is in progress.
     pub is_searching_addresses: RwSignal<bool>,
-    /// For how many seconds the worker has sent nothing during a run; `None` below five seconds.
+    /// Seconds since the worker's last message during a run. `None` until the watchdog's threshold
+    /// is reached.
     pub unresponsive_s: RwSignal<Option<u32>>,
     /// How fast this browser is.
     pub calibration: RwSignal<CalibrationState>,
-    /// When the run was started, on the page's clock, s.
+    /// When the run was started, in seconds on the page's monotonic clock.
     started_s: StoredValue<f64>,
     inner: StoredValue<EngineClientInner, LocalStorage>,
 }
@@ -136,11 +138,11 @@ struct EngineClientInner {
     scheduler: FrameScheduler,
     on_end: Option<RunFinishedCallback>,
     on_checkpoint: Option<CheckpointCallback>,
-    /// The status before a run was announced, and whether the user has stopped it since.
+    /// While a start is pending: the previous status, and whether the user has pressed Stop since.
     pending_start: Option<(EngineStatus, bool)>,
     /// The id of the current or last run.
     run_id: String,
-    /// The runs of this page since it was opened.
+    /// The ids of the runs that this page has executed since it was loaded.
     finished_runs: Vec<String>,
     /// Locks that show other tabs that this one is running a load. They are held until the run is
     /// saved.
@@ -159,7 +161,7 @@ struct EngineClientInner {
 }
 
 impl EngineClient {
-    /// Does not start the worker. The first run or check does that.
+    /// Does not start the worker; the first run or check does.
     pub fn new() -> EngineClient {
         let (live, history) = (RwSignal::new(LiveSnapshot::default()), RwSignal::new(Vec::new()));
         let inbox = Rc::new(RefCell::new(SnapshotBuffer::default()));
@@ -215,7 +217,7 @@ impl EngineClient {
         self.plan.with_untracked(|p| p.as_ref().is_some_and(|p| p.cluster.sim.is_some()))
     }
 
-    /// Returns the real time since the run was started, s.
+    /// Returns the wall-clock seconds since the run was started.
     pub fn elapsed_s(self) -> f64 {
         environment::monotonic_now_s() - self.started_s.get_value()
     }
@@ -241,8 +243,9 @@ impl EngineClient {
         Ok(())
     }
 
-    /// Starts an experiment, like [`Engine::start`]. With `periods`, the experiment continues after
-    /// them, with the same id. `on_kept` is called after each pair with the experiment so far.
+    /// Starts an experiment, like [`EngineClient::start_run`]. With `periods`, the experiment
+    /// resumes after them, with the same id. `on_checkpoint` is called after each pair with the
+    /// experiment so far.
     pub fn start_experiment(
         self,
         experiment: &Experiment,
@@ -278,7 +281,7 @@ impl EngineClient {
         Ok(())
     }
 
-    /// Checks whether a run may start.
+    /// Returns an error if a run, a connection check or a calibration is in progress.
     pub fn ensure_idle(self) -> Result<(), String> {
         if self.status.get_untracked().is_busy() {
             return Err("A run is under way: stop it first.".into());
@@ -320,7 +323,7 @@ impl EngineClient {
         }));
         self.send_message(message).map_err(|error| error.to_string())?;
         let lifecycle = PageLifecycleWatcher::watch(move |disturbance, begins| {
-            // If the worker has ended, nothing needs the note.
+            // If the worker has terminated, the disturbance no longer matters.
             let _ =
                 self.send_message(ToWorker::Disturbance { kind: disturbance, is_active: begins });
         });
@@ -352,8 +355,8 @@ impl EngineClient {
         document::set_root_data("fwit", Some(EngineStatus::Starting.data_attribute_value()));
     }
 
-    /// Ends the announcement, because the check has ended. Returns whether the user has stopped the
-    /// run in the meantime.
+    /// Ends the pending start after the check of other tabs, and restores the previous status.
+    /// Returns whether the user has pressed Stop in the meantime.
     pub fn finish_pending_start(self) -> bool {
         let pending = self.inner.try_update_value(|inner| inner.pending_start.take()).flatten();
         let Some((before, stopped)) = pending else { return false };
@@ -383,7 +386,7 @@ impl EngineClient {
         }
     }
 
-    /// Performs a user's action on the current run. Does nothing without a run.
+    /// Sends a user's control command to the current run. Does nothing without a run.
     pub fn send_control(self, control: RunControl) {
         if self.status.get_untracked() == EngineStatus::Running {
             // If the worker has ended, the watchdog reports that.
@@ -391,7 +394,8 @@ impl EngineClient {
         }
     }
 
-    /// Notes the id of the run that has ended, and whether it was saved in the browser's store.
+    /// Records that the run with this id has finished, and whether it was saved in the browser's
+    /// store.
     pub fn mark_finished(self, id: &str, is_saved: bool) {
         if is_saved {
             self.inner.update_value(|inner| inner.unload_guard = None);
@@ -401,19 +405,18 @@ impl EngineClient {
         self.release_idle_worker();
     }
 
-    /// Whether this page has run this run since it was opened.
+    /// Returns whether this page has executed this run since it was loaded.
     pub fn was_run_in_this_tab(self, id: &str) -> bool {
         self.inner.with_value(|inner| inner.finished_runs.iter().any(|run| run == id))
     }
 
-    /// Notes that the run could not start or continue.
+    /// Records that the run failed to start or to continue.
     pub fn mark_failed(self, messages: Vec<String>) {
         self.inner.update_value(|inner| inner.unload_guard = None);
         self.status.set(EngineStatus::Failed(messages));
         self.release_idle_worker();
     }
 
-    /// Starts the worker, unless it runs.
     fn ensure_worker_started(self) -> Result<(), WorkerLinkError> {
         let has_link = self.inner.with_value(|inner| inner.link.is_some());
         if !has_link {
@@ -430,7 +433,7 @@ impl EngineClient {
         self.inner.with_value(|inner| inner.link.as_ref().map_or(Ok(()), |link| link.send(message)))
     }
 
-    /// Asks the worker. `then` is called once, with its answer or an error.
+    /// Sends a request to the worker. `on_response` is called once, with the response or an error.
     pub fn send_request<Q: WorkerQuery + 'static>(
         self,
         request: Q,
@@ -516,7 +519,7 @@ impl EngineClient {
         });
     }
 
-    /// Requests the whole run so far with the next [`Keep`].
+    /// Requests that the next [`ProgressCheckpoint`] contain the whole run so far.
     pub fn request_full_checkpoint(self) {
         // If the worker has ended, the run ends with an error.
         let _ = self.send_message(ToWorker::RequestFullCheckpoint);
@@ -526,8 +529,8 @@ impl EngineClient {
         self.inner.update_value(|inner| inner.link = None);
     }
 
-    /// Ends the worker when it has nothing to do, because the browser frees its memory only then.
-    /// The next worker is started when it is needed.
+    /// Releases the run's locks, and terminates the worker if it has no pending requests, because
+    /// only that frees its memory. A new worker is started when needed.
     fn release_idle_worker(self) {
         self.inner.update_value(|inner| inner.locks.clear());
         let has_pending_requests = self

@@ -1,4 +1,4 @@
-//! The state of the form for an experiment.
+//! The state of the experiment form.
 
 use leptos::prelude::*;
 
@@ -12,7 +12,7 @@ use fwit_model::plan::{PlanDraft, PlanField, ValidationProblem, wire};
 use fwit_present::route::Route;
 use fwit_report::experiment::{self, Experiment, ExperimentDraft, ExperimentTemplate};
 
-/// The tab's storage has the draft under this name, so that it survives a reload.
+/// The session storage key of the draft, so that it survives a reload.
 const DRAFT_STORAGE_KEY: &str = "experiment-draft";
 
 #[derive(Clone, Copy)]
@@ -21,8 +21,8 @@ pub struct ExperimentFormState {
     pub draft: RwSignal<Option<ExperimentDraft>>,
     /// Whether the variants' changes are shown as text instead of a table.
     pub as_text: RwSignal<bool>,
-    /// The experiment of both forms, or all its problems; `None` before the user has chosen a
-    /// question.
+    /// The experiment that this form and the plan form describe, or all its problems. `None` until
+    /// the user has chosen a question.
     pub experiment: Memo<Option<Result<Experiment, Vec<ValidationProblem>>>>,
     /// The rows of the variants' table: the fields that differ.
     pub rows: Memo<Vec<PlanField>>,
@@ -74,8 +74,7 @@ impl ExperimentFormState {
         }
     }
 
-    /// Fills the form with a ready-made question about the plan in the plan form, if that plan is
-    /// valid.
+    /// Fills the form from a template, applied to the plan in the plan form if that plan is valid.
     pub fn apply_template(self, form: PlanFormState, template: ExperimentTemplate) {
         if let Ok(plan) = form.draft.with_untracked(PlanDraft::to_plan) {
             self.draft.set(Some(ExperimentDraft::from_template(template, &plan)));
@@ -83,13 +82,13 @@ impl ExperimentFormState {
         }
     }
 
-    /// Like [`ExperimentForm::ask`], and opens the form.
+    /// Like [`ExperimentFormState::apply_template`], and navigates to the form.
     pub fn open_with_template(self, form: PlanFormState, template: ExperimentTemplate) {
         self.apply_template(form, template);
         navigate_to(&Route::Experiment(None));
     }
 
-    /// Fills both forms with an experiment's file.
+    /// Fills this form and the plan form from an experiment file.
     pub fn fill_from_json(self, form: PlanFormState, json: &str) -> Result<(), String> {
         let (file, _) =
             experiment::read_experiment(json.as_bytes()).map_err(|error| error.to_string())?;
@@ -101,7 +100,6 @@ impl ExperimentFormState {
         Ok(())
     }
 
-    /// Changes the draft.
     pub fn edit_draft(self, change: impl FnOnce(&mut ExperimentDraft)) {
         self.draft.update(|draft| {
             if let Some(draft) = draft {
@@ -110,7 +108,7 @@ impl ExperimentFormState {
         });
     }
 
-    /// Returns a text of the draft, and tracks it.
+    /// Returns a text field of the draft, and tracks it.
     pub fn draft_text(self, get: impl Fn(&ExperimentDraft) -> String) -> String {
         self.draft.with(|draft| draft.as_ref().map(get).unwrap_or_default())
     }

@@ -1,5 +1,5 @@
-//! Opens files in a separate worker, one after another. So the import can be cancelled at once, and
-//! the browser frees its memory afterwards.
+//! Imports files one at a time in a separate worker, so that an import can be cancelled immediately
+//! and the browser frees its memory afterwards.
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
@@ -21,20 +21,19 @@ use fwit_messages::{FromWorker, OpenedItem, ToWorker};
 pub struct FileImportProgress {
     /// Name of the file that is being read.
     pub name: String,
-    /// Bytes of the file that were read.
     pub bytes_read: u64,
-    /// Size of the file, bytes.
+    /// File size in bytes.
     pub size: u64,
-    /// The file's position in the list, from 1, and the number of files.
+    /// The file's 1-based position in the list, and the number of files.
     pub position: [usize; 2],
 }
 
-/// An item that was found: the position of its file in the list (from 0), the name of the file or
-/// of the file in the archive, and the item or why it can't be opened.
+/// An imported item: the index of its file in the list, the name of the file or archive entry, and
+/// the item or an error message.
 pub type ImportedEntry = (usize, String, Result<OpenedItem, String>);
 
-/// Capacity of the channel of messages. It is larger than the number of items in a file
-/// (`fwit_import::ITEMS_MAX`), so that none is dropped.
+/// Larger than the maximum number of items in a file (`fwit_import::ITEMS_MAX`), so that no message
+/// is dropped.
 const CHANNEL_CAPACITY: usize = fwit_import::MAX_IMPORTED_ITEMS + 100;
 
 #[derive(Clone, Copy)]
@@ -46,23 +45,21 @@ pub struct ImportQueue {
 
 #[derive(Default)]
 struct ImportQueueInner {
-    /// How often the user has cancelled an import.
     cancel_count: u32,
     link: Option<WorkerLink>,
     /// Locked while files are being opened. Later imports wait for it.
     import_lock: Rc<Mutex<()>>,
-    /// Files that can be read with other settings, the latest last.
+    /// Files that can be imported with other options, oldest first.
     ambiguous_files: VecDeque<AmbiguousFile>,
 }
 
-/// Maximum number of these files.
 const MAX_AMBIGUOUS_FILES: usize = 50;
 
-/// A file that can be read with other settings, and its runs.
+/// A file that can be imported with other options, and the runs that it produced.
 #[derive(Clone, Debug)]
 pub struct AmbiguousFile {
     pub file: InputFile,
-    /// The settings that the user has chosen.
+    /// The import options that the user has chosen.
     pub import_options: Vec<String>,
     /// Ids of its runs.
     pub ids: Vec<String>,
@@ -86,7 +83,6 @@ impl ImportQueue {
         });
     }
 
-    /// Remembers a file that can be read with other settings.
     pub fn remember_ambiguous_file(self, file: AmbiguousFile) {
         self.inner.update_value(|inner| {
             inner.ambiguous_files.push_back(file);
@@ -96,7 +92,8 @@ impl ImportQueue {
         });
     }
 
-    /// The file of a run, if it was opened since the page was loaded.
+    /// Returns the ambiguous file that a run came from, if it was imported since the page was
+    /// loaded.
     pub fn ambiguous_source_file(self, id: &str) -> Option<AmbiguousFile> {
         self.inner.with_value(|inner| {
             inner
@@ -108,13 +105,12 @@ impl ImportQueue {
         })
     }
 
-    /// How often the user has cancelled an import.
     fn cancel_count(self) -> u32 {
         self.inner.with_value(|inner| inner.cancel_count)
     }
 
-    /// Reads files, and calls `found` with each item. Waits until earlier imports have ended.
-    /// `readings` say how to read what a file leaves open. Returns whether the import was
+    /// Reads files and calls `on_item` with each item, after earlier imports have finished.
+    /// `import_options` resolve what is ambiguous in a file. Returns whether the import was
     /// cancelled.
     pub async fn read_files(
         self,

@@ -36,7 +36,7 @@ impl LibraryItem {
         }
     }
 
-    /// Returns the text of its file, JSON.
+    /// Returns the JSON text of the item's file.
     pub fn json(&self) -> &str {
         match self {
             LibraryItem::Run(run) => &run.json,
@@ -52,7 +52,7 @@ impl LibraryItem {
         }
     }
 
-    /// Returns its card for the list.
+    /// Returns the item's summary card for the list.
     pub fn card(&self) -> LibraryCard {
         match self {
             LibraryItem::Run(run) => LibraryCard::from_run(&run.view, run.json.len() as u64),
@@ -62,7 +62,7 @@ impl LibraryItem {
         }
     }
 
-    /// Returns where it is shown.
+    /// Returns the route that shows the item.
     pub fn route(&self) -> Route {
         match self {
             LibraryItem::Run(run) => Route::Result(run.view.id.clone()),
@@ -72,7 +72,7 @@ impl LibraryItem {
         }
     }
 
-    /// Returns the item with another name and other labels; `json` is its file with them.
+    /// Returns the item with a new name and labels. `json` is the file that already has them.
     pub fn with_name_and_labels(
         self,
         json: String,

@@ -1,5 +1,5 @@
-//! The runs and experiments of this browser: the list of cards, the store behind it, and the last
-//! few opened items.
+//! This browser's saved runs and experiments: the list of cards, the store behind it, and a cache
+//! of recently opened items.
 
 mod deleted;
 pub(super) mod edit;
@@ -27,11 +27,11 @@ use fwit_present::library::{
 use fwit_report::run::intervals::{RunIntervals, have_same_settings, settings_hash};
 use fwit_report::run::view::Measure;
 
-/// Maximum number of opened runs in memory. It is enough for a comparison of twelve runs, its
-/// control, and the run before it, so that a comparison does not read its runs again.
+/// Enough for a comparison of twelve runs, its control and the previous run, so that a comparison
+/// never reads its runs twice.
 const MAX_CACHED_ITEMS: usize = 14;
 
-/// Maximum size of their files together, bytes.
+/// Maximum total size of the cached items' files.
 const MAX_CACHE_BYTES: usize = 200_000_000;
 
 /// Shown while another tab blocks the store.
@@ -39,7 +39,6 @@ const STORE_BLOCKED_MESSAGE: &str = "Another tab has this page open in an older 
                        read as long as it does: close that tab, or reload it. This page then goes \
                        on by itself.";
 
-/// Whether the store is open, or is being opened.
 fn is_open_or_opening(opening: &SharedStoreFuture) -> bool {
     match opening.peek() {
         None => true,
@@ -52,21 +51,21 @@ fn is_open_or_opening(opening: &SharedStoreFuture) -> bool {
 pub struct RunLibrary {
     /// The cards, newest first; `None` until they are loaded.
     pub cards: RwSignal<Option<Vec<LibraryCard>>>,
-    /// Why the browser can't save anything; `None` if it can.
+    /// Why the store is unusable, or `None` if it works.
     pub store_error: RwSignal<Option<String>>,
     /// Names of recovered runs that were deleted to free space.
     pub evicted_names: RwSignal<Vec<String>>,
     inner: StoredValue<RunLibraryInner, LocalStorage>,
 }
 
-/// The store, once it is open. All functions that need it share one attempt to open it.
+/// The attempt to open the store, shared by all functions that need it.
 type SharedStoreFuture = Shared<LocalBoxFuture<'static, Result<Rc<RunStore>, RunStoreError>>>;
 
 #[derive(Default)]
 struct RunLibraryInner {
     store: Option<SharedStoreFuture>,
     analysis: AnalysisClient,
-    /// The opened items, the most recently used last.
+    /// Cache of opened items, least recently used first.
     cache: VecDeque<LibraryItem>,
     /// Items that could not be saved. They stay in memory until the page closes.
     unsaved: Vec<LibraryItem>,
@@ -76,12 +75,11 @@ struct RunLibraryInner {
     channel: Option<TabChannel>,
     /// Deleted items that can still be restored.
     deleted: VecDeque<UndoableDeletion>,
-    /// Number of deletions.
     deletion_count: u32,
-    /// Number of started reads of the cards, and the number of the latest finished one.
+    /// The number of refreshes started, and the number of the latest one that has finished.
     refreshes_started: u32,
     last_finished_refresh: u32,
-    /// Number of saved parts of the current run.
+    /// Number of checkpoint parts saved for the current run.
     checkpoint_parts: u32,
     /// Whether the user was warned that the current run can't be saved.
     warned: bool,
@@ -98,7 +96,7 @@ impl RunLibrary {
         }
     }
 
-    /// Starts to follow the changes of other tabs.
+    /// Starts listening for changes made by other tabs.
     pub fn listen_to_other_tabs(self) {
         let channel = TabChannel::open("fwit-library", move |id| {
             self.inner.update_value(|inner| inner.cache.retain(|item| item.id() != id));
@@ -137,8 +135,8 @@ impl RunLibrary {
             .map(Rc::new)
     }
 
-    /// Reads the cards. A card of an older fwit is created again from its run. Recovered runs whose
-    /// time is over are deleted.
+    /// Reloads the cards. A card written by an older fwit is rebuilt from its run. Expired
+    /// recovered runs are deleted.
     pub async fn refresh_cards(self) {
         let refresh_id = self.inner.try_update_value(|inner| {
             inner.refreshes_started += 1;
@@ -158,7 +156,7 @@ impl RunLibrary {
             cards.extend(inner.unsaved.iter().map(LibraryItem::card));
         });
         sort_newest_first(&mut cards);
-        // A read that began later may have ended earlier, and its list is newer.
+        // A refresh that started later may have finished earlier; its list is newer.
         let newer = self.inner.try_update_value(|inner| {
             let newer = refresh_id > Some(inner.last_finished_refresh);
             inner.last_finished_refresh =
@@ -199,30 +197,29 @@ impl RunLibrary {
         Ok(cards)
     }
 
-    /// The worker that computes with runs.
     pub fn analysis_client(self) -> AnalysisClient {
         self.inner.with_value(|inner| inner.analysis.clone())
     }
 
     /// Saves an item. If that fails, the item stays in memory until the page closes. An item with
-    /// the same id is replaced, but the user's changes of its name and labels are kept.
+    /// the same id is replaced, but the user's changes to its name and labels are preserved.
     pub async fn save_item(self, item: LibraryItem) -> Result<(), RunStoreError> {
         let card = item.card();
         self.save_and_refresh(item, card, false).await
     }
 
-    /// Saves a new item, like [`Library::add`].
+    /// Saves a new item, like [`RunLibrary::save_item`].
     ///
     /// # Errors
-    /// As [`Library::add`]; [`StoreError::Taken`] if another item has its id. The item is not kept
-    /// then.
+    /// As [`RunLibrary::save_item`], and [`RunStoreError::DuplicateId`] if another item has its id.
+    /// In that case the item is not kept in memory either.
     pub async fn save_new_item(self, item: LibraryItem) -> Result<(), RunStoreError> {
         let card = item.card();
         self.save_and_refresh(item, card, true).await
     }
 
-    /// Saves an item, and returns it as saved. If there is no room, deletes recovered runs that the
-    /// user has not chosen to keep.
+    /// Writes an item to the store, and returns it as saved. If the storage is full, evicts
+    /// recovered runs that the user has not chosen to keep.
     async fn write_with_eviction(
         self,
         item: &LibraryItem,
@@ -276,7 +273,6 @@ impl RunLibrary {
         saved
     }
 
-    /// Waits until the cards are loaded.
     pub async fn ensure_cards_loaded(self) {
         if self.cards.with_untracked(Option::is_none) {
             self.refresh_cards().await;
@@ -290,13 +286,12 @@ impl RunLibrary {
         card || self.inner.with_value(|inner| inner.unsaved.iter().any(|item| item.id() == id))
     }
 
-    /// Reads a file in the worker.
+    /// Parses a file in the analysis worker.
     pub async fn parse_file(self, bytes: Vec<u8>) -> Result<LibraryItem, String> {
         self.analysis_client().open_file(bytes).await
     }
 
-    /// Computes the intervals of separate runs, or takes them from memory: see
-    /// [`Analysis::compare_separate_runs`].
+    /// Like [`AnalysisClient::compare_separate_runs`], but reuses a cached result if there is one.
     pub fn compare_separate_runs(
         self,
         runs: Vec<Arc<OpenedRun>>,
@@ -326,10 +321,10 @@ impl RunLibrary {
         })
     }
 
-    /// Returns the complete intervals of separate runs.
+    /// Computes the confidence intervals of separate runs, and waits for the final result.
     ///
     /// # Errors
-    /// When the worker can't be started, or a run can't be read.
+    /// If the worker cannot be started, or a run cannot be read.
     pub async fn compute_final_intervals(
         self,
         runs: Vec<Arc<OpenedRun>>,
@@ -353,8 +348,8 @@ impl RunLibrary {
             .unwrap_or_else(|_| Err("The worker that compares runs stopped. Try again.".into()))
     }
 
-    /// Returns another run of the library with the same settings as the first of these runs. It
-    /// shows how much the results vary without a change of settings.
+    /// Finds another saved run with the same settings as the first of these runs. It shows how much
+    /// the results vary when nothing changes.
     pub async fn find_control_run(self, runs: &[Arc<OpenedRun>]) -> Option<Arc<OpenedRun>> {
         let first = &runs.first()?.view;
         self.ensure_cards_loaded().await;

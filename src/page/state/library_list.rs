@@ -1,5 +1,5 @@
-//! The order and the selection in the list of runs. They are kept until the page closes. The search
-//! text is in the address.
+//! The sort order and selection of the library list, kept until the page closes. The search query
+//! is in the URL.
 
 use leptos::prelude::*;
 
@@ -10,7 +10,7 @@ use fwit_present::library_order::LibrarySortOrder;
 pub struct LibraryListState {
     pub order: RwSignal<LibrarySortOrder>,
     pub selection: RwSignal<LibrarySelection>,
-    /// During an export, the number of packed runs and of all runs.
+    /// During an export: the number of runs packed so far, and the total.
     pub export_progress: RwSignal<Option<[usize; 2]>>,
 }
 

@@ -1,10 +1,11 @@
-//! The page's state that outlives its views.
+//! Page state that outlives the views.
 //!
-//! Each type is a separate context, so that a view gets what it needs with `expect_context`.
-//! `frame` creates the contexts. All types are `Copy` handles to signals.
+//! Each type is a separate context and a `Copy` handle to signals. `app_shell` creates the
+//! contexts, and a view gets those it needs with `expect_context`. Actions that change several
+//! contexts are in `actions`.
 //!
-//! Does not contain: views, and actions that change several states (`actions` has them).
-//! Tests: pure functions are tested in `present` and `plan`, the whole in tests/e2e.
+//! The pure functions are tested in `fwit_present` and `fwit_model::plan`, the page as a whole in
+//! tests/e2e.
 
 mod analysis;
 mod checks;

@@ -1,4 +1,4 @@
-//! The current route of the page's address, as a signal.
+//! The current route, parsed from the URL, as a signal.
 
 use leptos::prelude::*;
 
@@ -11,12 +11,12 @@ use fwit_present::route::{Route, TrendQuery};
 pub struct CurrentRoute(RwSignal<Route>);
 
 impl CurrentRoute {
-    /// Reads the route from the address.
+    /// Parses the route from the URL.
     pub fn new() -> CurrentRoute {
         CurrentRoute(RwSignal::new(Route::parse(&document::location_hash())))
     }
 
-    /// Reads the address again, after the browser has changed it.
+    /// Parses the URL again after the browser has changed it.
     pub fn sync_from_url(self) {
         self.0.set(Route::parse(&document::location_hash()));
     }
@@ -31,12 +31,12 @@ impl CurrentRoute {
         self.0.get_untracked()
     }
 
-    /// Returns whether the route is one of those that `is` accepts, and tracks it.
+    /// Tests the route with `predicate`, and tracks it.
     pub fn matches(self, predicate: fn(&Route) -> bool) -> bool {
         self.0.with(predicate)
     }
 
-    /// Returns whether the route is one of those that `is` accepts.
+    /// Tests the route with `predicate` without tracking it.
     pub fn matches_untracked(self, predicate: fn(&Route) -> bool) -> bool {
         self.0.with_untracked(predicate)
     }
@@ -72,7 +72,7 @@ impl CurrentRoute {
     }
 }
 
-/// Goes to a route. The browser's back button returns to the old one.
+/// Navigates to a route and adds a history entry.
 pub fn navigate_to(route: &Route) {
     document::navigate_to_hash(&route.to_string());
 }

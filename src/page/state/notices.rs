@@ -1,13 +1,13 @@
-//! Short messages at the page's edge: what was done, or what went wrong.
+//! The state of the notices (toasts): short messages about successes, errors and questions.
 
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use leptos::prelude::*;
 
-/// How long a notice of something done stays.
+/// How long a success notice is shown.
 const SUCCESS_DURATION: Duration = Duration::from_secs(8);
-/// How long such a notice stays if it has a button, for example “Undo”.
+/// How long a success notice is shown if it has a button, such as “Undo”.
 const SUCCESS_WITH_ACTION_DURATION: Duration = Duration::from_secs(20);
 
 /// The label of a button that undoes something.
@@ -15,20 +15,20 @@ pub const UNDO_LABEL: &str = "Undo";
 
 static NEXT_ID: AtomicU32 = AtomicU32::new(0);
 
-/// How serious a notice is.
+/// The kind of a notice, which determines how long it is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NoticeKind {
-    /// Something was done. The notice goes away by itself.
+    /// Closes automatically.
     Success,
-    /// An error. The notice stays until it is closed.
+    /// Stays until it is closed.
     Error,
-    /// A question. It stays until it is answered or withdrawn.
+    /// Stays until it is answered or withdrawn.
     Question,
-    /// Information. It stays until it is closed.
+    /// Stays until it is closed.
     Info,
 }
 
-/// An answer, or a way to undo an action: the button's label and its callback.
+/// A notice's button: its label and its callback.
 pub type NoticeAction = (String, Callback<()>);
 
 #[derive(Clone)]
@@ -44,7 +44,7 @@ pub struct Notice {
 #[derive(Clone, Copy)]
 pub struct NoticeQueue {
     list: RwSignal<Vec<Notice>>,
-    /// The notices with the pointer and with the focus. They are not closed automatically.
+    /// The ids of the hovered notice and of the focused notice. These are not closed automatically.
     hovered_and_focused: RwSignal<[Option<u32>; 2]>,
     /// The notices that were shown when the view changed last.
     ids_at_last_view_change: StoredValue<Vec<u32>>,
@@ -64,12 +64,11 @@ impl NoticeQueue {
         self.list.get()
     }
 
-    /// Reports that something was done.
     pub fn show_success(self, text: impl Into<String>) {
         self.push_notice(NoticeKind::Success, text.into(), Vec::new());
     }
 
-    /// Reports that something was done, with a button to undo it.
+    /// Shows a success notice with a button, such as “Undo”.
     pub fn show_success_with_action(self, text: impl Into<String>, action: NoticeAction) {
         self.push_notice(NoticeKind::Success, text.into(), vec![action]);
     }
@@ -79,34 +78,32 @@ impl NoticeQueue {
         self.push_notice(NoticeKind::Info, text.into(), vec![action]);
     }
 
-    /// Shows an error with a button that helps.
+    /// Shows an error with a button that offers a remedy.
     pub fn show_error_with_action(self, text: impl Into<String>, action: NoticeAction) {
         self.push_notice(NoticeKind::Error, text.into(), vec![action]);
     }
 
-    /// Shows an error.
     pub fn show_error(self, text: impl Into<String>) {
         self.push_notice(NoticeKind::Error, text.into(), Vec::new());
     }
 
-    /// Asks a question, and replaces an earlier one.
+    /// Shows a question, replacing any earlier one.
     pub fn show_question(self, text: impl Into<String>, answers: Vec<NoticeAction>) {
         self.withdraw_question();
         self.push_notice(NoticeKind::Question, text.into(), answers);
     }
 
-    /// Removes the question.
     pub fn withdraw_question(self) {
         self.list.update(|list| list.retain(|n| n.kind != NoticeKind::Question));
     }
 
-    /// Returns the value of a success, or shows the error.
+    /// Returns the `Ok` value, or shows the error and returns `None`.
     pub fn ok_or_show_error<T, E: std::fmt::Display>(self, result: Result<T, E>) -> Option<T> {
         result.map_err(|error| self.show_error(error.to_string())).ok()
     }
 
-    /// Called when another view is shown. Removes errors without a button that already existed at
-    /// the last change of the view.
+    /// Called when the view changes. Removes errors without a button that were already shown at the
+    /// previous view change.
     pub fn dismiss_stale_errors(self) {
         let now = self.list.with_untracked(|list| list.iter().map(|n| n.id).collect());
         let before = self.ids_at_last_view_change.get_value();
@@ -119,17 +116,15 @@ impl NoticeQueue {
         }
     }
 
-    /// Notes which notice the pointer is on.
     pub fn set_hovered(self, id: Option<u32>) {
         self.hovered_and_focused.update(|[pointer, _]| *pointer = id);
     }
 
-    /// Notes which notice has the focus.
     pub fn set_focused(self, id: Option<u32>) {
         self.hovered_and_focused.update(|[_, focus]| *focus = id);
     }
 
-    /// Closes a notice after this time, or later if it has the pointer or the focus.
+    /// Closes a notice after `delay`, or later if it is hovered or focused by then.
     fn close_after(self, id: u32, delay: Duration) {
         let close = move || {
             if self.hovered_and_focused.get_untracked().contains(&Some(id)) {
@@ -154,7 +149,6 @@ impl NoticeQueue {
         newest.is_some()
     }
 
-    /// Closes a notice.
     pub fn close(self, id: u32) {
         self.list.update(|list| list.retain(|n| n.id != id));
     }

@@ -24,7 +24,7 @@ use fwit_present::form::{
 };
 use fwit_present::route::{PlanPrefill, Route};
 
-/// The tab's storage has the draft under this name, so that it survives a reload.
+/// The session storage key of the draft, so that it survives a reload.
 const DRAFT_STORAGE_KEY: &str = "draft";
 
 #[derive(Clone, Copy)]
@@ -33,22 +33,22 @@ pub struct PlanFormState {
     pub draft: RwSignal<PlanDraft>,
     /// A key for the row of each node, in the order of the draft's nodes.
     pub row_keys: RwSignal<Vec<u32>>,
-    /// Known facts about the nodes' extra addresses that are not in the draft.
+    /// What is known about the nodes' extra addresses beyond the draft.
     pub address_cache: RwSignal<ExtraAddressStates>,
-    /// The nodes' answers to status requests.
+    /// The nodes' responses to status probes.
     pub node_statuses: RwSignal<NodeProbeResults>,
     /// The API key. It is stored only here.
     pub api_key: RwSignal<String>,
     /// All problems of the draft.
     pub validation: FormValidation,
     /// Whether the user has typed, pasted or linked addresses, or pressed a button that uses them.
-    /// Before that, the page contacts no address.
+    /// Until then, the page contacts no node.
     pub may_probe: RwSignal<bool>,
-    /// The form before a simulated cluster replaced it.
+    /// The draft from before a simulated cluster replaced it.
     own_cluster: StoredValue<Option<PlanDraft>>,
 }
 
-/// A key for a node's row that no other row has.
+/// Returns a unique key for a node's row.
 fn next_row_key() -> u32 {
     static NEXT_ROW_KEY: AtomicU32 = AtomicU32::new(0);
     NEXT_ROW_KEY.fetch_add(1, Ordering::Relaxed)
@@ -120,7 +120,7 @@ impl PlanFormState {
 
     /// Selects the protocol, and adapts the mix to it.
     pub fn select_protocol(self, protocol: &str) {
-        // Answers to requests of another protocol are not valid for this one.
+        // Results obtained with another protocol are not valid for this one.
         self.address_cache.update(ExtraAddressStates::clear);
         self.edit_draft(|d| {
             d.protocol = protocol.to_string();
@@ -131,7 +131,6 @@ impl PlanFormState {
         });
     }
 
-    /// Changes the draft.
     pub fn edit_draft(self, change: impl FnOnce(&mut PlanDraft)) {
         self.draft.update(|draft| edit_draft(draft, change));
     }
@@ -145,7 +144,7 @@ impl PlanFormState {
         self.replace_draft(PlanDraft::from_plan(plan));
     }
 
-    /// Fills the form with a plan, and opens it.
+    /// Fills the form with a plan, and navigates to the form.
     pub fn open_with_plan(self, plan: &Plan) {
         self.fill_from_plan(plan);
         navigate_to(&Route::Plan(PlanPrefill::default()));
@@ -163,7 +162,7 @@ impl PlanFormState {
         }
     }
 
-    /// Fills the form with the settings in the address, and removes them from the address.
+    /// Fills the form with the settings in the URL, and removes them from the URL.
     pub fn apply_prefill(self, prefill: &PlanPrefill, notices: NoticeQueue) {
         if prefill.is_empty() {
             return;
@@ -248,12 +247,11 @@ impl PlanFormState {
         });
     }
 
-    /// Removes the extra addresses of all nodes.
     pub fn remove_extra_addresses(self) {
         self.update_extra_addresses(addresses::remove_extra_addresses);
     }
 
-    /// Notes that the user has edited the extra addresses of this node.
+    /// Records that the user has edited this node's extra addresses.
     pub fn mark_addresses_user_edited(self, address: &str) {
         if let Ok(url) = BaseUrl::parse(address) {
             self.address_cache.update(|cache| {
@@ -262,7 +260,8 @@ impl PlanFormState {
         }
     }
 
-    /// Writes only signals whose values have changed.
+    /// Applies `change` to the draft and the address cache. Writes only the signals whose values
+    /// changed.
     fn update_extra_addresses(self, change: impl FnOnce(&mut PlanDraft, &mut ExtraAddressStates)) {
         let mut draft = self.draft.get_untracked();
         let mut cache = self.address_cache.get_untracked();
@@ -275,7 +274,7 @@ impl PlanFormState {
         }
     }
 
-    /// Returns the API key, if there is one.
+    /// Returns the API key, or `None` if the field is blank.
     pub fn entered_api_key(self) -> Option<String> {
         Some(self.api_key.get_untracked()).filter(|key| !key.trim().is_empty())
     }
@@ -300,7 +299,7 @@ impl PlanFormState {
         self.row_keys.update(|rows| rows.push(next_row_key()));
     }
 
-    /// Replaces the nodes by those in a text of the user.
+    /// Replaces the nodes with the addresses in text that the user typed or pasted.
     pub fn set_nodes_from_text(self, text: &str) {
         self.may_probe.set(true);
         let before = self.draft.get_untracked();
@@ -333,12 +332,12 @@ impl PlanFormState {
         self.row_keys.update(|rows| rows.retain(|r| *r != row));
     }
 
-    /// Returns the index in the draft of the node of a row.
+    /// Returns the index in the draft of a row's node.
     pub fn node_index(self, row: u32) -> Option<usize> {
         self.row_keys.with(|rows| rows.iter().position(|r| *r == row))
     }
 
-    /// Scrolls to a field and gives it the focus.
+    /// Scrolls to a field and focuses it.
     pub fn focus_field(self, field: &str) {
         document::reveal_and_focus(&self.validation.field_id(field));
     }

@@ -1,5 +1,5 @@
-//! The filters and settings of a result's view. The address has them too, without a history entry
-//! for each change. So a reload, the back button and a link show the same.
+//! The filters and settings of a result view. They are mirrored in the URL without adding history
+//! entries, so a reload, the back button and a link show the same view.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,28 +14,28 @@ use fwit_present::view_state::{ResultTab, ResultViewState};
 use fwit_report::run::select::{RunSelection, SelectionView};
 use fwit_report::run::view::Measure;
 
-/// Time without changes before the address is updated, ms. Browsers refuse hundreds of updates in a
-/// row, as a drag would cause.
+/// Debounce delay for URL updates. Browsers reject hundreds of updates in a row, which a drag would
+/// cause.
 const URL_DEBOUNCE_MS: u32 = 250;
 
 #[derive(Clone, Copy)]
 pub struct ResultFilters {
     /// The selected tab.
     pub tab: RwSignal<ResultTab>,
-    /// The kind of latency in tables and charts.
+    /// The latency measure in tables and charts.
     pub measure: RwSignal<Measure>,
-    /// The time range of the charts over time, s since the start; `None` for all.
+    /// The time range of the time charts, in seconds since the start. `None` for the whole run.
     pub time_range: RwSignal<Option<[f64; 2]>>,
-    /// The numbers of the selection; `None` without a selection, and until they are computed. Not
-    /// in the address.
+    /// The selection's metrics. `None` without a selection, and until they are computed. Not in the
+    /// URL.
     pub selection_metrics: RwSignal<Option<Arc<SelectionView>>>,
-    /// The cursor's position in the charts over time, s since the start. Not in the address.
+    /// The cursor's position in the time charts, in seconds since the start. Not in the URL.
     pub cursor: RwSignal<Option<f64>>,
     /// Selected operations; empty for all.
     pub ops: RwSignal<Vec<String>>,
     /// Selected nodes; empty for all.
     pub nodes: RwSignal<Vec<String>>,
-    /// Selected clients, by their positions in the run's list; empty for all. Not in the address.
+    /// Selected clients, by index in the run's list. Empty for all. Not in the URL.
     pub clients: RwSignal<Vec<u32>>,
     /// Hidden series: their names, by the title of their chart.
     pub hidden: RwSignal<BTreeMap<String, Vec<String>>>,
@@ -46,7 +46,7 @@ fn hash_path(hash: &str) -> &str {
 }
 
 impl ResultFilters {
-    /// Reads the filters from the address. The two follow each other as long as the calling view
+    /// Reads the filters from the URL, and keeps the two in sync as long as the calling view
     /// exists.
     pub fn synced_with_url() -> ResultFilters {
         let filters = ResultFilters {
@@ -105,7 +105,7 @@ impl ResultFilters {
         self.hidden.set(hidden);
     }
 
-    /// Returns the state for the address, and tracks it.
+    /// Returns the state to store in the URL, and tracks it.
     pub fn view_state(self) -> ResultViewState {
         ResultViewState {
             tab: self.tab.get(),
@@ -120,14 +120,13 @@ impl ResultFilters {
         self.measure.try_get_untracked().map(|_| untrack(|| self.view_state()))
     }
 
-    /// Clears the selection.
     pub fn clear_selection(self) {
         self.time_range.set(None);
         self.ops.set(Vec::new());
         self.nodes.set(Vec::new());
     }
 
-    /// Returns the part of the run whose numbers are needed, and tracks it.
+    /// Returns the selected part of the run, and tracks it.
     pub fn selection(self) -> RunSelection {
         RunSelection {
             seconds: self.time_range.get().map(round_out_to_seconds),

@@ -1,5 +1,5 @@
-//! Requests to the engine's worker besides runs: the connection check, one request of each
-//! operation, the search for extra addresses, the calibration.
+//! Requests to the engine worker other than runs: the connection check, the trial (one request of
+//! each operation), the search for extra addresses, and calibration.
 
 use leptos::prelude::*;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -24,7 +24,7 @@ pub enum ConnectionCheckState {
     Failed(String),
 }
 
-/// The measured speed of this browser.
+/// The state of the calibration, which measures this browser's speed.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct CalibrationState {
     /// The latest measurement, which is used for later runs.
@@ -35,14 +35,14 @@ pub struct CalibrationState {
     pub failure: Option<String>,
 }
 
-/// A search for extra addresses that is in progress or waits.
+/// A running or queued search for extra addresses.
 pub(super) struct AddressSearch {
     /// `None` after it was sent.
     request: Option<FindAddresses>,
     on_done: AddressSearchCallback,
 }
 
-/// The state of the test that sends one request of each operation.
+/// The state of the trial, which sends one request of each operation.
 #[derive(Clone, Debug, PartialEq)]
 pub enum TrialState {
     NotStarted,
@@ -90,8 +90,8 @@ impl EngineClient {
         });
     }
 
-    /// Checks for about a second which extra addresses of a plan lead to its nodes. Searches run
-    /// one after another. `tell` is called once with the answers of the addresses.
+    /// Probes for about a second which of a plan's extra addresses reach its nodes. Searches run
+    /// one at a time. `on_done` is called once with the results.
     pub fn search_extra_addresses(
         self,
         probe_plan: &Plan,
@@ -109,7 +109,6 @@ impl EngineClient {
         }
     }
 
-    /// Updates the signal that shows whether a search for extra addresses is in progress.
     fn update_searching_signal(self) {
         let is_searching = self.inner.with_value(|inner| !inner.address_searches.is_empty());
         if self.is_searching_addresses.get_untracked() != is_searching {
@@ -117,7 +116,7 @@ impl EngineClient {
         }
     }
 
-    /// Starts the search that has waited longest.
+    /// Starts the oldest queued search.
     fn start_next_address_search(self) {
         let next = |inner: &mut EngineClientInner| {
             inner.address_searches.front_mut().and_then(|search| search.request.take())
@@ -134,9 +133,9 @@ impl EngineClient {
         });
     }
 
-    /// Measures how fast this browser is, with the connections to one address. `tell` is called
-    /// once. No run and no check can start in the meantime. A page from another machine is refused,
-    /// because its host did not agree to the load.
+    /// Measures this browser's speed, using the connections to one address. `on_done` is called
+    /// once. No run or check can start in the meantime. Fails on a page served from another
+    /// machine, because its host has not agreed to the load.
     pub fn calibrate(self, plan: &Plan, on_done: CalibrationCallback) {
         if let Err(reason) = browser_share::check_calibration_allowed(&document::page_host()) {
             return on_done(Err(reason));

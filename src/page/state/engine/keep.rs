@@ -1,10 +1,10 @@
-//! The saved state of runs in progress, and the locks that show them to other tabs.
+//! Checkpoints of runs in progress, and the locks that make these runs visible to other tabs.
 
 use crate::browser::locks::{WebLockGuard, acquire_in_background};
 use crate::page::state::LibraryItem;
 use fwit_messages::RunCheckpointData;
 
-/// The state of the run or experiment in progress, to be saved until it is over.
+/// A checkpoint of the run or experiment in progress.
 pub enum ProgressCheckpoint {
     /// The state of a run, every five seconds.
     Run(RunCheckpointData),
@@ -12,7 +12,7 @@ pub enum ProgressCheckpoint {
     Experiment(LibraryItem),
 }
 
-/// Prefix of the lock with the name of a tab's run.
+/// Prefix of the lock whose name contains the name of a tab's run.
 const LOAD_LOCK_PREFIX: &str = "fwit-load ";
 
 /// Returns the name of the lock that a tab holds until a run is over and saved in the library.

@@ -1,4 +1,5 @@
-//! Notices when the worker sends nothing during a run. A worker may stop without an error.
+//! Detects a worker that stops sending messages during a run. A worker can die without reporting an
+//! error.
 
 use std::time::Duration;
 
@@ -8,33 +9,30 @@ use super::{EngineClient, EngineStatus};
 use crate::browser::environment::monotonic_now_s;
 use fwit_report::run::view::LiveRunPhase;
 
-/// Time between two checks.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// If a check is this much later than the one before, the whole page was suspended (for example by
-/// a laptop's sleep), and so was the worker.
+/// A gap between two polls longer than this means that the whole page was suspended (for example,
+/// the laptop slept), and the worker with it.
 const SUSPEND_THRESHOLD_S: f64 = 4.0;
 /// Silence after which the user is warned. Snapshots come once per second.
 const SILENCE_TIMEOUT_S: f64 = 5.0;
-/// The same before an experiment's first period, while the browser is being measured.
+/// The timeout before an experiment's first period, while the browser is being calibrated.
 const STARTUP_SILENCE_TIMEOUT_S: f64 = 15.0;
-/// The same at the end of a run, while the worker creates its file.
+/// The timeout at the end of a run, while the worker creates the run file.
 const DRAIN_SILENCE_TIMEOUT_S: f64 = 60.0;
-/// How long a silent worker may take to react to Stop.
+/// How long an unresponsive worker may take to react to Stop.
 const STOP_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The state of the checks. Times are on the page's clock, s.
+/// The watchdog's state. Times are seconds on the page's monotonic clock.
 #[derive(Default)]
 pub(super) struct WorkerWatchdog {
-    /// Time of the worker's last message.
     pub(super) last_message_s: f64,
-    /// Time of the last check.
     pub(super) last_poll_s: f64,
-    /// The timer of the checks, while the watchdog is active.
+    /// Set while the watchdog is active.
     pub(super) poll_timer: Option<IntervalHandle>,
 }
 
 impl EngineClient {
-    /// Notes that the worker has sent a message.
+    /// Records that the worker has sent a message.
     pub(super) fn record_worker_activity(self) {
         self.inner.update_value(|inner| inner.watchdog.last_message_s = monotonic_now_s());
         if self.unresponsive_s.with_untracked(Option::is_some) {
@@ -42,7 +40,6 @@ impl EngineClient {
         }
     }
 
-    /// Starts the checks.
     pub(super) fn start_watchdog(self) {
         self.stop_watchdog();
         let poll_timer = set_interval_with_handle(move || self.poll_watchdog(), POLL_INTERVAL).ok();
@@ -51,7 +48,6 @@ impl EngineClient {
         self.inner.update_value(|inner| inner.watchdog = watchdog);
     }
 
-    /// Stops the checks.
     pub(super) fn stop_watchdog(self) {
         self.inner.update_value(|inner| {
             if let Some(poll_timer) = inner.watchdog.poll_timer.take() {
@@ -82,8 +78,8 @@ impl EngineClient {
         }
     }
 
-    /// Called when the user presses Stop. If the worker is already silent, it is ended after a
-    /// moment.
+    /// Called when the user presses Stop. If the worker is already unresponsive, terminates it
+    /// after [`STOP_TIMEOUT`].
     pub(super) fn schedule_forced_stop(self) {
         if self.unresponsive_s.with_untracked(Option::is_none) {
             return;
@@ -98,7 +94,7 @@ impl EngineClient {
         );
     }
 
-    /// Ends the worker of the current run. The saved state of the run is kept.
+    /// Terminates the current run's worker. The run's checkpoint is preserved.
     pub fn force_stop(self) {
         if !matches!(
             self.status.get_untracked(),

@@ -9,7 +9,7 @@ use crate::browser::store::RemovedRun;
 use crate::page::state::LibraryItem;
 use fwit_present::library::LibraryCard;
 
-/// How long they can be restored. This is longer than the notice with the button is shown.
+/// How long deleted items can be restored. Longer than the Undo notice is shown.
 const UNDO_WINDOW: Duration = Duration::from_secs(60);
 
 /// Deleted items that can be restored.
@@ -22,7 +22,7 @@ pub(super) struct UndoableDeletion {
 }
 
 impl RunLibrary {
-    /// Deletes items, all or none. Returns the number for [`Library::restore`].
+    /// Deletes items atomically. Returns the deletion's id for [`RunLibrary::restore_deleted`].
     pub async fn delete_items(self, cards: &[LibraryCard]) -> Result<u32, String> {
         let ids: Vec<&str> = cards.iter().map(|card| card.id.as_str()).collect();
         let is_deleted = |item: &LibraryItem| ids.contains(&item.id());
@@ -75,7 +75,7 @@ impl RunLibrary {
                 Err(error) => Err(error),
             };
             if let Err(error) = put {
-                // The user can try it again.
+                // Keep the deletion, so that the user can retry.
                 self.inner.update_value(|inner| inner.deleted.push_front(deletion));
                 return Err(error.to_string());
             }

@@ -1,6 +1,6 @@
-//! Changes of an item by the user: its name, its labels, and that a recovered item is kept. Each
-//! change is applied to the saved item in one transaction, so that two tabs never overwrite each
-//! other's changes.
+//! The user's changes to an item: its name, its labels, and keeping a recovered item permanently.
+//! Each change is applied in one transaction, so that two tabs never overwrite each other's
+//! changes.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -24,7 +24,7 @@ pub enum LibraryEditError {
     /// There is no item with this id.
     #[error("It is gone: another tab has deleted it.")]
     NotFound,
-    /// The file can't have a name.
+    /// The file has no name field to change.
     #[error("Its file has no name, so it can't be changed.")]
     Nameless,
     #[error(transparent)]
@@ -32,7 +32,6 @@ pub enum LibraryEditError {
 }
 
 impl RunLibrary {
-    /// Renames a run.
     pub async fn rename_run(self, id: &str, name: &str) -> Result<Arc<OpenedRun>, String> {
         let edit = LibraryEdit { name: Some(name.to_string()), ..LibraryEdit::default() };
         self.edit_item(id, edit).await.map_err(|error| error.to_string())?;
@@ -44,7 +43,7 @@ impl RunLibrary {
         self.edit_item(id, LibraryEdit::default()).await
     }
 
-    /// Changes a run or an experiment.
+    /// Changes the name or labels of a run or experiment.
     pub async fn edit_item(self, id: &str, edit: LibraryEdit) -> Result<(), LibraryEditError> {
         let (mut is_missing, mut conflict) = (true, None);
         let change = |before: &StoredRun| {
@@ -55,7 +54,7 @@ impl RunLibrary {
                 return None;
             }
             let run = edit.apply_to_file(&before.run)?;
-            // A card of another version of fwit is created again from the run later.
+            // A card from another version of fwit is rebuilt from the run later.
             let card = LibraryCard::from_json(&before.card).map_or_else(
                 || before.card.clone(),
                 |card| edit.apply_to_card(card, run.len()).to_json(),
@@ -69,7 +68,7 @@ impl RunLibrary {
         let unsaved = self.find_unsaved(id);
         let item = match (saved, unsaved) {
             (Ok(Some(saved)), _) => {
-                // Updates the opened item too.
+                // Update the cached item too.
                 let card = LibraryCard::from_json(&saved.card);
                 self.find_cached(id).zip(card).map(|(item, card)| {
                     item.with_name_and_labels(saved.run, card.name, card.labels)
@@ -103,7 +102,7 @@ impl RunLibrary {
         Ok(())
     }
 
-    /// Replaces the item with the same id, and keeps its name and labels.
+    /// Replaces the stored item that has the same id, preserving its name and labels.
     pub(super) async fn replace_preserving_labels(
         self,
         store: &Rc<RunStore>,

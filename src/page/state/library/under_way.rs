@@ -1,4 +1,4 @@
-//! The saved state of runs in progress, and how interrupted runs are recovered.
+//! Saves checkpoints of runs in progress, and recovers interrupted runs from them.
 
 use super::RunLibrary;
 use crate::browser::environment::{now_rfc3339, rfc3339_in_days, seconds_since};
@@ -12,10 +12,11 @@ use leptos::prelude::*;
 /// Days until a recovered run is deleted, unless the user keeps it.
 const RECOVERED_RETENTION_DAYS: u32 = 30;
 
-/// A run is over if its state was not saved for this time. It is saved every five seconds.
+/// A run counts as interrupted if its checkpoint is older than this. Checkpoints are saved every
+/// five seconds.
 const STALE_CHECKPOINT_AGE_S: f64 = 20.0;
 
-/// Returns when a head was saved, RFC 3339.
+/// Returns when a checkpoint's head was saved, as RFC 3339.
 fn checkpoint_saved_at(head: &str) -> Option<String> {
     #[derive(serde::Deserialize)]
     struct HeadTimestamp {
@@ -27,15 +28,15 @@ fn checkpoint_saved_at(head: &str) -> Option<String> {
 }
 
 impl RunLibrary {
-    /// Prepares for a new run, of which nothing is saved yet.
+    /// Resets the checkpoint counters for a new run.
     pub fn reset_checkpoint_state(self) {
         self.inner.update_value(|inner| (inner.checkpoint_parts, inner.warned) = (0, false));
     }
 
-    /// Saves the state of the current run.
+    /// Saves a checkpoint of the current run.
     ///
     /// # Errors
-    /// Why it could not be saved. Only the first error of a run is returned.
+    /// If it cannot be saved. Only the first such error of a run is returned.
     pub async fn save_checkpoint(
         self,
         id: &str,
@@ -61,8 +62,8 @@ impl RunLibrary {
         checkpoint.or_else(|error| if warned == Some(true) { Ok(()) } else { Err(error) })
     }
 
-    /// Restores a run from its saved state; `None` if there is none. The run is not added to the
-    /// library.
+    /// Restores a run from its checkpoint, or returns `None` if it has none. The run is not added
+    /// to the library.
     pub async fn restore_from_checkpoint(self, id: &str) -> Result<Option<LibraryItem>, String> {
         let store = self.get_or_open_store().await.map_err(|error| error.to_string())?;
         match store.load_checkpoint(id, 0).await.map_err(|error| error.to_string())? {
@@ -74,7 +75,7 @@ impl RunLibrary {
         }
     }
 
-    /// Returns the saved state of a run, without its first `known` parts; `None` if there is none.
+    /// Returns a run's checkpoint without its first `known_parts` parts, or `None` if it has none.
     pub async fn load_checkpoint(
         self,
         id: &str,
@@ -88,7 +89,7 @@ impl RunLibrary {
             .map_err(|error| error.to_string())
     }
 
-    /// Restores a run from a state that begins with the run's first second.
+    /// Builds a run from a checkpoint that covers it from its first second.
     pub async fn build_run_from_full_checkpoint(
         self,
         checkpoint: RunCheckpointData,
@@ -97,7 +98,7 @@ impl RunLibrary {
         analysis.recover_from_checkpoint(checkpoint.head, vec![checkpoint.part]).await
     }
 
-    /// Deletes the saved state of a run that is over and saved as a whole.
+    /// Deletes the checkpoint of a run that has finished and been saved.
     pub async fn delete_checkpoint(self, id: &str) {
         if let Ok(store) = self.get_or_open_store().await {
             // If this fails, the run is recovered at the next visit. At worst, the library has it
@@ -106,7 +107,8 @@ impl RunLibrary {
         }
     }
 
-    /// Returns the ids of runs with a saved state. Some of them may be in progress in another tab.
+    /// Returns the ids of runs that have a checkpoint. Some may still be in progress in another
+    /// tab.
     pub async fn checkpoint_ids(self) -> Vec<String> {
         let Ok(store) = self.get_or_open_store().await else { return Vec::new() };
         let ids = store.checkpoint_ids().await.unwrap_or_default();
@@ -117,8 +119,8 @@ impl RunLibrary {
         }
     }
 
-    /// Returns the runs whose state was not saved for a while. Used when the browser does not
-    /// report locks of other tabs.
+    /// Returns the ids whose checkpoints are stale. Used when the browser does not report other
+    /// tabs' locks.
     async fn filter_stale_checkpoints(self, store: &RunStore, ids: Vec<String>) -> Vec<String> {
         let mut stale = Vec::new();
         for id in ids {
