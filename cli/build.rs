@@ -1,5 +1,6 @@
-//! Embeds the hosted page in the program. Only release builds build the page, so that tests and
-//! editors don't wait for it. `FWIT_PAGE` names a page of `cargo xtask dist` to embed instead.
+//! Embeds the hosted page in the binary. Only release builds build the page, so that tests and
+//! editors don't wait for it. `FWIT_PAGE` names a page built by `cargo xtask dist` to embed
+//! instead.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -40,7 +41,7 @@ fn main() -> Result<()> {
     };
     if let Some(page) = page {
         append_file_entries(&page.canonicalize()?, "", &mut list)?;
-        // The page asks for the list of the runs that were published with it.
+        // The page requests the list of the runs that were published with it.
         list.push_str("\n    (\"runs/index.json\", br#\"{\"version\": 1, \"runs\": []}\"#),");
     }
     list.push_str("\n]");

@@ -1,16 +1,16 @@
-//! When and by what a run was made, for its file.
+//! Metadata for a run's file: its id, timestamps and environment.
 
 use anyhow::Result;
 
 /// Characters of ids, without those that look alike.
 const ID_ALPHABET: &[u8; 31] = b"abcdefghjkmnpqrstuvwxyz23456789";
 
-/// The time, RFC 3339 in UTC.
+/// The current time in UTC.
 pub fn now_rfc3339() -> String {
     format!("{:.3}", jiff::Timestamp::now())
 }
 
-/// An id like those of the page: the time, and five random characters.
+/// An id in the same format as the page's: the time and five random characters.
 pub fn new_run_id() -> Result<String> {
     let mut bytes = [0_u8; 5];
     getrandom::fill(&mut bytes)?;
@@ -19,7 +19,7 @@ pub fn new_run_id() -> Result<String> {
     Ok(format!("{}-{letters}", jiff::Timestamp::now().strftime("%Y%m%d-%H%M%S")))
 }
 
-/// Labels and texts that describe the program and the system that ran the load.
+/// Labels and values that describe the fwit version and the system that generated the load.
 pub fn describe_environment() -> Vec<(String, String)> {
     let system = format!("{} {}", std::env::consts::OS, std::env::consts::ARCH);
     [("fwit", env!("CARGO_PKG_VERSION")), ("system", &system)]

@@ -1,5 +1,5 @@
-//! Plans and experiments in real browsers: `fwit-drive` drives them, this program serves their
-//! page.
+//! Runs plans and experiments in real browsers. `fwit-drive` drives the browsers, and the CLI
+//! serves their page.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Instant;
@@ -27,10 +27,10 @@ use crate::progress::ProgressReporter;
 use crate::terminal::{TerminalTextBuilder, TerminalTone};
 use crate::{page, serve};
 
-/// Runs a plan.
+/// Runs a plan in browsers.
 ///
 /// # Errors
-/// When there is no page, no browser (the error says what to install), or no data of the run.
+/// When there is no page, no browser (the error says what to install), or the run produced no data.
 pub fn run_plan_in_browsers(
     plan: &Plan,
     flags: &BrowserFlags,
@@ -46,7 +46,6 @@ pub fn run_plan_in_browsers(
     })
 }
 
-/// Runs an experiment.
 pub fn run_experiment_in_browsers(
     file: &ExperimentFile,
     flags: &BrowserFlags,
@@ -62,7 +61,7 @@ pub fn run_experiment_in_browsers(
     })
 }
 
-/// Adds the flag that helps to the error when browsers of another machine can't reach the page.
+/// Suggests `--page-url` when browsers on another machine can't reach the page.
 fn with_page_url_hint(error: BrowserRunError, flags: &BrowserFlags) -> anyhow::Error {
     let own_page = flags.webdriver.is_some() && flags.page_url.is_none();
     match error {
@@ -134,7 +133,6 @@ impl WatchState {
         WatchState { start: Instant::now(), watched: Arc::new(Mutex::new(WatchedRun::new(name))) }
     }
 
-    /// Updates the state.
     fn update(&self, status: &Seen) {
         let elapsed = Micros(u64::try_from(self.start.elapsed().as_micros()).unwrap_or(u64::MAX));
         self.watched.lock().unwrap_or_else(PoisonError::into_inner).update(status, elapsed);
@@ -164,7 +162,7 @@ fn show_progress(status: &Seen, progress: &ProgressReporter, watch: &WatchState)
     watch.update(status);
 }
 
-/// The share that is done, 0 to 1.
+/// The completed fraction of the run, 0 to 1.
 fn progress_fraction(status: &Seen) -> f64 {
     match &status.period {
         Some(period) => f64::from(period.pair.saturating_sub(1)) / f64::from(period.pairs.max(1)),

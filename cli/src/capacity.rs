@@ -1,4 +1,4 @@
-//! `fwit capacity`: the highest rate at which a limit holds.
+//! `fwit capacity`: finds the highest request rate that stays within a limit.
 
 use anyhow::{Result, anyhow};
 use fwit_engine::capacity::CapacityOptions;
@@ -19,7 +19,7 @@ use crate::{gate, run, show, simulate};
 /// Searches for the capacity, shows the result and saves it.
 ///
 /// # Errors
-/// When the limit can't be read, no node answers, or the run can't be saved.
+/// When the limit can't be parsed, no node responds, or the run can't be saved.
 pub fn run_capacity_search(flags: CapacityFlags) -> Result<ExitOutcome> {
     let mut plan = run::load_plan_or_preset(&flags.plan)?;
     if let Some(name) = &flags.way.sim {

@@ -1,4 +1,4 @@
-//! `fwit convert` and `fwit report`: runs in other formats.
+//! `fwit convert` and `fwit report`: export runs to other formats.
 
 use std::path::{Path, PathBuf};
 
@@ -48,7 +48,7 @@ pub fn run_convert(flags: &ConvertFlags) -> Result<()> {
     files::write_output(&output, &convert_run_to_format(&run, export_format, &choice)?.text)
 }
 
-/// The format that belongs to a file's name; `None` is fwit's own.
+/// The export format that a file's name implies. `None` means fwit's own format.
 fn format_from_extension(path: &Path) -> Option<ExportFormat> {
     let name = path.to_string_lossy().to_lowercase();
     ExportFormat::ALL
@@ -78,7 +78,7 @@ fn convert_run_to_format(
         .with_context(|| format!("{} can't become {}", run.source_name, export_format.label()))
 }
 
-/// Writes the report of a run.
+/// Writes the HTML report of a run.
 pub fn run_report(flags: &ReportFlags) -> Result<()> {
     let run = files::open_single_run(&flags.run)?;
     let ExportOutput { name, text, .. } =

@@ -1,13 +1,13 @@
-//! How the program ends: the codes of docs/ci.md.
+//! The CLI's exit codes, documented in docs/ci.md.
 
 use std::process::ExitCode;
 
 /// How a command ended. A command that could not do its work returns an error instead: code 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ExitOutcome {
-    /// Done, and all checks passed.
+    /// The command completed, and all checks passed.
     Success,
-    /// No check failed, but one was not checked.
+    /// No check failed, but at least one could not be evaluated.
     NotChecked,
     /// A check failed.
     Failed,
@@ -16,7 +16,7 @@ pub enum ExitOutcome {
 }
 
 impl ExitOutcome {
-    /// The exit code after Ctrl-C, because checks on a part of the load prove nothing.
+    /// Replaces the outcome after Ctrl-C, because checks on a partial run prove nothing.
     pub fn unless_interrupted(self, is_interrupted: bool) -> ExitOutcome {
         if is_interrupted { ExitOutcome::Interrupted } else { self }
     }

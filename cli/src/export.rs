@@ -1,4 +1,4 @@
-//! `fwit export`: a plan as another tool's script.
+//! `fwit export`: converts a plan to another tool's script.
 
 use std::path::PathBuf;
 

@@ -21,10 +21,9 @@ use fwit_run::wire::RunFile;
 
 use crate::flags::ImportFlags;
 
-/// The path that means standard input or output.
 const STDIO_PATH: &str = "-";
 
-/// An item of a file.
+/// One item in an opened file.
 #[derive(Debug)]
 pub enum OpenedItem {
     /// A run of fwit or another tool.
@@ -42,7 +41,7 @@ pub struct LoadedRun {
     pub view: RunView,
 }
 
-/// Longest text that is read whole, bytes.
+/// Size limit of a text file that is read into memory.
 const MAX_TEXT_BYTES: u64 = 256 * 1024 * 1024;
 /// Time between two notices that a file is still being read.
 const NOTICE_INTERVAL: Duration = Duration::from_secs(10);
@@ -55,16 +54,12 @@ impl LoadedRun {
     }
 }
 
-/// Opens a file of any tool, packed or not; `-` is standard input.
-///
-/// # Errors
-/// When it can't be read, or nothing in it can be opened. If only a part of an archive can't be
-/// opened, the first error goes to standard error.
+/// Opens a file of any supported tool, compressed or not. `-` is standard input.
 pub fn open_items(path: &Path) -> Result<Vec<OpenedItem>> {
     open_items_with_flags(path, &ImportFlags::default())
 }
 
-/// Like [`open`], but `flags` say how to read what the file leaves open, such as the unit of times.
+/// Like [`open_items`], but `flags` resolve what the file leaves ambiguous, such as the time unit.
 pub fn open_items_with_flags(path: &Path, flags: &ImportFlags) -> Result<Vec<OpenedItem>> {
     let options = &import_options(flags);
     let name = path.file_name().map_or_else(|| "input".into(), |name| name.to_string_lossy());
@@ -99,14 +94,14 @@ pub fn read_text(path: &Path) -> Result<String> {
     })
 }
 
-/// How to read what a file leaves open.
+/// Converts `--read-as` to options that resolve what a file leaves ambiguous.
 pub fn import_options(flags: &ImportFlags) -> ImportOverrides {
     ImportOverrides(
         flags.read_as.iter().filter_map(|name| Interpretation::from_name(name)).collect(),
     )
 }
 
-/// Opens a file's content.
+/// Imports the items in a file's content.
 pub fn import_items(
     name: &str,
     file: impl io::Read + Seek,
@@ -135,8 +130,8 @@ pub fn import_items(
     }
 }
 
-/// Says every few seconds that a file is still being read, until the result is dropped. A small
-/// archive can contain gigabytes.
+/// Prints every few seconds that a file is still being read, until the returned sender is dropped.
+/// A small archive can contain gigabytes.
 fn spawn_progress_notices(name: &str) -> mpsc::Sender<()> {
     let (done, until_done) = mpsc::channel();
     let (name, start) = (crate::terminal::strip_control_chars(name), Instant::now());
@@ -167,7 +162,6 @@ pub fn validation_error(subject: &str, problems: &[ValidationProblem]) -> anyhow
     anyhow::anyhow!("{subject} has mistakes:{}", lines.concat())
 }
 
-/// Opens a file with a single run.
 pub fn open_single_run(path: &Path) -> Result<LoadedRun> {
     let mut runs = open_runs(path)?;
     let (count, name) = (runs.len(), path.display());
@@ -180,17 +174,16 @@ pub fn open_single_run(path: &Path) -> Result<LoadedRun> {
     }
 }
 
-/// Opens a file with runs.
 pub fn open_runs(path: &Path) -> Result<Vec<LoadedRun>> {
     open_runs_with_flags(path, &ImportFlags::default())
 }
 
-/// Like [`runs`], but `flags` say how to read what the file leaves open.
+/// Like [`open_runs`], but `flags` resolve what the file leaves ambiguous.
 pub fn open_runs_with_flags(path: &Path, flags: &ImportFlags) -> Result<Vec<LoadedRun>> {
     expect_runs(path, open_items_with_flags(path, flags)?)
 }
 
-/// The runs among the items of a file.
+/// Returns the runs in a file's items. Fails if an item is a plan or an experiment.
 pub fn expect_runs(path: &Path, items: Vec<OpenedItem>) -> Result<Vec<LoadedRun>> {
     let mut runs = Vec::new();
     for opened in items {
@@ -222,20 +215,20 @@ pub fn write_output(path: &Path, text: &str) -> Result<()> {
     let temporary = temporary_path(path);
     let written = fs::write(&temporary, text).and_then(|()| fs::rename(&temporary, path));
     if written.is_err() {
-        // The part would keep a full disk full.
+        // Remove the partial file, which would keep a full disk full.
         let _ = fs::remove_file(&temporary);
     }
     written.with_context(|| format!("cannot write {}", path.display()))
 }
 
-/// Makes sure that a text can be written there later, so that a missing folder is found before
-/// hours of measuring.
+/// Checks that the path can be written later, so that a missing folder is noticed before hours of
+/// measuring.
 pub fn check_writable(path: &Path) -> Result<()> {
     if path.as_os_str() == STDIO_PATH {
         return Ok(());
     }
     ensure!(!path.is_dir(), "{} is a folder: name a file in it", path.display());
-    // A pipe or a device is not tried.
+    // Do not test a pipe or a device.
     if path.exists() && !path.is_file() {
         return Ok(());
     }
@@ -245,7 +238,8 @@ pub fn check_writable(path: &Path) -> Result<()> {
         .with_context(|| format!("nothing can be written to {}", path.display()))
 }
 
-/// The path of a file until it is complete. Several programs may write the same file.
+/// The path that a file has until it is complete. It includes the process id, because several
+/// processes may write the same file.
 fn temporary_path(path: &Path) -> PathBuf {
     let mut temporary = path.as_os_str().to_owned();
     temporary.push(format!(".{}.part", std::process::id()));

@@ -11,7 +11,7 @@ use fwit_import::joined_files::{group_files_by_run, tar_header_and_padding};
 use crate::files::{self, OpenedItem};
 use crate::flags::ImportFlags;
 
-/// Files that are opened as one.
+/// Files that are imported together.
 #[derive(Debug)]
 pub struct FileGroup(Vec<PathBuf>);
 
@@ -81,7 +81,7 @@ fn collect_files_recursively(folder: &Path, file_paths: &mut Vec<PathBuf>) -> Re
         if entry.file_name().to_string_lossy().starts_with('.') {
             continue;
         }
-        // A link to a folder may lead back to this one.
+        // Do not follow symbolic links to folders, which may form a cycle.
         if entry.file_type()?.is_dir() {
             collect_files_recursively(&entry.path(), file_paths)?;
         } else if entry.path().is_file() {

@@ -1,5 +1,5 @@
-//! Ctrl-C during a run: the first one ends and saves the run, the second one ends the program. The
-//! signals that end programs do the same.
+//! Handles Ctrl-C during a run: the first one stops and saves the run, the second one exits
+//! immediately. SIGTERM and SIGHUP have the same effect.
 
 use std::io;
 use std::sync::Arc;
@@ -16,8 +16,8 @@ pub struct InterruptFlag {
 }
 
 impl InterruptFlag {
-    /// Starts to listen. The first Ctrl-C calls `say` with a message and then `ask`, on a separate
-    /// thread. The second one calls `leave`, and ends the program.
+    /// Handles signals on a separate thread. The first Ctrl-C calls `print` with a message, and
+    /// then `request_stop`. The second one calls `before_exit`, and exits the process.
     pub fn install_handler(
         print: impl Fn(&str) + Send + 'static,
         request_stop: impl Fn() + Send + 'static,
@@ -73,8 +73,8 @@ impl Signals {
     }
 }
 
-/// Whether this program was started to outlive its terminal, as by `nohup`. Programs that it starts
-/// ignore the signal, too, so one of them tries it on itself.
+/// Whether SIGHUP is ignored, as under `nohup`. Child processes inherit that, so a shell tests it
+/// by sending the signal to itself.
 #[cfg(unix)]
 fn ignores_hangup() -> bool {
     let status = std::process::Command::new("sh").args(["-c", "kill -HUP $$"]).status();

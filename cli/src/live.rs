@@ -1,4 +1,4 @@
-//! The state of a run in one line.
+//! The status of a run in progress, as one line.
 
 use fwit_present::{capacity, figure, sentence};
 use fwit_quantities::units::{Micros, format_three_digits};
@@ -14,7 +14,7 @@ pub struct StatusLine {
     pub elapsed: Micros,
     /// Length of the warm-up and the measured time.
     pub total: Micros,
-    /// Answers per second.
+    /// Successful requests per second.
     pub rate_per_s: f64,
     /// Median and 99th percentile of the latency, ms; dashes if they are not known.
     pub p50_p99_ms: [String; 2],
@@ -24,7 +24,7 @@ pub struct StatusLine {
 }
 
 impl StatusLine {
-    /// The share of the run that is done, 0 to 1.
+    /// The completed fraction of the run, 0 to 1.
     pub fn progress_fraction(&self) -> f64 {
         self.elapsed.0 as f64 / self.total.0.max(1) as f64
     }

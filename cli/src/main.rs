@@ -1,8 +1,9 @@
-//! `fwit`: serves the page, and does its work in the terminal and in CI. docs/cli.md is the manual.
+//! The `fwit` binary: serves the page, and runs load tests in the terminal and in CI. docs/cli.md
+//! is the manual.
 //!
-//! Owns: the command line, terminal output, the embedded page, exit codes.
-//! Does not contain: figures, texts and comparisons, which are in the crates.
-//! Tests: beside the code; tests/cli/ runs the program.
+//! This crate is responsible for the command line, terminal output, the embedded page and exit
+//! codes. Statistics, result texts and comparisons are in the library crates. The tests in
+//! tests/cli/ run the binary.
 
 #[cfg(unix)]
 mod ab;

@@ -1,4 +1,4 @@
-//! `--metrics`: serves the numbers of a load to Prometheus.
+//! `--metrics`: serves live metrics to Prometheus.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
@@ -17,9 +17,9 @@ use tokio::runtime::{Builder, Runtime};
 
 use crate::terminal;
 
-/// How long the final numbers wait for a scrape.
+/// How long to wait for a scrape of the final metrics.
 const FINAL_SCRAPE_TIMEOUT: Duration = Duration::from_secs(30);
-/// Time for the last response to leave.
+/// Time for the last response to be sent.
 const FLUSH_DELAY: Duration = Duration::from_millis(250);
 
 /// Reads `PORT`, which is on 127.0.0.1, or `IP:PORT`.
@@ -43,7 +43,7 @@ impl ScrapeState {
     }
 }
 
-/// Without an address, it does nothing and costs nothing.
+/// The Prometheus endpoint. Without an address, it does nothing and costs nothing.
 #[derive(Debug, Default)]
 pub struct MetricsServer(Option<(Arc<ScrapeState>, Runtime)>);
 
@@ -81,7 +81,7 @@ impl MetricsServer {
         });
     }
 
-    /// The sum of each variant's finished periods.
+    /// Publishes the sum of each variant's finished periods.
     pub fn publish_periods(&self, variants: &[VariantFile], periods: &[PeriodFile]) {
         let variant = |(i, variant): (u32, &VariantFile)| {
             let runs = || periods.iter().filter(move |p| p.variant == i).map(|p| &p.run);

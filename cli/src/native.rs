@@ -1,4 +1,4 @@
-//! Plans and experiments without a browser: this program sends the load.
+//! Runs plans and experiments without a browser: the CLI sends the load itself.
 
 use std::cell::{Cell, RefCell};
 use std::num::NonZero;
@@ -41,8 +41,8 @@ use crate::periods::{self, PeriodRunnerSetup};
 use crate::progress::ProgressReporter;
 use crate::{about, browsers, files};
 
-/// If the machine's cores are busy for more than this share of the time, latencies may include
-/// delays of this machine.
+/// If the CPU utilization exceeds this fraction, latencies may include delays in the load
+/// generator.
 const MAX_CPU_UTILIZATION: f64 = 0.95;
 const UPDATE_INTERVAL: Micros = Micros(990_000);
 /// How long a node may take to report its status.
@@ -80,7 +80,7 @@ impl NativeClientConfig {
         })
     }
 
-    /// The same, with faults that the protocol does not have.
+    /// Adds an injector for faults that the protocol does not define.
     pub fn with_faults(
         mut self,
         faults: impl FaultInjector + Send + Sync + 'static,
@@ -154,10 +154,10 @@ fn describe_native_environment() -> Vec<(String, String)> {
     environment
 }
 
-/// Runs a plan.
+/// Runs a plan without a browser.
 ///
 /// # Errors
-/// When no node answers, the nodes refuse the API key, or the leader's address is not trusted.
+/// When no node responds, the nodes reject the API key, or the leader's address is not trusted.
 pub fn run_plan_natively(
     mut plan: Plan,
     search: Option<CapacitySearch>,
@@ -221,7 +221,7 @@ pub fn run_plan_natively(
     })?
 }
 
-/// The error, with the flag that lets requests go to a leader elsewhere.
+/// Converts the error, and suggests `--trust` if the leader's origin is not trusted.
 pub fn start_error_with_trust_hint(error: RunStartError) -> anyhow::Error {
     let flags: Vec<String> =
         error.untrusted_origins().into_iter().map(|origin| format!("--trust {origin}")).collect();
@@ -244,7 +244,7 @@ async fn describe_connection_error(
     }
 }
 
-/// A node's answer to the status request; `None` if it takes too long.
+/// A node's response to the status request, or `None` on timeout.
 pub async fn fetch_node_status(
     transport: &NativeTransport,
     cluster: &ClusterConfig,

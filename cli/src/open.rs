@@ -1,4 +1,4 @@
-//! `fwit open`: the page, with these files in it.
+//! `fwit open`: opens files in the page.
 
 use std::fs::File;
 use std::io::Read as _;
@@ -44,7 +44,7 @@ pub fn run_open(flags: &OpenFlags) -> Result<()> {
     })
 }
 
-/// The part of the address that opens the files.
+/// The URL fragment that opens the files.
 fn open_files_fragment(files: &[PathBuf]) -> String {
     let name = |path: &PathBuf| {
         let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
@@ -55,7 +55,7 @@ fn open_files_fragment(files: &[PathBuf]) -> String {
     Route::Open { runs: runs.collect(), titles: Vec::new() }.to_string()
 }
 
-/// A file. It is read on each request, because it may have grown.
+/// Serves a file. It is read on each request, because it may have grown.
 async fn serve_file(files: Arc<Vec<PathBuf>>, index: usize) -> Response {
     let Some(path) = files.get(index).cloned() else {
         return StatusCode::NOT_FOUND.into_response();

@@ -1,4 +1,4 @@
-//! The page: the files that are in the program, or those of a folder.
+//! Serves the page's files, either embedded in the binary or from a folder.
 
 use std::path::Path;
 
@@ -13,7 +13,7 @@ static EMBEDDED_FILES: &[(&str, &[u8])] = &include!(concat!(env!("OUT_DIR"), "/p
 /// The router for the page's files, without the headers that the page needs.
 ///
 /// # Errors
-/// When this program was built without the page, or `folder` has none.
+/// When the binary was built without the page, or `folder` does not contain one.
 pub fn page_files_router(folder: Option<&Path>) -> Result<Router> {
     if let Some(folder) = folder {
         return fwit_cluster::page::static_file_router(folder);

@@ -1,4 +1,4 @@
-//! The periods of an experiment that this program runs itself, simulated or without a browser.
+//! Runs the periods of an experiment inside the CLI, either simulated or with native load.
 
 use std::cell::RefCell;
 
@@ -16,25 +16,25 @@ use crate::interrupt::InterruptFlag;
 use crate::progress::ProgressReporter;
 use crate::{about, native};
 
-/// What the periods of an experiment need.
+/// What is needed to run the periods of an experiment.
 pub struct PeriodRunnerSetup<'a, T, C> {
     /// A transport for each variant.
     pub transports: Vec<T>,
     pub clock: C,
     /// For subscribers.
     pub api_key: Option<String>,
-    /// Reports the state of the machine. Called at each tick.
+    /// Reports the load generator's state. Called on each tick.
     pub on_tick: &'a dyn Fn(&mut DisturbanceMonitor, Micros),
-    /// Called before each period with its variant's number. Its error ends the experiment.
+    /// Called before each period with the variant's index. An error ends the experiment.
     pub before_period: &'a dyn Fn(usize) -> Result<()>,
-    /// Labels and texts for the file.
+    /// Labels and values that describe the environment in the result file.
     pub environment: Vec<(String, String)>,
 }
 
-/// Runs the periods that a file does not have yet. `run` is the runner for this kind of transport.
+/// Runs the periods that are not yet in the file. `run` is the runner for this kind of transport.
 ///
 /// # Errors
-/// When no node answers, the nodes refuse the API key, or the leader's address is not trusted.
+/// When no node responds, the nodes reject the API key, or the leader's address is not trusted.
 pub async fn run_periods<T: Transport + Clone, C: Clock + Clone>(
     file: &ExperimentFile,
     experiment: &Experiment,

@@ -1,4 +1,4 @@
-//! The progress of a run on one line of the terminal. Without a terminal, a line now and then.
+//! Shows a run's progress as a bar. Without a terminal, prints a line for every 10 %.
 
 use std::cell::Cell;
 
@@ -8,12 +8,12 @@ use crate::flags::MetricsFlags;
 use crate::metrics::MetricsServer;
 use crate::terminal;
 
-/// Steps of the bar.
+/// Resolution of the progress bar.
 const BAR_STEPS: u64 = 1_000;
 /// Steps between two lines without a terminal.
 const STEPS_PER_LOG_LINE: u64 = 100;
 
-/// The progress line.
+/// The progress line, and the optional Prometheus endpoint.
 #[derive(Debug)]
 pub struct ProgressReporter {
     bar: ProgressBar,
@@ -22,7 +22,7 @@ pub struct ProgressReporter {
 }
 
 impl ProgressReporter {
-    /// An empty line, on standard error.
+    /// Creates an empty progress bar on standard error.
     pub fn new() -> ProgressReporter {
         let bar = ProgressBar::new(BAR_STEPS);
         if let Ok(style) = ProgressStyle::with_template("{bar:16.green/dim} {wide_msg}") {
@@ -31,14 +31,14 @@ impl ProgressReporter {
         ProgressReporter { bar, last_logged_step: Cell::new(0), metrics: MetricsServer::default() }
     }
 
-    /// Like [`Progress::start`], and serves the numbers if the flags ask for it.
+    /// Like [`ProgressReporter::new`], and also serves metrics if `--metrics` is set.
     pub fn with_metrics(flags: &MetricsFlags) -> anyhow::Result<ProgressReporter> {
         let mut progress = ProgressReporter::new();
         progress.metrics = MetricsServer::serve(flags.metrics)?;
         Ok(progress)
     }
 
-    /// Shows the share that is done, 0 to 1, and a text.
+    /// Shows the completed fraction, 0 to 1, and a message.
     pub fn update(&self, fraction: f64, text: &str) {
         let step = (fraction.clamp(0.0, 1.0) * BAR_STEPS as f64) as u64;
         if !self.bar.is_hidden() {
@@ -50,7 +50,7 @@ impl ProgressReporter {
         }
     }
 
-    /// Shows what begins now and may take long.
+    /// Announces a step that may take long.
     pub fn announce_step(&self, text: &str) {
         if self.bar.is_hidden() {
             terminal::print_stderr_line(&terminal::strip_control_chars(text));
@@ -59,13 +59,12 @@ impl ProgressReporter {
         }
     }
 
-    /// A function that prints a text above the line, from any thread.
+    /// Returns a function that prints a message above the progress bar, from any thread.
     pub fn line_printer(&self) -> impl Fn(&str) + Send + 'static {
         let bar = self.bar.clone();
         move |text| bar.suspend(|| terminal::print_stderr_line(text))
     }
 
-    /// Removes the line.
     pub fn finish_and_clear(&self) {
         self.bar.finish_and_clear();
     }

@@ -1,5 +1,5 @@
-//! `fwit protocol`: a protocol, or a whole plan, made from curl commands, a HAR file or an OpenAPI
-//! document.
+//! `fwit protocol`: creates a protocol, or a complete plan, from curl commands, a HAR file or an
+//! OpenAPI document.
 
 use std::path::PathBuf;
 
@@ -12,7 +12,7 @@ use crate::files;
 use crate::flags::ProtocolFlags;
 use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
 
-/// Writes the protocol or the plan, and lists what was left out of the text.
+/// Writes the protocol or the plan, and lists the parts of the input that were not imported.
 pub fn run_protocol_import(flags: &ProtocolFlags) -> Result<()> {
     let text = files::read_text(&flags.file)?;
     let imported =
@@ -22,7 +22,7 @@ pub fn run_protocol_import(flags: &ProtocolFlags) -> Result<()> {
         import_protocol_into_draft(&mut draft, &text).map_err(|error| anyhow!(error))?;
         let mut plan =
             draft.to_plan().map_err(|problems| files::validation_error("the plan", &problems))?;
-        // Each run then gets a name that describes the load as it is by then.
+        // Without a name, each run is named after the load that the plan has at that time.
         plan.name.clear();
         wire::plan_to_json(&plan)
     } else {

@@ -36,7 +36,7 @@ fn flag_table_row(flag: &Arg) -> String {
     format!("| {} |\n", cells.map(|cell| cell.replace('|', "\\|")).join(" | "))
 }
 
-/// A flag that an earlier command has described in the same words is only named.
+/// A flag that an earlier subcommand already described identically is only listed by name.
 fn render_subcommand_sections(
     command: &Command,
     path: &str,

@@ -1,4 +1,5 @@
-//! `fwit run` and `fwit experiment`: run, show, save and judge.
+//! `fwit run`, `fwit experiment`, `fwit check` and `fwit plan`: run a load, then show, save and
+//! evaluate the result.
 
 use std::path::{Path, PathBuf};
 
@@ -22,7 +23,6 @@ use crate::progress::ProgressReporter;
 use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
 use crate::{browsers, show, simulate};
 
-/// Prints a plan to start from.
 pub fn print_preset_plan(flags: &PlanFlags) -> Result<()> {
     let plan = preset_plan(&flags.name).ok_or_else(|| unknown_preset_error(&flags.name))?;
     terminal::print_stdout(&(wire::plan_to_json(&plan) + "\n"))?;
@@ -103,7 +103,7 @@ pub fn run_plan(flags: &RunFlags) -> Result<ExitOutcome> {
     written.map(|()| exit)
 }
 
-/// Reads the plan of a file, or returns a plan to start from by its name.
+/// Reads the plan in a file. If no such file exists, `path` may be the name of a preset.
 pub fn load_plan_or_preset(path: &Path) -> Result<Plan> {
     let name = path.to_string_lossy();
     if !path.exists()
@@ -126,7 +126,6 @@ pub fn load_plan_or_preset(path: &Path) -> Result<Plan> {
     }
 }
 
-/// Runs an experiment.
 pub fn run_experiment(flags: &ExperimentFlags) -> Result<ExitOutcome> {
     let file = load_experiment(&flags.file, flags.way.sim.as_deref())?;
     check_stdout_conflict(flags.json, &flags.way.save)?;
@@ -191,7 +190,7 @@ pub fn run_experiment(flags: &ExperimentFlags) -> Result<ExitOutcome> {
     Ok(exit)
 }
 
-/// The experiment in a file. For a plan, it is “Sticky or not?”.
+/// Reads the experiment in a file. A plan becomes the “Sticky or not?” experiment.
 fn load_experiment(path: &Path, sim: Option<&str>) -> Result<ExperimentFile> {
     let opened = if path.exists() { files::open_items(path)?.pop() } else { None };
     let mut file = match opened {
@@ -220,8 +219,8 @@ pub fn check_outputs_writable(save_flags: &SaveFlags, others: [&Option<PathBuf>;
     })
 }
 
-/// Saves a file where the flags say, or in the system's temporary folder if that has become
-/// impossible.
+/// Saves the result where the flags specify. If that fails, saves it in the system's temporary
+/// folder and returns an error that says so.
 pub fn save_result(save_flags: &SaveFlags, name: &str, text: &str) -> Result<Option<PathBuf>> {
     if save_flags.no_save {
         return Ok(None);
@@ -286,7 +285,7 @@ pub fn check_saved_run(flags: &CheckFlags) -> Result<ExitOutcome> {
     Ok(exit)
 }
 
-/// With `--json`, standard output has only the JSON.
+/// Rejects `--json` together with `-o -`: standard output must contain only the JSON.
 pub fn check_stdout_conflict(json: bool, save_flags: &SaveFlags) -> Result<()> {
     anyhow::ensure!(
         !json || save_flags.output.as_deref() != Some(Path::new("-")),

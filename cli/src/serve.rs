@@ -80,7 +80,8 @@ pub fn run_demo(flags: &DemoFlags) -> Result<()> {
     })
 }
 
-/// Whether the demo puts the first node far away: the user's flags don't shape the network.
+/// Whether the demo gives the first node a high round-trip time. It does unless the user passes
+/// latency flags.
 fn has_far_node(flags: &DemoFlags) -> bool {
     let shapes_network =
         |arg: &String| LATENCY_FLAGS.contains(&arg.split('=').next().unwrap_or_default());
@@ -106,11 +107,11 @@ fn demo_cluster_args(flags: &DemoFlags, origin: &str) -> Vec<String> {
     args
 }
 
-/// Runs the gateway. It serves this program's page, unless the flags name a page, an allowed origin
+/// Runs the gateway. It serves the embedded page, unless the flags name a page, an allowed origin
 /// or a token.
 ///
 /// # Errors
-/// Those of the gateway.
+/// When the gateway fails.
 pub fn run_gateway(mut flags: GatewayFlags) -> Result<()> {
     if flags.page.is_none() && flags.allow_origin.is_empty() && !flags.token {
         flags.own_page =
@@ -119,10 +120,10 @@ pub fn run_gateway(mut flags: GatewayFlags) -> Result<()> {
     fwit_gateway::run::run_gateway(&flags).map_err(|text| anyhow!(text))
 }
 
-/// Runs work that needs sockets and timers to its end.
+/// Runs a future to completion on a new multi-threaded runtime.
 ///
 /// # Errors
-/// Those of the work.
+/// When the runtime can't be created, or the future fails.
 pub fn block_on_multi_thread<T>(future: impl Future<Output = Result<T>>) -> Result<T> {
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
     let result = runtime.block_on(future);

@@ -1,4 +1,5 @@
-//! Plans and experiments on simulated clusters, in virtual time: no browser, and no requests.
+//! Runs plans and experiments on simulated clusters in virtual time, without a browser or network
+//! requests.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -28,11 +29,10 @@ use crate::periods::{self, PeriodRunnerSetup};
 use crate::progress::ProgressReporter;
 use crate::{about, files};
 
-/// Time between two updates of the progress.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);
 
-/// The same load on the simulated cluster of this name. A plan for a simulated cluster keeps its
-/// own.
+/// Moves the plan's load to the simulated cluster of this name. A plan that already has a simulated
+/// cluster keeps it.
 pub fn with_simulated_cluster(plan: Plan, name: &str) -> Result<Plan> {
     if plan.cluster.sim.is_some() {
         return Ok(plan);
@@ -101,7 +101,6 @@ pub fn run_simulated_plan(
     Ok(RunReport::new(&run).to_run_file(ended, &about))
 }
 
-/// Runs an experiment.
 pub fn run_simulated_experiment(
     file: &ExperimentFile,
     interrupt: &InterruptFlag,

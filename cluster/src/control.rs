@@ -79,7 +79,7 @@ pub async fn print_cluster_status(flags: &StatusFlags) -> anyhow::Result<()> {
 pub async fn inject_fault(target: &FaultTarget, fault_name: &str) -> anyhow::Result<()> {
     let url = format!("{}/fault/{fault_name}", target.node_url.trim_end_matches('/'));
     match build_http_client()?.post(&url).send().await {
-        // A node that crashes closes the connection instead of answering.
+        // A node that crashes closes the connection instead of responding.
         Err(error) if fault_name == "crash" && !error.is_connect() && !error.is_builder() => Ok(()),
         Err(error) => Err(error).with_context(|| format!("{url} does not answer")),
         Ok(response) => {

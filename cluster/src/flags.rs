@@ -249,7 +249,6 @@ impl ClusterFlags {
         })
     }
 
-    /// The numbers of the nodes.
     pub fn node_ids(&self) -> std::ops::RangeInclusive<NodeId> {
         1..=NodeId::from(self.nodes)
     }
@@ -303,13 +302,12 @@ impl ClusterFlags {
     }
 }
 
-/// Milliseconds as a [`Duration`].
 pub fn duration_from_millis(millis: f64) -> Duration {
     Duration::try_from_secs_f64(millis / 1000.0).unwrap_or_default()
 }
 
 fn node_port_offset(id: NodeId) -> u16 {
-    // Numbers of nodes are 1 to 7.
+    // Node IDs are 1 to 7.
     u16::try_from(id.saturating_sub(1)).unwrap_or(0)
 }
 

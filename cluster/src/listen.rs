@@ -63,7 +63,7 @@ pub async fn serve_http(listener: TcpListener, router: axum::Router) {
     serve_with_header_timeout(listener, router, HEADER_READ_TIMEOUT).await;
 }
 
-/// Like [`serve`], with this time limit for headers. `axum::serve` has none.
+/// Like [`serve_http`], with this time limit for headers. `axum::serve` has none.
 async fn serve_with_header_timeout(
     mut listener: TcpListener,
     router: axum::Router,
@@ -81,7 +81,7 @@ async fn serve_with_header_timeout(
         }
         let connection = server.serve_connection(TokioIo::new(stream), service.clone());
         tokio::spawn(async move {
-            // The connection broke off or was too slow. There is nobody to report it to.
+            // Ignore connections that break or time out.
             let _ = connection.with_upgrades().await;
         });
     }
@@ -123,7 +123,7 @@ mod tests {
 
     use super::*;
 
-    /// Far below [`HEAD`], so that a test can wait for it.
+    /// Far below [`HEADER_READ_TIMEOUT`], so that a test can wait for it.
     const SHORT_HEADER_TIMEOUT: Duration = Duration::from_millis(500);
     const TEST_TIMEOUT: Duration = Duration::from_secs(30);
 

@@ -309,7 +309,7 @@ impl ClusterNode {
     }
 
     /// Waits until this node has applied everything that the leader had committed at the time of
-    /// the call. `false` if that takes longer than 2 s, or no leader answers.
+    /// the call. Returns `false` if that takes longer than 2 s, or no leader responds.
     pub async fn wait_until_up_to_date(&self) -> bool {
         let leader = self.leader.borrow().reachable_leader();
         match leader {

@@ -14,7 +14,7 @@ use tower_http::services::ServeDir;
 use crate::flags::PageFlags;
 use crate::listen;
 
-/// Headers of every answer, the same as in Trunk.toml. With isolation (the Cross-Origin headers),
+/// Headers of every response, the same as in Trunk.toml. With isolation (the Cross-Origin headers),
 /// the page's clock has a resolution of 5 µs instead of 100 µs.
 const PAGE_HEADERS: [(&str, &str); 5] = [
     ("Cache-Control", "no-cache"),
@@ -46,7 +46,7 @@ pub async fn serve_on_loopback(router: Router, port: u16) -> anyhow::Result<Stri
     spawn_servers(listen::bind_loopback_v4_and_v6(port).await?, &router)
 }
 
-/// Like [`serve`], but on one address of this machine.
+/// Like [`serve_on_loopback`], but on one address of this machine.
 ///
 /// # Errors
 /// When the port is in use, or the machine has no such address.
@@ -62,7 +62,7 @@ fn spawn_servers(listeners: Vec<TcpListener>, router: &Router) -> anyhow::Result
     address.map(|address| format!("http://{address}")).context("no address to listen on")
 }
 
-/// The files of a folder with a built page.
+/// Serves the files of a folder that contains a built page.
 pub fn static_file_router(folder: &Path) -> anyhow::Result<Router> {
     anyhow::ensure!(
         folder.join("index.html").is_file(),

@@ -1,8 +1,8 @@
-//! Simulated delays: waits with sub-millisecond precision, a node's single server, and gates that
-//! hold traffic.
+//! Traffic shaping: a timer with sub-millisecond precision, a node's single-server queue, and gates
+//! that block traffic.
 //!
-//! A separate thread keeps the waits with the kernel's timers, because tokio's have a resolution of
-//! 1 ms.
+//! The timer runs on its own thread and uses the kernel's timers, because tokio's have a resolution
+//! of 1 ms.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -67,14 +67,13 @@ impl PreciseTimer {
         Ok(Self { shared })
     }
 
-    /// Waits `time`; zero does not wait at all.
+    /// Sleeps for `time`. Returns immediately if it is zero.
     pub async fn sleep(&self, time: Duration) {
         if !time.is_zero() {
             self.sleep_until(Instant::now() + time).await;
         }
     }
 
-    /// Waits until `due`.
     pub async fn sleep_until(&self, due: Instant) {
         if due <= Instant::now() {
             return;
@@ -87,14 +86,14 @@ impl PreciseTimer {
             waiting.1.push(Reverse(TimerWaiter { due, ticket, wake }));
         }
         self.shared.changed.notify_one();
-        // The thread lives as long as `self.shared`, so it always answers.
+        // The thread lives as long as `self.shared`, so it always wakes this waiter.
         let _ = woken.await;
     }
 }
 
 impl TimerState {
-    /// Wakes all that are due. Then sleeps until the next deadline or a new wait, at most half a
-    /// second.
+    /// Wakes all waiters that are due. Then sleeps until the next deadline or a new waiter, or for
+    /// half a second if nobody waits.
     fn wake_due_waiters_and_sleep(&self) {
         let mut waiting = self.waiting.lock().unwrap_or_else(PoisonError::into_inner);
         let now = Instant::now();
@@ -119,11 +118,12 @@ impl TimerState {
     }
 }
 
-/// A node's single server. It serves requests first come, first served, each for its service time.
+/// A node's single-server queue. It serves requests first come, first served, each for its service
+/// time.
 ///
-/// It is stored as the time at which the server becomes free (Lindley, 1952). A request departs at
-/// `max(now, free) + service`, so errors don't add up from one request to the next. The turn of a
-/// client that disconnects stays occupied, as on a server that does not notice.
+/// Only the time at which the server becomes free is stored (Lindley, 1952). A request departs at
+/// `max(now, free) + service`, so timing errors don't accumulate from one request to the next. A
+/// client that disconnects still uses up its service time, as on a server that does not notice.
 #[derive(Debug, Default)]
 pub struct SingleServerQueue {
     free_at: Mutex<Option<Instant>>,
@@ -143,7 +143,7 @@ impl SingleServerQueue {
     }
 }
 
-/// Holds traffic while it is closed. Clones share the state.
+/// Blocks traffic while it is closed. Clones share the state.
 #[derive(Debug, Clone)]
 pub struct TrafficGate {
     closed: watch::Sender<bool>,
@@ -161,12 +161,10 @@ impl TrafficGate {
         self.closed.send_replace(closed);
     }
 
-    /// Whether traffic is held.
     pub fn is_closed(&self) -> bool {
         *self.closed.borrow()
     }
 
-    /// Waits until the gate is open.
     pub async fn wait_until_open(&self) {
         if self.is_closed() {
             // The sender is in `self`, so this returns only when the gate opens.

@@ -35,8 +35,8 @@ pub struct StartedNode {
     pub pid: u32,
 }
 
-/// Runs a cluster until a signal, or the end of standard input, stops it. Each node is this program
-/// with the command `node`. `ready` is called when the nodes have a leader.
+/// Runs a cluster until a signal, or the end of standard input, stops it. Each node is this
+/// executable, run with the `node` command. `ready` is called when the nodes have a leader.
 ///
 /// # Errors
 /// When a port is in use, a node does not start, the data folder can't be used, or `ready` fails.

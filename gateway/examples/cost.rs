@@ -14,9 +14,8 @@ use std::time::{Duration, Instant};
 use axum::Router;
 use axum::routing::any;
 
-/// Blocks directly, and blocks through the gateway.
+/// Number of measurement blocks for each of the direct path and the gateway.
 const BLOCKS_PER_TARGET: usize = 20;
-/// Length of a block.
 const BLOCK_DURATION: Duration = Duration::from_secs(2);
 /// Concurrent requests in the search for the highest rate.
 const CONCURRENCY: usize = 32;
@@ -72,7 +71,7 @@ fn percentile(sorted: &[u64], p: f64) -> u64 {
 #[tokio::main]
 async fn main() {
     let program = std::env::args().nth(1).expect("the gateway's program as the first argument");
-    // A node that answers immediately, with a body like that of a key-value store.
+    // A node that responds immediately, with a body like that of a key-value store.
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let node = format!("http://{}", listener.local_addr().unwrap());
     let app = Router::new().fallback(any(|| async { "{\"data\":\"a value of 18 byte\"}" }));

@@ -45,14 +45,14 @@ const BLOCKED_UPSTREAM_HEADERS: [HeaderName; 12] = [
     HeaderName::from_static("clear-site-data"),
 ];
 
-/// Removes the headers of `NOT_FROM_UPSTREAM` from a node's response.
+/// Removes [`BLOCKED_UPSTREAM_HEADERS`] from a node's response.
 pub fn remove_blocked_upstream_headers(headers: &mut HeaderMap) {
     for name in BLOCKED_UPSTREAM_HEADERS {
         headers.remove(name);
     }
 }
 
-/// A response of one line.
+/// A response whose body is `text`, collapsed to one line.
 pub fn plain_text_response(status: StatusCode, text: &str) -> Response<Body> {
     let line: String = text.split_whitespace().collect::<Vec<_>>().join(" ");
     let mut response = Response::new(Body::from(line + "\n"));
@@ -62,7 +62,7 @@ pub fn plain_text_response(status: StatusCode, text: &str) -> Response<Body> {
     response
 }
 
-/// The response to a preflight with these headers.
+/// The response to a CORS preflight request.
 pub fn preflight_response(request_headers: &HeaderMap) -> Response<Body> {
     let mut response = Response::new(Body::empty());
     *response.status_mut() = StatusCode::NO_CONTENT;
@@ -91,7 +91,7 @@ pub fn add_common_headers(
         headers.insert(header::ACCESS_CONTROL_EXPOSE_HEADERS, EXPOSED_HEADERS);
     }
     headers.append(header::VARY, HeaderValue::from_static("Origin"));
-    // Digits and a dot are always a header value.
+    // Digits and a dot are always a valid header value.
     if let Ok(value) =
         HeaderValue::try_from(format!("upstream;dur={:.3}", upstream_time.as_secs_f64() * 1000.0))
     {

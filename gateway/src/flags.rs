@@ -93,10 +93,11 @@ pub struct NodeConfig {
 }
 
 impl GatewayFlags {
-    /// Reads the key from the environment. Call it first, so that later texts can hide the key.
+    /// Reads the key from the environment. Call it first, so that the key can be redacted from
+    /// later messages.
     ///
     /// # Errors
-    /// When the variable is not set, or its value can't be a key.
+    /// The variable is not set, or its value is not a valid key.
     pub fn load_api_key(
         &self,
         env: impl Fn(&str) -> Option<String>,
@@ -193,7 +194,6 @@ impl GatewayFlags {
         self.allow_origin.iter().map(read).collect()
     }
 
-    /// Largest body of a request, in bytes.
     pub fn body_limit_bytes(&self) -> usize {
         usize::from(self.body_limit) << 20
     }

@@ -1,10 +1,10 @@
-//! Who may use the gateway. It adds the API key, so every request that it forwards acts with that
+//! Access control. The gateway adds the API key, so every request that it forwards acts with that
 //! key.
 //!
-//! A request must use a name of this machine as its host. Otherwise a foreign site could point its
-//! own name here (DNS rebinding). The request must also come from an allowed page: browsers send
-//! the page's origin with every request whose response a script can read, and with every POST. A
-//! request without an origin needs the token, and must not come from a page.
+//! A request's host must be a name of this machine. Otherwise another site could point its own name
+//! here (DNS rebinding). The request must also come from an allowed page: browsers send the page's
+//! origin with every request whose response a script can read, and with every POST. A request
+//! without an origin needs the token, and must not come from a page.
 
 use std::net::IpAddr;
 
@@ -20,7 +20,7 @@ const FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
 pub struct AccessDenial {
     /// The status of the response.
     pub status: StatusCode,
-    /// The text of the response.
+    /// The body of the response.
     pub message: String,
 }
 
@@ -179,7 +179,7 @@ mod tests {
     const LOOPBACK_IP: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
     const LAN_IP: IpAddr = IpAddr::V4(Ipv4Addr::new(10, 0, 0, 5));
 
-    /// The path for the node, or the status of the refusal.
+    /// Returns the path to forward, or the status of the denial.
     fn admit_test_request(
         policy: &AccessPolicy,
         local: IpAddr,

@@ -1,4 +1,4 @@
-//! The cluster's API key: adds it to requests, and hides it in all texts.
+//! The cluster's API key: adds it to requests, and redacts it from messages and response headers.
 
 use std::fmt;
 
@@ -39,7 +39,6 @@ impl GatewayApiKey {
         Ok(Self { name, value, text: text.to_owned(), encoded })
     }
 
-    /// The name of its header.
     pub fn header_name(&self) -> &HeaderName {
         &self.name
     }
@@ -49,7 +48,7 @@ impl GatewayApiKey {
         headers.insert(&self.name, self.value.clone());
     }
 
-    /// The text without the key.
+    /// Replaces the key, plain or URL-encoded, with `***`.
     pub fn redact(&self, text: &str) -> String {
         text.replace(&self.text, REDACTED).replace(&self.encoded, REDACTED)
     }

@@ -1,10 +1,9 @@
-//! Turns a node's redirect into the leader's address. A page's `fetch` would follow a redirect
-//! without showing it, and leave the gateway. So the page gets a response that it can read instead.
+//! Resolves a node's redirect to the leader's address. A page's `fetch` would follow a redirect
+//! silently and bypass the gateway, so the page gets a response that names the leader instead.
 
 use axum::http::{HeaderMap, StatusCode, header};
 use url::Url;
 
-/// The target of a redirect.
 #[derive(Debug, PartialEq, Eq)]
 pub enum RedirectTarget {
     /// A node of the gateway, by its index.

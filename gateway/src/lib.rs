@@ -1,18 +1,16 @@
-//! The gateway: forwards requests of one page to the nodes of one cluster, and adds the headers
-//! that a page needs to measure it.
+//! A reverse proxy that forwards one page's requests to the nodes of one cluster, and adds the CORS
+//! and timing headers that the page needs to measure it.
 //!
-//! Owns: access control (`guard`), the API key and its redaction (`key`), requests to nodes and
-//! their responses (`proxy`, `upgrade`, `upstream`, `tls`), redirects (`leader`), the headers for
-//! pages (`answer`), ports (`listen`), the page (`page`).
+//! It covers access control (`access`), the API key and its redaction (`key`), forwarding (`proxy`,
+//! `upgrade`, `upstream`, `tls`), redirects (`leader`), response headers (`response`), ports
+//! (`listen`) and serving the page (`page`). It depends on no other fwit crate, and treats fwit
+//! like any page of an allowed origin.
 //!
-//! Invariants: no request goes to a node before `guard` has admitted it. Every response, refusals
-//! included, passes through `answer::finish`. The gateway's own texts pass through `Key::hide`.
+//! Invariants: no request is forwarded before `access` has admitted it. Every response, including
+//! rejections, passes through `response::add_common_headers`. The gateway's own messages pass
+//! through `GatewayApiKey::redact`.
 //!
-//! May not enter: dependencies on fwit's crates. The gateway treats fwit as any page of an allowed
-//! origin.
-//!
-//! Tests: unit tests next to the code. `tests/gateway` tests what the README promises, with real
-//! sockets.
+//! `tests/gateway` tests the behaviour described in the README, with real sockets.
 
 pub mod answer;
 pub mod flags;

@@ -14,13 +14,12 @@ use hyper::service::Service;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use tokio::net::TcpListener;
 
-/// Time limit for the headers of a request. It also runs while a connection is idle, so it is
-/// longer than the time for which browsers keep unused connections.
+/// Also applies while a connection is idle, so it is longer than browsers keep unused connections.
 pub const HEADER_READ_TIMEOUT: Duration = Duration::from_secs(60);
-/// Largest head of a request that is buffered. `proxy` answers 431 at a much lower limit.
+/// `proxy` responds with 431 at a much lower limit.
 const MAX_HEADER_BUFFER_BYTES: usize = 256 << 10;
 
-/// Where to listen.
+/// The addresses to listen on.
 #[derive(Debug, Clone, Copy)]
 pub enum ListenScope {
     /// On `[::1]` and this many addresses, from 127.0.0.1 on.
@@ -29,11 +28,11 @@ pub enum ListenScope {
     AllInterfaces,
 }
 
-/// Opens a port on all wanted addresses. Skips addresses that the system does not have, except for
-/// 127.0.0.1, which is required. Port 0 chooses a free port.
+/// Binds a port on all requested addresses. Addresses that the system does not have are skipped,
+/// except for 127.0.0.1, which is required. Port 0 chooses a free port.
 ///
 /// # Errors
-/// When another program uses the port, or the system refuses it.
+/// Another program uses the port, or the system denies access to it.
 pub async fn bind_port(
     port: u16,
     flag: &str,

@@ -8,8 +8,8 @@ use axum::response::Response;
 use axum::routing::get;
 use tower_http::services::ServeDir;
 
-/// Headers of every answer, the same as in Trunk.toml. With isolation (the Cross-Origin headers),
-/// the page's clock has a resolution of 5 µs instead of 100 µs.
+/// Headers of every response, the same as in Trunk.toml. With cross-origin isolation, the page's
+/// clock has a resolution of 5 µs instead of 100 µs.
 const PAGE_HEADERS: [(&str, &str); 5] = [
     ("Cache-Control", "no-cache"),
     ("Timing-Allow-Origin", "*"),

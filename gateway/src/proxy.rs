@@ -19,16 +19,16 @@ use crate::leader::{self, RedirectTarget};
 use crate::upgrade;
 use crate::upstream::{self, UpstreamClient};
 
-/// Largest head of a request, in bytes.
+/// Maximum size of a request's path and headers.
 const MAX_HEADER_BYTES: usize = 32 << 10;
-/// Largest body of a redirect that is read to the end, in bytes, so that the connection can be
-/// reused.
+/// A redirect's body is read up to this size, so that the connection can be reused.
 const MAX_DRAIN_BYTES: usize = 64 << 10;
-/// How long an unused body is read.
+/// Time limit for reading an unused body.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Headers with which a server checks a browser's request. The gateway has checked them already,
-/// and the node's client is the gateway. Many nodes refuse WebSockets from foreign origins.
+/// Headers with which a server checks a browser's request. They are not forwarded: the gateway has
+/// already checked them, and it is the node's client. Many nodes reject WebSockets from other
+/// origins.
 const BLOCKED_REQUEST_HEADERS: [HeaderName; 11] = [
     header::HOST,
     header::ORIGIN,
@@ -43,7 +43,7 @@ const BLOCKED_REQUEST_HEADERS: [HeaderName; 11] = [
     HeaderName::from_static("sec-fetch-user"),
 ];
 
-/// A node and its port here.
+/// A node and its port on the gateway.
 #[derive(Debug, Clone)]
 pub struct ProxiedNode {
     pub node: NodeConfig,
@@ -79,12 +79,11 @@ pub struct GatewayState {
     pub key: Option<GatewayApiKey>,
     /// The connections to the nodes.
     pub upstream: UpstreamClient,
-    /// Largest body of a request, in bytes.
     pub body_limit_bytes: usize,
 }
 
 impl GatewayState {
-    /// Answers a request for a node. `local` is the address at which the request arrived.
+    /// Handles a request for a node. `local` is the address on which the request arrived.
     pub async fn handle_request(
         &self,
         proxied: &ProxiedNode,
@@ -147,7 +146,8 @@ impl GatewayState {
         }
     }
 
-    /// Forwards a request to the node. Sets `took` to the time until the headers of the response.
+    /// Forwards a request to the node. Sets `upstream_time` to the time until the response headers
+    /// arrived.
     async fn forward_request(
         &self,
         proxied: &ProxiedNode,
@@ -200,7 +200,6 @@ impl GatewayState {
         Ok(out)
     }
 
-    /// The request for the node.
     fn build_upstream_request(
         &self,
         request: Request<Incoming>,
@@ -228,7 +227,7 @@ impl GatewayState {
         request
     }
 
-    /// The refusal after a request that the node did not answer.
+    /// The error response for a request to which the node did not respond.
     fn upstream_error_denial(
         &self,
         proxied: &ProxiedNode,
@@ -283,7 +282,7 @@ impl GatewayState {
     }
 }
 
-/// Reads the rest of a body, up to `most` bytes and for at most [`REST_TIME`].
+/// Discards the rest of a body, up to `max_bytes` and for at most [`DRAIN_TIMEOUT`].
 async fn drain_body(mut body: Incoming, max_bytes: usize) {
     let read = async {
         let mut seen = 0;

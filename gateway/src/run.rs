@@ -136,7 +136,7 @@ fn serve_page(listener: TcpListener, router: Router) -> impl Future<Output = ()>
     })
 }
 
-/// The lines that are printed at the start.
+/// The lines that are printed at startup.
 fn startup_lines(
     flags: &GatewayFlags,
     gateway: &GatewayState,

@@ -15,8 +15,8 @@ use rustls::{
     CertificateError, ClientConfig, DigitallySignedStruct, Error, RootCertStore, SignatureScheme,
 };
 
-/// The error of rustls for a certificate that is its own authority, as most self-made ones are
-/// (`openssl req -x509`).
+/// The rustls error for a certificate that is its own CA, as most self-signed ones are (`openssl
+/// req -x509`).
 const CA_AS_END_ENTITY_ERROR: &str = "CaUsedAsEndEntity";
 
 /// The TLS configuration for connections to nodes.

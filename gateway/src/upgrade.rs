@@ -7,7 +7,7 @@ use hyper::body::Incoming;
 use hyper::upgrade::OnUpgrade;
 use hyper_util::rt::TokioIo;
 
-/// Hop-by-hop headers: they concern one connection, not the request.
+/// Headers that apply to one connection, not to the request.
 const HOP_BY_HOP_HEADERS: [HeaderName; 8] = [
     CONNECTION,
     UPGRADE,
@@ -19,14 +19,13 @@ const HOP_BY_HOP_HEADERS: [HeaderName; 8] = [
     HeaderName::from_static("transfer-encoding"),
 ];
 
-/// Whether a request asks for a WebSocket.
 pub fn is_websocket_request(headers: &HeaderMap) -> bool {
     let websocket = headers.get(UPGRADE).map(HeaderValue::as_bytes);
     connection_header_names(headers).any(|name| name == UPGRADE)
         && websocket.is_some_and(|kind| kind.eq_ignore_ascii_case(b"websocket"))
 }
 
-/// Removes the hop-by-hop headers. With `upgrades`, those of a WebSocket's upgrade are set again.
+/// Removes the hop-by-hop headers. For a WebSocket, the two upgrade headers are set again.
 pub fn strip_hop_by_hop_headers(headers: &mut HeaderMap, is_websocket: bool) {
     let named: Vec<HeaderName> = connection_header_names(headers).collect();
     for name in named.iter().chain(&HOP_BY_HOP_HEADERS) {
@@ -38,13 +37,13 @@ pub fn strip_hop_by_hop_headers(headers: &mut HeaderMap, is_websocket: bool) {
     }
 }
 
-/// Copies bytes between the page and the node until both have closed, or one breaks off.
+/// Copies bytes between the page and the node until both have closed, or one side fails.
 pub fn spawn_tunnel(page: OnUpgrade, response: &mut Response<Incoming>) {
     let node = hyper::upgrade::on(response);
     tokio::spawn(async move {
         if let Ok((page, node)) = tokio::try_join!(page, node) {
             let (mut page, mut node) = (TokioIo::new(page), TokioIo::new(node));
-            // If one side breaks off, the other one is closed too.
+            // If one side fails, the other is closed too.
             let _ = tokio::io::copy_bidirectional(&mut page, &mut node).await;
         }
     });

@@ -95,7 +95,7 @@ pub fn error_chain<'a>(
     std::iter::successors(Some(error), |&error| error.source())
 }
 
-/// Gives up on a connection that takes too long to open.
+/// Fails a connection attempt that takes too long.
 #[derive(Debug, Clone)]
 struct TimeoutConnector<C> {
     inner: C,

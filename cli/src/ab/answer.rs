@@ -1,4 +1,4 @@
-//! What a comparison of two builds found, in one line.
+//! Summarizes the comparison of two builds in one line, and as JSON.
 
 use fwit_present::checks::describe_worst_problem;
 use fwit_present::experiment::format_metric_value;
@@ -9,8 +9,8 @@ use fwit_report::experiment::view::{
     ExperimentView, MetricComparison, MetricUnit, ReportedVerdict, VariantComparison,
 };
 
-/// The whole verdict: why the comparison ended early, the most serious problem that another check
-/// found, and the difference.
+/// The complete verdict: why the comparison ended early, the most serious problem that another
+/// check found, and the difference.
 pub fn summary_line(view: &ExperimentView) -> String {
     let mut parts = Vec::from_iter(view.trouble.as_deref().map(condense_failure_message));
     parts.extend(describe_worst_problem(view.checks.iter().filter(|check| {
@@ -29,7 +29,7 @@ pub fn summary_line(view: &ExperimentView) -> String {
     parts.join(" ")
 }
 
-/// Whether the numbers of a benchmark are constant, or B fails in a way that no metric shows.
+/// Whether a benchmark's metrics are constant, or B fails in a way that no metric shows.
 fn benchmark_has_problem(view: &ExperimentView, comparison: &VariantComparison) -> bool {
     let has_worse_metric =
         comparison.primaries.iter().any(|m| has_relevant_difference(m) && !m.improves);
@@ -44,8 +44,9 @@ fn has_relevant_difference(m: &MetricComparison) -> bool {
     matches!(m.verdict, ReportedVerdict::Different | ReportedVerdict::DifferentMarginOpen)
 }
 
-/// The difference with its interval, the largest difference that is ruled out, or how many pairs
-/// are missing. With `names_metrics`, a result without a difference lists what was compared.
+/// Describes the difference with its confidence interval, the largest difference that is ruled out,
+/// or how many more pairs are needed. With `list_metrics`, a result without a difference lists the
+/// compared metrics.
 fn describe_comparison(c: &VariantComparison, list_metrics: bool) -> String {
     let found = c.primaries.iter().filter(|m| m.verdict.is_difference());
     let (better, worse): (Vec<&MetricComparison>, Vec<_>) = found.partition(|m| m.improves);
@@ -76,8 +77,8 @@ fn describe_comparison(c: &VariantComparison, list_metrics: bool) -> String {
     format!("No difference larger than {} %{names}.", format_three_digits(100.0 * largest))
 }
 
-/// Why a build ended, in one line: `B has ended (exit status: 3): no such disk.` The error's
-/// further lines are the end of the build's output.
+/// Explains in one line why a build exited: `B has ended (exit status: 3): no such disk.` The
+/// remaining lines of `error` are the tail of the build's output.
 fn condense_failure_message(error: &str) -> String {
     let mut lines = error.trim().lines();
     let first = lines.next().unwrap_or_default();
@@ -136,7 +137,7 @@ fn format_confidence_interval(m: &MetricComparison) -> String {
     )
 }
 
-/// The result for programs. docs/ab.md describes it.
+/// The machine-readable result. docs/ab.md describes it.
 pub fn result_json(
     view: &ExperimentView,
     summary: &str,

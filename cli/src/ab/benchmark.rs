@@ -1,4 +1,4 @@
-//! The periods of `--load`.
+//! Runs the periods of an external benchmark (`--load`).
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -20,13 +20,13 @@ use crate::{about, files};
 /// Lets a build finish its work before the other one is measured.
 const PAUSE_BETWEEN_PERIODS: Duration = Duration::from_millis(100);
 
-/// Decides whether `1,900` is 1900 or 1.9. It is 1900, until any period has the same number with a
-/// comma that can only be a decimal separator.
+/// Decides whether `1,900` means 1900 or 1.9. It means 1900 unless, in some period, the same metric
+/// has a comma that can only be a decimal separator.
 #[derive(Debug, Default)]
 pub struct DecimalCommaResolver {
-    /// Indexes of the numbers that have a decimal comma.
+    /// Indexes of the metrics that use a decimal comma.
     decimal_comma_metrics: BTreeSet<usize>,
-    /// Period and number of the values in which a comma was read as a thousands separator.
+    /// Period index and metric index of each value whose comma was read as a thousands separator.
     ambiguous: Vec<(usize, usize)>,
 }
 
@@ -42,8 +42,9 @@ impl DecimalCommaResolver {
     }
 }
 
-/// Runs the periods that the file does not have yet. `start` and `measure` get the variant.
-/// Decisions are made only after a whole pair, so that it does not matter which build ran first.
+/// Runs the periods that are not yet in the file. `start` and `measure` receive the variant's
+/// index. Decisions are made only after a complete pair, so that it does not matter which build ran
+/// first.
 ///
 /// # Errors
 /// When both periods of the first pair fail, which is usually a mistake in the command.
@@ -119,7 +120,8 @@ pub fn run_benchmark_periods(
     Ok((file, view))
 }
 
-/// Adds the numbers that no earlier period had. Returns the values in the order of all numbers.
+/// Adds the metrics that no earlier period reported. Returns the period's values in the order of
+/// `benchmark.numbers`.
 fn register_metrics(
     benchmark: &mut BenchmarkResults,
     output: &PeriodOutput,

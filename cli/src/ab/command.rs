@@ -1,4 +1,4 @@
-//! Runs a command of `--load`, `--ready` or `--prepare` to its end.
+//! Runs a `--load`, `--ready` or `--prepare` command to completion.
 
 use std::fs::{self, File};
 use std::io::{Read as _, Seek as _, SeekFrom};
@@ -14,22 +14,23 @@ use super::output::{BenchmarkOutputParser, PeriodOutput};
 use crate::interrupt::InterruptFlag;
 use crate::terminal;
 
-/// Lines of output that an error shows, and the most bytes that are read for them.
+/// How many lines of output an error shows, and the maximum number of bytes read for them.
 const TAIL_LINES: usize = 15;
 const MAX_TAIL_BYTES: u64 = 4_096;
 
-/// The most output of one command, bytes.
+/// Output limit of one command.
 const MAX_OUTPUT_BYTES: u64 = 1 << 30;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// The files that may have a command's numbers, in the order in which they are tried.
+/// The files that may contain a command's metrics, in the order in which they are tried.
 const OUTPUT_FILES: [&str; 3] = ["result", "out", "err"];
 
-/// What a command wrote.
+/// A temporary folder with a command's result file, standard output and standard error.
 pub struct CommandOutput(TempDir);
 
-/// Runs the command in this folder. Its processes end with it, or with this program.
+/// Runs the command in the current directory. Its child processes are terminated when it or `fwit`
+/// exits.
 pub fn run_shell_command(
     command: &str,
     variables: &[(&str, String)],
@@ -62,7 +63,7 @@ pub fn run_shell_command(
         thread::sleep(POLL_INTERVAL);
     };
     let outcome = wait();
-    // This closes the guard's input, which ends the command.
+    // Waiting closes the guard's standard input, which terminates the command.
     guard.wait()?;
     outcome.map_err(|error| output.append_tail_to_error(&error))?;
     Ok(output)
@@ -78,7 +79,7 @@ impl CommandOutput {
         reader.parse_streams(outputs).map_err(|error| self.append_tail_to_error(&error))
     }
 
-    /// The reason in the first line, and the end of the output below it.
+    /// Returns an error with the reason in the first line and the tail of the output below it.
     fn append_tail_to_error(&self, error: &anyhow::Error) -> anyhow::Error {
         let tails: Vec<String> = OUTPUT_FILES[1..]
             .iter()

@@ -1,4 +1,4 @@
-//! Two builds under the same load, in turn.
+//! Applies the same load to two builds, alternating between them.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -27,10 +27,10 @@ use crate::native::{self, NativeClientConfig};
 use crate::progress::ProgressReporter;
 use crate::{files, run};
 
-/// The share of a period that is not measured.
+/// The fraction at the start of a period that is not measured.
 const SETTLE_FRACTION: f64 = 0.2;
 
-/// Added to the problems of a plan's faults.
+/// Appended to errors about a plan's faults.
 const SUPPORTED_FAULTS_HINT: &str =
     "`fwit ab` pauses and kills nodes by itself, on Linux: “pause leader for 2s”, “kill any”";
 
@@ -39,13 +39,13 @@ const SUPPORTED_FAULTS_HINT: &str =
 pub struct PeriodDesign {
     /// Pairs of periods.
     pub pairs: u32,
-    /// Length of a period, s.
+    /// Length of a period in seconds.
     pub period_s: u32,
-    /// Whether pairs may be added after a look.
+    /// Whether each pair's order is random, which allows adding pairs after an interim analysis.
     pub random_order: bool,
 }
 
-/// The builds, and what they are loaded with.
+/// Two builds and the load that is applied to them.
 pub struct AbRun<'a> {
     builds: RefCell<[VariantBuild; 2]>,
     /// The cluster of each build.
@@ -60,10 +60,7 @@ pub struct AbRun<'a> {
     progress: &'a ProgressReporter,
 }
 
-/// Reads a plan, and checks that builds can be loaded with it.
-///
-/// # Errors
-/// When it can't be read, is simulated, or has more nodes than a build has ports.
+/// Reads a plan, and checks that it can be run against builds.
 pub fn read_ab_plan(path: Option<&Path>, load: &BenchmarkFlags) -> Result<Option<Plan>> {
     // Wrong flags are reported before anything is built.
     BenchmarkOutputParser::new(&load.number, &load.better)?;
@@ -74,8 +71,8 @@ pub fn read_ab_plan(path: Option<&Path>, load: &BenchmarkFlags) -> Result<Option
         plan.cluster.nodes.len() <= usize::from(PORTS_PER_BUILD),
         "a build has {PORTS_PER_BUILD} ports for its nodes"
     );
-    // A fault that nothing causes has the message of the engine, which names a flag of another
-    // command.
+    // Check the faults here: the engine's own message for an unsupported fault names a flag of
+    // another subcommand.
     let problems = plan.unsupported_fault_problems(|name| ProcessFaults.can_undo(name));
     ensure!(
         problems.is_empty(),
@@ -90,8 +87,8 @@ pub fn has_process_faults(plan: &Plan) -> bool {
     !plan.unsupported_fault_problems(|_| None).is_empty()
 }
 
-/// The experiment that runs the plan's load on the nodes of each build. Without a plan, it has a
-/// benchmark.
+/// Creates the experiment that runs the plan against the nodes of each build. Without a plan, the
+/// experiment uses an external benchmark.
 pub fn create_ab_experiment(
     plan: Option<&Plan>,
     builds: &[VariantBuild; 2],
@@ -166,8 +163,8 @@ impl<'a> AbRun<'a> {
         })
     }
 
-    /// Makes sure that the builds run, or with `one_at_a_time` only the `wanted` one. Called before
-    /// each period.
+    /// Ensures that both builds are running, or with `one_at_a_time` only the `active` one. Called
+    /// before each period.
     pub fn ensure_running(&self, active: usize) -> Result<()> {
         let mut builds = self.builds.borrow_mut();
         for (i, (build, cluster)) in builds.iter_mut().zip(&self.clusters).enumerate() {
@@ -188,7 +185,8 @@ impl<'a> AbRun<'a> {
         Ok(())
     }
 
-    /// Waits until a build answers, and prepares it. A running cluster must answer at once.
+    /// Waits until a build responds, then runs `--prepare`. A cluster that was already running must
+    /// respond immediately.
     fn await_ready_and_prepare(
         &self,
         build: &mut VariantBuild,
@@ -226,10 +224,10 @@ impl<'a> AbRun<'a> {
         Duration::from_secs(self.load.timeout.into())
     }
 
-    /// Runs the periods that the file does not have yet.
+    /// Runs the periods that are not yet in the file.
     ///
     /// # Errors
-    /// When a build ends before its first period is over.
+    /// When a build exits before its first period is over.
     pub fn run_remaining_periods(
         &self,
         file: &ExperimentFile,
@@ -262,7 +260,7 @@ impl<'a> AbRun<'a> {
         )
     }
 
-    /// Ends both builds. Their output is deleted if all went `well`.
+    /// Stops both builds. Their logs are deleted if the run `succeeded`.
     pub fn stop_builds(&self, succeeded: bool) {
         for build in &mut *self.builds.borrow_mut() {
             build.stop();

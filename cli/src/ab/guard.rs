@@ -1,4 +1,4 @@
-//! `fwit guard`: runs a build's command, and ends all of its processes when `fwit ab` has ended,
+//! `fwit guard`: runs a build's command, and terminates all of its processes when `fwit ab` exits,
 //! even if `fwit ab` was killed.
 
 use std::collections::HashSet;
@@ -17,12 +17,12 @@ use rustix::process::{
 
 use crate::flags::GuardFlags;
 
-/// How long a build may take to end before it is killed.
+/// How long a build may take to exit after SIGTERM before it is killed.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// The guard of a command. It has a process group of its own, so that Ctrl-C does not end it: this
-/// program does that, by closing its input.
+/// Wraps a command in `fwit guard`. The guard has its own process group, so that Ctrl-C does not
+/// reach it. The parent stops it by closing its standard input.
 pub fn guarded_command(command: &str, data: &std::path::Path) -> Result<Command> {
     let mut guard = Command::new(std::env::current_exe()?);
     guard.arg("guard").arg("--data").arg(data).arg("--").arg(command);
@@ -30,11 +30,11 @@ pub fn guarded_command(command: &str, data: &std::path::Path) -> Result<Command>
     Ok(guard)
 }
 
-/// Runs the command until it ends or standard input is closed, with an empty folder for its data.
-/// Returns the command's exit code, or 1 if there is none.
+/// Runs the command, with an empty data folder, until it exits or standard input is closed. Returns
+/// the command's exit code, or 1 if there is none.
 ///
 /// # Errors
-/// When the folder can't be made, or there is no shell.
+/// When the folder can't be created, or there is no shell.
 pub fn run_guard(flags: &GuardFlags) -> Result<i32> {
     #[cfg(target_os = "linux")]
     rustix::process::set_child_subreaper(Some(getpid())).context("cannot watch processes")?;
@@ -58,8 +58,8 @@ pub fn run_guard(flags: &GuardFlags) -> Result<i32> {
     Ok(code.unwrap_or(1))
 }
 
-/// Ends the group. On Linux also processes that have left it: when their parent ends, they become
-/// children of this process.
+/// Terminates the process group. On Linux this includes processes that have left the group: when
+/// their parent exits, they become children of this process.
 fn terminate_process_group(group: Pid) {
     let started = Instant::now();
     for (signal, timeout) in
@@ -81,8 +81,8 @@ fn terminate_process_group(group: Pid) {
     }
 }
 
-/// Whether a process is still running. Those that have ended stay in the system's list until their
-/// parent looks at them, and the first process of some containers never does.
+/// Whether any process is still running. Reaps those that have exited: zombies stay in the process
+/// table until their parent waits for them, which the init process of some containers never does.
 fn has_running_processes(group: Pid) -> bool {
     loop {
         match wait(WaitOptions::NOHANG) {

@@ -1,11 +1,15 @@
-//! `fwit ab` and `fwit bisect`: start two builds of a cluster, load them in turn, and report which
-//! is faster.
+//! `fwit ab` and `fwit bisect`: start two builds of a cluster, alternate the load between them, and
+//! report which is faster.
 //!
-//! Invariants: commands come only from the command line, and are never saved. Builds listen on
-//! 127.0.0.1, at ports that were free. Faults affect only processes of the builds. `fwit ab` leaves
-//! no process, folder or working tree behind. If it is killed, a [`guard`] ends the processes, and
-//! the next `fwit ab` removes the working trees. `fwit bisect` keeps its builds.
-//! Tests: beside the code; tests/cli/ab.rs runs the program.
+//! Invariants:
+//! - Commands come only from the command line, and are never saved.
+//! - Builds listen on 127.0.0.1, on ports that were free.
+//! - Faults affect only the builds' own processes.
+//! - `fwit ab` leaves no process, folder or worktree behind. If it is killed, a [`guard`]
+//!   terminates the processes, and the next `fwit ab` removes the worktrees. `fwit bisect` keeps
+//!   its builds.
+//!
+//! End-to-end tests are in tests/cli/ab.rs.
 
 pub mod answer;
 mod benchmark;
@@ -43,20 +47,20 @@ use crate::{browsers, gate, run, show};
 pub use self::bisect::run_bisect as bisect;
 pub use self::guard::run_guard as guard;
 
-/// The two builds, with the working trees that they run in.
+/// The two builds, with the Git worktrees that they run in.
 struct BuildPair {
     builds: [VariantBuild; 2],
-    /// Removed after the builds have ended.
+    /// Removed after the builds have stopped.
     _worktrees: Vec<Worktree>,
 }
 
-/// Compares two builds.
+/// Runs `fwit ab`: compares two builds.
 ///
 /// # Errors
-/// When one does not build or start, or the result can't be saved.
+/// When a build fails to compile or start, or the result can't be saved.
 pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
     let plan = contest::read_ab_plan(flags.plan.as_deref(), &flags.load)?;
-    // Whatever can be refused is refused before the builds, which may take an hour.
+    // Validate the arguments before building, which may take an hour.
     let in_browsers = flags.browsers.browsers.is_some() || flags.browsers.webdriver.is_some();
     ensure!(!in_browsers || plan.is_some(), "--load sends the load itself: leave --browsers out");
     ensure!(

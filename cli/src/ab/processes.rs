@@ -1,7 +1,7 @@
-//! Faults of `fwit ab`: pauses and kills the processes that listen on a node's port, with signals.
+//! Faults of `fwit ab`: uses signals to pause and kill the processes that listen on a node's port.
 //!
-//! Invariant: only processes of the builds get a signal. Each build is a process group, whose first
-//! process was started by a [guard](super::guard) of this program.
+//! Invariant: only the builds' processes are signaled. Each build is a process group whose leader
+//! was started by one of this process's [guards](super::guard).
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -19,7 +19,7 @@ pub struct ProcessFaults;
 impl FaultInjector for ProcessFaults {
     fn can_undo(&self, name: &str) -> Option<bool> {
         match name {
-            // Only Linux says which process listens on a port.
+            // Finding the process that listens on a port needs Linux's `/proc`.
             _ if !cfg!(target_os = "linux") => None,
             "pause" => Some(true),
             // The build is started again before its next period.
@@ -74,7 +74,8 @@ fn pids_listening_on(port: u16) -> Vec<Pid> {
     ids.filter(listens).collect()
 }
 
-/// The socket of a line of `/proc/net/tcp`, as links to it are written, if it listens on the port.
+/// If this line of `/proc/net/tcp` is a socket listening on the port, returns it as it appears in
+/// `/proc/PID/fd` links.
 fn listening_socket_link(line: &str, port: u16) -> Option<String> {
     let fields: Vec<&str> = line.split_whitespace().collect();
     let (_, local_port) = fields.get(1)?.rsplit_once(':')?;
@@ -112,7 +113,8 @@ mod tests {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
         let port = listener.local_addr().unwrap().port();
         let own_id = Pid::from_raw(std::process::id().try_into().unwrap()).unwrap();
-        // Another test may be starting a program, which has this test's sockets until it begins.
+        // Another test may be spawning a process, which shares this test's sockets until it calls
+        // exec.
         assert!(pids_listening_on(port).contains(&own_id));
         let error = signal_port_listeners(Signal::CONT, port).unwrap_err();
         assert!(error.contains("no process of the build"), "{error}");

@@ -1,4 +1,4 @@
-//! Waits until the nodes of a build answer.
+//! Waits until the nodes of a build respond.
 
 use std::net::{TcpStream, ToSocketAddrs as _};
 use std::thread;
@@ -10,11 +10,11 @@ use fwit_model::plan::ClusterConfig;
 
 use crate::native::{self, NativeClientConfig, block_on_local};
 
-/// How long nodes may take to answer, and to elect a leader.
+/// How long nodes may take to respond and to elect a leader.
 const READY_TIMEOUT: Duration = Duration::from_secs(120);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// How long one try may take.
+/// Timeout of a single readiness probe.
 pub const PROBE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Waits until `is_ready` succeeds, for two minutes at most. An error of `is_alive` ends the wait.
@@ -44,7 +44,7 @@ pub fn check_port_accepts_connections(host: &str, port: u16) -> Result<()> {
     Ok(())
 }
 
-/// Checks that each node answers and, if the protocol reports a leader, that one node leads.
+/// Checks that every node responds and, if the protocol reports a leader, that there is one.
 pub fn check_cluster_ready(
     cluster: &ClusterConfig,
     client_config: &NativeClientConfig,
@@ -61,7 +61,7 @@ pub fn check_cluster_ready(
     Ok(())
 }
 
-/// How many nodes answer, and whether one leads.
+/// Returns how many nodes respond, and whether there is a leader.
 fn probe_cluster(
     cluster: &ClusterConfig,
     client_config: &NativeClientConfig,
@@ -94,7 +94,7 @@ async fn fetch_node_statuses(
     for node in &cluster.nodes {
         let reply =
             native::fetch_node_status(&transport, cluster, node, client_config.network.clock).await;
-        // A node that answers with a server error is not ready yet.
+        // A node that responds with a server error is not ready yet.
         replies.extend(reply.and_then(Result::ok).filter(|r| r.redirect || r.status < 500));
     }
     Ok(replies)

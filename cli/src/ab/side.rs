@@ -1,4 +1,4 @@
-//! One of the two builds: its ports, its folder for data, its processes and what they print.
+//! One of the two builds under comparison: its ports, data folder, processes and log.
 
 use std::fs::{self, File};
 use std::net::{Ipv4Addr, TcpListener};
@@ -11,12 +11,11 @@ use fwit_model::plan::wire::NodeEntry;
 
 use crate::progress::ProgressReporter;
 
-/// Number of ports for each build.
 pub const PORTS_PER_BUILD: u16 = 20;
-/// Where free ports are searched: below those that systems use for outgoing connections.
+/// Where to look for free ports: below the ephemeral port range.
 const PORT_SEARCH_RANGE: std::ops::Range<u16> = 10_000..32_000;
 
-/// A build.
+/// One side of the comparison: a build that fwit starts, or a cluster that is already running.
 #[derive(Debug)]
 pub struct VariantBuild {
     /// `a` or `b`.
@@ -25,7 +24,7 @@ pub struct VariantBuild {
     pub name: String,
     /// `None` for a cluster that is already running.
     command: Option<String>,
-    /// Its nodes, as commands get them.
+    /// Node addresses, passed to commands as `FWIT_NODES`.
     pub addresses: Vec<String>,
     pub host: String,
     is_started: bool,
@@ -39,7 +38,7 @@ pub struct VariantBuild {
 }
 
 impl VariantBuild {
-    /// A build that is started by this command in a folder. It gets other ports than `other`.
+    /// A build that `command` starts in `folder`. Its ports differ from those of `other`.
     pub fn new(
         (letter, name): (char, String),
         command: String,
@@ -94,7 +93,7 @@ impl VariantBuild {
         })
     }
 
-    /// Whether this program starts and ends it.
+    /// Whether fwit starts and stops it.
     pub fn is_managed(&self) -> bool {
         self.command.is_some()
     }
@@ -121,7 +120,8 @@ impl VariantBuild {
         nodes
     }
 
-    /// Starts the build, unless it is running. Returns whether it has to be made ready.
+    /// Starts the build unless it is running. Returns whether the caller still has to wait for it
+    /// and prepare it.
     pub fn start_if_stopped(&mut self) -> Result<bool> {
         let Some(command) = &self.command else {
             return Ok(!std::mem::replace(&mut self.is_started, true));
@@ -146,7 +146,7 @@ impl VariantBuild {
         ]
     }
 
-    /// Runs a command in the build's folder and waits for its end.
+    /// Runs a command in the build's folder and waits for it to exit.
     pub fn run_build_command(&self, command: &str, progress: &ProgressReporter) -> Result<()> {
         progress.line_printer()(&format!("Building {}", self.name));
         let log = File::options().append(true).open(&self.log).context("the build's output")?;
@@ -166,7 +166,7 @@ impl VariantBuild {
     /// Checks that the build is still running, if it was started.
     ///
     /// # Errors
-    /// When it has ended, with the last lines of its output.
+    /// When it has exited. The error includes the tail of its log.
     pub fn check_still_running(&mut self) -> Result<()> {
         if let Some(guard) = &mut self.guard_process
             && let Some(status) = guard.try_wait()?
@@ -177,7 +177,7 @@ impl VariantBuild {
         Ok(())
     }
 
-    /// Ends all processes of the build, and waits until they have ended.
+    /// Terminates all processes of the build, and waits until they have exited.
     pub fn stop(&mut self) {
         if let Some(mut guard) = self.guard_process.take() {
             drop(guard.stdin.take());
@@ -194,7 +194,7 @@ impl VariantBuild {
         }
     }
 
-    /// Deletes the output: nobody needs it after a success.
+    /// Deletes the build's temporary folder, which is not needed after a successful run.
     pub fn delete_logs(&self) {
         if let Some(temp_folder) = self.log.parent().filter(|_| self.is_managed()) {
             let _ = fs::remove_dir_all(temp_folder);
@@ -208,10 +208,11 @@ impl Drop for VariantBuild {
     }
 }
 
-/// The first of [`PORTS`] free ports in a row, other than the other build's.
+/// Finds [`PORTS_PER_BUILD`] consecutive free ports that the other build has not taken, and returns
+/// the first.
 fn find_free_port_block(taken: Option<u16>) -> Result<u16> {
     let all: Vec<u16> = PORT_SEARCH_RANGE.step_by(PORTS_PER_BUILD.into()).collect();
-    // Programs that search at the same time start at different places. Each takes two blocks.
+    // Concurrent fwit processes start at different offsets. Each takes two blocks.
     let first = 2 * std::process::id() as usize % all.len();
     let is_free = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok();
     let mut list = all.iter().cycle().skip(first).take(all.len()).copied();

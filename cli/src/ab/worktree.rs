@@ -1,18 +1,18 @@
-//! Revisions of a git repository, each in its own folder.
+//! Checks out revisions of a Git repository, each in its own worktree.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 
-/// Prefix of the folders' names. The id of the process that made the folder follows.
+/// Prefix of the worktree folders' names. The id of the process that created the folder follows.
 const FOLDER_PREFIX: &str = "fwit-ab-tree-";
 
-/// What to do in a job whose clone is shallow, as they are by default.
+/// Advice for shallow clones, which are the default in CI jobs.
 const SHALLOW_CLONE_HINT: &str = " This clone has only a part of the history. In GitHub, add `fetch-depth: 0` to the \
                        checkout step. In GitLab, set `GIT_DEPTH: 0`.";
 
-/// The files of a revision, or the working tree of the user.
+/// A checkout of a revision, or the user's working copy.
 #[derive(Debug)]
 pub struct Worktree {
     pub folder: PathBuf,
@@ -20,7 +20,8 @@ pub struct Worktree {
     pub commit: Option<String>,
 }
 
-/// Runs git in the current folder. Returns what it printed, also if it failed.
+/// Runs git in the current directory. The inner result is its standard output or, if it failed, its
+/// standard error.
 fn try_run_git(args: &[&str]) -> Result<Result<String, String>> {
     let mut git = Command::new("git");
     // It must not wait for a password.
@@ -35,14 +36,14 @@ fn run_git(args: &[&str]) -> Result<String> {
     try_run_git(args)?.map_err(|message| anyhow!("git {}: {message}", args.join(" ")))
 }
 
-/// The commit of a revision. `revision` is never read as an option of git. If it is a branch of a
-/// remote that this clone does not have, as in most jobs, it is fetched.
+/// Resolves a revision to a commit hash. `revision` is never interpreted as a git option. A remote
+/// branch that is missing from this clone, as in most CI jobs, is fetched.
 pub fn resolve_commit(revision: &str) -> Result<String> {
     let commit_spec = format!("{revision}^{{commit}}");
     let find =
         || try_run_git(&["rev-parse", "--verify", "--quiet", "--end-of-options", &commit_spec]);
     let mut found = find()?;
-    // Without a message, git works, but does not know the revision.
+    // An empty error message means that git works but does not know the revision.
     if found.as_ref().is_err_and(String::is_empty) {
         found = match fetch_remote_branch(revision)? {
             Ok(_) => find()?,
@@ -56,7 +57,7 @@ pub fn resolve_commit(revision: &str) -> Result<String> {
     })
 }
 
-/// Fetches a branch that is named as `origin/main`.
+/// Fetches a branch given in the form `origin/main`.
 fn fetch_remote_branch(revision: &str) -> Result<Result<String, String>> {
     let remotes = run_git(&["remote"])?;
     let Some((remote, branch)) = revision
@@ -66,7 +67,7 @@ fn fetch_remote_branch(revision: &str) -> Result<Result<String, String>> {
         return Ok(Err(String::new()));
     };
     let refs = format!("+refs/heads/{branch}:refs/remotes/{revision}");
-    // In a whole clone, a depth would cut off its history.
+    // In a full clone, `--depth` would truncate the history.
     let depth = if is_shallow_clone() { "--depth=1" } else { "--no-tags" };
     try_run_git(&["fetch", "--quiet", "--no-tags", depth, remote, &refs])
 }
@@ -121,7 +122,6 @@ impl Worktree {
         Ok(tree)
     }
 
-    /// The working tree of the user.
     pub fn working_copy() -> Result<Worktree> {
         Ok(Worktree { folder: run_git(&["rev-parse", "--show-toplevel"])?.into(), commit: None })
     }
@@ -132,7 +132,8 @@ fn add_worktree(commit: &str, folder: &Path) -> Result<()> {
     run_git(&["worktree", "add", "--quiet", "--detach", "--force", &path, commit]).map(drop)
 }
 
-/// Fetches the submodules of a new working tree, if the user's own has any: git leaves them empty.
+/// Fetches the submodules of a new worktree if the user's working copy uses any, because git leaves
+/// them empty.
 fn init_submodules(folder: &Path) -> Result<()> {
     let are_used = try_run_git(&["config", "--get-regexp", r"^submodule\..*\.url$"])?.is_ok();
     if are_used && folder.join(".gitmodules").exists() {
@@ -152,7 +153,7 @@ impl Drop for Worktree {
 }
 
 fn remove_worktree(folder: &Path) {
-    // What is left is removed by the next `fwit ab`.
+    // If this fails, the next `fwit ab` removes the worktree.
     let _ = run_git(&["worktree", "remove", "--force", &folder.to_string_lossy()]);
 }
 

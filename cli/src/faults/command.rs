@@ -1,4 +1,4 @@
-//! Runs a command with `sh -c`, for a limited time.
+//! Runs a command with `sh -c`, with a timeout.
 
 use std::fs::File;
 use std::io::{Read as _, Seek as _, SeekFrom};
@@ -11,14 +11,13 @@ use tokio::time::timeout;
 
 use crate::terminal;
 
-/// Time limit of a command.
 const COMMAND_TIMEOUT: Duration = Duration::from_micros(EXTERNAL_FAULT_TIMEOUT.0);
-/// How much of the end of the output is read, bytes.
+/// How much of the end of the output is read.
 const TAIL_BYTES: i64 = 2_000;
-/// Most characters of the output that are shown.
+/// Limit on the output that an error message shows.
 const MAX_MESSAGE_CHARS: usize = 100;
 
-/// The processes of a command. They are killed when this is dropped before the command has ended.
+/// Kills a command's process group when dropped, unless the command has already exited.
 struct ProcessGroupGuard(Option<u32>);
 
 impl Drop for ProcessGroupGuard {
@@ -27,16 +26,15 @@ impl Drop for ProcessGroupGuard {
     }
 }
 
-/// Kills the processes of the command with this id.
 pub fn kill_process_group(id: u32) {
     #[cfg(unix)]
     if let Some(group) = i32::try_from(id).ok().and_then(rustix::process::Pid::from_raw) {
-        // If it has ended in the meantime, there is nothing to kill.
+        // If the group has exited in the meantime, there is nothing to kill.
         let _ = rustix::process::kill_process_group(group, rustix::process::Signal::KILL);
     }
 }
 
-/// The command, with a process group of its own, so that Ctrl-C does not end it.
+/// Builds the command with its own process group, so that Ctrl-C does not reach it.
 fn shell_command(text: &str) -> Command {
     let mut command = Command::new("sh");
     command.arg("-c").arg(text).stdin(Stdio::null());
@@ -45,8 +43,8 @@ fn shell_command(text: &str) -> Command {
     command
 }
 
-/// A command that was started. What it leaves in the background goes on after its end, such as a
-/// node that it has started.
+/// A command that was started. Background processes that it spawns, such as a restarted node, keep
+/// running after it exits.
 pub struct RunningCommand {
     child: Child,
     group: ProcessGroupGuard,
@@ -60,7 +58,8 @@ fn spawn_error_message(error: &std::io::Error) -> String {
 impl RunningCommand {
     pub fn spawn(text: &str) -> Result<RunningCommand, String> {
         let spawn = || {
-            // A file, because a pipe would end with this program, and with it what writes to it.
+            // Use a file: a pipe would close when fwit exits, which would kill the processes that
+            // write to it.
             let output = tempfile::tempfile()?;
             let mut command = shell_command(text);
             command.stdout(output.try_clone()?).stderr(output.try_clone()?);
@@ -70,7 +69,6 @@ impl RunningCommand {
         spawn().map_err(|error| spawn_error_message(&error))
     }
 
-    /// The id of its process group.
     pub fn process_group_id(&self) -> Option<u32> {
         self.group.0
     }
@@ -92,7 +90,7 @@ impl RunningCommand {
     }
 }
 
-/// Starts a command whose end nobody waits for.
+/// Starts a command without waiting for it.
 pub fn spawn_detached(text: &str) {
     if let Err(error) = shell_command(text).stdout(Stdio::null()).stderr(Stdio::null()).spawn() {
         terminal::print_stderr_line(&format!("fwit: a fault stays: {error}"));
@@ -160,7 +158,7 @@ mod tests {
                 std::thread::yield_now();
             }
         };
-        // `exec`: the process that is looked for is the one that waits.
+        // With `exec`, the recorded process id belongs to the process that sleeps.
         let text = format!("echo $$ > {}; exec sleep 1000", begun.display());
         block_on_local(async {
             let task = tokio::spawn(async move { run_to_completion(&text).await });

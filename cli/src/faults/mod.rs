@@ -1,9 +1,12 @@
-//! `--fault` and `--undo`: faults that are caused by commands.
+//! `--fault` and `--undo`: faults that are injected by shell commands.
 //!
-//! Invariants: commands come only from the command line, and are never saved. Of a plan, which may
-//! be a stranger's, only names of nodes get into a command, and only names that no shell can
-//! misread. At the end of a run, each fault that has an undo command is undone.
-//! Tests: beside the code; tests/cli/faults.rs runs the program.
+//! Invariants:
+//! - Commands come only from the command line, and are never saved.
+//! - A plan may be untrusted. Only its node names are inserted into commands, and only names that
+//!   are shell-safe.
+//! - At the end of a run, every fault that has an undo command is undone.
+//!
+//! End-to-end tests are in tests/cli/faults.rs.
 
 mod command;
 
@@ -20,17 +23,17 @@ use fwit_model::protocol::check_fault_name;
 use self::command::RunningCommand;
 use crate::files;
 
-/// The place of the node's name in a command.
+/// The placeholder for the node's name in a command.
 const NODE_PLACEHOLDER: &str = "${node}";
 
-/// The faults of the command line. Clones share their state.
+/// The faults defined on the command line. Clones share their state.
 #[derive(Clone, Debug, Default)]
 pub struct ShellFaults {
     definitions: Arc<BTreeMap<String, FaultCommands>>,
     state: Arc<Mutex<InjectionState>>,
 }
 
-/// The commands of a fault.
+/// The commands that inject and undo one fault.
 #[derive(Debug)]
 struct FaultCommands {
     inject: String,
@@ -39,10 +42,10 @@ struct FaultCommands {
 
 #[derive(Debug, Default)]
 struct InjectionState {
-    /// Faults that were caused and must be undone, as fault and node. The value says whether the
-    /// command that undoes it is running.
+    /// Injected faults that still have to be undone, keyed by fault name and node name. The value
+    /// is whether the undo command is running.
     pending_undo: BTreeMap<(String, String), bool>,
-    /// One command at a time runs for a node, so that a fault is undone after it was caused.
+    /// Only one command runs per node at a time, so that a fault's undo runs after its injection.
     node_locks: BTreeMap<String, Arc<tokio::sync::Mutex<()>>>,
     /// The process groups of the commands that are injecting a fault, by node.
     injecting: BTreeMap<String, u32>,
@@ -51,7 +54,7 @@ struct InjectionState {
 }
 
 impl ShellFaults {
-    /// Reads the flags: `kill=docker kill ${node}`.
+    /// Parses flag values such as `kill=docker kill ${node}`.
     pub fn from_flags(faults: &[String], undos: &[String]) -> Result<ShellFaults> {
         let mut definitions = BTreeMap::new();
         for text in faults {
@@ -70,10 +73,10 @@ impl ShellFaults {
         Ok(ShellFaults { definitions: Arc::new(definitions), state: Arc::default() })
     }
 
-    /// Checks that all faults of the plans can be caused, and that all commands are used.
+    /// Checks that every fault in the plans can be injected, and that every command is used.
     ///
     /// # Errors
-    /// When not, or when a node's name could change the meaning of a command.
+    /// When either check fails, or a node's name could change the meaning of a command.
     pub fn validate_for_plans<'a>(&self, plans: impl IntoIterator<Item = &'a Plan>) -> Result<()> {
         let mut used = BTreeSet::new();
         for plan in plans {
@@ -90,7 +93,7 @@ impl ShellFaults {
                 .nodes
                 .iter()
                 .try_for_each(|node| validate_shell_safe_name(&node.name).map(drop))?;
-            // Otherwise a saved run would not show which of the two was caused.
+            // Otherwise a saved run would not show which of the two was injected.
             let taken =
                 |name: &&String| plan.cluster.protocol.faults().iter().any(|f| f.name == **name);
             if let Some(name) = self.definitions.keys().find(taken) {
@@ -118,7 +121,8 @@ impl ShellFaults {
     }
 
     /// Kills the commands that are still injecting a fault, so that none finishes after its undo.
-    /// Then starts to undo all faults, and does not wait for that: the program ends now.
+    /// Then starts all undo commands without waiting for them, because the process is about to
+    /// exit.
     pub fn undo_all_detached(&self) {
         let mut state = self.lock_state();
         state.is_exiting = true;
@@ -135,7 +139,7 @@ impl ShellFaults {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Runs the command that causes a fault, or the one that undoes it.
+    /// Runs the command that injects a fault, or the one that undoes it.
     async fn run_fault_command(self, name: String, node: String, undo: bool) -> Result<(), String> {
         let node_lock = self.lock_state().node_locks.entry(node.clone()).or_default().clone();
         let _guard = node_lock.lock().await;
@@ -151,8 +155,8 @@ impl ShellFaults {
         outcome
     }
 
-    /// Starts a command; `None` if there is nothing to do. The state stays locked meanwhile, so
-    /// that [`Commands::undo_at_once`] knows every command that runs.
+    /// Starts a command, or returns `None` if there is nothing to do. The state stays locked
+    /// meanwhile, so that [`ShellFaults::undo_all_detached`] sees every running command.
     fn spawn_fault_command(
         &self,
         fault: &(String, String),
@@ -193,14 +197,14 @@ impl FaultInjector for ShellFaults {
     ) -> Pin<Box<dyn Future<Output = Result<(), String>> + 'a>> {
         Box::pin(async move {
             let node = validate_shell_safe_name(&node.name).map_err(|error| error.to_string())?;
-            // In a task of its own: the end of the load does not cut off a command that is running.
+            // Run in a separate task, so that the end of the load does not cancel a running
+            // command.
             let task = tokio::spawn(self.clone().run_fault_command(name.into(), node.into(), undo));
             task.await.unwrap_or_else(|_| Err("it was cut off".into()))
         })
     }
 }
 
-/// Name and command of a flag.
 fn split_name_and_command<'a>(flag: &str, text: &'a str) -> Result<(&'a str, String)> {
     let (name, command) = text.split_once('=').unwrap_or((text, ""));
     let name = name.trim();
@@ -216,7 +220,7 @@ fn split_name_and_command<'a>(flag: &str, text: &'a str) -> Result<(&'a str, Str
     Ok((name, command.to_owned()))
 }
 
-/// The name of a node, if a shell takes it as one word that is neither an option nor a path.
+/// Returns the node's name if a shell treats it as one word that is neither an option nor a path.
 fn validate_shell_safe_name(name: &str) -> Result<&str> {
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
     let has_valid_start = !name.is_empty() && !name.starts_with(['-', '.']);

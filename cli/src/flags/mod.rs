@@ -1,4 +1,4 @@
-//! The command line.
+//! Definitions of the subcommands and their flags.
 
 mod ab;
 

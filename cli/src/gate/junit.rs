@@ -7,7 +7,6 @@ use quick_xml::escape::escape;
 use crate::flags::ExitPolicyFlags;
 use crate::terminal::strip_control_chars;
 
-/// The results that JUnit has.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum JunitStatus {
     Passed,
@@ -27,7 +26,7 @@ fn junit_status(check: &Check, policy: ExitPolicyFlags) -> JunitStatus {
     }
 }
 
-/// A suite with one case per check. Without checks, it has an error.
+/// A test suite with one case per check. Without checks, it contains one error.
 pub fn render_junit_xml(
     name: &str,
     seconds: f64,
@@ -56,8 +55,9 @@ pub fn render_junit_xml(
     )
 }
 
-/// Some servers show a failure's attribute, others its text, so the words are in both. If names in
-/// a class are equal, some servers keep only the first case, so the class is the run's name.
+/// Some CI servers show a failure's attribute and others its text, so the message is in both. Some
+/// keep only the first of several cases with the same name and class, so the class is the run's
+/// name.
 fn render_test_case(run: &str, check: &Check, result: JunitStatus) -> String {
     let (name, detail) = (escape_xml(&check.full_name()), escape_xml(&check.detail));
     let (status, message) = (check.status.label(), escape_xml(&describe_check(check)));

@@ -1,4 +1,4 @@
-//! Writes a result's Markdown to a file, and to GitHub's summary of a step.
+//! Writes a result's Markdown to a file, and to the GitHub Actions step summary.
 
 use std::fs::OpenOptions;
 use std::io::Write as _;
@@ -8,7 +8,7 @@ use anyhow::{Context as _, Result};
 
 use crate::files;
 
-/// The environment variable with the path of the file for a step's summary on GitHub.
+/// The environment variable with the path of the step summary file.
 const STEP_SUMMARY_ENV_VAR: &str = "GITHUB_STEP_SUMMARY";
 
 /// Writes the text to `path`. Also appends it to the step's summary, if this is a step on GitHub.

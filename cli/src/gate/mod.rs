@@ -1,8 +1,9 @@
 //! Turns the list of checks into an exit code, JSON, JUnit XML and Markdown.
 //!
-//! Invariants: the checks come from `fwit_report::checks`, as in the page. Flags only add rules
-//! against a baseline, and say which results count. Noise never fails a check.
-//! Tests: beside the code; tests/cli/checks.rs runs the program.
+//! Invariants: the checks come from `fwit_report::checks`, as in the page. Flags only add baseline
+//! rules and select which results count. Noise never fails a check.
+//!
+//! End-to-end tests are in tests/cli/checks.rs.
 
 mod baseline;
 mod junit;
@@ -70,8 +71,8 @@ impl RunGateFlags {
 }
 
 impl ExperimentGateFlags {
-    /// Adds the waivers of the command line to the experiment's checks. Without `--fail-if-worse`,
-    /// only the checks that the comparison itself is valid count.
+    /// Applies the command line's waivers to the experiment's checks. Without `--fail-if-worse`,
+    /// only the checks of the comparison's own validity count.
     pub fn evaluate_experiment(&self, view: &mut ExperimentView) -> ExitOutcome {
         self.policy.apply_waivers(&mut view.checks);
         let is_about_validity = |kind| {

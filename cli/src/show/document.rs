@@ -6,7 +6,6 @@ use crate::terminal::{
     TerminalCell, TerminalColumn, TerminalTable, TerminalTextBuilder, TerminalTone,
 };
 
-/// The longest heading of a column, characters.
 const MAX_HEADER_CHARS: usize = 16;
 
 /// `chart` adds what the terminal shows in place of the main chart.

@@ -1,4 +1,4 @@
-//! A run's latencies as bars.
+//! Draws a run's latency histogram as text bars.
 
 use fwit_present::figure;
 use fwit_report::run::view::{LogHistogram, RunView};
@@ -7,9 +7,8 @@ use crate::terminal::{
     TerminalCell, TerminalColumn, TerminalTable, TerminalTextBuilder, TerminalTone,
 };
 
-/// Maximum number of bars.
 const MAX_BARS: usize = 10;
-/// Latencies below this are one bar: clocks can't distinguish them.
+/// Latencies below this share one bar, because clocks can't distinguish them.
 const MIN_RESOLVED_LATENCY_US: f64 = 10.0;
 /// Length of the longest bar, in columns.
 const MAX_BAR_WIDTH: f64 = 36.0;
@@ -40,7 +39,8 @@ pub fn write_latency_histogram(sheet: &mut TerminalTextBuilder, run: &RunView) {
     sheet.add_blank_line();
 }
 
-/// Merges neighbouring bins into a few bars: the start of each in µs, and its number of answers.
+/// Merges neighbouring bins into a few bars. Returns the start of each in µs, and its number of
+/// responses.
 fn merge_bins_into_bars(histogram: &LogHistogram) -> Vec<(f64, u64)> {
     let all = histogram.edges_us.iter().copied().zip(histogram.counts.iter().copied());
     let (short, rest): (Vec<_>, Vec<_>) =

@@ -25,7 +25,7 @@ pub fn run_show(flags: &ShowFlags) -> Result<()> {
         let items = match group.open(&flags.read) {
             Ok(items) => items,
             Err(error) => {
-                // The last error becomes that of the command.
+                // The last error is returned as the command's error; earlier ones are printed here.
                 if let Some(error) = last_error.replace(error) {
                     terminal::print_stderr_line(&format!("fwit: {error:#}"));
                 }

@@ -1,9 +1,8 @@
-//! Texts for a terminal: prose within its width, tables, and colours where they mean something.
+//! Terminal output: wrapped prose, tables, and colours that carry a meaning. The wording of results
+//! is in the library crates.
 //!
-//! Does not contain: the words of fwit's results, which are in the crates.
-//! Invariant: control characters from files never reach the terminal. Colours are left out in a
-//! pipe and with `NO_COLOR`.
-//! Tests: beside the code.
+//! Invariants: control characters from files never reach the terminal. There are no colours in a
+//! pipe or with `NO_COLOR`.
 
 mod sheet;
 mod table;
@@ -23,7 +22,7 @@ pub fn prose_width() -> usize {
     textwrap::termwidth().clamp(40, MAX_PROSE_WIDTH)
 }
 
-/// Prints a text on standard output. A reader that went away (`| head`) is not an error.
+/// Prints text on standard output. A broken pipe (`| head`) is not an error.
 pub fn print_stdout(text: &str) -> io::Result<()> {
     let mut out = anstream::stdout().lock();
     match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {
@@ -32,7 +31,6 @@ pub fn print_stdout(text: &str) -> io::Result<()> {
     }
 }
 
-/// Prints a line on standard error.
 pub fn print_stderr_line(text: &str) {
     // There is no other place to report an error.
     let _ = writeln!(anstream::stderr().lock(), "{text}");

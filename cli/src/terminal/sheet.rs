@@ -1,11 +1,11 @@
-//! A text that is built part by part: sentences, lists, tables.
+//! Builds terminal output from paragraphs, lists and tables.
 
 use textwrap::Options;
 
 use super::table::TerminalTable;
 use super::tone::{TerminalTone, strip_control_chars};
 
-/// A text for a terminal of a certain width.
+/// Text that is wrapped to a terminal's width.
 #[derive(Clone, Debug)]
 pub struct TerminalTextBuilder {
     width: usize,
@@ -24,12 +24,11 @@ impl TerminalTextBuilder {
         }
     }
 
-    /// Adds one or more sentences.
     pub fn add_paragraph(&mut self, tone: TerminalTone, text: &str) {
         self.add_with_hanging_indent("", tone, text, tone);
     }
 
-    /// Adds an item of a list: a short mark, and its text.
+    /// Adds a list item: a short marker, and its text.
     pub fn add_list_item(&mut self, mark: &str, tone: TerminalTone, text: &str) {
         self.add_with_hanging_indent(&format!("{mark} "), tone, text, TerminalTone::Plain);
     }

@@ -1,13 +1,12 @@
-//! A table of texts, as wide as its content. If the terminal is narrower, the least important
-//! columns are dropped.
+//! A text table, as wide as its content. If the terminal is narrower, the least important columns
+//! are hidden.
 
 use textwrap::core::display_width;
 
 use super::tone::{TerminalTone, strip_control_chars};
 
-/// Space between two columns.
 const COLUMN_GAP: usize = 2;
-/// Minimum width of a shortened name.
+/// Minimum width of a truncated text column.
 const MIN_TRUNCATED_WIDTH: usize = 8;
 
 #[derive(Clone, Debug)]
@@ -18,7 +17,7 @@ pub struct TerminalColumn {
 }
 
 impl TerminalColumn {
-    /// A column of figures, aligned right.
+    /// A column for numbers.
     pub fn right_aligned(header: &str) -> TerminalColumn {
         TerminalColumn {
             header: strip_control_chars(header),
@@ -27,12 +26,13 @@ impl TerminalColumn {
         }
     }
 
-    /// A column of words, aligned left.
+    /// A column for text.
     pub fn left_aligned(header: &str) -> TerminalColumn {
         TerminalColumn { is_left_aligned: true, ..TerminalColumn::right_aligned(header) }
     }
 
-    /// Sets when a narrow terminal drops the column: the highest number goes first, 0 never.
+    /// Sets when a narrow terminal hides the column: the highest priority is hidden first, and 0
+    /// never.
     pub fn with_hide_priority(self, hide_priority: u8) -> TerminalColumn {
         TerminalColumn { hide_priority, ..self }
     }
@@ -78,7 +78,7 @@ impl TerminalTable {
         self.rows.push(cells);
     }
 
-    /// Its lines, no wider than `width` where that is possible.
+    /// Renders the table, no wider than `width` if possible.
     pub fn render_lines(&self, width: usize) -> Vec<String> {
         let width_of = |i: usize| {
             let cells = self.rows.iter().filter_map(|row| row.get(i));
@@ -99,7 +99,7 @@ impl TerminalTable {
             };
             visible.retain(|(i, _)| hide_priority(*i) != highest_priority);
         }
-        // If the table is still too wide, the widest column of words is shortened.
+        // If the table is still too wide, truncate the widest text column.
         let excess = total(&visible).saturating_sub(width);
         let text_columns = visible
             .iter_mut()
@@ -138,7 +138,7 @@ impl TerminalTable {
     }
 }
 
-/// Shortens a text to a width.
+/// Truncates text to a display width, with an ellipsis.
 pub fn truncate_to_width(text: &str, width: usize) -> String {
     if display_width(text) <= width {
         return text.to_string();

@@ -1,8 +1,8 @@
-//! Colours by their meaning, and texts without characters that control a terminal.
+//! Semantic colours, and removal of terminal control characters from text.
 
 use anstyle::{AnsiColor, Style};
 
-/// The meaning of a colour. The words next to it say the same.
+/// The meaning of a colour. The text always conveys the same meaning without it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum TerminalTone {
     #[default]
@@ -17,7 +17,7 @@ pub enum TerminalTone {
 }
 
 impl TerminalTone {
-    /// A text in its colour.
+    /// Wraps text in this tone's ANSI style.
     pub fn paint(self, text: &str) -> String {
         let style = match self {
             TerminalTone::Plain => return text.to_string(),
@@ -31,8 +31,8 @@ impl TerminalTone {
     }
 }
 
-/// A text on one line, without control characters and without characters that change the writing
-/// direction.
+/// Replaces control characters, including line breaks, by spaces, and removes bidirectional
+/// overrides.
 pub fn strip_control_chars(text: &str) -> String {
     let is_bidi_control = |c: &char| matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
     text.chars()

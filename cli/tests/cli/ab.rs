@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use serde_json::json;
 use tempfile::TempDir;
 
-/// Starts one node, and saves its port and its data folder.
+/// Starts one node, and records its port and its data folder.
 const START_NODE_COMMAND: &str = "echo $FWIT_PORT $FWIT_DATA >> \"$SEEN\"; exec \"$FWIT\" node --id 1 --nodes 1 \
     --port $FWIT_PORT --peer-port $((FWIT_PORT+10)) --data \"$FWIT_DATA\"";
 
@@ -167,7 +167,7 @@ fn the_slow_commit_is_found_and_an_interrupted_bisect_resumes() {
     );
     let run = format!("{START_NODE_COMMAND} --read-ms $(cut -d' ' -f1 version)");
     let bisect = || {
-        // `ab` also writes the plan.
+        // `ab_command` also writes the plan.
         let mut command = ab_command(&repo, &[]);
         let seen = folder.path().join("seen");
         command
@@ -188,7 +188,7 @@ fn the_slow_commit_is_found_and_an_interrupted_bisect_resumes() {
         "{text}\n{stderr}"
     );
     assert_builds_cleaned_up(&started_builds(folder.path()));
-    // All commits are judged, so nothing starts.
+    // All commits have saved verdicts, so no build starts.
     let before = started_builds(folder.path()).len();
     assert_eq!(String::from_utf8_lossy(&bisect().output().unwrap().stdout), text);
     assert_eq!(started_builds(folder.path()).len(), before);
@@ -228,8 +228,8 @@ fn revisions_run_one_at_a_time_and_a_killed_comparison_leaves_nothing() {
     );
     assert_eq!(run_git(&repo, &["worktree", "list"]).lines().count(), 1);
 
-    // If `fwit ab` is killed while a build runs, its guard ends the build, and the next `fwit ab`
-    // removes the working trees.
+    // If `fwit ab` is killed while a build runs, its guard stops the build, and the next `fwit ab`
+    // removes the worktrees.
     let before = started_builds(folder.path()).len();
     let mut child = command().stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
     let mut lines = BufReader::new(child.stderr.take().unwrap());
@@ -240,7 +240,7 @@ fn revisions_run_one_at_a_time_and_a_killed_comparison_leaves_nothing() {
     }
     child.kill().unwrap();
     child.wait().unwrap();
-    // Only the killed program held the pipe, so reading ends here.
+    // Only the killed process held the pipe, so the read returns.
     lines.read_to_string(&mut line).unwrap();
     assert!(started_builds(folder.path()).len() > before);
     assert_builds_cleaned_up(&started_builds(folder.path()));
@@ -251,7 +251,7 @@ fn revisions_run_one_at_a_time_and_a_killed_comparison_leaves_nothing() {
     assert_eq!(run_git(&repo, &["worktree", "list"]).lines().count(), 1);
 }
 
-/// Runs `fwit ab` for a revision, with a build that prints its files and ends.
+/// Runs `fwit ab` for a revision, with a build that prints its files and exits.
 fn ab_stderr_for_revision(repo: &Path, revision: &str, extra_env: &[(&str, &str)]) -> String {
     let run = "cat version library/version; exit 3";
     let mut command = ab_command(repo, &["--git", revision, "--run", run]);

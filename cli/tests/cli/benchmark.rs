@@ -63,7 +63,8 @@ fn period_without_metrics_is_not_counted_as_zero() {
     assert!(["a", "b"].iter().all(|build| json["metrics"][0][build].as_f64().unwrap() > 1e6));
 }
 
-/// A load that prints one text for A and one for B. `$v` is 1000 to 1006, by pair.
+/// A `--load` command that runs `a` for build A and `b` for build B. `$v` is 1000 to 1006,
+/// depending on the pair.
 fn load_command_per_build(a: &str, b: &str) -> String {
     format!("v=$((1000 + (n - 1) / 2 % 7)); if [ $FWIT_SIDE = a ]; then {a}; else {b}; fi")
 }
@@ -115,7 +116,7 @@ fn the_compared_and_the_ignored_lines_are_printed_once() {
 
 #[test]
 fn strict_turns_an_inconclusive_comparison_into_exit_code_4() {
-    // Each pair has a ratio of 2 or 1/2, in turns.
+    // The pairs alternate between ratios of 2 and 1/2.
     let load = load_command_per_build(
         "echo put: $((100 + (n - 1) / 2 % 2 * 100)) ms",
         "echo put: $((200 - (n - 1) / 2 % 2 * 100)) ms",

@@ -42,15 +42,15 @@ pub enum ServerDefect {
     RefusesSubscribers,
     /// Closes each stream after five events.
     ClosesStreams,
-    /// Also accepts a position to resume from, but ignores it.
+    /// Closes streams too, and accepts a resume position but ignores it.
     IgnoresResume,
     FaultFails,
     UndoFails,
-    /// The second node leads after 10 s, and returns first values between these seconds.
+    /// The second node becomes leader after 10 s, and returns each key's oldest value between these
+    /// seconds.
     StaleAtSecondLeader(u64, u64),
 }
 
-/// The protocol of this server.
 pub fn server_protocol_json() -> Value {
     let request = |method: &str, path: &str| json!({ "method": method, "path": path });
     let write = |path: &str| json!({ "method": "PUT", "path": path, "body": "${value}" });
@@ -70,7 +70,7 @@ pub fn server_protocol_json() -> Value {
     })
 }
 
-/// Interval at which a stream looks for new events.
+/// Interval at which a stream polls for new events.
 const STREAM_POLL_INTERVAL: Micros = Micros(5_000);
 
 #[derive(Default)]

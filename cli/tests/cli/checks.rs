@@ -1,7 +1,8 @@
-//! Every command that evaluates checks, against every kind of broken server and healthy controls.
+//! Runs every command that evaluates checks against every kind of broken server, and against
+//! healthy controls.
 //!
-//! A new kind of server is a line in [`CASES`]. A new command is a line in [`IN_PROCESS`] or
-//! [`COMMANDS`].
+//! To add a kind of server, add a line to [`CASES`]. To add a command, add a line to
+//! [`IN_PROCESS_COMMANDS`] or [`CLI_COMMANDS`].
 
 use std::fs;
 use std::rc::Rc;
@@ -28,8 +29,8 @@ use tempfile::TempDir;
 
 use crate::broken_server::{BrokenServer, ServerDefect, VirtualServer, server_protocol_json};
 
-/// A server, fields that replace those of the plan, the check that shows the defect with its
-/// status, and the verdict.
+/// The server's defect, fields that override the plan's, the check that detects the defect, its
+/// expected status, and the expected verdict.
 type DefectCase = (ServerDefect, &'static str, CheckKind, CheckStatus, CheckStatus);
 
 const CUT_FAULT_FIELDS: &str = r#""chaos": ["at 0.3s: cut n1 for 0.3s"]"#;
@@ -139,7 +140,7 @@ fn checks_of_linked_run(plan: &Value, defect: ServerDefect) -> Vec<Check> {
     summary::build_run_view(&link::decode_run_link(&link).unwrap()).run.checks
 }
 
-/// A check that the search skips has to be named. Its limit replaces the default check of errors.
+/// The search must name every check that it skips. Its limit replaces the default error check.
 fn checks_of_capacity_search(plan: &Value, defect: ServerDefect) -> Vec<Check> {
     let length = Micros::from_secs(30.0);
     let capacity_request =

@@ -1,7 +1,7 @@
-//! Programs rely on the flags, JSON fields, metric names and JUnit test names of a release, so
-//! none of them may disappear. `fixtures/contract.txt` lists them.
+//! Scripts rely on the flags, JSON fields, metric names and JUnit test names of a release, so none
+//! of them may disappear. `fixtures/contract.txt` lists them.
 //!
-//! To add the names of a release, run this test with `FWIT_RELEASE` set to that release's program.
+//! To add the names of a release, run this test with `FWIT_RELEASE` set to that release's binary.
 //! Lines are never removed.
 #![cfg(unix)]
 

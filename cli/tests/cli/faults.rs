@@ -1,4 +1,4 @@
-//! Faults by command: real nodes on loopback are stopped and continued with signals.
+//! Tests of `--fault`: real nodes on loopback are stopped and continued with signals.
 #![cfg(unix)]
 
 use std::fs;
@@ -12,7 +12,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-/// Commands that stop and continue a node, and write that down.
+/// Commands that stop and continue a node, and log that they did.
 const HALT_FAULT: &str = "halt=kill -STOP $(cat ${node}.pid) && echo halted ${node} >> log";
 const HALT_UNDO: &str = "halt=kill -CONT $(cat ${node}.pid) && echo continued ${node} >> log";
 
@@ -156,7 +156,8 @@ fn ctrl_c_undoes_faults_once_or_twice() {
 #[test]
 fn a_second_ctrl_c_kills_a_running_fault_command_before_the_undo() {
     let node = TestNode::start("n1", 600, &["at 0s: halt n1"]);
-    // The subshell stands for a process that the command started. The undo notes if it still runs.
+    // The subshell represents a process that the command started. The undo command logs whether it
+    // is still running.
     let fault = "halt=(sleep 600; echo ${node}) & echo $! > child.pid; echo started >> log; wait";
     let undo = "halt=echo undo ${node} $(grep -s sleeping /proc/$(cat child.pid)/status) >> log";
     let mut child = node.native_run_command(&["--fault", fault, "--undo", undo]).spawn().unwrap();

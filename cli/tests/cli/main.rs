@@ -1,4 +1,4 @@
-//! Tests that run the program. They are one program, so that their waits overlap.
+//! End-to-end tests of the `fwit` binary. They form one test program, so that their waits overlap.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,
@@ -18,7 +18,7 @@ mod shell;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-/// The program with these arguments, in this folder.
+/// A command that runs `fwit` with these arguments in this folder.
 fn fwit_command(folder: impl AsRef<Path>, args: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_fwit"));
     // Tests that run on GitHub must not write a summary there.

@@ -1,4 +1,4 @@
-//! `fwit run --native` at servers with a fault, and at the limits of its machine.
+//! Tests of `fwit run --native` against faulty servers, and at the resource limits of its machine.
 #![cfg(unix)]
 
 use fwit_test_support::faulty;
@@ -20,7 +20,7 @@ use tempfile::TempDir;
 /// How long a run of a few seconds may take.
 const RUN_TIMEOUT: Duration = Duration::from_secs(120);
 
-/// A server on a thread of its own.
+/// Starts a server on its own thread. Returns its URL and its counters.
 fn spawn_faulty_server(fault: ServerFault) -> (String, Arc<FaultyServerState>) {
     let (sender, server) = channel();
     thread::spawn(move || {
@@ -33,7 +33,7 @@ fn spawn_faulty_server(fault: ServerFault) -> (String, Arc<FaultyServerState>) {
     server.recv().unwrap()
 }
 
-/// A plan for items, with these settings of the load.
+/// A plan for the `/items` API, with these load settings.
 fn plan_with_load(node: &str, load: &Value) -> Value {
     let operation = |name: &str, kind: &str, key: &str, method: &str, body: &str| {
         let mut request = json!({ "method": method, "path": "/items/${key}" });
@@ -61,7 +61,7 @@ fn plan_with_load(node: &str, load: &Value) -> Value {
     })
 }
 
-/// Starts a run after these commands of a shell.
+/// Starts a run in a shell that first executes `shell_setup`.
 fn spawn_native_run(folder: &Path, shell_setup: &str, plan: &Value) -> Child {
     fs::write(folder.join("plan.json"), plan.to_string()).unwrap();
     let mut command = Command::new("sh");
@@ -71,7 +71,7 @@ fn spawn_native_run(folder: &Path, shell_setup: &str, plan: &Value) -> Child {
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap()
 }
 
-/// Waits for the end of a run: its exit code, and what it printed.
+/// Waits for a run to exit. Returns its exit code and its output.
 fn wait_for_exit(mut child: Child) -> (Option<i32>, String) {
     let mut out = child.stdout.take().unwrap();
     let mut stderr = child.stderr.take().unwrap();
@@ -110,7 +110,7 @@ fn run_against_faulty_server(
     (code, text, serde_json::from_slice(&saved).unwrap(), server_stats)
 }
 
-/// Requests of all operations that ended in one of these ways.
+/// The number of requests, over all operations, with one of these outcomes.
 fn count_outcomes(run: &Value, outcomes: &[&str]) -> u64 {
     let all = run["totals"].as_object().unwrap().values();
     all.map(|op| outcomes.iter().filter_map(|name| op[*name].as_u64()).sum::<u64>()).sum()
@@ -151,7 +151,8 @@ fn gzip_responses_pass_verification() {
 #[test]
 fn endless_responses_use_bounded_memory() {
     let load = json!({ "entities": 200, "think_ms": 0 });
-    // The limit is for addresses. Each thread takes many of them for an arena of its own.
+    // The limit applies to address space, and each thread would reserve much of it for its own
+    // malloc arena.
     let shell_setup = "export MALLOC_ARENA_MAX=1; ulimit -v 1200000";
     let (_, text, saved, _) =
         run_against_faulty_server(shell_setup, ServerFault::EndlessBody, &load);
@@ -227,7 +228,7 @@ fn nohup_keeps_a_run_alive() {
 fn full_disk_still_prints_result_and_leaves_no_partial_file() {
     let folder = TempDir::new().unwrap();
     let (node, _) = spawn_faulty_server(ServerFault::None);
-    // The system refuses larger files as it refuses them on a full disk.
+    // A file size limit makes writes fail as they do on a full disk.
     let shell_setup = "trap '' XFSZ; ulimit -f 4";
     let (code, text) = wait_for_exit(spawn_native_run(
         folder.path(),

@@ -1,4 +1,4 @@
-//! The program as a shell sees it: exit codes, files, what it prints into a pipe.
+//! Tests of the CLI as a shell sees it: exit codes, files, and output to a pipe.
 
 use std::fs;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
@@ -59,7 +59,7 @@ fn thresholds_decide_the_exit_code() {
     assert_eq!(run("fail", "cluster.p50 < 1us").0, Some(99));
     let (code, out, _) = run("few", "get.cluster.p99.9 < 1s");
     assert_eq!(code, Some(4), "{out}");
-    // `check` judges the saved runs in the same way.
+    // `check` evaluates the saved runs in the same way.
     for (name, code) in [("pass", 0), ("fail", 99), ("few", 4)] {
         let (again, out, _) = run_fwit(folder.path(), &["check", &format!("{name}.fwit.json")]);
         assert_eq!(again, Some(code), "{out}");
@@ -74,7 +74,7 @@ fn errors_explain_their_cause() {
     fs::write(&path, text).unwrap();
     let (code, _, stderr) = run_fwit(folder.path(), &["run", "bad.json"]);
     assert_eq!(code, Some(1));
-    // Both mistakes at once, each at its field.
+    // Both problems are reported together, each with its field.
     assert!(stderr.contains("load.entities") && stderr.contains("thresholds"), "{stderr}");
     let (code, _, stderr) = run_fwit(folder.path(), &["show", "nothing.json"]);
     assert!(code == Some(1) && stderr.contains("cannot open nothing.json"), "{stderr}");
@@ -190,7 +190,7 @@ fn files_of_other_tools_are_shown_within_80_columns_and_without_colours() {
         let wide: Vec<&str> = out.lines().filter(|line| line.chars().count() > 80).collect();
         assert!(wide.is_empty(), "{file}: {wide:#?}");
     }
-    // A reader that goes away is not an error.
+    // A broken pipe is not an error.
     let mut child = fwit_command(&fixtures, &["show", "k6/points.json"])
         .stdout(Stdio::piped())
         .spawn()
@@ -263,7 +263,6 @@ fn runs_experiments_on_simulated_clusters() {
     assert_eq!((gate_exit_code(same(), 6), gate_exit_code(same(), 2)), (Some(0), Some(4)));
 }
 
-/// Ends the program as Ctrl-C does.
 #[cfg(unix)]
 fn send_sigint(child: &Child) {
     let id = rustix::process::Pid::from_child(child);

@@ -45,7 +45,7 @@ pub fn empty_response(code: StatusCode) -> Response {
     (code, Body::empty()).into_response()
 }
 
-/// 204 with the permissions for a page, from the headers of its preflight.
+/// The 204 response to a CORS preflight with these request headers.
 pub fn preflight_response(request_headers: &HeaderMap) -> Response {
     let mut response = empty_response(StatusCode::NO_CONTENT);
     cors::add_preflight_headers(request_headers, response.headers_mut());

@@ -30,7 +30,7 @@ pub async fn handle_cas(State(node): State<ClusterNode>, bytes: Bytes) -> Respon
     texts::handle_cas(&node, Keyspace::Cache, &bytes).await
 }
 
-/// Reads a key. Unlike `get` of values, returns empty values too.
+/// Reads a key. Unlike the route for values, this returns empty values too.
 pub async fn handle_get(
     State(node): State<ClusterNode>,
     Query(query): Query<KeyQuery>,

@@ -1,5 +1,4 @@
-//! What a page of any origin may send to a node and read in its responses, and which host names it
-//! may use.
+//! CORS and timing headers, and the check of the `Host` header.
 
 use std::net::{Ipv4Addr, Ipv6Addr};
 use std::time::Duration;
@@ -50,7 +49,7 @@ pub fn add_served_by_and_timing(headers: &mut HeaderMap, node: &HeaderValue, too
     if !headers.contains_key(SERVED_BY) {
         headers.insert(SERVED_BY, node.clone());
     }
-    // Digits and a dot are always a header value.
+    // Digits and a dot are always valid in a header value.
     if let Ok(value) =
         HeaderValue::try_from(format!("handler;dur={:.3}", took.as_secs_f64() * 1000.0))
     {
@@ -58,7 +57,7 @@ pub fn add_served_by_and_timing(headers: &mut HeaderMap, node: &HeaderValue, too
     }
 }
 
-/// Adds the headers of the response to a preflight. `asked` are the headers of the preflight.
+/// Adds the response headers for a preflight with these request headers.
 pub fn add_preflight_headers(request_headers: &HeaderMap, headers: &mut HeaderMap) {
     headers.insert(header::ACCESS_CONTROL_ALLOW_METHODS, ALLOWED_METHODS);
     headers.insert(header::ACCESS_CONTROL_ALLOW_HEADERS, ALLOWED_HEADERS);

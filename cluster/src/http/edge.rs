@@ -1,5 +1,6 @@
-//! The middleware of the public port. Each request passes pause, host check, preflight, key, rate
-//! limits, leader and queue. Each response gets CORS and timing headers, and is counted.
+//! The middleware of the public port. Each request passes through the pause gate, host check,
+//! preflight handling, API key check, rate limits, leader routing and service queue. Each response
+//! gets CORS and timing headers, and is counted.
 
 use std::time::{Duration, Instant};
 
@@ -284,7 +285,7 @@ mod tests {
         let stalled = first().chain(stream::pending());
         let slow = read(Body::from_stream(stalled), Duration::from_millis(1)).await.unwrap_err();
         assert_eq!(slow.status(), StatusCode::REQUEST_TIMEOUT);
-        // The limit also applies if a piece arrives now and then.
+        // The limit also applies if chunks keep trickling in.
         let trickle = stream::repeat(()).then(|()| async {
             tokio::time::sleep(Duration::from_millis(1)).await;
             BodyChunk::Ok(Bytes::from_static(b"a"))

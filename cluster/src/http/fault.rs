@@ -14,7 +14,7 @@ use crate::node::ClusterNode;
 /// Time limit for `step-down`. After that, the response is 504.
 const STEP_DOWN_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Whether an origin is the one that was allowed.
+/// Whether an origin is the one given with `--page-origin`.
 pub fn is_allowed_page_origin(node: &ClusterNode, origin: &HeaderValue) -> bool {
     node.flags.page_origin.as_deref().is_some_and(|page| page.as_bytes() == origin.as_bytes())
 }

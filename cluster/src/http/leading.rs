@@ -117,7 +117,7 @@ pub async fn wait_for_fresh_read(node: &ClusterNode) -> Result<(), Response> {
     Err(no_leader_response(node))
 }
 
-/// The refusal of a request that another node forwarded, if this node can't process it. Such a
+/// The rejection of a request that another node forwarded, if this node can't process it. Such a
 /// request is not forwarded again.
 pub fn reject_unservable_forwarded(node: &ClusterNode, kind: DataRouteKind) -> Option<Response> {
     match current_target(node, kind, FollowerReadMode::Forward) {
@@ -130,7 +130,7 @@ pub fn reject_unservable_forwarded(node: &ClusterNode, kind: DataRouteKind) -> O
     }
 }
 
-/// The refusal of a subscriber who would get old events, or none at all.
+/// The rejection of a subscriber that would get old events, or none at all.
 pub fn reject_subscriber_if_not_ready(node: &ClusterNode) -> Option<Response> {
     if node.leader.borrow().stopped {
         return Some(consensus_stopped_response(node));

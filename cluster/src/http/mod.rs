@@ -1,9 +1,8 @@
-//! The node's two ports. The public port has insi's protocol, the peer port has Raft and forwarded
-//! requests.
+//! The node's two ports. The public port serves insi's protocol; the peer port serves Raft and
+//! forwarded requests. Consensus itself is in `raft`.
 //!
-//! May not enter: consensus itself (`raft`), the command line (`flags` is only read). Invariant:
-//! every response of the public port has CORS and timing headers. Tests: next to the code, and with
-//! real sockets in `cluster/tests`.
+//! Every response on the public port has CORS and timing headers. Tests with real sockets are in
+//! `cluster/tests`.
 
 pub mod answer;
 pub mod blobs;

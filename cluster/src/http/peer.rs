@@ -29,8 +29,8 @@ pub fn raft_routes(node: &ClusterNode) -> Router {
         .with_state(node.clone())
 }
 
-/// Delays all requests while the node is paused, and refuses those that don't come from a node of
-/// the cluster. Any web page can send requests to this port, and they would be processed.
+/// Delays all requests while the node is paused, and rejects those that don't come from a node of
+/// the cluster. Without this check, any web page could get requests processed on this port.
 pub async fn peer_access_middleware(
     State(node): State<ClusterNode>,
     request: Request,

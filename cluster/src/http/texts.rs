@@ -64,14 +64,14 @@ pub struct PrefixQuery {
     limit: String,
 }
 
-/// A page of keys.
+/// Selects a page of keys.
 #[derive(Debug, PartialEq, Eq)]
 pub struct KeyPageRequest {
     /// The prefix of the keys, without a `*` at its end.
     pub prefix: String,
     /// How many keys are skipped.
     pub offset: usize,
-    /// Most keys in the result.
+    /// Maximum number of keys in the result.
     pub limit: usize,
 }
 
@@ -124,7 +124,7 @@ pub fn value_response(value: &str) -> Response {
     answer::json_response(StatusCode::OK, &ValueResponseBody { data: value })
 }
 
-/// `{"data":[…]}`, or `{"data":null}` for none when `null` is wanted.
+/// `{"data":[…]}`, or `{"data":null}` if there are no keys and `null_if_empty` is set.
 pub fn key_list_response(keys: &[Arc<str>], null_if_empty: bool) -> Response {
     let data = if keys.is_empty() && null_if_empty {
         serde_json::Value::Null
@@ -134,7 +134,7 @@ pub fn key_list_response(keys: &[Arc<str>], null_if_empty: bool) -> Response {
     answer::json_response(StatusCode::OK, &serde_json::json!({ "data": data }))
 }
 
-/// Submits a command of a text space, and returns the response.
+/// Submits a command on the values or the cache, and returns the response.
 pub async fn submit_write(node: &ClusterNode, key: &str, command: WriteCommand) -> Response {
     match node.submitter.submit(command).await {
         Ok(CommandOutcome::Done) => answer::empty_response(StatusCode::OK),

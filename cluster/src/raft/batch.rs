@@ -15,9 +15,9 @@ use tokio::sync::{Semaphore, mpsc, oneshot};
 use super::state::{CommandOutcome, WriteCommand};
 use super::{CommandBatch, Raft, TypeConfig};
 
-/// Most commands in one entry.
+/// Maximum number of commands in one entry.
 const MAX_BATCH_COMMANDS: usize = 256;
-/// Most bytes in one entry, unless a single command is larger.
+/// Maximum size of one entry, unless a single command is larger.
 const MAX_BATCH_BYTES: usize = 1 << 20;
 /// Entries in progress at a time: one that is being written to the log, and the next one.
 const MAX_ENTRIES_IN_FLIGHT: usize = 2;

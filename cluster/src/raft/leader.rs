@@ -53,9 +53,9 @@ impl LeadershipView {
         self.leader.filter(|_| self.leader_alive)
     }
 
-    /// `alive`: whether the leader's process is running. `silence`: if this node leads, the time
-    /// since a majority last answered. `patience`: the longest `silence` with which it counts as
-    /// followed.
+    /// `alive` is whether the leader's process is running. If this node leads, `since_quorum_ack`
+    /// is the time since a majority last responded. It has a quorum as long as that is at most
+    /// `quorum_timeout`.
     fn from_metrics(
         metrics: &RaftMetrics,
         alive: bool,
@@ -94,8 +94,8 @@ fn is_leader(metrics: &RaftMetrics) -> bool {
 struct LeadershipTenure(Option<(u64, Instant)>);
 
 impl LeadershipTenure {
-    /// How long ago a majority last answered, at `now`. Without an answer, the time since this node
-    /// began to lead. Zero if it does not lead.
+    /// The time from the last response of a majority until `now`. If there was none, the time since
+    /// this node began to lead. Zero if it does not lead.
     fn time_since_quorum_ack(&mut self, metrics: &RaftMetrics, now: Instant) -> Duration {
         if !is_leader(metrics) {
             self.0 = None;
@@ -107,10 +107,12 @@ impl LeadershipTenure {
     }
 }
 
-/// Starts to watch the leadership. A leader counts as followed until its followers can have elected
-/// another one: they wait for one `election_timeout_max`, and start an election after one more.
+/// Starts watching the leadership. A leader is considered to have a quorum until its followers
+/// could have elected another one: they wait for one `election_timeout_max`, and start an election
+/// after one more.
 ///
-/// `peer_of` returns the peer address of a node. `changed` is called at each change of leader.
+/// `peer_address` returns the peer address of a node. `on_leader_change` is called at each change
+/// of leader.
 pub fn watch_leader(
     raft: &Raft,
     peer_address: impl Fn(NodeId) -> SocketAddr + Send + Sync + 'static,
@@ -257,7 +259,7 @@ mod tests {
             let since_quorum_ack = tenure.time_since_quorum_ack(metrics, start + after);
             LeadershipView::from_metrics(metrics, true, since_quorum_ack, QUORUM_TIMEOUT).has_quorum
         };
-        // No majority has answered yet, so the time since the election counts.
+        // No majority has responded yet, so the time since the election counts.
         assert!(has_quorum(&leading, Duration::ZERO));
         assert!(has_quorum(&leading, QUORUM_TIMEOUT));
         assert!(!has_quorum(&leading, QUORUM_TIMEOUT * 2));

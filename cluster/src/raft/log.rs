@@ -21,8 +21,8 @@ const METADATA_TABLE: TableDefinition<&str, &[u8]> = TableDefinition::new("facts
 const VOTE_KEY: &str = "vote";
 const LAST_PURGED_KEY: &str = "purged";
 
-/// Most bytes of entries in one read, unless a single entry is larger. This limits the size of
-/// replication messages.
+/// Maximum size of the entries in one read, unless a single entry is larger. This limits the size
+/// of replication messages.
 const MAX_READ_BYTES: usize = 8 << 20;
 
 type StorageResult<T> = Result<T, StorageError<NodeId>>;
@@ -55,7 +55,7 @@ pub struct LogStore {
 }
 
 impl LogStore {
-    /// Opens the log at `path`, or makes it.
+    /// Opens the log at `path`, or creates it.
     ///
     /// # Errors
     /// When the file is locked by another process, is damaged, or can't be created.

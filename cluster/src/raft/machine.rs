@@ -1,5 +1,5 @@
-//! The state machine: applies committed entries to [`State`], sends events to subscribers, writes
-//! and reads snapshots.
+//! The state machine: applies committed entries to the [`ReplicatedState`], sends events to
+//! subscribers, and writes and reads snapshots.
 //!
 //! The state is in memory. On disk, it is the last snapshot plus the log after it.
 
@@ -27,7 +27,7 @@ type StorageResult<T> = Result<T, StorageError<NodeId>>;
 /// Why a snapshot could not be read or written.
 #[derive(Debug, thiserror::Error)]
 pub enum SnapshotError {
-    /// The file system refused.
+    /// A file system operation failed.
     #[error("snapshot {path}: {source}")]
     File { path: PathBuf, source: io::Error },
     /// The bytes are not a snapshot of this version.
@@ -108,7 +108,8 @@ impl StateMachine {
         self.read_lock().applied.state.clone()
     }
 
-    /// Reads from the state without copying it. `look` must be short: writes wait for it.
+    /// Reads from the state without copying it. `read_state` must be fast, because writes wait for
+    /// it.
     pub fn with_state<T>(&self, read_state: impl FnOnce(&ReplicatedState) -> T) -> T {
         read_state(&self.read_lock().applied.state)
     }

@@ -1,8 +1,8 @@
 //! Consensus: openraft with a log in redb, the replicated state, and a node's view of its leader.
+//! The public protocol, CORS and shaping of client traffic are in `http`.
 //!
-//! May not enter: the public protocol, CORS, shaping of client traffic (`http`). Invariant: a
-//! command is acknowledged only after a majority has it on disk and this node has applied it.
-//! Tests: next to the code, and with real processes in `cluster/tests`.
+//! A command is acknowledged only after a majority has it on disk and this node has applied it.
+//! Tests with real processes are in `cluster/tests`.
 
 pub mod batch;
 pub mod leader;
@@ -20,7 +20,7 @@ pub type NodeId = u64;
 #[derive(Debug, Clone, PartialEq, serde::Serialize, serde::Deserialize)]
 pub struct CommandBatch(pub Vec<WriteCommand>);
 
-/// The outcome of each command of a [`Batch`], in the same order. Empty for entries without
+/// The outcome of each command of a [`CommandBatch`], in the same order. Empty for entries without
 /// commands.
 #[derive(Debug, Clone, PartialEq, serde::Serialize, serde::Deserialize)]
 pub struct BatchOutcomes(pub Vec<CommandOutcome>);

@@ -23,14 +23,12 @@ use crate::shape::{PreciseTimer, TrafficGate};
 
 /// Paths of the peer port that Raft's messages go to.
 pub const APPEND_PATH: &str = "/raft/append";
-/// See [`APPEND`].
 pub const VOTE_PATH: &str = "/raft/vote";
-/// See [`APPEND`].
 pub const SNAPSHOT_PATH: &str = "/raft/snapshot";
 /// The path that asks a node to start an election.
 pub const ELECT_PATH: &str = "/raft/elect";
-/// The path that returns a log index. A node that has applied the log up to it has everything that
-/// is acknowledged. Nodes that don't lead answer 503.
+/// The path that returns a log index. A node that has applied the log up to it has every
+/// acknowledged write. Nodes that don't lead respond with 503.
 pub const READ_INDEX_PATH: &str = "/raft/read-index";
 
 /// The connections to all nodes. Clones share them.

@@ -83,7 +83,8 @@ pub struct ReplicatedState {
 }
 
 impl ReplicatedState {
-    /// Applies one command. Events are only counted here; `machine` sends them to subscribers.
+    /// Applies one command. Events are only counted here; the state machine sends them to
+    /// subscribers.
     pub fn apply(&mut self, command: &WriteCommand) -> CommandOutcome {
         match command {
             WriteCommand::Set { space, key, value } => {

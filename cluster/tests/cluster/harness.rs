@@ -65,8 +65,8 @@ impl TestCluster {
         Self::launch(Command::new(CLUSTER_BINARY), port, data, flags)
     }
 
-    /// Like [`Self::start_at`], but no file of the nodes can grow beyond `blocks` of 512 bytes, as
-    /// if the disk were full.
+    /// Like [`Self::start_with_port_and_data`], but no file of the nodes can grow beyond `blocks`
+    /// of 512 bytes, as if the disk were full.
     pub fn start_with_file_size_limit(blocks: u32, port: u16, data: &Path, flags: &[&str]) -> Self {
         let mut shell = Command::new("sh");
         // By default, SIGXFSZ would end a process that writes more. If it is ignored, the write
@@ -173,7 +173,7 @@ impl TestCluster {
         &mut self.restarted_nodes.last_mut().unwrap().0
     }
 
-    /// SIGKILL.
+    /// Sends SIGKILL to a node.
     pub fn kill_node(&self, index: usize) {
         let pid = rustix::process::Pid::from_raw(self.nodes[index].pid).unwrap();
         rustix::process::kill_process(pid, rustix::process::Signal::KILL).unwrap();
@@ -228,7 +228,7 @@ impl TestCluster {
         request.send().await.ok()?.json().await.ok()
     }
 
-    /// Waits until the `wanted` nodes agree on a leader among them, and returns its index.
+    /// Waits until the `candidates` agree on a leader among them, and returns its index.
     pub async fn wait_for_leader_among(&self, candidates: &[usize]) -> usize {
         let mut leader = None;
         poll_until("the nodes agree on a leader", async || {
@@ -261,7 +261,7 @@ impl TestCluster {
         (0..self.nodes.len()).find(|index| *index != leader).unwrap()
     }
 
-    /// Waits until a node answers a get of `key` with `value`.
+    /// Waits until a node returns `value` for `key`.
     pub async fn wait_for_value(&self, index: usize, key: &str, value: &str) {
         let expected = serde_json::json!({ "data": value });
         poll_until(&format!("{} holds {key}", self.nodes[index].name), async || {
@@ -273,8 +273,8 @@ impl TestCluster {
         .await;
     }
 
-    /// Reads `key` from a starting node until it answers, and checks that it never returns an old
-    /// value.
+    /// Reads `key` from a starting node until it succeeds, and checks that the node never returns a
+    /// stale value.
     pub async fn assert_first_read_is_fresh(&self, index: usize, key: &str, value: &str) {
         poll_until(&format!("{} answers", self.nodes[index].name), async || {
             let Ok(response) =
@@ -348,7 +348,7 @@ pub fn wait_or_kill(child: &mut Child) {
     let _ = child.wait();
 }
 
-/// Polls until `holds` returns true. The limit is long enough for a busy machine.
+/// Polls until `condition` returns true. The timeout is long enough for a busy machine.
 pub async fn poll_until(description: &str, mut condition: impl AsyncFnMut() -> bool) {
     let start = Instant::now();
     while !condition().await {

@@ -146,7 +146,8 @@ async fn followers_redirect_no_request_to_a_dead_leader() {
         code == 200 || code == 307 && !header_value(&response, "location").contains(&old)
     })
     .await;
-    // Followers answer 307 to the old leader only until they notice its end. Then they answer 502.
+    // Followers redirect to the old leader only until they notice that it died. Then they return
+    // 502.
     assert!(codes.contains(&502), "{codes:?}");
     let noticed = codes.iter().position(|code| *code == 502).unwrap();
     assert!(noticed <= 1, "{codes:?}");

@@ -1,4 +1,4 @@
-//! Tests the built program: real processes on free loopback ports.
+//! Tests of the `fwit-cluster` binary: real processes on free loopback ports.
 //!
 //! `harness` starts clusters and sends requests to them. Each other module tests one section of the
 //! README.

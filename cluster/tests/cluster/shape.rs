@@ -1,5 +1,5 @@
-//! Delays: one server per node, first come, first served; the clients' distance; hops. The tests
-//! use ratios, and no absolute upper bounds.
+//! Simulated delays: one first-come, first-served queue per node, the clients' round-trip time, and
+//! hops between nodes. The tests use ratios, and no absolute upper bounds.
 
 use std::time::{Duration, Instant};
 

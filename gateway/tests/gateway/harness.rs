@@ -7,7 +7,6 @@ use std::time::Duration;
 use reqwest::{Client, Method, RequestBuilder, Response};
 
 pub const GATEWAY_BINARY: &str = env!("CARGO_BIN_EXE_fwit-gateway");
-/// The variable that holds the key, and the key.
 pub const KEY_ENV_VAR: &str = "GATEWAY_TEST_KEY";
 pub const API_KEY: &str = "s3cretk3y";
 /// The page that may use the gateway.
@@ -125,7 +124,7 @@ impl Drop for GatewayProcess {
     }
 }
 
-/// The output of a program that refuses to start.
+/// Runs the gateway with arguments that it must reject, and returns its output.
 pub fn startup_failure_output(args: &[&str]) -> String {
     let mut command = Command::new(GATEWAY_BINARY);
     let done = command.args(args).env(KEY_ENV_VAR, API_KEY).stdin(Stdio::null()).output().unwrap();
@@ -157,7 +156,7 @@ pub fn upstream_ms(response: &Response) -> f64 {
     text.parse().unwrap()
 }
 
-/// Whether a page can read the answer and its times.
+/// Asserts that the page can read the response and its timing, and that it does not leak the key.
 pub fn assert_readable_by_page(response: &Response, context: &str) {
     assert_eq!(
         joined_header_values(response, "access-control-allow-origin"),

@@ -1,4 +1,4 @@
-//! Headers of every response, with which a page can read it and its times.
+//! Tests the CORS and timing headers that let a page read every response.
 
 use crate::harness::{
     GatewayProcess, PAGE_ORIGIN, assert_readable_by_page, header_value, joined_header_values,

@@ -1,4 +1,4 @@
-//! The key reaches the node, and nobody else.
+//! Tests that the API key reaches the node, and nobody else.
 
 use crate::harness::{
     API_KEY, GatewayProcess, KEY_ENV_VAR, assert_readable_by_page, startup_failure_output,

@@ -1,7 +1,7 @@
-//! Tests the built program with real sockets.
+//! Tests the gateway binary with real sockets.
 //!
-//! `harness` starts gateways and sends requests to them, `node` is a node behind them. Each other
-//! module tests one section of the README.
+//! `harness` starts gateways and sends requests to them, and `node` is a mock node behind them.
+//! Each other module tests one section of the README.
 
 #![allow(
     clippy::unwrap_used,

@@ -1,4 +1,5 @@
-//! A node behind the gateway. It records the requests that it gets. The path selects its response.
+//! A mock node behind the gateway. It records the requests that it receives, and the path selects
+//! its response.
 
 use std::collections::HashMap;
 use std::net::SocketAddr;
@@ -40,7 +41,7 @@ struct MockNodeState {
 pub struct MockNode {
     /// Its address.
     pub url: String,
-    /// Pieces of the answer to `/pieces`.
+    /// Sends the chunks of the response to `/pieces`.
     pub chunks: mpsc::Sender<&'static str>,
     /// Gets a message for each request to `/never` whose client disconnected.
     pub cancelled: mpsc::Receiver<()>,

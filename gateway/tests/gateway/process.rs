@@ -1,4 +1,4 @@
-//! The program: printed lines, flags, and how it stops.
+//! Tests the gateway process: startup output, flags and shutdown.
 
 use std::net::{TcpListener, TcpStream};
 

@@ -16,7 +16,7 @@ use crate::harness::{
 };
 use crate::node::MockNode;
 
-/// A body whose pieces are sent through the channel.
+/// A request body whose chunks are sent through the channel.
 fn channel_body() -> (mpsc::Sender<Vec<u8>>, Body) {
     let (sender, receiver) = mpsc::channel::<Vec<u8>>(4);
     let chunks = stream::unfold(receiver, async |mut receiver| {
@@ -48,7 +48,7 @@ async fn method_path_query_and_body_arrive_as_they_were_sent() {
     assert_eq!(root.send().await.unwrap().text().await.unwrap(), "GET /a\n");
     let head = gateway.page_request("HEAD", "/a").send().await.unwrap();
     assert_eq!(header_value(&head, "content-length"), "15");
-    // A connection may come back too late for the next of the nine requests.
+    // A connection may return to the pool too late for the next of the nine requests.
     let connections = node.connections.load(Ordering::Relaxed);
     assert!(connections < 5, "{connections} connections for nine requests");
 }

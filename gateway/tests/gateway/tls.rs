@@ -54,7 +54,6 @@ impl TestCertificate {
         Self::new(certificate.der().clone(), key, certificate.der())
     }
 
-    /// A certificate that an authority has signed.
     fn ca_signed(name: &str) -> Self {
         let mut params = CertificateParams::new([]).unwrap();
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);

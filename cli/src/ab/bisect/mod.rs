@@ -34,15 +34,15 @@ use crate::interrupt::InterruptFlag;
 use crate::native::NativeClientConfig;
 use crate::progress::ProgressReporter;
 
-/// Results so far. They are saved in `known.json`.
+/// The results so far, saved in `known.json`.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 struct BisectState {
-    /// The last commit compared with the good one.
+    /// The slowdown of the newest commit relative to the good one.
     slowdown: Option<Slowdown>,
     /// Verdicts by commit hash.
     judged: BTreeMap<String, CommitVerdict>,
-    /// The commits whose verdict is proven, and not only the more likely one.
+    /// The commits whose verdict is statistically significant, not just the more likely one.
     proven: BTreeSet<String>,
     /// The commit that was found, compared with its parent.
     step: Option<CommitEffect>,
@@ -57,7 +57,7 @@ enum CommitVerdict {
     Skipped,
 }
 
-/// The error of a build that does not start, with the build's name.
+/// A build failed to start. Contains the build's name.
 #[derive(Debug)]
 pub struct BuildStartError(pub String);
 
@@ -82,17 +82,14 @@ struct Bisection<'a> {
     plan: Option<Plan>,
     /// Hash of the fast commit.
     good: String,
-    /// Has the builds and `known.json`.
+    /// Contains the builds and `known.json`.
     folder: PathBuf,
     client_config: NativeClientConfig,
     interrupt: InterruptFlag,
     progress: ProgressReporter,
 }
 
-/// Finds the commit.
-///
-/// # Errors
-/// When the good commit does not build or start, or Ctrl-C ends the search.
+/// Runs `fwit bisect`.
 pub fn run_bisect(flags: &BisectFlags) -> Result<ExitOutcome> {
     let mut plan = contest::read_ab_plan(flags.plan.as_deref(), &flags.load)?;
     let commits = worktree::commits_between(&flags.good, &flags.bad)?;
@@ -130,7 +127,7 @@ fn remove_plan_checks(plan: &mut Plan) -> Vec<String> {
     skipped.map(|check| check.name).collect()
 }
 
-/// The statistics of the metric with this id.
+/// Mean and standard deviation of the log ratio of the metric with this id.
 fn log_ratio_summary(view: &ExperimentView, id: &str) -> Option<LogRatioSummary> {
     let metrics = &view.comparisons.first()?.primaries;
     let metric = metrics.iter().find(|m| m.id == id && m.difference.is_none())?;
@@ -141,8 +138,8 @@ fn short_hash(hash: &str) -> &str {
     hash.get(..10).unwrap_or(hash)
 }
 
-/// The folder of a search. It depends on the plan, the commits, the commands and the length of a
-/// period, so that the same search can continue.
+/// Creates the cache folder of a search. Its name is a hash of the plan, the commits, the commands
+/// and the period length, so that the same search can resume.
 fn create_cache_folder(plan: Option<&Plan>, flags: &BisectFlags, good: &str) -> Result<PathBuf> {
     let mut hasher = DefaultHasher::new();
     let bad = worktree::resolve_commit(&flags.bad)?;
@@ -161,7 +158,7 @@ fn create_cache_folder(plan: Option<&Plan>, flags: &BisectFlags, good: &str) -> 
 }
 
 impl Bisection<'_> {
-    /// Searches among these commits, the oldest first.
+    /// `commits` are ordered oldest first.
     fn find_first_slow_commit(&self, commits: &[GitCommit]) -> Result<BisectResult> {
         let mut state = self.load_state();
         let newest = commits.last().context("there are no commits")?;
@@ -270,9 +267,9 @@ impl Bisection<'_> {
         files::write_output(&self.state_path(), &json::to_compact_string(state))
     }
 
-    /// Loads a commit and an earlier one in turn, until `judge` returns a verdict. The second
-    /// argument of `judge` is true for the last look. Returns `None` if the commit does not build
-    /// or start, or if there is no verdict after the last look.
+    /// Alternates the load between a commit and an earlier one until `evaluate` returns a verdict.
+    /// The second argument of `evaluate` is true at the final analysis. Returns `None` if the
+    /// commit does not build or start, or if the final analysis gives no verdict.
     fn compare_commits<T>(
         &self,
         earlier: &str,

@@ -1,4 +1,4 @@
-//! The result of `fwit bisect`: its sentence, its check and its JSON.
+//! The result of `fwit bisect`: its summary, its check and its JSON.
 
 use std::fmt;
 
@@ -67,7 +67,7 @@ impl fmt::Display for Slowdown {
     }
 }
 
-/// A commit compared with its parent, in new pairs of periods.
+/// The change from a commit's parent to the commit, measured in fresh pairs of periods.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct CommitEffect {
     ratio: f64,

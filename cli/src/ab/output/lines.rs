@@ -1,4 +1,4 @@
-//! Reads `name: value unit` lines in the output of an unknown program.
+//! Parses `name: value unit` lines in the output of an unknown tool.
 
 use std::collections::BTreeMap;
 
@@ -13,10 +13,10 @@ use super::units::{
 };
 use super::{MetricValue, PeriodOutput};
 
-/// Longer lines are not headings, characters.
+/// Longer lines are not headings.
 const MAX_HEADING_CHARS: usize = 60;
-/// Words after a count of failures. After any other, the line is probably a message, such as
-/// `error: 404 not found`.
+/// Words that may follow a failure count. If any other word follows, the line is probably a
+/// message, such as `error: 404 not found`.
 const COUNT_WORDS: [&str; 10] =
     ["", "of", "out", "total", "times", "ops", "operations", "requests", "errors", "failures"];
 
@@ -24,7 +24,7 @@ const COUNT_WORDS: [&str; 10] =
 type SectionHeadings<'a> = [&'a str; 2];
 
 pub(super) struct MetricLineParser {
-    /// The flags `--better`: names, and whether higher is better.
+    /// The `--better` flags: each metric's name, and whether higher is better.
     directions: Vec<(String, bool)>,
     line_pattern: Regex,
     failure_pattern: Regex,
@@ -95,7 +95,7 @@ impl MetricLineParser {
         output
     }
 
-    /// The number of a line; `None` if it is not compared.
+    /// The metric on a line, or `None` if it is not compared.
     fn parse_line_metric(&self, name: &str, value: &str, rest: &str) -> Option<MetricValue> {
         // A time of day at the start of a log line.
         if !name.contains(|c: char| c.is_alphabetic() || c == '%') {

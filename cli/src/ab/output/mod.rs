@@ -1,8 +1,11 @@
-//! Reads the numbers in a benchmark's output.
+//! Parses the metrics in a benchmark's output.
 //!
-//! Owns: the order in which readers are tried, and the rule for failed requests.
+//! This module decides the order in which the parsers are tried, and how failed requests are
+//! treated.
+//!
 //! Invariant: values are finite and not negative, and times are in µs.
-//! Tests: `tests.rs`, with the output of the real programs in tests/fixtures/benchmarks.
+//!
+//! `tests.rs` uses output of the real tools, from tests/fixtures/benchmarks.
 
 mod lines;
 #[cfg(test)]
@@ -26,15 +29,15 @@ pub use self::units::CommaUse;
 use crate::files::{self, OpenedItem};
 use crate::terminal;
 
-/// With a larger share of failed requests, a period's numbers say nothing about the build's speed.
+/// If a larger fraction of requests fails, a period's metrics say nothing about the build's speed.
 const MAX_FAILED_SHARE: f64 = 0.05;
-/// Most ignored lines that are shown, and most characters of each.
+/// Limits on how many ignored lines are shown, and on the length of each.
 const MAX_IGNORED_LINES: usize = 12;
 const MAX_LINE_CHARS: usize = 100;
 /// The percentile that sets the margin of times and rates that are not percentiles.
 const MEDIAN_QUANTILE: f64 = 0.5;
 
-/// One number of one period.
+/// The value of one metric in one period.
 #[derive(Clone, Debug)]
 pub struct MetricValue {
     pub number: BenchmarkMetric,
@@ -71,27 +74,27 @@ impl MetricValue {
         self
     }
 
-    /// A share of failures, from 0 to 1, in percent.
+    /// Converts a fraction of failures (0 to 1) to a metric in percent.
     fn failure_percentage(name: &str, share: f64) -> MetricValue {
         MetricValue::new(format!("{name} (%)"), MetricUnit::Plain, 100.0 * share).into_failures()
     }
 }
 
-/// What was read in one period.
+/// The parsed output of one period.
 #[derive(Debug, Default)]
 pub struct PeriodOutput {
     pub values: Vec<MetricValue>,
-    /// The program that wrote the output, if it is known.
+    /// The tool that wrote the output, if it was recognized.
     tool: Option<String>,
-    /// The share of failed requests that the program reports, 0 to 1.
+    /// The fraction of failed requests that the tool reports, 0 to 1.
     failed_share: Option<f64>,
-    /// Lines of unknown output that have a digit, and are not compared.
+    /// Lines of unrecognized output that contain a digit but are not compared.
     ignored_lines: Vec<String>,
     warnings: Vec<String>,
 }
 
 impl PeriodOutput {
-    /// Which numbers are compared, in which direction, and what is ignored.
+    /// Lists the metrics that are compared, which direction is better, and the ignored lines.
     pub fn describe_compared_metrics(&self, numbers: &[BenchmarkMetric]) -> String {
         let mut lines = vec![match &self.tool {
             Some(tool) => format!("Comparing these numbers of {tool} (--number selects others):"),
@@ -123,8 +126,8 @@ impl PeriodOutput {
 }
 
 pub struct BenchmarkOutputParser {
-    /// The name of each `--number`, and two expressions: the whole flag, and the part after the
-    /// name.
+    /// The name of each `--number`, and two regular expressions: one for the whole flag, one for
+    /// the part after the name.
     selected: Vec<(String, [Regex; 2])>,
     line_parser: MetricLineParser,
     ansi_escapes: Regex,
@@ -160,10 +163,8 @@ impl BenchmarkOutputParser {
         })
     }
 
-    /// The numbers of one period. `outputs` are the command's streams, the preferred one first.
-    ///
-    /// # Errors
-    /// When there is no number, or too many requests failed.
+    /// Parses the metrics of one period. `outputs` are the command's streams, the preferred one
+    /// first.
     pub fn parse_streams(&self, outputs: &[&[u8]]) -> Result<PeriodOutput> {
         let texts: Vec<String> =
             outputs.iter().map(|output| self.strip_terminal_codes(output)).collect();
@@ -230,7 +231,7 @@ impl BenchmarkOutputParser {
     }
 }
 
-/// The output of a known program; `None` for any other.
+/// Parses the output of a known tool. Returns `None` for any other output.
 fn parse_known_format(bytes: &[u8], text: &str) -> Result<Option<PeriodOutput>> {
     if let Ok(mut items) = files::import_items("output", Cursor::new(bytes), &Default::default())
         && let Some(OpenedItem::Run(run)) = items.pop()

@@ -1,4 +1,4 @@
-//! Tests of the readers of benchmark output.
+//! Tests of the benchmark output parsers.
 
 use super::*;
 
@@ -84,7 +84,7 @@ fn failures_reported_by_known_tools_fail_the_period() {
         parse_and_format_metrics(&[], &[], &failed),
         "go test reports “--- FAIL: BenchmarkPut”"
     );
-    // Bodies of different lengths are no failures.
+    // Bodies of different lengths are not failures.
     let lengths =
         "Failed requests:        60\n   (Connect: 0, Receive: 0, Length: 60, Exceptions: 0)";
     let dynamic = read_fixture("ab-ok").replace("Failed requests:        0", lengths);
@@ -186,7 +186,7 @@ fn arbitrary_output_gives_valid_metrics_or_an_error() {
     for round in 0..400 {
         let text: String =
             (0..8).map(|_| pieces[random.uniform_below(pieces.len() as _) as usize]).collect();
-        // Every tenth text is a real output with damage at a random place.
+        // Every tenth text is real output, corrupted at a random position.
         let mut base: Vec<char> =
             known[round % known.len()].chars().filter(|_| round % 10 == 0).collect();
         let at = random.uniform_below(base.len() as u32 + 1) as usize;

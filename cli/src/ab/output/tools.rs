@@ -1,7 +1,7 @@
-//! Reads the default output of well-known benchmark programs.
+//! Parses the default output of well-known benchmark tools.
 //!
-//! Each reader takes the throughput, the central and the tail latency, and the failures. It leaves
-//! out settings such as the duration. Names are those that the program prints.
+//! Each parser extracts the throughput, the typical and the tail latency, and the failures. It
+//! ignores settings such as the duration. Metrics keep the names that the tool prints.
 
 use std::collections::BTreeSet;
 
@@ -17,9 +17,9 @@ const US_PER_SECOND: f64 = 1e6;
 
 struct BenchmarkTool {
     name: &'static str,
-    /// A regular expression that only this program's output matches.
+    /// A regular expression that only this tool's output matches.
     signature: &'static str,
-    /// Whether the signature appears once per run of the program.
+    /// Whether the signature appears exactly once per run of the tool.
     has_one_signature_per_run: bool,
     parse: fn(&str) -> Result<PeriodOutput>,
 }
@@ -75,15 +75,15 @@ const TOOLS: [BenchmarkTool; 8] = [
     },
 ];
 
-/// The results in the output of a known program; `None` for any other output.
+/// Parses the output of a known tool. Returns `None` for any other output.
 ///
 /// # Errors
-/// When the program reports that it failed.
+/// When the tool reports that it failed.
 pub(super) fn parse_tool_output(text: &str) -> Result<Option<PeriodOutput>> {
     let mut known = TOOLS.iter().map(|tool| (tool, capture_groups(text, tool.signature).len()));
     let Some((tool, count)) = known.find(|(_, count)| *count > 0) else { return Ok(None) };
     let mut output = (tool.parse)(text)?;
-    // Of several runs, the last one counts.
+    // If the tool ran several times, the last run counts.
     let mut names = BTreeSet::new();
     let values = std::mem::take(&mut output.values);
     let total = values.len();
@@ -103,9 +103,9 @@ pub(super) fn parse_tool_output(text: &str) -> Result<Option<PeriodOutput>> {
     Ok(Some(output))
 }
 
-/// The groups of each match, without the whole match. `^` and `$` are the ends of lines.
+/// The capture groups of each match, without the whole match. `^` and `$` match at line boundaries.
 fn capture_groups<'t>(text: &'t str, pattern: &str) -> Vec<Vec<&'t str>> {
-    // The patterns are constants, which the tests use.
+    // The patterns are constants and the tests cover them, so they compile.
     let Ok(regex) = Regex::new(&format!("(?m){pattern}")) else { return Vec::new() };
     let groups = |found: regex_lite::Captures<'t>| {
         found.iter().skip(1).map(|group| group.map_or("", |group| group.as_str())).collect()
@@ -113,7 +113,7 @@ fn capture_groups<'t>(text: &'t str, pattern: &str) -> Vec<Vec<&'t str>> {
     regex.captures_iter(text).map(groups).collect()
 }
 
-/// These programs never separate thousands, so a comma is a decimal separator.
+/// These tools never print thousands separators, so a comma is a decimal separator.
 fn parse_decimal(text: &str) -> Option<f64> {
     Some(parse_number(&text.replace(',', "."))?.0)
 }

@@ -25,7 +25,7 @@ pub enum CommaUse {
     Ambiguous,
 }
 
-/// A number that is not negative, with either sign as the decimal separator.
+/// Parses a non-negative number with either a point or a comma as the decimal separator.
 pub fn parse_number(text: &str) -> Option<(f64, CommaUse)> {
     let text = text.trim();
     let groups: Vec<&str> = text.split(',').collect();
