@@ -152,7 +152,7 @@ fn every_file_starts_with_a_module_comment() {
 #[test]
 fn crate_docs_describe_scope() {
     for (name, _) in ALLOWED_DEPENDENCIES {
-        // A crate without a library has only a program.
+        // Skip crates that have only a binary.
         let library = workspace_root().join("crates").join(name).join("src/lib.rs");
         let Ok(text) = fs::read_to_string(library) else { continue };
         for word in ["Owns:", "May not enter:", "Tests:"] {

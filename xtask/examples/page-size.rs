@@ -10,7 +10,7 @@ use anyhow::{Context as _, Result, ensure};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 
-/// What a budget is for, its size in gzipped bytes, and the files that don't count for it.
+/// A budget's label, its limit in gzipped bytes, and substrings of the file names that it excludes.
 type SizeBudget = (&'static str, usize, &'static [&'static str]);
 
 const SIZE_BUDGETS: [SizeBudget; 3] = [
@@ -67,7 +67,7 @@ fn percent_over_budget(size: usize, budget: usize) -> f64 {
     (size as f64 / budget as f64 - 1.0) * 100.0
 }
 
-/// All files below a folder, largest first.
+/// Returns the sizes of all files below a folder, largest first.
 fn measure_file_sizes(dist: &Path) -> Result<Vec<FileSize>> {
     let mut files = Vec::new();
     let mut folders: Vec<PathBuf> = vec![dist.to_owned()];

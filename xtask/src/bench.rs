@@ -1,5 +1,5 @@
-//! `cargo xtask bench`: how much the engine can send compared with a hand-written loop, and what
-//! recording costs.
+//! `cargo xtask bench`: measures the engine's throughput against a hand-written loop, and the cost
+//! of recording.
 
 use anyhow::Result;
 
@@ -11,20 +11,20 @@ use crate::{e2e, process};
 pub struct BenchOptions {
     /// Number of rounds. Each runs the engine and the loop.
     pub rounds: u32,
-    /// Seconds of the engine and of the loop in a round.
+    /// How many seconds the engine and the loop each run per round.
     pub seconds: u32,
 }
 
-/// Runs the rounds, then the recorder.
+/// Runs the rounds, then the recorder benchmark.
 ///
 /// # Errors
-/// When something does not build, there is no browser, or a run fails.
+/// If a build or a run fails, or there is no browser.
 pub fn run_bench_task(options: &BenchOptions) -> Result<()> {
     process::install_signal_handler()?;
     run_benchmarks(options)
 }
 
-/// Like [`run`], for a caller that already handles signals.
+/// Like [`run_bench_task`], for a caller that already handles signals.
 pub fn run_benchmarks(options: &BenchOptions) -> Result<()> {
     let settings = [(9, 0), (9, 1), (1, 0)].map(|(addresses, writes)| {
         [options.rounds, options.seconds, addresses, writes].map(|n| n.to_string()).to_vec()

@@ -15,9 +15,9 @@ use crate::{need, process};
 /// A Chromium and its driver.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ChromeInstallation {
-    /// The browser's program.
+    /// Path of the browser's executable.
     pub chrome: PathBuf,
-    /// The driver's program.
+    /// Path of the driver's executable.
     pub driver: PathBuf,
 }
 
@@ -50,9 +50,9 @@ impl ChromeInstallation {
 /// A Firefox and its driver, to run the same tests in another browser engine.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FirefoxInstallation {
-    /// The browser's program.
+    /// Path of the browser's executable.
     pub program: PathBuf,
-    /// The driver's program.
+    /// Path of the driver's executable.
     pub driver: PathBuf,
 }
 
@@ -169,7 +169,7 @@ fn executable_from_env(variable: &str) -> Result<Option<PathBuf>> {
     Ok(Some(path))
 }
 
-/// Whether this program runs as root.
+/// Whether this process runs as root.
 pub fn is_root() -> bool {
     process::capture_stdout(Command::new("id").arg("-u")).as_deref() == Some("0")
 }

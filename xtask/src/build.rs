@@ -12,19 +12,19 @@ use fwit_builder::{
 use crate::tools::{cargo_command, find_on_path};
 use crate::{process, workspace};
 
-/// The target folder of the page's program. It is not the one of the native programs, so that both
+/// The target folder of the page's WebAssembly build. It differs from the native one, so that both
 /// can be built at the same time.
 fn page_target_dir() -> Result<PathBuf> {
     Ok(workspace::target_dir()?.join("page"))
 }
 
-/// The command that compiles the page's program. Installs the Rust target for it if it is missing
-/// and rustup is there.
+/// Returns the command that compiles the page's WebAssembly module. Installs the Rust target first
+/// if it is missing and rustup is available.
 pub fn page_compile_command(profile: PageBuildProfile) -> Result<Command> {
     page_command_with_target_installed("build", profile)
 }
 
-/// The command that lints the page's and the workers' program.
+/// Returns the command that lints the page and the workers.
 pub fn page_lint_command() -> Result<Command> {
     let mut command = page_command_with_target_installed("clippy", PageBuildProfile::Page)?;
     command.args(["--package", "fwit-worker"]);
@@ -44,7 +44,7 @@ fn page_command_with_target_installed(
     page_cargo_command(subcommand, &root, &page_target_dir()?, profile)
 }
 
-/// Makes the page in `dist` from the compiled program. Returns that folder.
+/// Assembles the page in `dist` from the compiled module. Returns that folder.
 ///
 /// # Errors
 /// When a file of the page is missing or can't be written.
@@ -54,20 +54,21 @@ pub fn assemble_page(profile: PageBuildProfile) -> Result<PathBuf> {
     Ok(dist)
 }
 
-/// Builds the page into `dist`, with cargo's output. Returns that folder.
+/// Builds the page into `dist`, showing cargo's output. Returns that folder.
 pub fn build_page(profile: PageBuildProfile) -> Result<PathBuf> {
     process::run_checked(&mut page_compile_command(profile)?)?;
     assemble_page(profile)
 }
 
-/// The command that builds the cluster's program.
+/// Returns the command that builds `fwit-cluster`.
 pub fn cluster_build_command() -> Command {
     let mut command = cargo_command();
     command.args(["build", "--locked", "--package", "fwit-cluster"]);
     command
 }
 
-/// The commands that build the page's program and `fwit-bindgen`, which converts it for the web.
+/// Returns the commands that build the page's module and `fwit-bindgen`, which converts it for the
+/// web.
 pub fn page_build_commands(profile: PageBuildProfile) -> Result<[Command; 2]> {
     Ok([
         page_compile_command(profile)?,

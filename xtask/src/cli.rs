@@ -1,4 +1,4 @@
-//! The command line.
+//! Parses the command line of `cargo xtask`.
 
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -78,7 +78,7 @@ pub enum Task {
     ProveSubset,
     /// `dist`
     Dist(DistOptions),
-    /// `e2e`: a part of the tests' names.
+    /// `e2e`: a substring of the test names.
     E2e(String),
     /// `package`
     Package,
@@ -106,7 +106,7 @@ pub struct DemoOptions {
 
 #[derive(Debug, PartialEq, Eq)]
 pub struct ScreenshotOptions {
-    /// Folder for the pictures. It is made if it is missing.
+    /// Output folder for the screenshots. Created if it is missing.
     pub folder: PathBuf,
     /// Hash routes such as `#/library`, never empty.
     pub routes: Vec<String>,

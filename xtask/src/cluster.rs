@@ -34,8 +34,8 @@ impl ClusterProcess {
     /// Starts `program up FLAGS --exit-on-stdin-eof` and waits until the cluster is ready.
     ///
     /// # Errors
-    /// As [`Service::start`], and when the cluster announces a line that can't be parsed, or no
-    /// node.
+    /// As [`BackgroundProcess::start`], and if the cluster prints an announcement that cannot be
+    /// parsed, or announces no node.
     pub fn start(program: &Path, flags: &[impl AsRef<OsStr>], timeout: Duration) -> Result<Self> {
         let mut command = Command::new(program);
         command.arg("up").args(flags).arg("--exit-on-stdin-eof");
@@ -54,8 +54,8 @@ impl ClusterProcess {
         &self.nodes
     }
 
-    /// Waits up to `patience` for the next line of the cluster's log. Returns false when the
-    /// cluster has ended.
+    /// Waits up to `timeout` for the next line of the cluster's log. Returns `false` if the cluster
+    /// has exited.
     pub fn poll_log_line(&mut self, timeout: Duration, on_line: impl FnOnce(&str)) -> bool {
         self.service.poll_log_line(timeout, on_line)
     }
@@ -65,7 +65,7 @@ impl ClusterProcess {
         self.service.log_tail()
     }
 
-    /// Stops the cluster and waits for its end.
+    /// Stops the cluster and waits for it to exit.
     pub fn stop(self) -> Result<()> {
         self.service.stop()
     }
@@ -79,8 +79,8 @@ struct StartupAnnouncements {
 }
 
 impl StartupAnnouncements {
-    /// Reads one line. Returns whether the cluster is ready. Other lines than announcements are
-    /// ignored: they are its log.
+    /// Parses one line of output, and returns whether the cluster is ready. Ordinary log lines are
+    /// ignored.
     fn parse_line(&mut self, line: &str) -> Result<bool> {
         if let Some(rest) = line.strip_prefix("node: ") {
             let [name, url, role] = split_exact_words(rest)?;
@@ -118,7 +118,7 @@ mod tests {
 
     const READY_TIMEOUT: Duration = Duration::from_secs(60);
 
-    /// A shell script instead of the cluster's program.
+    /// Writes a shell script that stands in for `fwit-cluster`.
     fn write_fake_cluster_script(name: &str, body: &str) -> PathBuf {
         let folder = std::env::temp_dir().join(format!("fwit-xtask-{}-{name}", std::process::id()));
         fs::create_dir_all(&folder).unwrap();

@@ -18,24 +18,23 @@ const PAGE_BUILD: CargoBuild = CargoBuild { name: "page", expected_crates: 210 }
 const BINDGEN_BUILD: CargoBuild = CargoBuild { name: "wasm-bindgen", expected_crates: 43 };
 const CLUSTER_BUILD: CargoBuild = CargoBuild { name: "cluster", expected_crates: 185 };
 
-/// An incremental build takes a quarter longer the first time. That pays only for the views, which
-/// are the largest crate and change most often.
+/// An incremental build takes a quarter longer the first time. That pays off only for the page,
+/// which is the largest crate and changes most often.
 const DISABLE_INCREMENTAL_ARGS: [&str; 2] = ["--config", "profile.dev.incremental = false"];
 
-/// Round-trip time to the first node, which leads, in ms, unless the user sets the cluster's
-/// latency. It is like a leader on the other side of the world. So the browser can send the load of
-/// fifty clients although it shares the machine with the cluster, and stickiness makes a
-/// difference.
+/// Round-trip time to the first node (the leader), unless the user sets the cluster's latency. It
+/// simulates a leader on the other side of the world, so that the browser can sustain fifty clients
+/// while sharing the machine with the cluster, and so that stickiness makes a difference.
 const LEADER_RTT_MS: &str = "400";
-/// Round-trip time to the other nodes, in ms.
+/// Round-trip time to the other nodes.
 const FOLLOWER_RTT_MS: &str = "5";
 /// How long a cluster may take to elect its first leader.
 const CLUSTER_READY_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Runs the demo until a signal comes or the cluster ends.
+/// Runs the demo until a signal arrives or the cluster exits.
 ///
 /// # Errors
-/// A taken port, a failed build, a cluster that does not start or ends early.
+/// If a port is in use, a build fails, or the cluster fails to start or exits early.
 pub fn run_demo(options: &DemoOptions) -> Result<()> {
     process::install_signal_handler()?;
     let started = Instant::now();
@@ -94,7 +93,7 @@ pub fn run_demo(options: &DemoOptions) -> Result<()> {
     cluster.stop()
 }
 
-/// Runs a step and prints its time.
+/// Runs a step and prints how long it took.
 fn run_timed_step<T>(name: &str, work: impl FnOnce() -> Result<T>) -> Result<T> {
     let started = Instant::now();
     let outcome = work()?;
@@ -117,21 +116,20 @@ fn cluster_args(options: &DemoOptions) -> Vec<OsString> {
         let list: Vec<&str> = std::iter::once(LEADER_RTT_MS).chain(others).collect();
         flags.extend(["--client-ms".into(), list.join(",").into()]);
     }
-    // Lets the page that the cluster serves cause faults. Other pages can't.
+    // Allow the demo's page, and no other, to inject faults.
     flags.extend(["--faults".into(), "--restart-s".into(), "3".into()]);
     flags.extend(options.cluster_flags.iter().cloned());
     flags
 }
 
-/// Whether a flag of the user sets the cluster's latency. The demo's own latencies are not used
-/// then.
+/// Whether a user's flag sets the cluster's latency. If so, the demo's own latencies are not used.
 fn is_latency_flag(flag: &OsString) -> bool {
     let flag = flag.to_string_lossy();
     let name = flag.split('=').next().unwrap_or_default();
     ["--client-ms", "--hop-ms", "--read-ms", "--write-ms", "--redirect-ms"].contains(&name)
 }
 
-/// The page's address with the nodes in it, so that its form is filled in.
+/// Returns the page's URL with the nodes in it, so that the form is prefilled.
 fn page_url(origin: &str, nodes: &[ClusterNode]) -> String {
     let nodes: Vec<String> =
         nodes.iter().map(|node| format!("{}={}", node.name, node.url)).collect();

@@ -1,4 +1,4 @@
-//! `cargo xtask dist`: makes the page as a folder for any static host.
+//! `cargo xtask dist`: builds the page as a folder for any static host.
 
 use std::path::PathBuf;
 
@@ -10,14 +10,14 @@ use crate::{build, process, workspace};
 /// Options of `dist`.
 #[derive(Debug, PartialEq, Eq)]
 pub struct DistOptions {
-    /// The folder to make; `dist-hosted` in the repository by default.
+    /// The output folder. Defaults to `dist-hosted` in the repository.
     pub out: Option<PathBuf>,
-    /// The last part of the path that the page is served at. The page also works there without a
-    /// slash at the end.
+    /// The last segment of the path that the page is served at. The page also works there without a
+    /// trailing slash.
     pub path_segment: String,
 }
 
-/// Builds the page and makes the folder.
+/// Builds the page and writes the hosted folder.
 ///
 /// # Errors
 /// When the page can't be built, or the folder has other content.
@@ -33,7 +33,6 @@ pub fn build_hosted_page(options: &DistOptions) -> Result<()> {
     Ok(())
 }
 
-/// The folder of the page if the user names none.
 pub fn default_hosted_dir() -> Result<PathBuf> {
     Ok(workspace::root_dir()?.join("dist-hosted"))
 }

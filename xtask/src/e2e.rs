@@ -1,4 +1,4 @@
-//! Commands of the end-to-end package. Environment variables name the programs that they need.
+//! Commands that run the end-to-end package. Environment variables tell it where the binaries are.
 
 use std::path::Path;
 use std::process::Command;
@@ -30,8 +30,8 @@ pub fn set_e2e_env<'a>(
         .env("CHROMEDRIVER", &browser.driver))
 }
 
-/// Builds the hosted version of the page and the cluster. Then runs a program of the end-to-end
-/// package once per list of arguments.
+/// Builds the page (with the hosted profile) and the cluster. Then runs an example of the
+/// end-to-end package once per list of arguments.
 ///
 /// # Errors
 /// When something does not build, there is no browser, or the program fails.
@@ -45,15 +45,16 @@ pub fn build_and_run_example(name: &str, runs: &[Vec<String>]) -> Result<()> {
     })
 }
 
-/// The command that runs a program in `tests/e2e/examples`. Further arguments go to the program.
+/// Returns the command that runs an example in `tests/e2e/examples`. Further arguments go to the
+/// example.
 pub fn example_command(name: &str) -> Command {
     let mut command = cargo_command();
     command.args(["run", "--quiet", "--locked", "--package", "fwit-e2e", "--example", name, "--"]);
     command
 }
 
-/// Builds the hosted version of the page, and runs the end-to-end tests whose name contains `name`,
-/// including ignored ones. The variable makes the tests longer.
+/// Builds the page (with the hosted profile) and runs the end-to-end tests whose name contains
+/// `name`, including ignored ones. The environment variable makes the tests run longer.
 ///
 /// # Errors
 /// When something does not build, there is no browser, or a test fails.
@@ -62,7 +63,7 @@ pub fn run_tests_with_env(name: &str, (variable, value): (&str, &str)) -> Result
     run_matching_tests(name, |command| command.env(variable, value))
 }
 
-/// Like [`test`], as a separate task and without a variable.
+/// Like [`run_tests_with_env`], as a standalone task and without a variable.
 pub fn run_e2e_task(name: &str) -> Result<()> {
     process::install_signal_handler()?;
     build::build_page(PageBuildProfile::Page)?;
@@ -98,8 +99,8 @@ pub fn test_command() -> Command {
     command
 }
 
-/// The command that compiles the end-to-end tests and the programs that they run. Cargo builds a
-/// package's programs with its tests.
+/// Returns the command that compiles the end-to-end tests and the binaries that they run. Cargo
+/// builds a package's binaries with its tests.
 pub fn compile_tests_command() -> Command {
     let mut command = test_command();
     command.args(["--test", "cluster", "--test", "gateway", "--test", "cli", "--no-run"]);

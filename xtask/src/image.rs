@@ -1,5 +1,5 @@
-//! The container image: an OCI archive with the program, the libraries that it needs, and
-//! certificates. It has no shell, and runs as an ordinary user.
+//! Builds the container image: an OCI archive with the `fwit` binary, its shared libraries and the
+//! CA certificates. It has no shell, and runs as an unprivileged user.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -24,7 +24,7 @@ const ETC_FILES: [(&str, &str); 3] = [
     ("etc/nsswitch.conf", "hosts: files dns\n"),
 ];
 
-/// Writes the image of this program into a folder. Returns its path.
+/// Writes an image containing `program` into `folder`. Returns the archive's path.
 pub fn write_oci_image(program: &Path, folder: &Path) -> Result<PathBuf> {
     let work = folder.join("image");
     let (root, layout, file) = (work.join("root"), work.join("layout"), work.join("blob"));
@@ -108,7 +108,7 @@ fn populate_rootfs(root: &Path, program: &Path) -> Result<()> {
     process::run_checked(Command::new("mkdir").args(["-m", "1777"]).arg(root.join("tmp"))).map(drop)
 }
 
-/// The same files give the same archive.
+/// Creates a tar archive. The same files always give the same bytes.
 fn write_reproducible_tar(folder: &Path, archive: &Path, names: &[&str]) -> Result<()> {
     let mut tar = Command::new("tar");
     tar.args([

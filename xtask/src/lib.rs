@@ -1,4 +1,5 @@
-//! fwit's tasks, and their native parts that the end-to-end tests use too.
+//! Development tasks for fwit (`cargo xtask`), and the native helpers that they share with the
+//! end-to-end tests.
 //!
 //! | module      | what it does |
 //! |-------------|--------------|
@@ -24,8 +25,8 @@
 //! | `process`   | runs, watches and stops commands |
 //! | `workspace` | has the paths of this repository |
 //!
-//! Modules use only those below them in the table. None of them depends on how the page or the
-//! cluster work. Tests: beside the code.
+//! A module uses only those below it in the table. None of them depends on the internals of the
+//! page or the cluster.
 
 pub mod bench;
 pub mod browser;

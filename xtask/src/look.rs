@@ -1,4 +1,5 @@
-//! `cargo xtask screenshots`: takes pictures of the page in light and dark, wide and narrow.
+//! `cargo xtask screenshots`: takes screenshots of the page in light and dark mode, wide and
+//! narrow.
 
 use anyhow::Result;
 use fwit_builder::PageBuildProfile;
@@ -8,10 +9,10 @@ use crate::cli::ScreenshotOptions;
 use crate::e2e::{example_command, set_e2e_env};
 use crate::{build, process, workspace};
 
-/// Saves the pictures. Builds the page first if it is missing.
+/// Saves the screenshots. Builds the page first if it is missing.
 ///
 /// # Errors
-/// When the page does not build, there is no browser, or a picture can't be taken.
+/// If the page does not build, there is no browser, or a screenshot fails.
 pub fn take_screenshots(options: &ScreenshotOptions) -> Result<()> {
     process::install_signal_handler()?;
     if !workspace::dist_dir()?.join("index.html").is_file() {

@@ -15,9 +15,9 @@ pub fn is_ci() -> bool {
     env::var("CI").is_ok_and(|value| !matches!(value.as_str(), "" | "0" | "false"))
 }
 
-/// Finds a program: by the variable of its name in capitals (`JAVA` for `java`), otherwise on PATH.
-/// If it is missing outside CI, prints that its tests are skipped and returns `None`. `how` says
-/// how to install it.
+/// Finds a program through the environment variable of its name in capitals (`JAVA` for `java`), or
+/// else on PATH. If it is missing outside CI, prints that its tests are skipped and returns `None`.
+/// `install_hint` says how to install it.
 pub fn find_program_or_skip(name: &str, install_hint: &str) -> Result<Option<PathBuf>> {
     let named = env::var_os(name.to_ascii_uppercase().replace('-', "_")).map(PathBuf::from);
     let found = named.filter(|path| path.is_file()).or_else(|| find_on_path(name));

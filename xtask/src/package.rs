@@ -1,5 +1,5 @@
-//! `cargo xtask package`: makes a release archive, a container image, a Python wheel and a Debian
-//! package of the program.
+//! `cargo xtask package`: builds a release archive, a container image, a Python wheel and a Debian
+//! package of the `fwit` binary.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -14,7 +14,7 @@ use crate::{process, workspace};
 const MATURIN_VERSION: &str = "1.16.0";
 const CARGO_DEB_VERSION: &str = "3.8.0";
 
-/// Builds the program with the page in it, and makes the packages in `target/package`.
+/// Builds the `fwit` binary with the page embedded, and creates the packages in `target/package`.
 ///
 /// # Errors
 /// When a tool cannot be installed, or something does not build.
@@ -23,7 +23,7 @@ pub fn run_package_task() -> Result<()> {
     build_packages().map(|folder| println!("{} has the packages", folder.display()))
 }
 
-/// Like [`run`], for a caller that already handles signals. Returns the folder.
+/// Like [`run_package_task`], for a caller that already handles signals. Returns the output folder.
 pub fn build_packages() -> Result<PathBuf> {
     let folder = workspace::target_dir()?.join("package");
     // Otherwise packages of other versions would be left in the folder.
@@ -51,7 +51,8 @@ pub fn build_packages() -> Result<PathBuf> {
     Ok(folder)
 }
 
-/// The archive in the layout that `cargo binstall` expects: a folder of the archive's own name.
+/// Writes the archive in the layout that `cargo binstall` expects: one folder with the archive's
+/// own name.
 fn write_release_archive(folder: &Path) -> Result<()> {
     let root = workspace::root_dir()?;
     let rustc_info =

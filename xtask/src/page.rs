@@ -19,11 +19,11 @@ pub struct PageServerProcess {
 }
 
 impl PageServerProcess {
-    /// Starts `program page FOLDER`; port 0 takes a free one.
+    /// Starts `program page FOLDER`. Port 0 selects a free port.
     ///
     /// # Errors
-    /// When the program is missing, the folder has no page, the port is taken, or a signal stops
-    /// this program.
+    /// If the binary is missing, the folder has no page, the port is in use, or this process
+    /// receives a stop signal.
     pub fn serve(program: &Path, folder: &Path, port: u16) -> Result<Self> {
         let mut command = Command::new(program);
         command.arg("page").arg(folder).args(["--port", &port.to_string(), "--exit-on-stdin-eof"]);

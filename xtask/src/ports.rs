@@ -1,4 +1,4 @@
-//! Whether a port is free.
+//! Checks whether a port is free.
 
 use std::io::ErrorKind;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, TcpListener};

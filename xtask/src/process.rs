@@ -1,7 +1,7 @@
-//! Runs, watches and stops commands.
+//! Runs, monitors and stops child processes.
 //!
-//! Every command gets its own process group and no stdin. A signal to this program stops all
-//! groups: it asks them to end, and kills them after [`GRACE`] or at a second signal.
+//! Every command gets its own process group and no stdin. A signal to this process stops all
+//! groups: they get SIGTERM, then SIGKILL after [`STOP_GRACE_PERIOD`] or on a second signal.
 
 use std::collections::VecDeque;
 use std::io::{BufRead as _, BufReader, Read};
@@ -17,15 +17,14 @@ use anyhow::{Context as _, Result, bail};
 /// How long a program may take to stop after it was asked to.
 pub const STOP_GRACE_PERIOD: Duration = Duration::from_secs(10);
 
-/// The longest that a command may take. On two cores with empty caches, the longest one takes a
-/// third of it.
+/// On two cores with empty caches, the longest command takes a third of this.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 
 /// After a command has ended, how long to wait for more output if another process still holds the
 /// pipe.
 const OUTPUT_DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The longest time without a message while a command runs.
+/// Interval of the "still runs" message while a command prints nothing.
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(20);
 
 /// Number of lines of a command's output that are kept for its error.
@@ -34,16 +33,16 @@ const MAX_TAIL_LINES: usize = 40;
 static STOP_REQUESTED: AtomicBool = AtomicBool::new(false);
 static PROCESS_GROUPS: Mutex<Vec<u32>> = Mutex::new(Vec::new());
 
-/// Whether a signal asked this program to stop.
+/// Whether a signal has asked this process to stop.
 pub fn is_stop_requested() -> bool {
     STOP_REQUESTED.load(Ordering::SeqCst)
 }
 
-/// After this call, SIGINT, SIGTERM and SIGHUP stop the running commands, and then this program in
-/// an orderly way.
+/// Installs a handler for SIGINT, SIGTERM and SIGHUP that stops the running commands, and then lets
+/// this process exit cleanly.
 ///
 /// # Errors
-/// When the system refuses the handler, or one was set before.
+/// If the system rejects the handler, or one is already installed.
 pub fn install_signal_handler() -> Result<()> {
     ctrlc::set_handler(|| {
         let is_repeated = STOP_REQUESTED.swap(true, Ordering::SeqCst);
@@ -58,10 +57,9 @@ pub fn install_signal_handler() -> Result<()> {
     .context("cannot watch for Ctrl-C")
 }
 
-/// How a command ended.
+/// The outcome of a command.
 #[derive(Debug)]
 pub struct CommandOutcome {
-    /// Whether it succeeded.
     pub success: bool,
     /// "exit status: 1" or the like.
     pub status: String,
@@ -89,12 +87,12 @@ impl CommandOutcome {
     }
 }
 
-/// Runs a command to its end. Calls `watch` with each line that it prints, and with `None` after a
-/// second without a line.
+/// Runs a command to completion. Calls `on_line` with each line that it prints, and with `None`
+/// after each second without output.
 ///
 /// # Errors
-/// When it can't be started, takes longer than 30 minutes, or a signal stopped this program. A
-/// command that fails is not an error, but an [`Ended`] that is not `ok`.
+/// If it cannot be started, takes longer than 30 minutes, or this process receives a stop signal. A
+/// command that fails is not an error: its [`CommandOutcome`] has `success` set to `false`.
 pub fn run_command(
     command: &mut Command,
     on_line: impl FnMut(Option<&str>),
@@ -163,10 +161,10 @@ fn run_with_timeout(
     })
 }
 
-/// Runs a command that must succeed. Shows its output, and a line now and then while there is none.
+/// Runs a command that must succeed. Shows its output, and a periodic message while there is none.
 ///
 /// # Errors
-/// As [`run`], and when the command fails. The error has the line that explains why.
+/// As [`run_command`], and if the command fails. The error includes the line that explains why.
 pub fn run_checked(command: &mut Command) -> Result<Duration> {
     let name = format_command(command);
     let started = Instant::now();
@@ -188,13 +186,13 @@ pub fn run_checked(command: &mut Command) -> Result<Duration> {
     Ok(outcome.elapsed)
 }
 
-/// Like [`must_run`], and shows the command first.
+/// Like [`run_checked`], but prints the command line first.
 pub fn echo_and_run(command: &mut Command) -> Result<()> {
     eprintln!("$ {}", format_command(command));
     run_checked(command).map(drop)
 }
 
-/// A time for people: 75 s are `1:15 min`.
+/// Formats a duration: 75 s become `1:15 min`.
 pub fn format_minutes(time: Duration) -> String {
     format!("{}:{:02} min", time.as_secs() / 60, time.as_secs() % 60)
 }
@@ -205,12 +203,12 @@ pub fn capture_stdout(command: &mut Command) -> Option<String> {
     output.status.success().then(|| String::from_utf8_lossy(&output.stdout).trim().to_owned())
 }
 
-/// Starts a command in its own process group, which a signal to this program ends too. End it with
-/// [`reap`].
+/// Starts a command in its own process group, which is stopped when this process receives a signal.
+/// Wait for it with [`wait_and_unregister`].
 pub fn spawn_in_process_group(command: &mut Command) -> std::io::Result<Child> {
     #[cfg(unix)]
     std::os::unix::process::CommandExt::process_group(command, 0);
-    // Locked during the start, so that a signal finds either no process or a registered one.
+    // Hold the lock while spawning, so that a signal sees either no process or a registered one.
     let mut groups = lock_process_groups();
     if is_stop_requested() {
         return Err(std::io::Error::other("stopped"));
@@ -220,15 +218,15 @@ pub fn spawn_in_process_group(command: &mut Command) -> std::io::Result<Child> {
     Ok(child)
 }
 
-/// Waits for the end of a child of [`spawn`].
+/// Waits for a child of [`spawn_in_process_group`] to exit.
 pub fn wait_and_unregister(child: &mut Child) -> std::io::Result<ExitStatus> {
     let status = child.wait();
     lock_process_groups().retain(|group| *group != child.id());
     status
 }
 
-/// Waits for the end of a child of [`spawn`] that was asked to stop, and kills its group after
-/// `patience`. Returns whether it ended by itself.
+/// Waits for a child of [`spawn_in_process_group`] that was asked to stop, and kills its group
+/// after `timeout`. Returns whether it exited on its own.
 pub fn wait_or_kill(child: &mut Child, timeout: Duration) -> bool {
     let deadline = Instant::now() + timeout;
     let mut exited = true;
@@ -252,13 +250,13 @@ pub fn forward_lines(stream: impl Read + Send + 'static, lines: mpsc::Sender<Str
         while matches!(stream.read_until(b'\n', &mut line), Ok(n) if n > 0) {
             let text = String::from_utf8_lossy(&line).trim_end_matches(['\n', '\r']).to_owned();
             line.clear();
-            // Read on even if nobody receives the lines: a full pipe would block the program.
+            // Keep reading even without a receiver: a full pipe would block the child.
             let _ = lines.send(text);
         }
     });
 }
 
-/// Appends a line, and drops the oldest if there are more than an error needs.
+/// Appends a line, and drops the oldest beyond [`MAX_TAIL_LINES`].
 pub fn push_tail_line(tail: &mut VecDeque<String>, line: String) {
     if tail.len() == MAX_TAIL_LINES {
         tail.pop_front();
@@ -266,7 +264,7 @@ pub fn push_tail_line(tail: &mut VecDeque<String>, line: String) {
     tail.push_back(line);
 }
 
-/// A command as a person would type it.
+/// Formats a command as it would be typed in a shell.
 pub fn format_command(command: &Command) -> String {
     let program = std::path::Path::new(command.get_program());
     let mut parts = vec![program.file_name().unwrap_or_default().to_string_lossy().into_owned()];
@@ -356,8 +354,8 @@ mod tests {
 
     #[test]
     fn callback_is_called_while_a_command_is_silent() {
-        // The command ends only after `watch` was called without a line, because the callback
-        // writes to the pipe.
+        // The command exits only after the callback has been called without a line, because the
+        // callback writes to the pipe.
         let fifo = std::env::temp_dir().join(format!("fwit-quiet-{}", std::process::id()));
         let created = Command::new("mkfifo").arg(&fifo).status().unwrap();
         assert!(created.success());

@@ -1,4 +1,4 @@
-//! Runs builds at the same time, and shows their progress in one line.
+//! Runs builds concurrently, and shows their progress in one line.
 
 use std::io::{IsTerminal as _, Write as _};
 use std::process::Command;
@@ -10,19 +10,18 @@ use anyhow::{Result, anyhow, bail};
 
 use crate::process;
 
-/// Time between two updates of the line: on a terminal, where it replaces the last one, and
-/// elsewhere.
+/// Interval between progress updates: on a terminal, where each replaces the last, and elsewhere.
 const UPDATE_INTERVALS: [Duration; 2] = [Duration::from_millis(200), Duration::from_secs(15)];
 
-/// A build with cargo.
+/// A cargo build whose progress is shown.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct CargoBuild {
     pub name: &'static str,
-    /// About how many crates it compiles in a first build.
+    /// Approximate number of crates that a clean build compiles.
     pub expected_crates: u32,
 }
 
-/// The progress of the builds: for each, how many crates are compiled, and whether it has ended.
+/// The progress of the builds: for each, the number of compiled crates and whether it has finished.
 #[derive(Debug)]
 struct BuildProgress {
     builds: Vec<(CargoBuild, u32, bool)>,
@@ -30,10 +29,10 @@ struct BuildProgress {
     last_printed: Option<Instant>,
 }
 
-/// Work that follows a command.
+/// Work to do after a build command has succeeded.
 type PostBuildStep = Box<dyn FnOnce() -> Result<()> + Send>;
 
-/// Runs the builds at the same time and shows their progress. Their output is kept for errors.
+/// Runs the builds concurrently and shows their progress. Their output is shown only on failure.
 pub fn run_builds_with_progress(
     builds: Vec<(CargoBuild, Command, Option<PostBuildStep>)>,
 ) -> Result<()> {
@@ -116,7 +115,7 @@ impl BuildProgress {
                 fraction += 1.0;
             } else {
                 text += &format!("{}: {compiled} of about {all} crates, ", part.name);
-                // The rest is for the last crates, which take longer than the first.
+                // Reserve 5 % for the last crates, which take longer than the first.
                 fraction += 0.95 * f64::from(*compiled) / f64::from(all);
             }
         }

@@ -1,9 +1,8 @@
-//! `cargo xtask prove`: proofs that take too long to run for every change. Their results are in
-//! docs/.
+//! `cargo xtask prove`: long validation runs ("proofs") that are too slow for every change. Their
+//! results are in docs/.
 //!
-//! Owns: the list of proofs, how long each takes, and which of them CI runs (`cargo xtask test
-//! proofs`). Does not contain: the proofs themselves, which are examples, or tests in other
-//! packages.
+//! This module lists the proofs, how long each takes, and which of them CI runs (`cargo xtask test
+//! proofs`). The proofs themselves are examples or tests in other packages.
 
 use std::process::Command;
 
@@ -17,7 +16,7 @@ use crate::{e2e, package, process, workspace};
 pub struct ValidationProof {
     /// Its name on the command line.
     pub name: &'static str,
-    /// What it shows, and where its results are.
+    /// What it demonstrates, and where its results are.
     pub description: &'static str,
     /// About how long it takes on two cores.
     pub duration: &'static str,
@@ -32,21 +31,22 @@ enum ProofMethod {
     Examples(&'static [ExampleInvocation]),
     /// Compares the engine with a hand-written loop.
     Bench(BenchOptions),
-    /// A program of the end-to-end package, with its argument: a number of rounds, or seconds.
+    /// An example of the end-to-end package, with its argument: a number of rounds, or seconds.
     E2eExample(&'static str, &'static str),
-    /// A test of the end-to-end package, with a variable that makes it longer.
+    /// An end-to-end test, with an environment variable that makes it run longer.
     EndToEnd(&'static str, (&'static str, &'static str)),
-    /// Tests of a package, by a filter, with a variable that makes them longer.
+    /// A package's tests that match a filter, with an environment variable that makes them run
+    /// longer.
     Tests(&'static str, &'static str, (&'static str, &'static str)),
-    /// An ignored test of a package: it takes too long for every change.
+    /// An ignored test of a package, which is too slow for every change.
     IgnoredTest(&'static str, &'static str),
-    /// Several, one after the other.
+    /// Several methods, run in order.
     Sequence(&'static [ProofMethod]),
     /// The end-to-end tests with the page that Trunk builds.
     Trunk,
     /// Installs the packages in a new system.
     Packages,
-    /// A script of `tests/`, with the built program `fwit`.
+    /// A script in `tests/`, which receives the path of the built `fwit` binary.
     Script(&'static str),
 }
 
@@ -314,7 +314,6 @@ pub const ALL_PROOFS: [ValidationProof; 28] = [
     },
 ];
 
-/// The proof with this name.
 pub fn find_proof(name: &str) -> Result<&'static ValidationProof> {
     match ALL_PROOFS.iter().find(|proof| proof.name == name) {
         Some(proof) => Ok(proof),
@@ -344,19 +343,19 @@ pub fn format_proof_list() -> String {
         .join("\n")
 }
 
-/// Runs proofs, one after the other.
+/// Runs the proofs in order.
 pub fn run_proofs(proofs: &[&'static ValidationProof]) -> Result<()> {
     process::install_signal_handler()?;
     proofs.iter().try_for_each(|proof| run_proof(proof.name, &proof.method))
 }
 
-/// Runs the proofs that CI runs, in their short forms, as a separate task.
+/// Runs the short forms of the proofs that CI runs, as a standalone task.
 pub fn run_ci_subset_task() -> Result<()> {
     process::install_signal_handler()?;
     run_ci_subset()
 }
 
-/// Like [`run_subset`], for a caller that already handles signals.
+/// Like [`run_ci_subset_task`], for a caller that already handles signals.
 pub fn run_ci_subset() -> Result<()> {
     process::run_checked(crate::tools::workspace_cargo_command("build").arg("--examples"))?;
     let built = workspace::target_dir()?.join("debug/examples");

@@ -19,10 +19,10 @@ pub struct PublishOptions {
     pub dist: Option<PathBuf>,
 }
 
-/// Publishes the files.
+/// Adds the run files to the hosted page.
 ///
 /// # Errors
-/// When there is no page of `cargo xtask dist`, or a file is not a run of fwit.
+/// If the folder has no page built by `cargo xtask dist`, or a file is not an fwit run.
 pub fn publish_runs(options: &PublishOptions) -> Result<()> {
     let folder = match &options.dist {
         Some(folder) => folder.clone(),
@@ -42,7 +42,7 @@ pub fn publish_runs(options: &PublishOptions) -> Result<()> {
     process::echo_and_run(&mut command)
 }
 
-/// Absolute, because cargo runs in the repository and not in the user's current folder.
+/// Makes a path absolute, because cargo runs in the repository, not in the user's current folder.
 fn absolute_path(path: &Path) -> Result<PathBuf> {
     std::path::absolute(path).with_context(|| format!("{} is no usable path", path.display()))
 }

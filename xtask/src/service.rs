@@ -1,7 +1,7 @@
 //! Starts a program in the background, reads its output, and stops it.
 //!
-//! The program ends when its standard input is closed. This process holds the other end of that
-//! pipe, so the program also ends when this process is killed.
+//! The program must exit when its standard input is closed. This process holds the other end of
+//! that pipe, so the program also exits if this process is killed.
 
 use std::collections::VecDeque;
 use std::process::{Child, ChildStdin, Command, Stdio};
@@ -12,7 +12,7 @@ use anyhow::{Context as _, Result, bail};
 
 use crate::process;
 
-/// How often a wait checks whether a signal came.
+/// Interval between checks for a stop signal while waiting.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A program that runs until it is stopped or dropped.
@@ -27,12 +27,12 @@ pub struct BackgroundProcess {
 }
 
 impl BackgroundProcess {
-    /// Starts a command and reads its lines until `on_line` returns that it is ready.
+    /// Starts a command and reads its output until `on_line` reports that it is ready.
     ///
     /// # Errors
-    /// When the program is missing, ends before it is ready (with its last lines), is not ready
-    /// within `patience`, prints a line that `on_line` refuses, or a signal stops this program. The
-    /// started program is stopped then.
+    /// If the program is missing, exits before it is ready (the error has its last lines), is not
+    /// ready within `timeout`, or prints a line that `on_line` rejects, or if this process receives
+    /// a stop signal. The program is stopped in each case.
     pub fn start(
         label: &'static str,
         command: &mut Command,
@@ -77,8 +77,8 @@ impl BackgroundProcess {
         }
     }
 
-    /// Waits up to `patience` for the next line of the program's log. Returns false when the
-    /// program has ended.
+    /// Waits up to `timeout` for the next line of the program's log. Returns `false` if the program
+    /// has exited.
     pub fn poll_log_line(&mut self, timeout: Duration, on_line: impl FnOnce(&str)) -> bool {
         match self.lines.recv_timeout(timeout) {
             Ok(line) => {
@@ -99,7 +99,7 @@ impl BackgroundProcess {
         Vec::from(self.tail.clone()).join("\n")
     }
 
-    /// Stops the program and waits for its end.
+    /// Stops the program and waits for it to exit.
     pub fn stop(mut self) -> Result<()> {
         if self.close_stdin_and_wait() {
             return Ok(());

@@ -12,7 +12,7 @@ use crate::{process, workspace};
 /// The version of Firefox's driver that the tests are written for.
 const GECKODRIVER_VERSION: &str = "0.37.0";
 
-/// The cargo that runs this program.
+/// Returns a command for the cargo that runs this task, in the repository's root.
 pub fn cargo_command() -> Command {
     let mut command = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     command.current_dir(workspace::root_dir().unwrap_or_default());
@@ -22,20 +22,21 @@ pub fn cargo_command() -> Command {
     command
 }
 
-/// Cargo's arguments that make Clippy the compiler of this workspace's crates. One build then gives
-/// both the lints and the programs.
+/// Cargo arguments that make Clippy the compiler of this workspace's crates, so that one build
+/// produces both the lints and the binaries.
 pub const CLIPPY_WRAPPER_ARGS: [&str; 2] =
     ["--config", "build.rustc-workspace-wrapper = 'clippy-driver'"];
 
-/// A command of cargo for all packages, in the one build that all tests share.
+/// Returns a cargo command for all packages, in the single build that all tests share.
 pub fn workspace_cargo_command(subcommand: &str) -> Command {
     let mut command = cargo_command();
     command.args([subcommand, "--locked", "--workspace"]).args(CLIPPY_WRAPPER_ARGS);
     command
 }
 
-/// The same command with a lower priority, where the system has `nice`. The page's build ends with
-/// a minute on one core. Other builds yield to it before, and use the other core then.
+/// Returns the command with a lower CPU priority, if the system has `nice`. The page's build ends
+/// with a minute on one core. Other builds yield to it until then, and use the idle core
+/// afterwards.
 pub fn with_low_priority(command: Command) -> Command {
     let Some(nice) = find_on_path("nice") else { return command };
     let mut niced = Command::new(nice);
@@ -60,11 +61,11 @@ pub fn find_on_path(program: &str) -> Option<PathBuf> {
         .find(|path| path.is_file())
 }
 
-/// The folder for programs that the tests install: `$FWIT_TOOLS`, `$XDG_CACHE_HOME/fwit/tools` or
-/// `~/.cache/fwit/tools`. It may be deleted.
+/// Returns the folder for programs that the tests install: `$FWIT_TOOLS`,
+/// `$XDG_CACHE_HOME/fwit/tools` or `~/.cache/fwit/tools`. It is safe to delete.
 ///
 /// # Errors
-/// When neither a variable nor a home folder names it.
+/// If neither variable is set and there is no home folder.
 pub fn tools_cache_dir() -> Result<PathBuf> {
     let folder = |name| env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
     let chosen = folder("FWIT_TOOLS")
@@ -74,9 +75,9 @@ pub fn tools_cache_dir() -> Result<PathBuf> {
     std::path::absolute(&chosen).with_context(|| format!("{} is no usable path", chosen.display()))
 }
 
-/// Firefox's driver: on PATH if it has the right version, otherwise in the cache. If it is missing
-/// and `install` is set, it is installed into the cache: with micromamba if that is there, which
-/// saves a minute, otherwise from its source.
+/// Finds geckodriver on PATH if it has the right version, or else in the cache. If it is missing
+/// and `install` is set, installs it into the cache: with micromamba if available, which saves a
+/// minute, or else from source.
 pub fn find_geckodriver(install: bool) -> Result<Option<PathBuf>> {
     let cache = tools_cache_dir()?;
     let program = format!("bin/geckodriver{}", env::consts::EXE_SUFFIX);
@@ -109,7 +110,7 @@ pub fn find_geckodriver(install: bool) -> Result<Option<PathBuf>> {
     Ok(Some(built))
 }
 
-/// Builds a crate's program into the cache. `words` are the crate and the options for `cargo
+/// Installs a crate's binary into the cache. `args` are the crate and the options for `cargo
 /// install`.
 pub fn install_crate(args: &[&str]) -> Result<()> {
     let cache = tools_cache_dir()?;

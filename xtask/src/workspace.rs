@@ -30,7 +30,7 @@ pub fn dist_dir() -> Result<PathBuf> {
     Ok(root_dir()?.join("dist"))
 }
 
-/// The path of one of this workspace's programs, such as `fwit-cluster`, after `cargo build` or
+/// The path of one of this workspace's binaries, such as `fwit-cluster`, after `cargo build` or
 /// `cargo test`. `fwit` is built without the page.
 pub fn debug_binary_path(name: &str) -> Result<PathBuf> {
     Ok(target_dir()?.join("debug").join(format!("{name}{}", env::consts::EXE_SUFFIX)))

@@ -1,5 +1,5 @@
-//! `fwit-bindgen PROGRAM OUT NAME [split]`: works like the command `wasm-bindgen`, in the version
-//! that the page needs. It is a separate program so that it compiles at the same time as the page,
+//! `fwit-bindgen PROGRAM OUT NAME [split]` works like the `wasm-bindgen` command, in the version
+//! that the page needs. It is a separate binary so that it compiles at the same time as the page,
 //! not before it.
 
 use std::env;
@@ -19,11 +19,11 @@ fn main() -> Result<()> {
         .out_name(&name.to_string_lossy())
         .web(true)?
         .typescript(false)
-        // The second file of a split program imports the first one's table of functions.
+        // The second file of a split module imports the first one's function table.
         .keep_lld_exports(true)
         .generate_output()
         .with_context(|| format!("wasm-bindgen cannot read {}", program.display()))?;
-    // The linker's relocations are only for the split.
+    // The linker's relocations are needed only for splitting.
     let sections = &mut output.wasm_mut().customs;
     let names: Vec<String> = sections.iter().map(|(_, section)| section.name().into()).collect();
     for name in names.iter().filter(|name| *name == "linking" || name.starts_with("reloc.")) {
@@ -32,7 +32,7 @@ fn main() -> Result<()> {
     output.emit(&out)
 }
 
-/// Writes the second file of the program to `out`. Returns the path of the first.
+/// Splits the module: writes its second file to `out`, and returns the path of the first.
 #[cfg(feature = "split")]
 fn split_wasm_module(program: &std::path::Path, out: &std::path::Path) -> Result<PathBuf> {
     let (bytes, first) = (std::fs::read(program)?, out.with_extension("wasm"));

@@ -1,5 +1,5 @@
-//! The files that `index.html` names for the page, in its lines with `data-trunk`. Trunk reads the
-//! same lines.
+//! Reads the assets that `index.html` declares in its `data-trunk` lines. Trunk reads the same
+//! lines.
 
 use std::fs;
 use std::path::Path;
@@ -8,13 +8,13 @@ use anyhow::{Context as _, Result, bail};
 
 use crate::FileMap;
 
-/// Marks the place in the page's head for the links to the built files.
+/// Marks where the links to the built files go in the page's head.
 const LINKS_PLACEHOLDER: &str = "<!-- files -->";
 
 /// `index.html` and the files that it names.
 #[derive(Debug)]
 pub struct PageAssets {
-    /// Without the lines for Trunk. A comment marks where they were.
+    /// `index.html` without the `data-trunk` lines. [`LINKS_PLACEHOLDER`] marks where they were.
     pub html: String,
     /// All styles, in the order of `index.html`.
     pub styles: String,
@@ -57,7 +57,7 @@ impl PageAssets {
                     icon = Some(name);
                     assets.copied.insert(name.to_owned(), read(path)?);
                 }
-                // `program::compile` builds it together with the page.
+                // It is compiled together with the page.
                 Some("rust") if attribute_value(line, "data-type") == Some("worker") => {}
                 Some("rust") => {
                     let start = attribute_value(line, "data-initializer").unwrap_or_default();
@@ -84,7 +84,7 @@ impl PageAssets {
         std::str::from_utf8(bytes).with_context(|| format!("{name} is not UTF-8"))
     }
 
-    /// The page with links to the files of a build.
+    /// Returns `index.html` with links to the files of a build.
     pub fn html_with_build_links(&self, build: &str, head: &str) -> String {
         let (before, after) = self.html.split_once(LINKS_PLACEHOLDER).unwrap_or((&self.html, ""));
         let relocate = |html: &str| html.replace("\"./", &format!("\"./{build}/"));
@@ -92,7 +92,6 @@ impl PageAssets {
     }
 }
 
-/// The value of an attribute.
 fn attribute_value<'a>(line: &'a str, name: &str) -> Option<&'a str> {
     line.split_once(&format!(" {name}=\""))?.1.split('"').next()
 }
@@ -101,7 +100,6 @@ fn attribute_value<'a>(line: &'a str, name: &str) -> Option<&'a str> {
 mod tests {
     use super::*;
 
-    /// The page of this repository.
     fn repository_assets() -> PageAssets {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
         let html = fs::read_to_string(root.join("index.html")).unwrap();
@@ -124,7 +122,7 @@ mod tests {
         assert!(position("./fwit-0/icon.svg") < position("</head>"));
     }
 
-    /// The hosted page's policy refuses inline scripts, styles and handlers.
+    /// The hosted page's Content-Security-Policy blocks inline scripts, styles and handlers.
     #[test]
     fn index_html_has_no_inline_scripts_or_styles() {
         let html = repository_assets().html;

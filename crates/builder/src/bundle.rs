@@ -1,18 +1,18 @@
-//! Joins scripts with their imports. Without a network, Chromium loads a worker's own file from the
-//! cache, but not the modules that it imports, unless a service worker handles all its requests.
+//! Bundles scripts with their imports. Offline, Chromium loads a worker's own file from the cache,
+//! but not the modules that it imports, unless a service worker handles all its requests.
 //!
-//! Invariant: an import or export in another form than wasm-bindgen's is an error.
+//! Only the import and export forms that wasm-bindgen writes are supported; any other is an error.
 
 use std::fmt::Write as _;
 
 use anyhow::{Context as _, Result, bail, ensure};
 
-/// How the loader imports the glue code, and how it gets it in the single file.
+/// The loader's import of the glue code, and its replacement in the bundle.
 const GLUE_IMPORT: &str = "const { default: start } = await import(glue);";
 const BUNDLED_GLUE_BINDING: &str = "const start = __wbg_init;";
 
-/// Joins the worker's `loader`, wasm-bindgen's `glue` code and the modules that the glue code
-/// imports. `module` returns the text of such a module by the address in the import.
+/// Bundles the worker's `loader`, wasm-bindgen's `glue` code and the modules that the glue code
+/// imports. `module` returns a module's text, given its import specifier.
 pub fn bundle_worker_script<'a>(
     loader: &str,
     glue: &str,
@@ -25,7 +25,7 @@ pub fn bundle_worker_script<'a>(
     Ok(inline_imports(glue, module)? + &loader.replace(GLUE_IMPORT, BUNDLED_GLUE_BINDING))
 }
 
-/// The glue code with the modules that it imports, so that a browser needs only one request.
+/// Inlines the modules that the glue code imports, so that a browser needs only one request.
 pub fn inline_imports<'a>(glue: &str, module: impl Fn(&str) -> Option<&'a str>) -> Result<String> {
     ensure!(glue.contains("__wbg_init as default"), "the glue code does not export its start");
     let (mut out, mut rest) = (String::new(), String::new());

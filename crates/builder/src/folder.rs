@@ -7,7 +7,7 @@ use anyhow::{Context as _, Result};
 
 use crate::FileMap;
 
-/// All files below a folder.
+/// Reads all files below a folder, recursively.
 pub fn read_tree(folder: &Path) -> Result<FileMap> {
     let mut files = FileMap::new();
     collect_files(folder, "", &mut files)
@@ -28,7 +28,7 @@ fn collect_files(folder: &Path, prefix: &str, files: &mut FileMap) -> Result<()>
     Ok(())
 }
 
-/// Writes files below a folder, which is made if it is missing.
+/// Writes files below a folder, creating it if it is missing.
 pub fn write_tree(out: &Path, files: &FileMap) -> Result<()> {
     for (path, bytes) in files {
         let path = out.join(path);

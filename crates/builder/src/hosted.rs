@@ -1,5 +1,5 @@
-//! The page for static hosts. It works below any path, under a strict Content-Security-Policy, with
-//! published runs, and after the first visit without a network.
+//! Builds the page for static hosts. It works under any path and a strict Content-Security-Policy,
+//! lists published runs, and works offline after the first visit.
 
 use std::fs;
 use std::path::Path;
@@ -8,14 +8,14 @@ use anyhow::{Context as _, Result, ensure};
 
 use crate::{FileMap, HOSTED_SCRIPTS, folder, is_build_name, read_build_name};
 
-/// The policy of the hosted page. It refuses everything that it does not name. Connections may go
-/// anywhere, because the cluster may be anywhere. `wasm-unsafe-eval` allows compiling WebAssembly,
-/// but not evaluating scripts.
+/// The hosted page's policy blocks everything that it does not name. Connections may go anywhere,
+/// because the cluster may be anywhere. `wasm-unsafe-eval` allows compiling WebAssembly, but not
+/// evaluating scripts.
 pub const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; worker-src \
                           'self'; style-src 'self'; img-src 'self'; connect-src * data:; \
                           base-uri 'none'; form-action 'none'";
 
-/// The last part of the path that the page is served at, unless another is named.
+/// The default last segment of the path that the page is served at.
 pub const DEFAULT_PATH_SEGMENT: &str = "fwit";
 
 pub(crate) const TRAILING_SLASH_SCRIPT: &str = include_str!("../files/slash.js");
@@ -24,8 +24,8 @@ pub(crate) const SERVICE_WORKER_TEMPLATE: &str = include_str!("../files/sw.js");
 /// Where the page finds the list of published runs.
 const RUNS_INDEX_PATH: &str = "runs/index.json";
 
-/// Runs of the local cluster that each new page has, and their list, which
-/// `crates/present/src/published.rs` reads. `tests/e2e/examples/samples.rs` made them.
+/// Sample runs of the local cluster that every new page includes, and their index, which
+/// `crates/present/src/published.rs` reads. `tests/e2e/examples/samples.rs` generates them.
 const SAMPLE_RUNS: [(&str, &[u8]); 4] = [
     (RUNS_INDEX_PATH, include_bytes!("../runs/index.json")),
     ("runs/sticky.json.gz", include_bytes!("../runs/sticky.json.gz")),
@@ -36,12 +36,13 @@ const SAMPLE_RUNS: [(&str, &[u8]); 4] = [
 /// The files and folders, besides builds, that a new page replaces.
 const REPLACED_ENTRIES: [&str; 4] = ["index.html", "sw.js", "slash.js", "docs"];
 
-/// Makes the hosted page in `out` from the `page` that [`crate::finish`] wrote. `at` is the last
-/// part of the path that it may be served at without a slash. Published runs in `out` are kept, and
-/// so is the last build, because open pages still request its files. Returns the name of the build.
+/// Writes the hosted page to `out`, from the `page` that [`crate::write_page_bundle`] wrote.
+/// `path_segment` is the last segment of the path at which it also works without a trailing slash.
+/// Published runs in `out` are preserved, and so is the previous build, because open pages still
+/// request its files. Returns the build's name.
 ///
 /// # Errors
-/// When `page` was not made by this builder, or `out` has something other than a hosted page.
+/// If `page` was not written by this builder, or `out` contains something other than a hosted page.
 pub fn write_hosted_page(page: &Path, out: &Path, path_segment: &str) -> Result<String> {
     ensure!(
         !path_segment.is_empty()
@@ -75,14 +76,14 @@ pub fn write_hosted_page(page: &Path, out: &Path, path_segment: &str) -> Result<
     Ok(build)
 }
 
-/// Whether a folder has a page that [`host`] made.
+/// Whether a folder has a page that [`write_hosted_page`] wrote.
 pub fn is_hosted_page(folder: &Path) -> bool {
     let index = fs::read_to_string(folder.join("index.html")).unwrap_or_default();
     index.contains("name=\"fwit-runs\"") && folder.join("sw.js").is_file()
 }
 
-/// The page with the parts that only hosted pages need. The policy is the first of them, because it
-/// applies only to what follows it.
+/// Adds the head tags that only hosted pages need. The policy comes first, because it applies only
+/// to what follows it.
 fn add_hosted_head_tags(html: &str, build: &str, path_segment: &str) -> Result<String> {
     let charset = "<meta charset=\"utf-8\" />";
     let (before, after) = html.split_once(charset).context("index.html names no charset")?;
@@ -96,7 +97,8 @@ fn add_hosted_head_tags(html: &str, build: &str, path_segment: &str) -> Result<S
     ))
 }
 
-/// The service worker that caches this build. The worker's own second script is not in its cache.
+/// Returns the service worker that caches this build. `workers.js`, the second service worker
+/// script, is not cached.
 fn render_service_worker(files: &FileMap, build: &str, path_segment: &str) -> String {
     let [_, (workers, _)] = HOSTED_SCRIPTS;
     let inside = files.keys().filter_map(|path| path.strip_prefix(build)?.strip_prefix('/'));
@@ -112,7 +114,7 @@ fn render_service_worker(files: &FileMap, build: &str, path_segment: &str) -> St
         .replace("@MANUAL@", &list(&mut manual))
 }
 
-/// Removes the page, and all builds except the last one.
+/// Removes the page, and all builds except the latest.
 fn remove_previous_page(out: &Path) -> Result<()> {
     let Ok(entries) = fs::read_dir(out) else { return Ok(()) };
     let last = read_build_name(out).unwrap_or_default();
@@ -141,7 +143,7 @@ mod tests {
     const BUILD_NAMES: [&str; 3] =
         ["fwit-000000000000000a", "fwit-000000000000000b", "fwit-000000000000000c"];
 
-    /// A folder for one test, with a built page.
+    /// A temporary folder with a fake built page.
     struct TempPageDir(PathBuf);
 
     impl TempPageDir {

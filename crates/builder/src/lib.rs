@@ -1,13 +1,12 @@
-//! Builds the page from this repository: compiles its program to WebAssembly, adds styles and
-//! scripts, and writes a folder that a server can serve. [`host`] turns it into the folder for
-//! static hosts.
+//! Builds the page from this repository: compiles it to WebAssembly, adds styles and scripts, and
+//! writes a folder that a server can serve. [`write_hosted_page`] turns that folder into one for
+//! static hosts. `trunk build` builds the same page for development, from the same `index.html`.
 //!
-//! `trunk build` makes the same page for development, from the same `index.html`.
+//! This crate is responsible for the layout of the built page and how it starts, not for how the
+//! page works. All files of a build are in one folder, named after a hash of their content. An
+//! output folder that holds anything other than a page is never changed.
 //!
-//! Owns: the layout of the built page, and how it starts. May not enter: how the page works.
-//! Invariant: all files of a build are in one folder, which is named after a hash of their content.
-//! A folder with other content is not changed.
-//! Tests: beside the code; `tests/e2e/tests/dist.rs` in a browser.
+//! `tests/e2e/tests/dist.rs` tests the result in a browser.
 
 mod assets;
 mod bundle;
@@ -40,7 +39,7 @@ use assets::PageAssets;
 /// A built page's files by their path.
 type FileMap = BTreeMap<String, Vec<u8>>;
 
-/// Loads the program, and shows the progress.
+/// The script that loads the WebAssembly module and shows its progress.
 const LOADER_SCRIPT: &str = include_str!("../files/load.js");
 
 /// The scripts that only hosted pages use. They are in every build, so that its name covers them.
@@ -49,28 +48,29 @@ const HOSTED_SCRIPTS: [(&str, &str); 2] = [
     ("workers.js", include_str!("../files/workers.js")),
 ];
 
-/// The files of the program, as wasm-bindgen writes them. The page's script begins with the first.
+/// The page's files as wasm-bindgen writes them. The page's script starts with the glue code.
 const PAGE_GLUE_FILE: &str = "page.js";
 const PAGE_WASM_FILE: &str = "page_bg.wasm";
-/// The second file of a split program, and the script that loads it. `files/rest.js` replaces the
-/// script, because it must report its progress, and accept any content type.
+/// The second file of a split module, and the script that loads it. `files/rest.js` replaces that
+/// script, because it must report its progress and accept any content type.
 const SPLIT_WASM_FILE: &str = "split_rest.wasm";
 const SPLIT_LOADER_FILE: &str = "__wasm_split.js";
 const WORKER_GLUE_FILE: &str = "fwit-worker.js";
 const WORKER_WASM_FILE: &str = "fwit-worker_bg.wasm";
 
-/// Shows the start page while the program is loaded: Trunk's *initializer*.
+/// Trunk's *initializer*, which shows the start page while the module loads.
 const INITIALIZER_FILE: &str = "start.js";
 
 /// The file that a worker starts with.
 const WORKER_LOADER_FILE: &str = "worker_loader.js";
 
-/// Makes the page in `out` after [`compile`] has run: `index.html`, `docs/` and the build's folder.
-/// Returns that folder's name. An earlier page of this builder or of Trunk is replaced.
+/// Writes the page to `out` after [`page_cargo_command`] has run: `index.html`, `docs/` and the
+/// build's folder. Returns that folder's name. Replaces an earlier page from this builder or from
+/// Trunk.
 ///
 /// # Errors
-/// When the program was not compiled, `index.html` names a file that is missing, or `out` has
-/// something other than a page.
+/// If the page was not compiled, `index.html` names a missing file, or `out` contains something
+/// other than a page.
 pub fn write_page_bundle(
     root: &Path,
     target: &Path,
@@ -125,7 +125,7 @@ pub fn write_page_bundle(
     Ok(build)
 }
 
-/// The page's script. It is one file, so that one digest covers all of it.
+/// Builds the page's script as a single file, so that one digest covers all of it.
 fn bundle_page_script(files: &FileMap, hooks: &str) -> Result<String> {
     let module = |specifier: &str| match specifier.trim_start_matches("./") {
         SPLIT_LOADER_FILE => Some(include_str!("../files/rest.js")),
@@ -144,8 +144,9 @@ fn file_text<'a>(files: &'a FileMap, name: &str) -> Result<&'a str> {
     Ok(std::str::from_utf8(files.get(name).with_context(|| format!("there is no {name}"))?)?)
 }
 
-/// The lines of the page's head that load its files. Each has a digest, so that the browser refuses
-/// files of another build. The page finds its worker in the folder of the preloaded module.
+/// Returns the tags in the page's head that load its files. Each has an integrity digest, so that
+/// the browser rejects files from another build. The page finds its worker in the folder of the
+/// preloaded module.
 fn asset_link_tags(build: &str, files: &FileMap) -> Result<String> {
     let mut head = String::new();
     for (name, link) in [
@@ -166,7 +167,7 @@ fn asset_link_tags(build: &str, files: &FileMap) -> Result<String> {
     Ok(head)
 }
 
-/// The name of a build: a hash of everything that it is made of.
+/// Returns a build's name: a hash of all its inputs.
 fn hashed_build_name(files: &FileMap, html: &str) -> String {
     let mut digest = Sha384::new();
     let fixed = [
@@ -178,7 +179,7 @@ fn hashed_build_name(files: &FileMap, html: &str) -> String {
     .map(str::as_bytes);
     let parts = files.iter().flat_map(|(path, bytes)| [path.as_bytes(), bytes.as_slice()]);
     for part in fixed.into_iter().chain(parts) {
-        // The length first, so that different lists of parts never give the same bytes.
+        // Hash the length first, so that different lists of parts never give the same bytes.
         digest.update(part.len().to_le_bytes());
         digest.update(part);
     }
@@ -192,7 +193,7 @@ fn is_build_name(name: &str) -> bool {
     digits.len() == 16 && digits.bytes().all(|b| b.is_ascii_hexdigit())
 }
 
-/// The build's name in a page that [`finish`] or [`host`] made.
+/// Reads the build's name from a page that [`write_page_bundle`] or [`write_hosted_page`] wrote.
 pub fn read_build_name(page: &Path) -> Result<String> {
     let index = page.join("index.html");
     let html =

@@ -1,6 +1,6 @@
-//! `fwit-builder ROOT TARGET OUT`: makes the hosted page of the repository `ROOT` in `OUT`. The
-//! build script of the program `fwit` runs it. If this crate were a dependency of that script, each
-//! development build and lint would compile it a second time.
+//! `fwit-builder ROOT TARGET OUT` builds the hosted page of the repository `ROOT` in `OUT`. The
+//! build script of the `fwit` binary runs it. If this crate were a dependency of that script
+//! instead, every development build and lint would compile it a second time.
 //!
 //! `fwit-builder manual` adds the manual to the page that Trunk builds (Trunk.toml).
 
@@ -26,7 +26,8 @@ fn main() -> Result<()> {
     let mut page = page_cargo_command("build", &root, &target, PageBuildProfile::Page)?
         .spawn()
         .context("cannot run cargo")?;
-    // At the same time, because linking uses only one core. `finish` reports an error.
+    // Build it concurrently, because linking the page uses only one core. `write_page_bundle`
+    // reports a failure.
     let _ = bindgen_build_command(&root, &target, PageBuildProfile::Page).status();
     let status = page.wait()?;
     ensure!(status.success(), "the page does not build: {status}");

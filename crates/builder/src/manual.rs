@@ -1,4 +1,5 @@
-//! The manual as HTML, next to the page: browsers can't jump to a heading in a Markdown file.
+//! Converts the manual to HTML next to the page, because browsers cannot jump to a heading in a
+//! Markdown file.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -16,7 +17,7 @@ const EXTRA_PAGES: [(&str, &str); 2] =
     [("gateway/README.md", "gateway.html"), ("cluster/README.md", "cluster.html")];
 const MANUAL_CSS: &str = include_str!("../files/manual.css");
 
-/// The pages of the manual, their pictures and their style, by their path in the built page.
+/// Returns the manual's pages, images and stylesheet, by their path in the built page.
 pub fn render_manual(root: &Path) -> Result<FileMap> {
     let mut sources =
         BTreeMap::from(EXTRA_PAGES.map(|(path, name)| (PathBuf::from(path), name.into())));
@@ -114,7 +115,7 @@ impl MarkdownPage<'_> {
         )
     }
 
-    /// The address of a link in the manual; `None` if the manual has no such page.
+    /// Returns the URL for a link's target, or `None` if the manual has no such page.
     fn resolve_link(&self, target: &str) -> Option<String> {
         let is_web = ["https://", "http://"].iter().any(|start| target.starts_with(start));
         if is_web || target.starts_with('#') {
@@ -125,7 +126,7 @@ impl MarkdownPage<'_> {
         Some(if heading.is_empty() { page.clone() } else { format!("{page}#{heading}") })
     }
 
-    /// The path of a link in this page, relative to the repository's root.
+    /// Resolves a path relative to this page into one relative to the repository's root.
     fn resolve_relative_path(&self, to: &str) -> PathBuf {
         let mut path = self.path.parent().unwrap_or(Path::new("")).to_owned();
         for part in Path::new(to).components() {

@@ -1,4 +1,5 @@
-//! The page's program: cargo compiles it, and wasm-bindgen makes it a JavaScript module.
+//! Builds the page's WebAssembly: cargo compiles it, and wasm-bindgen turns it into a JavaScript
+//! module.
 
 use std::env::consts::EXE_EXTENSION;
 use std::ffi::OsString;
@@ -13,15 +14,16 @@ use crate::{FileMap, folder};
 /// The folder for compiling `fwit-bindgen`, in the page's target folder.
 const BINDGEN_TARGET_DIR: &str = "bindgen";
 
-/// The Rust target of the page's program.
+/// The Rust target triple of the page.
 pub const WASM_TARGET: &str = "wasm32-unknown-unknown";
 
-/// The profile in Cargo.toml that the program is built with.
+/// The Cargo profile that the page is built with.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PageBuildProfile {
     /// Fast to build after a change.
     Dev,
-    /// Small and fast, for hosted pages. The program has two files: see `src/page/preview.rs`.
+    /// Small and fast, for hosted pages. The module is split into two files: see
+    /// `src/page/preview.rs`.
     Page,
 }
 
@@ -35,11 +37,12 @@ impl PageBuildProfile {
     }
 }
 
-/// The command that compiles the program into the folder `target`. `subcommand` is `build` or
-/// `clippy`.
+/// Returns the cargo command that compiles the page into the folder `target`. `subcommand` is
+/// `build` or `clippy`.
 ///
 /// # Errors
-/// When this Rust can't compile for WebAssembly. The error has the command that adds the target.
+/// If the toolchain cannot compile for WebAssembly. The error includes the command that adds the
+/// target.
 pub fn page_cargo_command(
     subcommand: &str,
     root: &Path,
@@ -70,8 +73,8 @@ pub fn page_cargo_command(
     Ok(command)
 }
 
-/// The command that compiles the program `fwit-bindgen`, which [`files`] runs. It uses a separate
-/// target folder, so that it can compile at the same time as the page.
+/// Returns the command that compiles `fwit-bindgen`, which [`generate_bindings`] runs. It uses a
+/// separate target folder, so that it can compile at the same time as the page.
 pub fn bindgen_build_command(root: &Path, target: &Path, profile: PageBuildProfile) -> Command {
     let mut command = cargo_command(root);
     command.args(["build", "--locked", "--package", "fwit-bindgen", "--target-dir"]);
@@ -90,10 +93,11 @@ fn cargo_command(root: &Path) -> Command {
     command
 }
 
-/// The files of a package's program after [`compile`]. Their names begin with `name`.
+/// Runs wasm-bindgen on a package that [`page_cargo_command`] compiled, and returns the generated
+/// files. Their names start with `name`.
 ///
 /// # Errors
-/// When it was not compiled, or wasm-bindgen refuses it.
+/// If the package was not compiled, or wasm-bindgen rejects it.
 pub fn generate_bindings(
     root: &Path,
     target: &Path,
@@ -118,7 +122,7 @@ pub fn generate_bindings(
     folder::read_tree(&out)
 }
 
-/// Whether this Rust can compile for [`TARGET`].
+/// Whether the toolchain can compile for [`WASM_TARGET`].
 pub fn is_wasm_target_installed(root: &Path) -> Result<bool> {
     let rustc = tool_from_env_or_path("RUSTC", "rustc");
     let output = Command::new(&rustc)
@@ -129,7 +133,7 @@ pub fn is_wasm_target_installed(root: &Path) -> Result<bool> {
     Ok(Path::new(String::from_utf8_lossy(&output.stdout).trim()).is_dir())
 }
 
-/// The tool that cargo names, or the one on PATH.
+/// Returns the tool that the environment variable names, or else `name`, to be found on PATH.
 fn tool_from_env_or_path(variable: &str, name: &str) -> OsString {
     env::var_os(variable).filter(|tool| !tool.is_empty()).unwrap_or_else(|| name.into())
 }

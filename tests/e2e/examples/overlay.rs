@@ -31,8 +31,8 @@ fn main() -> Result<()> {
         ids.push(id.as_str().context("a run without an id")?.to_owned());
     }
     let hash = json!(format!("#/compare/{}", ids.join(",")));
-    // Measures from the change of the route until the charts are drawn, and until the last interval
-    // is shown.
+    // Measures from the change of the route until the charts are drawn, and until the last
+    // confidence interval is shown.
     let script = "const until = async (there) => {
             while (!there()) await new Promise((drawn) => requestAnimationFrame(drawn));
             return performance.now();

@@ -1,7 +1,7 @@
-//! Creates the sample runs of the hosted page: two runs on a local cluster whose leader is farther
-//! away than its followers, one with sticky clients and one without, and the experiment that
-//! compares the two. Needs FWIT_DIST, FWIT_CLUSTER_BIN, CHROME and CHROMEDRIVER. Argument: the
-//! folder for the gzipped files. `cargo xtask publish` lists them.
+//! Creates the sample runs of the hosted page: two runs on a local cluster whose leader has a
+//! higher round-trip time than its followers, one with sticky clients and one without, and the
+//! experiment that compares the two. Needs FWIT_DIST, FWIT_CLUSTER_BIN, CHROME and CHROMEDRIVER.
+//! Argument: the folder for the gzipped files. `cargo xtask publish` lists them.
 
 use std::fs::File;
 use std::io::Write as _;

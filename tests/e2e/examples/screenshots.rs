@@ -9,7 +9,6 @@ use anyhow::{Context as _, Result, bail};
 use fwit_e2e::{Browser, ColourScheme, PageServer};
 
 const WINDOW_SIZES: [(u32, u32); 2] = [(1280, 800), (400, 800)];
-/// Maximum time for opening files.
 const FILE_OPEN_TIMEOUT: Duration = Duration::from_secs(20);
 const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -65,7 +64,7 @@ fn main() -> Result<()> {
     Ok(())
 }
 
-/// The pictures of the manual: results of simulated clusters.
+/// Saves the screenshots for the manual: results of simulated clusters.
 fn save_manual_screenshots(browser: &Browser, page: &PageServer, folder: &Path) -> Result<()> {
     let compare = "const ids = [];
         for (const sticky of [false, true]) {

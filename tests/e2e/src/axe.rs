@@ -30,7 +30,7 @@ const AUDIT_SCRIPT: &str = "
         + nodes.slice(0, 4).map(({ target, html, any }) =>
             `${target.join(' ')} ${html.slice(0, 160)} ${any[0]?.message ?? ''}`).join('; ') }));";
 
-/// The source of axe-core.
+/// Runs accessibility audits with axe-core.
 #[derive(Debug)]
 pub struct AxeAuditor {
     script: String,
@@ -58,7 +58,7 @@ impl AxeAuditor {
         Ok(Some(Self { script }))
     }
 
-    /// Checks the page as it is shown now. Returns violations with the impact "serious" or
+    /// Audits the page in its current state. Returns violations with the impact "serious" or
     /// "critical", and prints the others.
     pub fn audit(&self, browser: &Browser) -> Result<Vec<String>> {
         if browser.eval("return !window.axe;", &[])? == json!(true) {
@@ -77,11 +77,11 @@ impl AxeAuditor {
         Ok(violations)
     }
 
-    /// Runs [`Axe::look`] with a wide light and a narrow dark page, and with `all` also with the
-    /// other two combinations. Afterwards the page is wide and light.
+    /// Runs [`AxeAuditor::audit`] with a wide light and a narrow dark page, and with `all` also
+    /// with the other two combinations. Afterwards the page is wide and light.
     ///
     /// # Errors
-    /// As [`Axe::look`], or when the browser can't be resized.
+    /// As [`AxeAuditor::audit`], or when the browser can't be resized.
     pub fn audit_layouts(&self, browser: &Browser, all: bool) -> Result<Vec<String>> {
         let mut violations = Vec::new();
         for (scheme, width) in AUDITED_LAYOUTS.into_iter().take(if all { 4 } else { 2 }) {

@@ -1,6 +1,6 @@
-//! A minimal JavaScript loop in a worker of the page. It shows what this browser measures on this
-//! machine without the engine. Tests compare the engine's times with the loop's, in alternating
-//! rounds.
+//! A reference load generator: a minimal JavaScript loop in a worker of the page. It shows what
+//! this browser measures on this machine without the engine. Tests compare the engine's times with
+//! the loop's, in alternating rounds.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ pub struct LoopConfig {
     pub base_urls: Vec<String>,
     /// Number of concurrent requests.
     pub concurrency: usize,
-    /// Minimum pause after each answer, and the maximum random addition, ms.
+    /// Minimum think time after each response, and the maximum random addition, ms.
     pub think_ms: [f64; 2],
     /// Time before the measured window.
     pub warmup: Duration,
@@ -26,7 +26,7 @@ pub struct LoopConfig {
     pub use_resource_timing: bool,
     /// The body of POST requests.
     pub body: String,
-    /// The share of POST requests. The others are GET requests.
+    /// The fraction of POST requests. The others are GET requests.
     pub post_share: f64,
 }
 
@@ -89,8 +89,8 @@ impl LoopConfig {
 
 const LOOP_SCRIPT: &str = include_str!("bare.js");
 
-/// Reports rejected promises as errors, since a rejection in a worker does not trigger the worker's
-/// `error` event.
+/// Starts a worker. Rejected promises are rethrown as errors, since a rejection in a worker does
+/// not trigger the worker's `error` event.
 const START_WORKER_SCRIPT: &str = "const begin = (source, told) => {
         const rejected = 'onunhandledrejection = (e) => setTimeout(() => { throw e.reason; });';
         const url = URL.createObjectURL(new Blob([rejected, source], { type: 'text/javascript' }));
@@ -104,7 +104,7 @@ const START_WORKER_SCRIPT: &str = "const begin = (source, told) => {
         return { answer };
     };";
 
-/// Starts a worker with this source, sends it one message, and returns its answer.
+/// Starts a worker with this source, sends it one message, and returns its reply.
 pub(crate) fn run_in_worker(browser: &Browser, source: &str, message: Value) -> Result<Value> {
     browser.eval(
         &format!("{START_WORKER_SCRIPT} return begin(...args).answer;"),

@@ -46,7 +46,7 @@ const CHROMIUM_ARGS: [&str; 14] = [
     "--disable-component-update",
     "--disable-sync",
     "--disable-default-apps",
-    // Processes that Chromium starts ahead of time for a user. They cost more than many a test.
+    // Processes that Chromium starts in advance. They take longer than many tests do.
     "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,SpareRendererForSitePerProcess",
     "--remote-debugging-pipe",
     "--force-color-profile=srgb",
@@ -212,7 +212,7 @@ impl Browser {
     ///
     /// # Errors
     /// When the function throws or rejects (the error includes the reason), or takes longer than
-    /// [`PATIENCE`].
+    /// [`COMMAND_TIMEOUT`].
     pub fn eval(&self, body: &str, args: &[Value]) -> Result<Value> {
         let script = format!(
             "const done = arguments[arguments.length - 1];
@@ -234,7 +234,7 @@ impl Browser {
     /// Waits until a JavaScript expression is truthy, and returns its value.
     ///
     /// # Errors
-    /// When the expression throws, or is not truthy within `patience`. The error includes its last
+    /// When the expression throws, or is not truthy within `timeout`. The error includes its last
     /// value and the console's errors.
     pub fn wait_for(&self, expression: &str, timeout: Duration) -> Result<Value> {
         let deadline = Instant::now() + timeout;
@@ -291,7 +291,7 @@ impl Browser {
     }
 
     /// Opens a new tab in front and sends further commands to it. Returns the handle of the
-    /// previous tab, for [`Browser::show`].
+    /// previous tab, for [`Browser::switch_to_tab`].
     pub fn new_tab(&self) -> Result<WindowHandle> {
         let before =
             self.run_webdriver_command("ask for the tab", async |client| client.window().await)?;
@@ -328,11 +328,11 @@ impl Browser {
         self.run_webdriver_command(command, async |client| client.issue_cmd(sent).await)
     }
 
-    /// Runs a WebDriver command and waits for its end. This also gives access to the client's other
-    /// commands.
+    /// Runs a WebDriver command and waits for it to complete. This also gives access to the
+    /// client's other commands.
     ///
     /// # Errors
-    /// When the command fails, or takes longer than [`PATIENCE`].
+    /// When the command fails, or takes longer than [`COMMAND_TIMEOUT`].
     pub fn run_webdriver_command<T, E>(
         &self,
         description: &str,
@@ -362,8 +362,8 @@ impl Browser {
     }
 }
 
-/// A browser from [`Browser::shared`]. When dropped, it is kept for the next test, unless this test
-/// failed.
+/// A browser from [`Browser::from_pool`]. When dropped, it returns to the pool, unless the test
+/// panicked.
 #[derive(Debug)]
 pub struct PooledBrowser(Option<Browser>);
 

@@ -1,4 +1,4 @@
-//! Starts the built cluster on free ports, reads its metrics, and causes faults.
+//! Starts the built cluster on free ports, reads its metrics, and injects faults.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -12,9 +12,9 @@ use xtask::ports::ensure_port_free;
 
 use crate::given;
 
-/// Maximum time for the cluster to elect its first leader, or to answer.
+/// Maximum time for the cluster to elect its first leader, or to respond.
 const CLUSTER_TIMEOUT: Duration = Duration::from_secs(60);
-/// [`Cluster::asked`] counts redirects under this name.
+/// [`TestCluster::request_counts`] counts redirects under this key.
 pub const REDIRECTS_KEY: &str = "307";
 
 /// The cluster of `FWIT_CLUSTER_BIN`. It stops when dropped.
@@ -69,7 +69,7 @@ impl TestCluster {
     /// A node's metrics: the value of each series, by name and labels as printed.
     ///
     /// # Errors
-    /// When the node does not answer, or its answer can't be parsed.
+    /// When the node does not respond, or its response can't be parsed.
     pub fn fetch_metrics(&self, node: &ClusterNode) -> Result<BTreeMap<String, f64>> {
         let url = format!("{}/metrics", node.url);
         let response =
@@ -78,8 +78,8 @@ impl TestCluster {
         parse_metrics(&text).with_context(|| format!("{url} has a line that is no metric"))
     }
 
-    /// Number of client requests per operation, summed over all nodes that answer. Redirects are
-    /// counted separately, under [`REDIRECTS`].
+    /// Number of client requests per operation, summed over all nodes that respond. Redirects are
+    /// counted separately, under [`REDIRECTS_KEY`].
     pub fn request_counts(&self) -> BTreeMap<String, u64> {
         let mut sums = BTreeMap::new();
         for node in self.nodes() {
@@ -175,7 +175,7 @@ impl Drop for RestartedNode {
 pub fn find_free_ports(nodes: u16) -> Result<u16> {
     /// Number of ranges handed out. Each of the tests that run in parallel gets its own.
     static ALLOCATED_RANGES: AtomicU16 = AtomicU16::new(0);
-    // Stay below the ephemeral port range. Test runs in parallel begin at different places.
+    // Stay below the ephemeral port range. Parallel test processes begin at different offsets.
     let process_offset = u16::try_from(std::process::id() % 7)?;
     for _ in 0..100 {
         let range_index =

@@ -9,7 +9,6 @@ use xtask::service::BackgroundProcess;
 use crate::cluster::find_free_ports;
 use crate::{PageServer, given};
 
-/// Maximum time for the gateway to start.
 const START_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The gateway of `FWIT_GATEWAY_BIN`. It stops when dropped.

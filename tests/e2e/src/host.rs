@@ -33,12 +33,12 @@ pub struct StaticSite {
     pub folder: PathBuf,
     /// The path before its files, such as `/a/fwit`, without a final slash.
     pub base_path: &'static str,
-    /// The `Content-Security-Policy` of all answers.
+    /// The `Content-Security-Policy` of all responses.
     pub content_security_policy: Option<&'static str>,
     /// Whether to send the headers that isolate the page, which gives it a more precise clock.
     pub isolated: bool,
-    /// Additional answers by path, with timing headers. They simulate a cluster at the page's own
-    /// origin.
+    /// Additional responses by path, as content type and body. They have timing headers, and
+    /// simulate a cluster at the page's own origin.
     pub canned_responses: BTreeMap<String, (&'static str, &'static str)>,
 }
 

@@ -23,12 +23,11 @@
 //! | `bench`    | compares the engine with a hand-written loop, in alternating rounds |
 //! | `given`    | the environment variables that `cargo xtask test` sets |
 //!
-//! May not enter: expectations about the page, which are in `tests/`.
+//! Assertions about the page are out of scope. They are in `tests/` (feature `browser`), which
+//! `cargo xtask test e2e` runs.
 //!
-//! Invariant: every wait is for a condition and has a deadline. Everything that was started is
+//! Invariants: every wait is for a condition and has a deadline. Everything that was started is
 //! stopped on drop.
-//!
-//! Tests: `tests/` (feature `browser`), run by `cargo xtask test e2e`.
 
 pub mod axe;
 pub mod bare;
@@ -57,7 +56,7 @@ pub use page::PageServer;
 pub use python::PythonEnv;
 pub use systems::{EtcdCluster, WebdisCluster};
 
-/// The path of fwit's command-line program, built without the page.
+/// The path of the `fwit` binary, built without the page.
 ///
 /// # Errors
 /// When `FWIT_BIN` is not set, or there is no such file.

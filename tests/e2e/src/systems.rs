@@ -1,7 +1,7 @@
-//! Systems that fwit did not write, from Debian's packages, on free ports of this machine: a
-//! three-member etcd, and Redis with two replicas behind webdis.
+//! Starts third-party systems from Debian's packages on free ports of this machine: a three-member
+//! etcd, and Redis with two replicas behind webdis.
 //!
-//! Where a program is missing the test that asks is left out, and a line says so; in CI that is an
+//! If a program is missing, the test that needs it is skipped with a message. In CI that is an
 //! error.
 
 use std::path::{Path, PathBuf};
@@ -14,12 +14,11 @@ use xtask::need;
 
 use crate::cluster::{find_free_ports, parse_metrics};
 
-/// How long a system may take until it answers.
+/// Maximum time for a system to become ready.
 const READY_TIMEOUT: Duration = Duration::from_secs(60);
-/// Pause between two questions whether it does.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// A process that ends with its value.
+/// A child process that is killed when dropped.
 #[derive(Debug)]
 struct KillOnDrop(Child);
 
@@ -47,7 +46,7 @@ fn http_client() -> Result<reqwest::blocking::Client> {
     Ok(reqwest::blocking::Client::builder().no_proxy().timeout(Duration::from_secs(10)).build()?)
 }
 
-/// Asks until there is something, for [`PATIENCE`].
+/// Polls until `probe` returns a value, for at most [`READY_TIMEOUT`].
 fn poll_until<T>(description: &str, mut probe: impl FnMut() -> Option<T>) -> Result<T> {
     let deadline = Instant::now() + READY_TIMEOUT;
     while Instant::now() < deadline {
@@ -59,13 +58,13 @@ fn poll_until<T>(description: &str, mut probe: impl FnMut() -> Option<T>) -> Res
     bail!("{description}: not within {} s", READY_TIMEOUT.as_secs())
 }
 
-/// Nodes as a plan's JSON has them.
+/// The nodes in the format of a plan's JSON.
 fn plan_nodes_json(ports: impl Iterator<Item = u16>) -> Value {
     let node = |(i, port): (usize, u16)| json!({ "name": format!("n{}", i + 1), "url": format!("http://127.0.0.1:{port}") });
     ports.enumerate().map(node).collect()
 }
 
-/// etcd, three members.
+/// An etcd cluster with three members.
 #[derive(Debug)]
 pub struct EtcdCluster {
     program: PathBuf,
@@ -77,7 +76,7 @@ pub struct EtcdCluster {
 }
 
 impl EtcdCluster {
-    /// Starts three members and waits for a leader. None where etcd is missing outside CI.
+    /// Starts three members and waits for a leader. Returns `None` if etcd is missing outside CI.
     pub fn start() -> Result<Option<Self>> {
         let program = need::find_program_or_skip("etcd", "apt-get install etcd-server")?;
         let etcdctl = need::find_program_or_skip("etcdctl", "apt-get install etcd-client")?;
@@ -124,7 +123,7 @@ impl EtcdCluster {
         serde_json::from_str(&text).ok()
     }
 
-    /// The member that says that it leads.
+    /// The index of the member that reports itself as the leader.
     pub fn leader_index(&self) -> Option<u16> {
         (0..3).find(|i| {
             self.post_to_member(*i, "/v3/maintenance/status").is_some_and(|status| {
@@ -134,13 +133,13 @@ impl EtcdCluster {
         })
     }
 
-    /// The nodes as a plan has them.
+    /// The nodes in the format of a plan's JSON.
     pub fn plan_nodes_json(&self) -> Value {
         plan_nodes_json(self.port..self.port + 3)
     }
 
-    /// Requests of a gRPC method that all members handled with success. The JSON gateway is one of
-    /// its clients.
+    /// Number of successful calls of a gRPC method, summed over all members. It includes calls
+    /// through the JSON gateway.
     pub fn successful_grpc_calls(&self, method: &str) -> Result<u64> {
         let mut sum = 0.0;
         for i in 0..3 {
@@ -173,7 +172,7 @@ impl EtcdCluster {
         Ok(())
     }
 
-    /// What etcd's own client says.
+    /// Runs `etcdctl` and returns its output.
     fn run_etcdctl(&self, args: &[&str]) -> Result<String> {
         let endpoints: Vec<String> =
             (0..3).map(|i| format!("127.0.0.1:{}", self.port + i)).collect();
@@ -188,13 +187,13 @@ impl EtcdCluster {
         Ok(String::from_utf8(output.stdout)?)
     }
 
-    /// All keys with a prefix, as etcd's own client reads them.
+    /// All keys with a prefix, read with `etcdctl`.
     pub fn keys_with_prefix(&self, prefix: &str) -> Result<Vec<String>> {
         let text = self.run_etcdctl(&["get", "--prefix", "--keys-only", prefix])?;
         Ok(text.lines().filter(|line| !line.is_empty()).map(ToString::to_string).collect())
     }
 
-    /// Lets nobody in without a token from now on. Gives one.
+    /// Enables authentication, and returns a valid token.
     pub fn enable_auth(&self) -> Result<String> {
         self.run_etcdctl(&["user", "add", "root:fwit"])?;
         self.run_etcdctl(&["user", "grant-role", "root", "root"])?;
@@ -219,8 +218,8 @@ pub struct WebdisCluster {
 }
 
 impl WebdisCluster {
-    /// Starts all six, and waits until the replicas follow. None where a program is missing outside
-    /// CI.
+    /// Starts all six processes, and waits until the replicas are connected. Returns `None` if a
+    /// program is missing outside CI.
     ///
     /// # Errors
     /// When they don't start, or a program is missing in CI.
@@ -275,13 +274,13 @@ impl WebdisCluster {
         let _ = redis.wait();
     }
 
-    /// The answer of a node's webdis.
+    /// Sends a GET request to a node's webdis, and returns the JSON response.
     pub fn get_json(&self, i: u16, path: &str) -> Option<Value> {
         let url = format!("http://127.0.0.1:{}{path}", self.port + i);
         serde_json::from_str(&self.client.get(url).send().ok()?.text().ok()?).ok()
     }
 
-    /// The nodes as a plan has them.
+    /// The nodes in the format of a plan's JSON.
     pub fn plan_nodes_json(&self) -> Value {
         plan_nodes_json(self.port..self.port + 3)
     }
@@ -297,7 +296,7 @@ impl WebdisCluster {
         Ok(())
     }
 
-    /// What a node says that it is: `master`, `slave`.
+    /// The role that a node reports: `master` or `slave`.
     pub fn role(&self, i: u16) -> Option<String> {
         Some(self.get_json(i, "/ROLE")?.pointer("/ROLE/0")?.as_str()?.to_string())
     }

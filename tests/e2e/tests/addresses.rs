@@ -1,4 +1,4 @@
-//! Addresses that the plan form finds by itself, and what they do to a run.
+//! Extra addresses that the plan form discovers, and their effect on a run.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -10,9 +10,9 @@ use serde_json::{Value, json};
 
 use crate::runs::RUN_TIMEOUT;
 
-/// Opens the plan form as a new visitor's.
+/// Opens the plan form with these nodes, in a fresh page load.
 fn open_form(browser: &Browser, page: &PageServer, nodes: &str) {
-    // From a blank page, or a change of the hash alone would load nothing.
+    // Open a blank page first, since a change of only the hash would not reload the page.
     browser.open("about:blank").unwrap();
     browser.open(&page.url(&format!("#/?nodes={nodes}"))).unwrap();
     browser.wait_for("window.fwit && document.querySelector('.node')", RUN_TIMEOUT).unwrap();
@@ -32,7 +32,7 @@ fn click_button(browser: &Browser, label: &str) {
     browser.eval(script, &[json!(label)]).unwrap();
 }
 
-/// The addresses of a node in the form, as soon as there are so many.
+/// Waits until a node has `count` addresses in the form, and returns them.
 fn wait_for_addresses(browser: &Browser, node: usize, count: usize) -> Vec<String> {
     let lines = format!(
         "(document.getElementById('f-cluster-nodes-{node}-lanes')?.value ?? '').split('\\n').filter(Boolean)"
@@ -56,7 +56,7 @@ fn start_and_await_run(browser: &Browser) -> RunFile {
     fwit_report::run::open_run(text.as_str().unwrap().as_bytes()).unwrap().0
 }
 
-/// So slow that 50 clients have nearly 50 requests under way at a time on any machine.
+/// Responds so slowly that 50 clients have nearly 50 requests in flight on any machine.
 fn start_slow_server() -> MockServer {
     MockServer::start(MockServerOptions::with_latency(LatencyProfile::Fixed(
         Duration::from_millis(700),
@@ -88,7 +88,8 @@ fn fifty_clients_get_nine_addresses_and_higher_concurrency() {
     let notes = browser.eval("return document.querySelector('.lane-notes').textContent;", &[]);
     let notes = notes.unwrap().as_str().unwrap().to_string();
     assert!(notes.contains("9 addresses found for n1: 54 connections."), "{notes}");
-    // The node twice for its state; then it and two names, once each.
+    // Two status requests to the node for its state; then one each to the node and two extra
+    // addresses.
     browser
         .wait_for("/away/.test(document.querySelector('.node-states').textContent)", RUN_TIMEOUT)
         .unwrap();
@@ -101,7 +102,8 @@ fn fifty_clients_get_nine_addresses_and_higher_concurrency() {
     assert_eq!(file.nodes[0].addresses, expected);
     let with_addresses = (server.peak_concurrency(), file.concurrency.effective);
 
-    // The same with one address: it stays one, also in the plan that is kept for the next visit.
+    // After the extra addresses are removed, the node keeps one address, also in the plan that is
+    // saved for the next visit.
     browser.eval("location.hash = '#/';", &[]).unwrap();
     assert_eq!(wait_for_addresses(&browser, 0, 9), expected);
     click_button(&browser, "Remove extra addresses");
@@ -136,7 +138,7 @@ fn start_button_finds_addresses_but_scripted_and_loaded_plans_are_unchanged() {
     let node_url = server.url("127.0.0.1");
     open_form(&browser, &page, &node_url);
     fill_short_load_fields(&browser);
-    // Pressed before the address has settled, or after: the run has addresses.
+    // The run has extra addresses whether Start is pressed before or after they were found.
     let file = start_and_await_run(&browser);
     assert_eq!(file.nodes[0].addresses.len(), 9);
 
@@ -150,7 +152,7 @@ fn start_button_finds_addresses_but_scripted_and_loaded_plans_are_unchanged() {
     let result = browser.eval(script, &[json!(node_url)]).unwrap();
     assert_eq!(result, json!([[], 9]));
 
-    // A plan that came as a whole is not changed until the user asks.
+    // A plan loaded from a file is not changed until the user asks for it.
     let script = "const plan = fwit.preset('quick');
         plan.cluster.nodes = [{ name: 'n1', url: args[0] }];
         const files = new DataTransfer();
@@ -190,13 +192,13 @@ fn every_node_of_a_cluster_gets_addresses_of_its_own() {
         all.extend(addresses);
     }
     assert_eq!(all.len(), 27);
-    // What was found is in the plan that is shared.
+    // The discovered addresses are part of the plan.
     let opened = "162 connections: 9 addresses × 6 at each of 3 nodes";
     let condition =
         format!("document.querySelector('.lane-notes').textContent.includes('{opened}')");
     assert_eq!(browser.wait_for(&condition, RUN_TIMEOUT).unwrap(), Value::Bool(true));
 
-    // Coming back to the window shows who leads by then.
+    // When the window regains the focus, the form shows the current leader.
     let leader_name = "[...document.querySelectorAll('.node-states li')]
         .find((node) => node.textContent.includes('leader'))?.querySelector('strong').textContent";
     let before = browser.wait_for(leader_name, RUN_TIMEOUT).unwrap();

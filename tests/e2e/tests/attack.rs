@@ -1,4 +1,4 @@
-//! Hostile nodes: their answers neither fill the memory nor reveal a secret.
+//! Hostile nodes: their responses neither exhaust the memory nor reveal a secret.
 
 use std::time::Duration;
 

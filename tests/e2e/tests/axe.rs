@@ -63,7 +63,8 @@ fn comparisons_and_experiments_are_accessible() {
     assert_groups_accessible(&["compare", "experiment"]);
 }
 
-/// `cargo xtask prove firefox`. Each state waits for what the action before it must show.
+/// Run by `cargo xtask prove firefox`. Each state waits for the expected effect of the preceding
+/// action.
 #[test]
 #[ignore = "takes minutes"]
 fn every_state_is_reached_in_firefox() {
@@ -77,7 +78,7 @@ fn every_state_is_reached_in_firefox() {
     println!("{} states", visit_states(browser, |_| true, &mut visitor).unwrap());
 }
 
-/// Checks the states of these groups.
+/// Audits the states of these groups, and fails on any serious violation.
 fn assert_groups_accessible(groups: &[&str]) {
     let Some(axe) = AxeAuditor::install().unwrap() else { return };
     let all = std::env::var("FWIT_AXE").is_ok_and(|which| which == "all");

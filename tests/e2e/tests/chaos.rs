@@ -1,4 +1,4 @@
-//! Faults of a plan that the page causes, on the local cluster and on etcd. Results are compared
+//! The page injects the faults of a plan, on the local cluster and on etcd. Results are compared
 //! with the nodes' own metrics.
 
 use fwit_e2e::{Browser, EtcdCluster, PageServer, TestCluster};

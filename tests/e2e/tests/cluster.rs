@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Number of a node's answers to clients' `set` requests, with any status code.
+/// Number of a node's responses to clients' `set` requests, with any status code.
 fn count_set_requests(metrics: &BTreeMap<String, f64>) -> f64 {
     let is_set = |series: &str| {
         series.starts_with("fwit_requests_total{")

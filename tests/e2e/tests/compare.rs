@@ -1,5 +1,5 @@
-//! Runs compared as a user does it: chosen in the list, named, coloured, the baseline set, taken
-//! out as a report; and their trend, from which a run opens.
+//! Compares runs as a user does: selects them in the list, names and colours them, sets the
+//! baseline, and exports a report. Also opens a run from the trend.
 
 use fwit_e2e::{Browser, PageServer};
 use fwit_model::plan::{preset_plan, wire};
@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use crate::clicks::{click_button, fill_field};
 use crate::runs::{RUN_TIMEOUT, merge_plan_changes, start_run, wait_for_run};
 
-/// A simulated minute of so many clients. Returns its id.
+/// Runs a simulated minute with this number of clients, and returns the run's id.
 fn simulate_one_minute_run(browser: &Browser, name: &str, clients: u32) -> String {
     let text = wire::plan_to_json(&preset_plan("three regions").unwrap());
     let mut plan: Value = serde_json::from_str(&text).unwrap();
@@ -23,7 +23,7 @@ fn operations_with_different_names_are_paired() {
     let page = PageServer::serve().unwrap();
     let browser = crate::runs::open_library(&page);
     let first = simulate_one_minute_run(&browser, "first", 20);
-    // The same numbers under another name, so that a right pair shows no change.
+    // The same numbers under another operation name, so that a correct pairing shows no change.
     let copy = "const text = JSON.stringify({ ...await fwit.run(args[0]), id: 'copy' });
         await fwit.open(text.replaceAll('\"get\"', '\"GET /a,b/get\"'));
         location.hash = `#/compare/${args[0]},copy`;";
@@ -49,7 +49,7 @@ fn operations_with_different_names_are_paired() {
     fill_field(&browser, "pair-0", "");
     browser.wait_for(&format!("!({paired})"), RUN_TIMEOUT).unwrap();
 
-    // The list shows each run's answer.
+    // The list shows each run's summary.
     browser.eval("location.hash = '#/runs';", &[]).unwrap();
     browser
         .wait_for(
@@ -58,7 +58,7 @@ fn operations_with_different_names_are_paired() {
         )
         .unwrap();
 
-    // Both get a tag at once.
+    // Tag both runs at once.
     browser.eval("document.querySelector('.table-runs thead input').click();", &[]).unwrap();
     browser.wait_for("document.getElementById('tag-all')", RUN_TIMEOUT).unwrap();
     fill_field(&browser, "tag-all", "nightly");
@@ -77,7 +77,7 @@ fn runs_can_be_labelled_compared_exported_and_viewed_as_trend() {
     let ids = [("old", 20), ("again", 20), ("more", 40)]
         .map(|(n, e)| simulate_one_minute_run(&browser, n, e));
 
-    // Chosen in the list, compared in the order of time.
+    // Runs selected in the list are compared in chronological order.
     browser.eval("location.hash = '#/runs';", &[]).unwrap();
     let boxes = "document.querySelectorAll('.table-runs tbody input[type=checkbox]')";
     browser.wait_for(&format!("{boxes}.length >= 3"), RUN_TIMEOUT).unwrap();
@@ -89,7 +89,7 @@ fn runs_can_be_labelled_compared_exported_and_viewed_as_trend() {
     browser.wait_for("document.querySelectorAll('.side').length === 3", RUN_TIMEOUT).unwrap();
     browser.wait_for("document.querySelector('#numbers table')", RUN_TIMEOUT).unwrap();
 
-    // The third gets a name and a colour, and is the baseline; a reload keeps it.
+    // The third run gets a name and a colour, and becomes the baseline. This survives a reload.
     browser.eval("document.querySelector('.view-head details').open = true;", &[]).unwrap();
     fill_field(&browser, "side-name-2", "forty");
     browser.eval("document.getElementById('side-look-2').click();", &[]).unwrap();
@@ -129,7 +129,8 @@ fn runs_can_be_labelled_compared_exported_and_viewed_as_trend() {
     assert!(found[0].as_array().unwrap().len() > 20 && found[2] == json!(0), "{found}");
     assert_eq!(found[0], found[1]);
 
-    // A stretch that is marked by the keyboard is compared alone, and the focus stays there.
+    // A time range selected with the keyboard restricts the comparison, and the chart keeps the
+    // focus.
     let keys = "const plot = document.querySelector('#time .chart-plot');
         const key = (key, shiftKey = false) =>
             plot.dispatchEvent(new KeyboardEvent('keydown', { key, shiftKey, bubbles: true }));
@@ -148,7 +149,7 @@ fn runs_can_be_labelled_compared_exported_and_viewed_as_trend() {
     click_button(&browser, "Compare the whole runs");
     browser.wait_for(&format!("!{part}"), RUN_TIMEOUT).unwrap();
 
-    // The trend says that the plan changed, and a point opens its run, by the keyboard too.
+    // The trend shows that the plan changed, and selecting a point with the keyboard opens its run.
     browser.eval("document.querySelector('.compare-out a').click();", &[]).unwrap();
     browser
         .wait_for("document.querySelectorAll('.trend .chart-plot').length === 3", RUN_TIMEOUT)

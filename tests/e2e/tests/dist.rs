@@ -56,7 +56,6 @@ fn strict_csp_site(folder: &TempDir, build: &str) -> StaticSite {
     }
 }
 
-/// Copies a folder.
 fn copy_folder(from: &Path, to: &Path) {
     fs::create_dir_all(to).unwrap();
     for entry in fs::read_dir(from).unwrap().map(Result::unwrap) {
@@ -200,8 +199,8 @@ fn hosted_page_works_with_strict_csp_and_offline() {
     ready();
 }
 
-/// In Chromium with isolation and in Firefox without: simulated questions are offered, and
-/// sample runs can be opened with one click.
+/// In Chromium with isolation and in Firefox without: simulated examples are offered, and sample
+/// runs can be opened with one click.
 #[test]
 fn visitor_without_a_cluster_can_open_sample_runs() {
     let (folder, build) = build_hosted_site(&PageServer::dist_folder().unwrap(), "fwit");

@@ -1,5 +1,5 @@
-//! `fwit-drive`: a plan in many browsers, as one run. What the merged run counts is what the nodes
-//! counted, and a browser that is killed costs its own part only.
+//! `fwit-drive` runs a plan in several browsers as one run. The merged run has the same counts as
+//! the nodes, and killing a browser loses only that browser's part.
 //!
 //! `FWIT_GRID_S` sets how long the browsers of a Selenium Grid send (`cargo xtask prove grid`).
 
@@ -62,7 +62,7 @@ fn current_thread_runtime() -> tokio::runtime::Runtime {
     tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap()
 }
 
-/// “Sticky or not?” in two browsers, with periods of three seconds.
+/// Runs the experiment “Sticky or not?” with periods of three seconds.
 fn run_stickiness_experiment(
     cluster: &TestCluster,
     settings: &BrowserSettings,
@@ -81,7 +81,8 @@ fn run_stickiness_experiment(
         .unwrap()
 }
 
-/// Checks a merged run against the nodes and its browsers' own runs; prints what is worth a line.
+/// Checks a merged run against the nodes' counts and the individual browsers' runs, and prints a
+/// summary.
 fn assert_merged_run_consistent(
     outcome: &BrowserRunOutcome,
     before: &std::collections::BTreeMap<String, u64>,
@@ -101,7 +102,8 @@ fn assert_merged_run_consistent(
     for measure in Measure::ALL {
         let samples = sorted_latency_samples(&browser_runs, measure);
         assert_eq!(samples.len() as u64, view.total.latency(measure).count, "{measure:?}");
-        // Of answers: what the end cut off has no time, but a bound.
+        // Use the percentiles of responses only: requests aborted at the end of the run have only a
+        // lower bound.
         let summary = view.total.latency(measure);
         let at_us = summary.censored.map_or(summary.at_us, |cut| cut.answers_at_us);
         for (at_us, percentile) in at_us.into_iter().zip(PERCENTILES) {
@@ -130,7 +132,7 @@ fn assert_merged_run_consistent(
     view
 }
 
-/// All samples of several runs, one by one, in order.
+/// All latency samples of several runs, sorted.
 fn sorted_latency_samples(runs: &[RunFile], measure: Measure) -> Vec<u64> {
     let entries = runs.iter().flat_map(|run| &run.latency).flat_map(LatencyRecord::histograms);
     let mut all = Vec::new();
@@ -159,7 +161,7 @@ fn two_browsers_produce_one_merged_run() {
         outcome.browsers.iter().all(|browser| browser.completion == BrowserCompletion::Complete)
     );
     assert_eq!((outcome.file.ended, view.clients.len()), (RunEndReason::Completed, 13));
-    // As the page's form does, it found further addresses of nodes on this machine.
+    // Like the page's form, the driver found extra addresses for nodes on this machine.
     let mut executed_plan = outcome.file.plan;
     let addresses: Vec<_> = executed_plan
         .cluster
@@ -215,7 +217,7 @@ fn two_browsers_share_every_period_of_an_experiment() {
         assert!(period.started_s >= started_s + 3.0, "{} after {started_s}", period.started_s);
         started_s = period.started_s;
     }
-    // All that the nodes were asked is in the periods' books.
+    // Every request that the nodes received is counted in a period.
     let after = cluster.request_counts();
     for op in ["get", "set", "bump"] {
         let runs = file.periods.iter().map(|period| &period.run);
@@ -274,7 +276,8 @@ fn killed_browser_loses_only_its_own_part() {
     cluster.stop().unwrap();
 }
 
-/// Kills one browser as soon as something of each part is kept, and stops the others later.
+/// Kills one browser as soon as every browser has saved a partial result, stops the others later,
+/// and checks the merged run.
 #[cfg(target_os = "linux")]
 fn assert_run_survives_killed_browser(
     settings: &BrowserSettings,
@@ -329,7 +332,8 @@ fn assert_run_survives_killed_browser(
     for (op, counts) in outcome.file.totals.iter().chain(&outcome.file.warmup_totals) {
         assert!(counts.outcomes_sum_to_issued(), "{op}: {counts:?}");
     }
-    // What the killed browser sent after its part was kept is at the nodes only.
+    // Requests that the killed browser sent after its last saved result are counted only by the
+    // nodes.
     for (op, counts) in &outcome.file.totals {
         let seen = after.get(op).unwrap_or(&0) - before.get(op).unwrap_or(&0);
         assert!(counts.ok + counts.not_found <= seen, "{op}: {counts:?}, {seen} at the nodes");
@@ -341,7 +345,7 @@ fn assert_run_survives_killed_browser(
     }
 }
 
-/// Another name for the driver: the browsers that it starts are known by it.
+/// Creates a symlink to chromedriver. Its unique path identifies the browsers that it starts.
 #[cfg(target_os = "linux")]
 pub(crate) fn symlink_chromedriver(folder: &Path) -> PathBuf {
     let driver = folder.join("chromedriver");
@@ -367,8 +371,8 @@ pub(crate) fn kill_one_browser(driver: &Path) {
     kill(Pid::from_raw(victim), Signal::SIGKILL).unwrap();
 }
 
-/// The browsers that this driver, or a grid with this text in its command line, started: their
-/// first processes.
+/// The main process ids of the browsers that were started by this driver, or by a grid with this
+/// text in its command line.
 #[cfg(target_os = "linux")]
 fn browser_pids(driver: &Path) -> Vec<i32> {
     let cmdline =

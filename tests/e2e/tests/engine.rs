@@ -34,8 +34,8 @@ fn assert_engine_works(browser: &Browser) {
     assert_simulated_run_matches_native(browser);
 }
 
-/// Reads one key, so that all requests have the same address, with six of them in progress at a
-/// time. The server stops answering for a while, so that requests time out.
+/// Reads one key, so that all requests have the same URL, with six of them in flight at a time. The
+/// server stalls for a while, so that requests time out.
 fn assert_same_url_requests_are_timed_individually(browser: &Browser) {
     let usual = Duration::from_millis(20);
     let (after, length) = (Duration::from_secs(2), Duration::from_secs(2));

@@ -29,7 +29,7 @@ fn experiment_resumes_after_reload_and_can_be_extended() {
         ],
         "design": { "pairs": 4, "period_s": 2.0, "settle_s": 0.5, "extendable": true },
     });
-    // Block the question that the page asks before it is closed during an experiment.
+    // Suppress the confirmation that the page shows before it is closed during an experiment.
     let script = "addEventListener('beforeunload', (e) => e.stopImmediatePropagation(), true);
         fwit.experiment(args[0]).catch(() => {});";
     browser.eval(script, std::slice::from_ref(&experiment)).unwrap();

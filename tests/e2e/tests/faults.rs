@@ -25,7 +25,7 @@ impl SeededRng {
     }
 }
 
-/// Number of faults caused.
+/// Number of faults injected.
 #[derive(Default, Debug)]
 struct FaultCounts {
     kills: u32,
@@ -33,7 +33,8 @@ struct FaultCounts {
     pauses: u32,
 }
 
-/// Causes faults for about ten seconds, one node at a time, so that a majority is always available.
+/// Injects faults for about ten seconds, one node at a time, so that a majority is always
+/// available.
 fn inject_random_faults(
     cluster: &TestCluster,
     data: &std::path::Path,

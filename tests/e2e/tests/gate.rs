@@ -16,16 +16,16 @@ use crate::kept::FaultyStore;
 use crate::plain_server::{self, PlainRequest, PlainResponse};
 use crate::program::{exit_code_and_output, fwit_run_command};
 
-/// A fault: its name, how requests for data are answered, the expected exit code, and a JUnit test
-/// that must fail.
+/// A fault: its name, how the server responds to data requests, the expected exit code, and a JUnit
+/// test that must fail.
 struct FaultScenario {
     name: &'static str,
     store: FaultyStore,
-    /// Answers instead of the store if it returns `Some`.
+    /// Replaces the store's response if it returns `Some`.
     override_response: fn(u64) -> Option<PlainResponse>,
     expected_exit_code: i32,
     failing_junit_test: &'static str,
-    /// Whether the fault is part of the end-to-end tests.
+    /// Whether the scenario runs by default, without `FWIT_GATE`.
     runs_by_default: bool,
 }
 

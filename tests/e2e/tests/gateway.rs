@@ -9,7 +9,7 @@ use crate::runs::{RUN_TIMEOUT, start_run, wait_for_run};
 
 const API_KEY: &str = "gateway-key-that-no-page-may-see";
 
-/// The nodes in the form that the gateway's address opens, as in the page's plan.
+/// The nodes that the gateway's URL filled into the form, in the format of a plan's JSON.
 fn read_nodes_from_form(browser: &Browser) -> Value {
     let script = "return [...document.querySelectorAll('[id$=\"-url\"][id^=\"f-cluster-nodes\"]')]\
                   .map((field, i) => ({ name: `n${i + 1}`, url: field.value }));";
@@ -50,7 +50,7 @@ fn the_key_stays_at_the_gateway_and_a_redirect_names_the_leader() {
     assert_eq!((view.total.preflights, view.total.errors()), (0, 0), "{:?}", view.errors);
     // No other nodes were found, and no node was asked for the leader repeatedly …
     assert_eq!(view.nodes.len(), 3);
-    // … except for one poll per second, and the vitals.
+    // … except for one poll per second, and the server metrics.
     let polls = view.leadership.as_ref().unwrap().polls;
     let readings = view.vitals.as_ref().map_or(0, |v| v.t_s.len() as u64);
     let all: u64 = view.nodes.iter().map(|n| n.status_requests).sum();

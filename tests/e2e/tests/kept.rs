@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use crate::plain_server::{self, OpenStreams, PlainRequest};
 use crate::runs::{RUN_TIMEOUT, start_run, wait_for_run};
 
-/// When a key got its value. `None` if the key was deleted.
+/// When a key got its value, and the value. `None` if the key was deleted.
 type KeyVersion = (Instant, Option<String>);
 
 /// A store with insi's protocol, configurable faults, and counts of what it did.
@@ -81,7 +81,7 @@ impl FaultyStore {
         }
     }
 
-    /// Number of keys with a wrong value.
+    /// Number of keys whose stored value differs from the acknowledged one.
     fn count_wrong_keys(&self) -> u64 {
         let keys = self.versions.keys().chain(self.acknowledged.keys());
         let keys: std::collections::BTreeSet<&String> =
@@ -92,7 +92,6 @@ impl FaultyStore {
             .count() as u64
     }
 
-    /// Answers a request.
     pub fn handle_request(&mut self, request: &PlainRequest) -> (&'static str, String) {
         let body: Value = serde_json::from_str(&request.body).unwrap_or_default();
         let key = body["key"].as_str().unwrap_or_default();

@@ -50,7 +50,7 @@ fn page_is_usable_by_keyboard_from_setup_to_comparison() {
     browser.wait_for("location.hash.startsWith('#/run/')", RUN_TIMEOUT).unwrap();
     wait_for_focused_view(&browser, "by keyboard");
 
-    // Select a part of the result, and show the result in another form.
+    // Select a time range of the result, and export the result.
     keys.tab_to("Latency over time").unwrap();
     keys.press(&[Key::Home]).unwrap();
     keys.press(&[Key::Shift, Key::Right]).unwrap();

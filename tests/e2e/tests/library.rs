@@ -11,7 +11,7 @@ use crate::clicks::{click_button, fill_field};
 
 const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The names in the list, in order.
+/// An expression for the names in the list, in order.
 const RUN_NAMES_JS: &str =
     "[...document.querySelectorAll('.table-runs tbody th > a')].map((a) => a.innerText)";
 

@@ -30,8 +30,7 @@ fn wait_for_cluster_requests(cluster: &TestCluster, op: &str, times: u64) {
     }
 }
 
-/// Checks that the run's counts equal the cluster's, except for requests whose answer was not
-/// received.
+/// Checks that the run's counts equal the cluster's, except for requests that got no response.
 pub fn assert_counts_match_cluster(
     file: &RunFile,
     before: &BTreeMap<String, u64>,
@@ -213,7 +212,7 @@ fn a_stopped_run_is_a_valid_run() {
         &quick_plan(&browser, &cluster, json!({ "load": { "warmup_s": 0, "duration_s": 600 } })),
     );
     browser.wait_for("document.documentElement.dataset.fwit === 'running'", RUN_TIMEOUT).unwrap();
-    // The live view shows answers before the run is stopped.
+    // The live view shows responses before the run is stopped.
     browser
         .wait_for(
             "/answers|throughput/i.test(document.querySelector('main').innerText)",
@@ -271,8 +270,8 @@ fn run_continues_after_the_leader_is_killed() {
     let (_, file, view) = wait_for_run(&browser);
     let leader = final_leader_name(&file);
     assert_ne!(leader, dead);
-    // In the last two full seconds there are answers and no errors, and all clients use the new
-    // leader.
+    // In the last two full seconds there are successful requests and no errors, and all clients use
+    // the new leader.
     let end = view.seconds.iter().map(|s| s.t_s).max().unwrap();
     let last: Vec<_> = view.seconds.iter().filter(|s| (end - 2..end).contains(&s.t_s)).collect();
     assert!(

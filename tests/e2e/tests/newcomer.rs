@@ -92,9 +92,9 @@ fn first_run_is_healthy_and_stickiness_experiment_is_conclusive() {
     let page = element_text(&browser, "article.experiment");
     println!("{}", page.lines().take(12).collect::<Vec<_>>().join("\n"));
     assert!(page.contains("8 of 8 pairs count"), "{page}");
-    // Without sticky clients, reads form two latency groups, depending on the node that was asked.
-    // These are groups of clients if each client has enough answers, otherwise of requests. With
-    // sticky clients there is one group.
+    // Without sticky clients, reads form two latency groups, depending on the node that received
+    // them. These are groups of clients if each client has enough responses, otherwise of requests.
+    // With sticky clients there is one group.
     let two = page.contains("Two groups") || page.contains("The role of the node asked explains");
     let alike = page.contains("All clients are")
         || page.contains("One group")

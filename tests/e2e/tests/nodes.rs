@@ -1,4 +1,4 @@
-//! The form says what is wrong with each node, and answers questions without a cluster.
+//! The form reports the problem of each node, and its examples run without a cluster.
 
 use fwit_e2e::{Browser, PageServer, TestCluster};
 use serde_json::json;

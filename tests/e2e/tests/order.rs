@@ -24,7 +24,6 @@ use crate::runs::{RUN_TIMEOUT, open_library, start_run, wait_for_run};
 
 /// Length of one run's measured window, seconds. Several runs follow each other.
 const RUN_DURATION_S: u64 = 90;
-/// Number of failovers to try.
 const FAILOVER_ATTEMPTS: usize = 10;
 
 fn run_count_from_env() -> u64 {
@@ -116,7 +115,7 @@ fn send_read_or_write(client: &Client, node: &str, key: &str, write: Option<u64>
     Some(value)
 }
 
-/// Followers of the local cluster answer reads with their own data, which may be stale.
+/// Followers of the local cluster serve reads from their own data, which may be stale.
 #[test]
 #[ignore = "takes a minute: `cargo xtask prove order` runs it"]
 fn another_checker_agrees_on_histories_of_the_local_cluster() {

@@ -17,10 +17,10 @@ pub struct PlainRequest {
     pub last_event_id: Option<String>,
 }
 
-/// Status line and body of an answer.
+/// Status line and body of a response.
 pub type PlainResponse = (&'static str, String);
 
-/// Open answers to `GET /stream…`. Data written to them is sent to their listeners.
+/// Open responses to `GET /stream…`. Data written to them is sent to their listeners.
 pub type OpenStreams = Arc<Mutex<Vec<TcpStream>>>;
 
 /// Starts a server with this handler, which runs until the tests end. Returns its URL.

@@ -15,7 +15,7 @@ use tempfile::TempDir;
 use crate::load::assert_counts_match_cluster;
 use crate::runs::RUN_TIMEOUT;
 
-/// A plan for the cluster as a file.
+/// Writes a plan for the cluster to `plan.json`.
 fn write_plan_file(folder: &Path, cluster: &TestCluster, seconds: u32, threshold: &str) {
     let plan = json!({
         "format": "fwit-plan", "name": "script",
@@ -52,7 +52,7 @@ fn native_run_command(folder: &Path) -> Command {
     command
 }
 
-/// Exit code, and all that was said.
+/// The exit code, and stdout followed by stderr.
 pub fn exit_code_and_output(output: &Output) -> (Option<i32>, String) {
     let text = [&output.stdout[..], &output.stderr[..]].concat();
     (output.status.code(), String::from_utf8(text).unwrap())
@@ -62,7 +62,7 @@ pub fn exit_code_and_output(output: &Output) -> (Option<i32>, String) {
 fn exit_code_reflects_the_outcome() {
     let (folder, cluster) = (TempDir::new().unwrap(), TestCluster::start(3, &[]).unwrap());
     let folder = folder.path();
-    // The same plan in a page and without: each run has the nodes' own counts.
+    // The same plan with and without a browser: each run matches the nodes' counts.
     for command in [fwit_run_command(folder, &[]), native_run_command(folder)] {
         let (mut command, before) = (command, cluster.request_counts());
         write_plan_file(folder, &cluster, 3, "errors < 50%");
@@ -105,7 +105,8 @@ fn browser_crash_fails_the_command_and_saves_partial_run() {
     let mut command = browser_run_command([driver.as_os_str(), &browser], folder.path(), &[]);
     let mut child = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
     let mut lines = BufReader::new(child.stderr.take().unwrap()).lines().map(Result::unwrap);
-    // A line a tenth: by the third, a part was kept three times.
+    // A progress line is printed after each tenth of the run. By the third, partial results were
+    // saved three times.
     lines.find(|line| line.starts_with("Watch it at ")).expect("it begins");
     lines.nth(2).expect("it goes on");
     kill_one_browser(&driver);
@@ -135,7 +136,7 @@ fn two_firefoxes_share_a_plan() {
     cluster.stop().unwrap();
 }
 
-/// Needs a signal as a terminal sends it.
+/// Needs Unix signals to simulate Ctrl-C.
 #[cfg(unix)]
 #[test]
 fn a_run_of_two_browsers_is_watched_in_the_page_and_ended_by_ctrl_c() {
@@ -150,7 +151,7 @@ fn a_run_of_two_browsers_is_watched_in_the_page_and_ended_by_ctrl_c() {
 
     let browser = Browser::from_pool().unwrap();
     browser.open(&address.expect("it says where to watch")).unwrap();
-    // Both send, and their sum is in the tile.
+    // Both browsers send requests, and the tile shows their sum.
     let both = "(() => {
         const number = (cell) => Number(cell.textContent.replace(/\\D/g, ''));
         const rows = [...document.querySelectorAll('[aria-label=Browsers] tbody tr')];
@@ -163,7 +164,7 @@ fn a_run_of_two_browsers_is_watched_in_the_page_and_ended_by_ctrl_c() {
     assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
 
     kill(Pid::from_raw(i32::try_from(child.id()).unwrap()), Signal::SIGINT).unwrap();
-    // Whatever else it says must find a reader.
+    // Drain stderr, so that further output does not block the process.
     lines.for_each(drop);
     assert_eq!(child.wait().unwrap().code(), Some(130));
     let saved = fs::read(folder.path().join("run.fwit.json")).unwrap();

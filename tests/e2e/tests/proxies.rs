@@ -53,7 +53,7 @@ fn start_proxy(command: &mut Command) -> ProxyProcess {
     )
 }
 
-/// Waits until each port accepts connections, then checks the answers to requests like those of a
+/// Waits until each port accepts connections, then checks the responses to requests like those of a
 /// browser.
 fn assert_cors_and_timing_headers(first: u16) {
     let client =
@@ -76,7 +76,7 @@ fn assert_cors_and_timing_headers(first: u16) {
         let post = |body: &'static str| {
             client.post(&url).header("Origin", "http://page.example").body(body).send().unwrap()
         };
-        // A successful answer, and an error.
+        // A successful response, and an error.
         for (body, status) in [(r#"{"key":"YQ=="}"#, 200), ("{}", 400)] {
             let response = post(body);
             assert_eq!(response.status().as_u16(), status);

@@ -100,7 +100,7 @@ fn interrupt_run(browser: &Browser, interruption: Interruption) -> f64 {
                 .run_webdriver_command("close the tab", async |client| client.close_window().await)
                 .unwrap();
         }
-        // This command gets no answer, since the page that would send it has crashed.
+        // This command gets no response, since the page that would send it has crashed.
         Interruption::Crash => drop(browser.send_devtools_command("Page.crash", &json!({}))),
         Interruption::KillWorker => {
             browser.eval("workers.forEach((w) => w.terminate());", &[]).unwrap();

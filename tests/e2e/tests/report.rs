@@ -73,14 +73,14 @@ fn the_report_opens_from_a_disk_and_has_the_pages_numbers() {
     }
 }
 
-/// The answer, the warnings and the numbers of a first screen, without columns that a terminal may
-/// drop.
+/// Returns the summary, the warnings and the numbers of a first screen, without columns that a
+/// terminal may drop.
 const FIRST_SCREEN_SCRIPT: &str =
     "return [...document.querySelectorAll(`.first-screen :is(.answer, .outcome,
     p.verdict, .verdict > summary, .tile-value, .node-state, td:not(.spare))`)]
     .map((part) => (part.matches('td') ? part.firstChild : part).textContent);";
 
-/// Only letters and digits: writers wrap and escape differently.
+/// Keeps only letters and digits, because the output formats wrap and escape text differently.
 fn alphanumeric_only(text: &str) -> String {
     let text = text.replace("&lt;", "").replace("&gt;", "").replace("&#39;", "");
     text.chars().filter(|c| c.is_alphanumeric()).collect()

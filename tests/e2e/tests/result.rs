@@ -1,5 +1,5 @@
-//! A result as its reader uses it: a part is looked at, and the run goes out in other forms. What
-//! the page shows and saves is what the crates make of the same file natively.
+//! The result page: selecting a time range, and exporting the run. What the page shows and saves
+//! equals what the crates compute natively from the same file.
 
 use std::process::Command;
 
@@ -33,7 +33,7 @@ fn selection_and_all_exports_match_native_output() {
     browser.eval(&format!("location.hash = '#/run/{}';", view.id), &[]).unwrap();
     browser.wait_for("document.querySelector('.selection .chip')", RUN_TIMEOUT).unwrap();
 
-    // A button that goes away with the focus leaves it near.
+    // When the focused button disappears, the focus stays in the view.
     let rename = "document.querySelector('[aria-label=\"Rename this run\"]')";
     browser.eval(&format!("{rename}.click();"), &[]).unwrap();
     browser.wait_for("document.activeElement.matches('.rename input')", RUN_TIMEOUT).unwrap();
@@ -47,7 +47,7 @@ fn selection_and_all_exports_match_native_output() {
         .wait_for(&format!("{rename} && document.activeElement.matches('main *')"), RUN_TIMEOUT)
         .unwrap();
 
-    // By the keyboard: from the third value to the seventh, and into that stretch.
+    // Select the range from the third value to the seventh with the keyboard, and zoom into it.
     let keys = "const plot = document.querySelector('.first-screen .chart-plot');
         const key = (key, shiftKey = false) =>
             plot.dispatchEvent(new KeyboardEvent('keydown', { key, shiftKey, bubbles: true }));
@@ -80,7 +80,7 @@ fn selection_and_all_exports_match_native_output() {
         json!(expected),
         "{about}"
     );
-    // All charts over time show it, also those of a tab that is opened later.
+    // All charts over time show the selected range, also those of a tab that is opened later.
     crate::clicks::click_button(&browser, "Charts");
     let zoomed = "[...document.querySelectorAll('.chart-tools button')].filter((b) => b.textContent === 'Show all').length";
     assert!(browser.eval(&format!("return {zoomed};"), &[]).unwrap().as_u64().unwrap() >= 4);
@@ -108,8 +108,8 @@ fn selection_and_all_exports_match_native_output() {
     assert_hdrhistogram_libraries_agree(&file, &view);
 }
 
-/// HdrHistogram's libraries of PyPI and npm read the log to the run's counts, and npm's prints the
-/// same percentile distribution of the run's histograms.
+/// The HdrHistogram libraries from PyPI and npm read the run's counts from the log, and the one
+/// from npm prints the same percentile distribution for the run's histograms.
 fn assert_hdrhistogram_libraries_agree(file: &RunFile, view: &RunView) {
     let written = |export_format| {
         export_run(export_format, file, view, &ExportSelection::default()).unwrap().text
@@ -157,7 +157,8 @@ print(count)
     let stdout = String::from_utf8(output.stdout).unwrap();
     let (count, stdout) = stdout.split_once('\n').expect(&stderr);
     assert_eq!(count, view.total.completed.to_string(), "npm's library: {stderr}");
-    // The libraries name either end of the largest value's bucket, and how much room they have.
+    // Ignore the footer: the libraries report different ends of the largest value's bucket, and
+    // their own number of buckets.
     let lines = |text: &str| -> Vec<String> {
         let is_comparable =
             |line: &&str| !line.starts_with("#[Max") && !line.starts_with("#[Buckets");

@@ -46,7 +46,7 @@ pub fn start_run_with_options(browser: &Browser, plan: &Value, options: &Value) 
     browser.eval(script, &[plan.clone(), options.clone()]).unwrap();
 }
 
-/// Waits until the run has this number of answers in its measured window.
+/// Waits until the run has this number of successful requests in its measured window.
 pub fn wait_for_successes(browser: &Browser, successes: u32) {
     let enough = format!(
         "(() => {{ const live = fwit.live();
@@ -55,7 +55,7 @@ pub fn wait_for_successes(browser: &Browser, successes: u32) {
     browser.wait_for(&enough, RUN_TIMEOUT).unwrap();
 }
 
-/// Waits until a hundred answers in a row came without an error, and for at least six seconds.
+/// Waits until a hundred requests in a row have succeeded, over at least six seconds.
 pub fn wait_for_recovery(browser: &Browser) {
     let recovered = "(() => {
             const { answers, errors, elapsed_s } = fwit.live();

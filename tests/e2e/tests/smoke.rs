@@ -11,7 +11,7 @@ use serde_json::json;
 
 const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// A file is missing, truncated or from another build, or the host answers with its own page.
+/// A file is missing, truncated or from another build, or the host responds with its own page.
 #[test]
 fn a_page_that_cannot_be_loaded_says_which_file_and_why() {
     let built = PageServer::dist_folder().unwrap();
@@ -68,7 +68,7 @@ impl Drop for TempPageCopy {
     }
 }
 
-/// Elements that are visible before the program is loaded do not move when it starts.
+/// Elements that are visible before the WebAssembly module is loaded do not move when it starts.
 #[test]
 fn page_frame_renders_before_wasm_without_layout_shift() {
     let built = PageServer::dist_folder().unwrap();
@@ -81,7 +81,7 @@ fn page_frame_renders_before_wasm_without_layout_shift() {
     });";
     for (route, width) in [("#/?preset=quick", 1280), ("#/runs", 1280), ("#/experiment", 400)] {
         browser.resize(width, 800).unwrap();
-        // Without its program, the page shows only the frame.
+        // Without the WebAssembly module, the page shows only the frame.
         let copy = TempPageCopy::new(&built);
         fs::remove_file(copy.build_file_path("page_bg.wasm")).unwrap();
         let page = PageServer::serve_folder(&copy.0).unwrap();

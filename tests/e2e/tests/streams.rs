@@ -14,12 +14,12 @@ use serde_json::{Value, json};
 use crate::plain_server::{PlainRequest, read_request};
 use crate::runs::{RUN_TIMEOUT, start_run, wait_for_run};
 
-/// The server closes its streams after this number of events, and refuses one of this number of
+/// The server closes its streams after this number of events, and rejects one of this number of
 /// polls.
 const DISCONNECT_EVERY: usize = 30;
-/// Maximum time that the server delays the answer to a poll.
+/// Maximum time that the server delays the response to a poll.
 const LONG_POLL_TIMEOUT: Duration = Duration::from_secs(2);
-/// CORS headers of all answers.
+/// CORS headers of all responses.
 const CORS_HEADERS: &str = "Access-Control-Allow-Origin: *\r\nAccess-Control-Allow-Headers: \
                     Last-Event-ID\r\nAccess-Control-Expose-Headers: X-Index\r\n";
 
@@ -129,8 +129,8 @@ impl EventServer {
     }
 }
 
-/// Publishes events with one listener. Returns the listener's counts, and the number of published
-/// events.
+/// Publishes events with one subscriber. Returns the subscriber's counts, and the number of
+/// published events.
 fn run_with_one_subscriber(page: &PageServer, url: &str, events: &Value) -> (SubscriberStats, u64) {
     let browser = Browser::from_pool().unwrap();
     browser.open(&page.url("#/runs")).unwrap();

@@ -32,7 +32,7 @@ fn operation_counts<'a>(
     all.filter(|(op, _)| ops.contains(&op.as_str())).map(|(_, counts)| counts)
 }
 
-/// Whether an operation had answers and no errors in the last full seconds.
+/// Whether an operation had successful requests and no errors in the last full seconds.
 fn is_healthy_at_end(file: &RunFile, op: &str) -> bool {
     let last = file.series.seconds.iter().rev().skip(1).take(4);
     let of_op: Vec<_> = last.filter_map(|second| second.ops.get(op)).collect();

@@ -31,7 +31,7 @@ fn second_tab_warns_about_active_run_and_lists_it_afterwards() {
     open_route(&browser, &page, "#/runs");
     browser.wait_for("document.querySelector('.empty')", RUN_TIMEOUT).unwrap();
 
-    // A script's run is refused unless it sets `beside`.
+    // A script's run is rejected unless it sets `beside`.
     start_run(&browser, &plan("the second", 1));
     let error = browser.eval("return (await over).error;", &[]).unwrap();
     let error = error.as_str().unwrap();

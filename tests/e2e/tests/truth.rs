@@ -338,7 +338,7 @@ impl RecordedRun {
         times
     }
 
-    /// A percentile of the service time, ms. Place 0 is p50, 3 is p99.
+    /// A percentile of the service time, ms. Index 0 is p50, 3 is p99.
     fn service_percentile_ms(&self, index: usize) -> f64 {
         self.view.total.latency(Measure::Service).at_us[index] as f64 / 1e3
     }

@@ -1,4 +1,4 @@
-//! Compares the nodes' vitals with the kernel's data about their processes.
+//! Compares the nodes' server metrics with the kernel's data about their processes.
 #![cfg(target_os = "linux")]
 
 use std::sync::Arc;

@@ -1,5 +1,5 @@
-//! The page's program has two files, and the workers' program is a third. Each may arrive late, or
-//! in another version.
+//! The page's WebAssembly module is split into two files, and the workers' module is a third. Each
+//! may arrive late, or be from another build.
 
 use std::fs;
 use std::process::Command;
@@ -37,7 +37,7 @@ fn linked_result_renders_before_second_wasm_file_without_layout_shift() {
     browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
     assert_eq!(read_layout(), first);
 
-    // Tabs are built when they are opened. A printed page has all, with their charts drawn.
+    // Tabs are built when they are opened. A printed page has all tabs, with their charts drawn.
     let charts = "const all = [...document.querySelectorAll('.tab-parts .chart-data-canvas')];
         return [all.length, all.filter((canvas) => canvas.hasAttribute('width')).length];";
     assert_eq!(browser.eval(charts, &[]).unwrap(), json!([0, 0]));

@@ -9,7 +9,7 @@ struct RegisterSpec;
 
 impl Specification for RegisterSpec {
     type State = u64;
-    /// Whether it writes, and its value.
+    /// Whether the operation is a write, and its value.
     type Operation = (bool, u64);
 
     fn init() -> u64 {
@@ -21,7 +21,7 @@ impl Specification for RegisterSpec {
     }
 }
 
-/// Each operation has its client, whether it writes, its value, its start and its end.
+/// Each operation is a tuple of client, whether it is a write, value, start time and end time.
 pub fn is_linearizable(ops: impl Iterator<Item = (usize, bool, u64, u64, u64)>) -> bool {
     // At the same time, starts are sorted before ends.
     let mut steps: Vec<_> = ops

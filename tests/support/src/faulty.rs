@@ -1,4 +1,5 @@
-//! An HTTP/1.1 server that keeps items (`PUT` and `GET /items/KEY`), and has one fault.
+//! An HTTP/1.1 server that stores items (`PUT` and `GET /items/KEY`), and has one configurable
+//! fault.
 
 use std::collections::HashMap;
 use std::io::Write as _;
@@ -13,27 +14,27 @@ use tokio::time::{Instant, sleep, sleep_until, timeout};
 #[derive(Clone, Debug)]
 pub enum ServerFault {
     None,
-    /// Closes a connection that was idle for this time, with a reset or without.
+    /// Closes a connection that was idle for this time; with a TCP reset if the flag is set.
     CloseWhenIdle(Duration, bool),
-    /// Closes each connection after its answer, and says so.
+    /// Closes each connection after its response, with `Connection: close`.
     ConnectionClose,
-    /// Closes each connection after this many answers, without notice.
+    /// Closes each connection after this many responses, without notice.
     CloseAfterResponses(u32),
-    /// Reads each request after the first of a connection, and closes the connection unanswered.
+    /// Reads the second request of a connection, and closes the connection without responding.
     DropSecondRequest,
-    /// Answers one request in so many; closes the connections of the others.
+    /// Responds to one in this many requests, and closes the connections of the others.
     RespondToOneIn(u32),
     /// HTTP/1.0: the end of the connection is the end of the body.
     Http10,
     /// 204 and 304 with the length of a body that does not follow.
     Bodiless,
-    /// 103 and 100 before each answer.
+    /// 103 and 100 before each response.
     InformationalResponses,
-    /// Always packs bodies, whatever the client accepts, and sends them in chunks of 7 bytes.
+    /// Always compresses bodies, whatever the client accepts, and sends them in chunks of 7 bytes.
     Gzip,
     /// Chunks with extensions, and a trailer.
     ChunkedWithTrailer,
-    /// Ends the connection before the end of a body, with a length or in chunks.
+    /// Closes the connection before the end of a body, which is chunked if the flag is set.
     TruncatedBody(bool),
     /// Bodies of reads never end.
     EndlessBody,
@@ -46,9 +47,9 @@ pub enum ServerFault {
     RedirectToTrailingSlash(u16),
     /// Redirects to this origin.
     RedirectToOrigin(String),
-    /// From this request on, nothing is answered for a time.
+    /// From this request on, no response is sent for this time.
     Stall(u32, Duration),
-    /// Answers take this long.
+    /// Each response takes this long.
     Slow(Duration),
     /// After this many requests, all connections are closed, and new ones are refused.
     ShutDownAfter(u32),
@@ -111,7 +112,7 @@ struct ParsedRequest {
     body: String,
 }
 
-/// Answers the requests of a connection, until one of both sides ends it.
+/// Responds to the requests of a connection until either side closes it.
 async fn handle_connection(mut stream: TcpStream, fault: &ServerFault, state: &FaultyServerState) {
     let _ = stream.set_nodelay(true);
     let mut buffer = Vec::new();
@@ -162,7 +163,7 @@ async fn read_request(stream: &mut TcpStream, buffer: &mut Vec<u8>) -> Option<Pa
     }
 }
 
-/// Answers a request. Returns whether the connection stays open.
+/// Responds to a request. Returns whether the connection stays open.
 async fn write_response(
     stream: &mut TcpStream,
     fault: &ServerFault,

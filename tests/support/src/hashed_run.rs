@@ -12,8 +12,8 @@ use fwit_runner::report::{RunMetadata, RunReport};
 /// The expected hash of the run's file.
 pub const EXPECTED_RUN_HASH: u64 = 4_605_869_616_719_991_769;
 
-/// A plan with all features: drift, jitter, a crash, a limit, lost events, all shapes of service
-/// times.
+/// A plan that uses all features of the simulation: drift, jitter, a crash, a rate limit, lost
+/// events, and all distributions of service times.
 pub fn all_features_plan() -> Plan {
     let mut plan = preset_plan("three regions").unwrap();
     plan.load.warmup = Micros::from_secs(2.0);
@@ -31,7 +31,7 @@ pub fn all_features_plan() -> Plan {
     plan
 }
 
-/// The file of the run with this id.
+/// Executes the plan, and returns the run file with this id.
 pub fn simulate_run_file(id: &str) -> RunFile {
     let plan = all_features_plan();
     let transport =

@@ -1,4 +1,4 @@
-//! Runs with a simulated cluster, which are always the same.
+//! Deterministic runs on a simulated cluster.
 
 use fwit_engine::live_run::{LiveRun, StopHandle};
 use fwit_engine::sim::clock::VirtualClock;
@@ -11,7 +11,7 @@ use fwit_runner::report::{RunMetadata, RunReport};
 /// The API key of the runs: no export may contain it.
 pub const API_KEY: &str = "sk-live-4Kq9ZpR2vXw7";
 
-/// A run of this length with some of everything: a crash, a rate limit, lost events, checks, no
+/// A run of this length with a crash, a rate limit, lost events and verification, and without
 /// leader stickiness.
 pub fn sample_run_file(seconds: f64) -> RunFile {
     simulate_with_fixed_metadata(sample_plan(seconds))
@@ -49,8 +49,8 @@ fn simulate_with_fixed_metadata(plan: Plan) -> RunFile {
     simulate_plan(plan, "fixed", Some(API_KEY), &about)
 }
 
-/// Runs a plan on its simulated cluster. Each program that calls the engine itself compiles it
-/// again, which takes ten seconds.
+/// Runs a plan on its simulated cluster. Tests share this function because each test binary that
+/// calls the engine directly compiles it again, which takes ten seconds.
 pub fn simulate_plan(plan: Plan, id: &str, key: Option<&str>, about: &RunMetadata) -> RunFile {
     let transport =
         SimTransport::new(plan.cluster.sim.as_ref().unwrap(), plan.seed, VirtualClock::default());

@@ -1,9 +1,8 @@
 //! `cargo xtask test`: the checks that every change must pass, locally and in CI.
 //!
-//! Owns: the steps, their order and their commands, and the table at the end.
-//! Does not contain: the checks themselves, which are tests, lints and budgets elsewhere.
-//! Invariant: a requested step runs or fails. None is skipped silently.
-//! Tests: beside the code.
+//! This module defines the steps, their order and their commands, and prints a summary table. The
+//! checks themselves are tests, lints and budgets elsewhere. A requested step either runs or fails;
+//! none is skipped silently.
 
 mod table;
 
@@ -68,7 +67,7 @@ impl TestStep {
         matches!(self, Self::Clippy | Self::ClippyWasm | Self::Page)
     }
 
-    /// All names, for a message.
+    /// All step names, separated by commas.
     pub fn comma_separated_names() -> String {
         Self::ALL.map(Self::name).join(", ")
     }
@@ -93,7 +92,8 @@ pub fn run_test_steps(steps: &[TestStep]) -> Result<()> {
             }
             TestStep::Clippy => lint_native(),
             TestStep::ClippyWasm => {
-                // The page's build uses the same folders. If it fails, the step `page` does.
+                // The page's build uses the same folders, so wait for it. The `page` step reports
+                // its failure.
                 if page.is_some() {
                     BackgroundPageBuild::wait_until_built(&mut page)
                         .inspect_err(|error| eprintln!("{error:#}"))
@@ -139,8 +139,8 @@ pub fn run_test_steps(steps: &[TestStep]) -> Result<()> {
     Ok(())
 }
 
-/// The page's build. It runs at the same time as the steps that don't need it, because its last
-/// part, the linking, uses only one core.
+/// The page's build. It runs concurrently with the steps that do not need it, because its last
+/// phase, linking, uses only one core.
 enum BackgroundPageBuild {
     Running(JoinHandle<Result<Duration>>),
     Built,
@@ -148,13 +148,14 @@ enum BackgroundPageBuild {
 }
 
 impl BackgroundPageBuild {
-    /// With `lints`, they are compiled too, so that their step only prints them.
+    /// Starts the build. With `lints`, it also runs Clippy, so that the lint step only prints
+    /// cached results.
     fn spawn(lints: bool) -> Self {
         Self::Running(thread::spawn(move || {
             let step_started = Instant::now();
             let [mut page, bindgen] = build::page_build_commands(PageBuildProfile::Page)?;
             let ended = thread::scope(|scope| {
-                // `finish_page` reports its error.
+                // `assemble_page` reports a failure of this build.
                 scope.spawn(|| process::run_command(&mut with_low_priority(bindgen), |_| ()));
                 process::run_command(&mut page, |_| ())
             })?;
@@ -202,7 +203,7 @@ fn lint_native() -> Result<()> {
         .try_for_each(|build| build_without_warnings(&mut with_low_priority(build)))
 }
 
-/// In the folders and with the settings of the page's build, which has compiled the macros.
+/// Uses the folders and settings of the page's build, which has already compiled the macros.
 fn lint_wasm() -> Result<()> {
     let [_, mut bindgen] = build::page_build_commands(PageBuildProfile::Page)?;
     build_without_warnings(bindgen.args(CLIPPY_WRAPPER_ARGS))?;
@@ -225,7 +226,8 @@ fn build_without_warnings(command: &mut Command) -> Result<()> {
     Ok(())
 }
 
-/// Installs what the end-to-end tests need. It runs beside the builds, because it mostly waits.
+/// Installs what the end-to-end tests need. It runs concurrently with the builds, because it mostly
+/// waits.
 fn install_e2e_dependencies() -> Result<ChromeInstallation> {
     let browser = ChromeInstallation::find_or_install()?;
     if need::is_ci() {
@@ -236,12 +238,12 @@ fn install_e2e_dependencies() -> Result<ChromeInstallation> {
     Ok(browser)
 }
 
-/// Tests of views run in parallel. Tests that measure run alone, after them.
+/// Tests of views run in parallel. Tests that take measurements run one at a time afterwards.
 fn run_e2e_step(
     programs: Option<JoinHandle<Result<ChromeInstallation>>>,
     page: &mut Option<BackgroundPageBuild>,
 ) -> Result<()> {
-    // First, so that a page that does not build leaves no installation half done.
+    // Wait for the installation first, so that a failed page build does not leave it half done.
     let installed = programs.and_then(|installation| installation.join().ok());
     BackgroundPageBuild::wait_until_built(page)?;
     let browser = installed.context("the installation of the programs panicked")??;

@@ -1,15 +1,13 @@
-//! The table at the end of a test run.
+//! The summary table at the end of a test run.
 
 use std::fmt::Write as _;
 use std::time::Duration;
 
-/// A step that was run.
 #[derive(Debug)]
 pub(super) struct StepResult {
     pub(super) name: &'static str,
     pub(super) outcome: StepOutcome,
     pub(super) elapsed: Duration,
-    /// Whether its time is that of a build.
     pub(super) is_build: bool,
 }
 
@@ -18,12 +16,12 @@ pub(super) enum StepOutcome {
     Passed,
     /// With the reason.
     Failed(String),
-    /// A signal came.
+    /// Interrupted by a signal.
     Stopped,
 }
 
-/// One line per step, with the reason below a failed step, and the totals. The one without
-/// builds is about the time of a run with everything built.
+/// Formats one line per step, with the reason below each failed step, and the totals. The total
+/// without builds approximates a run in which everything is already built.
 pub(super) fn format_summary_table(lines: &[StepResult], total: Duration) -> String {
     let mut text = format!("{:<12} {:<7} {:>9}\n", "step", "result", "time");
     for StepResult { name, outcome, elapsed: took, .. } in lines {

@@ -67,7 +67,8 @@ fn benchmarked_page(name: &str, url: String, ready: &'static str) -> Benchmarked
     BenchmarkedPage { name: name.into(), url, ready_condition: ready, _server: None }
 }
 
-/// The form, and the link of a run, in a build of fwit.
+/// The pages to measure in a build of fwit: the form, and a run's link up to its first chart and up
+/// to its controls.
 fn fwit_build_pages(name: &str, folder: &Path, run: &str) -> Result<[BenchmarkedPage; 3]> {
     let url = host::serve_gzipped(folder, None)?;
     let link = format!("{url}#/link?run={run}");

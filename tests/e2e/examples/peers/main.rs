@@ -23,7 +23,7 @@ const WARMUP: Duration = Duration::from_secs(2);
 /// Results of one tool in one round.
 #[derive(Debug, Clone, Copy)]
 struct ToolResult {
-    /// Median of the times on the wire, ms.
+    /// Median network latency, ms.
     p50: f64,
     p99: f64,
     /// Requests per second.

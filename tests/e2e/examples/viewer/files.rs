@@ -29,7 +29,7 @@ pub(crate) struct ResultViewer {
     /// Size of the file, bytes.
     pub(crate) bytes: usize,
     pub(crate) url: String,
-    /// The file's text, opened once the page is `ready`. `None` if the address is enough.
+    /// The file's text, opened once `ready_condition` is true. `None` if the URL is enough.
     pub(crate) file_text: Option<String>,
     pub(crate) ready_condition: &'static str,
     /// A JavaScript expression that is true when the result can be read.
@@ -40,7 +40,7 @@ pub(crate) struct ResultViewer {
     pub(crate) baseline_index: usize,
 }
 
-/// A build of fwit with a run's file.
+/// The viewer for a run's file in a build of fwit.
 pub(crate) fn fwit_build_viewer(name: &'static str, page: &PageServer, run: &str) -> ResultViewer {
     ResultViewer {
         name,
@@ -134,7 +134,7 @@ impl ResultFiles {
     }
 }
 
-/// Runs both tools against one test server at the same time.
+/// Runs Locust and k6 against one test server at the same time, and saves their HTML reports.
 fn generate_locust_and_k6_reports(cache: &Path, locust: &Path, k6: &Path) -> Result<()> {
     let server = MockServer::start(MockServerOptions::with_latency(LatencyProfile::Immediate))?;
     let base = server.url("127.0.0.1");

@@ -205,7 +205,6 @@ fn print_library_load_time(
     Ok(())
 }
 
-/// The median, and the range.
 fn format_median_and_range(times: &[f64]) -> String {
     let low = times.iter().copied().fold(f64::INFINITY, f64::min);
     let high = times.iter().copied().fold(0.0, f64::max);

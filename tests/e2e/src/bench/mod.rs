@@ -11,7 +11,6 @@ use crate::bare::run_in_worker;
 use crate::server::{LatencyProfile, MockServer, MockServerOptions};
 use crate::{Browser, PageServer};
 
-/// Maximum time for the page to start.
 const PAGE_READY_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Parameters of the benchmark.
@@ -47,7 +46,7 @@ impl RoundResult {
     }
 }
 
-/// Runs all rounds, and calls `after` with the result of each.
+/// Runs all rounds, and calls `on_round` with the result of each.
 pub fn run_rounds(
     config: &BenchConfig,
     mut on_round: impl FnMut(u32, RoundResult),

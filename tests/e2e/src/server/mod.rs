@@ -1,10 +1,12 @@
-//! A server with exactly known response times. Tests compare the page's numbers with its records.
+//! A mock server with exactly known response times. Tests compare the page's numbers with its
+//! records.
 //!
-//! It answers all load requests of insi's protocol, after exactly the time given by its [`Pace`],
-//! and keeps a [`Record`] of each. Requests for the node's status are not load: they are answered
-//! at once and not recorded. Its [`Manner`] can be changed while it runs, for example to redirect,
-//! to name a leader, or to set how long CORS permissions are cached. It uses HTTP/1.1, or HTTP/2
-//! over TLS with a self-signed certificate. One thread serves requests, another one runs the timer.
+//! It responds to all load requests of insi's protocol after exactly the time given by its
+//! [`LatencyProfile`], and saves a [`RequestRecord`] of each. Status requests are not load: they
+//! get an immediate response and are not recorded. Its [`ServerBehaviour`] can be changed while it
+//! runs, for example to redirect, to name a leader, or to set how long CORS preflights are cached.
+//! It uses HTTP/1.1, or HTTP/2 over TLS with a self-signed certificate. One thread serves requests,
+//! another one runs the timer.
 
 mod alarm;
 mod pace;
@@ -77,7 +79,7 @@ pub struct ServerBehaviour {
     pub redirects_status: bool,
     /// `Access-Control-Max-Age`, seconds. With `None`, the header is not sent.
     pub max_age: Option<u32>,
-    /// `Cache-Control` of answers, if any.
+    /// `Cache-Control` of responses, if any.
     pub cache_control: Option<&'static str>,
     /// The path before the API's paths. Requests for other paths get 404.
     pub base_path: &'static str,
@@ -87,10 +89,10 @@ pub struct ServerBehaviour {
     pub hostile: HostileMode,
 }
 
-/// How a hostile server answers load requests, after the time given by its pace.
+/// How a hostile server responds to load requests, after the delay of its latency profile.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum HostileMode {
-    /// Normal answers.
+    /// Normal responses.
     Off,
     /// 500 with the request's `Authorization` header in the body: as it is, in base64 and
     /// percent-encoded.
@@ -99,10 +101,10 @@ pub enum HostileMode {
     EndlessBody,
 }
 
-/// Where load requests are redirected (307), after the time given by the server's pace.
+/// Where load requests are redirected (307), after the delay of the server's latency profile.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum RedirectMode {
-    /// No redirect: the server answers the request itself.
+    /// No redirect: the server responds to the request itself.
     Off,
     /// To this base URL, with the request's path.
     To(String),
@@ -219,17 +221,16 @@ impl MockServer {
         format!("{scheme}://{host}:{}", self.port)
     }
 
-    /// Changes the server's behaviour.
     pub fn update_behaviour(&self, change: impl FnOnce(&mut ServerBehaviour)) {
         change(&mut lock_ignoring_poison(&self.state.behaviour));
     }
 
-    /// Request counts since the start or the last [`Server::reset`].
+    /// Request counts since the start or the last [`MockServer::reset`].
     pub fn request_counts(&self) -> RequestCounters {
         lock_ignoring_poison(&self.state.counts).clone()
     }
 
-    /// Records of the requests answered since the start or the last [`Server::reset`].
+    /// Records of the requests completed since the start or the last [`MockServer::reset`].
     pub fn records(&self) -> RequestRecords {
         RequestRecords(self.state.lock_log().records.clone())
     }
@@ -239,7 +240,6 @@ impl MockServer {
         self.state.lock_log().peak_in_flight
     }
 
-    /// Number of open connections.
     pub fn open_connections(&self) -> usize {
         self.state.connections.load(Ordering::Relaxed)
     }
@@ -352,7 +352,7 @@ impl ServerState {
             log.peak_in_flight = log.peak_in_flight.max(log.in_flight);
             arrived + log.latency_sampler.next_latency(arrived - first)
         };
-        // Dropping `Open` updates the counts, even if the connection breaks in the meantime.
+        // Dropping the guard updates the counts, even if the connection breaks in the meantime.
         let mut guard = InFlightGuard { state: self, arrived, responded: None };
         self.timer.wait_until(respond_at).await;
         let responded = Instant::now();
@@ -370,7 +370,7 @@ impl ServerState {
         }
     }
 
-    /// The answer to a load request, which may be a redirect.
+    /// The response to a load request, which may be a redirect.
     fn load_response(
         &self,
         path: &str,
@@ -485,8 +485,8 @@ fn body_echoing_key(key: Option<&HeaderValue>) -> String {
     format!("bad key: {key} {} {} {percent}", encoded(key), encoded(&format!("user:{key}")))
 }
 
-/// A request in progress. If it is dropped before it is answered because its connection broke,
-/// there is no record.
+/// A request in progress. If it is dropped without a response because its connection broke, nothing
+/// is recorded.
 struct InFlightGuard<'a> {
     state: &'a ServerState,
     arrived: Instant,

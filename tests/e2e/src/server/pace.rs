@@ -17,7 +17,7 @@ pub enum LatencyProfile {
         fast: Duration,
         /// The time of the other requests.
         slow: Duration,
-        /// The share of slow requests, 0 to 1.
+        /// The fraction of slow requests, 0 to 1.
         slow_share: f64,
     },
     /// Lognormal times: a few requests take many times the median.
@@ -25,21 +25,20 @@ pub enum LatencyProfile {
         median: Duration,
         /// Standard deviation of the logarithm. With 1, the p99 is ten times the median.
         sigma: f64,
-        /// The maximum.
         max: Duration,
     },
-    /// A constant time, with one period in which no request is answered.
+    /// A constant time, with one period in which no response is sent.
     Stall {
         /// The constant time.
         usual: Duration,
-        /// When the server stops answering, counted from the first request.
+        /// When the server stops responding, counted from the first request.
         after: Duration,
-        /// How long it does not answer.
+        /// How long the stall lasts.
         length: Duration,
     },
 }
 
-/// Generates the response times of a pace.
+/// Generates the response times of a latency profile.
 #[derive(Debug)]
 pub(super) struct LatencySampler {
     profile: LatencyProfile,

@@ -7,18 +7,17 @@ use std::time::Duration;
 pub struct RequestRecord {
     /// When its headers were read.
     pub arrived: Duration,
-    /// When its answer was passed on for sending.
+    /// When its response was passed on for sending.
     pub responded: Duration,
 }
 
 impl RequestRecord {
-    /// The server's response time.
     pub fn response_time(&self) -> Duration {
         self.responded - self.arrived
     }
 }
 
-/// The requests of a load, in the order of their answers.
+/// The requests of a load, in the order of their responses.
 #[derive(Debug, Clone, Default)]
 pub struct RequestRecords(pub Vec<RequestRecord>);
 
@@ -36,9 +35,9 @@ impl RequestRecords {
         )
     }
 
-    /// Requests that arrived at least `skip` after the first one, and were answered within `length`
-    /// from then. These are the requests that a client counts if it counts only those that were
-    /// issued and answered in its window.
+    /// Requests that arrived at least `skip` after the first one, and got their response within
+    /// `length` from then. A client counts the same requests if it counts only those that were
+    /// issued and completed in its window.
     pub fn completed_in_window(&self, skip: Duration, length: Duration) -> Self {
         let Some(first) = self.0.iter().map(|r| r.arrived).min() else { return Self::default() };
         let from = first + skip;
@@ -72,7 +71,7 @@ impl RequestRecords {
         self.0.iter().map(inside).sum::<f64>() / length.as_secs_f64()
     }
 
-    /// The share of requests that took longer than `ms`.
+    /// The fraction of requests that took longer than `ms`.
     pub fn fraction_slower_than(&self, ms: f64) -> f64 {
         let above = self.0.iter().filter(|r| r.response_time().as_secs_f64() * 1e3 > ms).count();
         above as f64 / self.0.len().max(1) as f64

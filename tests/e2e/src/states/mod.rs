@@ -1,11 +1,10 @@
-//! Opens the built page in each of its states: form, check, live view, library, results,
+//! Opens the built page in each of its states: form, connection check, live view, library, results,
 //! comparisons, experiments. The caller decides what to do in each state.
 //!
 //! Runs use the simulated cluster, whose numbers are always the same. States that need a real
-//! cluster or server are marked as moving. Elements are found by their text, by label, or by an id
-//! of the page.
+//! cluster or server are marked as dynamic. Elements are found by their text, label or id.
 //!
-//! Used by the program `states`, which writes each state's DOM, and by tests/axe.rs.
+//! Used by the `states` example, which writes each state's DOM, and by tests/axe.rs.
 
 mod form;
 mod results;
@@ -72,10 +71,10 @@ struct StateWalker<'a> {
     cached_runs: Vec<(String, String)>,
 }
 
-/// Visits all states of the groups selected by `wanted`, and returns their number.
+/// Visits all states of the groups that `is_selected` accepts, and returns their number.
 ///
 /// # Errors
-/// When a state is not reached, the console has an error, or `look` fails.
+/// When a state is not reached, the console has an error, or `visitor` fails.
 pub fn visit_states(
     browser: Browser,
     is_selected: impl Fn(&str) -> bool,
@@ -162,19 +161,19 @@ impl<'a> StateWalker<'a> {
         })
     }
 
-    /// Waits until the page contains a text, then calls `look`.
+    /// Waits until the page contains a text, then calls the visitor.
     fn capture_when_text(&mut self, name: &str, text: &str) -> Result<()> {
         self.capture_when(name, &format!("states.says({})", json!(text)))
     }
 
-    /// Waits for a condition and until the page no longer changes, then calls `look`.
+    /// Waits for a condition and until the page no longer changes, then calls the visitor.
     fn capture_when(&mut self, name: &str, condition: &str) -> Result<()> {
         self.wait_for(condition).with_context(|| format!("before `{name}`"))?;
         self.browser.eval("return states.settled();", &[])?;
         self.call_visitor(name, false)
     }
 
-    /// Waits for a condition, then calls `look` while the page keeps changing.
+    /// Waits for a condition, then calls the visitor while the page keeps changing.
     fn capture_dynamic_when(&mut self, name: &str, condition: &str) -> Result<()> {
         self.wait_for(condition).with_context(|| format!("before `{name}`"))?;
         self.call_visitor(name, true)

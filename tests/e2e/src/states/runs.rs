@@ -14,8 +14,8 @@ pub(super) fn visit_live_view_states(walker: &mut StateWalker<'_>) -> Result<()>
     walker.load_with_empty_storage("#/run")?;
     walker.capture_when_text("idle", "No run is under way")?;
 
-    // The warm-up does not end and no request is answered, so that the page does not depend on the
-    // speed of this machine.
+    // The warm-up does not end and no request gets a response, so that the page does not depend on
+    // the speed of this machine.
     let server = MockServer::start(MockServerOptions::with_latency(LatencyProfile::Fixed(
         Duration::from_secs(600),
     )))?;

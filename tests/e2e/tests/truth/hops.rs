@@ -187,6 +187,6 @@ fn connection_check_reports_redirect_targets() {
         "{check_text}"
     );
     assert!(check_text.contains("It answers 307 without saying where to"), "{check_text}");
-    // The check asks the leader only a few times.
+    // The check sends only a few requests to the leader.
     assert!(leader.request_counts().status <= 6, "{:?}", leader.request_counts());
 }

@@ -36,7 +36,7 @@ impl KeyLeakFixture {
         self.untrusted.url("127.0.0.1")
     }
 
-    /// Makes the stranger the leader. If `named`, the node's status includes its URL.
+    /// Makes the untrusted server the leader. If `named`, the node's status includes its URL.
     fn elect_untrusted_server(&self, named: bool) {
         let origin = self.untrusted_origin();
         self.node.update_behaviour(|behaviour| {
@@ -149,7 +149,7 @@ fn script_sends_key_to_unlisted_leader_only_if_origin_is_trusted() {
     browser.eval("fwit.stop(); await over;", &[]).unwrap();
 }
 
-/// Runs with a key. The stranger is elected during the run.
+/// Runs with a key. The untrusted server is elected during the run.
 fn run_with_untrusted_leader_elected(named: bool) -> (KeyLeakFixture, RunView) {
     let (page, fixture) = (PageServer::serve().unwrap(), KeyLeakFixture::start());
     let browser = Browser::from_pool().unwrap();

@@ -1,4 +1,5 @@
-//! The tab is hidden, the page's main thread is blocked: the load goes on as a bare loop's does.
+//! While the tab is hidden or the page's main thread is blocked, the engine keeps sending at the
+//! same rate as the reference loop.
 
 use std::time::{Duration, Instant};
 
@@ -11,14 +12,14 @@ use serde_json::json;
 use super::super::{await_recorded_run, get_only_plan, open_page, start_run};
 use crate::runs::RUN_TIMEOUT;
 
-/// How long the tab is hidden. Timers of a hidden page are slowed at once; browsers do more after
-/// five minutes, which the proof asks for: `FWIT_HIDDEN_S=330`.
+/// How long the tab is hidden. Browsers throttle the timers of a hidden page at once, and more
+/// after five minutes. `cargo xtask prove` covers that case with `FWIT_HIDDEN_S=330`.
 fn hidden_duration() -> Duration {
     let seconds = std::env::var("FWIT_HIDDEN_S").ok().and_then(|s| s.parse().ok());
     Duration::from_secs(seconds.unwrap_or(6))
 }
 
-/// How far the engine's share of what both send may move from one phase to the next.
+/// Allowed relative change between phases of the engine's request count divided by the loop's.
 const RATE_RATIO_TOLERANCE: f64 = 0.2;
 
 #[test]
@@ -26,14 +27,15 @@ fn hidden_tab_and_blocked_main_thread_do_not_affect_the_load() {
     let page = PageServer::serve().unwrap();
     let fixed = MockServerOptions::with_latency(LatencyProfile::Fixed(Duration::from_millis(60)));
     let (server, control) = (MockServer::start(fixed).unwrap(), MockServer::start(fixed).unwrap());
-    // A browser of its own: this test opens tabs.
+    // Do not share the browser, because this test opens tabs.
     let browser = Browser::start().unwrap();
     open_page(&browser, &page);
     let script = "window.seen = [];
         document.addEventListener('visibilitychange', () => seen.push([document.visibilityState, \
         performance.now()]));";
     browser.eval(script, &[]).unwrap();
-    // The bare loop, at a server of its own, lives in a worker of the same page all the while.
+    // The reference loop runs in a worker of the same page during the whole test, against its own
+    // server.
     let hidden_s = hidden_duration().as_secs();
     let load = LoopConfig {
         base_urls: vec![control.url("127.0.0.1")],
@@ -72,7 +74,7 @@ fn hidden_tab_and_blocked_main_thread_do_not_affect_the_load() {
 
     let run = browser.new_tab().unwrap();
     let from = counts();
-    // Time itself is what is waited for: being hidden is the state that is tested.
+    // A fixed sleep is intended: the test is about staying hidden for this time.
     std::thread::sleep(hidden_duration());
     let hidden = rate_ratio(from, counts());
     browser.switch_to_tab(run).unwrap();
@@ -92,8 +94,8 @@ fn hidden_tab_and_blocked_main_thread_do_not_affect_the_load() {
     let hidden_ms = seen[1][1].as_f64().unwrap() - seen[0][1].as_f64().unwrap();
     assert!(hidden_ms >= 0.95 * hidden_duration().as_secs_f64() * 1e3, "hidden for {hidden_ms} ms");
 
-    // In every second all slots were in use, and the seconds together hold what the server
-    // answered.
+    // All six connections were in use in every second, and the per-second counts add up to the
+    // server's responses.
     let seconds: Vec<_> = recorded.view.seconds.iter().filter(|s| s.t_s >= 1).collect();
     let whole = &seconds[..seconds.len() - 1];
     let idle: Vec<_> = whole.iter().filter(|s| (s.in_flight / 6.0 - 1.0).abs() > 0.05).collect();
@@ -105,7 +107,7 @@ fn hidden_tab_and_blocked_main_thread_do_not_affect_the_load() {
         "{successes} answers, {served} at the server"
     );
 
-    // What happened is noted, and a hidden tab alone makes nothing doubtful.
+    // The hidden time is annotated, but does not cause a warning by itself.
     let hidden: Vec<_> = recorded
         .file
         .health

@@ -1,4 +1,5 @@
-//! Redirects: every part of a response time is assigned correctly, whichever node was asked first.
+//! Redirects: every part of a response time is attributed correctly, whichever node received the
+//! request first.
 
 use fwit_e2e::bare::{self, LoopConfig};
 use fwit_e2e::{Browser, PageServer};

@@ -57,8 +57,8 @@ fn bimodal_latency_is_preserved_and_excludes_connection_wait() {
         "{:?}",
         recorded.view.time_sources
     );
-    // Compare the share of slow requests, and the median of each mode, between the server and each
-    // client.
+    // Compare the fraction of slow requests, and the median of each mode, between the server and
+    // each client.
     let slow_fraction =
         |values: &[f64]| values.iter().filter(|v| **v > 50.0).count() as f64 / values.len() as f64;
     let side = |side: &ServiceTimeSamples| {

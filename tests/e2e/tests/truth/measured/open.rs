@@ -1,4 +1,4 @@
-//! Open load: requests are sent and counted when they are due, even if the server does not answer.
+//! Open load: requests are sent and counted when they are due, even if the server does not respond.
 
 use std::time::Duration;
 
@@ -12,9 +12,9 @@ use super::super::{RELATIVE_TOLERANCE, percentile, run_against_mock_server};
 const RATE_PER_S: f64 = 60.0;
 const DURATION_S: f64 = 5.0;
 
-/// The server does not answer for 1.5 of 5 seconds. Waiting times are compared with the server's
-/// records: the k-th request was due k intervals after the first one, and the server recorded its
-/// arrival and its answer.
+/// The server stalls for 1.5 of 5 seconds. Waiting times are compared with the server's records:
+/// the k-th request was due k intervals after the first one, and the server recorded its arrival
+/// and its response.
 #[test]
 fn server_stall_delays_every_request_due_during_it() {
     let pace = LatencyProfile::Stall {
@@ -27,8 +27,8 @@ fn server_stall_delays_every_request_due_during_it() {
     let (recorded, _) = run_against_mock_server(MockServerOptions::with_latency(pace), 0, load);
     let total = &recorded.view.total;
     // No request is issued before it is due. On a busy machine, the last few may still wait for a
-    // connection when the run ends. `run_against` has already checked that the server recorded all
-    // issued requests, except for those aborted at the end.
+    // connection when the run ends. `run_against_mock_server` has already checked that the server
+    // recorded all issued requests, except for those aborted at the end.
     let due = recorded.file.concurrency.due.unwrap();
     let all = (RATE_PER_S * DURATION_S) as u64;
     assert!((all - 10..=all).contains(&due), "{due} due");
@@ -61,8 +61,7 @@ fn server_stall_delays_every_request_due_during_it() {
                 measure.name(),
                 100.0 * p
             );
-            // Three of ten requests became due while the server did not answer, and waited until it
-            // did.
+            // Three of ten requests became due during the stall, and waited until it ended.
             if matches!(measure, Measure::Wait | Measure::Response) {
                 assert!(
                     (ours / theirs - 1.0).abs() < RELATIVE_TOLERANCE,

@@ -96,7 +96,8 @@ fn measure_preflights(max_age: Option<u32>, seconds: u32, changes: Value) -> Pre
     stats
 }
 
-/// Two runs at the same time. They only count, and each forecast uses the rate of its run.
+/// Executes two runs at the same time. That is safe because they only count requests, and each
+/// forecast uses the rate of its own run.
 fn measure_two_runs_concurrently(runs: [(Option<u32>, u32, Value); 2]) -> [PreflightStats; 2] {
     runs.map(|(max_age, seconds, changes)| {
         std::thread::spawn(move || measure_preflights(max_age, seconds, changes))
@@ -106,7 +107,7 @@ fn measure_two_runs_concurrently(runs: [(Option<u32>, u32, Value); 2]) -> [Prefl
 
 impl PreflightStats {
     /// Checks that the file agrees with the server within two percentage points. For the forecast,
-    /// a quarter of the server's share is allowed in addition.
+    /// a quarter of the server's value is allowed in addition.
     fn assert_matches_server_and_forecast(&self) {
         let [server, file, forecast] = self.per_request;
         let allowed = 0.02 + 0.25 * server;
@@ -132,7 +133,7 @@ fn preflights_occur_once_per_connection_and_url() {
 
 #[test]
 fn expired_preflights_are_repeated_as_forecast() {
-    // Without `Access-Control-Max-Age`, browsers cache the permission for 5 s.
+    // Without `Access-Control-Max-Age`, browsers cache the preflight result for 5 s.
     let [default, short] = measure_two_runs_concurrently([
         (None, 12, json!({ "mix": { "set": 1 } })),
         (Some(3), 9, json!({ "mix": { "set": 1, "get": 1 }, "keys": { "space": 30 } })),
@@ -169,6 +170,6 @@ fn cached_responses_cause_a_warning() {
             .any(|warning| warning.contains("came out of the browser's cache"))
     };
     assert!(cached(json!({ "apiKey": "planted-key" })));
-    // Without a key, the browser must not cache any answer.
+    // Without a key, the browser must not cache any response.
     assert!(!cached(json!({})));
 }
